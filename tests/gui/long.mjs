@@ -885,9 +885,15 @@ journey('a page whose master is lost finds the next leader, and nothing typed is
 	const state = JSON.parse(node('status', '--json')), old = state.masters.find(m => m.ip === state.leader);
 	await page.goto(`http://${state.masters.find(m => m !== old).ip}/#/services/create`);
 	await page.getByLabel('Name', { exact: true }).fill('/typed');
-	await page.getByText(old.ip).waitFor();
+	await page.getByTitle(`Led by ${old.ip}`).waitFor();
+	const stranded = await page.context().newPage();
+	await stranded.goto(`http://${old.ip}/#/servers`);
+	await stranded.getByRole('row', { name: new URL(page.url()).hostname }).first().waitFor();
 	node('down', '--node', old.node);
-	await page.getByText(old.ip).waitFor({ state: 'detached', timeout: 30000 });
+	await stranded.locator(`.offline a[href="${new URL(page.url()).origin}/#/servers"]`).waitFor({ timeout: 90000 });
+	await accessible(stranded, 'the banner of a lost server');
+	await stranded.close();
+	await page.getByTitle(`Led by ${old.ip}`).waitFor({ state: 'detached', timeout: 30000 });
 	await page.locator('.link', { hasText: 'live' }).waitFor({ timeout: 30000 });
 	if (await page.getByLabel('Name', { exact: true }).inputValue() !== '/typed') throw new Error('what was typed is lost');
 	await page.reload();

@@ -69,6 +69,7 @@ task(
 			'.env': 'TITLE=Pins',
 			Domains: 'web=shop.example.test',
 		});
+		await see('Automatic HTTPS is off');
 		await look('new-file');
 		await press('Review…');
 		await see('Create web');
@@ -179,6 +180,10 @@ task('a broken change says why', 'projects/shop/files', async (hands) => {
 	const number = await released('shop', 'rolled-back');
 	await see(/typo.*No such file/);
 	await look('overview-failed');
+	await hands.press('Roll back…');
+	await see('Return shop to release 1?'); /* 4 runs again, and has restored 2 */
+	await see('Update web');
+	await hands.confirm('Cancel');
 	await hands.follow('Deploy a change');
 	await hands.press('Bring back my last edit');
 	assert.match(await hands.field('compose.yaml').inputValue(), /typo/);
@@ -239,12 +244,18 @@ task(
 task(
 	'the logs of earlier releases are searched',
 	'projects/shop/logs',
-	async ({ page, look, see, fill, field }) => {
+	async ({ page, look, see, fill, field, press, confirm }) => {
 		await see('ERROR <b>no mail</b>');
 		await look('logs');
 		await fill({ 'Search the logs': 'of Pins' });
 		await see(/^1 line$/);
 		assert.match(await page.getByRole('log').innerText(), /web\s+version 1 of Pins/);
+		assert.match(await page.locator('.dated time').first().innerText(), /\s\d\d:\d\d\s*$/);
+		await look('logs-hit');
+		await press('Surrounding lines');
+		await page.getByRole('dialog').getByText('ERROR <b>no mail</b>').waitFor();
+		await look('logs-around');
+		await confirm('Done');
 		await field('Service').selectOption('db');
 		await see('No line matches.');
 	},
@@ -392,7 +403,7 @@ task(
 		await press('Protect…');
 		await see('synchronous on');
 		await look('protect-dialog');
-		await confirm('Protect');
+		await Promise.all([see('being set up'), confirm('Protect')]);
 		await see('The copy takes over by itself.');
 		await look('data');
 		sql('INSERT INTO pins VALUES (43)');

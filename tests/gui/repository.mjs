@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import { finish, show, wait, dcos, base } from './journey.mjs';
+import { finish, show, wait, dcos, node, base } from './journey.mjs';
 import { task } from './owner.mjs';
 
 const { WORK } = process.env;
@@ -47,6 +47,31 @@ task(
 		await look('builds');
 		await follow(/^Release \d/);
 		await see('Say one');
+	},
+);
+
+task(
+	'a commit that publishes a port is allowed by a button',
+	'projects/blog',
+	async ({ page, look, press, confirm, see, released }) => {
+		async function ship(edit) {
+			sh(`sed -i '${edit}' compose.yaml; git commit -qam 'Change the ports'`);
+			push('main');
+			await press('Deploy a change');
+			await confirm('Check now');
+		}
+		assert.ok(await page.getByRole('button', { name: 'Roll back…' }).isDisabled());
+		await ship('s/expose:/ports: ["8000:80"], &/');
+		await see(/users grant \S+ dcos:host:port:8000 full/);
+		await look('repository-refused');
+		await press('Allow port 8000…');
+		await confirm('Allow and deploy');
+		const port = page.locator('.addresses').getByText('8000');
+		await port.waitFor();
+		await released('blog');
+		await ship('s/ports: [^ ]* //');
+		await port.waitFor({ state: 'detached' });
+		await released('blog');
 	},
 );
 
@@ -181,6 +206,48 @@ task(
 		await press('Start it again…');
 		await confirm('Deploy');
 		await row(/web running/);
+	},
+);
+
+task(
+	'a volume moves, and a backup counts only while a restore would find it',
+	'projects/blog/data',
+	async ({ page, look, press, fill, field, choose, confirm, see }) => {
+		const server = page.locator('.volume dd').first();
+		const former = await server.innerText();
+		await choose('More actions for uploads', 'Move…');
+		await field('To the server').selectOption({ index: 1 });
+		await look('move-dialog');
+		await confirm('Move');
+		await wait('it has moved', async () => (await server.innerText()) !== former);
+		await press('Schedule backups…');
+		await field('Server').selectOption({ label: former });
+		await fill({ Directory: `${WORK}/backups` });
+		await page.getByLabel('I keep the passphrase').check();
+		await confirm('Save');
+		await see('You restore the last backup.');
+		await press('Schedule backups…');
+		assert.equal(await field('Also back up now').isChecked(), false);
+		await fill({ Directory: `${WORK}/other` });
+		await wait('a new store asks for a backup', () => field('Also back up now').isChecked());
+		await field('Also back up now').uncheck();
+		await confirm('Save');
+		await see('no backup in the new store');
+		await press('Back up now…');
+		await confirm('Back up');
+		await see('You restore the last backup.');
+		node('down', '--node', former);
+		await see('unless the server with its backup returns');
+		await look('data-store-lost');
+		await show(page, 'projects');
+		await see('backup unreachable');
+		await press(`Remove the server…: Server ${former}`);
+		await confirm('Remove the server');
+		await press('Choose another store…: backups');
+		assert.ok(await field('Also back up now').isChecked());
+		await fill({ Directory: `${WORK}/third` });
+		await confirm('Save');
+		await see('backup on the same server');
 	},
 );
 

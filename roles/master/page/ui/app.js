@@ -29,8 +29,8 @@ function Side({ parts }) {
 				<a class="cluster" href="#/projects" title="dcos-node ${cluster.version}">
 					<svg viewBox="0 0 16 16" aria-hidden="true"><path d="M8 1l6 3.500v7L8 15l-6-3.500v-7z" /></svg>${cluster.name || 'DC/OS'}</a>
 				<button class="round burger" aria-label="Navigation" aria-expanded=${shown} onClick=${() => show(!shown)}><${Icon} name=${shown ? 'close' : 'menu'} /></button>
-				${cluster.leader && html`<div class="master"><span>${cluster.leader}</span><${Copy} text=${cluster.leader} what="the cluster's address" /></div>`}
-				<div class="link" role="status"><span class="dot ${kind}"></span>${word}</div>
+				<div class="master"><span>${location.host}</span><${Copy} text=${location.origin} what="the cluster's address" /></div>
+				<div class="link" role="status" title=${cluster.leader && `Led by ${cluster.leader}`}><span class="dot ${kind}"></span>${word}</div>
 			</div>
 			<nav aria-label="Views">
 				${allowed.filter(v => !v.section).map(entry)}
@@ -88,6 +88,17 @@ function View({ route }) {
 	</main>`;
 }
 
+/* This view on the other masters. Who has come by a private address gets private ones. */
+function otherServers() {
+	const nodes = [...rows.nodes.values()];
+	const isInside = nodes.some(n => n.ip === location.hostname);
+	const links = nodes.filter(n => n.role === 'master')
+		.map(({ ip }) => (!isInside && nodes.find(n => n.ip === ip && n.publicIp)?.publicIp) || ip)
+		.filter(host => host !== location.hostname)
+		.map(hostname => html` <a href=${Object.assign(new URL(location.href), { hostname }).href}>${hostname}</a>`);
+	return links.length > 0 && html` Try another server:${links}`;
+}
+
 /* What is shown may be old. Another master takes over sooner than this. */
 const PATIENCE_MS = 4000;
 function Offline() {
@@ -96,7 +107,7 @@ function Offline() {
 	useEffect(() => { const timer = setTimeout(() => look(n => n + 1), PATIENCE_MS); return () => clearTimeout(timer); }, [cluster.state]);
 	if (cluster.state === 'logged out')
 		return html`<p class="offline" role="status">This page needs a login to show current data.</p>`;
-	return cluster.state === 'reconnecting' && Date.now() - cluster.lostAt >= PATIENCE_MS && html`<p class="offline" role="status">No connection to the cluster since ${when(cluster.heardAt)}. The data shown may be out of date.</p>`;
+	return cluster.state === 'reconnecting' && Date.now() - cluster.lostAt >= PATIENCE_MS && html`<p class="offline" role="status">No connection to the cluster since ${when(cluster.heardAt)}. The data shown may be out of date.${otherServers()}</p>`;
 }
 
 function App() {

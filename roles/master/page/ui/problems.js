@@ -16,15 +16,15 @@ import {
 	placeName,
 	groupOf,
 } from './live.js';
-import { Act, Words, usePoll, useCalm } from './parts.js';
+import { Act, Words, useLoad, usePoll, useCalm } from './parts.js';
 import { appActions } from './actions.js';
 import { LastLines, Away, Mend } from './reasons.js';
 import { agentAt, remediesOf, lazy } from './remedies.js';
-import { mayNotChange, plainly } from './project/model.js';
+import { loadRollbackTarget, mayNotChange, plainly } from './project/model.js';
 
 /** @typedef {{ summary: string, loses?: string, steps: { run?: string, on?: string, piped?: boolean }[] }} Remedy */
 /** @typedef {Record<'code' | 'severity' | 'kind' | 'object' | 'cause' | 'remedy', string> & { remedies?: Remedy[] }} Listed */
-/** @typedef {import('./remedies.js').Button} Button */
+/** @typedef {import('./remedies.js').Button & { undoes?: Service }} Button */
 /** @typedef {import('./project/model.js').Service} Service */
 /** @typedef {{ what?: string, to?: string, why?: unknown, buttons?: Button[] }} Shown */
 
@@ -76,7 +76,12 @@ function buttonsOf(a) {
 	if (unreachable(a)) return [{ name: 'Data', to: projectLink(project.id, 'data') }];
 	const why = mayNotChange(project);
 	return [
-		{ name: 'Roll back…', why, run: lazy('./project/deploy.js', 'Rollback', { project }) },
+		{
+			name: 'Roll back…',
+			why,
+			run: lazy('./project/deploy.js', 'Rollback', { project }),
+			undoes: a,
+		},
 		{ name: 'Logs', to: projectLink(project.id, 'logs', { service: a.service }) },
 		{ name: 'Edit', why, to: projectLink(project.id, 'files') },
 	];
@@ -115,6 +120,12 @@ const KINDS = {
 	},
 };
 
+/** Appears only if there is a release to return to. @param {Button & { undoes: Service }} props */
+function RollbackButton({ undoes: a, ...button }) {
+	const target = useLoad(() => loadRollbackTarget(groupOf(a.id)), [a.version, !a.deployment]);
+	return target.value ? html`<${Act} ...${button} />` : null;
+}
+
 /** @param {Listed} p */
 function item(p) {
 	const { what = p.object, to, why, buttons = remediesOf(p) } = KINDS[p.kind]?.(p) ?? {};
@@ -122,7 +133,7 @@ function item(p) {
 		<span class="dot ${DOTS[p.severity]}"></span>
 		<div>${to ? html`<a href=${to}><b>${what}</b></a>` : html`<b>${what}</b>`}
 			<div>${why ?? html`<${Words} text="${capital(plainly(p.cause))}." />`}</div></div>
-		<span class="remedies">${buttons.map((b) => html`<${Act} ...${b} label="${b.name}: ${what}">${b.name}<//>`)}</span></li>`;
+		<span class="remedies">${buttons.map((b) => html`<${b.undoes ? RollbackButton : Act} ...${b} label="${b.name}: ${what}">${b.name}<//>`)}</span></li>`;
 }
 
 /** @returns {Listed[] | undefined} */

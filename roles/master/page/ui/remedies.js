@@ -54,18 +54,18 @@ const COMMANDS = [
 	['volume takeover --yes * *',       'Take over on $2',    (volume, node) => operate({ type: 'TAKEOVER', volume, node })],
 ];
 
-/** @type {(name: string) => Button} */
-const schedule = (name) => ({
+/** @type {(name: string, props?: object) => Button} */
+const schedule = (name, props) => ({
 	name,
 	why: mayNotDo('administer the cluster'),
-	run: lazy('./views/backups.js', 'Schedule'),
+	run: lazy('./views/backups.js', 'Schedule', props),
 });
 
 /** Problems whose remedy needs the user's choice. @type {[RegExp, (p: Listed) => Button][]} */
 const FORMS = [
 	[/^backup-none$/, () => schedule('Schedule backups…')],
 	[/^backup-beside$/, () => schedule('Add a copy off site…')],
-	[/^(backup-store-gone|log-behind)$/, () => schedule('Choose another store…')],
+	[/^(backup-store-gone|log-behind)$/, () => schedule('Choose another store…', { another: true })],
 	[
 		/^(node-old|node-lacks-tls|upgrade-stopped)$/,
 		() => ({ name: 'Upgrade…', run: lazy('./views/machines.js', 'Upgrade') }),

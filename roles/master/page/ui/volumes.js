@@ -18,12 +18,14 @@ import { get, call } from './api.js';
  * @property {number} backup_us
  * @property {number} removed_us
  * @property {boolean} [backup_beside]
+ * @property {boolean} [backup_away]
+ * @property {boolean} [backup_former]
  * @property {string} [protection]
  * @property {boolean} [failover]
  * @property {string} [standby_of]
  * @property {Replica[]} [replicas]
  */
-/** @typedef {{ kind: string, state: string, place?: string, behind_us?: number, why?: string }} Replica */
+/** @typedef {{ kind: string, state: string, place?: string, behind_us?: number, why?: string, first?: boolean }} Replica */
 /** @typedef {{ id: string, unix_us: number, bytes: number, scheduled?: boolean, volumes?: Volume[], lacking?: string[] }} Backup */
 
 const PATH = '/dcos/v1/volumes';
@@ -59,6 +61,19 @@ export const isOriginal = (v) => !v.standby_of && v.state !== 'TRASH' && v.state
 export const isProtected = (v) => (v.protection ?? 'NONE') !== 'NONE';
 /** @param {Replica} copy */
 export const keepsUp = (copy) => ['IN_SYNC', 'FOLLOWING', 'IDLE'].includes(copy.state);
+/** A first copy passes through troubled states, such as a standby that has yet to start. @param {Replica} copy */
+export const isBeingSetUp = (copy) => Boolean(copy.first) && !keepsUp(copy);
+
+/** @type {Record<string, string>} */
+const LAGS = { STANDBY: 'copy behind', LOG: 'log not saved', OFF_SITE: 'log not off site' };
+
+/** Why a restore would not find the last backup after the loss of the volume's server. @param {Volume} v */
+export function backupFlaw(v) {
+	if (!v.backup_us) return 'no backup';
+	if (v.backup_former) return 'no backup in the new store';
+	if (v.backup_away) return 'backup unreachable';
+	return v.backup_beside ? 'backup on the same server' : '';
+}
 
 /** What the loss of its server would do to a volume. @returns {string[]} colour and words @param {Volume} v */
 export function safetyOf(v) {
@@ -66,11 +81,13 @@ export function safetyOf(v) {
 	if (v.state === 'UNREACHABLE') return ['bad', 'data unreachable'];
 	if (v.state === 'MISSING') return ['bad', 'data missing'];
 	if (v.full) return ['bad', 'volume full'];
-	if (copies.some((c) => c.state !== 'STARTING' && !keepsUp(c))) return ['wait', 'copy behind'];
+	const late = copies.find((c) => c.state !== 'STARTING' && !c.first && !keepsUp(c));
+	if (late) return ['wait', LAGS[late.kind]];
 	if (!copies.every(keepsUp)) return ['busy', 'making a copy'];
-	if (copies.some((c) => c.place?.split(':')[0] !== v.node)) return ['good', 'protected'];
-	if (!v.backup_us) return ['wait', 'no backup'];
-	if (v.backup_beside) return ['wait', 'backup on the same server'];
+	/* A log is of no use without the backup that it continues. */
+	const useful = copies.filter((c) => c.kind === 'STANDBY' || !v.backup_away);
+	if (useful.some((c) => c.place?.split(':')[0] !== v.node)) return ['good', 'protected'];
+	if (backupFlaw(v)) return ['wait', backupFlaw(v)];
 	const at = v.backup_us / 1000;
 	return [Date.now() - at > BACKUP_OLD_MS ? 'wait' : 'good', `backed up ${ago(at)} ago`];
 }

@@ -4,7 +4,7 @@ import { html, useState } from '../lib.js';
 import { call } from '../api.js';
 import { Ask, Loaded, Problem, Words, openDialog, refresh, toast, useLoad } from '../parts.js';
 import { Check } from '../form.js';
-import { COMPOSE, addressOf } from './model.js';
+import { COMPOSE, addressOf, loadRollbackTarget } from './model.js';
 
 /** @typedef {{ level: string, message: string, file?: string, line?: number }} Note */
 /** @typedef {{ id: string, service: string, change: keyof typeof VERBS, fields: { key: string }[] }} Change */
@@ -73,10 +73,14 @@ export function Review({ id, plan, request, done, children, close }) {
 		<//>`;
 }
 
-/** Without a number, to the previous good release. @param {{ project: import('./model.js').Named, number?: number, yes?: string, close: () => void }} props */
+/** Without a number, to the last good release that differs. @param {{ project: import('./model.js').Named, number?: number, yes?: string, close: () => void }} props */
 export function Rollback({ project, number = 0, yes = 'Roll back', close }) {
-	const request = { ...addressOf(project), restore: number, force: true };
-	const planned = useLoad(() => dryRun(request));
+	const request = { ...addressOf(project), force: true };
+	const planned = useLoad(async () => {
+		const target = number || (await loadRollbackTarget(project.id));
+		if (!target) throw new Error('There is no earlier good release.');
+		return dryRun({ ...request, restore: target });
+	});
 	const restore = planned.value?.restores ?? number;
 	return html`
 		<${Ask} title="Return ${project.id.slice(1)} to ${restore ? `release ${restore}` : 'an earlier release'}?" yes=${yes} close=${close}

@@ -17,6 +17,10 @@ import { addressOf, mayNotChange, siteLink } from './model.js';
 
 const POLL_MS = 3000;
 
+export const HttpsOff =
+	() => html`<div class="hint between"><span>Automatic HTTPS is off, so no certificate is ordered.</span>
+		<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(SettingsDialog, { done: refresh })}>Turn it on…<//></div>`;
+
 /** The list of `up --domain` that is in effect. @type {(project: Project, s: Service) => string[]} */
 const givenTo = (project, s) => project.current?.services?.[s.service]?.domains ?? [];
 
@@ -112,11 +116,9 @@ export default function Domains({ project }) {
 				html`<${Menu} label="Actions for ${r.host}" items=${() => actionsOf(project, r)} />`,
 		},
 	];
-	const off = html`<div class="hint between"><span>Automatic HTTPS is off, so no certificate is ordered.</span>
-		<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(SettingsDialog, { done: refresh })}>Turn it on…<//></div>`;
 	return html`<${Section} title="Domains" note="The names at which visitors reach the project."
 			actions=${html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Add, { project })}>Add a domain…<//>`}>
-		${enabled === false && rows.length > 0 && off}
+		${enabled === false && rows.length > 0 && html`<${HttpsOff} />`}
 		${rows.map((r) => r.certificate?.failure && failure(r.certificate))}
 		<${Table} label="Domains" columns=${columns} rows=${rows} empty=${{ icon: 'link', title: 'No domains yet' }} none="Add a domain to put a service on the web." /><//>`;
 }

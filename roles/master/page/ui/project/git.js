@@ -16,6 +16,7 @@ import {
 	refresh,
 	toast,
 } from '../parts.js';
+import { mayNotDo } from '../access.js';
 import { Choice, Field, FileField, useFields } from '../form.js';
 import { GIT, mayNotChange, plainly, wordsOf } from './model.js';
 
@@ -24,7 +25,7 @@ import { GIT, mayNotChange, plainly, wordsOf } from './model.js';
  * @typedef {object} Git
  * @property {string} [branch]
  * @property {string[]} [files]
- * @property {{ url: string, forge?: string, authority?: string, hasToken?: boolean }} [repository]
+ * @property {{ url: string, forge?: string, authority?: string, hasToken?: boolean, allow?: string[] }} [repository]
  * @property {{ domain: string, of?: string, days?: number, max?: number, inherit?: string[], variables?: Record<string, string> }} [previews]
  * @property {{ path: string, secret: string }} [webhook]
  * @property {string} [checked]
@@ -84,6 +85,31 @@ export function Connect({ project: { id, git }, close }) {
 		<${RepositoryFields} bind=${bind} hasToken=${git?.repository?.hasToken} /><//>`;
 }
 
+/** A commit can write the reason, so only rights on the servers are offered, and by their name. @param {Props & { reason?: string }} props */
+function Allow({ project: { id, git }, reason = '' }) {
+	const [, right] = /Missing permission: (dcos:host:[\w:/.-]+) /.exec(reason) ?? [];
+	if (!right || !git?.repository) return null;
+	const [, port] = /^dcos:host:port:(\d+)$/.exec(right) ?? [];
+	const name = `Allow ${port ? `port ${port}` : right}`;
+	const effect = port
+		? `publish port ${port} on every server`
+		: 'reach beyond the project, and perhaps control its servers';
+	const allow = [...new Set([...(git.repository.allow ?? []), right])];
+	const question = {
+		title: `${name}?`,
+		text: `With the permission ${right}, whoever can commit to ${git.repository.url} can ${effect}. The newest commit is then deployed again.`,
+		yes: 'Allow and deploy',
+		danger: !port,
+		run: () => saveGit(id, { repository: { allow } }),
+	};
+	return html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(Ask, question)}>${name}…<//>`;
+}
+
+/** How a change reaches a project that follows a repository. @param {import('./model.js').DialogProps} props */
+export const DeployCommit = ({ project: { id, git }, close }) => html`
+	<${Ask} title="Deploy a change" yes="Check now" close=${close} run=${() => checkNow(id)}
+		text="Push a commit to ${git?.branch ?? 'the default branch'} of ${git?.repository?.url}. The cluster finds and deploys it by itself, or at once if you check now." />`;
+
 /** What happens to the newest commit before it becomes a release. @param {Props} props */
 export function GitNews({ project }) {
 	const { id, git, releases } = project;
@@ -101,7 +127,11 @@ export function GitNews({ project }) {
 			html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Connect, { project })}>Correct it…<//>`,
 		);
 	if (last?.state === 'failed' && !releases.some((r) => commit && r.commit?.startsWith(commit)))
-		return failure(`Commit ${commit} was not deployed`, last.reason, builds);
+		return failure(
+			`Commit ${commit} was not deployed`,
+			last.reason,
+			html`<${Allow} project=${project} reason=${last.reason} />${builds}`,
+		);
 	if (last ? last.state !== 'deploying' : !git?.checking) return null;
 	return html`<div class="card pad deployment" role="status">
 		<div class="between"><span><b>${last ? `Preparing commit ${commit}` : 'Reading the repository'}</b> <span class="quiet">${last?.message}</span></span>${builds}</div>
@@ -129,6 +159,7 @@ export function Repository({ project }) {
 	const facts = [
 		['Repository', git.repository.url],
 		['Branch', git.branch ?? 'The default branch'],
+		['Further permissions', git.repository.allow?.join(', ')],
 		[
 			'Last checked',
 			git.checking

@@ -4,10 +4,19 @@ import { html, useLayoutEffect, useMemo, useRef, byText, count, when } from '../
 import { get } from '../api.js';
 import { amend } from '../router.js';
 import { rows, nodeName } from '../live.js';
-import { Filter, Problem, useCalm, usePoll } from '../parts.js';
+import {
+	Filter,
+	Loaded,
+	PageDialog,
+	Problem,
+	openDialog,
+	useCalm,
+	useLoad,
+	usePoll,
+} from '../parts.js';
 import { coloured, rank } from '../log.js';
 
-/** @typedef {{ time: string, message: string, task?: string }} Line a line without a task marks a release */
+/** @typedef {{ time: string, message: string, task?: string, server?: string, file?: string, offset?: number, approximate?: boolean, cut?: boolean }} Line a line without a task marks a release */
 /** @typedef {{ lines: Line[], more: boolean, silent: string[] }} Found */
 
 const LINES = 1000;
@@ -27,14 +36,26 @@ const SPANS = [
 	['1d', 'Last day'],
 	['7d', 'Last week'],
 ];
-const clock = new Intl.DateTimeFormat(undefined, {
+const AROUND = 50; /* lines on each side of a hit */
+const AROUND_SEARCHED = 10000;
+/* An approximate time moves by up to a minute. A busy log needs a shorter span. */
+const AROUND_SPANS_MS = [120000, 5000, 0];
+/** @type {Intl.DateTimeFormatOptions} */
+const MINUTE = {
 	month: 'short',
 	day: '2-digit',
 	hour: '2-digit',
 	minute: '2-digit',
-	second: '2-digit',
 	hourCycle: 'h23',
-});
+};
+const roughClock = new Intl.DateTimeFormat(undefined, MINUTE);
+const clock = new Intl.DateTimeFormat(undefined, { ...MINUTE, second: '2-digit' });
+
+/** The spaces stand for the seconds, so that the columns stay. @param {Line} line */
+const timeOf = ({ time, approximate }) =>
+	approximate
+		? html`<time title="Approximate: the line has no time of its own">${roughClock.format(new Date(time))}${'\u00a0'.repeat(3)}</time>`
+		: html`<time>${clock.format(new Date(time))}</time>`;
 
 /** A user who may not list the nodes finds them in Mesos' state. @returns {Promise<{ id: string, hostname: string }[]>} */
 async function servers() {
@@ -46,6 +67,12 @@ async function servers() {
 /** @type {(a: Line, b: Line) => number} */
 const byTime = (a, b) => Date.parse(a.time) - Date.parse(b.time);
 
+/** @type {(server: string, query: string) => Promise<{ lines: Line[], more: boolean }>} */
+const searchOn = (server, query) =>
+	get(`/system/v1/agent/${encodeURIComponent(server)}/logs/v2/search/tasks?${query}`, {
+		signal: AbortSignal.timeout(PATIENCE_MS),
+	});
+
 /** @type {(query: string) => Promise<Found>} */
 async function search(query) {
 	const left = await servers();
@@ -54,9 +81,8 @@ async function search(query) {
 	async function askNext() {
 		for (let server; (server = left.shift());)
 			try {
-				const path = `/system/v1/agent/${encodeURIComponent(server.id)}/logs/v2/search/tasks?${query}`;
-				const { lines, more } = await get(path, { signal: AbortSignal.timeout(PATIENCE_MS) });
-				found.lines.push(...lines);
+				const { lines, more } = await searchOn(server.id, query);
+				found.lines.push(...lines.map((line) => ({ ...line, server: server.id })));
 				found.more ||= more;
 			} catch (/** @type {any} */ error) {
 				if ([400, 403].includes(error.status)) throw error;
@@ -72,25 +98,55 @@ async function search(query) {
 	};
 }
 
+/** A hit between its neighbours in the same file. @type {(hit: Line) => Promise<{ lines: Line[], own: Line }>} */
+async function linesAround({ server = '', task = '', time, file, offset, message }) {
+	for (const span of AROUND_SPANS_MS) {
+		const until = new Date(Date.parse(time) + span).toISOString();
+		const query = new URLSearchParams({ name: task, until, limit: String(AROUND_SEARCHED) });
+		const all = (await searchOn(server, String(query))).lines.filter((l) => l.file === file);
+		/* Of a very long line, each search returns another part. */
+		const at = all.findLastIndex((l) => l.offset === offset && (l.cut || l.message === message));
+		if (at >= 0)
+			return { lines: all.slice(Math.max(0, at - AROUND), at + AROUND + 1), own: all[at] };
+	}
+	throw new Error(
+		'The line was not found again: its log was rotated, or has too many lines of that time.',
+	);
+}
+
+/** @param {{ hit: Line, close: () => void }} props */
+function Around({ hit, close }) {
+	const found = useLoad(() => linesAround(hit));
+	const box = useRef();
+	useLayoutEffect(() => {
+		box.current?.querySelector('.marker').scrollIntoView({ block: 'center' });
+	}, [found.value]);
+	/** @param {Line} line */
+	const row = (line) => html`<p class=${line === found.value.own ? 'marker' : ''}>
+		${timeOf(line)} <span>${coloured(line.message.slice(0, LINE_CHARS))}</span></p>`;
+	return html`<${PageDialog} wide title="Surrounding lines" onClose=${close}>
+		<${Loaded} from=${found}>${() => html`<div class="lines dated around" ref=${box} tabindex="0" role="log" aria-label=${hit.file}>${found.value.lines.map(row)}</div>`}<//>
+		<div class="buttons"><button class="primary" autofocus onClick=${close}>Done</button></div><//>`;
+}
+
 /** "shop_web.UUID", and "shop_report_RUN.UUID" of a schedule. @type {(project: string, task: string) => string} */
 function serviceOf(project, task) {
 	const [name] = task.slice(project.length).split(/[._]/);
 	return rows.apps.get(`${project}/${name}`)?.service ?? name;
 }
 
-/** @param {{ project: import('./model.js').Project, lines: Line[], until: string }} props */
-function Lines({ project, lines, until }) {
+/** @param {{ project: import('./model.js').Project, lines: Line[], until: string, filtered: boolean }} props */
+function Lines({ project, lines, until, filtered }) {
 	const marks = project.releases
 		.filter((r) => r.created > lines[0].time && (!until || r.created < until))
 		.map((r) => ({ time: r.created, message: `Release ${r.number} began` }));
 	/** @param {Line} line */
-	const row = ({
-		time,
-		task,
-		message,
-	}) => html`<p class=${task ? ['', 'warned', 'grave'][rank(message)] : 'marker'}>
-		<time>${clock.format(new Date(time))}</time> <b>${task && serviceOf(project.id, task)}</b> <span>${coloured(message.slice(0, LINE_CHARS))}</span></p>`;
-	return useMemo(() => [...lines, ...marks].sort(byTime).map(row), [lines, marks.length]);
+	const row = (
+		line,
+	) => html`<p class=${line.task ? ['', 'warned', 'grave'][rank(line.message)] : 'marker'}>
+		${timeOf(line)} <b>${line.task && serviceOf(project.id, line.task)}</b> <span>${coloured(line.message.slice(0, LINE_CHARS))}</span>
+		${filtered && line.task && html`<button onClick=${() => openDialog(Around, { hit: line })}>Surrounding lines</button>`}</p>`;
+	return useMemo(() => [...lines, ...marks].sort(byTime).map(row), [lines, marks.length, filtered]);
 }
 
 /** @param {import('./model.js').TabProps} props */
@@ -140,7 +196,7 @@ export default function Logs({ project, query }) {
 				${value?.more && html`<button onClick=${() => amend({ until: value.lines[0].time })}>Older</button>`}
 				${until && html`<button onClick=${() => amend({ until: '' })}>Newest</button>`}</div>
 			<div class="lines dated" ref=${box} tabindex="0" role="log" aria-live="off" aria-label="Log of ${project.name}" onScroll=${scrolled}>
-				${value?.lines[0] ? html`<${Lines} project=${project} lines=${value.lines} until=${until} />` : !error && html`<p class="quiet">${value ? none : 'Loading…'}</p>`}
+				${value?.lines[0] ? html`<${Lines} project=${project} lines=${value.lines} until=${until} filtered=${Boolean(find || level)} />` : !error && html`<p class="quiet">${value ? none : 'Loading…'}</p>`}
 			</div>
 		</div>`;
 }

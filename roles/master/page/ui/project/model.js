@@ -21,6 +21,7 @@ import { isOriginal, isProtected, listVolumes, safetyOf } from '../volumes.js';
  * @property {string} [reason]
  * @property {string} [progress]
  * @property {number} [restores]
+ * @property {boolean} [changed]
  * @property {boolean} [current]
  * @property {boolean} [restorable]
  * @property {Record<string, { image?: string, digest?: string, domains?: string[], sites?: string[] }>} [services]
@@ -52,6 +53,30 @@ export const mayNotChange = ({ id }) => mayNot('update', 'service', id);
 export const isPending = (release) => ['waiting', 'deploying'].includes(release?.state ?? '');
 /** @param {Release} [release] */
 export const hasFailed = (release) => ['failed', 'rolled-back'].includes(release?.state ?? '');
+
+/**
+ * The number of the last good release that differs from what runs. The API's own choice is meant
+ * for scripts, and stays at a release that runs again after a failure.
+ * @type {(releases: Release[]) => number | undefined}
+ */
+export function rollbackTarget(releases) {
+	const goodBefore = (end = Infinity) =>
+		releases.findLast((r) => r.number < end && r.restorable && r.state === 'succeeded')?.number;
+	/** @param {Release} r */
+	const isUndone = (r) => r.state === 'rolled-back' || (r.state === 'failed' && !r.restorable);
+	const lasting = releases.filter((r) => !isUndone(r));
+	if (lasting.at(-1)?.state !== 'succeeded') return goodBefore();
+	/** The release that first brought the services of this one. @type {(number: number) => number} */
+	function originOf(number) {
+		const origin = lasting.findLast((r) => r.number <= number && r.changed);
+		return origin?.restores ? originOf(origin.restores) : (origin?.number ?? number);
+	}
+	return goodBefore(originOf(goodBefore() ?? 0));
+}
+
+/** @type {(id: string) => Promise<number | undefined>} */
+export const loadRollbackTarget = async (id) =>
+	rollbackTarget((await getIfAny(`${COMPOSE}/projects${encodeURI(id)}`))?.releases ?? []);
 
 /** @type {(id: string) => Service[]} */
 export const servicesOf = (id) =>

@@ -4,9 +4,10 @@ import { html } from '../lib.js';
 import { call } from '../api.js';
 import { go } from '../router.js';
 import { ownGroup } from '../access.js';
-import { Page, Section, Problem, Waiting, useChange } from '../parts.js';
+import { Page, Section, Problem, Waiting, useChange, useLoad } from '../parts.js';
 import { Field, FileField, useFields } from '../form.js';
 import { parseEnv } from '../envfile.js';
+import { HttpsOff } from './domains.js';
 import { RepositoryFields, saveGit, settingsOf } from './git.js';
 import { COMPOSE, GIT, NAME_RULE, addressOf, getIfAny, servicesOf, wordsOf } from './model.js';
 import { Starts } from './starts.js';
@@ -51,9 +52,11 @@ const FORMS = {
 
 /** @param {{ parts: string[] }} props */
 export default function NewProject({ parts: [, from] }) {
+	const https = useLoad(() => getIfAny('/dcos/v1/domains')).value;
 	const path = [['Projects', '#/projects']];
 	if (!Object.hasOwn(FORMS, from))
 		return html`<${Page} title="New project" path=${path}><${Section} title="Start from"><${Starts} /><//><//>`;
 	const [title, Form] = FORMS[from];
-	return html`<${Page} title=${title} path=${[...path, ['New project', '#/new']]}><div class="card pad edit"><${Form} /></div><//>`;
+	return html`<${Page} title=${title} path=${[...path, ['New project', '#/new']]}><div class="card pad edit">
+		${https?.enabled === false && html`<${HttpsOff} />`}<${Form} /></div><//>`;
 }

@@ -21,7 +21,7 @@ import {
 } from '../parts.js';
 import { LastLines } from '../reasons.js';
 import { Rollback } from './deploy.js';
-import { GitNews } from './git.js';
+import { DeployCommit, GitNews } from './git.js';
 import {
 	COMPOSE,
 	GIT,
@@ -33,6 +33,7 @@ import {
 	hasFailed,
 	mayNotChange,
 	plainly,
+	rollbackTarget,
 } from './model.js';
 
 /** @typedef {import('./model.js').Project} Project */
@@ -100,11 +101,14 @@ function Known({ project, tab, ...rest }) {
 		projectLink(id, t.path),
 		t === shown,
 	]);
-	const earlier = releases.some((r) => r !== newest && r.restorable && r.state === 'succeeded');
+	const earlier = rollbackTarget(releases);
+	const change = project.git?.repository
+		? { run: () => openDialog(DeployCommit, { project }) }
+		: { to: projectLink(id, 'files') };
 	const note = html`<div class="addresses"><${State} of=${stateOf(services, newest)} />${addressesOf(services).slice(0, ADDRESSES_SHOWN)}</div>`;
 	const actions = html`
 		<${Act} why=${why || (!earlier && 'There is no earlier good release.')} run=${() => openDialog(Rollback, { project })}>Roll back…<//>
-		${!shown.deploys && html`<${Act} primary why=${why} to=${projectLink(id, 'files')}>Deploy a change<//>`}`;
+		${!shown.deploys && html`<${Act} primary why=${why} ...${change}>Deploy a change<//>`}`;
 	const content =
 		shown.secret && why
 			? html`<${Empty} icon="secrets" title="No permission">${why}<//>`

@@ -22,6 +22,7 @@ import {
 } from '../parts.js';
 import { mayNotDo } from '../access.js';
 import { Check, Choice, Field, randomPassword, useFields } from '../form.js';
+import { agentAt } from '../remedies.js';
 import { Table } from '../table.js';
 import { parseEnv } from '../envfile.js';
 import { isOriginal, listBackups, listVolumes, operate, safetyOf } from '../volumes.js';
@@ -46,22 +47,26 @@ function serversFor(volumes) {
 		.map((n) => [n.ip, nodeName(n)]);
 }
 
-/** @param {{ schedule?: Plan, servers: string[][], close: () => void }} props */
-function Settings({ schedule, servers, close }) {
-	const [, node = servers[0]?.[0], directory] =
-		/^(?:([^/]+):)?(.*)$/.exec((schedule ?? FIRST).store) ?? [];
+/** @param {{ schedule?: Plan, servers: string[][], another?: boolean, close: () => void }} props */
+function Settings({ schedule, servers, another, close }) {
+	const [, place, directory] = /^(?:([^/]+):)?(.*)$/.exec((schedule ?? FIRST).store) ?? [];
+	const node = place ? (agentAt(place)?.ip ?? place) : servers[0]?.[0];
+	const isUp = servers.some(([ip]) => ip === node);
+	const [other = node] = servers.find(([ip]) => ip !== node) ?? [];
 	const [typed, bind] = useFields({
 		...FIRST,
 		...schedule,
-		node,
+		node: another ? other : node,
 		directory,
-		now: !schedule,
 		passphrase: schedule ? '' : randomPassword(),
 	});
+	const store = `${typed.node}:${typed.directory.trim()}`;
+	const now =
+		typed.now ?? (!schedule || store !== `${node}:${directory}`); /* a new store is empty */
 	async function run() {
 		await operate({
 			type: 'BACKUP_SCHEDULE',
-			store: `${typed.node}:${typed.directory.trim()}`,
+			store,
 			cron: typed.cron,
 			keep: Number(typed.keep),
 			passphrase: typed.passphrase || undefined,
@@ -69,7 +74,7 @@ function Settings({ schedule, servers, close }) {
 			restic_env: parseEnv(typed.credentials).map((pair) => pair.join('=')),
 		});
 		try {
-			toast(typed.now ? await operate({ type: 'BACKUP_CREATE' }) : 'Backups are scheduled');
+			toast(now ? await operate({ type: 'BACKUP_CREATE' }) : 'Backups are scheduled');
 		} finally {
 			refresh();
 		}
@@ -79,7 +84,7 @@ function Settings({ schedule, servers, close }) {
 	return html`
 		<${Ask} title="Schedule backups" yes="Save" close=${close} fields run=${run}>
 			<div class="pair">
-				<${Choice} label="Server" required ...${bind('node')} options=${servers.some(([ip]) => ip === node) ? servers : [[node], ...servers]} />
+				<${Choice} label="Server" required ...${bind('node')} options=${isUp || !node ? servers : [...servers, [node, `${placeName(node)} (not available)`]]} />
 				<${Field} label="Directory" ...${bind('directory')} required /></div>
 			<div class="pair">
 				<${Field} label="When (cron, UTC)" ...${bind('cron')} required class="mono" />
@@ -90,15 +95,15 @@ function Settings({ schedule, servers, close }) {
 			<${Field} label="Passphrase" ...${bind('passphrase')} required=${!schedule} autocomplete="off" class="mono"
 				spellcheck=${false} placeholder=${schedule && 'Unchanged'} hint="Without it, variables and the copy off site cannot be restored." />
 			${typed.passphrase && html`<${Check} label="I keep the passphrase outside the cluster" required ...${bind('kept')} />`}
-			<${Check} label="Also back up now" ...${bind('now')} />
+			<${Check} label="Also back up now" ...${bind('now')} value=${now} />
 		<//>`;
 }
 
-/** @param {{ close: () => void }} props */
-export function Schedule({ close }) {
+/** `another`: the store is to leave its server. @param {{ another?: boolean, close: () => void }} props */
+export function Schedule({ another, close }) {
 	const { value, error } = useLoad(() => Promise.all([overview(), listVolumes()]));
 	if (value)
-		return html`<${Settings} schedule=${value[0].schedule} servers=${serversFor(value[1])} close=${close} />`;
+		return html`<${Settings} schedule=${value[0].schedule} servers=${serversFor(value[1])} another=${another} close=${close} />`;
 	return (
 		error &&
 		html`<${Tell} title="Schedule backups" close=${close}><p class="problem">${error.message}</p><//>`
@@ -118,8 +123,8 @@ const troubleOf = ({ schedule, status }) => html`
 	${schedule?.paused && html`<p class="hint">Backups are paused until you save their schedule again.</p>`}
 	${status.error && html`<p class="problem">The last backup failed: ${status.error}</p>`}`;
 
-/** The schedule in one line, for administrators. */
-export function BackupLine() {
+/** The schedule in one line, for administrators. @param {{ offersNow?: boolean }} props */
+export function BackupLine({ offersNow }) {
 	const { value } = useLoad(() => !mayNotDo('administer the cluster') && overview());
 	if (!value) return null;
 	const { schedule, next_us: next } = value;
@@ -127,7 +132,8 @@ export function BackupLine() {
 		? `Backups go to ${placeName(schedule.store)}.`
 		: 'No backups are scheduled.';
 	return html`<p class="between"><span class="quiet">${text} ${next > 0 && `Next: ${when(next / 1000)}.`}</span>
-		<${Act} run=${() => openDialog(Schedule)}>Schedule backups…<//></p>${troubleOf(value)}`;
+		<span class="actions">${schedule && offersNow && html`<${Act} run=${backUp}>Back up now…<//>`}
+			<${Act} run=${() => openDialog(Schedule)}>Schedule backups…<//></span></p>${troubleOf(value)}`;
 }
 
 /** @param {string} backup */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Volumes with their copies and backups, and the dialogs that protect and restore them. */
-import { html, useState, ago, bytes, capital, when } from '../lib.js';
-import { rows, placeName } from '../live.js';
+import { html, useState, ago, byText, bytes, capital, when } from '../lib.js';
+import { rows, nodeName, placeName } from '../live.js';
 import {
 	Act,
 	Ask,
@@ -17,7 +17,15 @@ import {
 } from '../parts.js';
 import { mayNot, mayNotDo } from '../access.js';
 import { Check, Choice, Field, useFields } from '../form.js';
-import { finish, isProtected, keepsUp, listBackups, safetyOf } from '../volumes.js';
+import {
+	backupFlaw,
+	finish,
+	isBeingSetUp,
+	isProtected,
+	keepsUp,
+	listBackups,
+	safetyOf,
+} from '../volumes.js';
 
 /** @typedef {import('../volumes.js').Volume} Volume */
 /** @typedef {{ volume: Volume, close: () => void }} Props */
@@ -64,6 +72,19 @@ function Protect({ volume, close }) {
 	const [{ failover }, bind] = useFields({ failover: Boolean(volume.failover) });
 	return html`<${Planned} title="Protect ${volume.name}?" yes="Protect" close=${close} operation=${{ type: 'PROTECT', volume: volume.id, failover: failover || undefined }}>
 		<${Check} label="For data other than PostgreSQL: let the copy take over by itself, losing the newest writes" ...${bind('failover')} /><//>`;
+}
+
+/** @param {Props} props */
+function Move({ volume, close }) {
+	const [{ node }, bind] = useFields({ node: '' });
+	const others = [...rows.nodes.values()]
+		.filter((n) => n.state === 'active' && n.id !== `agent:${volume.agent_id}`)
+		.map((n) => [n.ip, nodeName(n)])
+		.sort((a, b) => byText(a[1], b[1]));
+	return html`<${Operate} title="Move ${volume.name}" yes="Move" close=${close}
+		operation=${() => ({ type: 'MOVE', volume: volume.id, node: node || undefined })}
+		text="It is on ${placeName(volume.node)}. Its services run while it is copied, and then restart on the other server.">
+		<${Choice} label="To the server" ...${bind('node')} options=${[['', 'The one with the most room'], ...others]} /><//>`;
 }
 
 /** As a field for a date and a time has it. @param {number} ms */
@@ -113,8 +134,13 @@ export function protectionActions(volume) {
 		why: mayNotDo('administer the cluster'),
 		run: () => openDialog(Restore, { volume }),
 	};
+	const move = {
+		name: 'Move…',
+		why: why || (volume.state !== 'READY' && 'Its files cannot be read now.'),
+		run: () => openDialog(Move, { volume }),
+	};
 	if (!isProtected(volume))
-		return [{ name: 'Protect…', why, run: () => openDialog(Protect, { volume }) }, restore];
+		return [{ name: 'Protect…', why, run: () => openDialog(Protect, { volume }) }, restore, move];
 	const takeOver = {
 		title: `Let the copy of ${volume.name} take over?`,
 		yes: 'Take over',
@@ -135,6 +161,7 @@ export function protectionActions(volume) {
 			run: () => openDialog(Planned, { ...takeOver, danger: true }),
 		},
 		restore,
+		move,
 		{ name: 'Change protection…', why, run: () => openDialog(Protect, { volume }) },
 		{
 			name: 'End protection…',
@@ -147,6 +174,11 @@ export function protectionActions(volume) {
 
 /** @param {import('../volumes.js').Replica} copy */
 function copyFact(copy) {
+	if (isBeingSetUp(copy))
+		return [
+			COPIES[copy.kind],
+			html`<${State} of=${['busy', 'being set up']} /><div class="quiet">${placeName(copy.place)}</div>`,
+		];
 	const state = [keepsUp(copy) ? 'good' : 'wait', copy.state.toLowerCase().replace('_', ' ')];
 	const behind =
 		copy.state !== 'IN_SYNC' && copy.behind_us
@@ -165,9 +197,23 @@ function fateOf(v) {
 	if (copy)
 		return `${v.failover ? 'The copy takes over by itself' : 'You switch to the copy'}, without the newest writes.`;
 	if (safetyOf(v)[1] === 'protected') return 'You restore it from the log.';
-	return v.backup_us && !v.backup_beside
-		? 'You restore the last backup.'
-		: 'The data would be lost.';
+	if (!backupFlaw(v)) return 'You restore the last backup.';
+	if (!v.backup_us || v.backup_beside) return 'The data would be lost.';
+	return v.backup_away
+		? 'The data would be lost, unless the server with its backup returns.'
+		: 'Only the former store has a backup. Back up now.';
+}
+
+/** @param {Volume} v */
+function lastBackupOf(v) {
+	if (!v.backup_us) return 'Never';
+	return [
+		`${ago(v.backup_us / 1000)} ago`,
+		v.backup_former && 'in the former store',
+		v.backup_away && 'on a server that does not answer',
+	]
+		.filter(Boolean)
+		.join(', ');
 }
 
 /** @param {{ volume: Volume, name: string }} props */
@@ -177,7 +223,7 @@ export function VolumeCard({ volume: v, name }) {
 		['Server', placeName(v.node)],
 		['Size', v.used_bytes > 0 && bytes(v.used_bytes)],
 		['Used by', v.users?.map((id) => rows.apps.get(id)?.service ?? id).join(', ')],
-		['Last backup', v.backup_us ? `${ago(v.backup_us / 1000)} ago` : 'Never'],
+		['Last backup', lastBackupOf(v)],
 		...(v.replicas ?? []).map(copyFact),
 		['If its server is lost', fateOf(v)],
 	];
