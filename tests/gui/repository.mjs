@@ -67,10 +67,10 @@ task(
 		await press('Allow port 8000…');
 		await confirm('Allow and deploy');
 		const port = page.locator('.addresses').getByText('8000');
-		await port.waitFor();
+		await port.waitFor({ timeout: 300000 }); /* as for a release: it is built first */
 		await released('blog');
 		await ship('s/ports: [^ ]* //');
-		await port.waitFor({ state: 'detached' });
+		await port.waitFor({ state: 'detached', timeout: 300000 });
 		await released('blog');
 	},
 );
