@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -49,6 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (!begun && (!mkdtemp(top) || chmod(top, 0777) != 0 || atexit(finish) != 0))
 		abort();
 	begun = true;
+	(void)signal(SIGPIPE, SIG_IGN);                      /* as all callers do: a decompressing program may end early */
 	(void)snprintf(archive, sizeof(archive), "%s/archive", top);
 	(void)snprintf(dir, sizeof(dir), "%s/dir", top);
 	bool root = geteuid() == 0;
