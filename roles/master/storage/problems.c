@@ -53,7 +53,7 @@ static void add_diverged(struct problem_list *l, const volume_Volume *v)
 /* A backup beside the volume is as far out of reach as an unreachable volume. */
 static bool has_backup(const volume_Volume *v)
 {
-	return v->backup_us != 0 &&
+	return v->backup_us != 0 && !v->backup_away &&
 	       !(v->backup_beside && v->state == volume_Volume_State_UNREACHABLE);
 }
 
