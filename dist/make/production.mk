@@ -23,7 +23,12 @@ $(D)/servers/guests: | $(D)/.packages-servers
 	@$(call say,FETCH,Podman and libvirt)
 	$(Q)dist/scripts/debian-unpack $@ trixie podman runc aardvark-dns libvirt-daemon libvirt-daemon-config-network libvirt-clients
 
-test-long: $(SERVER_ROOT)
+# The seeds of test-long: three servers, and one.
+WEATHER_RUNS = $(B)/weather/8.sh $(B)/weather/21.sh
+$(WEATHER_RUNS): $(B)/weather/%.sh: dist/make/production.mk
+	$(Q)mkdir -p $(@D) && echo 'SEED=$* E2E_NAME=weather-$* E2E_CPU_SHARES=3000 exec bash tests/weather/weather.sh' > $@
+
+test-long: $(SERVER_ROOT) $(SERVER_IMAGES)
 test-faults: $(SERVER_ROOT) $(SERVER_IMAGES) $(D)/servers/postfix/index.json $(D)/servers/guests
 bench bench-published_port bench-stepping_aside: $(SERVER_IMAGES)
 test-slow: $(SERVER_IMAGES) $(D)/servers/frameworks/index.json
