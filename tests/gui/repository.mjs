@@ -175,6 +175,7 @@ task(
 		await pushWith('drafts', true);
 		await show(page, 'projects/blog/previews');
 		await row(/idea succeeded/);
+		sh('dcos compose -p blog previews off'); // a later journey loses a server, with its volumes
 	},
 );
 

@@ -133,7 +133,7 @@ function item(p) {
 		<span class="dot ${DOTS[p.severity]}"></span>
 		<div>${to ? html`<a href=${to}><b>${what}</b></a>` : html`<b>${what}</b>`}
 			<div>${why ?? html`<${Words} text="${capital(plainly(p.cause))}." />`}</div></div>
-		<span class="remedies">${buttons.map((b) => html`<${b.undoes ? RollbackButton : Act} ...${b} label="${b.name}: ${what}">${b.name}<//>`)}</span></li>`;
+		<span class="remedies">${buttons.map((/** @type {Button} */ b) => html`<${b.undoes ? RollbackButton : Act} ...${b} label="${b.name}: ${what}">${b.name}<//>`)}</span></li>`;
 }
 
 /** @returns {Listed[] | undefined} */
