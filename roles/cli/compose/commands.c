@@ -254,7 +254,7 @@ void compose_reorder_words(char **words, int count)
 	if (!cstr_eq(words[0], "compose"))
 		return;
 	bring_forward(words, count, 1);
-	if (count > 2 &&
-	    (cstr_eq(words[1], "env") || cstr_eq(words[1], "token") || cstr_eq(words[1], "builds")))
+	if (count > 2 && (cstr_eq(words[1], "env") || cstr_eq(words[1], "token") ||
+			  cstr_eq(words[1], "builds") || cstr_eq(words[1], "previews")))
 		bring_forward(words, count, 2);
 }
