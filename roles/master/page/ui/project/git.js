@@ -45,10 +45,11 @@ const FORGES = [
 /** @type {(id: string, members: object) => Promise<void>} */
 export const saveGit = (id, members) => call('PUT', `${GIT}/projects${id}`, members).then(refresh);
 
-/** Also repeats commits that have failed. @param {string} id */
-const checkNow = (id) =>
-	call('POST', `${GIT}/checks${id}?retry=true`).then(refresh, (/** @type {Error} */ e) =>
-		toast(e.message, 'bad'),
+/** With `again`, the newest commit is deployed even if it has been tried. @param {string} id */
+const checkNow = (id, again = true) =>
+	call('POST', `${GIT}/checks${id}${again ? '?retry=true' : ''}`).then(
+		refresh,
+		(/** @type {Error} */ e) => toast(e.message, 'bad'),
 	);
 
 /** What RepositoryFields has gathered, for saveGit. @param {Record<string, string | undefined>} typed */
@@ -107,7 +108,7 @@ function Allow({ project: { id, git }, reason = '' }) {
 
 /** How a change reaches a project that follows a repository. @param {import('./model.js').DialogProps} props */
 export const DeployCommit = ({ project: { id, git }, close }) => html`
-	<${Ask} title="Deploy a change" yes="Check now" close=${close} run=${() => checkNow(id)}
+	<${Ask} title="Deploy a change" yes="Check now" close=${close} run=${() => checkNow(id, false)}
 		text="Push a commit to ${git?.branch ?? 'the default branch'} of ${git?.repository?.url}. The cluster finds and deploys it by itself, or at once if you check now." />`;
 
 /** What happens to the newest commit before it becomes a release. @param {Props} props */
