@@ -271,12 +271,15 @@ journey('install a package by its form, and uninstall it', async page => {
 journey('a database is installed in one step, with a generated password', async page => {
 	await show(page, 'catalog/postgresql');
 	await press(page, 'Install');
-	await page.getByRole('dialog').getByText('secrets get postgresql/password').waitFor();
+	await page.getByRole('dialog').getByRole('button', { name: 'postgresql/password' }).click();
+	await press(page, 'Show value');
+	await page.getByLabel('Value', { exact: true }).getByText(/^\w{16,}$/).waitFor();
+	await page.keyboard.press('Escape');
 	await show(page, 'catalog/redis');
 	await page.keyboard.press('Escape');
 	await page.getByLabel('Password secret').fill('redis/password');
 	await press(page, 'Install');
-	await page.getByRole('dialog').getByText('secrets get redis/password').waitFor();
+	await page.getByRole('dialog').getByRole('button', { name: 'redis/password' }).waitFor();
 	for (const name of ['postgresql', 'redis']) {
 		dcos('security', 'secrets', 'delete', name + '/password');
 		dcos('package', 'uninstall', '--yes', '--wait', name);

@@ -174,6 +174,52 @@ task('a change ships, shows its difference, and is rolled back', 'projects/shop'
 	assert.match(dcos('marathon', 'app', 'show', '/shop/web'), /version 1/);
 });
 
+task(
+	'Ctrl-K finds each task by the words that people use',
+	'projects',
+	async ({ page, look, see }) => {
+		for (const [words, title] of [
+			['rollback', /^Return shop to/],
+			['new cron shop', 'Add a schedule'],
+			['add domain', 'Add a domain'],
+			['staging', 'Copy shop'],
+			['ci token', 'New deploy token'],
+			['dump db', /dump/],
+			['take down', 'Take shop down?'],
+			['invite', 'Add a colleague'],
+			['backup now', 'Back up the cluster now?'],
+			['new alert', /receiver/],
+			['add server', 'Add a server'],
+			['upgrade', 'Upgrade the cluster'],
+			['psql db'],
+		]) {
+			await page.keyboard.press('Control+k');
+			await page.getByRole('combobox', { name: 'A page' }).fill(words);
+			if (words === 'dump db') await look('search');
+			await page.keyboard.press('Enter');
+			if (!title) break;
+			await page.getByRole('dialog', { name: title }).waitFor();
+			await page.keyboard.press('Escape');
+		}
+		await see(/^connected$/);
+	},
+);
+
+task(
+	'a plan has a button in place of a command',
+	'projects/shop/data',
+	async ({ page, press, look }) => {
+		await press('Protect…');
+		const plan = page.locator('.planned');
+		assert.doesNotMatch(await plan.innerText(), /dcos /);
+		await look('protect-without-backups');
+		await press('“Schedule backups…”');
+		await page.getByRole('dialog', { name: 'Schedule backups' }).waitFor();
+		await page.keyboard.press('Escape');
+		assert.ok(await plan.isVisible());
+	},
+);
+
 task('a broken change says why', 'projects/shop/files', async (hands) => {
 	const { page, look, see, released } = hands;
 	await ship(hands, 'exec httpd -f', 'cat /typo');
@@ -249,7 +295,7 @@ task(
 		await look('logs');
 		await fill({ 'Search the logs': 'of Pins' });
 		await see(/^1 line$/);
-		assert.match(await page.getByRole('log').innerText(), /web\s+version 1 of Pins/);
+		assert.match(await page.getByRole('log').innerText(), /release 1\s+web\s+version 1 of Pins/);
 		assert.match(await page.locator('.dated time').first().innerText(), /\s\d\d:\d\d\s*$/);
 		await look('logs-hit');
 		await press('Surrounding lines');
@@ -458,6 +504,10 @@ task(
 			assert.equal(answer.status(), 403);
 			assert.match(await answer.text(), /was not set up by/);
 		}
+		await page
+			.getByRole('cell', { name: /dcoscli.version=(.*)/.exec(dcos('--version'))[1] })
+			.first()
+			.waitFor();
 		await look('servers');
 		await press('Add a server…');
 		await see(/ssh -t root@192.168.65.\d+ dcos-node install token agent/);

@@ -62,7 +62,7 @@ task(
 		}
 		assert.ok(await page.getByRole('button', { name: 'Roll back…' }).isDisabled());
 		await ship('s/expose:/ports: ["8000:80"], &/');
-		await see(/users grant \S+ dcos:host:port:8000 full/);
+		await see(/Missing permission: dcos:host:port:8000 full\.$/);
 		await look('repository-refused');
 		await press('Allow port 8000…');
 		await confirm('Allow and deploy');
@@ -76,16 +76,42 @@ task(
 );
 
 task(
-	'a schedule runs the built image',
+	'a schedule runs the built image, and lasts once its lines are committed',
 	'projects/blog/schedules',
-	async ({ press, fill, confirm, released, choose, see }) => {
+	async ({ page, look, press, fill, field, follow, confirm, released, choose, see, row }) => {
 		await press('Add a schedule…');
 		await fill({ Command: 'echo "page $(cat /page)"' });
-		await confirm('Add and deploy');
+		await see('The source of blog is https://192.168.65.1:3000/team/shop');
+		await look('schedule-git');
+		await press('Show the lines');
+		const lines = await page.locator('dialog pre').textContent();
+		await confirm('Done');
+		await press('Add a schedule…');
+		await fill({ Command: 'echo "page $(cat /page)"' });
+		await field('Also deploy it now, until the next commit').check();
+		await press('Add and deploy');
+		await see('A commit without these lines removes the schedule.');
+		await confirm('Done');
 		await released('blog');
 		await choose('Actions for nightly', 'Run now');
 		await choose('Actions for nightly', 'Logs');
 		await see('page one');
+		await follow(/^Files$/);
+		await see('An edit here lasts only until the next commit.');
+		await look('files-git');
+		await press('Lines to commit…');
+		await see(/^\+ +nightly:/);
+		await look('lines-to-commit');
+		await confirm('Done');
+		sh('printf %s "$ADDED" | sed -i "/^services:/r /dev/stdin" compose.yaml', { ADDED: lines });
+		commit('one');
+		push('main');
+		await follow('Overview');
+		await press('Deploy a change');
+		await confirm('Check now');
+		await page.getByText('Not in the repository').waitFor({ state: 'detached', timeout: 300000 });
+		await released('blog');
+		await row(/nightly/);
 	},
 );
 
@@ -184,6 +210,8 @@ task(
 	'projects/blog/data',
 	async ({ look, press, confirm, see, choose }) => {
 		await press('Protect…');
+		await see('down until you use “Switch to the copy…”');
+		await see('with the box below');
 		await confirm('Protect');
 		await see('You switch to the copy');
 		await look('data-files');

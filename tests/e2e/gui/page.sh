@@ -65,6 +65,7 @@ test_case 'what is loaded first is at most 100 KiB, everything 500 KB' '
 '
 
 test_case 'the page reads env files as people save them' 'node tests/gui/envfile.mjs'
+test_case 'commands in messages become links, and log lines get their release' 'node tests/gui/rules.mjs'
 
 test_case 'the stream tells all rows, then what changes, on any master' '
 	listen "$(follower)" stream

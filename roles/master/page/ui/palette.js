@@ -7,8 +7,10 @@ import { go } from './router.js';
 import { PageDialog, open, copyText, toast, switchTheme } from './parts.js';
 import { views } from './views.js';
 import { appActions, groupActions, taskActions, rollBack, mayNotRollBack } from './actions.js';
-import { lazy } from './remedies.js';
-import { mayNot, mayNotCreate, mayNotDo, secretNames, accountActions } from './access.js';
+import { mayNotFollow, openWay } from './remedies.js';
+import { TASKS, placed } from './ways.js';
+import { containerActions } from './project/overview.js';
+import { mayNotCreate, mayNotDo, secretNames, accountActions } from './access.js';
 
 const SHOWN = 40, OF_A_KIND = 200;
 const TAGGED = 5, PARENTS = 30;            /* images whose tags, ZooKeeper nodes whose children are loaded */
@@ -19,16 +21,18 @@ const again = () => dispatchEvent(new Event('changed'));        /* for the page 
 const synonyms = { Scale: 'instances', Edit: 'change configure', Duplicate: 'copy clone', Restart: 'redeploy', Suspend: 'stop', Resume: 'start', Remove: 'delete destroy', Delete: 'remove', Logs: 'output stdout stderr', Terminal: 'shell console exec ssh',
 	Kill: 'stop', Drain: 'maintenance', Run: 'start create new deploy launch', New: 'create add', Explain: 'why timeline events', Versions: 'history diff restore', Switch: 'theme', Log: 'sign logout login',
 	Use: 'security login', Turn: 'security', Uninstall: 'remove delete', Change: 'edit configure update', Stop: 'kill' };
+const alsoOf = x => `${x.also ?? ''} ${synonyms[x.name.split(/[ …]/)[0]] ?? ''}`.trim();
 /* Those of one row, and those that only rows in another state have. */
-const verbsOf = actions => 'resume suspend reactivate deactivate pause cancel remove ' + actions.map(x => `${x.name} ${synonyms[x.name.split(/[ …]/)[0]] || ''}`).join(' ').toLowerCase();
+const verbsOf = actions => 'resume suspend reactivate deactivate pause cancel remove ' + actions.map(x => `${x.name} ${alsoOf(x)}`).join(' ').toLowerCase();
 
 const serviceTabs = { Logs: 'log', Explain: 'explain', Configuration: 'configuration', Versions: 'versions' };
 const serviceActions = a => [...appActions(a),
 	...Object.entries(serviceTabs).map(([name, tab]) => ({ name, run: to('services', 'detail', a.id, tab) }))];
 
-const projectActions = project => [
-	{ name: 'Roll back…', why: mayNot('update', 'service', project.id), run: lazy('./project/deploy.js', 'Rollback', { project }) },
-	...['Releases', 'Logs', 'Variables', 'Domains', 'Data'].map(name => ({ name, run: to('projects', project.id.slice(1), name.toLowerCase()) }))];
+/* The view behind a dialog shows its result. */
+const actionOf = way => ({ name: way.name, also: way.also, why: mayNotFollow(way), run() { go(...way.at); if (way.dialog) openWay(way); } });
+const labelled = x => ({ ...x, name: x.name.replace(/(?<= (?:a \w+|to \w+|data|token))…?$/, ':') });      /* "Add a domain: shop" */
+const projectActions = project => TASKS.filter(way => way.tab).map(way => labelled(actionOf(placed(way, project.id))));
 
 /* Pages below a view: [title, view, part] */
 const subpages = [['Repositories', 'catalog', 'repositories'], ['DNS names', 'networking', 'names'],
@@ -106,6 +110,7 @@ function basics({ object, action, all, known, words }, m) {
 	action({ name: 'Run a service', why: mayNotCreate('service'), run: to('services', 'create') }, '', 4);
 	const projects = new Map([...rows.apps.values()].filter(a => a.project).map(a => [groupOf(a.id), { id: groupOf(a.id), name: a.project }]));
 	all('project', [...projects.values()], { text: p => p.id.slice(1), actions: projectActions, add: p => object('project', p.id.slice(1), to('projects', p.id.slice(1)), 4) });
+	all('service', [...rows.apps.values()].filter(a => a.project && !a.schedule), { text: a => a.id.slice(1), actions: a => containerActions(a).map(labelled) });
 	all('service', [...rows.apps.values()], { text: a => a.id, actions: serviceActions, add: a => object('service', a.id, to('services', 'detail', a.id), 3, appState(a)[1]) });
 	const plan = m.schedule && words.length > 0 && !mayNotDo('see nodes') ? known('maintenance', m.schedule) : {};
 	all('node', [...rows.nodes.values()].filter(n => n.cpus), { text: n => `${nodeName(n)} ${n.ip}`, name: nodeName,
@@ -115,6 +120,7 @@ function basics({ object, action, all, known, words }, m) {
 
 function workloads({ object, action, all }) {
 	action({ name: 'Switch between light and dark', run: switchTheme });
+	for (const way of TASKS) if (way.view) action(actionOf(placed(way)), '', 2);
 	for (const x of accountActions()) action(x);
 	for (const [title, view, part] of subpages)
 		if (!views.find(v => v.path === view).needs?.()) object('page', title, to(view, part), 1);
@@ -126,7 +132,7 @@ function workloads({ object, action, all }) {
 		}
 	all('group', [...groups.keys()], { text: id => id, actions: id => groupActions(id, groups.get(id)), add: id => object('group', id, to('services', 'overview', id), 2) });
 	all('deployment', cluster.deployments, { text: d => d.affectedApps.join(' '), add: d => object('deployment', d.affectedApps.join(' '), to('deployments'), 0),
-		actions: d => [{ name: 'Roll back the deployment of', why: mayNotRollBack(d), run: () => rollBack(d) }] });
+		actions: d => [{ name: 'Roll back the deployment of', also: 'rollback', why: mayNotRollBack(d), run: () => rollBack(d) }] });
 	all('task', [...rows.tasks.values()], { text: t => t.task || t.id, add: t => object('task', t.task || t.id, to('tasks', t.id), t.ended ? -2 : 0, taskState(t)[1]),
 		actions: t => t.ended ? [] : [...taskActions(t), { name: 'Details', run: to('tasks', t.id, 'details') }] });
 }
@@ -218,7 +224,7 @@ function zookeeper({ object, all, known, typed }, m) {
 function everything(typed, words, known) {
 	const out = [], m = known('modules', modules);
 	const object = (kind, name, run, first, note) => out.push({ kind, name, run, first, note });
-	const action = (x, of = '', first = 1) => out.push({ kind: 'action', name: phrase(x.name, of), run: x.why ? () => toast(x.why, 'wait') : x.run, why: x.why, first: x.why ? first - 5 : first, also: synonyms[x.name.split(/[ …]/)[0]] });
+	const action = (x, of = '', first = 1) => out.push({ kind: 'action', name: phrase(x.name, of), run: x.why ? () => toast(x.why, 'wait') : x.run, why: x.why, first: x.why ? first - 5 : first, also: alsoOf(x) });
 	const all = (kind, list, { text, actions, add, name = text }) => {
 		const found = near(list, words, row => `${kind} ${text(row)}`, list.length > 0 && actions ? verbsOf(actions(list[0])) : '');
 		if (add) found.forEach(add);

@@ -3,6 +3,8 @@
 import { html, render, useState, useEffect, useLayoutEffect, useRef, useCallback, ago, when, store } from './lib.js';
 import { mayBeApplied } from './api.js';
 import { cluster } from './live.js';
+import { link, route } from './router.js';
+import { partsOf } from './ways.js';
 
 const icons = {
 	dashboard: 'M3 3h6v8H3zM11 3h6v5h-6zM11 10h6v7h-6zM3 13h6v4H3z',
@@ -80,7 +82,7 @@ export function Since({ at }) {
 let toasts = [], setToasts = () => {};
 const READ_MS = 80;                        /* for each character */
 export function toast(text, kind = 'good') {
-	const one = { text, kind, id: Math.random() }, ms = Math.max(kind === 'bad' ? 12000 : 5000, READ_MS * text.length);
+	const one = { text: inWords(text), kind, id: Math.random() }, ms = Math.max(kind === 'bad' ? 12000 : 5000, READ_MS * text.length);
 	setToasts(toasts = [...toasts.slice(-3), one]);
 	setTimeout(() => setToasts(toasts = toasts.filter(t => t !== one)), ms);
 }
@@ -283,8 +285,8 @@ export function Problem({ error }) {
 	const box = useRef();
 	useEffect(() => box.current.scrollIntoView({ block: 'nearest' }), [error]);       /* forms are long */
 	return html`
-		<div ref=${box} class="problem" role="alert">${error.message}
-			${error.fields?.length > 0 && html`<ul>${error.fields.map(f => html`<li>${f.path && f.path !== '/' && html`<code>${f.path}</code> `}${f.text}</li>`)}</ul>`}
+		<div ref=${box} class="problem" role="alert"><${Words} text=${error.message} />
+			${error.fields?.length > 0 && html`<ul>${error.fields.map(f => html`<li>${f.path && f.path !== '/' && html`<code>${f.path}</code> `}<${Words} text=${f.text} /></li>`)}</ul>`}
 			${error.note && html`<p>${error.note}</p>`}
 		</div>`;
 }
@@ -423,7 +425,7 @@ export function Later({ load, ...props }) {
 export const Loaded = ({ from, children }) => {
 	if (from.value !== undefined) return html`${from.error && html`<${Problem} error=${from.error} />`}${children(from.value)}`;
 	if (from.error?.status === 403)
-		return html`<${Empty} icon="secrets" title="No permission">${from.error.message}<//>`;
+		return html`<${Empty} icon="secrets" title="No permission"><p><${Words} text=${from.error.message} /></p><//>`;
 	if (from.error) return html`<${Problem} error=${from.error} /><p><button onClick=${from.again}>Try again</button></p>`;
 	return html`<p class="quiet" role="status">Loading…</p>`;
 };
@@ -433,8 +435,26 @@ export const Filter = ({ value, onInput, label = 'Filter' }) => html`
 		onInput=${e => onInput(e.target.value)} onKeyDown=${e => { if (e.key === 'Escape') onInput(''); }} />`;
 export const fits = (find, texts) => find === '' || texts.some(t => t && String(t).toLowerCase().includes(find));
 
-/* Text of the cluster, in which `commands` stand between backticks */
-export const Words = ({ text }) => text.split('`').map((part, i) => i % 2 ? html`<code>${part}</code>` : part);
+/* A link in a form opens another tab, so that nothing typed is lost. */
+function Way({ way, text }) {
+	const follow = () => import('./remedies.js').then(m => m.openWay(way));
+	const aim = ({ currentTarget: a }) => { a.target = a.closest('form') ? '_blank' : ''; };
+	return way.dialog ? html`<button type="button" class="plain way" onClick=${follow}>${text}</button>`
+		: html`<a class="way" href=${link(...way.at)} onClick=${aim}>${text}</a>`;
+}
+
+function shownProject() {
+	const [view, name] = route().parts;
+	return view === 'projects' && name ? '/' + name : undefined;
+}
+
+/* Text of the cluster. Its `commands` become links and buttons, where the page has a way for them. */
+export const Words = ({ text, project = shownProject() }) => partsOf(text ?? '', project)
+	.map(part => part.way ? html`<${Way} ...${part} />` : part.isCode ? html`<code>${part.text}</code>` : part.text);
+
+/* The same where nothing can be pressed. */
+export const inWords = (text, project = shownProject()) => partsOf(text ?? '', project)
+	.map(part => part.isCode ? '`' + part.text + '`' : part.text).join('');
 
 /* Facts: [[name, value]]; empty ones are left out. */
 export const Facts = ({ facts }) => html`

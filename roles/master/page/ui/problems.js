@@ -58,7 +58,7 @@ function whyOf(p, a) {
 	const failed = failure(a);
 	if (unreachable(a))
 		return html`${answering(a)} of ${count(a.instances, 'instance')} running: <${Away} a=${a} />`;
-	let text = html`<${Words} text=${a.waitingFor || p.cause} />`;
+	let text = html`<${Words} text=${a.waitingFor || p.cause} project=${a.project && groupOf(a.id)} />`;
 	if (a.tasksUnhealthy > 0) text = whyUnhealthy(p, a);
 	else if (checksFail(a) && !failed) text = `${checksFail(a)}.`;
 	else if (failingWhy(a)) text = `${failingWhy(a)}. ${effectOfFailing(a)}`;
@@ -91,6 +91,10 @@ function buttonsOf(a) {
 const KINDS = {
 	app(p) {
 		const a = rows.apps.get(p.object);
+		if (/^(commit-failed|git-stuck)$/.test(p.code)) {
+			const to = projectLink(p.object);
+			return { what: p.object.slice(1), to, buttons: [{ name: 'See why', to }] };
+		}
 		if (!a) return {};
 		return {
 			what: a.project ? `${groupOf(a.id).slice(1)}/${a.service}` : a.id,
@@ -115,6 +119,10 @@ const KINDS = {
 			? {
 					what: `${groupOf(a.id).slice(1)}/${a.service}`,
 					to: projectLink(groupOf(a.id), 'schedules'),
+					buttons: [
+						{ name: 'Logs', to: projectLink(groupOf(a.id), 'logs', { service: a.service }) },
+						...remediesOf(p),
+					],
 				}
 			: { what: `Job ${p.object}`, to: link('jobs', 'detail', p.object) };
 	},

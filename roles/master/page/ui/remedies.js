@@ -2,6 +2,7 @@
 /*
  * Buttons for the remedies of a problem. The master states each remedy as commands (see
  * roles/master/problems/remedy.h). The page carries out those that it knows, and shows the others.
+ * Commands inside of sentences become the ways of ways.js, whose dialogs open here.
  */
 import { html, capital } from './lib.js';
 import { call, marathon } from './api.js';
@@ -11,6 +12,7 @@ import { Ask, Tell, Snippet, Words, openDialog, refresh, toast } from './parts.j
 import { mayNotDo } from './access.js';
 import { agentId, operator } from './actions.js';
 import { operate } from './volumes.js';
+import { loadProject, mayNotChange } from './project/model.js';
 
 /** @typedef {import('./problems.js').Listed} Listed */
 /** @typedef {import('./problems.js').Remedy} Remedy */
@@ -26,6 +28,23 @@ export const lazy = (module, name, props) => () =>
 		(loaded) => openDialog(loaded[name], props),
 		() => toast('The dialog could not be loaded. Reload the page.', 'bad'),
 	);
+
+/** @param {import('./ways.js').Placed} way */
+export const mayNotFollow = ({ needs, project = '' }) =>
+	needs && (needs === 'change' ? mayNotChange({ id: project }) : mayNotDo(needs));
+
+/** Opens the dialog of a way. @param {import('./ways.js').Placed} way */
+export async function openWay(way) {
+	const [module, name] = way.dialog?.split(' ') ?? [];
+	const why = mayNotFollow(way);
+	if (why) return toast(why, 'wait');
+	try {
+		const project = way.project && (await loadProject(way.project));
+		return lazy(`./${module}.js`, name, { project, name: way.word, done: refresh })();
+	} catch (/** @type {any} */ error) {
+		return toast(error.message, 'bad');
+	}
+}
 
 /** @type {(type: string, address: string) => Promise<any>} */
 async function onAgent(type, address) {

@@ -31,7 +31,7 @@ async function setDomains(project, s, names) {
 }
 
 /** @param {import('./model.js').DialogProps} props */
-function Add({ project, close }) {
+export function Add({ project, close }) {
 	const lasting = project.services.filter((s) => !s.schedule && !s.runOnce);
 	const [typed, bind] = useFields({
 		service:

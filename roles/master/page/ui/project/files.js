@@ -5,8 +5,8 @@ import { get, secretPath } from '../api.js';
 import { go, projectLink } from '../router.js';
 import { Section, Act, Loaded, useLoad } from '../parts.js';
 import { Choice, FileField } from '../form.js';
-import { Diff } from '../diff.js';
 import { ReleaseForm, contentOf, dryRun, useUnsent } from './deploy.js';
+import { Edits, OWN_COPY, Source, isFromGit } from './source.js';
 import { Upload } from './upload.js';
 import { addressOf } from './model.js';
 
@@ -14,12 +14,6 @@ import { addressOf } from './model.js';
 
 /** By project. A release that is rolled back leaves no files in the cluster. @type {Map<string, object>} */
 const lastSent = new Map();
-
-/** @param {Project} project */
-export const editNote = ({ git }) =>
-	git
-		? 'The next commit replaces these files, so make lasting changes in the repository.'
-		: 'The next dcos compose up replaces these files, so change your own copy too.';
 
 /** @param {{ project: Project, source: import('./deploy.js').Source, number: number }} props */
 function Editor({ project, source: { files, composeFiles }, number }) {
@@ -49,10 +43,18 @@ function Editor({ project, source: { files, composeFiles }, number }) {
 		lastSent.get(project.id);
 	const actions = html`${undone && html`<${Act} run=${() => setEdits(undone)}>Bring back my last edit<//>`}
 		<${Act} to=${projectLink(project.id, 'files', 'upload')}>Upload a folder<//>`;
-	return html`<${Section} title="Files of release ${number}" note=${editNote(project)} actions=${actions}>
+	const source =
+		isFromGit(project) &&
+		html`<${Source} project=${project}>Commit your change there. <b>An edit here lasts only until the next commit.</b><//>`;
+	const shown = changed.map((name) => ({
+		path: name,
+		before: files[name] ?? '',
+		after: edit[name],
+	}));
+	return html`<${Section} title="Files of release ${number}" note=${!source && OWN_COPY} actions=${actions}>${source}
 		<${ReleaseForm} plan=${() => dryRun({ ...addressOf(project), edit, basedOn: number, removeOrphans: true })} done=${done}
 			unchanged=${changed.length === 0} buttons=${changed.length > 0 && html`<${Act} run=${() => setEdits({})}>Discard<//>`}
-			shown=${changed.map((name) => html`<h3>${name}</h3><${Diff} before=${files[name] ?? ''} after=${edit[name]} />`)}>
+			shown=${html`${source}<${Edits} edits=${shown} />`}>
 			${overtaken.length > 0 && html`<p class="problem" role="alert">Another release has changed ${overtaken.join(', ')} while you were editing. Your text would undo that change; the review shows how.</p>`}
 			${paths.length > 1 && html`<${Choice} label="File" at="path" value=${path} onInput=${choose} options=${paths.map((name) => [name])} />`}
 			<${FileField} key=${path} label=${path} at="text" errors=${[]} height="20rem" onInput=${onInput}

@@ -130,7 +130,10 @@ export function GitNews({ project }) {
 	if (last?.state === 'failed' && !releases.some((r) => commit && r.commit?.startsWith(commit)))
 		return failure(
 			`Commit ${commit} was not deployed`,
-			last.reason,
+			// "Allow…" takes the place of this advice.
+			git?.repository
+				? last.reason?.replace(/ An administrator can grant it: .* dcos:host:\S+ \w+/, '')
+				: last.reason,
 			html`<${Allow} project=${project} reason=${last.reason} />${builds}`,
 		);
 	if (last ? last.state !== 'deploying' : !git?.checking) return null;

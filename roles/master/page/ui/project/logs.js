@@ -15,6 +15,7 @@ import {
 	usePoll,
 } from '../parts.js';
 import { coloured, rank } from '../log.js';
+import { releaseOf } from './spans.js';
 
 /** @typedef {{ time: string, message: string, task?: string, server?: string, file?: string, offset?: number, approximate?: boolean, cut?: boolean }} Line a line without a task marks a release */
 /** @typedef {{ lines: Line[], more: boolean, silent: string[] }} Found */
@@ -129,10 +130,12 @@ function Around({ hit, close }) {
 		<div class="buttons"><button class="primary" autofocus onClick=${close}>Done</button></div><//>`;
 }
 
-/** "shop_web.UUID", and "shop_report_RUN.UUID" of a schedule. @type {(project: string, task: string) => string} */
-function serviceOf(project, task) {
-	const [name] = task.slice(project.length).split(/[._]/);
-	return rows.apps.get(`${project}/${name}`)?.service ?? name;
+/** The service and the release that wrote a line. @type {(project: import('./model.js').Project, line: Line) => unknown} */
+function originOf({ id, releases }, { task, time }) {
+	if (!task) return null;
+	const [name] = task.slice(id.length).split(/[._]/); // "shop_web.UUID", or "shop_report_RUN.UUID"
+	const number = releaseOf(releases, `${id}/${name}`, task, time);
+	return html`<small>${number > 0 && `release ${number}`}</small> <b>${rows.apps.get(`${id}/${name}`)?.service ?? name}</b>`;
 }
 
 /** @param {{ project: import('./model.js').Project, lines: Line[], until: string, filtered: boolean }} props */
@@ -144,7 +147,7 @@ function Lines({ project, lines, until, filtered }) {
 	const row = (
 		line,
 	) => html`<p class=${line.task ? ['', 'warned', 'grave'][rank(line.message)] : 'marker'}>
-		${timeOf(line)} <b>${line.task && serviceOf(project.id, line.task)}</b> <span>${coloured(line.message.slice(0, LINE_CHARS))}</span>
+		${timeOf(line)} ${originOf(project, line)} <span>${coloured(line.message.slice(0, LINE_CHARS))}</span>
 		${filtered && line.task && html`<button onClick=${() => openDialog(Around, { hit: line })}>Surrounding lines</button>`}</p>`;
 	return useMemo(() => [...lines, ...marks].sort(byTime).map(row), [lines, marks.length, filtered]);
 }

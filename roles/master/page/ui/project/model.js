@@ -13,6 +13,9 @@ import { isOriginal, isProtected, listVolumes, safetyOf } from '../volumes.js';
  * @property {string} kind
  * @property {string} state
  * @property {string} created
+ * @property {string} [ended]
+ * @property {string} [withdrawn]
+ * @property {string[]} [replaced]
  * @property {string} [via]
  * @property {string} [user]
  * @property {string} [author]
@@ -83,6 +86,23 @@ export const servicesOf = (id) =>
 	[...rows.apps.values()]
 		.filter((a) => a.project && groupOf(a.id) === id)
 		.sort((a, b) => byText(a.id, b.id));
+
+/** The project's records in the APIs of Compose and of Git. @param {string} id */
+export const loadRecords = (id) =>
+	Promise.all([COMPOSE, GIT].map((api) => getIfAny(`${api}/projects${encodeURI(id)}`)));
+
+/** @type {(id: string, records: any[]) => Project} */
+export function projectOf(id, [stored, git]) {
+	const services = servicesOf(id);
+	/** @type {Release[]} */
+	const releases = stored?.releases ?? [];
+	const name = stored?.name ?? services[0]?.project ?? id.split('/').at(-1);
+	const current = releases.find((r) => r.current);
+	return { id, name, services, releases, current, git, cloneOf: stored?.clone?.of };
+}
+
+/** @param {string} id */
+export const loadProject = async (id) => projectOf(id, await loadRecords(id));
 
 const WORST_FIRST = ['bad', 'wait', 'busy', 'good', 'idle'];
 /** Of states, which are a colour and words. @type {(a: string[], b: string[]) => number} */

@@ -3,7 +3,7 @@
 import { html, count } from '../lib.js';
 import { link, go, projectLink } from '../router.js';
 import { rows, appState, answering, failingWhy, isLost } from '../live.js';
-import { Section, State, Since, Menu, Icon, Act, openDialog } from '../parts.js';
+import { Section, State, Since, Menu, Icon, Act, inWords, openDialog } from '../parts.js';
 import { mayNotOpenTerminal } from '../access.js';
 import { appActions } from '../actions.js';
 import { Table } from '../table.js';
@@ -14,19 +14,34 @@ import { imageName, mayNotChange, signatureOf, safetyOfAll, titleOf, useVolumes 
 
 /** @typedef {import('./model.js').Service} Service */
 
-/** @type {(project: string, s: Service) => unknown[]} */
-function actionsOf(project, s) {
+/** @type {(s: Service) => object[]} */
+export function containerActions(s) {
 	const task = [...rows.tasks.values()].find(
 		(t) => t.app === s.id && t.state === 'TASK_RUNNING' && !isLost(t),
 	);
 	const why = mayNotOpenTerminal('service', s.id) || (!task && 'No container is running');
 	return [
-		{ name: 'Logs', run: () => go('projects', project.slice(1), 'logs', { service: s.service }) },
-		{ name: 'Open a shell', why, run: () => go('tasks', task.id, 'terminal') },
-		{ name: 'Download a dump…', why, run: lazy('./project/dump.js', 'Dump', { service: s, task }) },
-		...appActions(s),
+		{
+			name: 'Open a shell',
+			also: 'psql terminal console exec',
+			why,
+			run: () => go('tasks', task.id, 'terminal'),
+		},
+		{
+			name: 'Download a dump…',
+			also: 'pg_dump export database',
+			why,
+			run: lazy('./project/dump.js', 'Dump', { service: s, task }),
+		},
 	];
 }
+
+/** @type {(project: string, s: Service) => unknown[]} */
+const actionsOf = (project, s) => [
+	{ name: 'Logs', run: () => go('projects', project.slice(1), 'logs', { service: s.service }) },
+	...containerActions(s),
+	...appActions(s),
+];
 
 /** @type {(project: string) => import('./model.js').Column<Service>[]} */
 const columnsOf = (project) => [
@@ -39,7 +54,7 @@ const columnsOf = (project) => [
 		name: 'Status',
 		width: '38%',
 		cell: (s) =>
-			html`<${State} of=${appState(s)} /><span class="why">${failingWhy(s) || s.waitingFor || s.schedule}</span>`,
+			html`<${State} of=${appState(s)} /><span class="why">${inWords(failingWhy(s) || s.waitingFor || s.schedule)}</span>`,
 	},
 	{
 		name: 'Running',

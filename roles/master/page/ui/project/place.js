@@ -22,11 +22,11 @@ import {
 import { LastLines } from '../reasons.js';
 import { Rollback } from './deploy.js';
 import { DeployCommit, GitNews } from './git.js';
+import { Uncommitted } from './source.js';
 import {
 	COMPOSE,
-	GIT,
-	getIfAny,
-	servicesOf,
+	loadRecords,
+	projectOf,
 	stateOf,
 	addressesOf,
 	isPending,
@@ -118,6 +118,7 @@ function Known({ project, tab, ...rest }) {
 			<${Tabs} label="Parts of the project" tabs=${tabs} />
 			${pending ? html`<${Underway} project=${project} release=${pending} />` : html`<${GitNews} project=${project} />`}
 			${hasFailed(newest) && (shown === TABS[0] || shown.deploys) && html`<${Failure} project=${project} release=${newest} />`}
+			${(shown === TABS[0] || shown.deploys) && html`<${Uncommitted} project=${project} />`}
 			${content}
 		<//>`;
 }
@@ -125,18 +126,11 @@ function Known({ project, tab, ...rest }) {
 /** @param {{ id: string }} props */
 export default function Place({ id, ...rest }) {
 	useLive('apps', 'tasks', 'state');
-	const load = () =>
-		Promise.all([COMPOSE, GIT].map((api) => getIfAny(`${api}/projects${encodeURI(id)}`)));
-	const state = usePoll(load, POLL_MS, [useCalm(changes.apps)]);
-	const [stored, git] = state.value ?? [];
-	const services = servicesOf(id);
-	/** @type {import('./model.js').Release[]} */
-	const releases = stored?.releases ?? [];
-	if (state.value && cluster.loaded && (git || services.length + releases.length > 0)) {
-		const name = stored?.name ?? services[0]?.project ?? id.split('/').at(-1);
-		const current = releases.find((r) => r.current);
-		return html`<${Known} project=${{ id, name, services, releases, current, git, cloneOf: stored?.clone?.of }} ...${rest} />`;
-	}
+	const state = usePoll(() => loadRecords(id), POLL_MS, [useCalm(changes.apps)]);
+	const project = projectOf(id, state.value ?? []);
+	const { git, services, releases } = project;
+	if (state.value && cluster.loaded && (git || services.length + releases.length > 0))
+		return html`<${Known} project=${project} ...${rest} />`;
 	const none = () => html`<${Empty} icon="components" title="There is no such project">
 		<p><a href="#/projects">All projects</a></p><//>`;
 	return html`<${Page} title=${id.slice(1)} path=${PATH}><${Loaded} from=${cluster.loaded ? state : {}}>${none}<//><//>`;

@@ -3,7 +3,18 @@
 import { html, count } from '../lib.js';
 import { call } from '../api.js';
 import { go, projectLink } from '../router.js';
-import { Section, Act, Ask, Menu, State, Loaded, openDialog, refresh, useLoad } from '../parts.js';
+import {
+	Section,
+	Act,
+	Ask,
+	Menu,
+	State,
+	Loaded,
+	inWords,
+	openDialog,
+	refresh,
+	useLoad,
+} from '../parts.js';
 import { Check, Choice, Field, FileField, useFields } from '../form.js';
 import { Table } from '../table.js';
 import { parseEnv } from '../envfile.js';
@@ -30,7 +41,7 @@ import {
 /** @typedef {{ id: string, cloneOf?: string }} Stored */
 
 /** @param {DialogProps} props */
-function Clone({ project, close }) {
+export function Clone({ project, close }) {
 	const [typed, bind] = useFields({
 		name: `${project.id.split('/').at(-1)}-staging`,
 		domain: '',
@@ -117,7 +128,7 @@ function previewColumns(project) {
 			name: 'Status',
 			width: '40%',
 			cell: (d) =>
-				html`<${State} of=${outcomeOf(d)} /><span class="why" title=${d.reason}>${plainly(d.reason) || d.message}</span>`,
+				html`<${State} of=${outcomeOf(d)} /><span class="why" title=${inWords(d.reason)}>${inWords(plainly(d.reason)) || d.message}</span>`,
 		},
 		{ name: 'Address', cell: (d) => d.host && siteLink(d.host) },
 		{

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The services of a project that run at given times. */
-import { html, when } from '../lib.js';
+import { html, useState, when } from '../lib.js';
 import { go } from '../router.js';
 import {
 	Section,
@@ -10,16 +10,17 @@ import {
 	State,
 	Problem,
 	Snippet,
+	Tell,
 	openDialog,
 	useLoad,
 	usePoll,
 } from '../parts.js';
 import { mayNot } from '../access.js';
-import { Choice, Field, useFields } from '../form.js';
+import { Check, Choice, Field, useFields } from '../form.js';
 import { Table } from '../table.js';
 import { jobActions, jobState, listJobs, nextRun } from '../views/jobs.js';
 import { contentOf, deploy } from './deploy.js';
-import { editNote } from './files.js';
+import { OWN_COPY, Source, isFromGit } from './source.js';
 import { NAME_RULE, addressOf, mayNotChange } from './model.js';
 
 /** @typedef {import('./model.js').Service} Service */
@@ -42,7 +43,7 @@ function linesOf({ name, like, command, cron, zone }, indent) {
 }
 
 /** @param {import('./model.js').DialogProps} props */
-function Add({ project, close }) {
+export function Add({ project, close }) {
 	const { services, current } = project;
 	const like = (services.find((s) => s.sites?.length) ?? services[0])?.service;
 	const [typed, bind] = useFields({
@@ -56,27 +57,42 @@ function Add({ project, close }) {
 	const text = String(value?.source?.files[path]);
 	const [found, newline, indent = '  '] = SERVICES.exec(text) ?? [];
 	const lines = linesOf(typed, indent);
-	async function run() {
+	const inGit = isFromGit(project);
+	const deploys = !inGit || typed.now;
+	const [isDone, setDone] = useState(false);
+	async function add() {
 		if (!found)
 			throw new Error(
 				'The Compose file has no block "services:" to add to. Add the service in the tab Files.',
 			);
-		if (services.some((s) => s.service === typed.name))
-			throw new Error(`The service ${typed.name} exists. Choose another name.`);
 		const edit = { [path]: text.replace(SERVICES, (head) => head + lines.join(newline) + newline) };
 		// If the other service is built, this one needs no build of its own.
 		const image = current?.services?.[typed.like]?.image;
 		const images = image?.includes('@') ? { [`${project.name}-${typed.name}`]: image } : undefined;
 		await deploy({ ...addressOf(project), edit, images, basedOn: current?.number });
 	}
-	return html`<${Ask} title="Add a schedule" yes="Add and deploy" fields close=${close} run=${run} unready=${!value}>
+	async function run() {
+		if (services.some((s) => s.service === typed.name))
+			throw new Error(`The service ${typed.name} exists. Choose another name.`);
+		if (deploys) await add();
+		setDone(inGit);
+	}
+	const snippet = html`<${Snippet} text=${lines.join('\n') + '\n'} what="the service" />`;
+	if (isDone)
+		return html`<${Tell} title="Commit these lines" close=${close}>
+			<${Source} project=${project}>Add the lines below <code>services:</code> in its ${path ?? 'Compose file'}, and push.<//>${snippet}
+			<p>${deploys ? 'A commit without these lines removes the schedule.' : 'The schedule appears here when that commit is deployed.'}</p><//>`;
+	const ending = inGit
+		? html`<${Source} project=${project}>A schedule is part of the Compose file, so you get lines to commit there.<//>
+			<${Check} label="Also deploy it now, until the next commit" ...${bind('now')} />`
+		: html`<p class="quiet">This adds a service to the project's files. ${OWN_COPY}</p>${snippet}`;
+	return html`<${Ask} title="Add a schedule" yes=${deploys ? 'Add and deploy' : 'Show the lines'} fields stays=${inGit} close=${close} run=${run} unready=${!value}>
 		<div class="pair"><${Field} label="Name" autofocus ...${bind('name')} ...${NAME_RULE} />
 			<${Choice} label="Image and variables of" ...${bind('like')} options=${services.map((s) => [s.service])} /></div>
 		<${Field} label="Command" class="mono" required ...${bind('command')} />
 		<div class="pair"><${Field} label="When" class="mono" required ...${bind('cron')} hint="Minute, hour, day, month, weekday" />
 			<${Field} label="Time zone" required ...${bind('zone')} /></div>
-		<p class="quiet">This adds a service to the project's files. ${editNote(project)}</p>
-		<${Snippet} text=${lines.join('\n')} what="the service" />${error && html`<${Problem} error=${error} />`}<//>`;
+		${ending}${error && html`<${Problem} error=${error} />`}<//>`;
 }
 
 /** @param {import('./model.js').TabProps} props */

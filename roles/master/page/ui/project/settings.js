@@ -12,7 +12,7 @@ import { Tokens } from './tokens.js';
 import { COMPOSE } from './model.js';
 
 /** As `dcos compose down`, with or without --purge. @param {import('./model.js').DialogProps} props */
-function Down({ project: { id, name, services, releases, git }, close }) {
+export function Down({ project: { id, name, services, releases, git }, close }) {
 	const [{ purge }, bind] = useFields({ purge: false });
 	const query = new URLSearchParams({
 		partialUpdate: 'true',

@@ -44,7 +44,7 @@ function commandFor({ id, name, git }) {
 }
 
 /** @param {import('./model.js').DialogProps} props */
-function NewToken({ project, close }) {
+export function NewToken({ project, close }) {
 	const [{ name, days, previews }, bind] = useFields({ name: 'ci', days: LIVES[0][0] });
 	const [token, setToken] = useState('');
 	async function run() {

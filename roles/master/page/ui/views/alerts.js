@@ -67,7 +67,7 @@ function test(name) {
 }
 
 /** @param {DialogProps} props */
-function Add({ close, done }) {
+export function Add({ close, done }) {
 	const { values, field } = useFields({
 		url: '',
 		format: '',

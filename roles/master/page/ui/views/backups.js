@@ -14,6 +14,7 @@ import {
 	Loaded,
 	Menu,
 	State,
+	Words,
 	openDialog,
 	refresh,
 	toast,
@@ -110,18 +111,17 @@ export function Schedule({ another, close }) {
 	);
 }
 
-export const backUp = () =>
-	openDialog(Operate, {
-		title: 'Back up the cluster now?',
-		yes: 'Back up',
-		operation: () => ({ type: 'BACKUP_CREATE' }),
-		text: 'Services with volumes pause briefly, one after the other.',
-	});
+/** @param {{ close: () => void }} props */
+export const BackUp = ({ close }) => html`
+	<${Operate} title="Back up the cluster now?" yes="Back up" close=${close} operation=${() => ({ type: 'BACKUP_CREATE' })}
+		text="Services with volumes pause briefly, one after the other." />`;
+
+export const backUp = () => openDialog(BackUp);
 
 /** @param {Overview} all */
 const troubleOf = ({ schedule, status }) => html`
 	${schedule?.paused && html`<p class="hint">Backups are paused until you save their schedule again.</p>`}
-	${status.error && html`<p class="problem">The last backup failed: ${status.error}</p>`}`;
+	${status.error && html`<p class="problem">The last backup failed: <${Words} text=${status.error} /></p>`}`;
 
 /** The schedule in one line, for administrators. @param {{ offersNow?: boolean }} props */
 export function BackupLine({ offersNow }) {

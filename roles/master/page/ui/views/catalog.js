@@ -4,7 +4,7 @@ import { html, useState, useMemo, byText, count } from '../lib.js';
 import { cosmos } from '../api.js';
 import { rows, useLive, appState } from '../live.js';
 import { link, go, amend } from '../router.js';
-import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, PageDialog, toast, fits, open, Ask, Act, State, useChange, Waiting } from '../parts.js';
+import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, PageDialog, toast, fits, open, Ask, Act, State, useChange, Waiting, Words } from '../parts.js';
 import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { Table } from '../table.js';
 import { Lost } from '../actions.js';
@@ -128,7 +128,7 @@ const putText = (o, [key, ...rest], value) => ({ ...o, [key]: rest.length > 0 ? 
 
 /* ---- one package ---- */
 
-const Notes = ({ text }) => text && html`<p class="hint notes">${text.split(/(https?:\/\/[^\s)]+)/).map((part, i) => i % 2 ? html`<a href=${part} target="_blank" rel="noreferrer">${part}</a>` : part)}</p>`;
+const Notes = ({ text }) => text && html`<p class="hint notes">${text.split(/(https?:\/\/[^\s)]+)/).map((part, i) => i % 2 ? html`<a href=${part} target="_blank" rel="noreferrer">${part}</a>` : html`<${Words} text=${part} />`)}</p>`;
 
 const installed = (p, appId, notes) => open(close => html`
 	<${PageDialog} title="${p.name} is being installed" onClose=${close}>

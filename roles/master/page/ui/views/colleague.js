@@ -34,7 +34,7 @@ const create = (path, body) =>
 	);
 
 /** @param {{ project?: string, close: () => void }} props */
-function Colleague({ project = '', close }) {
+export function Colleague({ project = '', close }) {
 	const [{ uid, group, action, password }, bind] = useFields({
 		uid: '',
 		group: project,

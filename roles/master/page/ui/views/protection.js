@@ -10,6 +10,7 @@ import {
 	Menu,
 	State,
 	Words,
+	inWords,
 	openDialog,
 	refresh,
 	toast,
@@ -45,7 +46,7 @@ export function Operate({ operation, children, ...question }) {
 			refresh();
 		}
 	}
-	return html`<${Ask} ...${question} run=${run}>${children}${progress && html`<p role="status">${progress}</p>`}<//>`;
+	return html`<${Ask} ...${question} run=${run}>${children}${progress && html`<p role="status"><${Words} text=${progress} /></p>`}<//>`;
 }
 
 /** An indented line has a title, or continues the line before it. @param {string} line */
@@ -120,7 +121,7 @@ export function Restore({ volume, close }) {
 		...(backup === 'time' ? { at_us: Date.parse(at) * 1000 } : { backup: backup || undefined }),
 	});
 	return html`<${Operate} title="Restore ${volume.name}" yes="Restore" danger close=${close} operation=${operation}>
-		<${Choice} label="Return to" ...${bind('backup')} options=${options} hint=${error?.message} />
+		<${Choice} label="Return to" ...${bind('backup')} options=${options} hint=${inWords(error?.message)} />
 		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}." />`}
 		<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${volume.name.split(':')[0]}-before" />
 		<p class="hint">The services of ${to.trim() || volume.name} restart, and will not see what was written since. Its present files stay in the trash for 7 days.</p><//>`;

@@ -48,7 +48,7 @@ async function read(name) {
 	}
 }
 
-function Show({ name, close }) {
+export function Show({ name, close }) {
 	const secret = useLoad(() => read(name), [name]), [shown, show] = useState(false);
 	if (secret.value?.size) return html`<${PageDialog} title=${name} onClose=${close}>
 		<p>This secret is a binary file of ${bytes(secret.value.size)}.</p>

@@ -42,7 +42,12 @@ const COLUMNS = [
 		width: '18%',
 		cell: (s) => s.agent && html`<${Use} pair=${s.agent.mem} text=${memory} what="memory" />`,
 	},
-	{ name: 'Version', kind: 'rare', width: '9%', cell: (s) => s.agent?.version?.split(' ')[0] },
+	{
+		name: 'Version',
+		kind: 'rare',
+		width: '16%',
+		cell: (s) => html`<span title=${s.agent?.version}>${s.agent?.version}</span>`,
+	},
 	{
 		name: 'Actions',
 		kind: 'tool',

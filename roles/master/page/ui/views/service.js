@@ -52,7 +52,7 @@ function Endpoints({ spec }) {
 	return list.length > 0 && html`<section><h2>Addresses</h2><div class="card pad">${list.map(e => html`
 		<div class="reach"><span class="quiet">${e.from}</span> ${e.open ? html`<a class="mono" href=${e.url} target="_blank" rel="noreferrer">${e.text}</a>` : html`<span class="mono">${e.text}</span>`}
 			<${Copy} text=${e.text} />${e.network && html`<span>in the network ${e.network}, on every port that it listens on</span>`}</div>`)}
-		${(spec.warnings || []).map(text => html`<p class="wait-text">${text}</p>`)}
+		${(spec.warnings || []).map(text => html`<p class="wait-text"><${Words} text=${text} /></p>`)}
 		${exposed(spec) && !balanced() && html`<p class="wait-text">The public address does not work yet: the load balancer Marathon-LB is not installed. <a href="#/catalog/marathon-lb">Install it</a></p>`}</div></section>`;
 }
 

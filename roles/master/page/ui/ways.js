@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Where the page does each task. Ctrl-K offers these ways, and they replace the commands in the
+ * cluster's messages, which are written for a terminal. remedies.js follows a way.
+ * A commit can write parts of a message, so a way only opens a view or a question.
+ */
+
+/**
+ * @typedef {object} Way
+ * @property {string} name that of its button or view
+ * @property {string} [view] the address of a view of the cluster
+ * @property {string} [tab] the tab of a project
+ * @property {string} [dialog] a module and its export
+ * @property {string} [needs] "change" the project, or an argument of mayNotDo
+ * @property {string} [also] further words by which Ctrl-K finds it
+ * @property {string} [command] a pattern of what follows `dcos`; a * is a word, and $1 the first
+ * @property {string} [said] its name in a sentence
+ */
+/** @typedef {Way & { at: string[], project?: string, word?: string }} Placed `at` has the parts of its address, `word` is $1 */
+/** @typedef {{ text: string, isCode?: boolean, way?: Placed }} Part */
+
+const ADMIN = 'administer the cluster';
+
+/** @type {Way[]} */
+// prettier-ignore
+export const TASKS = [
+	{ tab: 'overview',  name: 'Roll back…',        needs: 'change', dialog: 'project/deploy Rollback', also: 'rollback undo revert', command: 'compose rollback' },
+	{ tab: 'files',     name: 'Deploy a change',   needs: 'change', also: 'ship update edit files compose.yaml source' },
+	{ tab: 'releases',  name: 'Releases',          also: 'history differences versions', command: 'compose releases' },
+	{ tab: 'logs',      name: 'Logs',              also: 'errors output search', command: 'compose logs' },
+	{ tab: 'variables', name: 'Variables',         needs: 'change', also: 'change .env environment', command: 'compose env (?:set|list)', said: 'the tab Variables' },
+	{ tab: 'domains',   name: 'Domains',           also: 'https certificate' },
+	{ tab: 'domains',   name: 'Add a domain…',     needs: 'change', dialog: 'project/domains Add', also: 'new' },
+	{ tab: 'data',      name: 'Data',              also: 'volumes' },
+	{ tab: 'data',      name: 'Protect data',      needs: 'change', also: 'database standby replica failover' },
+	{ tab: 'data',      name: 'Restore data',      needs: ADMIN, also: 'database backup' },
+	{ tab: 'schedules', name: 'Schedules',         also: 'cron nightly jobs' },
+	{ tab: 'schedules', name: 'Add a schedule…',   needs: 'change', dialog: 'project/schedules Add', also: 'new cron nightly job' },
+	{ tab: 'builds',    name: 'Builds',            command: 'compose builds' },
+	{ tab: 'previews',  name: 'Previews',          also: 'branches pull requests', command: 'compose previews (?:list|on)' },
+	{ tab: 'previews',  name: 'Copy to staging…',  needs: 'change', dialog: 'project/previews Clone', also: 'clone duplicate' },
+	{ tab: 'usage',     name: 'Usage',             also: 'cpu memory requests' },
+	{ tab: 'settings',  name: 'Settings',          needs: 'change', also: 'git repository webhook', command: 'compose token list' },
+	{ tab: 'settings',  name: 'New token…',        needs: 'change', dialog: 'project/tokens NewToken', also: 'deploy ci', command: 'compose token create *' },
+	{ tab: 'settings',  name: 'Take down…',        needs: 'change', dialog: 'project/settings Down', also: 'delete', command: 'compose down' },
+	{ view: 'backups',  name: 'Schedule backups…', needs: ADMIN, dialog: 'views/backups Schedule', also: 'off site restic', command: 'backup schedule(?: --(?:store|restic|passphrase-file) [A-Z:]+| --resume){0,3}' },
+	{ view: 'backups',  name: 'Back up now…',      needs: ADMIN, dialog: 'views/backups BackUp', also: 'backup', command: 'backup create' },
+	{ view: 'alerts',   name: 'New receiver…',     needs: ADMIN, dialog: 'views/alerts Add', also: 'alerts notifications e-mail slack' },
+	{ view: 'domains',  name: 'Automatic HTTPS…',  needs: ADMIN, dialog: 'views/domains SettingsDialog', also: 'certificates tls ssl acme', command: 'domain enable' },
+	{ view: 'servers',  name: 'Add a server…',     needs: ADMIN, dialog: 'views/machines AddServer', also: 'new machine node join grow' },
+	{ view: 'servers',  name: 'Upgrade…',          needs: ADMIN, dialog: 'views/machines Upgrade', also: 'update cluster version' },
+	{ view: 'users',    name: 'Add a colleague…',  needs: 'manage users', dialog: 'views/colleague Colleague', also: 'invite read-only readonly share' },
+];
+
+/** Only messages lead to these. With both `tab` and `view`, the tab is for a project's own volumes. @type {Way[]} */
+// prettier-ignore
+const PLACES = [
+	{ command: 'compose ps',                      tab: 'overview',  name: 'Overview' },
+	{ command: 'compose rollback *',              tab: 'releases/$1', name: 'Release $1', said: 'a rollback to release $1' },
+	{ command: 'compose env unset *',             tab: 'variables', name: 'Remove', said: '“Remove” in the tab Variables' },
+	{ command: 'compose env set --env-file .env', tab: 'variables', name: 'Paste .env…' },
+	{ command: 'compose follow --retry',          tab: 'settings',  name: 'Check now' },
+	{ command: 'compose unfollow',                tab: 'settings',  name: 'Stop following…' },
+	{ command: 'compose ls',                      view: 'projects', name: 'Projects' },
+	{ command: 'status',                          view: 'projects', name: 'Projects', said: 'the list of problems' },
+	{ command: 'explain (?=/)*',                  view: 'services/detail/$1/explain', name: 'Explain' },
+	{ command: 'task log (?=/)*(?: stderr)?',     view: 'services/detail/$1/log', name: 'Logs' },
+	{ command: 'marathon app rollback *',         view: 'services/detail/$1/versions', name: 'Versions' },
+	{ command: 'job history --failures *',        view: 'jobs/detail/$1', name: 'Past runs' },
+	{ command: 'job run *',                       view: 'jobs/detail/$1', name: 'Run now' },
+	{ command: 'backup list',                     view: 'backups',  name: 'Backups' },
+	{ command: 'backup restore(?: *)?(?: --at latest| --backup ID)?', tab: 'data', view: 'backups', name: 'Restore…' },
+	{ command: 'volume protect *',                tab: 'data', view: 'backups', name: 'Protect…' },
+	{ command: 'volume unprotect *',              tab: 'data', view: 'backups', name: 'End protection…', said: '“End protection…” of $1' },
+	{ command: 'volume takeover *',               tab: 'data', view: 'backups', name: 'Switch to the copy…' },
+	{ command: 'volume move(?: * NODE)?',         tab: 'data', view: 'volumes', name: 'Move…' },
+	{ command: 'volume (?:list|show *)',          view: 'volumes',  name: 'Volumes' },
+	{ command: 'volume (?:remove|restore)(?: *)?', view: 'volumes', name: 'Volumes', said: 'its menu under Volumes' },
+	{ command: 'domain (?:certificate )?list',    view: 'domains',  name: 'Domains' },
+	{ command: 'domain renew *',                  view: 'domains',  name: 'Order a certificate…', needs: ADMIN, dialog: 'views/domains RenewDialog' },
+	{ command: 'domain certificate add',          view: 'domains',  name: 'Add a certificate…' },
+	{ command: 'node(?: list| reboot status)?',   view: 'servers',  name: 'Servers' },
+	{ command: 'node reactivate *',               view: 'servers',  name: 'Servers', said: '“Reactivate” under Servers' },
+	{ command: 'node decommission *',             view: 'servers',  name: 'Servers', said: '“Remove permanently…” under Servers' },
+	{ command: 'alert (?:list|test *)',           view: 'alerts',   name: 'Alerts' },
+	{ command: 'image list',                      view: 'images',   name: 'Images' },
+	{ command: 'security secrets get *',          view: 'secrets',  name: '$1', dialog: 'views/secrets Show' },
+	{ command: 'security secrets create *',       view: 'secrets',  name: 'New secret…' },
+	{ command: 'security enable(?: strict)?',     view: 'users',    name: 'Users', said: 'the security mode under Users' },
+	{ command: 'security tenant create *',        view: 'users/tenants', name: 'New tenant…' },
+	{ command: 'security org users grant * * *',  view: 'users/user/$1', name: 'Grant a permission…' },
+];
+
+/** Flags that are fields in the page, and commands that lack their backticks. @type {[RegExp, string][]} */
+const PHRASES = [
+	[/by that command; with --failover,/, 'by that button; with the box below,'],
+	[/by --domain \S+=HOST or/, 'under Domains, or by'],
+	[/give it one with --domain/, 'give it one under Domains'],
+	[/remove it with --remove-orphans/, 'the next deployment from the tab Files can remove it'],
+	[/Backups: dcos-node help backups/, 'Backups: `dcos backup schedule`'],
+	[/give --store NODE:DIRECTORY/, 'run `dcos backup schedule`'],
+	[/: (dcos security (?:secrets \w+|org users grant \S+ \S+) \S*\w)/, ': `$1`'],
+];
+
+const WORD = '([\\w/][\\w/.:@-]*)';
+const BY_COMMAND = [...TASKS, ...PLACES].flatMap((way) =>
+	way.command ? { way, pattern: new RegExp(`^dcos ${way.command.replaceAll('*', WORD)}$`) } : [],
+);
+
+/** A way with its address. It has none if it needs a project and gets none. @type {(way: Way, project?: string, word?: string) => Placed | undefined} */
+export function placed(way, project, word = '') {
+	const fill = (text = '') => text.replace('$1', word);
+	const isOwn = project && way.tab && (!way.view || !word || word.startsWith(`${project}/`));
+	const at = (isOwn ? way.tab : way.view)?.split('/').map(fill);
+	const said = fill(way.said ?? `“${way.name}”`);
+	if (!at) return undefined;
+	return isOwn
+		? { ...way, said, project, at: ['projects', project.slice(1), ...at] }
+		: { ...way, said, at, word };
+}
+
+/** @type {(command: string, project?: string) => Placed | undefined} */
+function wayFor(command, project) {
+	const [named = '', name] = / -p ([\w-]+)/.exec(command) ?? [];
+	const [grouped = '', group = ''] = / --group ((?:\/[\w-][\w.-]*)+)/.exec(command) ?? [];
+	const bare = command.replace(named, '').replace(grouped, '');
+	const isShown = !name || (!group && project?.endsWith(`/${name}`));
+	const found = BY_COMMAND.find(({ pattern }) => pattern.test(bare));
+	const id = isShown ? project : `${group}/${name}`.replaceAll('_', '-');
+	return found && placed(found.way, id, found.pattern.exec(bare)?.[1]);
+}
+
+/**
+ * A message, split at its `commands`. A command that the page cannot replace stays.
+ * @type {(message: string, project?: string) => Part[]} `project` is the id of the one that it is about
+ */
+export function partsOf(message, project) {
+	const texts = PHRASES.reduce((text, phrase) => text.replace(...phrase), message).split('`');
+	if (texts.length % 2 === 0) texts.push(texts.splice(-2).join('`')); // a backtick without a partner
+	const ways = texts.map((text, i) => (i % 2 ? wayFor(text, project) : undefined));
+	return texts.map((text, i) => {
+		const way = ways[i];
+		if (way) return { text: way.said ?? way.name, way };
+		if (!ways[i + 1]) return { text, isCode: i % 2 === 1 };
+		const until = texts[i + 2].startsWith(' ') ? 'until ' : 'until you use ';
+		return { text: text.replace(/\brun $/, 'use ').replace(/\buntil $/, until) };
+	});
+}

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The page's rules for commands in messages and for the release of a log line, without a browser. */
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+
+const read = (name, encoding) => fs.readFileSync(`roles/master/page/ui/${name}.js`, encoding);
+const load = (name) => import(`data:text/javascript;base64,${read(name, 'base64')}`);
+const { TASKS, partsOf } = await load('ways');
+const { releaseOf } = await load('project/spans');
+
+const shown = (message, project) =>
+	partsOf(message, project)
+		.map(({ text, isCode, way }) =>
+			way ? `[${text}](${way.at.join(' ')})` : isCode ? `<${text}>` : text,
+		)
+		.join('');
+
+// prettier-ignore
+for (const [message, project, expected] of [
+	['see `dcos compose logs`', '/shop', 'see [“Logs”](projects shop logs)'],
+	['see `dcos compose logs`', undefined, 'see <dcos compose logs>'],
+	['run `dcos compose -p a rollback --group /team`', '/shop', 'use [“Roll back…”](projects team/a overview)'],
+	['`dcos compose -p a env set --env-file .env`', '/team/a', '[“Paste .env…”](projects team/a variables)'],
+	['until `dcos volume takeover /shop/up`', '/shop', 'until you use [“Switch to the copy…”](projects shop data)'],
+	['`dcos backup restore /other/up`', '/shop', '[“Restore…”](backups)'],
+	['`dcos backup schedule --store NODE:DIRECTORY --passphrase-file FILE`', '/shop', '[“Schedule backups…”](backups)'],
+	['`dcos explain /shop/web`', '/shop', '[“Explain”](services detail /shop/web explain)'],
+	['`dcos backup restore /a --store b:/c`', '/shop', '<dcos backup restore /a --store b:/c>'],
+	['`dcos compose down --purge`', '/shop', '<dcos compose down --purge>'],
+	['cut at `dcos compose down', '/shop', 'cut at `dcos compose down'],
+])
+	assert.equal(shown(message, project), expected);
+
+for (const [module, name] of TASKS.filter((way) => way.dialog).map((way) => way.dialog.split(' ')))
+	assert.match(read(module, 'utf8'), new RegExp(`^export (function|const) ${name}\\b`, 'm'));
+
+const at = (second) => new Date(second * 1000).toISOString();
+const replaced = ['/p/web'];
+/* Release 3 fails, and release 4 waits for it. */
+const RELEASES = [
+	{ number: 2, created: at(10), ended: at(15), replaced, restorable: true },
+	{ number: 3, created: at(20), ended: at(30), replaced, withdrawn: at(25) },
+	{ number: 4, created: at(21), ended: at(40), replaced, restorable: true },
+];
+for (const [app, launched, written, expected] of [
+	['/p/web', 5, 12, 0],
+	['/p/web', 11, 35, 2],
+	['/p/web', 22, 35, 3],
+	['/p/web', 26, 27, 2],
+	['/p/web', 31, 31, 4],
+	['/p/db', 5, 22, 2],
+	['/p/db', 5, 31, 4],
+]) {
+	const task = `p_x.${(0x13814000 + launched * 1e7).toString(16)}-1dd2-11b2-8000-000000000000`;
+	assert.equal(releaseOf(RELEASES, app, task, at(written)), expected, `${app} of ${launched}`);
+}
