@@ -281,6 +281,21 @@ static size_t colour_len(struct str s)
 	return str_starts(rest, STR("m")) ? s.len - rest.len + 1 : 0;
 }
 
+/* "KeyError: 'id'", "java.io.IOException", or the first line of a trace of Python or Java */
+static bool is_exception(struct str line)
+{
+	size_t len = 0;
+	while (len < MIN(line.len, (size_t)HEAD_BYTES) &&
+	       (isalnum((unsigned char)line.p[len]) || line.p[len] == '.' || line.p[len] == '_'))
+		len++;
+	const struct str name = str_head(line, len), rest = str_from(line, len);
+	if (str_ends(name, STR("Error")) || str_ends(name, STR("Exception")))
+		return rest.len == 0 || *rest.p == ':' || *rest.p == '\r' ||
+		       str_starts(rest, STR(" [")) || str_starts(rest, STR(" (")) ||
+		       str_starts(rest, STR(" in thread "));
+	return str_starts(line, STR("Traceback (most recent call last)"));
+}
+
 /* Returns the level of the first word that names one. */
 static enum log_severity text_severity(struct str line)
 {
@@ -307,6 +322,8 @@ enum log_severity scan_severity(struct str line)
 		stated = glog_severity(line);
 	if (stated == SEVERITY_NONE)
 		stated = str_starts(line, STR("{")) ? json_severity(line) : logfmt_severity(line);
+	if (stated == SEVERITY_NONE && is_exception(line))
+		return SEVERITY_ERROR;
 	return stated != SEVERITY_NONE ? stated : text_severity(line);
 }
 
@@ -451,15 +468,16 @@ static int month_of(const char *at)
 	return 0;
 }
 
-/* "24/Dec/2026:07:21:24 +0000", or "24/Dec/2026:07:21:24.655" as HAProxy writes it */
+/* "24/Dec/2026:07:21:24 +0000", HAProxy's "…:24.655]", or Python's "24/Dec/2026 07:21:24]" */
 static bool read_access(const char *at, size_t len, struct stamp *out)
 {
 	char text[64];
 	bool zone = has_form(at, len, "dd/aaa/dddd:dd:dd:dd ") && len >= 26;
-	if (!zone && !has_form(at, len, "dd/aaa/dddd:dd:dd:dd.ddd]"))
+	bool fraction = has_form(at, len, "dd/aaa/dddd:dd:dd:dd.ddd]");
+	if (!zone && !fraction && !has_form(at, len, "dd/aaa/dddd dd:dd:dd]"))
 		return false;
 	(void)snprintf(text, sizeof(text), "%.4s-%02d-%.2sT%.8s%.*s%s", at + 7, month_of(at + 3), at, at + 12,
-		       zone ? 5 : 4, zone ? at + 21 : at + 20, zone ? "" : "Z");
+		       zone ? 5 : fraction ? 4 : 0, zone ? at + 21 : at + 20, zone ? "" : "Z");
 	out->has_zone = zone;
 	return time_parse_iso(str_of(text), &out->unix_us);
 }

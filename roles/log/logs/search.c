@@ -48,6 +48,7 @@ struct search_reader {
 	const struct log_source *source;
 	struct str piece;                /* the file's bytes at offset piece_at */
 	int64_t piece_at;
+	size_t ahead;                    /* time_after has found no time in `piece` up to here */
 	int fd;
 	int64_t shift_us;                /* see scan_zone_shift; set at the first match */
 	bool shift_known;
@@ -157,15 +158,15 @@ static bool time_before(const struct search_reader *d, size_t offset, int64_t la
 	return false;
 }
 
-/* Whether a line shortly after `end` has a timestamp. */
-static bool time_follows(const struct search_reader *d, size_t end, int64_t latest_us)
+/* Finds the timestamp of a line shortly after `end`, which grows from call to call. */
+static bool time_after(struct search_reader *d, size_t end, int64_t latest_us, int64_t *out)
 {
-	struct str rest = str_from(d->piece, end);
-	int64_t at;
-	rest.len = MIN(rest.len, (size_t)LOOK_BACK_BYTES);
-	while (rest.p)
-		if (scan_time_shifted(str_cut(&rest, '\n'), latest_us, d->shift_us, &at))
+	for (d->ahead = MAX(d->ahead, end); d->ahead < MIN(d->piece.len, end + LOOK_BACK_BYTES);) {
+		struct str rest = str_from(d->piece, d->ahead), line = str_cut(&rest, '\n');
+		if (scan_time_shifted(line, latest_us, d->shift_us, out))
 			return true;
+		d->ahead += line.len + 1;
+	}
 	return false;
 }
 
@@ -205,7 +206,12 @@ static int64_t time_of(struct search_reader *d, size_t offset, struct str line)
 	 * Without a note, written_us is the file's mtime, which is right only for its last lines.
 	 */
 	bool noted = written_us < changed_us;
-	d->approximate = !follows || noted || !time_follows(d, offset + line.len, changed_us);
+	int64_t next_us = 0;
+	bool precedes = time_after(d, offset + line.len, changed_us, &next_us);
+	d->approximate = !follows || noted || !precedes;
+	/* A note comes up to a minute late, which would sort the line behind its successors. */
+	if (precedes && (!noted || written_us - next_us < SAME_MESSAGE_US))
+		written_us = MIN(written_us, next_us);
 	return d->approximate ? written_us : at;
 }
 
@@ -264,6 +270,7 @@ static void scan_file(struct search_reader *d, const char *top, char *piece)
 		ssize_t newline = n == PIECE_BYTES ? str_rfind(d->piece, '\n') : -1;
 		if (newline >= 0)
 			d->piece.len = (size_t)newline + 1;      /* start the next piece at a line boundary */
+		d->ahead = 0;
 		scan_lines(d->piece, &d->s->query, on_line, d);
 		d->piece_at += (int64_t)d->piece.len;
 		atomic_fetch_add_explicit(&d->s->bytes, (int64_t)d->piece.len, memory_order_relaxed);

@@ -282,6 +282,13 @@ test_case 'a search finds lines by the names that people know, and by their real
 	dcos marathon app remove --force /shop/abroad
 '
 
+test_case 'a line without a time stays before the lines that follow it' '
+	jq ".id = \"early\" | .run.cmd = \"echo row one; date -u +%FT%TZ,row,two; sleep 2; echo end\"" "$WORK/job.json" >"$WORK/early.json"
+	dcos job add "$WORK/early.json"
+	dcos job run early --wait
+	[ "$(found row --task early | grep -o "...$" | paste -sd,)" = one,two ]
+'
+
 test_case 'the output of tasks by the API of dcos-log' '
 	task=/system/v1/logs/v2/task/talk
 	get() { curl -sSL --fail-with-body -m 20 "http://192.168.65.90$task$1"; }

@@ -45,6 +45,25 @@ TEST(log_scan, levels_of_usual_forms)
 	EQ_INT(scan_severity(STR("0 errors were found")), SEVERITY_NONE);
 }
 
+TEST(log_scan, an_uncaught_exception_is_an_error)
+{
+	EQ_INT(scan_severity(STR("Traceback (most recent call last):")), SEVERITY_ERROR);
+	EQ_INT(scan_severity(STR("KeyError: 'info'")), SEVERITY_ERROR);
+	EQ_INT(scan_severity(STR("java.lang.NullPointerException")), SEVERITY_ERROR);
+	EQ_INT(scan_severity(STR("TypeError [ERR_INVALID_URL]: x")), SEVERITY_ERROR);
+	EQ_INT(scan_severity(STR("    except KeyError:")), SEVERITY_NONE);
+	EQ_INT(scan_severity(STR("lastError=none")), SEVERITY_NONE);
+	EQ_INT(scan_severity(STR("INFO retry after TimeoutError: x")), SEVERITY_INFO);
+}
+
+TEST(log_scan, the_time_of_pythons_web_servers)
+{
+	int64_t at = 0, stated;
+	TRUE(time_parse_iso(STR("2026-12-24 07:21:24"), &stated));
+	TRUE(scan_time(STR("10.0.0.1 - - [24/Dec/2026 07:21:24] \"GET /\" 200 -"), stated, &at));
+	EQ_INT(at, stated);
+}
+
 TEST(log_scan, levels_in_colours_and_in_json)
 {
 	EQ_INT(scan_severity(STR("\033[1;31mERROR\033[0m no database")), SEVERITY_ERROR);
