@@ -65,6 +65,7 @@ static void note_data(struct release_plan *p, const struct dom *app, yyjson_val 
 {
 	const char *image = dom_text(app, "container.docker.image", "");
 	bool may_be_converted = running && !dom_at(app, "labels." COMPOSE_ROLLBACK_LABEL) &&
+				!dom_at(app, "labels." COMPOSE_SCHEDULE_LABEL) &&
 				!cstr_eq(json_str(running, "container.docker.image", ""), image);
 	dom_each(dom_at(app, "container.volumes"), row) {
 		const char *place = dom_text(row, "external.name", dom_text(row, "hostPath", NULL));
