@@ -205,6 +205,10 @@ static void change_step(struct git_change *c)
 		fail(c, &e);
 		return;
 	}
+	if (http_query_bool(c->req, "dryRun", false)) {
+		http_reply(c->req, 200, "application/json", STR("{}"));
+		return;
+	}
 	const char *use = missing_login(c, p, record);
 	if (use)
 		ask_for_token(c, record, use);

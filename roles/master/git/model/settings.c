@@ -43,7 +43,7 @@ static bool is_source(const char *text) { return cstr_eq(text, "branches") || cs
 static bool is_variable(const char *text) { return is_of(text, LETTERS "_.-"); }
 
 static const struct git_setting of_repository[] = {
-	{ "url",         ONE_TEXT,  forge_url_is_plain, .what = "an address such as https://github.com/OWNER/NAME, without a login" },
+	{ "url",         ONE_TEXT,  forge_url_is_plain, .what = "an address such as https://github.com/OWNER/NAME, without a login; SSH and git:// are not supported" },
 	{ "forge",       ONE_TEXT,  is_forge,    .what = "github, gitlab or gitea" },
 	{ "token",       ONE_TEXT,  is_token,    .what = "an access token of the forge, on one line" },
 	{ "authority",   ONE_TEXT,  is_pem,      .what = "a certificate in PEM format" },
