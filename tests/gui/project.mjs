@@ -211,7 +211,8 @@ task(
 	async ({ page, press, look }) => {
 		await press('Protect…');
 		const plan = page.locator('.planned');
-		assert.doesNotMatch(await plan.innerText(), /dcos /);
+		assert.doesNotMatch(await plan.innerText(), /dcos |192\.168/);
+		assert.equal(await page.getByRole('checkbox').count(), 0);
 		await look('protect-without-backups');
 		await press('“Schedule backups…”');
 		await page.getByRole('dialog', { name: 'Schedule backups' }).waitFor();

@@ -32,6 +32,12 @@ task(
 		await page.getByText('More options').click();
 		await field('Kind of host').selectOption('github');
 		await fill({ 'Certificate authority': fs.readFileSync(`${WORK}/forge.pem`, 'utf8') });
+		await fill({ Repository: 'git://192.168.65.1/team/shop' });
+		await press('Deploy');
+		await see('git:// are not supported');
+		const stored = await page.request.get(`${base}/dcos/v1/compose/projects/blog`);
+		assert.deepEqual((await stored.json()).releases, []);
+		await fill({ Repository: 'https://192.168.65.1:3000/team/shop' });
 		await press('Deploy');
 		await see('Commits are not deployed');
 		await look('repository-failing');
@@ -140,12 +146,14 @@ task(
 task(
 	'a failed build leads to its log',
 	'projects/blog/settings',
-	async ({ look, press, see, follow }) => {
+	async ({ page, look, press, see, follow }) => {
 		await look('settings-repository');
 		sh('git rm -q page; git commit -qm "Lose the page"');
 		push('main');
 		await press('Check now');
 		await see(/Commit \w+ was not deployed/);
+		await show(page, 'projects');
+		await follow('See why: blog');
 		await follow('Build logs');
 		await see(/no such file/);
 		await look('builds-failing');
@@ -265,6 +273,7 @@ task(
 		await press('Back up now…');
 		await confirm('Back up');
 		await see('You restore the last backup.');
+		dcos('volume', 'create', '/other/files', '--node', former);
 		node('down', '--node', former);
 		await see('unless the server with its backup returns');
 		await look('data-store-lost');
@@ -275,7 +284,13 @@ task(
 		await press('Choose another store…: backups');
 		assert.ok(await field('Also back up now').isChecked());
 		await fill({ Directory: `${WORK}/third` });
-		await confirm('Save');
+		await press('Save');
+		await page
+			.getByRole('dialog', { name: 'The schedule is saved' })
+			.getByText('but not /other/files')
+			.waitFor();
+		await look('backup-incomplete');
+		await confirm('Done');
 		await see('backup on the same server');
 	},
 );

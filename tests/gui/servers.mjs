@@ -112,13 +112,11 @@ task(
 	'servers',
 	async ({ page, look, press, confirm }) => {
 		execFileSync('bash', ['-c', 'server_cut s2']);
-		await page.getByRole('button', { name: 'Remove its master…' }).waitFor();
+		await page.getByText('controlling servers are left').waitFor();
+		assert.equal(await page.getByRole('button', { name: /^Remove/ }).count(), 1);
 		await look('server-lost');
 		await press('Remove the server…: Server s2');
 		await confirm('Remove the server');
-		await page.getByRole('row', { name: 's2 down' }).waitFor();
-		await press('Remove its master…: Server s2');
-		await confirm('Remove its master');
 		await page.getByRole('row', { name: 's2' }).waitFor({ state: 'detached' });
 		const { members } = JSON.parse(on('s1', 'dcos-node master members --json'));
 		assert.deepEqual(

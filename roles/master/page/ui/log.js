@@ -47,7 +47,7 @@ const encoder = new TextEncoder(), sizeOf = text => encoder.encode(text).length;
 const literally = text => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
 /* How grave a line is, by the words that loggers use. */
-const grave = /\b(ERROR|FATAL|CRITICAL|PANIC|SEVERE|EMERG|ALERT)\b|\b(error|fatal|panic):|level=(error|fatal|panic)|"level":\s*"(error|fatal)"|^E\d{4} |^Traceback/;
+const grave = /\b(ERROR|FATAL|CRITICAL|PANIC|SEVERE|EMERG|ALERT)\b|\b(error|fatal|panic):|level=(error|fatal|panic)|"level":\s*"(error|fatal)"|^E\d{4} |^Traceback|^[\w.]{0,200}(Error|Exception)(:| [[(]| in thread |\r?$)/;
 const warning = /\b(WARN|WARNING)\b|\bwarning:|level=warn|"level":\s*"warn|^W\d{4} /;
 const notable = [warning, grave].map(expression => expression.source).join('|');
 export const rank = line => grave.test(line) ? 2 : warning.test(line) ? 1 : 0;

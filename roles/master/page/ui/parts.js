@@ -263,8 +263,8 @@ function Locked({ change }) {
 }
 
 /* A question with one way to say yes. run() may fail: its error is shown, and the dialog stays. unready: yes cannot be said yet.
- * stays: success does not close it, because its owner shows a result. */
-export function Ask({ title, text, yes, danger, run, close, children, fields, unready, stays }) {
+ * stays: success does not close it, because its owner shows a result. progress: what the cluster says of its work. */
+export function Ask({ title, text, yes, danger, run, close, children, fields, unready, stays, progress }) {
 	const change = useChange(run, stays ? () => {} : close, { quiet: true });       /* run() reports its success */
 	return html`
 		<${PageDialog} title=${title} onClose=${close}>
@@ -272,7 +272,7 @@ export function Ask({ title, text, yes, danger, run, close, children, fields, un
 				${text && html`<p>${text}</p>`}
 				<div inert=${change.busy}>${children}</div>
 				${change.error && html`<${Problem} error=${change.error} />`}
-				<${Waiting} change=${change} />
+				${progress ? html`<p role="status"><${Words} text=${progress} /></p>` : html`<${Waiting} change=${change} />`}
 				<div class="buttons">
 					<button type="button" onClick=${close} autofocus=${danger}>Cancel</button>
 					<button class=${danger ? 'danger' : 'primary'} disabled=${change.busy || unready} autofocus=${!danger && !fields}>${change.busy ? 'Working…' : yes}</button>

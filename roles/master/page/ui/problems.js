@@ -14,6 +14,7 @@ import {
 	answering,
 	nodeName,
 	placeName,
+	withNames,
 	groupOf,
 } from './live.js';
 import { Act, Words, useLoad, usePoll, useCalm } from './parts.js';
@@ -23,7 +24,7 @@ import { agentAt, remediesOf, lazy } from './remedies.js';
 import { loadRollbackTarget, mayNotChange, plainly } from './project/model.js';
 
 /** @typedef {{ summary: string, loses?: string, steps: { run?: string, on?: string, piped?: boolean }[] }} Remedy */
-/** @typedef {Record<'code' | 'severity' | 'kind' | 'object' | 'cause' | 'remedy', string> & { remedies?: Remedy[] }} Listed */
+/** @typedef {Record<'code' | 'severity' | 'kind' | 'object' | 'cause' | 'remedy', string> & { remedies?: Remedy[], master?: Listed }} Listed */
 /** @typedef {import('./remedies.js').Button & { undoes?: Service }} Button */
 /** @typedef {import('./project/model.js').Service} Service */
 /** @typedef {{ what?: string, to?: string, why?: unknown, buttons?: Button[] }} Shown */
@@ -33,6 +34,7 @@ const SHOWN_MAX = 200;
 const POLL_MS = 1500;
 /** @type {Record<string, string>} */
 const DOTS = { critical: 'bad', warning: 'wait', notice: '' };
+const OF_DATA = /^(volume|backup|log|standby|takeover|copy)/;
 const RUNS_BADLY = /^(app-(?!unconfined)|deployment-stuck|site-errors|site-closed)/;
 
 /** @type {(p: Listed, a: Service) => string} */
@@ -137,10 +139,11 @@ function RollbackButton({ undoes: a, ...button }) {
 /** @param {Listed} p */
 function item(p) {
 	const { what = p.object, to, why, buttons = remediesOf(p) } = KINDS[p.kind]?.(p) ?? {};
+	const cause = capital(plainly(p.cause));
 	return html`<li key="${RUNS_BADLY.test(p.code) && p.code.startsWith('app-') ? '' : p.code} ${p.object}">
 		<span class="dot ${DOTS[p.severity]}"></span>
 		<div>${to ? html`<a href=${to}><b>${what}</b></a>` : html`<b>${what}</b>`}
-			<div>${why ?? html`<${Words} text="${capital(plainly(p.cause))}." />`}</div></div>
+			<div>${why ?? html`<${Words} text="${OF_DATA.test(p.code) ? withNames(cause) : cause}." />`}</div></div>
 		<span class="remedies">${buttons.map((/** @type {Button} */ b) => html`<${b.undoes ? RollbackButton : Act} ...${b} label="${b.name}: ${what}">${b.name}<//>`)}</span></li>`;
 }
 
@@ -149,8 +152,26 @@ export const useProblems = () =>
 	usePoll(() => get('/dcos/v1/problems'), POLL_MS, [useCalm(changes.nodes + changes.apps)]).value
 		?.problems;
 
+/** A lost server is one problem, although the cluster lists its master apart. @param {Listed[]} list */
+function byServer(list) {
+	const down = list.filter((p) => /^(master-down|majority-at-risk)$/.test(p.code));
+	const joined = list.map((p) => {
+		const master =
+			p.code === 'node-lost' && down.find((m) => m.object === (agentAt(p.object)?.ip ?? p.object));
+		if (!master) return p;
+		const left = master.cause.replace(
+			/^this master is down; (.*) voters/,
+			'$1 controlling servers',
+		);
+		return { ...p, master, cause: `${p.cause}; ${left}` };
+	});
+	const taken = new Set(joined.map((p) => p.master));
+	return joined.filter((p) => !taken.has(p));
+}
+
 /** @param {{ list: Listed[] }} props */
-export function Problems({ list }) {
+export function Problems({ list: listed }) {
+	const list = byServer(listed);
 	const [all, showAll] = useState(false);
 	const grave = list.filter((p) => p.severity !== 'notice').length;
 	if (list.length === 0) return null;

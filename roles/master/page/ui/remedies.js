@@ -98,33 +98,47 @@ const FORMS = [
 /** @param {Remedy} remedy */
 const loss = ({ loses }) => loses && html`<p class="problem">This loses ${loses}.</p>`;
 
-/** @type {(p: Listed, remedy: Remedy) => Button | undefined} */
-function buttonFor(p, remedy) {
-	const [step, ...further] = remedy.steps;
+/** @type {(remedy: Remedy) => { yes: string, act: () => Promise<unknown> } | undefined} */
+function actionFor({ steps: [step, ...further] }) {
 	if (!step?.run || further.length > 0) return undefined;
 	for (const [pattern, name, act] of COMMANDS) {
 		const words = new RegExp(
 			`^dcos${step.on ? '-node' : ''} ${pattern.replaceAll('*', "([^ ']+)")}$`,
 		).exec(step.run);
-		if (!words) continue;
-		const yes = name.replace(/\$(\d)/, (_, n) => words[n]);
-		const run = async () => {
-			const said = await act(...words.slice(1));
-			toast(typeof said === 'string' ? said : 'The cluster has accepted the request');
-			refresh();
-		};
-		const question = {
-			title: `${yes}${yes.includes(p.object) ? '' : `: ${p.object}`}`,
-			text: `${capital(remedy.summary)}.`,
-			yes,
-			run,
-		};
-		return {
-			name: `${yes}…`,
-			run: () => openDialog(Ask, { ...question, danger: !!remedy.loses, children: loss(remedy) }),
-		};
+		if (words)
+			return { yes: name.replace(/\$(\d)/, (_, n) => words[n]), act: () => act(...words.slice(1)) };
 	}
 	return undefined;
+}
+
+/** @type {(p: Listed, remedy: Remedy) => Button | undefined} */
+function buttonFor(p, remedy) {
+	const action = actionFor(remedy);
+	if (!action) return undefined;
+	const { yes } = action;
+	const ofMaster = yes === 'Remove the server' && p.master?.remedies?.map(actionFor).find(Boolean);
+	/** A second try repeats nothing. @param {{ act: () => Promise<unknown> }[]} left */
+	async function run(left) {
+		let said;
+		for (; left.length > 0; left.shift()) said = await left[0].act();
+		toast(typeof said === 'string' ? said : 'The cluster has accepted the request');
+		refresh();
+	}
+	const question = {
+		title: `${yes}${yes.includes(p.object) ? '' : `: ${p.object}`}`,
+		text: `${capital(remedy.summary)}.${ofMaster ? ' It also leaves the servers that control the cluster.' : ''}`,
+		yes,
+		danger: !!remedy.loses,
+		children: loss(remedy),
+	};
+	return {
+		name: `${yes}…`,
+		run: () =>
+			openDialog(Ask, {
+				...question,
+				run: run.bind(null, ofMaster ? [action, ofMaster] : [action]),
+			}),
+	};
 }
 
 /** @param {Remedy['steps'][0]} step */
@@ -147,7 +161,9 @@ export function remediesOf(p) {
 		...all.flatMap((remedy) => buttonFor(p, remedy) ?? []),
 	];
 	/* The masters may refuse to act for root, so root's commands stay in sight. */
-	const remedies = all.filter((remedy) => remedy.steps[0]?.on || !buttonFor(p, remedy));
+	const remedies = [...all, ...(p.master?.remedies ?? [])].filter(
+		(remedy) => remedy.steps[0]?.on || !buttonFor(p, remedy),
+	);
 	if (remedies.length === 0 && buttons.length > 0 && !buttons[0].to) return buttons;
 	return [{ name: 'How to fix…', run: () => openDialog(Advice, { p, remedies }) }, ...buttons];
 }

@@ -2,6 +2,7 @@
 /* The API of volumes and backups; see proto/volume.proto. */
 import { ago } from './lib.js';
 import { get, call } from './api.js';
+import { withNames } from './live.js';
 
 /**
  * @typedef {object} Volume
@@ -34,21 +35,25 @@ const LOOK_MS = 300;
 /** @returns {Promise<Volume[]>} */
 export const listVolumes = async () => (await get(PATH)).volumes;
 
-/** @type {(operation: object, tell?: (lines: string[]) => void) => Promise<any>} */
+/** @type {(operation: object, tell?: (progress: string) => void) => Promise<any>} */
 export async function finish(operation, tell) {
 	let progress = await call('POST', `${PATH}/operations`, operation);
 	while (!progress.done) {
-		tell?.(progress.lines ?? []);
+		tell?.(withNames(progress.lines?.at(-1) ?? 'The cluster is working on it.'));
 		await new Promise((wake) => setTimeout(wake, LOOK_MS));
 		progress = await get(`${PATH}/operations/${progress.id}`);
 	}
 	const lines = progress.lines || [];
-	if (progress.error) throw new Error([...lines.slice(-5), progress.error].join('. '));
+	if (progress.error)
+		throw Object.assign(new Error(withNames([...lines.slice(-5), progress.error].join('. '))), {
+			said: progress.error,
+		});
 	return progress;
 }
 
-/** Runs an operation to its end, and returns its last message. @type {(operation: object) => Promise<string>} */
-export const operate = async (operation) => (await finish(operation)).lines?.at(-1) || 'Done';
+/** Runs an operation to its end, and returns its last message. @type {(operation: object, tell?: (progress: string) => void) => Promise<string>} */
+export const operate = async (operation, tell) =>
+	(await finish(operation, tell)).lines?.at(-1) || 'Done';
 
 /** The newest first. @returns {Promise<Backup[]>} */
 export const listBackups = async () => (await finish({ type: 'BACKUP_LIST' })).backups ?? [];

@@ -43,7 +43,7 @@ export const TASKS = [
 	{ tab: 'settings',  name: 'Settings',          needs: 'change', also: 'git repository webhook', command: 'compose token list' },
 	{ tab: 'settings',  name: 'New token…',        needs: 'change', dialog: 'project/tokens NewToken', also: 'deploy ci', command: 'compose token create *' },
 	{ tab: 'settings',  name: 'Take down…',        needs: 'change', dialog: 'project/settings Down', also: 'delete', command: 'compose down' },
-	{ view: 'backups',  name: 'Schedule backups…', needs: ADMIN, dialog: 'views/backups Schedule', also: 'off site restic', command: 'backup schedule(?: --(?:store|restic|passphrase-file) [A-Z:]+| --resume){0,3}' },
+	{ view: 'backups',  name: 'Schedule backups…', needs: ADMIN, dialog: 'views/backups Schedule', also: 'off site restic', command: 'backup schedule(?: --(?:store|passphrase-file|resume)(?: [A-Z:]+)?){0,3}' },
 	{ view: 'backups',  name: 'Back up now…',      needs: ADMIN, dialog: 'views/backups BackUp', also: 'backup', command: 'backup create' },
 	{ view: 'alerts',   name: 'New receiver…',     needs: ADMIN, dialog: 'views/alerts Add', also: 'alerts notifications e-mail slack' },
 	{ view: 'domains',  name: 'Automatic HTTPS…',  needs: ADMIN, dialog: 'views/domains SettingsDialog', also: 'certificates tls ssl acme', command: 'domain enable' },
@@ -68,6 +68,7 @@ const PLACES = [
 	{ command: 'marathon app rollback *',         view: 'services/detail/$1/versions', name: 'Versions' },
 	{ command: 'job history --failures *',        view: 'jobs/detail/$1', name: 'Past runs' },
 	{ command: 'job run *',                       view: 'jobs/detail/$1', name: 'Run now' },
+	{ command: 'backup schedule --restic(?: REPOSITORY)?', view: 'backups', name: 'Copy off site', needs: ADMIN, dialog: 'views/backups Schedule' },
 	{ command: 'backup list',                     view: 'backups',  name: 'Backups' },
 	{ command: 'backup restore(?: *)?(?: --at latest| --backup ID)?', tab: 'data', view: 'backups', name: 'Restore…' },
 	{ command: 'volume protect *',                tab: 'data', view: 'backups', name: 'Protect…' },
@@ -91,13 +92,14 @@ const PLACES = [
 	{ command: 'security org users grant * * *',  view: 'users/user/$1', name: 'Grant a permission…' },
 ];
 
-/** Flags that are fields in the page, and commands that lack their backticks. @type {[RegExp, string][]} */
+/** Flags that are fields in the page, commands without backticks, and repetitions. @type {[RegExp, string][]} */
 const PHRASES = [
 	[/by that command; with --failover,/, 'by that button; with the box below,'],
 	[/by --domain \S+=HOST or/, 'under Domains, or by'],
 	[/give it one with --domain/, 'give it one under Domains'],
 	[/remove it with --remove-orphans/, 'the next deployment from the tab Files can remove it'],
 	[/Backups: dcos-node help backups/, 'Backups: `dcos backup schedule`'],
+	[/the store does not take the log: (?=the store)/, ''],
 	[/give --store NODE:DIRECTORY/, 'run `dcos backup schedule`'],
 	[/: (dcos security (?:secrets \w+|org users grant \S+ \S+) \S*\w)/, ': `$1`'],
 ];

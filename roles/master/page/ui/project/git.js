@@ -66,7 +66,7 @@ export const settingsOf = ({ url, token, forge, authority, branch, files }) => (
 
 /** @param {{ bind: (name: string) => object, hasToken?: boolean, children?: unknown }} props */
 export const RepositoryFields = ({ bind, hasToken, children }) => html`
-	<${Field} label="Repository" type="url" required autofocus ...${bind('url')} placeholder="https://git.example.com/you/shop" hint="It needs a compose.yaml." />
+	<${Field} label="Repository" type="url" required autofocus ...${bind('url')} placeholder="https://git.example.com/you/shop" hint="Its HTTPS address, not that for SSH. It needs a compose.yaml." />
 	<div class="pair"><${Field} label="Branch" ...${bind('branch')} placeholder="The default branch" />
 		<${Field} label="Access token" type="password" autocomplete="new-password" ...${bind('token')} placeholder=${hasToken ? 'Unchanged' : ''} hint="For a private repository." /></div>
 	${children}
@@ -111,8 +111,17 @@ export const DeployCommit = ({ project: { id, git }, close }) => html`
 	<${Ask} title="Deploy a change" yes="Check now" close=${close} run=${() => checkNow(id, false)}
 		text="Push a commit to ${git?.branch ?? 'the default branch'} of ${git?.repository?.url}. The cluster finds and deploys it by itself, or at once if you check now." />`;
 
-/** What happens to the newest commit before it becomes a release. @param {Props} props */
-export function GitNews({ project }) {
+/** A refusal addresses the repository's token, not the reader. "Allow…" replaces its advice. */
+const asOfCommit = (reason = '') =>
+	reason
+		.replace('You are not authorized', 'Commits are not authorized')
+		.replace(/ An administrator can grant it: .* dcos:host:\S+ \w+/, '');
+
+/**
+ * What happens to the newest commit before it becomes a release.
+ * @param {Props & { recalls: boolean }} props `recalls` its failed release, once others have followed
+ */
+export function GitNews({ project, recalls }) {
 	const { id, git, releases } = project;
 	const last = git?.deployments?.find((d) => !d.preview);
 	const commit = last?.commit?.slice(0, 8);
@@ -127,13 +136,11 @@ export function GitNews({ project }) {
 			git.trouble,
 			html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Connect, { project })}>Correct it…<//>`,
 		);
-	if (last?.state === 'failed' && !releases.some((r) => commit && r.commit?.startsWith(commit)))
+	const told = recalls ? releases.slice(-1) : releases;
+	if (last?.state === 'failed' && !told.some((r) => commit && r.commit?.startsWith(commit)))
 		return failure(
 			`Commit ${commit} was not deployed`,
-			// "Allow…" takes the place of this advice.
-			git?.repository
-				? last.reason?.replace(/ An administrator can grant it: .* dcos:host:\S+ \w+/, '')
-				: last.reason,
+			git?.repository ? asOfCommit(last.reason) : last.reason,
 			html`<${Allow} project=${project} reason=${last.reason} />${builds}`,
 		);
 	if (last ? last.state !== 'deploying' : !git?.checking) return null;

@@ -26,12 +26,15 @@ function FromRepository() {
 			throw new Error(
 				`The project ${name} exists. Choose another name, or connect the repository in its settings.`,
 			);
+		const settings = { ...settingsOf(typed), domains: wordsOf(typed.domains) };
+		// The variables must precede the first commit, but a refused form is to leave no project.
+		await call('PUT', `${GIT}/projects${id}?dryRun=true`, settings);
 		if (variables.length > 0)
 			await call('POST', `${COMPOSE}/releases`, {
 				...addressOf({ id, name }),
 				variables: Object.fromEntries(variables),
 			});
-		await saveGit(id, { ...settingsOf(typed), domains: wordsOf(typed.domains) });
+		await saveGit(id, settings);
 	}
 	const change = useChange(create, () => go('projects', id.slice(1)), {});
 	return html`<form onSubmit=${change.submit}>

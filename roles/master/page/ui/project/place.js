@@ -116,7 +116,7 @@ function Known({ project, tab, ...rest }) {
 	return html`
 		<${Page} title=${id.slice(1)} path=${PATH} note=${note} actions=${actions}>
 			<${Tabs} label="Parts of the project" tabs=${tabs} />
-			${pending ? html`<${Underway} project=${project} release=${pending} />` : html`<${GitNews} project=${project} />`}
+			${pending ? html`<${Underway} project=${project} release=${pending} />` : html`<${GitNews} project=${project} recalls=${shown === TABS[0]} />`}
 			${hasFailed(newest) && (shown === TABS[0] || shown.deploys) && html`<${Failure} project=${project} release=${newest} />`}
 			${(shown === TABS[0] || shown.deploys) && html`<${Uncommitted} project=${project} />`}
 			${content}

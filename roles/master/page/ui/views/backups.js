@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When and where backups are made, and those that there are. */
-import { html, byText, bytes, count, when } from '../lib.js';
+import { html, useState, byText, bytes, count, when } from '../lib.js';
 import { get } from '../api.js';
-import { rows, nodeName, placeName } from '../live.js';
+import { rows, nodeName, placeName, withNames } from '../live.js';
 import {
 	Page,
 	Section,
@@ -48,6 +48,15 @@ function serversFor(volumes) {
 		.map((n) => [n.ip, nodeName(n)]);
 }
 
+/** An incomplete backup has saved the other volumes. @param {string} error */
+function failureOf(error) {
+	const [, lacks] = /^the backup \S+ is incomplete: (.*)/s.exec(error) ?? [];
+	const text = lacks
+		? `The last backup has saved what it could reach, but not ${lacks}`
+		: `The last backup failed: ${error}`;
+	return html`<p class=${lacks ? 'hint' : 'problem'}><${Words} text=${withNames(text)} /></p>`;
+}
+
 /** @param {{ schedule?: Plan, servers: string[][], another?: boolean, close: () => void }} props */
 function Settings({ schedule, servers, another, close }) {
 	const [, place, directory] = /^(?:([^/]+):)?(.*)$/.exec((schedule ?? FIRST).store) ?? [];
@@ -64,7 +73,10 @@ function Settings({ schedule, servers, another, close }) {
 	const store = `${typed.node}:${typed.directory.trim()}`;
 	const now =
 		typed.now ?? (!schedule || store !== `${node}:${directory}`); /* a new store is empty */
-	async function run() {
+	const [progress, setProgress] = useState('');
+	const [failure, setFailure] = useState('');
+	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
+	async function run(_force, wanted) {
 		await operate({
 			type: 'BACKUP_SCHEDULE',
 			store,
@@ -75,17 +87,24 @@ function Settings({ schedule, servers, another, close }) {
 			restic_env: parseEnv(typed.credentials).map((pair) => pair.join('=')),
 		});
 		try {
-			toast(now ? await operate({ type: 'BACKUP_CREATE' }) : 'Backups are scheduled');
+			toast(now ? await operate({ type: 'BACKUP_CREATE' }, setProgress) : 'Backups are scheduled');
+			close();
+		} catch (/** @type {any} */ error) {
+			if (!wanted()) throw error;
+			setFailure(error.said ?? error.message);
 		} finally {
 			refresh();
 		}
 	}
+	if (failure)
+		return html`<${Tell} title="The schedule is saved" close=${close}><p>Backups now go to ${placeName(store)}.</p>${failureOf(failure)}<//>`;
+	const byName = [...servers].sort((a, b) => byText(a[1], b[1]));
 	const credentials = html`<${Field} label="Its credentials" ...${bind('credentials')} lines
 		placeholder=${schedule?.restic && 'Unchanged'} hint="Lines of NAME=VALUE. Shift-Enter adds one." />`;
 	return html`
-		<${Ask} title="Schedule backups" yes="Save" close=${close} fields run=${run}>
+		<${Ask} title="Schedule backups" yes="Save" close=${close} fields stays run=${run} progress=${progress}>
 			<div class="pair">
-				<${Choice} label="Server" required ...${bind('node')} options=${isUp || !node ? servers : [...servers, [node, `${placeName(node)} (not available)`]]} />
+				<${Choice} label="Server" required ...${bind('node')} options=${isUp || !node ? byName : [...byName, [node, `${placeName(node)} (not available)`]]} />
 				<${Field} label="Directory" ...${bind('directory')} required /></div>
 			<div class="pair">
 				<${Field} label="When (cron, UTC)" ...${bind('cron')} required class="mono" />
@@ -121,7 +140,7 @@ export const backUp = () => openDialog(BackUp);
 /** @param {Overview} all */
 const troubleOf = ({ schedule, status }) => html`
 	${schedule?.paused && html`<p class="hint">Backups are paused until you save their schedule again.</p>`}
-	${status.error && html`<p class="problem">The last backup failed: <${Words} text=${status.error} /></p>`}`;
+	${status.error && failureOf(status.error)}`;
 
 /** The schedule in one line, for administrators. @param {{ offersNow?: boolean }} props */
 export function BackupLine({ offersNow }) {

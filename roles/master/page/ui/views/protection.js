@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Volumes with their copies and backups, and the dialogs that protect and restore them. */
 import { html, useState, ago, byText, bytes, capital, when } from '../lib.js';
-import { rows, nodeName, placeName } from '../live.js';
+import { rows, nodeName, placeName, withNames } from '../live.js';
 import {
 	Act,
 	Ask,
@@ -39,14 +39,14 @@ export function Operate({ operation, children, ...question }) {
 	const [progress, setProgress] = useState('');
 	async function run() {
 		try {
-			const { lines = ['Done'] } = await finish(operation(), (all) => setProgress(all.at(-1)));
+			const { lines = ['Done'] } = await finish(operation(), setProgress);
 			toast(lines.slice(-2).join('\n'));
 		} finally {
 			setProgress('');
 			refresh();
 		}
 	}
-	return html`<${Ask} ...${question} run=${run}>${children}${progress && html`<p role="status"><${Words} text=${progress} /></p>`}<//>`;
+	return html`<${Ask} ...${question} run=${run} progress=${progress}>${children}<//>`;
 }
 
 /** An indented line has a title, or continues the line before it. @param {string} line */
@@ -57,22 +57,25 @@ function plannedLine(line) {
 		: html`<p><${Words} text=${line} /></p>`;
 }
 
-/** The same after the cluster's own account of what would happen. @param {{ operation: object, children?: unknown }} props */
-function Planned({ operation, children, ...question }) {
+/** The same after the cluster's own account of what would happen. @param {{ operation: object, more?: (plan: string[]) => unknown }} props */
+function Planned({ operation, more, ...question }) {
 	const key = JSON.stringify(operation);
 	const plan = useLoad(
 		async () => ({ key, ...(await finish({ ...operation, dry_run: true })) }),
 		[key],
 	);
 	return html`<${Operate} ...${question} operation=${() => operation} unready=${plan.value?.key !== key}>
-		<${Loaded} from=${plan}>${() => html`<div class="planned">${plan.value.lines?.map(plannedLine)}</div>`}<//>${children}<//>`;
+		<${Loaded} from=${plan}>${() => html`<div class="planned">${plan.value.lines?.map(withNames).map(plannedLine)}</div>`}<//>${plan.value && more?.(plan.value.lines ?? [])}<//>`;
 }
 
 /** @param {Props} props */
 function Protect({ volume, close }) {
 	const [{ failover }, bind] = useFields({ failover: Boolean(volume.failover) });
-	return html`<${Planned} title="Protect ${volume.name}?" yes="Protect" close=${close} operation=${{ type: 'PROTECT', volume: volume.id, failover: failover || undefined }}>
-		<${Check} label="For data other than PostgreSQL: let the copy take over by itself, losing the newest writes" ...${bind('failover')} /><//>`;
+	/** PostgreSQL's standby takes over by itself anyway. @param {string[]} plan */
+	const more = (plan) =>
+		!plan.some((line) => /^ +method +PostgreSQL/.test(line)) &&
+		html`<${Check} label="Let the copy take over by itself, losing the newest writes" ...${bind('failover')} />`;
+	return html`<${Planned} title="Protect ${volume.name}?" yes="Protect" close=${close} operation=${{ type: 'PROTECT', volume: volume.id, failover: failover || undefined }} more=${more} />`;
 }
 
 /** @param {Props} props */
@@ -187,7 +190,7 @@ function copyFact(copy) {
 			: '';
 	return [
 		COPIES[copy.kind],
-		html`<${State} of=${state} />${behind}<div class="quiet">${placeName(copy.place)} <${Words} text=${copy.why ?? ''} /></div>`,
+		html`<${State} of=${state} />${behind}<div class="quiet">${placeName(copy.place)} <${Words} text=${withNames(copy.why)} /></div>`,
 	];
 }
 
