@@ -27,6 +27,7 @@ for (const [message, project, expected] of [
 	['`dcos explain /shop/web`', '/shop', '[“Explain”](services detail /shop/web explain)'],
 	['`dcos backup restore /a --store b:/c`', '/shop', '<dcos backup restore /a --store b:/c>'],
 	['`dcos compose down --purge`', '/shop', '<dcos compose down --purge>'],
+	['node s1: its agent is not connected; see `dcos status`', '/shop', 'the server s1 does not answer'],
 	['cut at `dcos compose down', '/shop', 'cut at `dcos compose down'],
 ])
 	assert.equal(shown(message, project), expected);

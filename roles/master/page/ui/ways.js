@@ -92,7 +92,7 @@ const PLACES = [
 	{ command: 'security org users grant * * *',  view: 'users/user/$1', name: 'Grant a permission…' },
 ];
 
-/** Flags that are fields in the page, commands without backticks, and repetitions. @type {[RegExp, string][]} */
+/** Flags that are fields in the page, commands without backticks, and an operator's words. @type {[RegExp, string][]} */
 const PHRASES = [
 	[/by that command; with --failover,/, 'by that button; with the box below,'],
 	[/by --domain \S+=HOST or/, 'under Domains, or by'],
@@ -100,6 +100,8 @@ const PHRASES = [
 	[/remove it with --remove-orphans/, 'the next deployment from the tab Files can remove it'],
 	[/Backups: dcos-node help backups/, 'Backups: `dcos backup schedule`'],
 	[/the store does not take the log: (?=the store)/, ''],
+	[/node [\da-f-]{36}-S\d+: its agent is not connected(; see `dcos status`)?/g, 'its server is gone'],
+	[/node (\S+): its agent is not connected(; see `dcos status`)?/g, 'the server $1 does not answer'],
 	[/give --store NODE:DIRECTORY/, 'run `dcos backup schedule`'],
 	[/: (dcos security (?:secrets \w+|org users grant \S+ \S+) \S*\w)/, ': `$1`'],
 ];
