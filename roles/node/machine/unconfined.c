@@ -5,22 +5,29 @@
 
 #include "roles/node/notify.h"
 
-#define PREFIX_WORDS 5
+#define PREFIX_WORDS 4
 #define SAID_MAX     4096
+
+/*
+ * SELinux refuses the descriptors that `systemd-run --pipe` sends over D-Bus. So the command opens
+ * the files of the waiting systemd-run by itself.
+ */
+static const char through_systemd[] =
+	"exec /usr/bin/systemd-run --quiet --collect --wait "
+	"/bin/sh -c 'exec \"$@\" <\"$0/0\" >>\"$0/1\" 2>&1' /proc/$$/fd \"$@\"";
 
 static int start(struct loop *l, struct child *c, const char *const argv[], int input_fd, int fd,
 		 void (*exited)(struct child *c, int wait_status), struct err *e)
 {
-	const char *words[PREFIX_WORDS + UNCONFINED_WORDS_MAX + 1] = {
-		"systemd-run", "--quiet", "--collect", "--wait", "--pipe",
-	};
+	const char *words[PREFIX_WORDS + UNCONFINED_WORDS_MAX + 1] = { "sh", "-c", through_systemd,
+								       "sh" };
 	for (size_t i = 0; argv[i]; i++) {
 		assert(i < UNCONFINED_WORDS_MAX);
 		words[PREFIX_WORDS + i] = argv[i];
 	}
 	bool confined = systemd_runs();
 	struct child_spec spec = CHILD_SPEC_INIT;
-	spec.path = confined ? "/usr/bin/systemd-run" : argv[0];
+	spec.path = confined ? "/bin/sh" : argv[0];
 	spec.argv = (char *const *)(confined ? words : words + PREFIX_WORDS);
 	spec.stdin_fd = input_fd;
 	spec.stdout_fd = spec.stderr_fd = fd;

@@ -8,7 +8,7 @@
 
 /*
  * Runs argv[0] as root, through systemd-run if there is systemd. The command survives a restart of
- * this role. Its output goes to fd, which the caller keeps.
+ * this role. Its output goes to the regular file fd, which the caller keeps.
  */
 int unconfined_start(struct loop *l, struct child *c, const char *const argv[], int fd,
 		     void (*exited)(struct child *c, int wait_status), struct err *e);
