@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* All that a pusher, a forge or a user of the API can send about git. */
+#include "roles/compose/load/exposed.h"
 #include "roles/master/git/model/agenda.h"
 #include "roles/master/git/model/forge.h"
 #include "roles/master/git/model/settings.h"
@@ -19,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void)git_wire_read_remarks(&a, in);
 	(void)git_wire_default_branch(&a, in);
 	(void)git_wire_measure_tree(in, &(struct git_tree_size){ 0 }, &e);
-	assert(git_wire_exposed_port(in) <= UINT16_MAX);
+	assert(exposed_read(in, "a").port != 443);
 	const char *text = git_wire_text(&a, in, LIMIT_RELEASE_TEXT_BYTES);
 	assert(str_is_text(str_of(text)) && !strpbrk(text, "\r\033"));
 	if (forge_url_is_plain(text))

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A service's public names become labels for the edge. Each site has a port mapping of its own. */
 #include "net/base/parse.h"
+#include "roles/compose/load/exposed.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/discovery/edge_rules.h"
 
 #define HOST_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-*"
 #define SITES_MAX    64
 #define HTTPS_PORT   443
+#define EXPOSE_LABEL "DCOS_COMPOSE_EXPOSE" /* the port that was taken from the Dockerfile */
 
 /* HOST[:PORT][/PATH]. Names with the same port and path are one site. */
 static void add_domain(struct compose_service *s, struct dom *sites, const struct dom *at,
@@ -157,6 +159,78 @@ static bool has_https_port(const struct compose_service *s)
 	return false;
 }
 
+static bool names_80(const struct dom *t)
+{
+	dom_each(t, child)
+		if (names_80(child))
+			return true;
+	return t && exposed_names_80(str_of(t->text));
+}
+
+static struct exposed_port read_dockerfile(struct compose_service *s)
+{
+	static const char *const overriding[] = { "command", "entrypoint", "environment",
+						  "build.args" };
+	struct compose *c = s->compose;
+	const char *file = dom_text(s->in, "build.dockerfile", NULL);
+	const char *path =
+		file ? compose_path(c, dom_text(s->in, "build.context", ""), file) : NULL;
+	struct str text = str_of(dom_text(s->in, "build.dockerfile_inline", ""));
+	if (path && c->disk.read(c->disk.arg, &c->arena, path, &text, &(struct err){ 0 }) != 0)
+		return (struct exposed_port){ 0 }; /* a build reports that */
+	struct exposed_port found = exposed_read(text, dom_text(s->in, "build.target", NULL));
+	for (size_t i = 0; i < ARRAY_LEN(overriding); i++)
+		found.may_be_80 |= names_80(dom_at(s->in, overriding[i]));
+	return found;
+}
+
+/* Without a build, the Dockerfile may be newer than the image. 0: there is no port to keep. */
+static int64_t port_of_running_image(struct compose_service *s)
+{
+	const struct dom *image = dom_find(s->to->images, compose_image_name(s->compose, s->in));
+	if (!image || !cstr_eq(image->text, json_str(s->running, "container.docker.image", "")))
+		return 0;
+	return strtol(json_str(s->running, "labels." EXPOSE_LABEL, ""), NULL, 10);
+}
+
+static int64_t follow_dockerfile(struct compose_service *s, const struct dom *site, int64_t port)
+{
+	dom_put_text(s->labels, EXPOSE_LABEL, arena_printf(site->arena, "%lld", (long long)port));
+	compose_inform(s->compose, site,
+		       "%s: its domain leads to port %lld, the EXPOSE of its Dockerfile", s->name,
+		       (long long)port);
+	return port;
+}
+
+/* Before 0.4.0 this was always 80, so it stays 80 where a site may rely on that. */
+static int64_t undeclared_port(struct compose_service *s, const struct dom *site)
+{
+	const struct exposed_port found = read_dockerfile(s);
+	const int64_t kept = port_of_running_image(s);
+	const bool has_followed = json_at(s->running, "labels." EXPOSE_LABEL);
+	const bool follows = has_followed || (s->to->is_new && !found.may_be_80);
+	const char *example =
+		found.port != 0 ? arena_printf(site->arena, "%u", found.port) : "PORT";
+	if (kept != 0)
+		return follow_dockerfile(s, site, kept);
+	if (found.port == 80)
+		return 80;
+	if (follows && found.is_unclear)
+		compose_fail(
+			s->compose, site,
+			"the Dockerfile of %s exposes several ports or a variable; add the port "
+			"for its domain to the service, as in 'expose: [%s]'",
+			s->name, example);
+	else if (follows && found.port != 0)
+		return follow_dockerfile(s, site, found.port);
+	else
+		compose_warn(s->compose, site,
+			     "%s declares no port, so its domain leads to 80; for another, add "
+			     "'expose: [%s]'",
+			     s->name, example);
+	return 80;
+}
+
 /* Its only TCP port, or that which it publishes as 80, or 80 itself. */
 static int64_t usual_port(struct compose_service *s, const struct dom *site)
 {
@@ -179,12 +253,7 @@ static int64_t usual_port(struct compose_service *s, const struct dom *site)
 			     "%s has several ports; say which its domain leads to, as in 'x-dcos: "
 			     "HOST:%lld'",
 			     s->name, (long long)found);
-	if (found == 0)
-		compose_warn(s->compose, site,
-			     "%s declares no port, so its domain leads to 80; for another, add "
-			     "'expose: [PORT]' (a Dockerfile's EXPOSE does not count)",
-			     s->name);
-	return found != 0 ? found : 80;
+	return found != 0 ? found : undeclared_port(s, site);
 }
 
 static bool speaks_tls(const struct dom *edge)

@@ -10,6 +10,7 @@
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
 #include "roles/compose/load/env_file.h"
+#include "roles/compose/load/exposed.h"
 #include "roles/master/git/job/job.h"
 #include "roles/node/machine/authorities.h"
 
@@ -153,7 +154,7 @@ static int wrap_dockerfile(struct git_job *j, struct err *e)
 			"the commit has no compose.yaml or Dockerfile at its top; add one, or "
 			"name the file with -f of `dcos compose remote` or `follow`");
 	read_plain(j, GIT_TREE "/Dockerfile", &dockerfile);
-	const unsigned exposed = git_wire_exposed_port(buf_view(&dockerfile));
+	const unsigned exposed = exposed_read(buf_view(&dockerfile), NULL).port;
 	const unsigned port = exposed != 0 ? exposed : USUAL_PORT;
 	git_leader_say(j,
 		       "The Dockerfile becomes the service web, on port %u unless the variable "

@@ -191,31 +191,6 @@ int git_wire_measure_tree(struct str listing, struct git_tree_size *out, struct 
 	return 0;
 }
 
-static unsigned first_tcp_port(struct str words)
-{
-	uint64_t port;
-	for (struct str word; (word = next_word(&words)).len > 0;)
-		if (str_u64(str_cut(&word, '/'), &port) && port <= UINT16_MAX &&
-		    (!word.p || str_ieq(word, STR("tcp"))))
-			return (unsigned)port;
-	return 0;
-}
-
-unsigned git_wire_exposed_port(struct str dockerfile)
-{
-	unsigned found = 0, of_stage = 0;
-	while (dockerfile.len > 0) {
-		struct str line = str_cut(&dockerfile, '\n');
-		const struct str verb = next_word(&line);
-		if (str_ieq(verb, STR("FROM")))
-			of_stage = 0;
-		if (str_ieq(verb, STR("EXPOSE")) && of_stage == 0)
-			of_stage = first_tcp_port(line);
-		found = of_stage != 0 ? of_stage : found;
-	}
-	return found;
-}
-
 const char *git_wire_text(struct arena *a, struct str bytes, size_t most)
 {
 	AUTO_BUF struct buf out = BUF_INIT;

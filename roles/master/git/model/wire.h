@@ -53,7 +53,5 @@ struct git_tree_size {
 };
 /* Sums up `git ls-tree -r -t -l -z`. E_TOOBIG beyond a limit. */
 int git_wire_measure_tree(struct str listing, struct git_tree_size *out, struct err *e);
-/* The first TCP port of the last stage that exposes one; 0 if there is none. */
-unsigned git_wire_exposed_port(struct str dockerfile);
 /* At most `most` bytes of UTF-8, with '?' for control characters other than line ends. */
 const char *git_wire_text(struct arena *a, struct str bytes, size_t most);

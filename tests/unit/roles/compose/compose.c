@@ -332,6 +332,53 @@ TEST(compose, a_domain_from_a_flag_is_remembered)
 	EQ_STR(at(app, "container.portMappings"), "[{'containerPort':8000,'protocol':'tcp'}]");
 }
 
+#define BUILT(keys) SERVICE("x-dcos: a.example, " keys)
+#define RUNS_AT_81(image)                                                                          \
+	"[{\"id\":\"/p/a\",\"container\":{\"docker\":{\"image\":\"" image "\"}},"                  \
+	"\"labels\":{\"DCOS_COMPOSE_PROJECT\":\"p\",\"DCOS_COMPOSE_EXPOSE\":\"81\"}}]"
+
+TEST(compose, a_domain_without_a_port_follows_the_dockerfile)
+{
+	static const struct {
+		const char *dockerfile, *port, *note, *file, *running;
+		bool is_old;
+	} rows[] = {
+		{ "FROM a\r\nEXPOSE 1\r\nFROM b\r\n expose 53/udp \\\r\n 443 2/tcp\r\n",
+		  .port = "2" },
+		{ "FROM --platform=x a AS b\nEXPOSE 1\nFROM c\nEXPOSE 2\nFROM b", .port = "1" },
+		{ "FROM a AS b\nEXPOSE 1\nFROM c\nEXPOSE 2", "1",
+		  .file = BUILT("build: {target: b}") },
+		{ "FROM a\nEXPOSE 81 80", .port = "80" },
+		{ "FROM a\n# EXPOSE 1", "80", .note = "add 'expose: [PORT]'" },
+		{ "FROM a\nEXPOSE 1 2", "refused", .note = "as in 'expose: [1]'" },
+		{ "FROM a\nEXPOSE $PORT", "refused", .note = "as in 'expose: [PORT]'" },
+		{ "FROM a\nEXPOSE 1", "2", .file = BUILT("build: ., expose: [2]") },
+		{ "FROM a\nEXPOSE 1", "81", .running = RUNS_AT_81("built") },
+		{ "FROM a\nEXPOSE 1", "1", .running = RUNS_AT_81("older") },
+		/* These may have worked before EXPOSE counted. */
+		{ "FROM a\nEXPOSE 1", "80", "add 'expose: [1]'", .is_old = true },
+		{ "FROM nginx:1\nEXPOSE 1", "80", .note = "add 'expose: [1]'" },
+		{ "FROM a\nENV PORT=80\nEXPOSE $PORT", .port = "80" },
+		{ "FROM a\nEXPOSE 1", "80", .file = BUILT("build: ., environment: [PORT=80]") },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		LOAD(rows[i].file ? rows[i].file : BUILT("build: ."), "Dockerfile",
+		     rows[i].dockerfile);
+		struct dom *images = dom_new(&c.arena, DOM_MAP);
+		struct compose_target to = { .group = "/p",
+					     .images = images,
+					     .is_new = !rows[i].is_old };
+		dom_put_text(images, "i", "built");
+		if (rows[i].running)
+			EQ_INT(json_parse_in(&c.arena, str_of(rows[i].running), &to.apps, NULL), 0);
+		const struct dom *app = dom_first(dom_find(compose_translate(&c, &to), "apps"));
+		const struct dom *mapping = dom_first(dom_at(app, "container.portMappings"));
+		EQ_STR(app ? at(mapping, "containerPort") : "refused", rows[i].port);
+		if (rows[i].note)
+			HAS(at(c.notes, ""), rows[i].note);
+	}
+}
+
 #define ROUTER(rule, more) SERVICE("labels: {traefik.http.routers.r.rule: '" rule "', " more "}")
 
 TEST(compose, traefik_routers_become_sites_but_never_lose_their_protection)

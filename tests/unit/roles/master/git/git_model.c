@@ -120,14 +120,6 @@ TEST(git, a_tree_may_reach_its_limits)
 	EQ_INT(git_wire_measure_tree(buf_view(&listing), &size, &e), E_TOOBIG);
 }
 
-TEST(git, the_port_is_that_of_the_last_stage)
-{
-	EQ_INT(git_wire_exposed_port(
-		       STR("FROM a\r\nEXPOSE 1\r\nFROM b\r\n expose 53/udp 80/tcp 81\r\n")),
-	       80);
-	EQ_INT(git_wire_exposed_port(STR("FROM a\n# EXPOSE 1\nEXPOSE $PORT")), 0);
-}
-
 /* Carries out tasks, a third of which fail, until there is none. */
 static void settle(struct dom *record, const struct git_heads *heads, struct rnd *r, int64_t now_us)
 {

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/load/exposed.h"
+
+#include <ctype.h>
+
+#define STAGES_MAX 64 /* later ones replace the last */
+
+struct exposed_stage {
+	struct str name;
+	struct exposed_port found;
+};
+
+static bool contains(struct str text, const char *part)
+{
+	return text.len > 0 && memmem(text.p, text.len, part, strlen(part));
+}
+
+bool exposed_names_80(struct str text)
+{
+	for (size_t start = 0, end = 0; end <= text.len; end++) {
+		if (end < text.len && (isalnum((unsigned char)text.p[end]) || text.p[end] == '.'))
+			continue;
+		if (end - start == 2 && str_starts(str_from(text, start), STR("80")))
+			return true;
+		start = end + 1;
+	}
+	return false;
+}
+
+static struct str next_word(struct str *text)
+{
+	static const char gaps[] = " \t\r\n\\\"";
+	size_t len = 0;
+	while (text->len > 0 && strchr(gaps, text->p[0]))
+		*text = str_from(*text, 1);
+	while (len < text->len && !strchr(gaps, text->p[len]))
+		len++;
+	const struct str word = str_head(*text, len);
+	*text = str_from(*text, len);
+	return word;
+}
+
+/* With the lines that continue it; empty for a comment. */
+static struct str next_instruction(struct str *text)
+{
+	const char *start = text->p;
+	struct str line = str_cut(text, '\n');
+	if (str_starts(str_trim(line), STR("#")))
+		return STR("");
+	while (text->len > 0 && (str_ends(line, STR("\\")) || str_ends(line, STR("\\\r"))))
+		line = str_cut(text, '\n');
+	return str_n(start, (size_t)(line.p + line.len - start));
+}
+
+static void add_ports(struct exposed_port *found, struct str words)
+{
+	for (struct str word; (word = next_word(&words)).len > 0;) {
+		uint64_t port = 0;
+		const bool is_number = str_u64(str_cut(&word, '/'), &port) && port <= UINT16_MAX;
+		if ((word.p && !str_ieq(word, STR("tcp"))) || (is_number && port == 443))
+			continue;
+		if (is_number && (found->port == 0 || port == 80))
+			found->port = (uint16_t)port;
+		found->is_unclear |= !is_number || port != found->port;
+	}
+}
+
+/* `words` is [--FLAG...] BASE [AS NAME]. */
+static struct exposed_stage begin_stage(const struct exposed_stage *earlier, size_t count,
+					struct str words)
+{
+	static const char *const servers[] = { "apache", "caddy",     "httpd",
+					       "nginx",  "openresty", "wordpress" };
+	struct exposed_stage stage = { 0 };
+	struct str base = next_word(&words);
+	while (str_starts(base, STR("--")))
+		base = next_word(&words);
+	for (size_t i = 0; i < ARRAY_LEN(servers); i++)
+		stage.found.may_be_80 |=
+			contains(base, servers[i]) && !contains(base, "unprivileged");
+	for (size_t i = 0; i < count; i++)
+		if (str_ieq(earlier[i].name, base))
+			stage.found = earlier[i].found;
+	stage.name = str_ieq(next_word(&words), STR("AS")) ? next_word(&words) : STR("");
+	return stage;
+}
+
+struct exposed_port exposed_read(struct str dockerfile, const char *target)
+{
+	struct exposed_stage stages[STAGES_MAX] = { { .name = STR("") } };
+	size_t at = 0;
+	while (dockerfile.len > 0) {
+		struct str words = next_instruction(&dockerfile);
+		const struct str verb = next_word(&words);
+		if (str_ieq(verb, STR("FROM"))) {
+			if (target && target[0] && str_ieq(stages[at].name, str_of(target)))
+				break;
+			const struct exposed_stage next = begin_stage(stages, at + 1, words);
+			at = MIN(at + 1, ARRAY_LEN(stages) - 1);
+			stages[at] = next;
+			continue;
+		}
+		if (str_ieq(verb, STR("EXPOSE")))
+			add_ports(&stages[at].found, words);
+		stages[at].found.may_be_80 |= exposed_names_80(words);
+	}
+	stages[at].found.may_be_80 |= stages[0].found.may_be_80; /* an ARG before the first stage */
+	return stages[at].found;
+}
