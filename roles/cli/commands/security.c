@@ -480,8 +480,8 @@ static int change_grant(struct cli *c, const struct grant_change *g, const char 
 
 /*
  * Expands an app group such as "/shop" to all that its users need: apps, sandboxes, secrets,
- * images, and access to Marathon and the catalogue. The last two are not revoked, since another
- * group may need them.
+ * images, and access to Marathon, to Metronome for the apps' schedules, and to the catalogue. The
+ * last three are not revoked, since another group may need them.
  */
 static int change_apps(struct cli *c, const struct grant_change *g, const char *group, const char *action, struct err *e)
 {
@@ -492,6 +492,7 @@ static int change_apps(struct cli *c, const struct grant_change *g, const char *
 		{ "dcos:secrets:default:", "full", true },
 		{ "dcos:registry:", NULL, true },
 		{ "dcos:adminrouter:service:marathon", NULL, false },
+		{ "dcos:adminrouter:service:metronome", NULL, false },
 		{ "dcos:adminrouter:package", NULL, false },
 	};
 	int rc = 0, len = (int)strlen(group);

@@ -68,18 +68,14 @@ static struct job *job_of_path(struct http_req *r, struct metronome *me)
 		return NULL;
 	}
 	struct job *j = job_find(me, id);
+	if (r->method == GET && job_refuses_reader(r, id))
+		return NULL;
 	if (!j)
 		reply_named(r, 404, "Job not found", "id", id, NULL, NULL);
 	return j;
 }
 
 static struct job *job_asked(struct http_req *r) { return job_of_path(r, begin(r)); }
-
-static bool may_see_job(const struct metronome *me, struct http_req *r, const struct job *j)
-{
-	const char *rid = permission_of_job(&r->arena, str_of(j->definition->id));
-	return access_sees(iam_door(me->master->iam, IAM_METRONOME), r, rid, MAY_READ);
-}
 
 /* Replies with one change, in the form of Marathon's dry runs. `old` may be NULL. */
 static void reply_dry_run(struct http_req *r, const struct job *old, const struct job_definition *d)
@@ -88,7 +84,7 @@ static void reply_dry_run(struct http_req *r, const struct job *old, const struc
 	struct jw w = jw_start(&out);
 	struct err e = { 0 };
 	yyjson_val *before, *after;
-	if (old && !may_see_job(old->me, r, old)) {
+	if (old && !job_may_see(old->me, r, old)) {
 		http_reply_message(r, 403, "a dry run shows the job, so it needs the permission to read it");
 		return;
 	}
@@ -329,7 +325,7 @@ static void jobs_list(struct http_req *r)
 	jw_arr(&w, NULL);
 	map_each(&me->jobs, entry) {
 		struct job *j = entry->value;
-		if (!may_see_job(me, r, j))
+		if (!job_may_see(me, r, j))
 			continue;
 		/* DC/OS clients treat a job with any list of runs, even empty, as running. */
 		out_job(&w, NULL, j, j->run_count > 0 ? embed : embed & ~(unsigned)EMBED_RUNS);
@@ -378,7 +374,7 @@ static bool may_depend(struct http_req *r, const char *id, const char *on)
 	for (size_t i = 0; before && i < before->definition->dependency_count; i++)
 		if (strcmp(before->definition->dependencies[i], on) == 0)
 			return other != NULL;
-	return other && may_see_job(r->arg, r, other);
+	return other && job_may_see(r->arg, r, other);
 }
 
 static bool dependencies_ok(struct http_req *r, const struct job_definition *d)
@@ -499,7 +495,7 @@ static void job_delete(struct http_req *r)
 		for (size_t i = 0; i < d->dependency_count; i++)
 			if (strcmp(d->dependencies[i], j->definition->id) == 0)
 				buf_printf(&children, "%s%s", children.len ? "," : "",
-					   may_see_job(j->me, r, entry->value) ? d->id : "a job that you may not read");
+					   job_may_see(j->me, r, entry->value) ? d->id : "a job that you may not read");
 	}
 	if (children.len > 0)
 		http_reply_message(r, 409, "There are jobs with a dependency on %s. children=[%s]", j->definition->id, buf_cstr(&children));
@@ -836,7 +832,7 @@ static void queue_list(struct http_req *r)
 	map_each(&me->jobs, entry) {
 		const struct job *j = entry->value;
 		bool any = false;
-		if (!may_see_job(me, r, j))
+		if (!job_may_see(me, r, j))
 			continue;
 		list_each(&j->runs, it) {
 			const struct run *run = list_entry(it, struct run, link);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Explains a job's state: what its oldest run waits for, when it is next due, and its timeline. */
 #include "net/base/time.h"
-#include "roles/master/iam/iam.h"
 #include "roles/master/marathon/marathon.h"
+#include "roles/master/metronome/may.h"
 #include "roles/master/metronome/metronome_int.h"
 #include "roles/master/metronome/run_quota.h"
 #include "roles/master/timeline/timeline.h"
@@ -93,9 +93,8 @@ static void write_timeline(const struct job *j, struct arena *a, struct jw *w)
 
 bool metronome_shows(struct metronome *me, struct http_req *r, const char *id)
 {
-	return me->loaded && job_find(me, id) &&
-	       access_sees(iam_door(me->master->iam, IAM_METRONOME), r,
-			   permission_of_job(&r->arena, str_of(id)), MAY_READ);
+	const struct job *j = me->loaded ? job_find(me, id) : NULL;
+	return j && job_may_see(me, r, j);
 }
 
 bool metronome_explain(struct metronome *me, const char *id, struct arena *a, struct jw *w)

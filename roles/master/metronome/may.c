@@ -13,6 +13,25 @@ static const struct access_door *door_of(const struct http_req *r)
 	return iam_door(((const struct metronome *)r->arg)->master->iam, IAM_METRONOME);
 }
 
+bool job_may_see(const struct metronome *me, struct http_req *r, const struct job *j)
+{
+	const struct access_door *door = iam_door(me->master->iam, IAM_METRONOME);
+	const struct job_definition *d = j->definition;
+	if (access_sees(door, r, permission_of_job(&r->arena, str_of(d->id)), MAY_READ))
+		return true;
+	return d->app &&
+	       access_sees(door, r, arena_printf(&r->arena, PERMISSION_APPS ":%s", d->app), MAY_READ);
+}
+
+bool job_refuses_reader(struct http_req *r, const char *id)
+{
+	const struct job *j = job_find(r->arg, id);
+	const char *rid = permission_of_job(&r->arena, str_of(id));
+	if (j ? job_may_see(r->arg, r, j) : access_sees(door_of(r), r, rid, MAY_READ))
+		return false;
+	return !access_permits(door_of(r), r, rid, MAY_READ);
+}
+
 /* NULL: d is NULL or cannot be read. */
 static struct spec *spec_of(const struct job_definition *d)
 {

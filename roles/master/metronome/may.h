@@ -16,3 +16,10 @@ bool job_may_define(struct http_req *r, const struct job_definition *d,
 		    const struct job_definition *before);
 /* The job of a Compose service has that service's secrets, so it changes only with it. True: r is answered. */
 bool job_refuses_change(struct http_req *r, const struct job_definition *d);
+
+struct job;
+struct metronome;
+/* Whoever may read a Compose service sees its job too. Here r->arg may be anything. */
+bool job_may_see(const struct metronome *me, struct http_req *r, const struct job *j);
+/* A refusal does not tell whether the job exists. True: r is answered. */
+bool job_refuses_reader(struct http_req *r, const char *id);

@@ -241,6 +241,7 @@ const char *permission_for_part(const struct permission *p, size_t n)
 		{ "logs:tasks",      PERMISSION_JOBS },
 		{ "marathon:config", PERMISSION_APPS },      /* clients ask for Marathon's version first */
 		{ "marathon:events", PERMISSION_APPS },
+		{ "metronome:list",  PERMISSION_APPS },      /* the schedules of Compose services */
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (strcmp(rows[i].name, p->name) == 0 && n-- == 0)
@@ -315,6 +316,10 @@ const char *permission_alternative(const struct permission *p, struct http_req *
 	if (strcmp(p->name, "task:files") == 0 && r->method == GET && !r->params[0].p &&
 	    str_eq(http_query(r, "path"), STR("/slave/log")))
 		return AGENT "log";
+	/* The handler checks that the job is the schedule of that app. */
+	if (strcmp(p->name, "metronome:read") == 0 && r->params[0].len > 0)
+		return arena_printf(&r->arena, PERMISSION_APPS "%s",
+				    permission_of_job(&r->arena, r->params[0]) + strlen(PERMISSION_JOBS));
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (strcmp(rows[i].name, p->name) == 0)
 			return rows[i].rid;

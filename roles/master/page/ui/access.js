@@ -113,6 +113,8 @@ export function ownGroup() {
 	return places.length === 1 && mayNot('create', 'service', '/') ? '/' + places[0].slice(NAMED.service.length) : '';
 }
 export const mayNotSee = kind => mayNotAnywhere('read', kind, `see ${kind}s`);
+/* The readers of a service see the job of its schedule. */
+export const mayNotSeeJobs = () => (atDoor('job', '') || mayNotSee('service')) && mayNotSee('job');
 export const mayNotListSecrets = () => mayNotSee('secret name') && mayNotSee('secret');
 export const loginIsOff = () => me.open;
 export const mayNotDo = what => denied(...POWERS[what], what);

@@ -5,9 +5,9 @@
  *   section  its heading below "DC/OS views", where it is folded away      within  it has no entry, and counts as that view
  *   needs()  why the user may not see anything there, and it is left out; false: something
  */
-import { mayNotDo, mayNotSee, mayNotListSecrets } from './access.js';
+import { mayNotDo, mayNotSeeJobs, mayNotListSecrets } from './access.js';
 
-const may = what => () => mayNotDo(what), nodes = may('see nodes'), jobs = () => mayNotSee('job'), secrets = mayNotListSecrets, packages = may('use packages');
+const may = what => () => mayNotDo(what), nodes = may('see nodes'), jobs = mayNotSeeJobs, secrets = mayNotListSecrets, packages = may('use packages');
 
 export const views = [
 	{ path: 'projects',    title: 'Projects',    icon: 'components',  load: () => import('./views/home.js') },

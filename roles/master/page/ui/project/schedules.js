@@ -14,7 +14,7 @@ import {
 	useLoad,
 	usePoll,
 } from '../parts.js';
-import { mayNot } from '../access.js';
+import { mayNotSeeJobs } from '../access.js';
 import { Choice, Field, useFields } from '../form.js';
 import { Table } from '../table.js';
 import { jobActions, jobState, listJobs, nextRun } from '../views/jobs.js';
@@ -94,7 +94,7 @@ export default function Schedules({ project }) {
 		},
 		{
 			name: 'Past runs',
-			why: mayNot('read', 'job', idOf(s)),
+			why: mayNotSeeJobs(),
 			run: () => go('jobs', 'detail', idOf(s)),
 		},
 		{
