@@ -101,8 +101,9 @@ int acme_settings_apply(const struct settings *s, struct err *e)
 	}
 	const bool enables = contact || s->page_names;
 	if (n > 3 && !enables && !s->join && !s->restore)
-		printf("Without --acme-contact, the cluster keeps its settings of HTTPS; `dcos "
-		       "domain enable` changes them.\n");
+		printf("Without --acme-contact, the settings of HTTPS stay as they are: in a new "
+		       "cluster, HTTPS is off.\n"
+		       "`dcos domain enable` turns it on, or changes them.\n");
 	if (n == 3 || !enables)
 		return 0;
 	int status = program_run_dcos(argv, &said, e);

@@ -404,9 +404,11 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 	       s->as_line ? " " : "\n    ", word, s->is_public ? " --public" : "", s->address);
 	print_shared_flags(s);
 	AUTO_FREE char *nodes = settings_nodes(s);
+	(void)fflush(stdout);
 	if (host_firewall_is_managed())
-		printf("This firewall admits nodes from: %s. For a machine elsewhere, first run on all:\n"
-		       "  dcos-node install --cluster-network RANGE,ADDRESS,…\n", nodes[0] ? nodes : "nowhere");
+		(void)fprintf(s->as_line ? stderr : stdout, /* the line may go to a shell */
+			      "This firewall admits nodes from: %s. For a machine elsewhere, first run on all:\n"
+			      "  dcos-node install --cluster-network RANGE,ADDRESS,…\n", nodes[0] ? nodes : "nowhere");
 	return 0;
 }
 

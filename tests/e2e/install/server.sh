@@ -112,6 +112,7 @@ test_a_name_for_the_page_can_be_added_later() {
 
 test_the_first_server_does_not_depend_on_the_second() {
 	server s2
+	[ "$(on s1 dcos-node install token server --line | grep -c .)" = 1 ]
 	on s1 dcos-node install token server >"$WORK/token"
 	not on s2 dcos-node install server "${LOCAL[@]}" --masters 203.0.113.11 --join - <"$WORK/token" 2>&1 | grep 'nothing was changed'
 	join s2
