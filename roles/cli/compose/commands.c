@@ -103,6 +103,7 @@ static const struct flag logs_flags[] = {
 	VALUE("tail", lines, "only the last N lines of each instance"), VALUE("n", lines, NULL),
 	VALUE("since", since, "start: a time, or an age such as 1h; includes ended containers"),
 	VALUE("until", until, "end: a time, or an age"),
+	VALUE("release", app_version, "only what this release wrote; see `dcos compose releases`"),
 	SWITCH("timestamps", compose.timestamps, "show the times of past lines"), SWITCH("t", compose.timestamps, NULL),
 	PREFIX, FILES, NAME, SHORT_P, PLACE, FLAG_END,
 };
@@ -180,7 +181,7 @@ static const struct flag releases_flags[] = { FORMAT, PROJECT, FLAG_END };
 static const struct flag env_list_flags[] = { SWITCH("values", long_form, "also print the values"), FORMAT, PROJECT, FLAG_END };
 static const struct flag restart_flags[] = { NO_DEPS, TIMEOUT, FLAG_FORCE, PROJECT, FLAG_END };
 static const struct flag stop_flags[] = { TIMEOUT, PROJECT, FLAG_END };
-static const struct flag ls_flags[] = { FLAG_QUIET, FORMAT, FLAG_END };
+static const struct flag ls_flags[] = { FLAG_QUIET, FORMAT, VALUE("project-name", compose.looks, "no effect, as in Docker"), FLAG_END };
 static const struct flag protect_flags[] = { FLAG_FAILOVER, FLAG_NO_STANDBY, FLAG_PLAN_ONLY, FLAG_YES, PROJECT, FLAG_END };
 static const struct flag unprotect_flags[] = { FLAG_YES, PROJECT, FLAG_END };
 static const struct flag project_flags[] = { PROJECT, FLAG_END };

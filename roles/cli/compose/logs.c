@@ -7,13 +7,19 @@
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/compose/request_lines.h"
 #include "roles/cli/follow.h"
+#include "roles/compose/release/spans.h"
+
+#define TIME_SLACK_US (2 * MINUTE) /* a line without a time of its own gets a later one */
 
 struct project_logs {
 	struct project *project;
 	struct dom *tasks; /* for each service the list of task ids; a task's place is its number */
 	int width;
-	struct request_lines requests; /* `found` is NULL if no chosen service has a domain */
-	bool skips_requests;           /* those of the past, for --tail 0 */
+	struct request_lines requests;      /* `found` is NULL if no chosen service has a domain */
+	bool skips_requests;                /* those of the past, for --tail 0 */
+	struct release_spans spans;         /* empty unless lines are chosen or marked by release */
+	const struct release_span *release; /* of --release, or NULL */
+	struct dom *held;                   /* its lines during the search: [{task, text}] */
 };
 
 /* The runs of a scheduled service are named as if they were apps below it. Caller frees. */
@@ -124,14 +130,42 @@ static void logs_print(void *arg, const struct source *s, struct str text)
 	print_lines(arg, s->id, s->completed, text);
 }
 
+/* 0 if it is not known. */
+static int64_t release_of(const struct project_logs *l, yyjson_val *line)
+{
+	const char *task_id = json_str(line, "task", "");
+	AUTO_FREE char *id = app_id_of(l->project, task_id);
+	int64_t unix_us = 0;
+	(void)time_parse_iso(str_of(json_str(line, "time", "")), &unix_us);
+	return spans_release_of(&l->spans, id, task_id, unix_us);
+}
+
 static void logs_found(void *arg, const char *node UNUSED, yyjson_val *line)
 {
 	struct project_logs *l = arg;
-	bool timed = l->project->cli->flags.compose.timestamps;
+	const char *task_id = json_str(line, "task", ""),
+		   *service = service_of(l->project, task_id);
+	const int64_t release = release_of(l, line);
+	const bool timed = l->project->cli->flags.compose.timestamps;
+	if (!service || (l->release && release != l->release->number))
+		return;
 	AUTO_FREE char *text = xasprintf("%s%s%s\n", timed ? json_str(line, "time", "") : "",
 					 timed ? " " : "", json_str(line, "message", ""));
-	if (service_of(l->project, json_str(line, "task", "")))
-		print_lines(l, json_str(line, "task", ""), false, str_of(text));
+	if (l->release) {
+		struct dom *row = dom_open(l->held, NULL, DOM_MAP);
+		dom_put_text(row, "task", arena_strdup(row->arena, task_id));
+		dom_put_text(row, "text", arena_strdup(row->arena, text));
+	} else if (release != 0) {
+		/* Only running containers have lasting numbers. */
+		AUTO_FREE char *own =
+			dom_lists(dom_find(l->tasks, service), task_id)
+				? xasprintf("%s-%u", service, number_of(l, service, task_id))
+				: xstrdup(service);
+		AUTO_FREE char *name = xasprintf("%s (release %lld)", own, (long long)release);
+		print_as(l, name, str_of(text));
+	} else {
+		print_lines(l, task_id, false, str_of(text));
+	}
 }
 
 /* Only the search knows the times of lines. `of` is a group, app or task. */
@@ -141,6 +175,45 @@ static int print_by_time(struct project_logs *l, const char *of, struct err *e)
 	c->flags.task = (char *)of;
 	int rc = cli_search_tasks(c, &(struct line_search){ .found = logs_found, .arg = l }, e);
 	c->flags.task = NULL;
+	return rc;
+}
+
+static char *time_flag(int64_t unix_us)
+{
+	char text[32];
+	time_iso(unix_us, text);
+	return xstrdup(text);
+}
+
+/* The nodes know no releases, so --tail is applied here. */
+static int print_release(struct project_logs *l, int64_t lines, struct err *e)
+{
+	struct cli_flags *f = &l->project->cli->flags;
+	struct request_lines *r = &l->requests;
+	const struct release_span *s = l->release;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (!f->since && (!f->until || r->until_us >= s->began_us))
+		f->since = time_flag(MAX(s->began_us - TIME_SLACK_US, (int64_t)0));
+	if (!f->until && s->gone_us != INT64_MAX && r->since_us <= s->gone_us)
+		f->until = time_flag(s->gone_us + TIME_SLACK_US);
+	r->since_us = MAX(r->since_us, s->began_us);
+	if (s->left_us < (r->until_us != 0 ? r->until_us : INT64_MAX))
+		r->until_us = s->left_us;
+	free(MOVE(f->lines));
+
+	l->held = dom_new(&a, DOM_LIST);
+	const int rc = print_by_time(l, r->of, e);
+	const struct dom *held = MOVE(l->held);
+	int64_t left = (int64_t)held->count;
+	dom_each(held, row)
+		if (left-- <= lines)
+			print_lines(l, dom_text(row, "task", ""), false,
+				    str_of(dom_text(row, "text", "")));
+	if (rc == 0 && !held->first)
+		(void)fprintf(
+			stderr,
+			"No output of release %lld was found; `%s releases` shows how it ended\n",
+			(long long)s->number, project_command(l->project));
 	return rc;
 }
 
@@ -234,12 +307,40 @@ static int print_all(struct project_logs *l, int64_t lines, struct err *e)
 		(void)time_parse_when(str_of(f->since), time_unix_us(), &l->requests.since_us);
 	if (f->until)
 		(void)time_parse_when(str_of(f->until), time_unix_us(), &l->requests.until_us);
-	int rc = by_time ? print_by_time(l, l->requests.of, e) : print_tails(l, lines, e);
+	int rc = l->release ? print_release(l, lines, e)
+		 : by_time  ? print_by_time(l, l->requests.of, e)
+			    : print_tails(l, lines, e);
 	if (rc == 0 && by_time && f->follow)
 		return print_tails(l, 0, e);
 	if (rc == 0 && !f->follow)
 		print_requests(l);
 	return rc;
+}
+
+/* Scripts match the prefix, so it names the release only on a terminal. */
+static int read_releases(struct project_logs *l, struct err *e)
+{
+	struct project *p = l->project;
+	const struct cli_flags *f = &p->cli->flags;
+	const char *wanted = f->app_version;
+	int64_t number = 0;
+	if (!wanted && (p->prints_ids || (!f->since && !f->until)))
+		return 0;
+	if (wanted && f->follow)
+		return err_set(e, E_USAGE, "give either --release or --follow");
+	if (project_ask_stored(p, false, e) != 0 || (wanted && project_require_stored(p, e) != 0))
+		return e->code;
+	l->spans = spans_read(&p->facts, json_at(answer_json(&p->stored), "releases"));
+	if (!wanted) {
+		l->width += l->spans.count > 0 ? (int)strlen(" (release 1)") : 0;
+		return 0;
+	}
+	l->release = str_i64(str_of(wanted), &number) ? spans_find(&l->spans, number) : NULL;
+	if (!l->release || l->release->began_us == INT64_MAX)
+		return err_set(e, E_NOTFOUND,
+			       "%s has run no release '%s'; `%s releases` lists their numbers",
+			       p->name, wanted, project_command(p));
+	return 0;
 }
 
 int project_print_logs(struct project *p, struct err *e)
@@ -262,6 +363,8 @@ int project_print_logs(struct project *p, struct err *e)
 		yyjson_arr_foreach(json_at(app, "tasks"), k, m, task) /* as `exec --index` counts */
 			(void)number_of(&l, project_service_of(p, app), json_str(task, "id", ""));
 	}
+	if (read_releases(&l, e) != 0)
+		return e->code;
 	const int rc = print_all(&l, lines, e);
 	request_lines_fini(&l.requests);
 	return rc;
@@ -270,11 +373,18 @@ int project_print_logs(struct project *p, struct err *e)
 int compose_cmd_logs(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
-	const bool of_past = c->flags.since || c->flags.until; /* those logs outlast `down` */
+	/* Those logs outlast `down`. */
+	const bool of_past = c->flags.since || c->flags.until || c->flags.app_version;
 	int rc = (of_past ? project_open : project_open_running)(&p, c, NEEDS_NAME, c->argc, e);
 	if (rc == 0 && of_past)
 		rc = project_fetch(&p, e);
-	return rc != 0 ? rc : project_print_logs(&p, e);
+	if (rc != 0 || project_print_logs(&p, e) != 0)
+		return e->code;
+	(void)fflush(stdout);
+	if (!of_past && !c->flags.follow && !c->flags.compose.timestamps && isatty(STDERR_FILENO))
+		(void)fputs("For the output of earlier containers, add --since 1d or --release N\n",
+			    stderr);
+	return 0;
 }
 
 static void print_notices(void *cli, const struct source *s, struct str text)

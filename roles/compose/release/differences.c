@@ -11,10 +11,25 @@ static yyjson_val *released_app(const struct release_plan *p, yyjson_val *app)
 	return compose_find_app(&released, json_str(app, "id", ""));
 }
 
+/*
+ * An earlier release is deploying or withdrawing the app, and the record has yet to learn of that.
+ * This plan is made again in its turn.
+ */
+static bool is_in_flux(const struct release_plan *p, yyjson_val *app)
+{
+	yyjson_val *pending = json_at(p->in->record, "pending"), *id;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(pending, "replaced"), i, n, id)
+		if (yyjson_equals_str(id, json_str(app, "id", "")))
+			return true;
+	return pending && json_at(app, "deployments.0");
+}
+
 static bool is_suspect(const struct release_plan *p, yyjson_val *app)
 {
-	return plan_service_of(p, app) && !cstr_eq(json_str(app, "version", ""),
-						   json_str(released_app(p, app), "version", ""));
+	return plan_service_of(p, app) && !is_in_flux(p, app) &&
+	       !cstr_eq(json_str(app, "version", ""),
+			json_str(released_app(p, app), "version", ""));
 }
 
 bool release_plan_suspects(const struct release_plan *p, struct buf *body)

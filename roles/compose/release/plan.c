@@ -241,13 +241,17 @@ static void write_dom(struct jw *w, const char *key, const struct dom *t)
 	jw_raw(w, key, buf_view(&text));
 }
 
+bool release_plan_only_scales(yyjson_val *change)
+{
+	return !json_at(change, "fields.1") &&
+	       cstr_eq(json_str(change, "fields.0.field", ""), "instances");
+}
+
 static bool stops_first(const struct release_plan *p, const struct dom *app)
 {
 	yyjson_val *change = plan_change_of(p->changes, dom_text(app, "id", ""));
-	bool only_scaled = !json_at(change, "fields.1") &&
-			   cstr_eq(json_str(change, "fields.0.field", ""), "instances");
-	return cstr_eq(json_str(change, "change", ""), "update") && !only_scaled &&
-	       !dom_true(app, "runOnce") &&
+	return cstr_eq(json_str(change, "change", ""), "update") &&
+	       !release_plan_only_scales(change) && !dom_true(app, "runOnce") &&
 	       dom_number(app, "upgradeStrategy.minimumHealthCapacity", 1) == 0;
 }
 

@@ -81,5 +81,7 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 bool release_plan_forces(const struct release_plan *p, yyjson_val *apps);
 /* Whether the plan must wait for a deployment under way. */
 bool release_plan_is_blocked(const struct release_plan *p, yyjson_val *apps);
+/* Whether this row of `changes` leaves the running containers alone. */
+bool release_plan_only_scales(yyjson_val *change);
 /* The plan as the API shows it. */
 void release_plan_write(const struct release_plan *p, struct jw *w, const char *key);

@@ -13,6 +13,7 @@
  *
  * A release has number, kind, via, state, created, ended, user, author, commit, message, restores,
  * changed, reason, failedTasks, services (plan.h), rollout (rollout.h), and the ids of its parts.
+ * `replaced` lists the apps whose containers it replaces; `withdrawn` is when its rollback began.
  * A release that has a `result` has changed what runs; the newest such release is the standing one.
  */
 #pragma once

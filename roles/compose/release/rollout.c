@@ -2,7 +2,8 @@
 /*
  * The saved state is {steps, names, expected, deployed, outdated, awaited}: the steps still to take,
  * the plan's names, three members of a verdict_question, and the deployment of the last step as
- * {id, version, applies}. `copied` says that a clone's data has been replaced.
+ * {id, version, applies}. `copied` says that a clone's data has been replaced, and `withdrawn`
+ * when the return to the earlier version began.
  */
 #include "roles/compose/release/rollout.h"
 
@@ -564,6 +565,10 @@ static int in_undo(struct rollout *r)
 {
 	if (!r->has_answer)
 		return ask(r, "GET", COMPOSE_MARATHON "/v2/deployments");
+	if (!dom_find(r->state, "withdrawn"))
+		dom_put_text(
+			r->state, "withdrawn",
+			arena_strdup(&r->arena, json_str(awaited_deployment(r), "version", NULL)));
 	if (!awaited_deployment(r) || r->now_us - r->since_us > UNDO_US)
 		return enter(r, ENDED);
 	if (!verdict_on_deployment(&r->latest, awaited_deployment(r)).failure)

@@ -274,13 +274,37 @@ static void think(struct release_driver *d)
 	work_submit(loop, &d->work, driver_work, driver_on_thought);
 }
 
+/* A request does not build on a release that is being rolled back. */
+static const struct dom *standing_for(const struct release_driver *d, const struct dom *record,
+				      const struct dom *own)
+{
+	const struct project_slot *s = map_find_c(&d->projects->slots, d->in.group);
+	if (!own && s && s->driver && s->driver->rolled_back)
+		return project_record_standing_before(record,
+						      project_record_number(s->driver->release));
+	return project_record_standing_before(record, own ? project_record_number(own) : INT64_MAX);
+}
+
+/* What the plan is told of the record. */
+static yyjson_val *facts_of(struct arena *a, const struct dom *record, const struct dom *own)
+{
+	const struct dom *pending = own ? NULL : project_record_first_pending(record);
+	struct dom *facts = dom_new(a, DOM_MAP);
+	dom_each(record, fact)
+		if (cstr_eq(fact->key, "isNew") || cstr_eq(fact->key, "pulled") ||
+		    cstr_eq(fact->key, "clone"))
+			dom_put(facts, fact->key, dom_json_read(a, dom_json_value(a, fact)));
+	if (pending)
+		dom_put(facts, "pending", dom_json_read(a, dom_json_value(a, pending)));
+	return dom_json_value(a, facts);
+}
+
 /* Reads what the plan needs of the record. `own` is the stored release, or NULL for a request. */
 static int read_inputs(struct release_driver *d, const struct dom *record, const struct dom *own,
 		       const struct dom *base_record, struct err *e)
 {
 	const struct dom *base = project_record_standing(base_record);
-	const struct dom *standing = project_record_standing_before(
-		record, own ? project_record_number(own) : INT64_MAX);
+	const struct dom *standing = standing_for(d, record, own);
 	const struct dom *restored = project_record_find(record, d->restores);
 	const struct {
 		const struct dom *release;
@@ -299,7 +323,6 @@ static int read_inputs(struct release_driver *d, const struct dom *record, const
 		{ base, "variables" },
 		{ base, "result" },
 	};
-	struct dom *facts = dom_new(&d->arena, DOM_MAP);
 	if (d->in.kind == RELEASE_ROLLBACK && !restored && !dom_find(own, "rollout"))
 		return err_set(e, E_NOTFOUND, "release %lld is no longer stored",
 			       (long long)d->restores);
@@ -312,15 +335,10 @@ static int read_inputs(struct release_driver *d, const struct dom *record, const
 		else if (rc != 0)
 			return err_set(e, rc, "%s", why.text);
 	}
-	dom_each(record, fact)
-		if (cstr_eq(fact->key, "isNew") || cstr_eq(fact->key, "pulled") ||
-		    cstr_eq(fact->key, "clone"))
-			dom_put(facts, fact->key,
-				dom_json_read(&d->arena, dom_json_value(&d->arena, fact)));
 	d->base_id = arena_strdup(&d->arena, dom_text(base_record, "id", NULL));
 	d->base.name = arena_strdup(&d->arena, dom_text(base_record, "name", NULL));
 	d->base.release.head = dom_json_value(&d->arena, base);
-	d->in.record = dom_json_value(&d->arena, facts);
+	d->in.record = facts_of(&d->arena, record, own);
 	d->in.standing.head = dom_json_value(&d->arena, standing);
 	d->in.restored.head = dom_json_value(&d->arena, restored);
 	d->saved = dom_json_value(&d->arena, dom_find(own, "rollout"));
@@ -421,11 +439,11 @@ static void fail(struct release_driver *d, const struct err *e)
 void driver_write_release(struct jw *w, const char *key, const struct dom *record,
 			  const struct dom *release, const struct project_slot *slot)
 {
-	static const char *const shown[] = {
-		"number",      "kind",     "state",   "created",      "ended",   "user",
-		"author",      "commit",   "message", "restores",     "changed", "reason",
-		"failedTasks", "services", "via",     "reasonWithIds"
-	};
+	static const char *const shown[] = { "number",      "kind",     "state",   "created",
+					     "ended",       "user",     "author",  "commit",
+					     "message",     "restores", "changed", "reason",
+					     "failedTasks", "services", "via",     "reasonWithIds",
+					     "replaced",    "withdrawn" };
 	const struct release_driver *d =
 		slot && slot->driver && slot->driver->release == release ? slot->driver : NULL;
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -531,6 +549,8 @@ static void note_outcome(struct release_driver *d)
 			slot_save(d->slot);
 	}
 	buf_fini(&r->result);
+	if (!dom_find(d->release, "withdrawn"))
+		put_copy(d->release, "withdrawn", dom_text(r->state, "withdrawn", NULL));
 	if (!d->rolled_back && cstr_eq(r->outcome, RELEASE_ROLLED_BACK))
 		d->rolled_back = xstrdup(r->reason);
 }
@@ -584,6 +604,24 @@ static int note_features(struct release_driver *d, struct err *e)
 	return has_schedules(plan) ? of_apps_use_feature(d->projects->master->metronome, e) : 0;
 }
 
+static void add_replaced(struct dom *release, const char *id)
+{
+	if (id && !dom_lists(dom_find(release, "replaced"), id))
+		put_copy(dom_open(release, "replaced", DOM_LIST), NULL, id);
+}
+
+static void note_replaced(struct dom *release, const struct release_plan *plan)
+{
+	yyjson_val *change;
+	size_t i, n;
+	yyjson_arr_foreach(plan->changes, i, n, change)
+		if (!release_plan_only_scales(change))
+			add_replaced(release, json_str(change, "id", NULL));
+	dom_each(plan->restarts, service)
+		add_replaced(release,
+			     dom_text(dom_find(plan->services, service->text), "app", NULL));
+}
+
 static void record_plan(struct release_driver *d)
 {
 	struct project_slot *s = d->slot;
@@ -606,6 +644,7 @@ static void record_plan(struct release_driver *d)
 	/* A release that is planned again finds no change where it has had its effect. */
 	dom_put_bool(d->release, "changed",
 		     dom_true(d->release, "changed") || yyjson_arr_size(plan->changes) > 0);
+	note_replaced(d->release, plan);
 	d->logins = copy_to(s, dom_find(plan->variables, "logins"));
 }
 
