@@ -28,21 +28,33 @@ static int open_builds(struct project *p, struct cli *c, struct answer *out, str
 	return 0;
 }
 
-/* "3", or "3-5" from the first to the last release that runs the image. */
+static bool runs_image(yyjson_val *release, const char *image)
+{
+	yyjson_val *name, *service;
+	size_t i, n;
+	yyjson_obj_foreach(json_at(release, "services"), i, n, name, service)
+		if (cstr_eq(json_str(service, "image", ""), image))
+			return true;
+	return false;
+}
+
+/* The releases that run the image: "3-5,8". */
 static const char *releases_of(struct project *p, const char *image)
 {
-	yyjson_val *release, *name, *service;
-	long long first = 0, last = 0;
-	size_t i, n, k, m;
-	yyjson_arr_foreach(json_at(answer_json(&p->stored), "releases"), i, n, release) {
-		yyjson_obj_foreach(json_at(release, "services"), k, m, name, service)
-			if (cstr_eq(json_str(service, "image", ""), image))
-				last = json_int(release, "number", 0);
-		first = first ? first : last;
+	AUTO_BUF struct buf text = BUF_INIT;
+	yyjson_val *all = json_at(answer_json(&p->stored), "releases"), *release;
+	bool follows = false;
+	size_t i, n;
+	yyjson_arr_foreach(all, i, n, release) {
+		const long long number = json_int(release, "number", 0);
+		const bool runs = runs_image(release, image);
+		if (runs && !follows)
+			buf_printf(&text, "%s%lld", text.len > 0 ? "," : "", number);
+		else if (runs && !runs_image(yyjson_arr_get(all, i + 1), image))
+			buf_printf(&text, "-%lld", number);
+		follows = runs;
 	}
-	return first == 0      ? ""
-	       : first == last ? arena_printf(&p->facts, "%lld", first)
-			       : arena_printf(&p->facts, "%lld-%lld", first, last);
+	return arena_strdup(&p->facts, buf_cstr(&text));
 }
 
 /* The present, if the build has not got that far. */

@@ -7,6 +7,7 @@
 #include "roles/cli/client_int.h"
 #include "roles/cli/compose/disk.h"
 #include "roles/cli/compose/project_int.h"
+#include "roles/compose/load/env_file.h"
 #include "roles/compose/load/load.h"
 #include "roles/compose/release/survey.h"
 #include "roles/compose/release/wording.h"
@@ -75,6 +76,9 @@ static int load(struct project *p, enum project_needs needs, bool only_name, str
 	p->name = arena_strdup(
 		&p->facts, dom_text(p->compose.variables, "COMPOSE_PROJECT_NAME", request.name));
 	p->services = dom_find(p->compose.model, "services");
+	dom_each(needs < NEEDS_FILES ? p->compose.notes : NULL, note) /* no value gets deployed */
+		if (cstr_starts(dom_text(note, "message", ""), ENV_FILE_REPLACED))
+			dom_remove(p->compose.notes, note);
 	if (rc == E_NOTFOUND && (needs >= NEEDS_FILES || !p->name))
 		return err_set(e, rc,
 			       "there is no compose.yaml in this directory or above; name a file "

@@ -21,11 +21,42 @@ static const char *what_of(struct arena *a, yyjson_val *release)
 	return cstr_eq(kind, "files") ? "up" : cstr_eq(kind, "variables") ? "env" : kind;
 }
 
-static void add_release(struct table *t, struct arena *a, yyjson_val *release)
+static bool has_same_images(yyjson_val *release, yyjson_val *other)
 {
+	yyjson_val *name, *service;
+	size_t i, n;
+	yyjson_obj_foreach(json_at(release, "services"), i, n, name, service) {
+		yyjson_val *old = yyjson_obj_get(json_at(other, "services"), yyjson_get_str(name));
+		const char *key = json_at(service, "digest") ? "digest" : "image";
+		if (!yyjson_equals(json_at(service, key), json_at(old, key)))
+			return false;
+	}
+	return n > 0;
+}
+
+/* A new commit suggests new code, but `up` builds only with --build. */
+static const char *note_on_images(struct arena *a, yyjson_val *releases, size_t at)
+{
+	yyjson_val *release = yyjson_arr_get(releases, at);
+	const char *commit = json_str(release, "commit", NULL);
+	for (size_t i = 0; commit && i < at; i++) {
+		yyjson_val *first = yyjson_arr_get(releases, i);
+		if (!has_same_images(release, first))
+			continue;
+		if (cstr_eq(commit, json_str(first, "commit", commit)))
+			break;
+		return arena_printf(a, "the images of release %lld",
+				    (long long)json_int(first, "number", 0));
+	}
+	return "";
+}
+
+static void add_release(struct table *t, struct arena *a, yyjson_val *releases, size_t at)
+{
+	yyjson_val *release = yyjson_arr_get(releases, at);
 	const char *state = json_str(release, "state", "");
 	const char *note = cstr_eq(state, "succeeded")
-				   ? json_str(release, "message", "")
+				   ? json_str(release, "message", note_on_images(a, releases, at))
 				   : json_str(release, "reason", json_str(release, "progress", ""));
 	int64_t created_us = time_unix_us();
 	(void)time_parse_iso(str_of(json_str(release, "created", "")), &created_us);
@@ -58,9 +89,12 @@ int compose_cmd_releases(struct cli *c, struct err *e)
 			       p.to.group);
 	struct table *t = table_new("<RELEASE|<BY COMMAND|<STATE|<CREATED|<AUTHOR|<COMMIT|~NOTE");
 	for (size_t i = yyjson_arr_size(releases); i-- > 0;)
-		add_release(t, &p.facts, yyjson_arr_get(releases, i));
+		add_release(t, &p.facts, releases, i);
 	table_print(t);
 	table_free(t);
+	(void)fflush(stdout);
+	(void)fprintf(stderr, "`%s logs --release N` shows what a release has logged\n",
+		      project_command(&p));
 	return 0;
 }
 

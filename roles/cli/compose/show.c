@@ -312,6 +312,17 @@ static void print_instances(const struct project *p, const struct dom *rows)
 				 "Service|Name|Image|Node|Status|Ports");
 }
 
+/* Marathon lists only what the user may read. */
+static void warn_if_hidden(struct project *p)
+{
+	if (yyjson_arr_size(p->to.apps) == 0 &&
+	    project_ask_stored(p, false, &(struct err){ 0 }) == 0 && p->stored.status == 403)
+		(void)fprintf(
+			stderr,
+			"Warning: this login may not read %s, so its services are not listed\n",
+			p->to.group);
+}
+
 int compose_cmd_ps(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
@@ -331,6 +342,7 @@ int compose_cmd_ps(struct cli *c, struct err *e)
 		rows_print_column(rows, c->flags.quiet ? "ID" : "Service");
 	else if (!rows_print_formatted(c, PS_FIELDS, rows))
 		print_instances(&p, rows);
+	warn_if_hidden(&p);
 	return 0;
 }
 

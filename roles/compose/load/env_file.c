@@ -96,8 +96,8 @@ static void take_stored(struct compose *c, const char *name, struct dom *value)
 	if (!stored || cstr_eq(stored->text, value->text))
 		return;
 	compose_warn(c, value,
-		     "the project's stored value of %s replaces this one; `dcos compose env unset "
-		     "%s` would bring this one back",
+		     ENV_FILE_REPLACED " %s replaces this one; `dcos compose env unset "
+				       "%s` would bring this one back",
 		     name, name);
 	value->text = stored->text;
 }

@@ -18,3 +18,6 @@ void env_file_write_value(struct buf *out, const char *text);
  */
 void env_file_rewrite(struct compose *c, const struct dom *file, const struct dom *values,
 		      struct buf *out);
+
+/* Begins the warning about a line that a stored variable overrides. */
+#define ENV_FILE_REPLACED "the project's stored value of"

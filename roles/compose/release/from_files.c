@@ -378,6 +378,23 @@ static bool has_apps(const struct release_plan *p)
 	return false;
 }
 
+/* False if the request only stores values that are in use already. */
+static bool changes_a_value(const struct release_plan *p)
+{
+	static const char *const origins[] = { "shell", "stored", "files" }; /* the first wins */
+	yyjson_val *name, *value;
+	size_t i, n;
+	yyjson_obj_foreach(json_at(p->in->order, "variables"), i, n, name, value) {
+		yyjson_val *old = NULL;
+		for (size_t k = 0; !old && k < ARRAY_LEN(origins); k++)
+			old = yyjson_obj_get(json_at(p->in->standing.variables, origins[k]),
+					     yyjson_get_str(name));
+		if (!yyjson_equals(old, value))
+			return true;
+	}
+	return false;
+}
+
 void plan_define_variables(struct release_plan *p)
 {
 	struct compose *c = &p->compose;
@@ -401,7 +418,7 @@ void plan_define_variables(struct release_plan *p)
 	if (!p->to.services->first)
 		return;
 	define_affected(p);
-	if (!p->apps->first && !c->failed && !p->to.domains)
+	if (!p->apps->first && !c->failed && !p->to.domains && changes_a_value(p))
 		compose_warn(c, NULL,
 			     "no running service changes; a service sees a variable only if its "
 			     "`environment` names it, or its `env_file` is .env");

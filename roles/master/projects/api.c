@@ -282,6 +282,14 @@ static int choose_restored(const struct dom *record, struct release_request *req
 	request->restores = project_record_number(release);
 	if (project_record_can_restore(release) && !project_record_is_pending(release))
 		return 0;
+	const struct dom *standing = project_record_standing(record);
+	const struct dom *undone =
+		project_record_standing_before(record, project_record_number(standing));
+	if (number == 0 && undone && dom_find(standing, "restores"))
+		return err_set(e, E_CONFLICT,
+			       "%s has no earlier good release than the one to which it was rolled "
+			       "back; `dcos compose rollback %lld` undoes that rollback",
+			       request->id, (long long)project_record_number(undone));
 	if (number == 0)
 		return err_set(e, E_CONFLICT,
 			       "%s has no earlier good release; see `dcos compose releases`",

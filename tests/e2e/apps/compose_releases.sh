@@ -65,6 +65,8 @@ END
 	by_name rollback
 	web_shows '1 red one'
 	refused 'has no earlier good release' by_name rollback
+	said 'rollback 4` undoes'
+	by_name ls
 	by_name releases
 	by_name releases --json
 	jq -e --arg commit "$(git rev-parse HEAD)" 'map(.kind) == ["files", "variables", "files", "rollback", "rollback"] and
@@ -134,24 +136,28 @@ test_a_checkout_without_dot_env_is_told_what_it_drops() {
 	said 'Warning: .* from .env: GREETING, WORD\. .* env set --env-file .env'
 	not said hush
 	up --env-file elsewhere
-	dcos compose env set --env-file elsewhere
+	dcos compose env set --env-file elsewhere 2>"$WORK/said"
+	not said Warning
 	up
 	not said Warning
-	dcos compose down
+	echo WORD=stale >.env
+	dcos compose down 2>"$WORK/said"
+	not said Warning
 }
 
-test_a_rollback_under_way_is_no_change_by_hand() {
+test_a_rollback_under_way_is_no_change_by_hand_and_each_release_has_its_log() {
 	project undone <<'END'
 services:
   a:
     image: $BOX
     init: true
-    command: sh -c 'test $$WORD != bad && exec sleep 100000'
+    command: sh -c 'echo $$WORD; test $$WORD != bad && exec sleep 100000'
     environment: [WORD]
     healthcheck: {test: 'test -e /gate/$$WORD', retries: 500, interval: 1s}
     volumes: ["$WORK/undone:/gate:ro"]
     deploy: {update_config: {order: stop-first}}
 END
+	logged() { [ "$(dcos compose logs --no-log-prefix "${@:2}" | xargs)" = "$1" ]; }
 	is_returning() { dcos compose releases --json | grep 'returning to the earlier version'; }
 	dcos volume create /undone/project.node.host-path
 	touch first
@@ -159,9 +165,20 @@ END
 	mv first third
 	WORD=bad refused continues up --wait-timeout 0.1s
 	eventually 30 is_returning
+	WORD=third up --dry-run
+	not said 'by hand'
+	dcos compose env set --dry-run WORD=third >"$WORK/said" 2>&1
+	not said 'by hand'
+	eventually 10 logged 'first first' --release 1
 	WORD=third up --force
 	not said 'by hand'
 	states_are undone 'succeeded rolled-back succeeded'
+	logged first --release 1 --tail 1
+	logged bad --release 2 --tail 1
+	logged third --release 3
+	refused 'has run no release' dcos compose logs --release 4
+	dcos compose logs --since 1h | grep -E '^a-[0-9] +\| bad$'
+	DCOS_COMPOSE_NAMES=services dcos compose logs --since 1h | grep -E '^a \(release 2\) +\| bad$'
 
 	cat >>compose.yaml <<'END' # a new database outlasts the rollback
     depends_on: {db: {condition: service_healthy}}
@@ -174,6 +191,23 @@ END
 	WORD=fifth up --force
 	not said 'by hand'
 	states_are undone 'succeeded rolled-back succeeded cancelled succeeded'
+	dcos compose down
+}
+
+test_a_domain_follows_the_expose_of_the_dockerfile_that_was_built() {
+	project exposed <<<'services: {a: {build: ., scale: 0, environment: [WORD], x-dcos: exposed.example}}'
+	printf 'FROM %s\nEXPOSE 8000 9000\n' "$BOX" >Dockerfile
+	refused "as in 'expose: " up
+	sed -i 's/ 9000//' Dockerfile
+	WEB=master.mesos:5000/exposed/a push_web 1
+	DCOS_COMMIT=aaaa up
+	said 'its domain leads to port 8000'
+	sed -i s/8000/9000/ Dockerfile
+	DCOS_COMMIT=bbbb up
+	said 'a keeps its image.*add --build'
+	dcos compose releases | grep -E 'bbbb +the images of release 1'
+	dcos compose env set WORD=new
+	dcos marathon app show /exposed/a | jq -e '.container.portMappings | map(.containerPort) == [8000]'
 	dcos compose down
 }
 
@@ -410,22 +444,34 @@ END
 	eventually 10 refused jobs.report dcos job show jobs.report
 }
 
-test_a_reader_sees_no_variable_and_no_login() {
+test_a_reader_sees_scheduled_runs_but_no_variable_and_no_login() {
 	as_rita() { DCOS_USERNAME=rita DCOS_PASSWORD='only reading' DCOS_URL=http://192.168.65.90 DCOS_DIR=$WORK/rita "$@"; }
 	cd "$WORK/plans"
 	expect 201 POST $API/releases "$(request '{variables: {WORD: "hush-variable"}, logins: {b: "{\"auths\": {\"hush-login\": {}}}"}}')"
 	eventually 20 states_are plans 'succeeded succeeded succeeded'
 	expect 200 GET '/kv/v1/keys/?prefix=dcos/projects/&recurse=true&values=true'
 	jq -r '.items[] | .text // (.value // "" | @base64d)' "$WORK/body" >seen
+	WORD=hush-schedule up -p nightly -f - <<<'services: {a: {image: $BOX, command: sh -c "echo ran", environment: [WORD], x-dcos: {schedule: "0 3 29 2 *"}}}'
+	dcos job run --wait nightly.a
+	dcos job add <<<'{"id": "nightly.other", "run": {"cmd": "echo hush", "cpus": 0.01, "mem": 32, "disk": 0}}'
 	dcos security org users create --password 'only reading' rita
 	dcos security org users grant rita /plans read
 	dcos security enable permissive
 	as_rita dcos compose releases --json | tee -a seen | jq -e 'length == 3'
 	as_rita dcos marathon app show /plans/a >>seen
+	refused 'not authorized' as_rita dcos job history nightly.a
+	dcos security org users grant rita /nightly read
+	as_rita dcos job list --json | tee -a seen | jq -e 'map(.id) == ["nightly.a"]'
+	as_rita dcos job history nightly.a | grep 'Successful runs: 1'
+	as_rita dcos explain nightly.a >>seen
+	as_rita dcos compose -p nightly logs --release 1 | grep -w ran
+	refused 'not authorized' as_rita dcos job run nightly.a
+	refused 'not authorized' as_rita dcos job show nightly.other
 	not grep -a hush seen
 	refused 'not authorized' as_rita dcos compose env list --values
 	refused 'not authorized' as_rita dcos compose rollback
 	refused 'not authorized' as_rita dcos compose -p shop releases
+	as_rita dcos compose -p shop ps 2>&1 | grep 'may not read /shop'
 	dcos compose env list --values | grep hush-variable
 	dcos compose env set WORD=closed
 	dcos compose releases --json | jq -e '.[-1] | .user and .state == "succeeded"'
