@@ -20,7 +20,7 @@ mesos-framework_NPM = 0.5.3
 node-zookeeper-client_NPM = 1.1.3
 PACKAGES_vm += qemu-system-x86 debootstrap wireguard-tools
 PACKAGES_check += clang-tidy clang-format shellcheck shfmt mypy
-PACKAGES_san += libclang-rt-dev
+PACKAGES_san += libclang-rt-dev lld
 
 # ---- Where things are ----
 B = build
@@ -64,7 +64,7 @@ FLAGS_fuzz = $(FLAGS) -O1 $(SANITIZE) -fsanitize=fuzzer-no-link
 LDFLAGS = -Wl,--gc-sections
 LDFLAGS_musl = $(call musl,$(D),.) -Wl,-z,relro,-z,now,-z,noexecstack,-z,pack-relative-relocs,--build-id=none $(LDFLAGS)
 LDFLAGS_san  = $(SANITIZE) $(LDFLAGS) -static-libgcc   # builds run the executable in an image that has only libc
-LDFLAGS_fuzz = $(SANITIZE) -fsanitize=fuzzer $(LDFLAGS)
+LDFLAGS_fuzz = $(SANITIZE) -fsanitize=fuzzer $(LDFLAGS) -fuse-ld=lld # each parser is a program, and GNU ld takes seconds for each
 DEPS_musl = musl
 DEPS_san  = san
 DEPS_fuzz = san

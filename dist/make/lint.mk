@@ -14,11 +14,11 @@ $(D)/lint/conda:                             # Debian 12 has no ruff
 
 ##@ Check
 lint: lint-tree lint-new lint-compile lint-tidy       ## no warning of gcc and clang-tidy (DEEP=1: its analyzer too), includes point down, files are in shape
-lint-tree: $(D)/.packages-check
+lint-tree: $(D)/.packages-check              # lint-new checks the new scripts
 	@$(call say,LINT,tree)
 	$(Q)status=0; tests/lint/includes || status=1; tests/lint/folders || status=1; tests/lint/files || status=1; \
 		tests/lint/tags || status=1; tests/lint/checks || status=1; \
-		shellcheck -S warning -x $(SCRIPTS) || status=1; exit $$status
+		shellcheck -S warning -x $(filter-out $(NEW_FILES),$(SCRIPTS)) || status=1; exit $$status
 LINTED = $(CSRC) $(sort $(shell find tests -name '*.c' -not -path 'tests/data/*' -not -path 'tests/zookeeper/*'))
 lint-compile: $(call objects,musl,$(LINTED))
 	@$(call say,LINT,warnings and circles)

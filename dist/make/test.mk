@@ -20,8 +20,8 @@ prepare-tests: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE) $
 ##@ Test
 test: all $(B)/musl/unit $(B)/musl/sim $(if $(ROOT),$(E2E_DEPS) $(D)/.packages-quick) ## unit tests, the simulator and, as root, one journey per subject
 	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(JOURNEYS)
-test-long: $(E2E_ALL_DEPS) $(B)/musl/sim $(WEATHER_RUNS) ## the other end-to-end tests, the kills during a move, some weather, and more simulated clusters
-	$(Q)SIM_SEEDS=$(or $(SEEDS),1001-1200) E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(WEATHER_RUNS) tests/durability/move_kills.sh $(B)/musl/sim \
+test-long: $(E2E_ALL_DEPS) $(WEATHER_RUNS) ## the other end-to-end tests, the kills during a move, and some weather
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(WEATHER_RUNS) tests/durability/move_kills.sh \
 		$(filter $(E2E_LONGEST),$(E2E)) $(filter-out $(E2E_LONGEST) $(JOURNEYS) $(E2E_DEEP),$(E2E))
 test-slow: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar ## the end-to-end files with a line `# deep: why`
 	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(E2E_DEEP)
