@@ -194,6 +194,25 @@ static void print_last_backup(const struct cli *c, yyjson_val *v)
 		       amounts_age(&a, time_unix_us() - backup_us));
 }
 
+/* The leader decides, as only it sees the backups. */
+static void print_if_project(const struct cli *c, yyjson_val *volumes, const char *word)
+{
+	AUTO_FREE char *prefix = xasprintf("/%s/", word + (word[0] == '/'));
+	yyjson_val *v;
+	size_t i, n;
+	yyjson_arr_foreach(volumes, i, n, v) {
+		const char *name = json_str(v, "name", ""), *state = json_str(v, "state", NULL);
+		if (!cstr_starts(name, prefix) || json_at(v, "standby_of"))
+			continue;
+		const char *rest = name + strlen(prefix);
+		if (rest[strcspn(rest, "/:")] != '/' &&
+		    (cstr_eq(state, "READY") || print_if_lost(v))) {
+			printf("The project %s has the volume %s.\n", word, name);
+			print_last_backup(c, v);
+		}
+	}
+}
+
 /* Fails if all affected volumes are left out for their copies. */
 static int print_affected(struct cli *c, const char *word, bool *out_left_out, struct err *e)
 {
@@ -206,6 +225,8 @@ static int print_affected(struct cli *c, const char *word, bool *out_left_out, s
 		return e->code;
 	yyjson_val *volumes = json_at(answer_json(&all), "volumes");
 	yyjson_val *affected = word ? json_at(answer_json(&named), "volumes") : volumes;
+	if (word && !c->flags.to && yyjson_arr_size(affected) == 0)
+		print_if_project(c, volumes, word);
 	yyjson_arr_foreach(affected, i, n, v) {
 		const char *name = json_str(v, "name", "");
 		if (json_at(v, "standby_of") || cstr_eq(json_str(v, "state", NULL), "TRASH"))
@@ -255,6 +276,29 @@ static int read_time(const char *text, volume_Operation *o, struct err *e)
 	return 0;
 }
 
+static int restore_several(struct cli *c, volume_Operation o, struct err *e)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	if (o.to)
+		return err_set(e, E_USAGE, "--to takes one volume; restore them one by one");
+	for (o.sources = c->args; o.sources_count < (size_t)c->argc; o.sources_count++) {
+		const char *word = o.sources[o.sources_count];
+		if (print_affected(c, word, &(bool){ false }, e) != 0)
+			return e->code;
+		buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", word);
+	}
+	/* A master that ignores `sources` finds no such volume, and so restores nothing. */
+	o.volume = (char *)buf_cstr(&names);
+	if (!o.backup)
+		puts(c->flags.at ? "Volumes without a saved log return to the last backup before "
+				   "that time."
+				 : "They return to the last backup that has them all.");
+	if (cli_volumes_confirm(c, e, "Restore %s? Their apps will not see what was written since.",
+				o.volume) != 0)
+		return e->code;
+	return run(c, o, NULL, e);
+}
+
 static int cmd_restore(struct cli *c, struct err *e)
 {
 	volume_Operation o = { .type = volume_Operation_Type_BACKUP_RESTORE,
@@ -263,15 +307,18 @@ static int cmd_restore(struct cli *c, struct err *e)
 			       .node = c->flags.node,
 			       .backup = c->flags.backup };
 	bool left_out = false;
-	if ((c->flags.at && read_time(c->flags.at, &o, e) != 0) ||
-	    print_affected(c, o.volume, &left_out, e) != 0)
+	if (c->flags.at && read_time(c->flags.at, &o, e) != 0)
+		return e->code;
+	if (c->argc > 1)
+		return restore_several(c, o, e);
+	if (print_affected(c, o.volume, &left_out, e) != 0)
 		return e->code;
 	const char *lost = left_out ? "the lost volumes that have no copy"
 				    : "every volume that is unreachable or missing";
 	const char *what = o.volume ? o.volume : lost;
 	if (cli_volumes_confirm(
-		    c, e, "Restore %s from a backup? Its apps will not see what was written since.",
-		    o.to ? o.to : what) != 0)
+		    c, e, "Restore %s from a backup? %s apps will not see what was written since.",
+		    o.to ? o.to : what, left_out && !o.volume ? "Their" : "Its") != 0)
 		return e->code;
 	return run(c, o, NULL, e);
 }
@@ -316,6 +363,11 @@ static int make_passphrase(struct cli *c, const char *file, struct err *e)
 		return e->code;
 	(void)fprintf(stderr, "Wrote a new passphrase to '%s'. Keep a copy outside the cluster.\n",
 		      file);
+	if (file[0] != '/' && !cstr_starts(file, "../") &&
+	    (access(".git", F_OK) == 0 || access("Dockerfile", F_OK) == 0 ||
+	     access("compose.yaml", F_OK) == 0))
+		(void)fputs("Move it out of this project, or it may get into git or an image.\n",
+			    stderr);
 	return 0;
 }
 
@@ -382,7 +434,7 @@ const struct command backup_commands[] = {
 	{ "backup create",   "",           0,  0,  create_flags,   cmd_create,   "Make a backup now" },
 	{ "backup list",     "",           0,  0,  list_flags,     cmd_list,     "List the backups in a store" },
 	{ "backup remove",   "<backup>",   1,  1,  remove_flags,   cmd_remove,   "Delete a backup from its store" },
-	{ "backup restore",  "[<volume>]", 0,  1,  restore_flags,  cmd_restore,  "Restore a volume, or all that are lost, from a backup" },
+	{ "backup restore",  "[<volume>...]", 0, 64, restore_flags, cmd_restore, "Restore volumes, a project's, or all that are lost" },
 	{ "backup schedule", "",           0,  0,  schedule_flags, cmd_schedule, "Show or set when and where backups are made" },
 	{ "backup verify",   "[<backup>]", 0,  1,  verify_flags,   cmd_verify,   "Check the files of a backup, by default the newest" },
 	CMD_END,

@@ -102,6 +102,33 @@ test_an_unchanged_volume_takes_no_new_room_and_outlives_the_removal_of_its_first
 	dcos volume remove /still
 }
 
+test_several_volumes_are_restored_together_or_not_at_all() {
+	restore() { dcos backup restore --yes --store "a2:$WORK/both" "$@"; }
+	write() { echo "$1" | tee "$(files_of /pics/one)/word" "$(files_of /pics/two)/word"; }
+	both_say() { grep "$1" "$(files_of /pics/one)/word" && grep "$1" "$(files_of /pics/two)/word"; }
+	dcos volume create /pics/one --node a1
+	dcos volume create /pics/two --node a2
+	write saved
+	dcos backup create --store "a2:$WORK/both"
+	write newer
+	refused "has the volume '/tow'" restore /pics/one /tow
+	refused '--to takes one volume' restore /pics/one /pics/two --to /three
+	refused 'none of these volumes has a saved log' restore /pics/one /pics/two --at latest
+	both_say newer
+	[ "$(restore /pics/one /pics/two pics | grep -c ^Restored)" = 2 ]
+	both_say saved
+	for one in one two; do dcos volume remove /pics/$one; done
+	refused "has the volume '/'" restore /
+	restore /pics
+	both_say saved
+	write newer
+	echo rot | tee -a "$WORK"/both/*/pics-two.*.tar
+	refused 'is damaged' restore /pics/one /pics/two
+	both_say newer
+	dcos volume remove /pics/one
+	dcos volume remove /pics/two
+}
+
 test_a_damaged_backup_is_reported_and_not_restored() {
 	archives=("$store/$(newest)"/*.tar)
 	echo rot | dd of="${archives[0]}" bs=1 seek=9000 conv=notrunc status=none

@@ -126,6 +126,8 @@ int replace_find_targets(struct volume_job *j, const struct volume_list *copies,
 /* Sets r->to: the operation's node, or else the volumes' own if it answers, or else any. */
 int replace_choose(struct volume_job *j, struct replacement *r);
 int replace_run(struct volume_job *j, struct replacement *r);
+/* The users stop once, when all files are ready. No volume may be in two of the replacements. */
+int replace_run_all(struct volume_job *j, struct replacement *all, size_t count);
 /* Apps that share a Docker volume have one each, with the same files. Only the first is copied. */
 bool replace_repeats(const struct replacement *r, size_t index);
 /* Tells the user what became of a replaced volume, or what to do with a new one. */

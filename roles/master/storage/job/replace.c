@@ -153,17 +153,17 @@ static int check_room_of_copy(struct volume_job *j, const struct replacement *r)
 	return 0;
 }
 
-static int prepare(struct volume_job *j, struct replacement *r)
+static int bring_files(struct volume_job *j, struct replacement *r)
 {
 	int rc = reserves_last(r) ? 0 : reserve(j, r);
 	if (rc == 0)
 		rc = r->fill(j, r);
-	if (rc == 0)
-		rc = check_room_of_copy(j, r);
-	if (rc == 0)
-		rc = leader_await(j, volume_Call_Verb_STOP, &r->volumes);
-	if (rc == 0 && !r->fenced)
-		rc = leader_await_writers(j, &r->volumes);
+	return rc != 0 ? rc : check_room_of_copy(j, r);
+}
+
+static int exchange_files(struct volume_job *j, struct replacement *r)
+{
+	int rc = r->fenced ? 0 : leader_await_writers(j, &r->volumes);
 	if (rc == 0)
 		rc = part_with_old_files(j, r);
 	if (rc == 0 && r->finish)
@@ -194,30 +194,62 @@ static int abandon(struct volume_job *j, const struct replacement *r)
 	return cause.code;
 }
 
-static int replace_locked(struct volume_job *j, struct replacement *r)
+static void discard_old_copies(struct volume_job *j, const struct replacement *r)
 {
-	if (prepare(j, r) != 0)
-		return abandon(j, r);
-	if (leader_order(j, volume_Call_Verb_COMMIT, &r->volumes, r->to.agent_id) != 0 ||
-	    leader_order(j, volume_Call_Verb_RESUME, NULL, NULL) != 0)
-		return j->err.code;
 	volume_each(&r->volumes, v)
 		if (leaves_its_node(r, v) && v->state != volume_Volume_State_UNREACHABLE &&
 		    replace_discard(j, v) != 0)
 			leader_say(j, "The old copy of %s stays on %s: %s", v->name, v->node,
 				   j->err.text);
-	return 0;
+}
+
+static int replace_locked(struct volume_job *j, struct replacement *all, size_t count,
+			  const struct volume_list *volumes)
+{
+	int rc = 0;
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = bring_files(j, &all[i]);
+	if (rc == 0)
+		rc = leader_await(j, volume_Call_Verb_STOP, volumes);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct replacement *r = &all[i];
+		rc = exchange_files(j, r);
+		if (rc != 0 && i > 0)
+			rc = err_wrap(&j->err, "%s was replaced, but not %s",
+				      r[-1].volumes.rows->name, r->volumes.rows->name);
+		if (rc == 0 &&
+		    leader_order(j, volume_Call_Verb_COMMIT, &r->volumes, r->to.agent_id) != 0)
+			return j->err.code;
+	}
+	for (size_t i = 0; rc != 0 && i < count; i++)
+		rc = abandon(j, &all[i]);
+	if (rc == 0)
+		rc = leader_order(j, volume_Call_Verb_RESUME, NULL, NULL);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		discard_old_copies(j, &all[i]);
+	return rc;
+}
+
+int replace_run_all(struct volume_job *j, struct replacement *all, size_t count)
+{
+	struct volume_list volumes = { 0 };
+	for (struct replacement *r = all; r < all + count; r++) {
+		r->sources = arena_array(j->arena, char *, r->volumes.count);
+		volume_each(&r->volumes, v) {
+			if (leaves_its_node(r, v) &&
+			    select_check_whole(&j->all, &r->volumes, &j->err) != 0)
+				return j->err.code;
+			(void)select_add(j->arena, &volumes, v);
+		}
+	}
+	int rc = leader_order(j, volume_Call_Verb_LOCK, &volumes, NULL);
+	if (rc == 0)
+		rc = replace_locked(j, all, count, &volumes);
+	leader_unlock(j);
+	return rc;
 }
 
 int replace_run(struct volume_job *j, struct replacement *r)
 {
-	r->sources = arena_array(j->arena, char *, r->volumes.count);
-	volume_each(&r->volumes, v)
-		if (leaves_its_node(r, v) && select_check_whole(&j->all, &r->volumes, &j->err) != 0)
-			return j->err.code;
-	int rc = leader_order(j, volume_Call_Verb_LOCK, &r->volumes, NULL);
-	if (rc == 0)
-		rc = replace_locked(j, r);
-	leader_unlock(j);
-	return rc;
+	return replace_run_all(j, r, 1);
 }

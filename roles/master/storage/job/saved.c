@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lists, verifies and removes backups, and restores volumes from them. */
+#include "net/base/array.h"
 #include "net/base/time.h"
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/postgres.h"
@@ -293,7 +294,21 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 	return 0;
 }
 
-/* Takes the newest backup that has the volume. That of another cluster must be asked for by id. */
+/* A backup of another cluster must be asked for by id. */
+static bool is_usable(const struct volume_job *j, const volume_Backup *b)
+{
+	return j->operation->backup || cstr_eq(b->cluster_id, j->cluster_id);
+}
+
+/* NULL if the backup lacks the volume. */
+static const volume_Volume *find_saved(struct volume_job *j, const volume_Backup *b,
+				       const char *word)
+{
+	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+	return is_usable(j, b) ? select_matching(j->arena, &saved, word, NULL).rows : NULL;
+}
+
+/* Takes the newest backup that has the volume. */
 static int find_copies(struct volume_job *j, const struct saved_backups *all, const char *word,
 		       struct saved_copies *out)
 {
@@ -302,12 +317,11 @@ static int find_copies(struct volume_job *j, const struct saved_backups *all, co
 	bool is_saved = false;
 	for (const volume_Backup *b = all->rows; b && b < all->rows + all->count; b++) {
 		struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
-		bool usable = o->backup || cstr_eq(b->cluster_id, j->cluster_id);
-		const volume_Volume *v = select_matching(j->arena, &saved, word, NULL).rows;
+		const volume_Volume *v = find_saved(j, b, word);
 		*out = (struct saved_copies){ .shelf = &all->shelf,
 					      .backup = b,
 					      .replay.newer = newer };
-		if (!usable || !v)
+		if (!v)
 			continue;
 		if (o->at_us == 0 ? !o->latest || v->log_us != 0
 				  : v->log_us != 0 && v->log_us <= o->at_us)
@@ -351,7 +365,7 @@ static int check_no_newer_copy(struct volume_job *j, const volume_Volume *v)
 
 /* Volumes that were lost together return together: from one instant, and to one node. */
 static void add_lost_siblings(struct volume_job *j, const struct saved_backups *all,
-			      struct saved_copies *from)
+			      const struct volume_list *taken, struct saved_copies *from)
 {
 	const volume_Backup *b = from->backup;
 	/* A base backup has only its database. */
@@ -364,6 +378,7 @@ static void add_lost_siblings(struct volume_job *j, const struct saved_backups *
 	volume_each(&saved, v)
 		if (cstr_eq(v->group, from->volumes.rows->group) && !volume_is_anchor(v->name) &&
 		    select_matching(j->arena, &from->volumes, v->id, NULL).count == 0 &&
+		    select_matching(j->arena, taken, v->id, NULL).count == 0 &&
 		    select_matching(j->arena, &j->all, v->id, is_lost).count > 0)
 			(void)select_add(j->arena, &from->volumes, v);
 }
@@ -434,31 +449,146 @@ static const char *leading_word(struct volume_job *j, const char *word)
 	return word;
 }
 
-static int restore_one(struct volume_job *j, const struct saved_backups *all, const char *word)
+/* One restore. Each of its parts goes to one node, and replays at most one log. */
+struct restore_plan {
+	const struct saved_backups *all;
+	struct saved_copies *copies;
+	struct replacement *parts;
+	size_t count;
+	struct volume_list taken; /* the saved volumes of all parts */
+};
+
+/* Leaves out what an earlier part restores. */
+static int add_part(struct volume_job *j, struct restore_plan *p, struct saved_copies found,
+		    bool with_log)
 {
-	struct saved_copies from;
-	struct replacement r = { .fill = saved_fill, .arg = &from };
-	const char *leading = leading_word(j, word);
-	if (find_copies(j, all, leading, &from) != 0 || open_log(j, &from) != 0)
+	struct saved_copies *from = &p->copies[p->count];
+	struct replacement *r = &p->parts[p->count];
+	*from = found;
+	from->volumes = (struct volume_list){ 0 };
+	volume_each(&found.volumes, v)
+		if (select_matching(j->arena, &p->taken, v->id, NULL).count == 0)
+			(void)select_add(j->arena, &from->volumes, v);
+	if (from->volumes.count == 0)
+		return 0;
+	if (with_log && open_log(j, from) != 0)
 		return j->err.code;
 	if (!j->operation->to)
-		add_lost_siblings(j, all, &from);
-	if (leading != word && select_matching(j->arena, &from.volumes, word, NULL).count == 0)
+		add_lost_siblings(j, p->all, &p->taken, from);
+	volume_each(&from->volumes, v)
+		(void)select_add(j->arena, &p->taken, v);
+	*r = (struct replacement){ .fill = saved_fill, .arg = from };
+	r->as_of_us = from->volumes.count > 1 ? backup_of(from, from->volumes.count - 1)->unix_us
+					      : restored_us(from);
+	p->count++;
+	return replace_find_targets(j, &from->volumes, r) != 0 ? j->err.code : replace_choose(j, r);
+}
+
+static int plan_alone(struct volume_job *j, struct restore_plan *p, const char *word)
+{
+	struct saved_copies from;
+	const char *leading = leading_word(j, word);
+	if (find_copies(j, p->all, leading, &from) != 0 || add_part(j, p, from, true) != 0)
+		return j->err.code;
+	if (leading != word && select_matching(j->arena, &p->taken, word, NULL).count == 0)
 		return err_set(&j->err, E_NOTFOUND,
 			       "the last backup of %s lacks %s; restore that database first, then "
 			       "run this command again",
 			       from.volumes.rows->name, word);
-	if (replace_find_targets(j, &from.volumes, &r) != 0 || replace_choose(j, &r) != 0)
+	return 0;
+}
+
+/* Whether a saved log decides which backup the volume needs. */
+static bool follows_log(struct volume_job *j, const struct saved_backups *all, const char *word)
+{
+	const volume_Operation *o = j->operation;
+	word = leading_word(j, word);
+	if (o->at_us == 0 && !o->latest &&
+	    select_matching(j->arena, &j->all, word, is_lost).count == 0)
+		return false;
+	for (size_t i = 0; i < all->count; i++) {
+		const volume_Volume *v = find_saved(j, &all->rows[i], word);
+		if (v && v->log_us != 0)
+			return true;
+	}
+	return false;
+}
+
+static const volume_Backup *find_common(struct volume_job *j, const struct saved_backups *all,
+					char *const *words, size_t count)
+{
+	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
+		bool suits = j->operation->at_us == 0 || b->unix_us <= j->operation->at_us;
+		for (size_t i = 0; suits && i < count; i++)
+			suits = find_saved(j, b, words[i]) != NULL;
+		if (suits)
+			return b;
+	}
+	return NULL;
+}
+
+/* From one backup, so that the volumes fit together. */
+static int plan_together(struct volume_job *j, struct restore_plan *p, char *const *words,
+			 size_t count)
+{
+	const volume_Backup *b = find_common(j, p->all, words, count);
+	for (size_t i = 0; !b && i < count; i++)
+		if (!find_common(j, p->all, &words[i], 1))
+			return err_set(&j->err, E_NOTFOUND,
+				       "no backup%s in %s has the volume '%s'; %s",
+				       j->operation->at_us != 0 ? " from before that time" : "",
+				       shelf_name(&p->all->shelf), words[i],
+				       advise_store(&p->all->shelf, "see `dcos backup list`"));
+	if (!b)
+		return err_set(&j->err, E_NOTFOUND,
+			       "no backup has all of these volumes; restore them one by one");
+	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+	for (size_t i = 0; i < count; i++) {
+		struct saved_copies from = { .shelf = &p->all->shelf, .backup = b };
+		if (select_one(j->arena, &saved, words[i], NULL, &from.volumes, &j->err) != 0 ||
+		    add_part(j, p, from, false) != 0)
+			return j->err.code;
+	}
+	return 0;
+}
+
+static int plan_restore(struct volume_job *j, struct restore_plan *p, char *const *words,
+			size_t count)
+{
+	char **plain = arena_array(j->arena, char *, count);
+	size_t plain_count = 0;
+	for (size_t i = 0; i < count; i++) {
+		if (count > 1 && !follows_log(j, p->all, words[i]))
+			plain[plain_count++] = words[i];
+		else if (plan_alone(j, p, words[i]) != 0)
+			return j->err.code;
+	}
+	if (plain_count == count && (j->operation->at_us != 0 || j->operation->latest))
+		return err_set(&j->err, E_NOTFOUND,
+			       "none of these volumes has a saved log; leave out --at, and choose "
+			       "a backup with --backup");
+	return plain_count > 0 ? plan_together(j, p, plain, plain_count) : 0;
+}
+
+static int restore_words(struct volume_job *j, const struct saved_backups *all, char *const *words,
+			 size_t count)
+{
+	struct restore_plan p = { .all = all,
+				  .copies = arena_array(j->arena, struct saved_copies, count),
+				  .parts = arena_array(j->arena, struct replacement, count) };
+	bool *served = arena_array(j->arena, bool, count);
+	if (plan_restore(j, &p, words, count) != 0)
 		return j->err.code;
-	r.as_of_us = from.volumes.count > 1 ? backup_of(&from, from.volumes.count - 1)->unix_us
-					    : restored_us(&from);
-	bool served = leader_await_serving(j, &r.volumes, 0) == 0;
-	if (replace_run(j, &r) != 0)
+	for (size_t i = 0; i < p.count; i++)
+		served[i] = leader_await_serving(j, &p.parts[i].volumes, 0) == 0;
+	if (replace_run_all(j, p.parts, p.count) != 0)
 		return j->err.code;
-	for (size_t i = 0; i < r.volumes.count; i++)
-		say_restored(j, &from, &r, i);
-	if (served && leader_await_serving(j, &r.volumes, JOB_SERVING_US) != 0)
-		leader_say(j, "%s", j->err.text);
+	for (size_t i = 0; i < p.count; i++)
+		for (size_t k = 0; k < p.parts[i].volumes.count; k++)
+			say_restored(j, &p.copies[i], &p.parts[i], k);
+	for (size_t i = 0; i < p.count; i++)
+		if (served[i] && leader_await_serving(j, &p.parts[i].volumes, JOB_SERVING_US) != 0)
+			leader_say(j, "%s", j->err.text);
 	return leader_list(j);
 }
 
@@ -481,7 +611,7 @@ static int restore_lost(struct volume_job *j, const struct saved_backups *all)
 				   "--node NODE`",
 				   v->name, v->name);
 			failed++;
-		} else if (restore_one(j, all, v->id) != 0) {
+		} else if (restore_words(j, all, &v->id, 1) != 0) {
 			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
 			failed++;
 		}
@@ -493,31 +623,93 @@ static int restore_lost(struct volume_job *j, const struct saved_backups *all)
 			  : 0;
 }
 
-static int check_named(struct volume_job *j)
+static int check_named(struct volume_job *j, const char *word)
 {
 	const volume_Operation *o = j->operation;
-	if (!o->volume || o->backup || o->to || o->at_us != 0 || o->latest)
+	if (o->backup || o->to || o->at_us != 0 || o->latest)
 		return 0;
-	const struct volume_list named =
-		select_matching(j->arena, &j->all, o->volume, select_is_live);
+	const struct volume_list named = select_matching(j->arena, &j->all, word, select_is_live);
 	volume_each(&named, v)
 		if (check_no_newer_copy(j, v) != 0)
 			return j->err.code;
 	return 0;
 }
 
+struct restore_names {
+	char **words;
+	size_t count, cap;
+};
+
+static void add_word(struct arena *a, struct restore_names *n, char *word)
+{
+	ARRAY_GROW_IN(a, n->words, n->count, n->cap, 4);
+	n->words[n->count++] = word;
+}
+
+/* The project's volumes in use; for a removed project, those of its last backup. */
+static struct volume_list find_project(struct volume_job *j, const struct saved_backups *all,
+				       const char *word)
+{
+	struct volume_list found = select_project(j->arena, &j->all, word);
+	for (const volume_Backup *b = all->rows; found.count == 0 && b < all->rows + all->count;
+	     b++) {
+		const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+		if (!b->base_only && is_usable(j, b))
+			found = select_project(j->arena, &saved, word);
+	}
+	return found;
+}
+
+/* A word means a project only if it means no volume, in the cluster or in a backup. */
+static int expand_word(struct volume_job *j, const struct saved_backups *all, char *word,
+		       struct restore_names *out)
+{
+	const size_t before = out->count;
+	bool is_volume =
+		j->operation->to || select_matching(j->arena, &j->all, word, NULL).count > 0;
+	for (size_t i = 0; i < all->count; i++)
+		is_volume |= find_saved(j, &all->rows[i], word) != NULL;
+	const struct volume_list project =
+		is_volume ? (struct volume_list){ 0 } : find_project(j, all, word);
+	volume_each(&project, v) {
+		/* The instances of an app share a name, and a new instance has a new id. */
+		char *own = v->kind == volume_Volume_Kind_APP && find_common(j, all, &v->id, 1)
+				    ? v->id
+				    : v->name;
+		if (check_named(j, own) != 0)
+			return j->err.code;
+		if (find_common(j, all, &own, 1))
+			add_word(j->arena, out, own);
+		else
+			leader_say(j, "%s stays as it is: it has no such backup", v->name);
+	}
+	if (out->count == before)
+		add_word(j->arena, out, word);
+	return 0;
+}
+
 int saved_restore(struct volume_job *j)
 {
+	const volume_Operation *o = j->operation;
+	char *const *words = o->sources_count > 0 ? o->sources : &o->volume;
+	const size_t count = o->sources_count > 0 ? o->sources_count : o->volume != NULL;
 	struct saved_backups all;
-	if (j->operation->to && !j->operation->volume)
-		return err_set(&j->err, E_USAGE, "--to needs the name of a volume to restore");
-	if ((j->operation->at_us != 0 || j->operation->latest) && !j->operation->volume)
+	if (o->to && count != 1)
+		return err_set(&j->err, E_USAGE, "--to needs the name of %s volume to restore",
+			       count == 0 ? "a" : "only one");
+	if ((o->at_us != 0 || o->latest) && count == 0)
 		return err_set(&j->err, E_USAGE, "--at needs the name of a volume to restore");
-	if (j->operation->at_us > time_unix_us())
+	if (o->at_us > time_unix_us())
 		return err_set(&j->err, E_USAGE, "%s is in the future; check the time's zone",
-			       pg_time(j->arena, j->operation->at_us));
-	if (check_named(j) != 0 || need_backups(j, &all) != 0)
+			       pg_time(j->arena, o->at_us));
+	for (size_t i = 0; i < count; i++)
+		if (check_named(j, words[i]) != 0)
+			return j->err.code;
+	if (need_backups(j, &all) != 0)
 		return j->err.code;
-	return j->operation->volume ? restore_one(j, &all, j->operation->volume)
-				    : restore_lost(j, &all);
+	struct restore_names names = { 0 };
+	for (size_t i = 0; i < count; i++)
+		if (expand_word(j, &all, words[i], &names) != 0)
+			return j->err.code;
+	return count > 0 ? restore_words(j, &all, names.words, names.count) : restore_lost(j, &all);
 }

@@ -6,6 +6,7 @@
 #include "net/base/array.h"
 #include "net/base/buf.h"
 #include "net/base/map.h"
+#include "roles/mesos/anchor_volume.h"
 
 #define TOGETHER_US MINUTE /* the volumes of one instance reach the trash within this time */
 
@@ -165,6 +166,19 @@ struct volume_list select_matching(struct arena *a, const struct volume_list *l,
 			(void)select_add(a, &of_app, v);
 	}
 	return exact.count > 0 ? exact : of_app;
+}
+
+struct volume_list select_project(struct arena *a, const struct volume_list *l, const char *word)
+{
+	const char *prefix = arena_printf(a, "%s/", select_name(a, word));
+	struct volume_list found = { 0 };
+	volume_each(l, v) {
+		const char *owner = volume_owner(a, v->name);
+		if (select_is_live(v) && !v->standby_of && !volume_is_anchor(v->name) &&
+		    cstr_starts(owner, prefix) && !strchr(owner + strlen(prefix), '/'))
+			(void)select_add(a, &found, v);
+	}
+	return found;
 }
 
 static int ambiguous(const char *word, const struct volume_list *found, struct err *e)

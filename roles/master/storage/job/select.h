@@ -36,6 +36,8 @@ void select_arrange(struct arena *a, struct volume_list *l);
 /* The volumes with this id or name, or else those of the app with this id. `is` may be NULL. */
 struct volume_list select_matching(struct arena *a, const struct volume_list *l, const char *word,
 				   volume_filter *is);
+/* The live volumes directly in the group `word`, without standbys and those that stand for host paths. */
+struct volume_list select_project(struct arena *a, const struct volume_list *l, const char *word);
 /* Like select_matching, but E_NOTFOUND for none, and E_CONFLICT for those of several instances. */
 int select_one(struct arena *a, const struct volume_list *l, const char *word, volume_filter *is,
 	       struct volume_list *out, struct err *e);
