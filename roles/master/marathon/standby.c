@@ -9,6 +9,8 @@
 #include "roles/master/marathon/pull_ahead.h"
 #include "roles/master/marathon/scheduler/constraints.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/group_network.h"
+#include "roles/node/access/host_needs.h"
 
 #define GRACE_S       300 /* for the checkpoint of its shutdown */
 #define FAILURES_MOST 2
@@ -121,7 +123,7 @@ static void write_container(struct jw *w, const protect_StandbyApp *wanted, cons
 		jw_end(w);
 }
 
-/* Without the networks' labels, which may give the app further names. */
+/* Of the networks' labels only `reach`, as others may give the app further names. */
 static void write_networks(struct jw *w, const struct spec *s, yyjson_val *primary)
 {
 	yyjson_val *network;
@@ -131,6 +133,11 @@ static void write_networks(struct jw *w, const struct spec *s, yyjson_val *prima
 		jw_obj(w, NULL);
 		copy_member(w, network, "mode");
 		copy_member(w, network, "name");
+		if (json_at(network, "labels." GROUP_LABEL_REACH)) {
+			jw_obj(w, "labels");
+			copy_member(w, json_at(network, "labels"), GROUP_LABEL_REACH);
+			jw_end(w);
+		}
 		jw_end(w);
 	}
 	jw_end(w);
@@ -162,6 +169,7 @@ static void write_definition(struct buf *out, struct arena *a, const struct app 
 	jw_end(&w);
 	jw_obj(&w, "labels");
 	jw_str(&w, STANDBY_LABEL, app->id);
+	copy_member(&w, json_at(primary, "labels"), HOST_LIMITS_LABEL);
 	jw_end(&w);
 	jw_int(&w, "taskKillGracePeriodSeconds", GRACE_S);
 	jw_int(&w, "maxLaunchDelaySeconds", 10);
@@ -206,7 +214,7 @@ static bool is_standby(const struct spec *s)
 	       json_at(app, "labels." STANDBY_LABEL);
 }
 
-static const struct app *standby_of(const struct app *app)
+const struct app *standby_of(const struct app *app)
 {
 	const bool at_root = strrchr(app->id, '/') == app->id;
 	AUTO_FREE char *id = xasprintf("%s-standby%s", app->id, at_root ? "/server" : "");

@@ -15,12 +15,13 @@ const char *standby_only_service(struct marathon *ma, const volume_Volume *v);
 /* These two accept a NULL app_id. */
 const char *standby_running_task(struct marathon *ma, const char *app_id, const char *agent_id);
 bool standby_service_fails(struct marathon *ma, const char *app_id);
+struct app;
+const struct app *standby_of(const struct app *app); /* NULL: none is defined */
 
 /*
  * A new image runs on the standby first, and the old instance stops only for the switchover. If the
  * standby is away, fails with that image or takes too long, the app is updated in place.
  */
-struct app;
 bool standby_goes_first(const struct app *app);
 /* Call after each decision. `is_due`: nothing else keeps the old instance from stopping. */
 void standby_note_turn(const struct app *app, bool is_due);

@@ -7,6 +7,7 @@
  */
 #include "net/base/log.h"
 #include "roles/master/iam/quota.h"
+#include "roles/master/marathon/api/group_quota.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/terminal/amounts.h"
@@ -133,7 +134,22 @@ int bounds_admit_copy(struct storage_op *op, volume_Answer *out UNUSED, struct e
 				     amounts_bytes(a, bytes));
 	}
 	map_fini(&d.by_group);
+	if (rc == 0 && op->call.standby_app)
+		rc = quota_admit_standby(op->storage->master->marathon,
+					 op->call.standby_app->of_app, e);
 	return rc;
+}
+
+/* For Marathon, which checks definitions against the same quotas. */
+static void publish_copies(struct volume_index *x, const struct volume_list *all)
+{
+	map_clear(&x->copies_mb);
+	volume_each(all, v) {
+		const intptr_t others_mb = (intptr_t)map_find_c(&x->copies_mb, v->name);
+		if (copies_of(v) > 1 && v->size_mb > 0)
+			(void)map_put_c(&x->copies_mb, v->name,
+					(void *)(intptr_t)(others_mb + v->size_mb));
+	}
 }
 
 static void evict(struct storage *s, volume_Volume *v, int64_t limit)
@@ -154,6 +170,7 @@ void bounds_enforce(struct storage *s)
 	struct volume_list all = inventory_list(s, &a);
 	struct disk_accounts d = { .store = s->master->store, .all = &all, .arena = &a };
 	struct map used = { 0 }, full = { 0 };
+	publish_copies(&s->index, &all);
 	volume_each(&all, v) {
 		if (v->state != volume_Volume_State_READY)
 			continue;

@@ -97,6 +97,9 @@ int64_t volume_index_sizes_mb(const struct volume_index *x, const char *group)
 	map_each(&x->homes, row)
 		if (volume_is_within(row->key, group))
 			sum += ((const volume_Home *)row->value)->size_mb;
+	map_each(&x->copies_mb, row)
+		if (volume_is_within(row->key, group))
+			sum += (intptr_t)row->value;
 	return sum;
 }
 
@@ -177,6 +180,7 @@ void volume_index_clear(struct volume_index *x)
 	map_fini(&x->switchable);
 	map_fini(&x->standbys);
 	map_fini(&x->updates);
+	map_fini(&x->copies_mb);
 	*x = (struct volume_index){ .master = x->master };
 }
 

@@ -48,8 +48,9 @@ struct volume_index {
 	struct map full;    /* a set with the same keys */
 	/* Likewise, of protected volumes; `switchable` ones can leave a node without downtime: */
 	struct map unadmitted, switchable;
-	struct map updates;  /* ids of apps whose update waits only for a switchover */
-	struct map standbys; /* name of a standby volume -> that of its primary, borrowed */
+	struct map updates;   /* ids of apps whose update waits only for a switchover */
+	struct map standbys;  /* name of a standby volume -> that of its primary, borrowed */
+	struct map copies_mb; /* name -> the size of its second copies, as an intptr_t */
 };
 
 int volume_index_load(struct volume_index *x, struct err *e);
@@ -69,7 +70,7 @@ const struct agent_volumes *volume_index_report(const struct volume_index *x, co
 void volume_index_tell(const struct volume_index *x, const char *agent_id, const volume_Ask *ask);
 /* Whether an agent's trash has this named volume, or a persistent one of this app. */
 bool volume_index_has_trash(const struct volume_index *x, const char *owner);
-/* The sum of the sizes of a group's named volumes. */
+/* The sum of the sizes of a group's named volumes and second copies. */
 int64_t volume_index_sizes_mb(const struct volume_index *x, const char *group);
 
 /* Appends to an encoded keyval.Change. Here and below, a home without agent_id is removed. */

@@ -9,6 +9,7 @@
 #include "roles/master/marathon/api/group_quota.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/definition/usage.h"
+#include "roles/master/marathon/standby.h"
 #include "roles/master/volume_index/volume_index.h"
 
 enum { CPUS, MEM, INSTANCES, DISK, KINDS };
@@ -41,6 +42,34 @@ static void add(struct quota_usage *u, const struct spec *s)
 		add_times(&u->of[DISK], s->instances, s->volumes[i].size_milli / 1000);
 }
 
+/* What a standby takes that is made from this definition. */
+static struct quota_usage standby_usage(const struct spec *s)
+{
+	const int64_t burst_milli = usage_counts_all(s->json) ? spec_burst_milli(s) : 0;
+	return (struct quota_usage){ { [CPUS] = s->cpus_milli, [MEM] = s->mem_milli + burst_milli, [INSTANCES] = 1 } };
+}
+
+static const struct spec *coming_spec(const struct app *app, const struct map *rows)
+{
+	const struct change_row *row = app ? map_find_c(rows, app->id) : NULL;
+	if (row)
+		return row->after;
+	return app ? app->spec : NULL;
+}
+
+/* A standby follows the resources of its app, so an app that grows needs the room for both. */
+static void add_growth_of_standby(struct quota_usage *u, const struct app *app, const struct map *rows)
+{
+	const struct spec *primary = coming_spec(app, rows), *standby = coming_spec(standby_of(app), rows);
+	struct quota_usage has = { 0 };
+	if (!primary || !standby)
+		return;
+	const struct quota_usage needs = standby_usage(primary);
+	add(&has, standby);
+	for (int k = 0; k < KINDS; k++)
+		add_times(&u->of[k], 1, MAX(needs.of[k] - has.of[k], (int64_t)0));
+}
+
 /* Adds the change's rows to `rows`, by id. */
 static void put_rows(struct map *rows, const struct change *c)
 {
@@ -56,8 +85,11 @@ static struct quota_usage usage_of(const struct marathon *ma, const char *group,
 	struct quota_usage out = limits_of(&others);
 	map_each(&ma->apps, entry) {
 		const struct app *app = entry->value;
-		if (path_within(app->id, group) && !map_find_c(rows, app->id))
+		if (!path_within(app->id, group))
+			continue;
+		if (!map_find_c(rows, app->id))
 			add(&out, app->spec);
+		add_growth_of_standby(&out, app, rows);
 	}
 	map_each(rows, entry) {
 		const struct change_row *row = entry->value;
@@ -109,6 +141,31 @@ bool quota_refuses(const struct change *c)
 	map_fini(&coming);
 	map_fini(&stored);
 	return refused;
+}
+
+int quota_admit_standby(struct marathon *ma, const char *app_id, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_TXN struct kv_txn *state = NULL;
+	const struct app *app = app_id ? app_find(ma, app_id) : NULL;
+	struct group_quota q;
+	if (!app || !app->spec || standby_of(app))
+		return 0;
+	if (store_read(ma->store, &state, e) != 0)
+		return e->code;
+	if (group_quota_get(state, app_id, &q, NULL) == 0)
+		return err_set(e, E_NOSPACE, "the standby would be outside the quota of %s; run the database as %s/db", app_id, app_id);
+	const struct quota_usage needs = standby_usage(app->spec);
+	for (const char *at = path_parent(&a, app_id); strcmp(at, "/") != 0; at = path_parent(&a, at)) {
+		if (group_quota_get(state, at, &q, NULL) != 0)
+			continue;
+		const struct quota_usage used = usage_of(ma, at, &(struct map){ 0 }), most = limits_of(&q);
+		for (int k = 0; k < KINDS; k++)
+			if (needs.of[k] > 0 && needs.of[k] > most.of[k] - used.of[k])
+				return err_set(e, E_NOSPACE, "the quota of group %s is %.10g %s: %.10g are taken, and the standby needs %.10g; raise the quota",
+					       at, amount(k, most.of[k]), kinds[k].unit, amount(k, used.of[k]), amount(k, needs.of[k]));
+	}
+	return 0;
 }
 
 struct group_quota group_quota_used(const struct marathon *ma, const char *group)

@@ -11,6 +11,8 @@
  * the quota and returns true.
  */
 bool quota_refuses(const struct change *c);
+/* E_NOSPACE unless the quotas have room for the app's standby, or count it already. */
+int quota_admit_standby(struct marathon *ma, const char *app_id, struct err *e);
 /*
  * Appends "; of its quota, group /shop has taken 3 of 4 cpus" for each of the app's groups that has
  * a quota.
