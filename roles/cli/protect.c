@@ -94,6 +94,15 @@ int cli_unprotect(struct cli *c, char *const *volumes, size_t count, struct err 
 	return rc;
 }
 
+static const char *lag_of(struct arena *a, const protect_Replica *r)
+{
+	if (r->state == protect_Replica_State_IN_SYNC)
+		return "nothing";
+	if (r->state == protect_Replica_State_IDLE)
+		return ""; /* the database is stopped, so the copy's age says nothing */
+	return r->as_of_us != 0 ? amounts_age(a, r->behind_us) : "unknown";
+}
+
 static void add_replica(struct table *t, struct arena *a, const volume_Volume *v,
 			const protect_Replica *r)
 {
@@ -111,16 +120,11 @@ static void add_replica(struct table *t, struct arena *a, const volume_Volume *v
 	if (r->kind >= ARRAY_LEN(kinds) || r->state >= ARRAY_LEN(states))
 		return; /* of a later release */
 	const char *place = r->kind == protect_Replica_Kind_OFF_SITE ? "off site" : r->place;
-	const char *behind = r->as_of_us == 0 || r->state == protect_Replica_State_IDLE
-				     ? ""
-				     : amounts_age(a, r->behind_us);
 	const char *files = v->failover ? "files, fails over" : "files";
 	const bool is_files =
 		v->copy_id && v->copy_id[0] && r->kind == protect_Replica_Kind_STANDBY;
 	table_add(t, (const char *[]){ v->name, is_files ? files : kinds[r->kind],
-				       place ? place : "", states[r->state],
-				       r->state == protect_Replica_State_IN_SYNC ? "nothing"
-										 : behind });
+				       place ? place : "", states[r->state], lag_of(a, r) });
 }
 
 static bool print_replicas(yyjson_val *volumes, const char *before)
@@ -132,11 +136,13 @@ static bool print_replicas(yyjson_val *volumes, const char *before)
 	size_t i, n;
 	yyjson_arr_foreach(volumes, i, n, json) {
 		volume_Volume v;
-		if (!json_at(json, "replicas.0") ||
+		if (cstr_eq(json_str(json, "protection", "NONE"), "NONE") ||
 		    pb_json_read(&a, &volume_Volume_json, json, &v, &(struct err){ 0 }) != 0)
 			continue;
 		for (size_t k = 0; k < v.replicas_count; k++)
 			add_replica(t, &a, &v, &v.replicas[k]);
+		if (v.replicas_count == 0)
+			table_add(t, (const char *[]){ v.name, "none", "", "only backups", "" });
 		any = true;
 	}
 	if (any) {

@@ -43,6 +43,7 @@ test_one_command_takes_over_and_states_the_age() {
 	old=$(node_of /shop/rows) next=$(copy_node /shop/rows)
 	cut_off "$old"
 	eventually 20 copy_state_is /shop/rows UNDECIDED
+	dcos volume list | grep -E '^/shop/rows +files .* undecided +[0-9]+ (second|minute)'
 	refused 'may need its copy' dcos volume unprotect --yes /shop/rows
 	refused 'may be the only one' dcos volume remove --yes /shop/rows
 	dcos volume takeover --yes /shop/rows | tee "$WORK/said"
