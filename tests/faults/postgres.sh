@@ -175,7 +175,7 @@ test_unprotect_takes_everything_back() {
 
 test_protect_fails_if_no_base_backup_can_be_made() {
 	in_shop
-	inside db rm "$POSTGRES_PREFIX/bin/pg_basebackup"
+	inside db sh -c "echo 'exit 1' >$POSTGRES_PREFIX/bin/pg_basebackup" # the plan would find a missing one
 	refused 'stays unprotected' timeout 400 dcos compose protect --yes --no-standby | grep 'base backup has failed.*pg_basebackup'
 	eventually 20 sql_is 'SELECT count(*) FROM pg_replication_slots' 0
 }

@@ -24,6 +24,11 @@ test_the_group_gets_a_copy_and_the_database_a_log() {
 	echo old >"$(files_of /shop/dumps)/dump"
 	dcos backup schedule --store "$(door):$WORK/backups" --passphrase-file "$WORK/pass" --now
 	door >"$WORK/store-node"
+	started=$(sql 'SELECT pg_postmaster_start_time()')
+	inside db busybox mv "$POSTGRES_PREFIX/bin/pg_basebackup" /tmp
+	refused 'has no pg_basebackup' dcos compose protect --yes
+	sql_is 'SELECT pg_postmaster_start_time()' "$started"
+	inside db busybox mv /tmp/pg_basebackup "$POSTGRES_PREFIX/bin"
 	dcos compose protect --yes | tee "$WORK/said"
 	said 'log +of /shop/rows: each second'
 	said 'Ready: the log in the store'
@@ -50,6 +55,18 @@ test_it_returns_to_a_second_after_a_switchover() {
 	dcos backup restore --yes /shop/rows --at "$before"
 	eventually 30 is_on_btrfs /shop/rows
 	has_orders 1,2
+	copy_catches_up /shop/rows
+	log_catches_up
+}
+
+test_both_volumes_of_the_group_are_restored_at_once() {
+	before=$(date -u +%FT%T.%6NZ)
+	buy 9
+	echo new >"$(files_of /shop/dumps)/dump"
+	dcos backup restore --yes /shop/rows /shop/dumps --at "$before"
+	eventually 30 is_on_btrfs /shop/rows
+	has_orders 1,2
+	grep old "$(files_of /shop/dumps)/dump"
 	copy_catches_up /shop/rows
 	log_catches_up
 }

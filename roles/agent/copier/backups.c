@@ -145,6 +145,9 @@ int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	}
 	free(all);
 	AUTO_FREE char *mount_point = find_mount_point(work->path);
+	AUTO_FD int disk = mount_point ? open(mount_point, O_PATH | O_CLOEXEC) : -1;
+	if (work->bytes > 0 && room_check(disk, work->bytes, e) != 0)
+		return e->code;
 	if (channel_answer(c, &(volume_Piece){ .mount_point = mount_point }, e) != 0 ||
 	    channel_write(c, buf_view(&lines), e) != 0)
 		return e->code;

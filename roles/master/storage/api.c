@@ -158,6 +158,8 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 	if (out->size_mb < 0 || out->size_mb > INT32_MAX)
 		return err_set(e, E_INVALID, "the size must be from 0 to %d MB", INT32_MAX);
 	out->scheduled = false;
+	if (actions[out->type])
+		out->store = NULL; /* only superusers name directories of nodes */
 	if (out->type == volume_Operation_Type_BACKUP_CREATE)
 		out->volume = NULL; /* only the leader orders a base backup */
 	return 0;

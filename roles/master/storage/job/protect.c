@@ -107,6 +107,65 @@ static int inspect(struct volume_job *j, struct protect_plan *p)
 	return schedule_load(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &p->schedule);
 }
 
+static int check_program(struct volume_job *j, struct protect_plan *p, const char *program)
+{
+	const char *script = arena_printf(
+		j->arena, "\\! command -v %s >/dev/null && echo true || echo false", program);
+	yyjson_val *found;
+	if (pg_console_ask(&p->database, j->arena, script, &found) != 0)
+		return j->err.code;
+	if (yyjson_is_true(found))
+		return 0;
+	return err_set(&j->err, E_UNSUPPORTED,
+		       "the image of %s has no %s on its PATH; use one that is built on the image "
+		       "postgres",
+		       p->w.is.app, program);
+}
+
+/* A base backup has one segment of the log at least. */
+static int64_t base_bytes(const struct protect_plan *p)
+{
+	return p->bytes + p->database.end.segment_bytes;
+}
+
+static int check_new_log(struct volume_job *j, struct protect_plan *p)
+{
+	const volume_Ask restic = { .verb = volume_Ask_Verb_FIND_RESTIC };
+	struct shelf store;
+	if (!p->schedule.store || select_is_database(p->w.primary))
+		return 0;
+	if (check_program(j, p, "pg_basebackup") != 0 || shelf_open(j, &store) != 0)
+		return j->err.code;
+	if (shelf_check_room(&store, base_bytes(p)) != 0 ||
+	    (p->schedule.restic && remote_ask(j, store.node, restic) != 0))
+		return err_wrap(&j->err, "the store %s cannot take %s", store.dir,
+				p->w.primary->name);
+	return 0;
+}
+
+static int check_new_standby(struct volume_job *j, struct protect_plan *p)
+{
+	volume_Volume copy = *p->w.primary;
+	copy.size_mb = 0; /* a standby counts with its files */
+	copy.used_bytes = MAX(copy.used_bytes, base_bytes(p));
+	const volume_Call quota = { .verb = volume_Call_Verb_MAY_COPY,
+				    .volumes = &copy,
+				    .volumes_count = 1,
+				    .standby_app = &(protect_StandbyApp){ .of_app = p->w.is.app } };
+	const volume_Ask room = { .verb = volume_Ask_Verb_LOOK,
+				  .copy_id = j->id,
+				  .bytes = copy.used_bytes };
+	volume_Answer answer;
+	if (!p->node.agent_id || p->w.standby)
+		return 0;
+	if (check_program(j, p, "pg_basebackup") != 0 || check_program(j, p, "postgres") != 0 ||
+	    check_program(j, p, "touch") != 0)
+		return j->err.code;
+	if (leader_call(j, &quota, j->arena, &answer) != 0 || remote_ask(j, p->node, room) != 0)
+		return err_wrap(&j->err, "no room for a standby (--no-standby does without)");
+	return 0;
+}
+
 static int place_standby(struct volume_job *j, struct protect_plan *p)
 {
 	const struct volume_list primary = watch_only(p->w.primary);
@@ -341,6 +400,8 @@ static int protect_files(struct volume_job *j, struct volume_watch *w)
 	struct protect_plan p = { 0 };
 	const bool is_new = !w->record;
 	int rc = find_database(j, w, &p);
+	if (rc == 0 && p.w.primary)
+		rc = check_new_log(j, &p);
 	if (p.database.files
 		    .session) /* a client would delay the restart; the settings stay known */
 		remote_close(&p.database.files);
@@ -372,6 +433,8 @@ int protect_volume(struct volume_job *j)
 	if (as_files)
 		return protect_files(j, &p.w);
 	int rc = inspect(j, &p) || place_standby(j, &p) ? j->err.code : 0;
+	if (rc == 0)
+		rc = check_new_standby(j, &p) || check_new_log(j, &p) ? j->err.code : 0;
 	if (rc == 0 && j->operation->dry_run)
 		say_plan(j, &p);
 	else if (rc == 0)

@@ -41,7 +41,14 @@ int shelf_open(struct volume_job *j, struct shelf *out)
 			       store);
 	out->dir = arena_str(j->arena, dir);
 	out->scheduled = !j->operation->store;
-	if (find_node(out, node) != 0)
+	const int rc = find_node(out, node);
+	if (rc == E_NOTFOUND && out->scheduled)
+		return err_set(
+			&j->err, rc,
+			"the node of the store %s is not connected; bring it back, or choose "
+			"another store with `dcos backup schedule --store NODE:DIRECTORY`",
+			store);
+	if (rc != 0)
 		return err_wrap(&j->err, "the store %s", store);
 	out->scheduled |= is_the_schedules(out);
 	return 0;
@@ -108,6 +115,13 @@ int shelf_find_mount(const struct shelf *s, char **out_mount)
 		return s->job->err.code;
 	*out_mount = c.first.mount_point;
 	return 0;
+}
+
+int shelf_check_room(const struct shelf *s, int64_t bytes)
+{
+	const volume_Ask list = { .verb = volume_Ask_Verb_LIST, .path = s->dir, .bytes = bytes };
+	AUTO_BUF struct buf unused = BUF_INIT;
+	return fetch(s, list, &unused);
 }
 
 int shelf_open_listed(struct volume_job *j, struct shelf *out, char ***out_ids)

@@ -43,6 +43,8 @@ char *shelf_path(const struct shelf *s, const char *backup,
 int shelf_list(const struct shelf *s, char ***out_ids);
 /* Where the store's file system is mounted on its node; NULL if that runs an older release. */
 int shelf_find_mount(const struct shelf *s, char **out_mount);
+/* E_NOSPACE unless the store's disk can take so much more. */
+int shelf_check_room(const struct shelf *s, int64_t bytes);
 /* E_NOTFOUND: it is unfinished. */
 int shelf_read(const struct shelf *s, const char *id, volume_Backup *out);
 /* Reads a file back from its disk. E_CORRUPT. */
