@@ -268,6 +268,13 @@ void cli_volumes_warn(struct cli *c, const char *agent_id)
 		if (!cstr_eq(json_str(v, "agent_id", NULL), agent_id) ||
 		    cstr_eq(json_str(v, "state", NULL), "TRASH"))
 			continue;
+		const char *copy = json_str(v, "replicas.0.place", NULL);
+		if (copy && cstr_eq(json_str(v, "replicas.0.kind", NULL), "STANDBY")) {
+			printf("The volume %s is on this node, and has a copy on %s; see `dcos "
+			       "status`.\n",
+			       json_str(v, "name", ""), copy);
+			continue;
+		}
 		printf("The volume %s is only on this node.\n", json_str(v, "name", ""));
 		lost++;
 	}

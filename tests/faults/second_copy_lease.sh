@@ -90,4 +90,27 @@ test_without_the_flag_the_lease_ends() {
 	not compgen -G "$WORK/state/*/run/leases/*"
 }
 
+test_after_the_loss_of_all_nodes_the_copy_does_not_prevent_a_restore() {
+	dcos volume protect --yes --failover /shop/rows
+	copy_catches_up /shop/rows
+	is_on /shop/rows 192.168.65.111 || dcos volume move /shop/rows # so that no new node has the copy's address
+	copy_catches_up /shop/rows
+	ledger_writes
+	dcos node decommission "$(volume /shop/rows READY agent_id)" <<<no | grep '/shop/rows is on this node, and has a copy on'
+	mark_row
+	dcos backup schedule --store "a1:$WORK/store" --passphrase-file "$WORK/pass" --now
+	stop_cluster
+	rm -r "$WORK"/state/{m1,a1,a2} "$WORK/acknowledged"
+	dcos-node restore --state-dir "$WORK/state/m1" --ip 192.168.65.90 --node m1 --passphrase-file "$WORK/pass" "$WORK/store"
+	start_cluster --agents 1 --public-agents 0
+	eventually 10 copy_state_is /shop/rows TROUBLED
+	dcos volume list
+	not has_problem '[^"]*volume takeover[^"]*'
+	dcos backup restore --yes --store "$WORK/store"
+	eventually 30 is_on_btrfs /shop/rows
+	eventually 30 shop_is_on 192.168.65.111
+	ledger_writes
+	ledger_has_the_mark
+}
+
 run_tests

@@ -37,6 +37,7 @@ bool mesos_volumes_absence(struct mesos *ms, const char *agent_id, struct agent_
 	if (a)
 		*out = (struct agent_absence){ .ip = a->ip,
 					       .key = a->key,
+					       .from_backup = a->from_backup,
 					       .lost = a->lost_us != 0 ||
 						       a->sm.state == AGENT_UNREACHABLE };
 	else

@@ -10,6 +10,7 @@ bool mesos_volumes_all_connected(struct mesos *ms);
 struct agent_absence {
 	const char *ip, *key; /* key: as in rec.Agent; both NULL if it is gone */
 	bool lost, gone;      /* its machine does not answer; an operator has removed it */
+	bool from_backup;     /* see from_backup.h */
 };
 /* Returns false if the masters do not know the agent. */
 bool mesos_volumes_absence(struct mesos *ms, const char *agent_id, struct agent_absence *out);

@@ -209,6 +209,15 @@ struct protected_volume *inventory_protected(const struct storage *s, const char
 	return found;
 }
 
+/* A copy on a node that only a restored backup knows must not stand in the way of a restore. */
+static void hide_bygone_copy(struct storage *s, const char *agent_id, protect_Replica *shown)
+{
+	struct agent_absence node;
+	if (mesos_volumes_absence(s->master->mesos, agent_id, &node) && node.from_backup)
+		*shown = (protect_Replica){ .state = protect_Replica_State_TROUBLED,
+					    .why = "its node has not joined the restored cluster" };
+}
+
 static void add_protection(struct volume_census *c, volume_Volume *v)
 {
 	struct storage *s = c->storage;
@@ -237,6 +246,8 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 		if (r->as_of_us != 0)
 			shown->behind_us =
 				MAX(loop_unix_us(s->master->node.loop) - r->as_of_us, (int64_t)0);
+		if (is_standby && p->record->copy_agent)
+			hide_bygone_copy(s, p->record->copy_agent, shown);
 	}
 }
 

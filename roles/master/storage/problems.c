@@ -174,7 +174,9 @@ static void explain_hanging(struct storage *s, struct problem_list *l, const cha
 /* The problem takeover-needed offers the command for each group, with the age of its copy. */
 static void advise_takeover(struct problem_list *l, struct problem *node, const volume_Volume *v)
 {
-	if (!strstr(node->remedy, TAKEOVER_COMMAND))
+	const bool is_automatic = v->failover && v->replicas_count > 0 &&
+				  v->replicas->state != protect_Replica_State_UNDECIDED;
+	if (!is_automatic && !strstr(node->remedy, TAKEOVER_COMMAND))
 		node->remedy = arena_printf(
 			&l->arena,
 			"%s; to go on with the copy of %s, run `" TAKEOVER_COMMAND " %s`",
