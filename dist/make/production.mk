@@ -43,4 +43,7 @@ WEATHER_SEEDS = 1 2 3 4 5
 test-weather: all $(SERVER_ROOT) $(SERVER_IMAGES) ## faults by seed, and an operator who runs the printed remedies; SEED=N, or LAYOUT=NAME ROUNDS="..."
 	$(Q)for seed in $(if $(LAYOUT),0,$(or $(SEED),$(WEATHER_SEEDS))); do \
 		SEED=$$seed E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh || exit; done
-.PHONY: test-production bench-production test-weather
+test-weather-protected: all $(SERVER_ROOT) $(SERVER_IMAGES)
+	$(Q)PROTECT=yes SEED=3 E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh
+test-deep: test-weather-protected
+.PHONY: test-production bench-production test-weather test-weather-protected

@@ -4,9 +4,20 @@ PACKAGES_test += xfsprogs            # a store with reflinks, in tests/durabilit
 PACKAGES_test += btrfs-progs         # second copies of volumes
 PACKAGES_test += postgresql          # tests/lib/postgres.sh makes an image of it
 
+# These need micromamba.
+postgis_CONDA = postgresql=17 pgvector postgis
+valkey_CONDA = valkey-server
+$(D)/programs/postgis/.ready $(D)/programs/valkey/.ready: $(D)/programs/%/.ready:
+	@$(call say,FETCH,$*)
+	$(Q)rm -rf $(@D) && micromamba create -qy -p $(abspath $(@D)) -c conda-forge --override-channels $($*_CONDA)
+	$(Q)touch $@
+$(D)/peers/gosu:
+	$(Q)bash -c '. tests/lib/bench.sh && peer gosu gosu'
+
 .PHONY: test-durability test-vm-nfs
 test-durability: all $(SERVER_ROOT) $(SERVER_IMAGES) $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up
-	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh copied_mariadb.sh shared_room.sh postgres_s3.sh postgres_large.sh)
+	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh copied_databases.sh shared_room.sh postgres_images.sh postgres_s3.sh postgres_large.sh)
+test-durability: $(D)/programs/postgis/.ready $(D)/programs/valkey/.ready $(D)/peers/gosu
 test-deep: test-durability
 bench bench-volumes bench-second_copy: $(D)/programs/image.tar
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 #
-# Debian's PostgreSQL and MariaDB as apps that write all the time. After tests/lib/volumes.sh.
+# Debian's PostgreSQL and MariaDB, and conda-forge's Valkey, as apps that write all the time. After tests/lib/volumes.sh.
 
 start_database_cluster() {
 	mkdir -m 777 "$WORK/images" "$WORK/logs"
@@ -20,6 +20,7 @@ add_database() { # PROGRAM VOLUME [idle]
 		container: {type: \"DOCKER\", docker: {image: \"programs:1\", parameters: [{key: \"stop-signal\", value: \"SIG$signal\"}]}, volumes: [
 			{containerPath: \"/data\", mode: \"RW\", external: {provider: \"dcos\", name: \"$2\"}},
 			{containerPath: \"/logs\", mode: \"RW\", hostPath: \"$WORK/logs\"},
+			{containerPath: \"/programs\", mode: \"RO\", hostPath: \"$(realpath build/deps/programs)\"},
 			{containerPath: \"/tests\", mode: \"RO\", hostPath: \"$PWD/tests\"}]}}"
 }
 

@@ -14,7 +14,7 @@ else
 	export POSTGRES_MOUNT=/var/lib/postgresql POSTGRES_DATA=/var/lib/postgresql/$POSTGRES_MAJOR/docker
 fi
 
-push_postgres() { # [FURTHER-PROGRAM...]
+copy_postgres() { # [FURTHER-PROGRAM...]
 	local tree=$WORK/postgres-image file programs=("$POSTGRES_PREFIX"/bin/{postgres,initdb,psql,pg_basebackup,pg_isready} /usr/sbin/chroot "$@")
 	mkdir -p "$tree"/{bin,etc,tmp,var/run/postgresql}
 	chmod 1777 "$tree/tmp"
@@ -28,10 +28,14 @@ push_postgres() { # [FURTHER-PROGRAM...]
 	for file in "/usr/share/postgresql/$POSTGRES_MAJOR" "$POSTGRES_PREFIX"/share/{*.sample,*.bki,*.sql,*.txt,extension,timezonesets,tsearch_data,zoneinfo}; do
 		[ ! -e "$file" ] || cp -rL --parents "$file" "$tree"
 	done
+}
+push_postgres() { # [FURTHER-PROGRAM...]
+	copy_postgres "$@"
 	build_postgres
 }
-build_postgres() {
-	dcos-node image build -t "$POSTGRES_IMAGE" -e "PATH=/usr/local/bin:$POSTGRES_PREFIX/bin:/usr/sbin:/bin" -e "PGDATA=$POSTGRES_DATA" \
+# shellcheck disable=SC2120
+build_postgres() { # [FLAG...]
+	dcos-node image build -t "$POSTGRES_IMAGE" -e "PATH=/usr/local/bin:$POSTGRES_PREFIX/bin:/usr/sbin:/bin" -e "PGDATA=$POSTGRES_DATA" "$@" \
 		--entrypoint '["docker-entrypoint.sh"]' --cmd '["postgres"]' --push --own-registry 192.168.65.90:5000 "$WORK/postgres-image"
 }
 
