@@ -100,8 +100,14 @@ const PHRASES = [
 	[/remove it with --remove-orphans/, 'the next deployment from the tab Files can remove it'],
 	[/Backups: dcos-node help backups/, 'Backups: `dcos backup schedule`'],
 	[/the store does not take the log: (?=the store)/, ''],
-	[/node [\da-f-]{36}-S\d+: its agent is not connected(; see `dcos status`)?/g, 'its server is gone'],
-	[/node (\S+): its agent is not connected(; see `dcos status`)?/g, 'the server $1 does not answer'],
+	[
+		/node [\da-f-]{36}-S\d+: its agent is not connected(; see `dcos status`)?/g,
+		'its server is gone',
+	],
+	[
+		/node (\S+): its agent is not connected(; see `dcos status`)?/g,
+		'the server $1 does not answer',
+	],
 	[/give --store NODE:DIRECTORY/, 'run `dcos backup schedule`'],
 	[/: (dcos security (?:secrets \w+|org users grant \S+ \S+) \S*\w)/, ': `$1`'],
 ];
