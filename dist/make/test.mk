@@ -8,7 +8,7 @@ E2E_OTHERS := $(shell grep -l '^. needs:' tests/e2e/*/*.sh)      # programs that
 E2E = $(filter-out $(E2E_OTHERS),$(wildcard tests/e2e/*/*.sh))
 E2E_DEEP := $(shell grep -l '^. deep:' tests/e2e/*/*.sh)         # slow, and they repeat what other files check
 # These take minutes each. They start first, so that none of them runs by itself at the end.
-E2E_LONGEST = tests/e2e/packages/catalogue.sh tests/e2e/install/install_recovery.sh
+E2E_LONGEST = tests/e2e/packages/catalogue.sh tests/e2e/gui/gui.sh tests/e2e/apps/compose.sh
 E2E_ALL_DEPS = all $(E2E_DEPS) $(D)/.packages-test $(E2E_NPM)
 VM_E2E = isolation standalone containers exec overlay_encrypted
 ROOT := $(filter 0,$(shell id -u))

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Databases and runtimes as people run them: their data outlives kills and moves, and they see their memory limits.
 # A persistent volume ties an app to its agent, so each program runs twice: with one, and with a directory that both agents have.
+# deep: catalogue.sh, protect.sh and move_kills.sh also kill and move databases
 . tests/lib/e2e.sh
 image=${PROGRAMS_IMAGE:-build/deps/programs/image.tar}
 [ -e "$image" ] || { echo "not ok databases: $image is missing: make $image"; exit 1; }

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # What `dcos-node help recovery` says, on four machines: power cut everywhere, addresses and name servers change, a certificate has expired, two of
 # three masters are lost for good, all machines are lost but for a backup. The app always comes back.
+# deep: the year and the weather also cut power, change addresses and replace masters
 . tests/lib/e2e.sh
 . tests/lib/machines.sh
 

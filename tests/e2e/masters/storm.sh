@@ -4,6 +4,7 @@
 # Storm: 8 clients read, write and compare-and-set for STORM_SECONDS (20) while a random master is killed, paused or cut off again and
 # again. What they saw must be linearizable, and afterwards all three masters have the same. STORM_SEED repeats the order of blows
 # and of the clients' choices (not their timing).
+# deep: the simulator checks the same histories, and kv.sh real failovers
 . tests/lib/e2e.sh
 . tests/lib/quorum.sh
 

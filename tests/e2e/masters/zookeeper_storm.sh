@@ -3,6 +3,7 @@
 # alone: clients and dying masters want the machine
 # Clients of kazoo take a lock in turns for STORM_SECONDS (12) while a random master is killed, paused or cut off again and again.
 # There are never two holders. STORM_SEED repeats the order of blows.
+# deep: the simulator checks the same histories, and exhibitor.sh real failovers
 . tests/lib/e2e.sh
 . tests/lib/quorum.sh
 

@@ -3,6 +3,7 @@
 # An agent with 200 tasks, killed twice a second at moments drawn from a seed ($TEST_SEED; printed) for $KILL_SECONDS: what runs goes on,
 # what ends is told with its status, each task once; nothing is left of those that ended.
 # alone: it wants the machine's processors
+# deep: agent_steps.sh kills the agent at each step
 needs_static=1
 . tests/lib/e2e.sh
 
