@@ -27,12 +27,21 @@ bool exposed_names_80(struct str text)
 	return false;
 }
 
+static bool is_comment(struct str line)
+{
+	return str_starts(str_trim(line), STR("#"));
+}
+
+/* Skips the lines of comments within an instruction. */
 static struct str next_word(struct str *text)
 {
-	static const char gaps[] = " \t\r\n\\\"";
+	static const char gaps[] = " \t\r\n\\\"'";
 	size_t len = 0;
-	while (text->len > 0 && strchr(gaps, text->p[0]))
-		*text = str_from(*text, 1);
+	while (text->len > 0 && strchr(gaps, text->p[0])) {
+		struct str rest = str_from(*text, 1);
+		const struct str line = text->p[0] == '\n' ? str_cut(&rest, '\n') : STR("");
+		*text = str_from(*text, 1 + (is_comment(line) ? line.len : 0));
+	}
 	while (len < text->len && !strchr(gaps, text->p[len]))
 		len++;
 	const struct str word = str_head(*text, len);
@@ -40,16 +49,50 @@ static struct str next_word(struct str *text)
 	return word;
 }
 
+static struct str next_line(struct str *text)
+{
+	const struct str line = str_cut(text, '\n');
+	return str_ends(line, STR("\r")) ? str_head(line, line.len - 1) : line;
+}
+
 /* With the lines that continue it; empty for a comment. */
 static struct str next_instruction(struct str *text)
 {
 	const char *start = text->p;
-	struct str line = str_cut(text, '\n');
-	if (str_starts(str_trim(line), STR("#")))
+	struct str line = next_line(text);
+	if (is_comment(line) || str_trim(line).len == 0)
 		return STR("");
-	while (text->len > 0 && (str_ends(line, STR("\\")) || str_ends(line, STR("\\\r"))))
-		line = str_cut(text, '\n');
+	while (text->len > 0 &&
+	       (str_ends(str_trim(line), STR("\\")) || is_comment(line) || str_trim(line).len == 0))
+		line = next_line(text);
 	return str_n(start, (size_t)(line.p + line.len - start));
+}
+
+/* Without a line that ends it, `<<` was something else, such as a shift. */
+static void skip_document(struct str *text, struct str end, bool may_indent)
+{
+	for (struct str rest = *text; end.len > 0 && rest.len > 0;) {
+		const struct str line = next_line(&rest);
+		if (str_eq(may_indent ? str_trim(line) : line, end)) {
+			*text = rest;
+			return;
+		}
+	}
+}
+
+/* The here-documents that an instruction's words open, as with <<END or 3<<-"END". */
+static struct str next_documents(struct str *text, struct str words)
+{
+	const struct str before = *text;
+	for (struct str word; (word = next_word(&words)).len > 0;) {
+		word = str_from(word, isdigit((unsigned char)word.p[0]) ? 1 : 0);
+		if (!str_starts(word, STR("<<")))
+			continue;
+		const bool may_indent = str_starts(word, STR("<<-"));
+		const struct str end = str_from(word, may_indent ? 3 : 2);
+		skip_document(text, end.len > 0 ? end : next_word(&words), may_indent);
+	}
+	return str_head(before, before.len - text->len);
 }
 
 static void add_ports(struct exposed_port *found, struct str words)
@@ -89,6 +132,8 @@ struct exposed_port exposed_read(struct str dockerfile, const char *target)
 {
 	struct exposed_stage stages[STAGES_MAX] = { { .name = STR("") } };
 	size_t at = 0;
+	if (str_starts(dockerfile, STR("\xef\xbb\xbf"))) /* a byte order mark */
+		dockerfile = str_from(dockerfile, 3);
 	while (dockerfile.len > 0) {
 		struct str words = next_instruction(&dockerfile);
 		const struct str verb = next_word(&words);
@@ -103,6 +148,7 @@ struct exposed_port exposed_read(struct str dockerfile, const char *target)
 		if (str_ieq(verb, STR("EXPOSE")))
 			add_ports(&stages[at].found, words);
 		stages[at].found.may_be_80 |= exposed_names_80(words);
+		stages[at].found.may_be_80 |= exposed_names_80(next_documents(&dockerfile, words));
 	}
 	stages[at].found.may_be_80 |= stages[0].found.may_be_80; /* an ARG before the first stage */
 	return stages[at].found;
