@@ -6,7 +6,6 @@
  */
 #include "net/protobuf/pb_util.h"
 #include "roles/master/kv/table.h"
-#include "roles/master/marathon/api/group_quota.h"
 #include "roles/master/marathon/standby.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
@@ -535,8 +534,8 @@ int protection_serve_standby(struct storage_op *op, volume_Answer *out, struct e
 		return err_set(e, E_MALFORMED, "the job names no app");
 	if (!app->of_app)
 		return standby_remove(ma, app->id, e);
-	if (standby_find_primary(ma, app, &out->ip, &out->port, e) != 0 ||
-	    quota_admit_standby(ma, app->of_app, e) != 0)
+	if (standby_find_primary(ma, app, &out->ip, &out->port, e) != 0)
 		return e->code;
+	/* Only `protect` checks the quota, which must not refuse a standby's successor. */
 	return standby_put(ma, app, op->call.agent_id, e);
 }
