@@ -173,9 +173,30 @@ test_the_project_returns_from_one_backup_although_the_database_has_a_newer_one()
 	dcos volume create /shop/newer
 	dcos backup restore --yes /shop | tee "$WORK/said"
 	said 'The project /shop has the volume /shop/files'
+	said 'They return to the last backup that has them all'
 	said '/shop/newer stays as it is'
 	not said standby
 	both_are 3 3
+}
+
+test_a_lowered_quota_does_not_refuse_the_next_standby() {
+	quota --mem 400 --disk 1000
+	trap 'quota --mem 700 --disk 1000' EXIT
+	standby() { tasks | grep db-standby; }
+	old=$(eventually 60 standby)
+	dcos backup restore --yes /shop/rows
+	has_successor() { standby | grep -vF "$old"; }
+	eventually 60 has_successor
+}
+
+test_at_latest_does_not_discard_the_second_copy_of_a_volume_without_a_log() {
+	node_down 192.168.65.111
+	eventually 20 volume /shop/files UNREACHABLE id
+	not dcos backup restore --yes /shop --at latest >"$WORK/said" 2>&1
+	node_up 192.168.65.111
+	said 'Volumes without a saved log return to'
+	said '/shop/files has a second copy, which a restore would discard'
+	eventually 30 volume /shop/files READY id
 }
 
 test_a_protected_volume_without_a_copy_is_listed_and_counts_once() {

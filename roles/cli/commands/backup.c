@@ -194,12 +194,20 @@ static void print_last_backup(const struct cli *c, yyjson_val *v)
 		       amounts_age(&a, time_unix_us() - backup_us));
 }
 
+static void print_choice_of_backup(const struct cli *c)
+{
+	if (!c->flags.backup)
+		puts(c->flags.at ? "Volumes without a saved log return to the last backup before "
+				   "that time."
+				 : "They return to the last backup that has them all.");
+}
+
 /* The leader decides, as only it sees the backups. */
 static void print_if_project(const struct cli *c, yyjson_val *volumes, const char *word)
 {
 	AUTO_FREE char *prefix = xasprintf("/%s/", word + (word[0] == '/'));
 	yyjson_val *v;
-	size_t i, n;
+	size_t i, n, listed = 0;
 	yyjson_arr_foreach(volumes, i, n, v) {
 		const char *name = json_str(v, "name", ""), *state = json_str(v, "state", NULL);
 		if (!cstr_starts(name, prefix) || json_at(v, "standby_of"))
@@ -209,8 +217,14 @@ static void print_if_project(const struct cli *c, yyjson_val *volumes, const cha
 		    (cstr_eq(state, "READY") || print_if_lost(v))) {
 			printf("The project %s has the volume %s.\n", word, name);
 			print_last_backup(c, v);
+			listed++;
 		}
 	}
+	/* With none listed, it may be a removed project. */
+	if (c->argc == 1 && (listed > 1 || c->flags.at))
+		print_choice_of_backup(c);
+	if (listed > 0)
+		puts("Volumes that were removed from it since the backup return too.");
 }
 
 /* Fails if all affected volumes are left out for their copies. */
@@ -289,10 +303,7 @@ static int restore_several(struct cli *c, volume_Operation o, struct err *e)
 	}
 	/* A master that ignores `sources` finds no such volume, and so restores nothing. */
 	o.volume = (char *)buf_cstr(&names);
-	if (!o.backup)
-		puts(c->flags.at ? "Volumes without a saved log return to the last backup before "
-				   "that time."
-				 : "They return to the last backup that has them all.");
+	print_choice_of_backup(c);
 	if (cli_volumes_confirm(c, e, "Restore %s? Their apps will not see what was written since.",
 				o.volume) != 0)
 		return e->code;

@@ -72,15 +72,16 @@ static int check_fit(const struct agent_choice *c, const mesos_v1_AgentInfo *inf
 {
 	struct master *m = c->storage->master;
 	struct resources spare;
-	int64_t named_milli = 0;
+	int64_t own_milli = 0; /* of volumes that no app's definition counts */
 	(void)mesos_agent_spare(m->mesos, info->id->value, &spare);
 	for (const volume_Volume *v = c->call->volumes;
 	     v < c->call->volumes + c->call->volumes_count; v++)
-		if (v->kind == volume_Volume_Kind_NAMED)
-			named_milli += v->size_mb * 1000;
+		if (v->kind == volume_Volume_Kind_NAMED ||
+		    (v->state == volume_Volume_State_NEW && v->users_count == 0))
+			own_milli += v->size_mb * 1000;
 	bool is_public =
 		spare.disk_milli == 0 && c->call->volumes[0].kind != volume_Volume_Kind_APP;
-	spare.disk_milli -= named_milli;
+	spare.disk_milli -= own_milli;
 	int rc = spare.disk_milli < 0 || (is_public && !c->call->agent_id)
 			 ? err_set(e, E_CONFLICT, "%s has too little unreserved disk space",
 				   info->hostname)

@@ -129,6 +129,57 @@ test_several_volumes_are_restored_together_or_not_at_all() {
 	dcos volume remove /pics/two
 }
 
+parts=(--store "a2:$WORK/parts")
+
+test_a_project_gets_back_the_volumes_that_were_removed_since_its_last_backup() {
+	for one in a b c old; do dcos volume create /half/$one --node a1; done
+	dcos backup create "${parts[@]}"
+	dcos volume remove /half/old
+	dcos backup create "${parts[@]}"
+	dcos volume remove /half/b
+	dcos backup restore --yes "${parts[@]}" /half --node a1 | grep '/half/old stays removed'
+	node_of /half/b
+}
+
+test_a_project_that_is_restored_half_way_says_how_to_go_on() {
+	dcos volume move /half/b a2
+	busy=$(files_of /half/b)
+	mount --bind "$busy" "$busy"
+	dcos backup restore --yes "${parts[@]}" /half --node a2 >"$WORK/out" 2>&1 || echo failed >>"$WORK/out"
+	umount "$busy"
+	cat "$WORK/out"
+	[ "$(grep -oE '^(Restored|Not restored:) /half/.|^failed$' "$WORK/out" | xargs)" = \
+		'Restored /half/a Not restored: /half/b Not restored: /half/c failed' ]
+	not volume /half/a UNKNOWN id
+	grep -oP '^Not restored.*run `\K[^`]*' "$WORK/out" | sed 's/$/ --yes/' | sh -e
+	[ "$(node_of /half/c)" = 192.168.65.112 ]
+	for one in a b c; do dcos volume remove /half/$one; done
+}
+
+test_a_project_is_spread_over_the_nodes_but_an_instance_stays_whole() {
+	add_pair() {
+		add_app /wide/pair '{container: {type: "MESOS", volumes: [{containerPath: ("x", "y"), mode: "RW", persistent: {size: 8}}]}}'
+	}
+	expect 200 GET /mesos/slaves
+	most=$(jq '[.slaves[].resources.disk] | min * 0.6 | floor' "$WORK/body")
+	for node in a1 a2; do dcos volume create /wide/$node "$most" --node $node; done
+	add_pair
+	for one in x y; do echo saved >"$(files_of /wide/pair:$one)/word"; done
+	dcos backup create "${parts[@]}"
+	remove_all() {
+		dcos marathon app remove --wait /wide/pair
+		for node in a1 a2; do dcos volume remove /wide/$node; done
+		eventually 20 reserved_disks '[64]'
+	}
+	remove_all
+	dcos backup restore --yes "${parts[@]}" /wide
+	[ "$(node_of /wide/a1)" != "$(node_of /wide/a2)" ]
+	dcos volume show --json /wide/pair | jq -e 'map(select(.state == "READY").dir | sub(".*#"; "")) | length == 2 and .[0] == .[1]'
+	add_pair
+	for one in x y; do grep saved "$(files_of /wide/pair:$one)/word"; done
+	remove_all
+}
+
 test_a_damaged_backup_is_reported_and_not_restored() {
 	archives=("$store/$(newest)"/*.tar)
 	echo rot | dd of="${archives[0]}" bs=1 seek=9000 conv=notrunc status=none

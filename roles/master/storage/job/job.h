@@ -110,6 +110,7 @@ struct replacement {
 	char **sources; /* for each volume, where on that node its new files are; set by `fill` */
 	int64_t limit_bytes; /* of a single volume, by its size or quota; 0: unknown */
 	int64_t as_of_us;    /* when the new files were saved; 0: unknown */
+	int64_t bytes;       /* of the new files, for replace_spread */
 	bool moves;          /* they are the volumes' present files */
 	bool fenced;         /* an unreachable node has no writers any more */
 	/* Brings the files there, while the users run. */
@@ -118,6 +119,8 @@ struct replacement {
 	int (*finish)(struct volume_job *j, struct replacement *r);
 	/* For a takeover: puts them in place without `sources`, and leaves the record alone. */
 	int (*install)(struct volume_job *j, const struct replacement *r);
+	/* Optional. The new files count from now on, even if a later replacement fails. */
+	void (*committed)(struct volume_job *j, const struct replacement *r);
 	void *arg;
 };
 /* Sets r->volumes to those that the copies replace, or to the operation's `to`. */
@@ -125,6 +128,8 @@ int replace_find_targets(struct volume_job *j, const struct volume_list *copies,
 			 struct replacement *r);
 /* Sets r->to: the operation's node, or else the volumes' own if it answers, or else any. */
 int replace_choose(struct volume_job *j, struct replacement *r);
+/* After replace_choose: prefers a node on which all[index] fits beside the earlier ones. */
+void replace_spread(struct volume_job *j, struct replacement *all, size_t index);
 int replace_run(struct volume_job *j, struct replacement *r);
 /* The users stop once, when all files are ready. No volume may be in two of the replacements. */
 int replace_run_all(struct volume_job *j, struct replacement *all, size_t count);

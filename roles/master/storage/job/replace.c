@@ -60,6 +60,46 @@ int replace_choose(struct volume_job *j, struct replacement *r)
 	return leader_choose(j, &r->volumes, j->operation->node, true, &r->to);
 }
 
+/* Whether the node can take all[index] and what the earlier ones bring; none is reserved yet. */
+static bool fits_beside(struct volume_job *j, const struct replacement *all, size_t index,
+			struct job_node node)
+{
+	struct volume_list coming = { 0 };
+	volume_Ask room = { .verb = volume_Ask_Verb_LOOK, .copy_id = j->id };
+	volume_Answer answer;
+	for (size_t i = 0; i <= index; i++) {
+		if (i < index && !cstr_eq(all[i].to.agent_id, node.agent_id))
+			continue;
+		room.bytes += all[i].bytes;
+		volume_each(&all[i].volumes, v)
+			if (!cstr_eq(v->agent_id, node.agent_id))
+				(void)select_add(j->arena, &coming, v);
+	}
+	volume_each(&coming, v) /* without a size, a public agent would pass */
+		v->size_mb = MAX(v->size_mb, (int64_t)1);
+	const volume_Call fit = { .verb = volume_Call_Verb_CHOOSE,
+				  .agent_id = node.agent_id,
+				  .volumes = coming.rows,
+				  .volumes_count = coming.count };
+	return leader_call(j, &fit, j->arena, &answer) == 0 && remote_ask(j, node, room) == 0;
+}
+
+void replace_spread(struct volume_job *j, struct replacement *all, size_t index)
+{
+	struct replacement *r = &all[index];
+	volume_each(&r->volumes, v)
+		if (cstr_eq(v->agent_id, r->to.agent_id))
+			return;
+	if (index == 0 || j->operation->node || fits_beside(j, all, index, r->to))
+		return;
+	for (struct job_node node = { 0 }; leader_next_node(j, &node) == 0;) {
+		if (fits_beside(j, all, index, node)) {
+			r->to = node;
+			return;
+		}
+	}
+}
+
 static char *superseded_key(struct volume_job *j, const volume_Volume *v)
 {
 	return arena_printf(j->arena, VOLUME_KEY_SUPERSEDED "%s",
@@ -196,11 +236,13 @@ static int abandon(struct volume_job *j, const struct replacement *r)
 
 static void discard_old_copies(struct volume_job *j, const struct replacement *r)
 {
+	const struct err before = j->err;
 	volume_each(&r->volumes, v)
 		if (leaves_its_node(r, v) && v->state != volume_Volume_State_UNREACHABLE &&
 		    replace_discard(j, v) != 0)
 			leader_say(j, "The old copy of %s stays on %s: %s", v->name, v->node,
 				   j->err.text);
+	j->err = before;
 }
 
 static int replace_locked(struct volume_job *j, struct replacement *all, size_t count,
@@ -211,21 +253,22 @@ static int replace_locked(struct volume_job *j, struct replacement *all, size_t 
 		rc = bring_files(j, &all[i]);
 	if (rc == 0)
 		rc = leader_await(j, volume_Call_Verb_STOP, volumes);
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		struct replacement *r = &all[i];
+	size_t installed = 0, committed = 0;
+	for (struct replacement *r = all; rc == 0 && r < all + count; r++) {
 		rc = exchange_files(j, r);
-		if (rc != 0 && i > 0)
-			rc = err_wrap(&j->err, "%s was replaced, but not %s",
-				      r[-1].volumes.rows->name, r->volumes.rows->name);
-		if (rc == 0 &&
-		    leader_order(j, volume_Call_Verb_COMMIT, &r->volumes, r->to.agent_id) != 0)
-			return j->err.code;
+		if (rc != 0)
+			break;
+		installed++;
+		rc = leader_order(j, volume_Call_Verb_COMMIT, &r->volumes, r->to.agent_id);
+		committed += rc == 0;
+		if (rc == 0 && r->committed)
+			r->committed(j, r);
 	}
-	for (size_t i = 0; rc != 0 && i < count; i++)
+	for (size_t i = installed; i < count; i++)
 		rc = abandon(j, &all[i]);
 	if (rc == 0)
 		rc = leader_order(j, volume_Call_Verb_RESUME, NULL, NULL);
-	for (size_t i = 0; rc == 0 && i < count; i++)
+	for (size_t i = 0; i < committed; i++)
 		discard_old_copies(j, &all[i]);
 	return rc;
 }

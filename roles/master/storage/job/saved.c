@@ -7,6 +7,7 @@
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/terminal/amounts.h"
+#include "roles/master/problems/remedy.h"
 
 #define OFF_SITE_NEWEST 5 /* a restore looks into older ones only if it is given their id */
 
@@ -254,14 +255,18 @@ struct saved_copies {
 	const struct shelf *shelf;
 	const volume_Backup *backup;
 	struct volume_list volumes;
-	const volume_Backup *older; /* has the volumes from `first_older` on; may be NULL */
-	size_t first_older;
+	const volume_Backup **origins; /* of each volume that add_copy has added */
+	size_t origins_cap;
 	struct pg_replay replay; /* of the volume that was asked for, if `base` is set */
+	bool is_restored;
 };
 
-static const volume_Backup *backup_of(const struct saved_copies *from, size_t index)
+static void add_copy(struct arena *a, struct saved_copies *to, const volume_Volume *v,
+		     const volume_Backup *origin)
 {
-	return from->older && index >= from->first_older ? from->older : from->backup;
+	ARRAY_GROW_IN(a, to->origins, to->volumes.count, to->origins_cap, 4);
+	to->origins[to->volumes.count] = origin;
+	(void)select_add(a, &to->volumes, v);
 }
 
 static int saved_fill(struct volume_job *j, struct replacement *r)
@@ -269,7 +274,7 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 	struct saved_copies *from = r->arg;
 	for (size_t i = 0; i < r->volumes.count; i++) {
 		const volume_Volume *copy = &from->volumes.rows[i];
-		const char *id = backup_of(from, i)->id;
+		const char *id = from->origins[i]->id;
 		volume_Ask get = shelf_ask(from->shelf, volume_Ask_Verb_GET, id, copy->file);
 		volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
 				      .dirs = &r->volumes.rows[i].dir,
@@ -372,15 +377,13 @@ static void add_lost_siblings(struct volume_job *j, const struct saved_backups *
 	while (b->base_only || !cstr_eq(b->cluster_id, from->backup->cluster_id))
 		if (++b == all->rows + all->count)
 			return;
-	from->older = b;
-	from->first_older = from->volumes.count;
 	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
 	volume_each(&saved, v)
 		if (cstr_eq(v->group, from->volumes.rows->group) && !volume_is_anchor(v->name) &&
 		    select_matching(j->arena, &from->volumes, v->id, NULL).count == 0 &&
 		    select_matching(j->arena, taken, v->id, NULL).count == 0 &&
 		    select_matching(j->arena, &j->all, v->id, is_lost).count > 0)
-			(void)select_add(j->arena, &from->volumes, v);
+			add_copy(j->arena, from, v, b);
 }
 
 /* A lost volume comes back with all of its log, unless the user has chosen a backup. */
@@ -430,9 +433,42 @@ static void say_restored(struct volume_job *j, const struct saved_copies *from,
 			   log->commit_us != 0 ? pg_time(a, log->commit_us) : "");
 	else
 		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
-			   r->to.name, backup_of(from, index)->id,
-			   amounts_age(a, time_unix_us() - backup_of(from, index)->unix_us));
+			   r->to.name, from->origins[index]->id,
+			   amounts_age(a, time_unix_us() - from->origins[index]->unix_us));
 	replace_say_sequel(j, v);
+}
+
+static void saved_on_commit(struct volume_job *j, const struct replacement *r)
+{
+	struct saved_copies *from = r->arg;
+	from->is_restored = true;
+	for (size_t i = 0; i < r->volumes.count; i++)
+		say_restored(j, from, r, i);
+}
+
+/* The command takes the same backup or time, so that the volumes still fit the restored ones. */
+static void say_unrestored(struct volume_job *j, const struct saved_copies *from)
+{
+	const volume_Operation *o = j->operation;
+	const char *backup = from->replay.base ? o->backup : from->backup->id;
+	AUTO_BUF struct buf names = BUF_INIT, words = BUF_INIT;
+	volume_each(&from->volumes, v) {
+		buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", v->name);
+		buf_printf(&words, " %s", v->kind == volume_Volume_Kind_APP ? v->id : v->name);
+	}
+	if (from->replay.base && o->latest)
+		buf_printf(&words, " --at latest");
+	else if (from->replay.base && o->at_us != 0)
+		buf_printf(&words, " --at %.19s.%06dZ", pg_time(j->arena, o->at_us),
+			   (int)(o->at_us % SEC));
+	if (backup)
+		buf_printf(&words, " --backup %s", backup);
+	if (o->store)
+		buf_printf(&words, " --store %s", remedy_word(j->arena, o->store));
+	if (o->node)
+		buf_printf(&words, " --node %s", o->node);
+	leader_say(j, "Not restored: %s; run `dcos backup restore%s`", buf_cstr(&names),
+		   buf_cstr(&words));
 }
 
 /* Only the volume that leads a restore gets its log, so in a lost group that is the database. */
@@ -458,17 +494,43 @@ struct restore_plan {
 	struct volume_list taken; /* the saved volumes of all parts */
 };
 
-/* Leaves out what an earlier part restores. */
+/* Two instances need two reservations, and volumes that have parted since keep their nodes. */
+static bool belong_together(struct volume_job *j, const volume_Volume *a, const volume_Volume *b)
+{
+	if (a->kind == volume_Volume_Kind_APP && b->kind == volume_Volume_Kind_APP)
+		return cstr_eq(select_key(a), select_key(b));
+	if (!cstr_eq(a->group, b->group))
+		return false;
+	const volume_Volume *a_now =
+		select_matching(j->arena, &j->all, a->name, select_is_live).rows;
+	const volume_Volume *b_now =
+		select_matching(j->arena, &j->all, b->name, select_is_live).rows;
+	return !a_now || !b_now || cstr_eq(a_now->agent_id, b_now->agent_id);
+}
+
+static struct saved_copies *find_part(struct volume_job *j, const struct restore_plan *p,
+				      const volume_Volume *v)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		bool suits = true;
+		volume_each(&p->copies[i].volumes, member)
+			suits = suits && belong_together(j, member, v);
+		if (suits)
+			return &p->copies[i];
+	}
+	return NULL;
+}
+
+/* Leaves out what an earlier part restores. Volumes without a log join the part of their group. */
 static int add_part(struct volume_job *j, struct restore_plan *p, struct saved_copies found,
 		    bool with_log)
 {
 	struct saved_copies *from = &p->copies[p->count];
-	struct replacement *r = &p->parts[p->count];
 	*from = found;
 	from->volumes = (struct volume_list){ 0 };
 	volume_each(&found.volumes, v)
 		if (select_matching(j->arena, &p->taken, v->id, NULL).count == 0)
-			(void)select_add(j->arena, &from->volumes, v);
+			add_copy(j->arena, from, v, found.backup);
 	if (from->volumes.count == 0)
 		return 0;
 	if (with_log && open_log(j, from) != 0)
@@ -477,11 +539,30 @@ static int add_part(struct volume_job *j, struct restore_plan *p, struct saved_c
 		add_lost_siblings(j, p->all, &p->taken, from);
 	volume_each(&from->volumes, v)
 		(void)select_add(j->arena, &p->taken, v);
-	*r = (struct replacement){ .fill = saved_fill, .arg = from };
-	r->as_of_us = from->volumes.count > 1 ? backup_of(from, from->volumes.count - 1)->unix_us
-					      : restored_us(from);
-	p->count++;
-	return replace_find_targets(j, &from->volumes, r) != 0 ? j->err.code : replace_choose(j, r);
+	struct saved_copies *group = from->replay.base ? NULL : find_part(j, p, from->volumes.rows);
+	for (size_t i = 0; group && i < from->volumes.count; i++)
+		add_copy(j->arena, group, &from->volumes.rows[i], from->origins[i]);
+	p->count += group == NULL;
+	return 0;
+}
+
+static int place_parts(struct volume_job *j, struct restore_plan *p)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		struct saved_copies *from = &p->copies[i];
+		struct replacement *r = &p->parts[i];
+		const size_t last = from->volumes.count - 1;
+		*r = (struct replacement){ .fill = saved_fill,
+					   .committed = saved_on_commit,
+					   .arg = from };
+		r->as_of_us = last > 0 ? from->origins[last]->unix_us : restored_us(from);
+		volume_each(&from->volumes, v)
+			r->bytes += v->used_bytes;
+		if (replace_find_targets(j, &from->volumes, r) != 0 || replace_choose(j, r) != 0)
+			return j->err.code;
+		replace_spread(j, p->parts, i);
+	}
+	return 0;
 }
 
 static int plan_alone(struct volume_job *j, struct restore_plan *p, const char *word)
@@ -498,20 +579,24 @@ static int plan_alone(struct volume_job *j, struct restore_plan *p, const char *
 	return 0;
 }
 
-/* Whether a saved log decides which backup the volume needs. */
-static bool follows_log(struct volume_job *j, const struct saved_backups *all, const char *word)
+static bool has_log(struct volume_job *j, const struct saved_backups *all, const char *word)
 {
-	const volume_Operation *o = j->operation;
-	word = leading_word(j, word);
-	if (o->at_us == 0 && !o->latest &&
-	    select_matching(j->arena, &j->all, word, is_lost).count == 0)
-		return false;
 	for (size_t i = 0; i < all->count; i++) {
 		const volume_Volume *v = find_saved(j, &all->rows[i], word);
 		if (v && v->log_us != 0)
 			return true;
 	}
 	return false;
+}
+
+/* Whether a saved log decides which backup the volume needs. */
+static bool follows_log(struct volume_job *j, const struct saved_backups *all, const char *word)
+{
+	const volume_Operation *o = j->operation;
+	word = leading_word(j, word);
+	return (o->at_us != 0 || o->latest ||
+		select_matching(j->arena, &j->all, word, is_lost).count > 0) &&
+	       has_log(j, all, word);
 }
 
 static const volume_Backup *find_common(struct volume_job *j, const struct saved_backups *all,
@@ -577,15 +662,16 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 				  .copies = arena_array(j->arena, struct saved_copies, count),
 				  .parts = arena_array(j->arena, struct replacement, count) };
 	bool *served = arena_array(j->arena, bool, count);
-	if (plan_restore(j, &p, words, count) != 0)
+	if (plan_restore(j, &p, words, count) != 0 || place_parts(j, &p) != 0)
 		return j->err.code;
 	for (size_t i = 0; i < p.count; i++)
 		served[i] = leader_await_serving(j, &p.parts[i].volumes, 0) == 0;
-	if (replace_run_all(j, p.parts, p.count) != 0)
+	if (replace_run_all(j, p.parts, p.count) != 0) {
+		for (size_t i = 1; p.copies->is_restored && i < p.count; i++)
+			if (!p.copies[i].is_restored)
+				say_unrestored(j, &p.copies[i]);
 		return j->err.code;
-	for (size_t i = 0; i < p.count; i++)
-		for (size_t k = 0; k < p.parts[i].volumes.count; k++)
-			say_restored(j, &p.copies[i], &p.parts[i], k);
+	}
 	for (size_t i = 0; i < p.count; i++)
 		if (served[i] && leader_await_serving(j, &p.parts[i].volumes, JOB_SERVING_US) != 0)
 			leader_say(j, "%s", j->err.text);
@@ -626,7 +712,7 @@ static int restore_lost(struct volume_job *j, const struct saved_backups *all)
 static int check_named(struct volume_job *j, const char *word)
 {
 	const volume_Operation *o = j->operation;
-	if (o->backup || o->to || o->at_us != 0 || o->latest)
+	if (o->backup || o->to || o->at_us != 0)
 		return 0;
 	const struct volume_list named = select_matching(j->arena, &j->all, word, select_is_live);
 	volume_each(&named, v)
@@ -646,17 +732,37 @@ static void add_word(struct arena *a, struct restore_names *n, char *word)
 	n->words[n->count++] = word;
 }
 
-/* The project's volumes in use; for a removed project, those of its last backup. */
+/*
+ * The project's volumes in use, and the removed ones of its last backup before the operation's time.
+ * One that only older backups have is left out, as it would take all the others back with it.
+ */
 static struct volume_list find_project(struct volume_job *j, const struct saved_backups *all,
 				       const char *word)
 {
+	const int64_t until_us = j->operation->at_us != 0 ? j->operation->at_us : INT64_MAX;
 	struct volume_list found = select_project(j->arena, &j->all, word);
-	for (const volume_Backup *b = all->rows; found.count == 0 && b < all->rows + all->count;
-	     b++) {
+	struct volume_list last = { 0 }, older = { 0 };
+	bool has_last = false;
+	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
 		const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
-		if (!b->base_only && is_usable(j, b))
-			found = select_project(j->arena, &saved, word);
+		const struct volume_list own = select_project(j->arena, &saved, word);
+		if (b->base_only || !is_usable(j, b) || own.count == 0)
+			continue;
+		last = has_last ? last : own;
+		has_last |= b->unix_us <= until_us;
+		volume_each(&own, v)
+			if (has_last && select_matching(j->arena, &older, v->name, NULL).count == 0)
+				(void)select_add(j->arena, &older, v);
 	}
+	volume_each(&last, v)
+		if (select_matching(j->arena, &j->all, v->name, select_is_live).count == 0)
+			(void)select_add(j->arena, &found, v);
+	volume_each(&older, v)
+		if (select_matching(j->arena, &found, v->name, NULL).count == 0)
+			leader_say(j,
+				   "%s stays removed: only older backups have it; name it to "
+				   "restore it",
+				   v->name);
 	return found;
 }
 
@@ -676,7 +782,7 @@ static int expand_word(struct volume_job *j, const struct saved_backups *all, ch
 		char *own = v->kind == volume_Volume_Kind_APP && find_common(j, all, &v->id, 1)
 				    ? v->id
 				    : v->name;
-		if (check_named(j, own) != 0)
+		if (!j->operation->latest && check_named(j, own) != 0)
 			return j->err.code;
 		if (find_common(j, all, &own, 1))
 			add_word(j->arena, out, own);
@@ -702,7 +808,7 @@ int saved_restore(struct volume_job *j)
 	if (o->at_us > time_unix_us())
 		return err_set(&j->err, E_USAGE, "%s is in the future; check the time's zone",
 			       pg_time(j->arena, o->at_us));
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; !o->latest && i < count; i++)
 		if (check_named(j, words[i]) != 0)
 			return j->err.code;
 	if (need_backups(j, &all) != 0)
@@ -710,6 +816,10 @@ int saved_restore(struct volume_job *j)
 	struct restore_names names = { 0 };
 	for (size_t i = 0; i < count; i++)
 		if (expand_word(j, &all, words[i], &names) != 0)
+			return j->err.code;
+	/* Only a log makes `--at latest` as new as a copy. */
+	for (size_t i = 0; o->latest && i < names.count; i++)
+		if (!has_log(j, &all, names.words[i]) && check_named(j, names.words[i]) != 0)
 			return j->err.code;
 	return count > 0 ? restore_words(j, &all, names.words, names.count) : restore_lost(j, &all);
 }
