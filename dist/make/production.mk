@@ -36,7 +36,7 @@ test-slow: $(SERVER_IMAGES) $(D)/servers/frameworks/index.json
 ##@ Test
 test-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## a year of a small team's cluster; STEP=NAME: one step; SEED=N: in random order
 	$(Q)RELEASED=$(LAST_RELEASE) E2E_SECONDS=$${E2E_SECONDS:-3300} tests/run tests/production/year.sh \
-		$(if $(STEP)$(SEED),,tests/production/from_release.sh)
+		$(if $(STEP)$(SEED),,tests/production/from_release.sh tests/production/guides.sh)
 bench-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## the same, and its times must be within their limits
 	$(Q)JUDGE_TIMES=1 bash tests/production/year.sh
 WEATHER_SEEDS = 1 2 3 4 5

@@ -1,6 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The manual: README's "Run" is pasted into a fresh shell (readme.sh pastes "Install"), and every ```sh block of dist/docs is run as it stands.
+# The output in ```console blocks is compared too (tests/lib/guide.py). tests/production/guides.sh has the pages that need servers.
+# ONLY=REGEX selects pages.
 needs_static=1
 . tests/lib/e2e.sh
 
@@ -10,6 +12,11 @@ section() { awk -v title="## $1" '/^## / { inside = $0 == title } inside' README
 test_case 'README stays short' '
 	[ "$(wc -l <README.md)" -le 90 ]
 	[ "$(grep -v "^|" README.md | wc -L)" -le 110 ]
+'
+
+test_case 'the figures of README are those of the page "performance"' '
+	section Speed | grep -oE "[0-9.]+ (s|MB)" >"$WORK/figures"
+	while read -r figure; do grep -F "| $figure" dist/docs/performance.md; done <"$WORK/figures"
 '
 
 test_case 'the commands under "Run" work when pasted into a fresh shell' '
@@ -30,6 +37,16 @@ test_case 'the commands under "Look" answer' '
 
 run_examples() { # PAGE
 	topic=$(basename "$1" .md)
+	[[ $topic =~ ${ONLY:-.} ]] || return 0
+	if grep -qx '```console' "$1" && ! grep -qE "^\s+follow $topic( |\$)" tests/production/guides.sh; then
+		test_case "the steps of '$topic' print what the page shows" '
+			mkdir "$WORK/$topic.steps"
+			cd "$WORK/$topic.steps"
+			[ "$topic" != compose-ci ] || echo DB_PASSWORD=s3cret >.env
+			timeout 300 python3 "$E2E_TOP/tests/lib/guide.py" <"$E2E_TOP/dist/docs/$topic.md"
+			if [ -e compose.yaml ]; then dcos compose down --purge; else dcos compose -p shop down --purge; fi
+		'
+	fi
 	blocks "$1" >"$WORK/$topic.sh"
 	if [ -s "$WORK/$topic.sh" ]; then
 		test_case "the examples of '$topic'" '
@@ -44,7 +61,7 @@ for page in dist/docs/*.md; do
 	[ "$page" = dist/docs/tenants.md ] || run_examples "$page"
 done
 
-test_case 'the users of the page "security" have the password that it chose' '
+[[ ! security =~ ${ONLY:-.} ]] || test_case 'the users of the page "security" have the password that it chose' '
 	expect 200 POST http://192.168.65.90/acs/api/v1/auth/login "{\"uid\": \"alice\", \"password\": \"choose your own\"}"
 	expect 401 POST http://192.168.65.90/acs/api/v1/auth/login "{\"uid\": \"alice\", \"password\": \"password\"}"
 '
@@ -54,7 +71,8 @@ run_examples dist/docs/tenants.md
 
 test_case 'the job of the page "compose-ci" logs in by its variables, and rolls back after a failed check' '
 	sed -n "/^\`\`\`bash/,/^\`\`\`$/{/^\`/!p}" dist/docs/compose-ci.md >"$WORK/job.sh"
-	cd "$WORK/compose-ci"
+	mkdir "$WORK/job"
+	cd "$WORK/job"
 	echo "{name: shop, services: {site: {image: \"mhausenblas/simpleservice:0.3.0\", environment: [V=1]}}}" >compose.yaml
 	ln -s /bin/false smoke-test
 	dcos compose up -d
@@ -64,6 +82,25 @@ test_case 'the job of the page "compose-ci" logs in by its variables, and rolls 
 	refused "Returning to release 1" env DCOS_DIR="$PWD/home" DCOS_URL=https://192.168.65.90 \
 		DCOS_ACS_TOKEN="$(dcos compose token create ci)" DCOS_SSL_VERIFY=dcos-ca.crt bash "$WORK/job.sh"
 	dcos compose releases | grep -E "^3 \(current\) +rollback to 1 +succeeded .* ci@shop.deploy "
+'
+
+test_case 'each guide shows steps with their output, and two failures' '
+	guides=$(sed -n "/^## Guides/,/^## Reference/s/^- .*(\(.*md\)).*/\1/p" dist/docs/index.md)
+	[ -n "$guides" ]
+	for guide in $guides; do
+		grep -Hx "\`\`\`console" "dist/docs/$guide"
+		[ "$(sed -n "/^## When it does not work/,/^## /p" "dist/docs/$guide" | grep -c "^\*\*")" = 2 ]
+	done
+'
+
+compare() { printf '```console\n$ %s\n%b\n```\n' "$@" | python3 tests/lib/guide.py; } # COMMAND SHOWN
+test_case 'output that differs from a page is noticed' '
+	compare "echo Wait; echo Saved 3 KB on 10.0.0.1 in 1 second" "Saved 1.5 MB on 10.9.0.12\nin 4 seconds"
+	refused "page shows: release 2" compare "echo release 1" "release 2"
+	refused "page shows: Saved" compare "echo Saved nothing" Saved
+	refused "page shows: saved" compare "echo Not saved" saved
+	refused "page shows: 1" compare "seq 2" "2\n1"
+	refused "exits with 1" compare false ""
 '
 
 test_case 'every page is shown in 100 columns, and by man' '
