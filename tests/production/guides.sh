@@ -120,7 +120,7 @@ test_databases() {
 }
 
 test_backups() {
-	follow backups Steps 'A copy off site' 'Restore a volume'
+	follow backups Steps 'A copy off site' 'Restore a project'
 }
 
 test_more_servers() {
