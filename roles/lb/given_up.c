@@ -3,6 +3,8 @@
 
 #include <arpa/inet.h>
 
+#define RETURN_US (10 * SEC) /* an agent that has returned reports its dead tasks in this time */
+
 /*
  * The rules of peers. A task that was only suspect when it ended either went down with its machine,
  * or ended normally while its agent restarted. In the second case a slow reader may still be
@@ -89,8 +91,16 @@ void given_up_put_task(struct given_up *g, struct str key, const dcos_ViewName *
 	task_free(before);
 }
 
+void given_up_put_agent(struct given_up *g, struct str agent_id, const dcos_ViewAgent *agent)
+{
+	int64_t *return_us = xmalloc(sizeof(*return_us));
+	*return_us = agent->reregistered_us;
+	free(map_put(&g->returns, agent_id, return_us));
+}
+
 void given_up_remove_agent(struct given_up *g, struct str agent_id)
 {
+	free(map_remove(&g->returns, agent_id));
 	map_each(&g->silent, entry) {
 		struct silent_task *t = entry->value;
 		if (t->lost && str_eq_c(agent_id, t->agent_id))
@@ -112,11 +122,14 @@ static void tasks_free(struct map *tasks)
 	map_fini(tasks);
 }
 
-void given_up_settle(struct given_up *g)
+void given_up_settle(struct given_up *g, int64_t unix_us)
 {
-	map_each(&g->removed, entry)
-		if (g->was_away)
-			give_up(g, entry->value);
+	map_each(&g->removed, entry) {
+		struct silent_task *t = entry->value;
+		const int64_t *return_us = map_find_c(&g->returns, t->agent_id);
+		if (g->was_away || (return_us && llabs(unix_us - *return_us) < RETURN_US))
+			give_up(g, t);
+	}
 	tasks_free(&g->removed);
 	g->was_away = g->is_away;
 }
@@ -139,5 +152,8 @@ void given_up_fini(struct given_up *g)
 	tasks_free(&g->silent);
 	tasks_free(&g->answering);
 	tasks_free(&g->removed);
+	map_each(&g->returns, entry)
+		free(entry->value);
+	map_fini(&g->returns);
 	map_fini(&g->peers);
 }

@@ -6,7 +6,8 @@
  * remove its agent, or its row disappears. A task that is only suspect or lost keeps its
  * connections, because its machine may answer again. A task that stops in the usual way closes
  * them by itself. But a container's network ends with it, so a node that was cut off at that moment
- * never gets those packets, and ends the connections when it is back.
+ * never gets those packets, and ends the connections when it is back. A machine can also restart
+ * before it becomes suspect, so a task that ends just after its agent's return is given up too.
  */
 #pragma once
 
@@ -20,6 +21,7 @@ struct given_up {
 	bool news;         /* peers were added; the caller clears it */
 	/* Like `silent`: the other tasks with addresses of their own, and those just removed. */
 	struct map answering, removed;
+	struct map returns; /* agent id -> int64_t, owned: wall clock of its last registration */
 	/* This node's agent: */
 	int64_t reregistered_us;
 	bool is_away, was_away; /* was: at any time since the last given_up_settle */
@@ -27,10 +29,11 @@ struct given_up {
 
 /* A changed task of another node. `task` is NULL if its row was removed. */
 void given_up_put_task(struct given_up *g, struct str key, const dcos_ViewName *task);
+void given_up_put_agent(struct given_up *g, struct str agent_id, const dcos_ViewAgent *agent);
 void given_up_remove_agent(struct given_up *g, struct str agent_id);
 void given_up_put_own_agent(struct given_up *g, const dcos_ViewAgent *agent);
 /* Call after a group of rows. */
-void given_up_settle(struct given_up *g);
+void given_up_settle(struct given_up *g, int64_t unix_us);
 /* Whether a connection must end. unread: as in struct sock_reset. */
 bool given_up_has(const struct given_up *g, const struct tcp_end *peer, bool unread);
 /* Call once their connections have ended: the addresses will be used again. */

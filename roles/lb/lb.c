@@ -127,8 +127,12 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 		dcos_ViewAgent agent;
 		if (!value.p)
 			given_up_remove_agent(&lb->resets.given_up, key);
-		else if (pb_read(&a, dcos_ViewAgent_fields, value, &agent, &e) == 0 && cstr_eq(agent.ip, lb->node.ip))
+		else if (pb_read(&a, dcos_ViewAgent_fields, value, &agent, &e) != 0)
+			return;
+		else if (cstr_eq(agent.ip, lb->node.ip))
 			given_up_put_own_agent(&lb->resets.given_up, &agent);
+		else
+			given_up_put_agent(&lb->resets.given_up, key, &agent);
 		return;
 	}
 	if (table == dcos_ViewTable_VIEW_OVERLAY) {

@@ -121,7 +121,7 @@ static void resets_on_swept(struct l4_sweep *s)
 
 void resets_prepare(struct resets *r)
 {
-	given_up_settle(&r->given_up);
+	given_up_settle(&r->given_up, loop_unix_us(r->sweep.loop));
 	if (!r->given_up.news)
 		return;
 	if (r->interfaces)

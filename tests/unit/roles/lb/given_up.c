@@ -86,14 +86,31 @@ TEST(given_up, a_node_that_was_cut_off_ends_the_connections_to_tasks_that_stoppe
 	struct given_up g = { 0 };
 	for (size_t i = 0; i < ARRAY_LEN(rounds); i++) {
 		put(&g, 0);
-		given_up_settle(&g);
+		given_up_settle(&g, 0);
 		remove_row(&g);
 		given_up_put_own_agent(&g, &rounds[i].own);
-		given_up_settle(&g);
+		given_up_settle(&g, 0);
 		EQ_INT(ends(&g, "::ffff:9.0.2.130", 8000, false), rounds[i].ends);
 		FALSE(ends(&g, "::ffff:9.0.2.130", 8000, true));
 		given_up_forget_peers(&g);
 	}
+	given_up_fini(&g);
+}
+
+TEST(given_up, a_machine_that_restarts_before_it_is_suspect_loses_its_connections)
+{
+	struct given_up g = { 0 };
+	given_up_put_agent(&g, STR("a2"), &(dcos_ViewAgent){ .reregistered_us = MINUTE });
+	put(&g, 0);
+	remove_row(&g);
+	given_up_settle(&g, MINUTE + SEC);
+	TRUE(ends(&g, "::ffff:9.0.2.130", 8000, false));
+	given_up_forget_peers(&g);
+
+	put(&g, 0);
+	remove_row(&g);
+	given_up_settle(&g, 2 * MINUTE);
+	FALSE(ends(&g, "::ffff:9.0.2.130", 8000, false));
 	given_up_fini(&g);
 }
 
