@@ -91,6 +91,20 @@ static bool listens_on_loopback(const struct instance *i)
 	return false;
 }
 
+/* An instance that has not become ready within readySeconds, or NULL. */
+static const struct instance *find_overdue(const struct app *app)
+{
+	int64_t now = loop_unix_us(app->ma->loop);
+	const struct instance *i = app_longest_unready(app, now);
+	return i && now > instance_ready_by_us(i, app->spec) + SEC ? i : NULL;
+}
+
+bool app_was_left_unready(const struct app *app)
+{
+	const struct instance *i = app->spec && !app->deployment ? find_overdue(app) : NULL;
+	return i && i->check_count > 0 && i->checks[0].cause;
+}
+
 bool app_is_stuck(const struct app *app)
 {
 	int64_t now = loop_unix_us(app->ma->loop);
@@ -98,8 +112,7 @@ bool app_is_stuck(const struct app *app)
 		return false;            /* a rollback decides */
 	if (pull_ahead_failure(app))
 		return true;
-	const struct instance *unready = app_longest_unready(app, now);
-	if (unready && now > instance_ready_by_us(unready, app->spec) + SEC)
+	if (app->deployment && find_overdue(app))
 		return true;
 	if (app->spec->run_once)
 		return app->deployment && app_has_failed(app) && app->deployment->for_good;

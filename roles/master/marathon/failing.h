@@ -15,6 +15,8 @@ int64_t app_fails_until_us(const struct app *app);
 void app_note_vain(struct app *app, const struct instance *i);       /* it ended soon, or was never healthy */
 /* Whether its new instances have failed for so long that clients should stop waiting. */
 bool app_is_stuck(const struct app *app);
+/* Whether the app has no deployment, and a check has failed for all of an instance's readySeconds. */
+bool app_was_left_unready(const struct app *app);
 bool failure_is_memory(const struct failure *f);             /* the task exceeded its limit */
 void failure_say(struct buf *out, const struct app *app);    /* e.g. "health check: GET /up answered 404 Not Found" */
 /* Writes why a health check failed, without the host: "GET /up answered 404". */

@@ -89,6 +89,22 @@ static void look_for_fallback(const struct cluster_facts *f, struct app *app, bo
 	app->fallback = (struct fallback){ .loaded = true, .spec = version ? versions_fallback(app, version) : NULL };
 }
 
+/*
+ * A leader has never seen the check of an app that was stopped before its election. A missing
+ * program then counts as missing before the update, since a rollback would only stop the app again.
+ */
+static void look_for_old_check(const struct cluster_facts *f, struct app *app)
+{
+	const struct instance *i = app->spec && app->deployment ? app_longest_unready(app, f->unix_us) : NULL;
+	const char *version = i && app->check_failed_us == 0 && instance_lacks_checker(i) ? app_replaced_version(app) : NULL;
+	struct spec *old = NULL;
+	if (!version || records_version(app->ma, app->id, version, &old, &(struct err){ 0 }) != 0 || !old)
+		return;
+	if (old->instances == 0 && old->unix_us < f->elected_us)
+		app->check_failed_us = old->unix_us;
+	spec_free(old);
+}
+
 /* Brings the app's own facts up to date, and returns the others. */
 static struct app_facts gather(const struct cluster_facts *f, struct app *app)
 {
@@ -96,6 +112,7 @@ static struct app_facts gather(const struct cluster_facts *f, struct app *app)
 	look_for_image_volume(app, app->spec);
 	look_for_fallback(f, app, fails);
 	look_for_image_volume(app, app->fallback.spec);
+	look_for_old_check(f, app);
 	look_who_is_visible(app);
 	if (app->spec && app->spec->every_node)
 		app->nodes = every_node_count(app);

@@ -474,7 +474,7 @@ static void write_waiting(struct jw *w, const struct app *app, const struct wait
 		jw_strn(w, "failing", buf_view(&cause));
 	if (cause.len > 0)
 		jw_str(w, "failedTask", app->failure.task_id);
-	if (app_is_stuck(app))
+	if (app_is_stuck(app) || app_was_left_unready(app))
 		jw_bool(w, "stuck", true);
 }
 

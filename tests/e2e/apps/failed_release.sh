@@ -107,7 +107,13 @@ test_a_check_blocks_an_update_only_if_it_could_pass_before() {
 	dcos compose -p stale down
 	CHECK=curl V=1 refused 'curl: not found' up
 	dcos compose -p stale restart sibling # the stuck deployment has locked it too
+	CHECK=curl V=1 refused 'does not come up' up
 	CHECK=curl V=2 up
+	said 'Done.*1 unhealthy'
+	dcos compose -p stale stop app
+	kill -9 "$(pgrep -f '^dcos-node master --')" # the next leader has not seen the check fail
+	eventually 10 dcos compose -p stale ps
+	CHECK=curl V=2b up
 	said 'Done.*1 unhealthy'
 	CHECK=true V=3 up
 	CHECK=curl V=4 refused 'rolled back' up

@@ -37,7 +37,7 @@ const char *app_replaced_version(const struct app *app)
 }
 
 /* The shell's status for a program that the image lacks. */
-static bool lacks_checker(const struct instance *i)
+bool instance_lacks_checker(const struct instance *i)
 {
 	for (size_t k = 0; k < i->check_count; k++)
 		if (i->checks[k].cause &&
@@ -59,16 +59,15 @@ void app_note_check(struct app *app, const struct instance *i, int64_t unix_us)
 		any_ready |= instance_ready(app->instances[k]);
 	/* The instance on trial is no predecessor; and a check that never passed may well be right. */
 	bool is_on_trial = instance_current(i, app->spec) && app_replaced_version(app);
-	if (!any_ready && !is_on_trial && (instance_has_served(i) || lacks_checker(i)))
+	if (!any_ready && !is_on_trial && (instance_has_served(i) || instance_lacks_checker(i)))
 		app->check_failed_us = unix_us;
 }
 
 const struct instance *app_longest_unready(const struct app *app, int64_t unix_us)
 {
 	const struct instance *first = NULL;
-	for (size_t k = 0; app->deployment && app->spec->ready_us > 0 && !app->spec->run_once &&
-			   k < app->instance_count;
-	     k++) {
+	for (size_t k = 0;
+	     app->spec->ready_us > 0 && !app->spec->run_once && k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
 		if (instance_current(i, app->spec) && instance_running(i) && !i->killing &&
 		    !instance_is_excused(i, app->spec, app->check_failed_us, unix_us) &&

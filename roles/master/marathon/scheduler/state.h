@@ -135,10 +135,12 @@ int64_t app_wanted(const struct app *app);
 /* Returns the version that the app's deployment replaces by a newer configuration, or NULL. */
 const char *app_replaced_version(const struct app *app);
 /*
- * With readySeconds, during a deployment: returns the new instance that has run longest without
+ * With readySeconds: returns the instance of the current version that has run longest without
  * becoming ready. Otherwise NULL.
  */
 const struct instance *app_longest_unready(const struct app *app, int64_t unix_us);
+/* Whether a health check fails because the image lacks the check's program. */
+bool instance_lacks_checker(const struct instance *i);
 /*
  * Call after each update of an instance. It notes when no instance is ready and a check fails that
  * has passed before, or whose program is missing. Such a check does not block the next update.
