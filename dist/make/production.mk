@@ -36,7 +36,9 @@ test-slow: $(SERVER_IMAGES) $(D)/servers/frameworks/index.json
 ##@ Test
 test-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## a year of a small team's cluster; STEP=NAME: one step; SEED=N: in random order
 	$(Q)RELEASED=$(LAST_RELEASE) E2E_SECONDS=$${E2E_SECONDS:-3300} tests/run tests/production/year.sh \
-		$(if $(STEP)$(SEED),,tests/production/from_release.sh tests/production/guides.sh)
+		$(if $(STEP)$(SEED),,tests/production/from_release.sh)
+test-guides: all $(SERVER_ROOT) $(SERVER_IMAGES) ## the guides that need servers, with their output
+	$(Q)E2E_SECONDS=1500 tests/run tests/production/guides.sh
 bench-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## the same, and its times must be within their limits
 	$(Q)JUDGE_TIMES=1 bash tests/production/year.sh
 WEATHER_SEEDS = 1 2 3 4 5
@@ -45,5 +47,5 @@ test-weather: all $(SERVER_ROOT) $(SERVER_IMAGES) ## faults by seed, and an oper
 		SEED=$$seed E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh || exit; done
 test-weather-protected: all $(SERVER_ROOT) $(SERVER_IMAGES)
 	$(Q)PROTECT=yes SEED=3 E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh
-test-deep: test-weather-protected
-.PHONY: test-production bench-production test-weather test-weather-protected
+test-deep: test-guides test-weather-protected
+.PHONY: test-guides test-production bench-production test-weather test-weather-protected
