@@ -16,7 +16,7 @@ $(B)/mbedtls4/%.o: %.c | $(MBEDTLS4)/include/mbedtls/ssl.h $(D)/src/cmocka/.unpa
 		-isystem $(MBEDTLS4)/include -isystem $(call src,cmocka)/include -MMD -MP -c $< -o $@
 $(B)/mbedtls4/cmocka.o: $(D)/src/cmocka/.unpacked
 	$(Q)mkdir -p $(@D) && cd $(<D) && $(GCC) -w $(cmocka_CFLAGS) -c $(cmocka_SRC) -o $(abspath $@)
-$(B)/mbedtls4/unit: $(MBEDTLS4_OBJ) $(B)/mbedtls4/cmocka.o
+$(B)/mbedtls4/unit: $(MBEDTLS4_OBJ) $(B)/mbedtls4/cmocka.o $(D)/musl/lib/libapr1.a
 	@$(call say,LD,$@)
 	$(Q)$(GCC) -Wl,--gc-sections $^ -L$(MBEDTLS4)/lib -Wl,-rpath,$(abspath $(MBEDTLS4))/lib \
 		-lmbedtls -lmbedx509 -ltfpsacrypto -lcrypt -lpthread -lm -o $@
