@@ -651,6 +651,7 @@ int from_docker_up(struct project *p, struct err *e)
 	for (const struct docker_copy *copy = m.copies; copy; copy = copy->next)
 		print_copy(copy, "Would copy");
 	dom_each(apps, app)
-		printf("+ %s\n", dom_text(app, "id", ""));
+		printf("+ %s\n",
+		       dom_text(app, p->prints_ids ? "id" : "labels." COMPOSE_SERVICE_LABEL, ""));
 	return 0;
 }
