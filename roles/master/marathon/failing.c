@@ -29,16 +29,22 @@ static bool is_current(const struct app *app)
 	return strcmp(f->version, s->last_config_change_at) >= 0 && strcmp(f->version, s->version) <= 0;      /* later ones were rolled back */
 }
 
-/*
- * Returns the wall clock time at which the first instance started after the failure has been ready
- * for STAYS_US, or 0 if there is no such instance.
- */
-static int64_t mended_us(const struct app *app)
+/* Uses only what is stored, because the lost machine may have been the leader too. */
+static bool served_until_lost(const struct instance *i)
 {
+	return i->state == mesos_v1_TaskState_TASK_UNREACHABLE && instance_healthy(i) &&
+	       !i->awaits_readiness && i->since_us - i->started_us >= STAYS_US;
+}
+
+int64_t app_mended_us(const struct app *app)
+{
+	if (!app->failure.task_id || app->failure.mended_us != 0)
+		return app->failure.mended_us;
 	int64_t first = 0;
 	for (size_t k = 0; k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
-		if (instance_ready(i) && i->started_us >= app->failure.unix_us && (first == 0 || i->started_us < first))
+		bool is_good = instance_ready(i) || served_until_lost(i);
+		if (is_good && i->started_us >= app->failure.unix_us && (first == 0 || i->started_us < first))
 			first = i->started_us;
 	}
 	return first > 0 ? first + STAYS_US : 0;
@@ -53,7 +59,7 @@ int64_t app_fails_until_us(const struct app *app)
 	bool once = app->failure.times <= 1 || task_cause_of(app->failure.message).kind == CAUSE_LAUNCH;
 	if (!is_current(app) || (app->done && once))
 		return 0;
-	int64_t mended = mended_us(app);
+	int64_t mended = app_mended_us(app);
 	return mended > 0 || app->done ? mended : app->failure.unix_us + FAILURES_APART_US;
 }
 

@@ -12,6 +12,8 @@ bool app_fails(const struct app *app);
 bool app_relapses(const struct app *app);
 /* wall clock: when it stops counting as failing, barring new failures */
 int64_t app_fails_until_us(const struct app *app);
+/* wall clock: when an instance started after the failure has stayed ready long enough; 0: none is ready */
+int64_t app_mended_us(const struct app *app);
 void app_note_vain(struct app *app, const struct instance *i);       /* it ended soon, or was never healthy */
 /* Whether its new instances have failed for so long that clients should stop waiting. */
 bool app_is_stuck(const struct app *app);

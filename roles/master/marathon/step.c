@@ -189,6 +189,16 @@ static void set_timer(struct app *app, int64_t wake_us, int64_t unix_us)
 		wake_at(app, app_fails_until_us(app));
 }
 
+/* A failure stays mended, whatever becomes of the instance that showed it. */
+static void note_mended(struct app *app, int64_t unix_us)
+{
+	const int64_t mended_us = app_mended_us(app);
+	if (mended_us > unix_us)
+		wake_at(app, mended_us);
+	else
+		app->failure.mended_us = mended_us;
+}
+
 static void act(struct app *app, const struct app_decision *d, int64_t unix_us)
 {
 	const struct reconcile_out *out = &d->instances;
@@ -205,6 +215,7 @@ static void act(struct app *app, const struct app_decision *d, int64_t unix_us)
 	note_progress(app, out);
 	standby_note_turn(app, d->may_switch);
 	set_timer(app, out->wake_us, unix_us);
+	note_mended(app, unix_us);
 	for (size_t i = 0; i < d->pull_count; i++)
 		pull_ahead_start(app->ma, d->pulls[i].app, d->pulls[i].agent_id);
 	for (size_t i = 0; i < out->kill_count; i++)

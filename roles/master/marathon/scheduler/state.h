@@ -21,6 +21,7 @@ struct failure {                    /* owned strings; task_id NULL: none */
 	int64_t unix_us;
 	unsigned times;                     /* consecutive failures seen by this master */
 	bool outdated;                      /* this master saw its configuration replaced */
+	int64_t mended_us;                  /* app_mended_us once that has passed, else 0 */
 };
 
 /* Offer statistics since the app began to wait. */

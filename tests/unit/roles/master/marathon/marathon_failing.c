@@ -71,6 +71,27 @@ TEST(marathon_failing, app_fails_until_an_instance_that_came_later_is_ready_for_
 	app.instance_count = 0;
 }
 
+TEST(marathon_failing, a_mended_failure_does_not_return_with_the_loss_of_a_machine)
+{
+	struct instance lost = { .state = mesos_v1_TaskState_TASK_UNREACHABLE,
+				 .started_us = DEFINED_US + 7 * SEC,
+				 .since_us = DEFINED_US + 16 * SEC };
+	struct instance *instances[] = { &lost };
+	app.done = false;
+	app.instances = instances;
+	app.instance_count = 1;
+	fail_at(5, "x");
+	EQ_INT(app_mended_us(&app), 0);
+	lost.since_us += SEC;
+	EQ_INT(app_fails_until_us(&app), DEFINED_US + 17 * SEC);
+	app.failure.mended_us = app_mended_us(&app);
+	app.instances = NULL;
+	app.instance_count = 0;
+	EQ_INT(app_fails_until_us(&app), DEFINED_US + 17 * SEC);
+	fail_at(30, "x");
+	EQ_INT(app_mended_us(&app), 0);
+}
+
 TEST(marathon_failing, failures_of_an_older_definition_do_not_count)
 {
 	app.done = false;
