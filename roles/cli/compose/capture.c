@@ -96,6 +96,19 @@ void capture_mounts(struct compose *c, const char *group)
 	}
 }
 
+void capture_dockerfiles(struct compose *c)
+{
+	dom_each(dom_find(c->model, "services"), service) {
+		const char *file = dom_text(service, "build.dockerfile", NULL);
+		if (!file || dom_first(dom_find(service, "ports")) ||
+		    dom_first(dom_find(service, "expose")))
+			continue;
+		const char *path = compose_path(c, dom_text(service, "build.context", ""), file);
+		(void)c->disk.read(c->disk.arg, &c->arena, path, &(struct str){ 0 },
+				   &(struct err){ 0 }); /* a build reports that */
+	}
+}
+
 struct dom *capture_environment(struct compose *c)
 {
 	static const char *const sections[] = { "configs", "secrets" };

@@ -14,6 +14,8 @@ struct compose_disk capture_start(struct compose_capture *k, const struct compos
 				  struct arena *a);
 /* Reads the files that the loaded project mounts. Faults are left for the master to report. */
 void capture_mounts(struct compose *c, const char *group);
+/* Reads those of services without a port. Any release may add a domain, which follows EXPOSE. */
+void capture_dockerfiles(struct compose *c);
 /* The variables of the shell that the project uses, as a map. */
 struct dom *capture_environment(struct compose *c);
 /* The commit that is checked out in the project's directory, or NULL. */

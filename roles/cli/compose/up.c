@@ -37,6 +37,7 @@ static void put_source(struct project *p, struct dom *source)
 {
 	const struct cli_flags *f = &p->cli->flags;
 	capture_mounts(&p->compose, p->to.group);
+	capture_dockerfiles(&p->compose);
 	dom_put_text(source, "directory", p->compose.cwd);
 	dom_put_text(source, "projectDirectory", f->compose.directory);
 	put_lines(source, "composeFiles", f->compose.files);

@@ -211,6 +211,22 @@ test_a_domain_follows_the_expose_of_the_dockerfile_that_was_built() {
 	dcos compose down
 }
 
+test_a_domain_from_outside_the_files_follows_the_expose_too() {
+	leads_to_8000() { dcos marathon app show "/flagged/$1" | jq -e '.container.portMappings | map(.containerPort) == [8000]'; }
+	project flagged <<<'services: {a: {build: ., scale: 0, environment: [WORD]}, b: {build: b, scale: 0}}'
+	mkdir b
+	printf 'FROM %s\nEXPOSE 8000\n' "$BOX" | tee Dockerfile >b/Dockerfile
+	for one in a b; do WEB=master.mesos:5000/flagged/$one push_web 1; done
+	for command in 'up -d --domain a=a.example' 'up -d' 'env set WORD=new' rollback; do
+		# shellcheck disable=SC2086
+		dcos compose $command
+		leads_to_8000 a
+	done
+	expect 201 POST $API/releases '{"name": "flagged", "domains": ["b=b.example"]}'
+	eventually 10 leads_to_8000 b
+	dcos compose down
+}
+
 test_all_nodes_run_the_digest_of_the_release() {
 	export PINNED=master.mesos:5000/pinned
 	project pinned <<<'services: {a: {image: $PINNED, init: true, healthcheck: {test: "true"}}}'
