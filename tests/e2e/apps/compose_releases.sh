@@ -227,6 +227,32 @@ test_a_domain_from_outside_the_files_follows_the_expose_too() {
 	dcos compose down
 }
 
+test_services_start_in_order_after_a_restore() {
+	project ordered <<'END'
+services:
+  db:
+    image: $BOX
+    init: true
+    command: sh -c 'sleep 3; echo db >>/log/starts; touch /up; sleep 1000'
+    healthcheck: {test: test -e /up, interval: 1s, retries: 30}
+    volumes: [log:/log]
+  web:
+    image: $BOX
+    init: true
+    command: sh -c 'echo web >>/log/starts; sleep 1000'
+    depends_on: {db: {condition: service_healthy}}
+    volumes: [log:/log]
+volumes: {log: }
+END
+	starts_are() { [ "$(inside db cat /log/starts | xargs)" = "$1" ]; }
+	up
+	echo 'several words' >pass
+	dcos backup create --store "a1:$WORK/store" --passphrase-file pass
+	dcos backup restore --store "a1:$WORK/store" --yes /ordered
+	eventually 30 starts_are 'db web db web'
+	dcos compose down -v
+}
+
 test_all_nodes_run_the_digest_of_the_release() {
 	export PINNED=master.mesos:5000/pinned
 	project pinned <<<'services: {a: {image: $PINNED, init: true, healthcheck: {test: "true"}}}'

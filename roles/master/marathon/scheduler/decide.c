@@ -9,6 +9,7 @@
 #define VOLUME_LOOK_US    SEC          /* while another app holds an external volume */
 #define RUN_LOOK_US       (10 * SEC)   /* whether a rollback still has to wait for a runOnce app */
 #define PULL_LOOK_US      (200 * MSEC) /* while other apps of the deployment pull */
+#define RETURN_LOOK_US    (200 * MSEC) /* while a dependency returns from a restore or move */
 #define PULL_TOGETHER_MAX 100          /* apps of a deployment; each looks at all the others */
 #define STRANDED_STEP_US  (5 * MINUTE)
 
@@ -237,6 +238,16 @@ static int64_t count_fallback(const struct app *app)
 	return MAX(old->instances - ended, (int64_t)0);
 }
 
+static void await_dependency(struct deciding *c, int64_t wanted)
+{
+	struct reconcile_out *out = &c->out.instances;
+	out->waits = WAIT_NEEDED;
+	out->waiting = out->launch;
+	out->waiting_of = wanted;
+	out->launch = 0;
+	look_again(c, c->facts->unix_us + RETURN_LOOK_US);
+}
+
 struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
 			       const struct app *app, const struct app_facts *is)
 {
@@ -270,6 +281,8 @@ struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
 	c.out.instances.expunge = arena_array(a, struct instance *, in.count + 1);
 	reconcile(&in, &c.out.instances);
 
+	if (c.out.instances.launch > 0 && order_awaits_return(f, app))
+		await_dependency(&c, wanted.instances);
 	if (is->doubts_loss || is->switches || c.out.instances.waits == WAIT_VOLUME)
 		look_again(&c, f->unix_us + VOLUME_LOOK_US);
 	if (s && app->deployment)

@@ -4,6 +4,7 @@
 #include "roles/master/marathon/definition/ids.h"
 
 #define VISITS_MAX 1000 /* of dependencies, for one app; beyond that it waits for its step */
+#define RETURN_US  (2 * MINUTE) /* so that a broken health check keeps no other app down */
 
 static bool has_to_run(const struct app *app)
 {
@@ -121,4 +122,27 @@ bool order_lacks_service(const struct cluster_facts *f, const struct app *app)
 {
 	int visits = 0;
 	return lacks_service(f, app, &visits);
+}
+
+static bool awaits_return(const struct cluster_facts *f, const struct spec *s, int *visits)
+{
+	for (size_t k = 0; s->start_suffices && k < s->dependency_count; k++) {
+		const struct app *other = facts_app(f, s->dependencies[k]);
+		if (!other || !other->spec || ++*visits > VISITS_MAX)
+			continue;
+		const bool is_due = other->volume_stop_us != 0 && app_wanted(other) > 0 &&
+				    f->unix_us < other->volume_stop_us + RETURN_US;
+		if (is_due && !(s->start_suffices[k] ? has_started(other) : serves(other)))
+			return true;
+		if (other->spec->run_once && awaits_return(f, other->spec, visits))
+			return true;
+	}
+	return false;
+}
+
+bool order_awaits_return(const struct cluster_facts *f, const struct app *app)
+{
+	int visits = 0;
+	return app->spec && !app->deployment && app->volume_stop_us != 0 &&
+	       awaits_return(f, app->spec, &visits);
 }

@@ -22,3 +22,5 @@ bool order_releases(const struct cluster_facts *f, const struct deployment *d,
 bool order_lacks_service(const struct cluster_facts *f, const struct app *app);
 /* True if a dependency of `app` is still coming up in the same deployment. */
 bool order_awaits_service(const struct cluster_facts *f, const struct app *app);
+/* True if `app` and an app of its startAfter were stopped for their volumes, and that one is not back. */
+bool order_awaits_return(const struct cluster_facts *f, const struct app *app);

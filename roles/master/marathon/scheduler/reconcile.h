@@ -84,6 +84,7 @@ struct instance {
 	X(WAIT_NOTHING, "",            "") \
 	X(WAIT_TURN,    "EarlierStep", "wait for an earlier step of the deployment") \
 	X(WAIT_VOLUME,  "Volume",      "wait until another app's task releases its external volume") \
+	X(WAIT_NEEDED,  "Dependency",  "wait until a dependency is back from a restore or move") \
 	X(WAIT_IMAGE,   "Image",       "keep serving until the new image is pulled") \
 	X(WAIT_LAUNCH,  "Launch",      "be launched") \
 	X(WAIT_RUNNING, "Running",     "become running") \

@@ -265,7 +265,7 @@ export function start() {
 export const lastFailed = h => h.itemFailed || (h.lastFailureAt || '') > (h.lastSuccessAt || '');
 
 /* Instances on their way; all other reasons to wait need somebody or something else. */
-const onTheWay = new Set(['EarlierStep', 'Launch', 'Offer', 'Running', 'Health', 'Readiness', 'Visibility', 'Standby', 'Replacement', 'Termination']);
+const onTheWay = new Set(['EarlierStep', 'Dependency', 'Launch', 'Offer', 'Running', 'Health', 'Readiness', 'Visibility', 'Standby', 'Replacement', 'Termination']);
 export const needsHelp = reason => reason && !onTheWay.has(reason);
 
 /* Why instances are missing, or new ones don't replace the old: the task that ended last, if that was after the newest change of the service. */
