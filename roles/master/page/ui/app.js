@@ -118,8 +118,8 @@ function App() {
 		return () => removeEventListener('access', changed);
 	}, []);
 	return html`
-		<${Offline} />
 		<a class="skip" href="#main" onClick=${e => { e.preventDefault(); document.querySelector('h1')?.focus(); }}>Skip to content</a>
+		<${Offline} />
 		<div class="frame"><${Side} parts=${route.parts} /><${View} route=${route} /></div>
 		<${Toasts} />`;
 }
