@@ -953,8 +953,8 @@ static void pass_on(struct http_req *r)
 		http_routes_add(&own, metronome_routes, me);
 		access_guard(&own, iam_door(m->iam, IAM_METRONOME));     /* pass_row admits everybody */
 		http_routes_serve(&own, r);
-	} else if (http_req_header(r, VIA).p) {
-		http_reply_message(r, 400, "Prevent proxying already proxied request");
+	} else if (http_req_header(r, VIA).p) {      /* the leader changed while another master passed the request on */
+		nobody_leads(r);
 	} else {
 		AUTO_BUF struct buf path = BUF_INIT;
 		const char **headers = arena_array(&r->arena, const char *, 2);     /* ends with NULL */
