@@ -69,7 +69,7 @@ static void append_lines(struct http_req *r)
 	AUTO_BUF struct buf text = BUF_INIT;
 	const struct node *n = access_node(access_door_of(r->arg)->access);
 	const struct str name = str_from(r->path, strlen(EDGE_LOGS_PATH));
-	AUTO_FREE char *path = node_path(n, arena_printf(&r->arena, STR_FMT ".log", STR_ARG(name)));
+	AUTO_FREE char *path = node_path(n, STR_FMT ".log", STR_ARG(name));
 	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0644);
 	char now[32];
 	struct err e;
