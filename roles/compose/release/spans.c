@@ -97,3 +97,22 @@ int64_t spans_release_of(const struct release_spans *all, const char *app_id, co
 	}
 	return number;
 }
+
+static void add_replaced(struct dom *release, const char *id)
+{
+	if (id && !dom_lists(dom_find(release, "replaced"), id))
+		dom_put_text(dom_open(release, "replaced", DOM_LIST), NULL,
+			     arena_strdup(release->arena, id));
+}
+
+void spans_note_replaced(struct dom *release, const struct release_plan *plan)
+{
+	yyjson_val *change;
+	size_t i, n;
+	yyjson_arr_foreach(plan->changes, i, n, change)
+		if (!release_plan_only_scales(change))
+			add_replaced(release, json_str(change, "id", NULL));
+	dom_each(plan->restarts, service)
+		add_replaced(release,
+			     dom_text(dom_find(plan->services, service->text), "app", NULL));
+}

@@ -29,3 +29,8 @@ const struct release_span *spans_find(const struct release_spans *all, int64_t n
 /* The release to which the app's task belonged at that time; 0 if that is no longer kept. */
 int64_t spans_release_of(const struct release_spans *all, const char *app_id, const char *task_id,
 			 int64_t unix_us);
+
+struct dom;
+struct release_plan;
+/* Adds the apps that get new containers to the list `replaced` of a stored release. */
+void spans_note_replaced(struct dom *release, const struct release_plan *plan);

@@ -14,6 +14,7 @@
 #include "net/base/time.h"
 #include "roles/compose/release/derive.h"
 #include "roles/compose/release/members.h"
+#include "roles/compose/release/spans.h"
 #include "roles/master/metronome/of_apps.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/node/access/access.h"
@@ -604,24 +605,6 @@ static int note_features(struct release_driver *d, struct err *e)
 	return has_schedules(plan) ? of_apps_use_feature(d->projects->master->metronome, e) : 0;
 }
 
-static void add_replaced(struct dom *release, const char *id)
-{
-	if (id && !dom_lists(dom_find(release, "replaced"), id))
-		put_copy(dom_open(release, "replaced", DOM_LIST), NULL, id);
-}
-
-static void note_replaced(struct dom *release, const struct release_plan *plan)
-{
-	yyjson_val *change;
-	size_t i, n;
-	yyjson_arr_foreach(plan->changes, i, n, change)
-		if (!release_plan_only_scales(change))
-			add_replaced(release, json_str(change, "id", NULL));
-	dom_each(plan->restarts, service)
-		add_replaced(release,
-			     dom_text(dom_find(plan->services, service->text), "app", NULL));
-}
-
 static void record_plan(struct release_driver *d)
 {
 	struct project_slot *s = d->slot;
@@ -644,7 +627,7 @@ static void record_plan(struct release_driver *d)
 	/* A release that is planned again finds no change where it has had its effect. */
 	dom_put_bool(d->release, "changed",
 		     dom_true(d->release, "changed") || yyjson_arr_size(plan->changes) > 0);
-	note_replaced(d->release, plan);
+	spans_note_replaced(d->release, plan);
 	d->logins = copy_to(s, dom_find(plan->variables, "logins"));
 }
 
