@@ -72,8 +72,8 @@ test_case 'Marathon on a follower passes requests to the leader and says so' '
 	[ "$(cat "$WORK/body")" = "{\"leader\":\"$l:8080\"}" ]
 	[ "$(status_of "http://$f:8080/ping")" = 200 ]
 	[ "$(status_of -H "X-Marathon-Via: 1.1 $f:8080" "http://$f:8080/v2/apps")" = 502 ]
-	[ "$(status_of -H "X-VIA: $f:9000" "http://$f:9000/v1/jobs")" = 503 ]
 	grep -q "Detected proxying loop" "$WORK/body"
+	[ "$(status_of -H "X-VIA: $f:9000" "http://$f:9000/v1/jobs")" = 503 ]
 	[ "$(status_of "http://$f:8080/v2/apps//nope")" = 404 ]
 	[ "$(status_of "http://$f:8080/v2/apps?id=nope")" = 200 ]
 	json ".apps == []"
