@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # An instance that stops before its successor starts serves until the new image is pulled.
+# deep: the simulator runs failing pulls through the same decisions, and the year real ones
 . tests/lib/e2e.sh
 . tests/lib/app_fields.sh
 e2e_cluster=1

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # `dcos_generate_config.sh --web`: the installer's page in Chromium and its HTTP API, on bare machines, one of which first fails its checks.
+# deep: install_ssh.sh takes the same steps without the page
 . tests/lib/e2e.sh
 . tests/lib/machines.sh
 
