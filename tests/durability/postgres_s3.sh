@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A table is dropped, and the only server is lost. A bare server returns to the second before, from SeaweedFS' S3.
+# alone: its SeaweedFS and that of busy_databases.sh would find each other
 . tests/lib/bench.sh
 [ -n "${E2E_INSIDE:-}" ] || [ -e "$PEERS/seaweedfs" ] || conda_peer seaweedfs || exit
 . tests/lib/e2e.sh
