@@ -108,12 +108,16 @@ static int open_repository(struct arena *a, const char *known_id, const char **o
 			   struct err *e)
 {
 	const char *const *read_config = WORDS("cat", "config", "--no-lock");
-	struct err ignored = { 0 }; /* `init` fails for a repository that exists */
+	struct err creation = { 0 };
 	yyjson_val *config;
 	if (!known_id) /* first, because it creates a missing bucket */
-		(void)run_restic_within(ANSWER_MS, WORDS("init"), NULL, NULL, &ignored);
-	if (ask_restic(a, ANSWER_MS, read_config, &config, e) != 0)
+		(void)run_restic_within(ANSWER_MS, WORDS("init"), NULL, NULL, &creation);
+	if (ask_restic(a, ANSWER_MS, read_config, &config, e) != 0) {
+		/* `init` also fails for a repository that is "already" there. */
+		if (creation.code != 0 && !strstr(creation.text, " already "))
+			*e = creation;
 		return e->code;
+	}
 	*out_id = json_str(config, "id", "");
 	if (known_id && !cstr_eq(known_id, *out_id))
 		return err_set(e, E_CONFLICT, "the repository is another one than before");

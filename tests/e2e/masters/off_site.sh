@@ -18,6 +18,15 @@ test_a_repository_that_has_vanished_is_not_made_again() {
 	dcos backup schedule --restic "$repository" --now | grep 'Copied it off site'
 }
 
+test_a_repository_that_cannot_be_created_or_opened_is_refused_with_the_cause() {
+	trap 'dcos backup schedule --restic "$repository" --now' EXIT
+	mount --mkdir -t tmpfs -o ro none "$WORK/read-only"
+	refused 'read-only file system' dcos backup schedule --restic "$WORK/read-only/repository" --now
+	umount "$WORK/read-only"
+	RESTIC_PASSWORD=another restic init --quiet --no-cache --repo "$WORK/foreign"
+	refused 'wrong password' dcos backup schedule --restic "$WORK/foreign" --now
+}
+
 test_a_backup_counts_although_old_ones_cannot_be_deleted() {
 	printf '#!/bin/sh\n[ "$1" != forget ] || { echo Fatal: forbidden >&2; exit 1; }\nexec %s "$@"\n' "$(command -v restic)" >"$WORK/append-only"
 	install "$WORK/append-only" "$WORK/bin/restic"
