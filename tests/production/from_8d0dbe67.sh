@@ -110,8 +110,13 @@ step_reboot_the_rest() {
 	for host in $hosts; do eventually 100 has_booted_since "$host" "${before[${host#s}]}"; done
 	eventually 30 apps_are_whole
 	dcos node reboot status --wait
+	# The shop has left one of its two agents, and instances do not move back by themselves.
+	eventually 30 pager_has 'site-on-one-node /shop/web'
+	dcos node rebalance /shop/web
+	eventually 30 all_alerts_have_ended
+	eventually 30 apps_are_whole
 	nothing_failed
-	pager_is_silent
+	alerts | not grep -P '^firing (?!site-on-one-node)'
 }
 
 test_case 'the outside world' outside_start
