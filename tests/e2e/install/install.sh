@@ -238,7 +238,8 @@ test_case 'an agent that was removed says so, and joins as a new one when it get
 	eventually 20 joined
 '
 
-test_case 'the API of Pkgpanda fetches a version from another machine, runs it, goes back and removes it' '
+# With sanitizers, the executable is too large to be downloaded.
+static_case 'the API of Pkgpanda fetches a version from another machine, runs it, goes back and removes it' '
 	api=http://10.9.0.1/pkgpanda
 	other=$WORK/repository/dcos-node
 	mkdir -p "$WORK/repository"
@@ -276,8 +277,11 @@ test_case 'the API of Pkgpanda fetches a version from another machine, runs it, 
 	eventually 60 on a1 grep "^$next is active" /var/lib/dcos/pkgpanda.log
 	on a1 dcos-node pkgpanda rollback
 	eventually 20 expect 204 DELETE "$agent/repository/$next"
+'
+
+test_case 'without security, the API of Pkgpanda changes nothing' '
 	on m1 dcos security disable
-	expect 403 DELETE "$api/repository/$first"
+	expect 403 DELETE "http://10.9.0.1/pkgpanda/repository/$(on m1 dcos-node pkgpanda active)"
 '
 
 test_case 'a network card without a connection is named' '

@@ -235,7 +235,8 @@ test_case 'proxy, logins of registries, zones and gc_delay reach the roles' '
 	not grep proxy "$WORK/shown"
 '
 
-test_case 'all machines are upgraded, masters one by one, and taken back' '
+# With sanitizers, the executable is too large for a late machine to download it.
+static_case 'all machines are upgraded, masters one by one, and taken back' '
 	cp "$E2E_BIN" next
 	echo >>next
 	before=$(on m1 dcos-node pkgpanda active)
