@@ -83,6 +83,17 @@ test_the_plan_finds_a_full_disk_of_the_standby() {
 	plan_refuses 'does without): node 192.168.65.112: its disk has 20 MB free' /shop/rows
 }
 
+test_the_plan_adds_up_a_store_and_a_standby_on_one_disk() {
+	disk=$WORK/state/a2/slave/volumes
+	mount -o remount,size=75M "$WORK/backups"
+	trap 'mount -o remount,size=1G "$WORK/backups"; umount --lazy "$disk"' EXIT
+	mount -t tmpfs -o size=75M small "$disk"
+	bob volume protect --dry-run /shop/rows
+	umount --lazy "$disk"
+	mount --bind "$WORK/backups" "$disk"
+	plan_refuses 'the store is on the same disk' /shop/rows
+}
+
 test_the_plan_finds_a_quota_without_room() {
 	quota --mem 575
 	plan_refuses '575 MB of memory: 320 are taken, and the standby needs 256' /shop/rows
@@ -208,6 +219,18 @@ test_a_protected_volume_without_a_copy_is_listed_and_counts_once() {
 test_a_store_that_is_away_is_not_taken_for_a_typo() {
 	node_down 192.168.65.112
 	eventually 20 refused 'is not connected; bring it back' dcos backup list
+}
+
+test_the_quota_keeps_the_room_of_copies_that_wait_for_a_second_server() {
+	echo yes | dcos node decommission 192.168.65.112
+	eventually 60 not dcos marathon app show /shop/db-standby
+	in_shop
+	MEMORY=356m refused 'would make it 776' bob compose up --wait
+	quota --mem 700 --disk 200
+	refused 'the copy needs 100 MB' bob volume protect --yes /shop/files
+	quota --mem 700 --disk 1000
+	bob volume protect --yes /shop/files
+	eventually 5 explains /shop/db '576 of 700 MB of memory, 200 of 1000 MB of volumes'
 }
 
 run_tests

@@ -74,4 +74,17 @@ test_a_volume_without_a_backup_in_reach_is_not_sent_to_a_restore() {
 	eventually 20 dcos task exec unsaved true
 }
 
+test_a_volume_whose_copy_is_gone_is_not_sent_to_a_takeover() {
+	reconnect a1
+	eventually 60 dcos volume create /both --node a1
+	add_app /both "{$(mounting /both)}"
+	dcos volume protect --yes /both
+	cut_off a1
+	eventually 20 explains /both 'dcos volume takeover /both'
+	cut_off a2
+	eventually 20 volume /beside UNREACHABLE id
+	echo yes | dcos node decommission a2
+	eventually 20 explains /both 'no backup is within reach'
+}
+
 run_tests

@@ -148,8 +148,8 @@ int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	AUTO_FD int disk = mount_point ? open(mount_point, O_PATH | O_CLOEXEC) : -1;
 	if (work->bytes > 0 && room_check(disk, work->bytes, e) != 0)
 		return e->code;
-	if (channel_answer(c, &(volume_Piece){ .mount_point = mount_point }, e) != 0 ||
-	    channel_write(c, buf_view(&lines), e) != 0)
+	const volume_Piece first = { .mount_point = mount_point, .device = room_device(disk) };
+	if (channel_answer(c, &first, e) != 0 || channel_write(c, buf_view(&lines), e) != 0)
 		return e->code;
 	return channel_end(c, e);
 }

@@ -25,7 +25,8 @@ int copier_look(struct copier_channel *c, const volume_Ask *work, struct err *e)
 		return e->code;
 	const volume_Piece found = { .instant = copy_dir_head(&d),
 				     .serial = copy_dir_serial(&d),
-				     .bytes = pool_measure_all(work) };
+				     .bytes = pool_measure_all(work),
+				     .device = room_device(top) };
 	return channel_answer(c, &found, e);
 }
 

@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/copier/room.h"
 
+#include <sys/stat.h>
 #include <sys/statvfs.h>
+
+uint64_t room_device(int fd)
+{
+	struct stat st;
+	return fstat(fd, &st) == 0 ? st.st_dev : 0;
+}
 
 int room_check(int fd, int64_t bytes, struct err *e)
 {

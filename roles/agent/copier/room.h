@@ -6,3 +6,5 @@
 
 /* E_NOSPACE unless `bytes` fit and leave a twentieth of the disk, or 1 GB if that is less. */
 int room_check(int fd, int64_t bytes, struct err *e);
+/* Tells the disks of one machine apart; 0: unknown. */
+uint64_t room_device(int fd);

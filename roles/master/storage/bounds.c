@@ -9,6 +9,7 @@
 #include "roles/master/iam/quota.h"
 #include "roles/master/marathon/api/group_quota.h"
 #include "roles/master/mesos/volumes.h"
+#include "roles/master/marathon/standby.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/terminal/amounts.h"
 
@@ -28,11 +29,10 @@ struct disk_accounts {
 	struct map by_group;
 };
 
+/* A copy counts before it exists, or a second node could make its volume full. */
 static int copies_of(const volume_Volume *v)
 {
-	const bool has_copy = v->copy_id && v->replicas_count > 0 &&
-			      v->replicas->kind == protect_Replica_Kind_STANDBY;
-	return has_copy ? 2 : 1;
+	return v->copy_id && v->wants_copy ? 2 : 1;
 }
 
 static int64_t charge_of(const volume_Volume *v)
@@ -110,6 +110,23 @@ int bounds_admit(struct storage *s, const volume_Volume *v, int64_t *out_bytes, 
 	return 0;
 }
 
+/* For Marathon, which checks definitions against the same quotas. */
+static void publish_copies(struct volume_index *x, const struct volume_list *all)
+{
+	map_clear(&x->copies_mb);
+	map_clear(&x->primaries);
+	volume_each(all, v) {
+		const bool is_primary = v->wants_copy && !v->copy_id;
+		const char *app = is_primary ? standby_only_service(x->master->marathon, v) : NULL;
+		if (app)
+			(void)map_put_c(&x->primaries, app, x);
+		const intptr_t others_mb = (intptr_t)map_find_c(&x->copies_mb, v->name);
+		if (copies_of(v) > 1 && v->size_mb > 0)
+			(void)map_put_c(&x->copies_mb, v->name,
+					(void *)(intptr_t)(others_mb + v->size_mb));
+	}
+}
+
 int bounds_admit_copy(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
 	struct arena *a = &op->call_arena;
@@ -125,7 +142,7 @@ int bounds_admit_copy(struct storage_op *op, volume_Answer *out UNUSED, struct e
 			if (account.group && volume_is_within(other->name, account.group) &&
 			    copies_of(other) == 1)
 				bytes += charge_of(other);
-		if (account.group && bytes > account.left_bytes)
+		if (account.group && bytes > MAX(account.left_bytes, (int64_t)0))
 			rc = err_set(e, E_NOSPACE,
 				     "the quota of group %s leaves %s, and the copy needs %s; "
 				     "raise the quota, or remove a volume",
@@ -134,22 +151,11 @@ int bounds_admit_copy(struct storage_op *op, volume_Answer *out UNUSED, struct e
 				     amounts_bytes(a, bytes));
 	}
 	map_fini(&d.by_group);
+	publish_copies(&op->storage->index, &all); /* another `protect` may have just ended */
 	if (rc == 0 && op->call.standby_app)
 		rc = quota_admit_standby(op->storage->master->marathon,
 					 op->call.standby_app->of_app, e);
 	return rc;
-}
-
-/* For Marathon, which checks definitions against the same quotas. */
-static void publish_copies(struct volume_index *x, const struct volume_list *all)
-{
-	map_clear(&x->copies_mb);
-	volume_each(all, v) {
-		const intptr_t others_mb = (intptr_t)map_find_c(&x->copies_mb, v->name);
-		if (copies_of(v) > 1 && v->size_mb > 0)
-			(void)map_put_c(&x->copies_mb, v->name,
-					(void *)(intptr_t)(others_mb + v->size_mb));
-	}
 }
 
 static void evict(struct storage *s, volume_Volume *v, int64_t limit)

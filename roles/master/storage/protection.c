@@ -101,6 +101,15 @@ static bool can_switch(const struct storage *s, const struct protected_volume *p
 	       r->state != protect_Replica_State_UNDECIDED;
 }
 
+static bool has_copy(const struct storage *s, const protect_Record *r)
+{
+	struct agent_absence node;
+	if (!r->copy_agent)
+		return r->has_standby || r->successor;
+	return mesos_volumes_absence(s->master->mesos, r->copy_agent, &node) && !node.from_backup &&
+	       !node.gone;
+}
+
 static void put_keys(struct map *set, struct protected_volume *p)
 {
 	(void)map_put_c(set, p->record->key, p);
@@ -116,6 +125,7 @@ static void publish(struct storage *s)
 	struct volume_index *x = &s->index;
 	map_clear(&x->unadmitted);
 	map_clear(&x->switchable);
+	map_clear(&x->copied);
 	map_clear(&x->standbys);
 	map_each(&s->protected, row) {
 		struct protected_volume *p = row->value;
@@ -124,6 +134,8 @@ static void publish(struct storage *s)
 		p->was_held_back = is_held_back(p);
 		if (p->was_held_back)
 			put_keys(&x->unadmitted, p);
+		if (has_copy(s, p->record))
+			put_keys(&x->copied, p);
 		if (can_switch(s, p))
 			put_keys(&x->switchable, p);
 		if (p->record->standby_volume)
@@ -536,6 +548,6 @@ int protection_serve_standby(struct storage_op *op, volume_Answer *out, struct e
 		return standby_remove(ma, app->id, e);
 	if (standby_find_primary(ma, app, &out->ip, &out->port, e) != 0)
 		return e->code;
-	/* Only `protect` checks the quota, which must not refuse a standby's successor. */
+	/* The quota has kept the standby's room since `protect`. */
 	return standby_put(ma, app, op->call.agent_id, e);
 }

@@ -178,6 +178,8 @@ void volume_index_clear(struct volume_index *x)
 	map_fini(&x->full);
 	map_fini(&x->unadmitted);
 	map_fini(&x->switchable);
+	map_fini(&x->copied);
+	map_fini(&x->primaries);
 	map_fini(&x->standbys);
 	map_fini(&x->updates);
 	map_fini(&x->copies_mb);
@@ -194,6 +196,16 @@ bool volume_index_is_full(const struct volume_index *x, const char *key)
 bool volume_index_is_unadmitted(const struct volume_index *x, const char *key)
 {
 	return x && map_find_c(&x->unadmitted, key);
+}
+
+bool volume_index_may_take_over(const struct volume_index *x, const char *key)
+{
+	return volume_index_is_unadmitted(x, key) && map_find_c(&x->copied, key);
+}
+
+bool volume_index_wants_standby(const struct volume_index *x, const char *app_id)
+{
+	return x && map_find_c(&x->primaries, app_id);
 }
 
 bool volume_index_is_switchable(const struct volume_index *x, const char *key)
@@ -394,11 +406,13 @@ bool volume_index_explain(const struct volume_index *x, const struct volume_moun
 		const char *name = mounts->rows[i].name, *at = agent_of(x, &mounts->rows[i]);
 		const char *trouble =
 			at ? mesos_agent_trouble(x->master->mesos, at, &a, &host) : NULL;
+		const bool is_away = trouble && !map_find_c(&x->holds, name) &&
+				     mesos_agent_is_silent(x->master->mesos, at);
 		if (volume_index_is_full(x, name))
 			buf_printf(out, "its volume %s is full; see `dcos status`", name);
-		else if (trouble && volume_index_is_unadmitted(x, name) &&
-			 !map_find_c(&x->holds, name) &&
-			 mesos_agent_is_silent(x->master->mesos, at))
+		else if (is_away && !volume_index_may_take_over(x, name))
+			explain_trouble(x, name, at, out);
+		else if (is_away)
 			buf_printf(out,
 				   "its volume %s is on %s, which %s; if that node is gone, run "
 				   "`dcos volume takeover %s`",

@@ -57,12 +57,15 @@ static const struct spec *coming_spec(const struct app *app, const struct map *r
 	return app ? app->spec : NULL;
 }
 
-/* A standby follows the resources of its app, so an app that grows needs the room for both. */
+/*
+ * A standby follows the resources of its app, so an app that grows needs the room for both. The
+ * room is also kept while the standby is rebuilt, or waits for a second node.
+ */
 static void add_growth_of_standby(struct quota_usage *u, const struct app *app, const struct map *rows)
 {
 	const struct spec *primary = coming_spec(app, rows), *standby = coming_spec(standby_of(app), rows);
 	struct quota_usage has = { 0 };
-	if (!primary || !standby)
+	if (!primary || (!standby && !volume_index_wants_standby(app->ma->master->volumes, app->id)))
 		return;
 	const struct quota_usage needs = standby_usage(primary);
 	add(&has, standby);
@@ -149,7 +152,7 @@ int quota_admit_standby(struct marathon *ma, const char *app_id, struct err *e)
 	AUTO_TXN struct kv_txn *state = NULL;
 	const struct app *app = app_id ? app_find(ma, app_id) : NULL;
 	struct group_quota q;
-	if (!app || !app->spec || standby_of(app))
+	if (!app || !app->spec || standby_of(app) || volume_index_wants_standby(ma->master->volumes, app_id))
 		return 0;
 	if (store_read(ma->store, &state, e) != 0)
 		return e->code;

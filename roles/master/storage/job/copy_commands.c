@@ -133,14 +133,14 @@ static int check_nodes(struct volume_job *j, struct copy_plan *p)
 	look.bytes = p->own_bytes;
 	if (r->trial_job && remote_ask(j, job_node_of(w->primary), look) != 0)
 		return j->err.code;
-	if (r->no_standby || w->is.agents < 2)
-		return 0;
-	p->node = copy_node(w);
-	if (p->node.agent_id)
+	if (r->no_standby)
 		return 0;
 	if (leader_order(j, volume_Call_Verb_MAY_COPY, &w->group, NULL) != 0)
-		return j->err.code;
-	return copy_choose(j, r, &w->group, p->bytes, &p->node);
+		return err_wrap(&j->err, "no room for a second copy (--no-standby does without)");
+	if (w->is.agents < 2)
+		return 0;
+	p->node = copy_node(w);
+	return p->node.agent_id ? 0 : copy_choose(j, r, &w->group, p->bytes, &p->node);
 }
 
 static protect_Record *new_record(struct volume_job *j, const struct volume_list *group)

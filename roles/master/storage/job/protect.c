@@ -51,6 +51,7 @@ struct protect_plan {
 	const char *no_standby; /* why there will be none, or NULL */
 	const char *no_log;     /* likewise, for a database among files */
 	struct job_node node;   /* of the standby */
+	uint64_t store_device;  /* of the disk that gets a first base backup, or 0 */
 };
 
 static void say_row(struct volume_job *j, const char *title, const char *text)
@@ -136,13 +137,29 @@ static int check_new_log(struct volume_job *j, struct protect_plan *p)
 		return 0;
 	if (check_program(j, p, "pg_basebackup") != 0 || shelf_open(j, &store) != 0)
 		return j->err.code;
-	if (shelf_check_room(&store, base_bytes(p)) != 0 ||
+	if (shelf_check_room(&store, base_bytes(p), &p->store_device) != 0 ||
 	    (p->schedule.restic && remote_ask(j, store.node, restic) != 0))
 		return err_wrap(&j->err, "the store %s cannot take %s", store.dir,
 				p->w.primary->name);
 	return 0;
 }
 
+static int check_standby_room(struct volume_job *j, const struct protect_plan *p, int64_t bytes)
+{
+	volume_Ask room = { .verb = volume_Ask_Verb_LOOK, .copy_id = j->id, .bytes = bytes };
+	struct remote_copier found;
+	if (remote_open(j, p->node, room, &found) != 0)
+		return j->err.code;
+	if (p->store_device == 0 || p->store_device != found.first.device ||
+	    !cstr_eq(p->schedule.store_agent_id, p->node.agent_id))
+		return 0;
+	room.bytes += base_bytes(p);
+	if (remote_ask(j, p->node, room) != 0)
+		return err_wrap(&j->err, "the store is on the same disk");
+	return 0;
+}
+
+/* The quota must also have room for a standby that waits for a second node. */
 static int check_new_standby(struct volume_job *j, struct protect_plan *p)
 {
 	volume_Volume copy = *p->w.primary;
@@ -152,16 +169,14 @@ static int check_new_standby(struct volume_job *j, struct protect_plan *p)
 				    .volumes = &copy,
 				    .volumes_count = 1,
 				    .standby_app = &(protect_StandbyApp){ .of_app = p->w.is.app } };
-	const volume_Ask room = { .verb = volume_Ask_Verb_LOOK,
-				  .copy_id = j->id,
-				  .bytes = copy.used_bytes };
 	volume_Answer answer;
-	if (!p->node.agent_id || p->w.standby)
+	if (p->no_standby || p->w.standby)
 		return 0;
 	if (check_program(j, p, "pg_basebackup") != 0 || check_program(j, p, "postgres") != 0 ||
 	    check_program(j, p, "touch") != 0)
 		return j->err.code;
-	if (leader_call(j, &quota, j->arena, &answer) != 0 || remote_ask(j, p->node, room) != 0)
+	if (leader_call(j, &quota, j->arena, &answer) != 0 ||
+	    (p->node.agent_id && check_standby_room(j, p, copy.used_bytes) != 0))
 		return err_wrap(&j->err, "no room for a standby (--no-standby does without)");
 	return 0;
 }
@@ -434,7 +449,7 @@ int protect_volume(struct volume_job *j)
 		return protect_files(j, &p.w);
 	int rc = inspect(j, &p) || place_standby(j, &p) ? j->err.code : 0;
 	if (rc == 0)
-		rc = check_new_standby(j, &p) || check_new_log(j, &p) ? j->err.code : 0;
+		rc = check_new_log(j, &p) || check_new_standby(j, &p) ? j->err.code : 0;
 	if (rc == 0 && j->operation->dry_run)
 		say_plan(j, &p);
 	else if (rc == 0)

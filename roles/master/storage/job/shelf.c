@@ -117,11 +117,15 @@ int shelf_find_mount(const struct shelf *s, char **out_mount)
 	return 0;
 }
 
-int shelf_check_room(const struct shelf *s, int64_t bytes)
+int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device)
 {
 	const volume_Ask list = { .verb = volume_Ask_Verb_LIST, .path = s->dir, .bytes = bytes };
 	AUTO_BUF struct buf unused = BUF_INIT;
-	return fetch(s, list, &unused);
+	struct remote_copier c;
+	if (remote_open(s->job, s->node, list, &c) != 0)
+		return s->job->err.code;
+	*out_device = c.first.device;
+	return remote_read(&c, collect, &unused);
 }
 
 int shelf_open_listed(struct volume_job *j, struct shelf *out, char ***out_ids)

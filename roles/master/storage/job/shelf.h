@@ -44,7 +44,7 @@ int shelf_list(const struct shelf *s, char ***out_ids);
 /* Where the store's file system is mounted on its node; NULL if that runs an older release. */
 int shelf_find_mount(const struct shelf *s, char **out_mount);
 /* E_NOSPACE unless the store's disk can take so much more. */
-int shelf_check_room(const struct shelf *s, int64_t bytes);
+int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device);
 /* E_NOTFOUND: it is unfinished. */
 int shelf_read(const struct shelf *s, const char *id, volume_Backup *out);
 /* Reads a file back from its disk. E_CORRUPT. */
