@@ -83,7 +83,8 @@ int builder_setup_cache(struct build_program *b, struct err *e)
 	    remove_matches(BUILDER_TMP "/*", BUILDER_TMP "/buildah-cache", e) != 0)
 		return e->code;
 	if (access(STORAGE, F_OK) != 0)
-		(void)fputs("The project has no cache on this node, so every step runs\n", stderr);
+		(void)fputs("The project has no cache on this server, so every step runs\n",
+			    stderr);
 	if (node_mkdirs(BUILDER_TMP, 0755, e) != 0 || node_mkdirs(BUILDER_CONTEXTS, 0755, e) != 0)
 		return e->code;
 	return node_mkdirs(b->outbox, 0755, e);

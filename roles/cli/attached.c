@@ -446,7 +446,7 @@ static void on_head(struct http_call *call, const struct http_answer *answer)
 	if (a->status != 200)
 		return;
 	if (a->resumable && !resumable) {
-		(void)err_set(&a->err, E_UNSUPPORTED, "The agent now runs an older version, which "
+		(void)err_set(&a->err, E_UNSUPPORTED, "The server now runs an older version, which "
 			      "cannot resume the command. Run the command again");
 		end(a);
 		return;
@@ -466,7 +466,7 @@ static bool explain_end(struct attached *a, const struct err *failure, struct er
 	/* The other 404 comes from a master that does not know the agent yet. */
 	bool ended = a->status == 404 && cstr_starts(text, "Container ");
 	if (a->began && (a->spec->launch || a->spec->attends) && (ended || !a->resumable)) {
-		(void)err_set(why, E_CLOSED, "The connection to the agent was lost, and the command "
+		(void)err_set(why, E_CLOSED, "The connection to the server was lost, and the command "
 			      "has ended; its output may be incomplete. Run the command again");
 		return false;
 	}
@@ -486,7 +486,7 @@ static void on_out_retry(struct loop_timer *t)
 	struct attached *a = container_of(t, struct attached, out_retry);
 	bool lasts = loop_now_us(t->loop) - a->broken_us > HINT_AFTER_US;
 	if (lasts && !a->hinted && isatty(STDERR_FILENO)) {
-		(void)fputs("\r\nThe agent does not answer; trying for a minute …\r\n", stderr);
+		(void)fputs("\r\nThe server does not answer; trying for a minute …\r\n", stderr);
 		a->hinted = true;
 	}
 	a->master = (a->master + 1) % client_masters_for(a->cli, a->path);

@@ -104,6 +104,13 @@ int client_explain(int status, const char *body, struct err *e)
 	return err_set(e, status == 404 ? E_NOTFOUND : status == 403 ? E_DENIED : E_IO, "%s", buf_cstr(&text));
 }
 
+int client_explain_answer(const struct cli *c, const struct answer *a, struct err *e)
+{
+	struct err told = { 0 };
+	int rc = client_explain(a->status, a->body, &told);
+	return err_set(e, rc, "%s", cli_reword(c, told.text));
+}
+
 /* ---- requests ---- */
 
 char *client_path(const char *above, const char *id, const char *rest)
@@ -423,7 +430,7 @@ int client_call(struct cli *c, enum http_method method, const char *path, const 
 			settle_on(c, t.at);
 		return 0;
 	}
-	int rc = client_explain(out->status, out->body, e);
+	int rc = client_explain_answer(c, out, e);
 	answer_fini(out);
 	return rc;
 }

@@ -26,3 +26,5 @@ bool client_follow_to_tls(struct cli *c);
 /* Includes the redirects that ask to repeat a request, such as over HTTPS: it was not carried out. */
 bool client_is_failure(int status);
 int client_unreachable(const struct cli *c, const char *path, const struct err *why, struct err *e);
+/* As client_explain, in the command's own words. */
+int client_explain_answer(const struct cli *c, const struct answer *a, struct err *e);

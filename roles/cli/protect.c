@@ -3,7 +3,11 @@
 
 #include <stdio.h>
 
+#include "roles/cli/names.h"
+#include "roles/mesos/anchor_volume.h"
 #include "roles/terminal/amounts.h"
+
+#define UNPROTECTED_SHOWN 5
 
 const struct flag cli_protect_flags[] = { FLAG_FAILOVER, FLAG_NO_STANDBY, FLAG_PLAN_ONLY, FLAG_YES,
 					  FLAG_END };
@@ -158,10 +162,36 @@ void cli_protect_print(yyjson_val *volumes)
 	(void)print_replicas(volumes, "\n");
 }
 
+static bool lacks_protection(yyjson_val *v)
+{
+	const char *kind = json_str(v, "kind", "NAMED");
+	return (cstr_eq(kind, "NAMED") || cstr_eq(kind, "APP")) && json_at(v, "users.0") &&
+	       cstr_eq(json_str(v, "state", ""), "READY") &&
+	       cstr_eq(json_str(v, "protection", "NONE"), "NONE") &&
+	       !json_str(v, "standby_of", "")[0] && !volume_is_anchor(json_str(v, "name", ""));
+}
+
+static void print_unprotected(yyjson_val *volumes)
+{
+	yyjson_val *v;
+	size_t i, n, count = 0;
+	yyjson_arr_foreach(volumes, i, n, v)
+		if (lacks_protection(v) && count++ < UNPROTECTED_SHOWN)
+			printf("%s%s", count == 1 ? "Unprotected volumes: " : ", ",
+			       json_str(v, "name", ""));
+	if (count > UNPROTECTED_SHOWN)
+		printf(" and %zu more", count - UNPROTECTED_SHOWN);
+	if (count > 0)
+		puts("\n`dcos volume protect VOLUME` keeps a copy on a second server.\n");
+}
+
 void cli_protect_print_all(struct cli *c)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	if (cli_volumes_get(c, NULL, &a, &(struct err){ 0 }) == 0 &&
-	    print_replicas(json_at(answer_json(&a), "volumes"), ""))
+	if (cli_volumes_get(c, NULL, &a, &(struct err){ 0 }) != 0)
+		return;
+	if (print_replicas(json_at(answer_json(&a), "volumes"), ""))
 		puts("");
+	if (!names_are_ids())
+		print_unprotected(json_at(answer_json(&a), "volumes"));
 }

@@ -122,11 +122,22 @@ static int transfer(struct cli *c, const volume_Operation *o, const char *operat
 
 /* ---- operations ---- */
 
-static void print_new_lines(yyjson_val *progress, size_t *printed, FILE *to)
+/* Only `dcos compose protect` and `unprotect` tell a volume from a service with the same path. */
+static const char *worded(const struct cli *c, const volume_Operation *o, const char *text)
+{
+	const bool is_protection = o && (o->type == volume_Operation_Type_PROTECT ||
+					 o->type == volume_Operation_Type_UNPROTECT);
+	return is_protection ? cli_reword(c, text) : text;
+}
+
+/* `o` may be NULL. */
+static void print_new_lines(const struct cli *c, const volume_Operation *o, yyjson_val *progress,
+			    size_t *printed, FILE *to)
 {
 	yyjson_val *lines = json_at(progress, "lines");
 	for (; *printed < yyjson_arr_size(lines); ++*printed)
-		(void)fprintf(to, "%s\n", yyjson_get_str(yyjson_arr_get(lines, *printed)));
+		(void)fprintf(to, "%s\n",
+			      worded(c, o, json_str(yyjson_arr_get(lines, *printed), "", "")));
 	(void)fflush(to);
 }
 
@@ -176,11 +187,11 @@ static int follow(struct cli *c, const volume_Operation *o, int fd, struct answe
 		*a = (struct answer){ 0 };
 		if (client_get(c, path, a, e) != 0)
 			return e->code;
-		print_new_lines(answer_json(a), &printed, to);
+		print_new_lines(c, o, answer_json(a), &printed, to);
 	}
 	const char *error = json_str(answer_json(a), "error",
 				     a->doc ? NULL : "the master's answer is not JSON");
-	return error ? err_set(e, E_IO, "%s", error) : 0;
+	return error ? err_set(e, E_IO, "%s", worded(c, o, error)) : 0;
 }
 
 /* Masters refuse members that they do not know, so those with their default are left out. */
@@ -232,7 +243,7 @@ int cli_volumes_cancel(struct cli *c, const char *id, struct err *e)
 		if (client_get(c, path, &a, e) != 0)
 			return e->code;
 	}
-	print_new_lines(answer_json(&a), &(size_t){ 0 }, stdout);
+	print_new_lines(c, NULL, answer_json(&a), &(size_t){ 0 }, stdout);
 	if (!json_at(answer_json(&a), "error"))
 		return err_set(
 			e, E_CONFLICT,

@@ -212,7 +212,7 @@ test_a_single_node_has_snapshots_for_its_backups() {
 	rm -r "$WORK"/{state,acknowledged}
 	start_cluster --agents 1 --public-agents 0
 	add_ledger
-	refused 'needs a copy on a second node' dcos volume protect --yes --failover /shop/db
+	refused 'needs a copy on a second server' dcos volume protect --yes --failover /shop/db
 	dcos volume protect --yes /shop/db
 	is_on_btrfs /shop/db:data
 	no_row_is_lost

@@ -7,6 +7,7 @@
 
 #include "roles/cli/cli.h"
 #include "roles/cli/commands/node_find.h"
+#include "roles/cli/names.h"
 #include "roles/cli/tasks.h"
 
 #define EXPLAIN "/dcos/v1/explain?id="
@@ -216,11 +217,19 @@ static int explain(struct cli *c, const char *name, struct err *e)
 	return 0;
 }
 
+/* `dcos status` prints "shop/my_db" for /shop/my-db. */
+static char *app_called(struct cli *c, const char *name)
+{
+	AUTO_FREE char *id = names_to_id(name);
+	char *app = app_that_ends_in(c, name);
+	return app || !id ? app : app_that_ends_in(c, id + 1);
+}
+
 /* As without --since, "web" also names the only app whose ID ends in /web. */
 static int explain_events(struct cli *c, struct err *e)
 {
 	char *name = c->argc > 0 ? c->args[0] : NULL;
-	AUTO_FREE char *app = name && name[0] != '/' ? app_that_ends_in(c, name) : NULL;
+	AUTO_FREE char *app = name && name[0] != '/' ? app_called(c, name) : NULL;
 	AUTO_MACHINE struct machine m = { 0 };
 	if (!app || machine_find(c, name, &m, &(struct err){ 0 }) == 0)
 		return cli_events(c, e);
@@ -245,7 +254,7 @@ static int cmd_explain(struct cli *c, struct err *e)
 		*e = of_node;
 		return e->code;
 	}
-	AUTO_FREE char *app = app_that_ends_in(c, c->args[0]);
+	AUTO_FREE char *app = app_called(c, c->args[0]);
 	if (!app)
 		return rc;
 	*e = (struct err){ 0 };

@@ -3,8 +3,10 @@
 
 #include <stdio.h>
 
+#include "roles/cli/names.h"
 #include "roles/cli/protect.h"
 #include "roles/cli/wide.h"
+#include "roles/compose/release/wording.h"
 #include "roles/terminal/remedies.h"
 #include "roles/terminal/term.h"
 
@@ -21,20 +23,23 @@ static void print_problem(yyjson_val *p)
 	AUTO_BUF struct buf remedies = BUF_INIT;
 	bool coloured = term_coloured(STDOUT_FILENO);
 	const char *severity = json_str(p, "severity", "");
+	const char *object = json_str(p, "object", ""), *name = json_str(p, "name", object);
 	AUTO_FREE char *padded = xasprintf("%-10s", severity);
 	term_print(stdout, coloured, colour_of(severity), padded);
-	term_print(stdout, coloured, COLOUR_BOLD, json_str(p, "object", ""));
+	term_print(stdout, coloured, COLOUR_BOLD, name);
 	printf("  %s", json_str(p, "code", ""));
 	printf(" for %s", wide_age_of_iso(&a, json_str(p, "since", "")));
 	puts(json_bool(p, "planned", false) ? " (planned work)" : "");
-	remedies_print(&remedies, 10, json_str(p, "remedy", ""), json_at(p, "remedies"));
+	remedies_print(&remedies, 10, wording_explain(&a, object, name, json_str(p, "remedy", "")),
+		       json_at(p, "remedies"));
 	printf("%10s%s\n%s\n", "", json_str(p, "cause", ""), buf_cstr(&remedies));
 }
 
 static int cmd_status(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	int rc = client_get(c, PROBLEMS_PATH, &a, e);
+	const bool for_scripts = c->flags.json || names_are_ids();
+	int rc = client_get(c, for_scripts ? PROBLEMS_PATH : PROBLEMS_PATH "?words=compose", &a, e);
 	if (rc == E_NOTFOUND)
 		return err_set(
 			e, rc,

@@ -271,7 +271,7 @@ static void find_login(struct project *p, struct dom *logins, const struct dom *
 	const char *login = image_private_login(logins->arena, wanted);
 	if (login && !p->keeps_logins) {
 		compose_warn(&p->compose, service,
-			     "%s is private, and runs only on nodes that have a login of their "
+			     "%s is private, and runs only on servers that have a login of their "
 			     "own; upgrade the masters, so that `up` can send yours along",
 			     name);
 		return;
@@ -279,7 +279,7 @@ static void find_login(struct project *p, struct dom *logins, const struct dom *
 	if (login)
 		(void)fprintf(stderr,
 			      "%s: your login for %s is stored with the project, sealed, so that "
-			      "every node can pull; it serves no other project\n",
+			      "every server can pull; it serves no other project\n",
 			      service->key, name);
 	dom_put_text(logins, service->key, login);
 }

@@ -209,7 +209,7 @@ const struct command compose_commands[] = {
 	{ "compose logs",    SERVICES, logs_flags,    compose_cmd_logs,    "Show the services' output" },
 	{ "compose ls",      "", 0, 0, ls_flags,      compose_cmd_ls,      "List the cluster's projects" },
 	{ "compose port",    "<service> <port>", 2, 2, port_flags, compose_cmd_port, "Print where a container's port is published" },
-	{ "compose protect", SERVICES, protect_flags, compose_cmd_protect, "Keep a second copy of the volumes on another node" },
+	{ "compose protect", SERVICES, protect_flags, compose_cmd_protect, "Keep a second copy of the volumes on another server" },
 	{ "compose ps",      SERVICES, ps_flags,      compose_cmd_ps,      "List the services' instances" },
 	{ "compose pull",    SERVICES, pull_flags,    compose_cmd_pull,    "Look up what the images' tags mean now, for the next `up`" },
 	{ "compose releases", "", 0, 0, releases_flags, compose_cmd_releases, "List the project's releases" },

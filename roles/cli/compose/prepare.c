@@ -189,7 +189,7 @@ static int send_unpulled_images(struct project *p, struct err *e)
 		if (!image && !project_app(p, service->key))
 			compose_warn(
 				&p->compose, dom_find(service, "image"),
-				"no Docker on this machine has %s, so a node that lacks it will "
+				"no Docker on this machine has %s, so a server that lacks it will "
 				"pull it despite 'never'",
 				name);
 		if (image && !dom_find(p->given_images, name) && !is_pulled(p, service, image) &&

@@ -7,18 +7,31 @@
 #include "roles/cli/client_int.h"
 #include "roles/cli/compose/disk.h"
 #include "roles/cli/compose/project_int.h"
+#include "roles/cli/names.h"
 #include "roles/compose/load/env_file.h"
 #include "roles/compose/load/load.h"
 #include "roles/compose/release/survey.h"
 #include "roles/compose/release/wording.h"
 
-static void print_note(const struct dom *note, enum colour colour, const char *heading)
+const char *project_advice(struct project *p, const char *text)
+{
+	struct arena *a = &p->sentence;
+	if (p->prints_ids || !p->to.group)
+		return text;
+	dom_each(p->names, name)
+		text = wording_explain(a, name->key, wording_full_name(a, name->key, name->text),
+				       text);
+	return wording_grant(a, p->to.group, text);
+}
+
+static void print_note(struct project *p, const struct dom *note, enum colour colour,
+		       const char *heading)
 {
 	term_print(stderr, term_coloured(STDERR_FILENO), colour, heading);
 	if (dom_find(note, "file"))
 		(void)fprintf(stderr, " %s:%s:", dom_text(note, "file", ""),
 			      dom_text(note, "line", ""));
-	(void)fprintf(stderr, " %s\n", dom_text(note, "message", ""));
+	(void)fprintf(stderr, " %s\n", project_advice(p, dom_text(note, "message", "")));
 }
 
 int project_report(struct project *p, struct err *e)
@@ -27,10 +40,10 @@ int project_report(struct project *p, struct err *e)
 	p->last_note = p->compose.notes->last;
 	for (const struct dom *note = first; note; note = note->next)
 		if (cstr_eq(dom_text(note, "level", ""), "warning"))
-			print_note(note, COLOUR_YELLOW, "Warning:");
+			print_note(p, note, COLOUR_YELLOW, "Warning:");
 	for (const struct dom *note = first; note; note = note->next)
 		if (cstr_eq(dom_text(note, "level", ""), "error"))
-			print_note(note, COLOUR_RED, "Error:");
+			print_note(p, note, COLOUR_RED, "Error:");
 	return p->compose.failed ? err_set(e, E_INVALID, "%s", "") : 0;
 }
 
@@ -118,15 +131,10 @@ static const char *project_reword(void *arg, const char *text)
 {
 	struct project *p = arg;
 	arena_reset(&p->sentence);
-	return p->prints_ids ? arena_strdup(&p->sentence, text)
-			     : wording_sentence(&p->sentence, p->names, text);
-}
-
-/* Scripts that were written before 0.4.0 match the ids of apps. */
-static bool wants_ids(void)
-{
-	const char *names = getenv("DCOS_COMPOSE_NAMES");
-	return names ? !cstr_eq(names, "services") : !isatty(STDOUT_FILENO);
+	if (p->prints_ids)
+		return arena_strdup(&p->sentence, text);
+	return project_advice(p,
+			      wording_sentence_as(&p->sentence, p->names, p->wording_traits, text));
 }
 
 int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
@@ -144,7 +152,7 @@ int project_open(struct project *p, struct cli *c, enum project_needs needs, int
 	arena_init(&p->facts, ARENA_MAX_DEFAULT);
 	arena_init(&p->sentence, ARENA_MAX_DEFAULT);
 	p->names = dom_new(&p->facts, DOM_MAP);
-	p->prints_ids = wants_ids();
+	p->prints_ids = names_are_ids();
 	c->reword = project_reword;
 	c->reword_arg = p;
 	p->without_build = dom_new(&p->facts, DOM_LIST);
@@ -201,7 +209,7 @@ int project_require_stored(const struct project *p, struct err *e)
 	if (p->is_stored)
 		return 0;
 	if (p->stored.status == 403 || p->stored.status == 422 || p->stored.status == 501)
-		return client_explain(p->stored.status, p->stored.body, e);
+		return client_explain_answer(p->cli, &p->stored, e);
 	return err_set(e, E_UNSUPPORTED,
 		       "the cluster keeps no releases before its masters run 0.4.0; see `dcos-node "
 		       "help upgrades`");
@@ -280,7 +288,7 @@ int project_survey(struct project *p, struct err *e)
 		if (a.status == 200)
 			(void)json_parse_in(&p->facts, str_n(a.body, a.len), &json, NULL);
 		if (!compose_survey_take(&survey, json))
-			return client_explain(a.status, a.body, e);
+			return client_explain_answer(p->cli, &a, e);
 	}
 	wording_learn(p->names, p->to.group, p->name, p->to.apps);
 	return 0;

@@ -28,6 +28,7 @@ struct project {
 	struct dom *given_images;    /* that prepare.c has chosen, as in `to`; or NULL */
 	struct dom *names;           /* app id -> service, of all that the command has seen */
 	bool prints_ids;             /* "/shop/web" and Marathon's fields, for scripts */
+	unsigned wording_traits;     /* of the sentences that the cluster sends */
 	struct arena sentence;       /* the last of cli_reword */
 	const struct dom *last_note; /* that has been printed */
 };
@@ -81,6 +82,8 @@ void project_print_purged_tokens(struct project *p);
 /* release.c */
 /* The beginning of a command for this project, from any directory. */
 const char *project_command(struct project *p);
+/* Shortens the commands that a sentence advises. The result lasts until the next cli_reword. */
+const char *project_advice(struct project *p, const char *text);
 /* A request of dist/docs/compose-api.md that names the project. */
 struct dom *project_order(struct project *p);
 /* Adds the flags that all releases have, makes the release, and waits for its outcome. */

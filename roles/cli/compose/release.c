@@ -35,7 +35,8 @@ static bool touches(yyjson_val *plan, const char *id, const char *field)
 	const struct compose_target changes = { .apps = json_at(plan, "changes") };
 	yyjson_val *change = compose_find_app(&changes, id), *row;
 	size_t i, n;
-	yyjson_arr_foreach(json_at(change, "fields"), i, n, row)
+	yyjson_arr_foreach(json_at(change, json_at(change, "appFields") ? "appFields" : "fields"),
+			   i, n, row)
 		if (cstr_starts(json_str(row, "field", ""), field))
 			return true;
 	return cstr_eq(json_str(change, "change", ""), "create");
@@ -187,7 +188,7 @@ static const char *sentence_of(struct project *p, yyjson_val *parent, const char
 {
 	const char *text = json_str(parent, key, "");
 	return p->prints_ids ? json_str(parent, arena_printf(&p->facts, "%sWithIds", key), text)
-			     : text;
+			     : arena_strdup(&p->facts, project_advice(p, text));
 }
 
 /* `release` has state, reason and failedTasks, and a number if it is stored. */
@@ -324,7 +325,7 @@ static int release_on_master(struct release_watch *w, struct err *e)
 	yyjson_val *answer = answer_json(&a), *release = json_at(answer, "release");
 	long long restores = (long long)json_int(answer, "restores", 0);
 	if (!json_at(answer, "plan"))
-		return client_explain(a.status, a.body, e);
+		return client_explain_answer(p->cli, &a, e);
 	if (a.status == 201) {
 		note_way_back(p, json_int(release, "number", 0));
 		w->variables = dom_find(w->order, "variables");

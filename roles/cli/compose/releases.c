@@ -51,13 +51,23 @@ static const char *note_on_images(struct arena *a, yyjson_val *releases, size_t 
 	return "";
 }
 
-static void add_release(struct table *t, struct arena *a, yyjson_val *releases, size_t at)
+static const char *reason_of(struct project *p, yyjson_val *release)
 {
+	yyjson_val *name, *service;
+	size_t i, n;
+	yyjson_obj_foreach(json_at(release, "services"), i, n, name, service)
+		dom_put_text(p->names, json_str(service, "app", ""), yyjson_get_str(name));
+	return project_advice(p, json_str(release, "reason", json_str(release, "progress", "")));
+}
+
+static void add_release(struct table *t, struct project *p, yyjson_val *releases, size_t at)
+{
+	struct arena *a = &p->facts;
 	yyjson_val *release = yyjson_arr_get(releases, at);
 	const char *state = json_str(release, "state", "");
 	const char *note = cstr_eq(state, "succeeded")
 				   ? json_str(release, "message", note_on_images(a, releases, at))
-				   : json_str(release, "reason", json_str(release, "progress", ""));
+				   : reason_of(p, release);
 	int64_t created_us = time_unix_us();
 	(void)time_parse_iso(str_of(json_str(release, "created", "")), &created_us);
 	table_add(t, (const char *[]){
@@ -89,7 +99,7 @@ int compose_cmd_releases(struct cli *c, struct err *e)
 			       p.to.group);
 	struct table *t = table_new("<RELEASE|<BY COMMAND|<STATE|<CREATED|<AUTHOR|<COMMIT|~NOTE");
 	for (size_t i = yyjson_arr_size(releases); i-- > 0;)
-		add_release(t, &p.facts, releases, i);
+		add_release(t, &p, releases, i);
 	table_print(t);
 	table_free(t);
 	(void)fflush(stdout);

@@ -305,7 +305,7 @@ static void print_instances(const struct project *p, const struct dom *rows)
 		dom_put_text(row, "Image", arena_str(row->arena, str_cut(&image, '@')));
 	}
 	if (!p->prints_ids)
-		rows_print_table(rows, "<SERVICE|~IMAGE|<NODE|~STATUS|~PORTS",
+		rows_print_table(rows, "<SERVICE|~IMAGE|<SERVER|~STATUS|~PORTS",
 				 "Service|Image|Node|Status|Ports");
 	else
 		rows_print_table(rows, "<SERVICE|<APP|~IMAGE|<NODE|~STATUS|~PORTS",

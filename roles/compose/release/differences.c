@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What was changed after the standing release: through Marathon's API, or by an older client. */
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/release/wording.h"
 
 #define FIELDS_SAID 5
 #define WHOLE_APP   "" /* as a field: the app is new, or could not be compared */
@@ -104,13 +105,15 @@ static void warn_of(struct release_plan *p, const struct dom *fields)
 	dom_each(fields, field)
 		if (is_overwritten(p, fields->key, field->text) && count++ < FIELDS_SAID)
 			buf_printf(&lost, "%s%.80s", lost.len > 0 ? ", " : "",
-				   field->text[0] ? field->text : "its definition");
+				   field->text[0] ? wording_key(&p->compose.arena, field->text)
+						  : "its definition");
 	p->adopts |= count > 0 && plan_was_edited(p, fields->key);
 	if (count > 0)
 		compose_warn(&p->compose, NULL,
 			     "%s was changed by hand or by an older client after release %lld, and "
 			     "this release replaces that: %s%s",
-			     fields->key, (long long)json_int(p->in->standing.head, "number", 0),
+			     dom_text(dom_find(p->names, fields->key), "", fields->key),
+			     (long long)json_int(p->in->standing.head, "number", 0),
 			     buf_cstr(&lost), count > FIELDS_SAID ? ", and more" : "");
 }
 

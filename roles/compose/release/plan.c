@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/dom_json.h"
+#include "roles/compose/release/changed_keys.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/wording.h"
 #include "roles/mesos/anchor_volume.h"
@@ -255,26 +256,6 @@ static bool stops_first(const struct release_plan *p, const struct dom *app)
 	       dom_number(app, "upgradeStrategy.minimumHealthCapacity", 1) == 0;
 }
 
-/* The first variables of an app come as one row, and the last ones go as one. */
-static void split_variables(struct dom *change, const struct dom *row)
-{
-	struct dom *fields = dom_find(change, "fields");
-	const struct dom *before = dom_find(row, "before"), *after = dom_find(row, "after");
-	const struct dom *all = before ? before : after;
-	const char *field = dom_text(row, "field", "");
-	if ((before && after) || row->key || !dom_is(all, DOM_MAP) ||
-	    (!cstr_eq(field, "env") && !cstr_eq(field, "secrets")))
-		return;
-	if (!dom_find(change, "appFields"))
-		dom_put(change, "appFields", dom_copy(fields));
-	dom_each(all, one) {
-		struct dom *own = dom_open(fields, NULL, DOM_MAP);
-		dom_put_text(own, "field", arena_printf(own->arena, "%s.%s", field, one->key));
-		dom_put(own, all->key, one);
-	}
-	dom_remove(fields, row);
-}
-
 /* Marathon's rows, with the service of each app and the Compose key of each field. */
 static void write_changes(const struct release_plan *p, struct jw *w)
 {
@@ -282,14 +263,10 @@ static void write_changes(const struct release_plan *p, struct jw *w)
 	struct dom *changes =
 		yyjson_is_arr(p->changes) ? dom_json_read(&a, p->changes) : dom_new(&a, DOM_LIST);
 	dom_each(changes, change) {
-		dom_put_text(change, "service",
-			     dom_text(dom_find(p->names, dom_text(change, "id", NULL)), "", NULL));
-		dom_each(dom_find(change, "fields"), row)
-			split_variables(change, row);
-		dom_each(dom_find(change, "fields"), row)
-			if (dom_text(row, "field", NULL))
-				dom_put_text(row, "key",
-					     wording_key(&a, dom_text(row, "field", "")));
+		const char *id = dom_text(change, "id", "");
+		dom_put_text(change, "service", dom_text(dom_find(p->names, id), "", NULL));
+		changed_keys_name(change, p->names, compose_find_app(&p->to, id),
+				  plan_definition(p, id));
 	}
 	write_dom(w, "changes", changes);
 }

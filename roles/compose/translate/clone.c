@@ -128,7 +128,7 @@ void compose_clone_separate(struct compose_service *s)
 	dom_each(dom_find(s->app, "networks"), network) {
 		const char *name = dom_text(network, "name", "");
 		if (cstr_eq(dom_text(network, "mode", ""), "host"))
-			refuse_sharing(s, "the ports of its node", "remove 'network_mode: host'");
+			refuse_sharing(s, "the ports of its server", "remove 'network_mode: host'");
 		else if (name[0] != '/')
 			refuse_sharing(s, "a network", "remove 'network_mode'");
 		else if (!volume_is_within(name, s->to->group))

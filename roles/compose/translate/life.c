@@ -4,10 +4,10 @@
 
 #include "net/base/time.h"
 #include "roles/compose/translate/service_int.h"
+#include "roles/compose/translate/translate.h"
 
 /* Docker's defaults. */
 #define CHECK_SECONDS 30
-#define CHECK_RETRIES 3
 #define STOP_SECONDS  10
 
 #define RETRIES_MAX         1000 /* of an app's check */
@@ -126,7 +126,7 @@ static double add_check(struct compose_service *s)
 		dom_put_text(command, "image", dom_first(given) ? "command" : "all");
 
 	double interval = seconds(given, "interval", CHECK_SECONDS);
-	double tries = fmax(dom_number(given, "retries", CHECK_RETRIES), 1) + 1;
+	double tries = fmax(dom_number(given, "retries", COMPOSE_CHECK_RETRIES), 1) + 1;
 	double ready = dom_first(given) ? seconds(given, "start_period", 0) + tries * interval
 					: IMAGE_READY_SECONDS;
 	if (dom_number(given, "retries", 0) > 0)
@@ -199,12 +199,12 @@ static void constrain(struct compose_service *s, const struct dom *at, struct st
 	} else if (str_eq_c(field, "node.hostname")) {
 		field = STR("hostname");
 	} else if (str_eq_c(field, "node.role") || str_starts(field, STR("node.platform."))) {
-		compose_warn(s->compose, at, "'%.80s' has no effect; all nodes are alike in that",
+		compose_warn(s->compose, at, "'%.80s' has no effect; all servers are alike in that",
 			     at->text);
 		return;
 	} else {
 		compose_fail(s->compose, at,
-			     "'%.80s' cannot choose nodes; compare node.hostname or "
+			     "'%.80s' cannot choose servers; compare node.hostname or "
 			     "node.labels.ATTRIBUTE by == or !=",
 			     at->text);
 	}

@@ -144,7 +144,8 @@ static void add_anchor(struct compose_service *s, const struct dom *mount, const
 	if (s->to->several_nodes && !compose_has_volume(s->to, name))
 		compose_fail(
 			c, mount,
-			"%s mounts %s, which differs from node to node; name the node with this "
+			"%s mounts %s, which differs from server to server; name the server with "
+			"this "
 			"project's "
 			"paths once, by `dcos volume create %s --node NODE`, or use a named volume",
 			s->name, path, name);
@@ -212,13 +213,13 @@ static void add_host_path(struct compose_service *s, const struct dom *mount, co
 	if (!is_of_system(path) && !chooses_nodes(s->in))
 		add_anchor(s, mount, path);
 	if (dom_true(mount, "read_only") || is_of_system(path)) {
-		compose_inform(s->compose, mount, "%s: %s is %s of the node that runs it", s->name,
-			       target_of(s, mount), path);
+		compose_inform(s->compose, mount, "%s: %s is %s of the server that runs it",
+			       s->name, target_of(s, mount), path);
 		return;
 	}
 	s->exclusive = true;
 	compose_warn(s->compose, mount,
-		     "%s writes to %s of its node, which is neither moved nor backed up; a named "
+		     "%s writes to %s of its server, which is neither moved nor backed up; a named "
 		     "volume is",
 		     s->name, path);
 }

@@ -173,10 +173,11 @@ static void publish(struct compose_service *s, const struct dom *port)
 			!(cluster_port_places((uint16_t)published, is_udp) & ~(unsigned)AT_EDGE) ||
 			cluster_port_is_shareable((uint16_t)published, is_udp);
 		if (anywhere && is_free && port == dom_first(dom_find(s->in, "ports")))
-			compose_inform(s->compose, port,
-				       "%s: unlike Docker's, its ports obey the nodes' firewalls: "
-				       "ufw allow %s/%s",
-				       s->name, where, dom_text(port, "protocol", "tcp"));
+			compose_inform(
+				s->compose, port,
+				"%s: unlike Docker's, its ports obey the servers' firewalls: "
+				"ufw allow %s/%s",
+				s->name, where, dom_text(port, "protocol", "tcp"));
 		if (!dom_lists(dom_find(row, "publish"), where))
 			dom_put_text(dom_open(row, "publish", DOM_LIST), NULL, where);
 		if (cstr_eq(dom_text(port, "mode", ""), "host"))

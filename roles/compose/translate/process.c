@@ -4,6 +4,7 @@
 
 #include "roles/compose/load/model.h"
 #include "roles/compose/translate/service_int.h"
+#include "roles/compose/translate/translate.h"
 #include "roles/mesos/volume_names.h"
 
 /* Docker reserves nothing. These are small enough for dozens of services on a small server. */
@@ -33,6 +34,20 @@ static const struct {
 	{ "working_dir",    "workdir" },           { "deploy.resources.limits.pids", "pids-limit" },
 };
 /* clang-format on */
+
+const char *compose_key_of_parameter(const char *parameter)
+{
+	static const char *const lists[][2] = { { "devices", "device" },
+						{ "ulimits", "ulimit" },
+						{ "volumes", "volume" } };
+	for (size_t i = 0; i < ARRAY_LEN(parameters); i++)
+		if (cstr_eq(parameters[i].parameter, parameter))
+			return parameters[i].path;
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+		if (cstr_eq(lists[i][1], parameter))
+			return lists[i][0];
+	return parameter;
+}
 
 static void add_options(struct compose_service *s)
 {
@@ -199,10 +214,11 @@ static void add_gpus(struct compose_service *s, const struct dom *requests)
 		double count = dom_number(request, "count", -1);
 		if (count < 0) {
 			count = ids ? ids->count : 1;
-			compose_warn(s->compose, request,
-				     "%s gets %g of a node's GPUs, which the cluster chooses; set "
-				     "'count:' for more",
-				     s->name, count);
+			compose_warn(
+				s->compose, request,
+				"%s gets %g of a server's GPUs, which the cluster chooses; set "
+				"'count:' for more",
+				s->name, count);
 		}
 		dom_put_number(s->app, "gpus", dom_number(s->app, "gpus", 0) + count);
 	}

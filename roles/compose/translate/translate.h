@@ -7,5 +7,9 @@
 
 #include "roles/compose/translate/target.h"
 
+#define COMPOSE_CHECK_RETRIES 3 /* Docker's default */
+
 /* Returns the body for PUT /v2/groups?partialUpdate=true, or NULL after error notes. */
 struct dom *compose_translate(struct compose *c, const struct compose_target *to);
+/* The key of a service that gives this parameter of Docker: "cap-add" is from "cap_add". */
+const char *compose_key_of_parameter(const char *parameter);

@@ -86,7 +86,7 @@ static void download_on_done(struct http_call *call, const struct http_answer *a
 		return;
 	}
 	copy_on_gone(c->req);
-	http_reply_message(c->req, 502, "the builder's node did not hand over a layer: %s",
+	http_reply_message(c->req, 502, "the builder's server did not hand over a layer: %s",
 			   e->code != 0 ? e->text : http_status_text(a->status));
 }
 

@@ -178,11 +178,11 @@ static const struct {
 } failures[] = {
 	{ REASON(CONTAINER_LIMITATION_MEMORY), "the build ran out of memory", BUILD_MORE_MEMORY },
 	{ REASON(CONTAINER_LIMITATION_DISK), "the build ran out of disk",
-	  "free some on its node, or use " SETTINGS "disk=SIZE`" },
+	  "free some on its server, or use " SETTINGS "disk=SIZE`" },
 	{ REASON(MAX_COMPLETION_TIME_REACHED), "the build ran out of time",
 	  "give it more with " SETTINGS "time=DURATION`" },
 	{ REASON(CONTAINER_LAUNCH_FAILED), "the builder did not start",
-	  "if the nodes cannot pull its image, name a copy with " SETTINGS "image=NAME`" },
+	  "if the servers cannot pull its image, name a copy with " SETTINGS "image=NAME`" },
 };
 
 static void fail_with_task(struct builds *bs, struct cluster_build *b, const mesos_v1_TaskStatus *s)
@@ -250,11 +250,12 @@ static void explain_wait(const struct builds *bs, struct cluster_build *b)
 		(void)snprintf(b->progress, sizeof(b->progress), "waiting for build %lld",
 			       (long long)build_number(ahead));
 	else
-		(void)snprintf(b->progress, sizeof(b->progress), "%s",
-			       is_busy(bs, NULL)
-				       ? "waiting for the build of another project"
-				       : "waiting for a node that has 32 MB unreserved, runs 0.4.0 "
-					 "or later, and is among the builds' setting `nodes`");
+		(void)snprintf(
+			b->progress, sizeof(b->progress), "%s",
+			is_busy(bs, NULL)
+				? "waiting for the build of another project"
+				: "waiting for a server that has 32 MB unreserved, runs 0.4.0 "
+				  "or later, and is among the builds' setting `nodes`");
 }
 
 static void step_build(struct builds *bs, struct cluster_build *b, int64_t now_us)
@@ -266,7 +267,7 @@ static void step_build(struct builds *bs, struct cluster_build *b, int64_t now_u
 		build_end(bs, b, BUILD_CANCELLED, "its client has gone away");
 	if (build_is(b, BUILD_QUEUED) && build_age_us(bs, b, "created") > QUEUED_US)
 		build_end(bs, b, BUILD_FAILED,
-			  "no node took the build for six hours; see `dcos status`");
+			  "no server took the build for six hours; see `dcos status`");
 	if (build_text(b, "ended") && build_text(b, "task") &&
 	    now_us - b->killed_us > KILL_AGAIN_US) {
 		b->killed_us = now_us;

@@ -3,6 +3,7 @@
 
 #include <libgen.h>
 
+#include "roles/compose/translate/target.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/waiting.h"
 #include "roles/master/marathon/warnings.h"
@@ -114,6 +115,19 @@ static const char *explanation(struct arena *a, const struct app *app)
 static bool is_stopped_site(const struct spec *s)
 {
 	return s->instances == 0 && s->edge_labels && strstr(s->json, "_VHOST\":");
+}
+
+const char *marathon_service_of(struct master *m, struct arena *a, const char *id)
+{
+	const struct app *app = app_find(m->marathon, id);
+	AUTO_JSON yyjson_doc *doc = NULL;
+	if (!app || !app->spec ||
+	    json_parse(app->spec->json, strlen(app->spec->json), &doc, NULL) != 0)
+		return NULL;
+	yyjson_val *labels = json_at(yyjson_doc_get_root(doc), "labels");
+	const char *service = json_str(labels, GROUP_LABEL_SERVICE, "");
+	const char *word = remedy_word(a, service);
+	return cstr_eq(word, service) && !json_at(labels, COMPOSE_RUN_LABEL) ? word : NULL;
 }
 
 /* A change through Marathon would differ from the project's files, so these remedies name Compose. */

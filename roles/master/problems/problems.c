@@ -171,6 +171,8 @@ void problems_write_one(struct jw *w, const struct problem_list *l, const struct
 	jw_str(w, "severity", severity_name(p->rule->severity));
 	jw_str(w, "kind", problem_kind_name(p->rule->kind));
 	jw_str(w, "object", p->object);
+	if (p->name)
+		jw_str(w, "name", p->name);
 	jw_time(w, "since", p->since_us);
 	jw_str(w, "cause", p->cause);
 	jw_str(w, "remedy", p->remedy);

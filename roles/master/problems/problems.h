@@ -15,6 +15,7 @@ struct problem {
 	const struct problem_rule *rule;
 	const char *key; /* kind, topic and object: the same while the problem lasts */
 	const char *object, *cause, *remedy;
+	const char *name;        /* "shop/db", only in the copies of compose_words.c */
 	struct remedy *remedies; /* what `remedy` says, as data; NULL if no command ends it */
 	const char *node;        /* the machine whose absence is the cause, or NULL */
 	bool lacks_room;         /* any drained node may be the cause */

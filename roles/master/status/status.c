@@ -12,6 +12,7 @@
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/metronome/problems.h"
 #include "roles/master/quorum/at_leader.h"
+#include "roles/master/status/compose_words.h"
 #include "roles/master/status/finders.h"
 #include "roles/master/status/node_names.h"
 #include "roles/master/status/reported.h"
@@ -123,13 +124,20 @@ static void get_problems(struct http_req *r)
 	if (is_stale(s))
 		look(s);
 
+	const bool for_compose = str_eq_c(http_query(r, "words"), "compose");
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	jw_obj(&w, NULL);
 	jw_arr(&w, "problems");
-	for (size_t i = 0; i < s->problems.count; i++)
-		if (may_see(s->master, r, s->problems.listed[i]))
-			problems_write_one(&w, &s->problems, s->problems.listed[i]);
+	for (size_t i = 0; i < s->problems.count; i++) {
+		const struct problem *p = s->problems.listed[i];
+		if (!may_see(s->master, r, p))
+			continue;
+		if (for_compose)
+			compose_words_write(s->master, &w, &s->problems, p);
+		else
+			problems_write_one(&w, &s->problems, p);
+	}
 	jw_end(&w);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
@@ -166,7 +174,7 @@ static void get_deployments(struct http_req *r)
 /* clang-format off */
 const struct route status_routes[] = {
 	/* method  path                 handler       permission                             body  help */
-	{ GET,     "/dcos/v1/problems", get_problems, "login",                               0,    "What is wrong now, as far as the user may see it" },
+	{ GET,     "/dcos/v1/problems", get_problems, "login",                               0,    "What is wrong now, as far as the user may see it. ?words=compose" },
 	{ GET,     "/dcos/v1/node",     get_node,     "dcos:adminrouter:ops:mesos",          0,    "The address of the node with this ?name= or public address" },
 	{ GET,     "/dcos/v1/metrics",  get_metrics,  "dcos:adminrouter:ops:system-metrics", 0,    "Prometheus series for each problem, app and job" },
 	{ GET,     "/dcos/v1/deployments", get_deployments, "login",                         0,    "The last deployments that have ended, newest first" },

@@ -78,7 +78,7 @@ test_a_second_build_sends_and_runs_only_what_changed() {
 	[ "$(inside -p shop web cat /app/page /runs | xargs)" = 'two run run' ]
 	inside -p shop web test ! -e /app/old
 	dcos compose -p shop builds | grep -E '^2 +web +succeeded .* 2 '
-	dcos compose -p shop builds log 1 | grep 'no cache on this node'
+	dcos compose -p shop builds log 1 | grep 'no cache on this server'
 	up -p shop --build
 	said '^Nothing to change'
 }

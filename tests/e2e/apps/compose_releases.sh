@@ -90,7 +90,7 @@ test_a_change_by_hand_is_shown_and_can_be_returned_to() {
 	refused 'web was changed after release 5' by_name env set COLOUR=black
 	refused 'name the release' by_name rollback
 	by_name rollback 5
-	said 'web was changed by hand .* replaces that: mem'
+	said 'web was changed by hand .* replaces that: mem_reservation'
 	by_name rollback 7
 	dcos marathon app show /shop/web | jq -e '.mem == 48'
 	by_name down -v

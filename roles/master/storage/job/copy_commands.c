@@ -33,7 +33,7 @@ static int check_readable(struct volume_job *j, const struct volume_list *group)
 	return copy_is_readable(group)
 		       ? 0
 		       : err_set(&j->err, E_CONFLICT,
-				 "the files of %s cannot be read on one node; see `dcos status`",
+				 "the files of %s cannot be read on one server; see `dcos status`",
 				 names_of(j->arena, group));
 }
 
@@ -191,7 +191,7 @@ static int make_plan(struct volume_job *j, struct copy_plan *p)
 		rc = check_nodes(j, p);
 	}
 	if (rc == 0 && !p->node.agent_id && (r->failover || !copy_has_snapshots(r)))
-		return err_set(&j->err, E_NOTFOUND, "%s needs a copy on a second node; %s",
+		return err_set(&j->err, E_NOTFOUND, "%s needs a copy on a second server; %s",
 			       r->failover ? "--failover" : "without btrfs, the protection",
 			       r->no_standby ? "leave --no-standby out" : "add a server");
 	r->copy_agent = p->node.agent_id;
@@ -255,13 +255,13 @@ static void say_plan(struct volume_job *j, const struct copy_plan *p)
 			   (int)(COPY_SNAPSHOTS_US / SEC));
 	else
 		leader_say(j, "  method   changed files, each minute at best (%s)",
-			   p->no_btrfs ? p->no_btrfs : "a node lacked btrfs");
+			   p->no_btrfs ? p->no_btrfs : "a server lacked btrfs");
 	if (p->node.agent_id)
 		leader_say(j, "  copy     on %s", p->node.name);
 	else
 		leader_say(j, "  copy     %s",
 			   w->record->no_standby ? "none: you gave --no-standby"
-						 : "none until the cluster has a second node");
+						 : "none until the cluster has a second server");
 	say_costs(j, p);
 	say_losses(j, p);
 }
@@ -311,7 +311,7 @@ int copy_unprotect(struct volume_job *j, struct volume_watch *w)
 		leader_say(
 			j, "%s is no longer protected%s", v->name,
 			now.primary && now.primary->subvolume
-				? ". Its node has no room to take it off btrfs, so it stays there"
+				? ". Its server has no room to take it off btrfs, so it stays there"
 				: "");
 	}
 	return served ? leader_await_serving(j, &w->group, JOB_SERVING_US) : 0;
@@ -390,7 +390,7 @@ static int take_copy(struct volume_job *j, struct volume_watch *w, const struct 
 	if (!w->is.standby->connected || lacking) {
 		const char *name = (lacking ? lacking : w->primary)->name;
 		return err_set(&j->err, E_NOTFOUND,
-			       "no node that answers has a copy of %s; see `dcos status`, or run "
+			       "no server that answers has a copy of %s; see `dcos status`, or run "
 			       "`dcos backup restore %s --backup ID`",
 			       name, name);
 	}

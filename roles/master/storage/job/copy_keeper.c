@@ -191,8 +191,9 @@ static const char *trouble_of(struct copy_keeper *k, const struct volume_watch *
 	if (f->ending)
 		return k->restarts.pause_us != 0 ? k->restart_failure.text : NULL;
 	if (!f->volumes.ready)
-		return copy_obstacle(a, &w->group) ? copy_obstacle(a, &w->group)
-						   : "the volumes are missing, or not on one node";
+		return copy_obstacle(a, &w->group)
+			       ? copy_obstacle(a, &w->group)
+			       : "the volumes are missing, or not on one server";
 	if (f->copy.placed && !f->copy.connected)
 		return arena_printf(a, "%s does not answer", w->is.standby->node);
 	if (k->restarts.pause_us != 0)

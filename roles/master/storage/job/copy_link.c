@@ -58,7 +58,7 @@ const char *copy_obstacle(struct arena *a, const struct volume_list *group)
 					    "export` and `import`",
 					    v->name,
 					    v->own_disk ? "is on a disk of its own"
-							: "is a Docker volume of one node");
+							: "is a Docker volume of one server");
 	}
 	return NULL;
 }

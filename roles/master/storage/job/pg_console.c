@@ -141,7 +141,7 @@ int pg_console_poll(struct volume_job *j, struct pg_console *c, const volume_Vol
 	if (c->arena && !cstr_eq(c->task, task))
 		pg_console_close(c);
 	task = arena_strdup(j->arena, task); /* it may be the console's own */
-	int rc = task ? 0 : err_set(&j->err, E_NOTFOUND, "no task runs on %s", v->name);
+	int rc = task ? 0 : err_set(&j->err, E_NOTFOUND, "no container runs on %s", v->name);
 	if (rc == 0 && !c->arena)
 		rc = open_console(j, c, v, task);
 	if (rc == 0)

@@ -267,7 +267,7 @@ static int take_step(struct standby_keeper *k, enum failover_step step)
 		return pg_resume_take_over(j, w);
 	case FAILOVER_SWITCH:
 		leader_say(j, "%s switches over, as its %s", w->record->name,
-			   w->is.primary->leaving ? "node is drained" : "image is updated");
+			   w->is.primary->leaving ? "server is drained" : "image is updated");
 		return pg_switch_over(j, w, &k->primary, &k->standby);
 	case FAILOVER_SYNC:
 	case FAILOVER_UNSYNC:
@@ -363,15 +363,15 @@ static const char *why_undecided(const struct standby_keeper *k)
 	if (r->promoted)
 		return "the standby was lost in the midst of its takeover";
 	if (!f->primary.lost && f->standby.end.timeline == 0)
-		return "its node was away, and its files cannot be compared with the standby's";
+		return "its server was away, and its files cannot be compared with the standby's";
 	if (!f->primary.lost)
 		return "its files are older than the standby's, so its disk has gone back in time";
 	if (!r->in_sync)
-		return "it cannot run on its node, and the standby may lack its last commits";
+		return "it cannot run on its server, and the standby may lack its last commits";
 	return f->standby.answers
-		       ? "it cannot run on its node, and the standby has restarted since "
+		       ? "it cannot run on its server, and the standby has restarted since "
 			 "the two were last compared"
-		       : "it cannot run on its node, and the standby does not run";
+		       : "it cannot run on its server, and the standby does not run";
 }
 
 static void report_without_standby(struct standby_keeper *k)
@@ -391,7 +391,7 @@ static void report_without_stream(struct standby_keeper *k)
 {
 	const struct volume_watch *w = &k->w;
 	struct arena *a = k->job->arena;
-	const char *why = "the standby's node does not answer";
+	const char *why = "the standby's server does not answer";
 	/* A large standby replays for minutes before it answers. One that crashes ends at once. */
 	const bool replays = k->standby.failure.code == E_BUSY &&
 			     k->standby.failing_since_us != 0 &&
@@ -432,16 +432,17 @@ static void report_standby(struct standby_keeper *k, enum failover_step step)
 	else if (w->is.update != protect_Watch_Update_NO_UPDATE)
 		report(k, protect_Replica_State_STARTING, "the standby gets the new image first");
 	else if (f->standby_stays && !f->streams)
-		report(k, protect_Replica_State_TROUBLED, "its node is drained");
+		report(k, protect_Replica_State_TROUBLED, "its server is drained");
 	else if (f->standby.leaving && (!f->streams || !f->standby.answers))
 		report(k, protect_Replica_State_TROUBLED,
-		       "its node is drained; after five minutes another node gets a new standby");
+		       "its server is drained; after five minutes another server gets a new "
+		       "standby");
 	else if (!f->streams || !f->standby.answers)
 		report_without_stream(k);
 	else if (w->record->in_sync && w->record->standby_run == f->standby.run)
 		report(k, protect_Replica_State_IN_SYNC, NULL);
 	else if (f->wants_sync && f->standby.leaving)
-		report(k, protect_Replica_State_STARTING, "its node is being drained");
+		report(k, protect_Replica_State_STARTING, "its server is being drained");
 	else if (f->wants_sync)
 		report(k, protect_Replica_State_STARTING, "the standby is catching up");
 	else

@@ -86,7 +86,7 @@ static int inspect(struct volume_job *j, struct protect_plan *p)
 	if (v->kind == volume_Volume_Kind_DOCKER)
 		return err_set(
 			&j->err, E_UNSUPPORTED,
-			"%s is a Docker volume of one node; copy it to a named volume with `dcos "
+			"%s is a Docker volume of one server; copy it to a named volume with `dcos "
 			"volume export` and `import`",
 			v->name);
 	if (!p->w.is.app || !p->w.is.primary->task)
@@ -175,14 +175,15 @@ static int place_standby(struct volume_job *j, struct protect_plan *p)
 		p->node = job_node_of(p->w.standby);
 	else if (!p->no_standby && p->w.is.agents > 1 &&
 		 leader_choose(j, &primary, NULL, false, &p->node) != 0)
-		return err_wrap(&j->err, "no node can take a standby (--no-standby does without)");
+		return err_wrap(&j->err,
+				"no server can take a standby (--no-standby does without)");
 	if (p->node.agent_id || p->schedule.store)
 		return 0;
 	return err_set(
 		&j->err, E_NOTFOUND,
 		"%s can have no standby (%s), and no backups are scheduled; run `dcos backup "
 		"schedule --store NODE:DIRECTORY --passphrase-file FILE` first",
-		p->w.primary->name, p->no_standby ? p->no_standby : "there is no other node");
+		p->w.primary->name, p->no_standby ? p->no_standby : "there is no other server");
 }
 
 static const char *loss_with_node(struct volume_job *j, const struct protect_plan *p)
@@ -199,7 +200,7 @@ static const char *loss_with_node(struct volume_job *j, const struct protect_pla
 	if (store_survives || p->schedule.restic)
 		return arena_printf(j->arena, "the last %s; it is down until `dcos backup restore`",
 				    store_survives ? "second" : "minute");
-	return "everything, as the store is on the same node";
+	return "everything, as the store is on the same server";
 }
 
 static const char *way_of_log(struct arena *a, const struct protect_plan *p)
@@ -229,7 +230,7 @@ static void say_plan(struct volume_job *j, const struct protect_plan *p)
 	if (!p->node.agent_id)
 		say_row(j, "standby",
 			p->no_standby ? arena_printf(a, "none: %s", p->no_standby)
-				      : "none until the cluster has a second node");
+				      : "none until the cluster has a second server");
 	else
 		say_row(j, "standby",
 			async ? arena_printf(a, "asynchronous on %s, as %s", p->node.name, async)
@@ -251,8 +252,8 @@ static void say_plan(struct volume_job *j, const struct protect_plan *p)
 	say_row(j, "loses", arena_printf(a, "with %s: %s", v->node, loss_with_node(j, p)));
 	say_row(j, "",
 		p->schedule.restic
-			? "with all nodes: the last minute"
-			: "with all nodes: everything; see `dcos backup schedule --restic`");
+			? "with all servers: the last minute"
+			: "with all servers: everything; see `dcos backup schedule --restic`");
 }
 
 /* ---- protecting ---- */

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether commands print the names of Compose services, or the ids of their apps. */
+#pragma once
+
+#include "roles/cli/cli.h"
+
+/* True in a pipe, as scripts that were written before 0.4.0 match the ids. */
+bool names_are_ids(void);
+/* "shop/my_db" gives "/shop/my-db". The caller frees it; NULL if `name` has no such form. */
+char *names_to_id(const char *name);

@@ -1,0 +1,126 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# On a terminal, `dcos compose` and `dcos status` speak of services, containers and servers.
+# shellcheck disable=SC2016
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+exec </dev/null
+
+e2e_cluster=1
+start_cluster --agents 2 --public-agents 0 >/dev/null
+push_box >/dev/null 2>&1
+
+typed() { TERM=dumb script -qec "stty cols 400; dcos $*" /dev/null | tr -d '\r' | tee "$WORK/said" | tee -a screen; }
+shows() { grep -F -- "$1" "$WORK/said" >/dev/null; }
+status_shows() { typed status || true; shows "$1"; }
+override() { echo "services: {$1}" >compose.override.yaml; }
+
+# Commands, the codes of problems, the registry and the volume /shop/web have fixed names.
+only_words_of_compose() {
+	sed -E 's/dcos[ -]node|(app|node)-[a-z-]+ for|master\.mesos//g' screen >words
+	rm screen
+	not grep -iE '\b(apps?|tasks?|agents?|nodes?|offers?|marathon|mesos|check [0-9]|options)\b|my-db' words
+}
+
+test_everyday_commands() {
+	project shop <<'END'
+services:
+  my_db: {image: $BOX, init: true, restart: always, volumes: [web:/rows], healthcheck: {test: "true"}}
+  web: {image: $BOX, init: true, command: httpd -f, healthcheck: {test: "true"}, x-dcos: "shop.example.com:80"}
+volumes: {web: }
+END
+	for verb in 'up -d' ps ls top images 'stats --no-stream' logs 'restart my_db' 'stop my_db' start 'scale web=1' \
+		'run --rm my_db test 1' releases; do
+		typed compose "$verb"
+	done
+	typed compose protect --dry-run --failover
+	said '^/shop/web on '
+	said 'one restart of my_db'
+	typed status
+	said '^Unprotected volumes: /shop/web$'
+	not grep Unprotected <(dcos status)
+	only_words_of_compose
+}
+
+test_differences_have_the_keys_of_the_file() {
+	cd "$WORK/shop"
+	override 'web: {entrypoint: [env], working_dir: /tmp, ports: ["8000:80"], depends_on: [my_db],
+		volumes: ["web:/rows:ro"], healthcheck: {interval: 5s}}'
+	typed compose up --dry-run
+	shows '+ entrypoint + command: ["env","httpd","-f"]'
+	shows '+ working_dir: "/tmp"'
+	shows '8000:80/tcp"]'
+	shows '+ depends_on.my_db: "started"'
+	shows '+ volumes: ["/shop/web:/rows:ro"]'
+	shows '~ healthcheck.interval: "30s" -> "5s"'
+	only_words_of_compose
+	dcos compose up --dry-run | grep -F '+ container.docker.parameters[0]: {"key":"entrypoint","value":""}'
+}
+
+test_what_the_user_wrote_stays() {
+	local text='the app /shop/my-db waits for an offer'
+	cd "$WORK/shop"
+	override "web: {environment: {TEXT: $text}, command: [sh, -c, 'echo \$\$TEXT; exec httpd -f']}"
+	typed compose up -d
+	shows "+ environment.TEXT: \"$text\""
+	typed compose logs web
+	shows "| $text"
+	rm screen
+}
+
+test_failures_and_problems() {
+	local host
+	cd "$WORK/shop"
+	override 'web: {command: sleep 1000, healthcheck: {interval: 2s}}'
+	not typed compose up -d
+	shows 'the port of its domain: '
+	override 'my_db: {command: cat /absent, healthcheck: {test: "false"}}'
+	not typed compose up -d my_db
+	typed compose releases
+	override 'big_one: {image: $BOX, init: true, mem_reservation: 9000g}'
+	not typed compose up --wait --wait-timeout 2s big_one
+	not typed compose restart big_one
+	not typed compose exec big_one env
+	typed compose ps
+	shows 'on 2 of 2 servers'
+	eventually 30 status_shows ' shop/big_one  app-'
+	shows '`dcos explain shop/big_one`'
+	dcos explain shop/big_one
+	refused ' /shop/big-one  app-' dcos status
+	script -qec 'dcos status --json' /dev/null | grep 'on 2 of 2 agents'
+	typed compose cancel
+	host=$(dcos compose ps --format '{{.Node}}' web)
+	dcos node deactivate "$host"
+	eventually 10 status_shows 'the server is deactivated and accepts no new containers'
+	shows "dcos node reactivate $host"
+	dcos node reactivate "$host"
+	only_words_of_compose
+}
+
+as_eve() {
+	DCOS_URL=https://192.168.65.90 DCOS_SSL_VERIFY=$WORK/ca.crt DCOS_DIR=$WORK/eve \
+		DCOS_USERNAME=eve DCOS_PASSWORD='a password' "$@"
+}
+
+test_a_refusal_names_the_grant_for_the_project() {
+	cd "$WORK/shop"
+	rm compose.override.yaml
+	curl -fsS -o "$WORK/ca.crt" http://192.168.65.90/ca/dcos-ca.crt
+	dcos security enable strict
+	dcos security org users create eve --password 'a password'
+	not as_eve typed compose releases
+	not as_eve typed compose ps
+	said 'dcos security org users grant eve /shop read$'
+	dcos security org users grant eve /shop read
+	eventually 10 as_eve typed compose ps
+	not as_eve typed compose up -d
+	not as_eve typed compose env set A=b
+	not as_eve typed compose restart my_db
+	said 'dcos security org users grant eve /shop update$'
+	dcos security org users grant eve /shop update
+	eventually 10 as_eve typed compose restart my_db
+	typed compose down -v
+	only_words_of_compose
+}
+
+run_tests
