@@ -98,6 +98,7 @@ struct cli {
 	/* Optional: puts a sentence about apps and tasks into this command's words. */
 	const char *(*reword)(void *reword_arg, const char *text);
 	void *reword_arg;
+	bool speaks_of_volumes; /* for `reword`: an operation on volumes is running */
 };
 /* The result lasts until the next call. */
 static inline const char *cli_reword(const struct cli *c, const char *text)

@@ -122,22 +122,12 @@ static int transfer(struct cli *c, const volume_Operation *o, const char *operat
 
 /* ---- operations ---- */
 
-/* Only `dcos compose protect` and `unprotect` tell a volume from a service with the same path. */
-static const char *worded(const struct cli *c, const volume_Operation *o, const char *text)
-{
-	const bool is_protection = o && (o->type == volume_Operation_Type_PROTECT ||
-					 o->type == volume_Operation_Type_UNPROTECT);
-	return is_protection ? cli_reword(c, text) : text;
-}
-
-/* `o` may be NULL. */
-static void print_new_lines(const struct cli *c, const volume_Operation *o, yyjson_val *progress,
-			    size_t *printed, FILE *to)
+static void print_new_lines(const struct cli *c, yyjson_val *progress, size_t *printed, FILE *to)
 {
 	yyjson_val *lines = json_at(progress, "lines");
 	for (; *printed < yyjson_arr_size(lines); ++*printed)
 		(void)fprintf(to, "%s\n",
-			      worded(c, o, json_str(yyjson_arr_get(lines, *printed), "", "")));
+			      cli_reword(c, json_str(yyjson_arr_get(lines, *printed), "", "")));
 	(void)fflush(to);
 }
 
@@ -187,11 +177,11 @@ static int follow(struct cli *c, const volume_Operation *o, int fd, struct answe
 		*a = (struct answer){ 0 };
 		if (client_get(c, path, a, e) != 0)
 			return e->code;
-		print_new_lines(c, o, answer_json(a), &printed, to);
+		print_new_lines(c, answer_json(a), &printed, to);
 	}
 	const char *error = json_str(answer_json(a), "error",
 				     a->doc ? NULL : "the master's answer is not JSON");
-	return error ? err_set(e, E_IO, "%s", worded(c, o, error)) : 0;
+	return error ? err_set(e, E_IO, "%s", cli_reword(c, error)) : 0;
 }
 
 /* Masters refuse members that they do not know, so those with their default are left out. */
@@ -221,11 +211,13 @@ int cli_volumes_run(struct cli *c, const volume_Operation *o, int fd, struct ans
 	struct answer *a = out ? out : &own;
 	write_operation(&body, o);
 	note_operation(o, NULL);
+	c->speaks_of_volumes = true;
 	int rc = client_call(c, POST, VOLUMES_PATH "/operations", buf_cstr(&body), NULL, a, e);
 	if (rc == E_NOTFOUND)
 		rc = err_set(e, E_UNSUPPORTED, "these masters cannot manage volumes; upgrade them");
 	if (rc == 0)
 		rc = follow(c, o, fd, a, e);
+	c->speaks_of_volumes = false;
 	goes_on_clear();
 	return rc;
 }
@@ -243,7 +235,7 @@ int cli_volumes_cancel(struct cli *c, const char *id, struct err *e)
 		if (client_get(c, path, &a, e) != 0)
 			return e->code;
 	}
-	print_new_lines(c, NULL, answer_json(&a), &(size_t){ 0 }, stdout);
+	print_new_lines(c, answer_json(&a), &(size_t){ 0 }, stdout);
 	if (!json_at(answer_json(&a), "error"))
 		return err_set(
 			e, E_CONFLICT,

@@ -130,11 +130,11 @@ static int load_with_stored(struct project *p, enum project_needs needs, const c
 static const char *project_reword(void *arg, const char *text)
 {
 	struct project *p = arg;
+	const unsigned traits = p->cli->speaks_of_volumes ? WORDING_OF_VOLUMES : 0;
 	arena_reset(&p->sentence);
 	if (p->prints_ids)
 		return arena_strdup(&p->sentence, text);
-	return project_advice(p,
-			      wording_sentence_as(&p->sentence, p->names, p->wording_traits, text));
+	return project_advice(p, wording_sentence_as(&p->sentence, p->names, traits, text));
 }
 
 int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,

@@ -28,7 +28,6 @@ struct project {
 	struct dom *given_images;    /* that prepare.c has chosen, as in `to`; or NULL */
 	struct dom *names;           /* app id -> service, of all that the command has seen */
 	bool prints_ids;             /* "/shop/web" and Marathon's fields, for scripts */
-	unsigned wording_traits;     /* of the sentences that the cluster sends */
 	struct arena sentence;       /* the last of cli_reword */
 	const struct dom *last_note; /* that has been printed */
 };

@@ -2,7 +2,6 @@
 #include "roles/cli/compose/protect.h"
 
 #include "roles/cli/compose/project_int.h"
-#include "roles/compose/release/wording.h"
 #include "roles/mesos/anchor_volume.h"
 
 static bool is_used_by_selected(const struct project *p, yyjson_val *volume)
@@ -32,7 +31,6 @@ static int change(struct cli *c, bool protects, struct err *e)
 	if (project_open_running(&p, c, NEEDS_NAME, c->argc, e) != 0 ||
 	    cli_volumes_get(c, NULL, &all, e) != 0)
 		return e->code;
-	p.wording_traits = WORDING_OF_VOLUMES;
 	yyjson_val *volumes = json_at(answer_json(&all), "volumes"), *v;
 	AUTO_FREE char **names = xcalloc(yyjson_arr_size(volumes) + 1, sizeof(*names));
 	size_t i, n, count = 0;

@@ -45,9 +45,8 @@ enum {
 
 static const char *reworded(const struct rollout *r, struct arena *a, const char *text)
 {
-	if (r->phase == COPY) /* it speaks of volumes */
-		return arena_strdup(a, text);
-	return wording_sentence(a, r->plan ? r->plan->names : dom_find(r->state, "names"), text);
+	return wording_sentence_as(a, r->plan ? r->plan->names : dom_find(r->state, "names"),
+				   r->phase == COPY ? WORDING_OF_VOLUMES : 0, text);
 }
 
 static int enter(struct rollout *r, int phase)

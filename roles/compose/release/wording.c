@@ -45,6 +45,8 @@ static const struct wording_pair phrases[] = {
 	{ "set runOnce",                            "use service_completed_successfully" },
 	{ "App is locked by",                       "The service is locked by" },
 	{ "its agent is not connected",             "it is not connected" },
+	{ "by name and virtual IP on every node",   "by name on every server" },
+	{ "another app's task releases",            "another service releases" },
 	{ "if that node is gone",                   "if that server is gone" },
 	{ "bring that node back",                   "bring that server back" },
 	{ "a node has an unknown copy",             "a server has an unknown copy" },
@@ -273,7 +275,7 @@ static size_t put_task(struct rewording *r, const char *app, const char *text, s
 		len += put_pair(r, find_pair(checks, ARRAY_LEN(checks), text + len));
 		return len + put_quote(r, text + len);
 	}
-	if (follows(r, " task "))
+	if (follows_one_of(r, (const char *[]){ "task" }, 1))
 		r->out.len -= strlen("task ");
 	buf_printf(&r->out, "%s%s", follows(r, "instance ") ? "of " : "", service->text);
 	return len;

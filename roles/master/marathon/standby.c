@@ -75,10 +75,11 @@ int standby_find_primary(struct marathon *ma, const protect_StandbyApp *wanted, 
 		if (s->mappings[k].container == wanted->port)
 			*out_port = i->ports[k];
 	if (!*out_ip || *out_port == 0)
-		return err_set(e, E_UNSUPPORTED,
-			       "other nodes cannot reach port %u of %s; add a port mapping with a "
-			       "hostPort",
-			       (unsigned)wanted->port, app->id);
+		return err_set(
+			e, E_UNSUPPORTED,
+			"other servers cannot reach port %u of %s; add a port mapping with a "
+			"hostPort",
+			(unsigned)wanted->port, app->id);
 	return 0;
 }
 

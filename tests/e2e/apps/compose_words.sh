@@ -15,9 +15,9 @@ shows() { grep -F -- "$1" "$WORK/said" >/dev/null; }
 status_shows() { typed status || true; shows "$1"; }
 override() { echo "services: {$1}" >compose.override.yaml; }
 
-# Commands, the codes of problems, the registry and the volume /shop/web have fixed names.
+# Commands, the codes of problems, the registry and the ids of containers in `stats` have fixed names.
 only_words_of_compose() {
-	sed -E 's/dcos[ -]node|(app|node)-[a-z-]+ for|master\.mesos//g' screen >words
+	sed -E 's/dcos[ -]node|(app|node)-[a-z-]+ for|master\.mesos|^shop_\S+  //g' screen >words
 	rm screen
 	not grep -iE '\b(apps?|tasks?|agents?|nodes?|offers?|marathon|mesos|check [0-9]|options)\b|my-db' words
 }
@@ -65,6 +65,8 @@ test_what_the_user_wrote_stays() {
 	shows "+ environment.TEXT: \"$text\""
 	typed compose logs web
 	shows "| $text"
+	rm compose.override.yaml
+	up
 	rm screen
 }
 
@@ -120,6 +122,7 @@ test_a_refusal_names_the_grant_for_the_project() {
 	dcos security org users grant eve /shop update
 	eventually 10 as_eve typed compose restart my_db
 	typed compose down -v
+	shows 'Removed /shop/web'
 	only_words_of_compose
 }
 
