@@ -74,6 +74,8 @@ static void describe_volumes(struct described_app *d)
 			dom_text(row, "external.name",
 				 dom_text(row, "hostPath", dom_text(row, "secret", "")));
 		const char *below = dom_text(row, "subPath", "");
+		if (dom_true(row, "external.shared"))
+			add_item(d, "shared volumes", source);
 		add_item(d, "volumes",
 			 arena_printf(d->arena, "%s%s%s:%s%s", source, below[0] ? "/" : "", below,
 				      dom_text(row, "containerPath", ""),

@@ -217,6 +217,7 @@ static size_t put_command(struct rewording *r, const char *text)
 			: find_pair(commands, ARRAY_LEN(commands), text);
 	const char *end = strchr(text + 1, '`');
 	const size_t len = end ? (size_t)(end - text) + 1 : strlen(text);
+	buf_puts(&r->out, command && follows(r, ". ") && cstr_eq(text + len, ".") ? "See " : "");
 	buf_str(&r->out, command ? str_of(command->ours) : str_n(text, len));
 	return len;
 }

@@ -52,6 +52,7 @@ test_differences_have_the_keys_of_the_file() {
 	shows '8000:80/tcp"]'
 	shows '+ depends_on.my_db: "started"'
 	shows '+ volumes: ["/shop/web:/rows:ro"]'
+	shows '+ shared volumes: ["/shop/web"]'
 	shows '~ healthcheck.interval: "30s" -> "5s"'
 	only_words_of_compose
 	dcos compose up --dry-run | grep -F '+ container.docker.parameters[0]: {"key":"entrypoint","value":""}'
@@ -82,6 +83,7 @@ test_failures_and_problems() {
 	override 'big_one: {image: $BOX, init: true, mem_reservation: 9000g}'
 	not typed compose up --wait --wait-timeout 2s big_one
 	not typed compose restart big_one
+	shows 'See `dcos compose ps`.'
 	not typed compose exec big_one env
 	typed compose ps
 	shows 'on 2 of 2 servers'
