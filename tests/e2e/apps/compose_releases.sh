@@ -154,15 +154,15 @@ services:
     command: sh -c 'echo $$WORD; test $$WORD != bad && exec sleep 100000'
     environment: [WORD]
     healthcheck: {test: 'test -e /gate/$$WORD', retries: 500, interval: 1s}
-    volumes: ["$WORK/undone:/gate:ro"]
+    volumes: ["$WORK/healthy:/gate:ro"]
     deploy: {update_config: {order: stop-first}}
 END
 	logged() { [ "$(dcos compose logs --no-log-prefix "${@:2}" | xargs)" = "$1" ]; }
 	is_returning() { dcos compose releases --json | grep 'returning to the earlier version'; }
 	dcos volume create /undone/project.node.host-path
-	touch first
+	install -D /dev/null "$WORK/healthy/first" # outside the project, whose files a rollback brings back
 	WORD=first up
-	mv first third
+	mv "$WORK"/healthy/{first,third}
 	WORD=bad refused continues up --wait-timeout 0.1s
 	eventually 30 is_returning
 	WORD=third up --dry-run
@@ -185,7 +185,7 @@ END
   db: {image: $BOX, init: true, healthcheck: {test: "true"}, volumes: [rows:/rows]}
 volumes: {rows: }
 END
-	mv third fifth
+	mv "$WORK"/healthy/{third,fifth}
 	WORD=bad refused continues up --wait-timeout 0.1s
 	eventually 30 is_returning
 	WORD=fifth up --force
