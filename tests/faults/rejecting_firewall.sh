@@ -8,7 +8,7 @@ exec </dev/null
 e2e_before_end() { servers_end; }
 servers_start
 
-firewall() { on s1 dcos-node doctor --json | jq -r '.[] | select(.check == "firewall") | "\(.verdict): \(.detail)"' | tee -a /dev/stderr; }
+firewall() { on s1 dcos-node doctor --json | jq -r '.[] | select(.check == "firewall") | "\(.verdict): \(.detail)"' | tee >(cat >&2); }
 visit() { curl -sS -m 10 -o /dev/null "http://$(public_ip s1)/"; }
 
 test_install_and_doctor_find_the_closed_ways() {
@@ -40,6 +40,12 @@ test_ufw_and_docker_pass_once_they_are_opened() {
 	on s1 ufw delete allow 443/tcp
 	firewall | grep '^warning: the firewall keeps visitors from ports 80 and 443; look at chain INPUT'
 	on s1 dcos-node install --firewall | not grep WARNING
+}
+
+test_a_late_close_of_port_80_does_not_pass_for_an_open_port_443() {
+	on s1 ufw delete allow 443/tcp
+	on s1 iptables -I OUTPUT -p tcp --sport 80 ! --tcp-flags SYN SYN -j DROP # so the prober repeats its FIN
+	firewall | grep '^warning: the firewall keeps visitors from ports 80 and 443;'
 }
 
 run_tests

@@ -25,6 +25,7 @@
 #define CARRIER_US    (5 * MSEC)
 #define OPERSTATE_UP  6 /* IF_OPER_UP; IFF_RUNNING also covers "unknown" */
 #define PREFIX        30
+#define IP_HEAD_BYTES 20         /* the test's packets have no options */
 #define ANYWHERE      0xc0000201 /* 192.0.2.1 is unassigned, so it selects the default route */
 #define OWN_NETNS     "/proc/thread-self/ns/net"
 #define FAR_END       "eth0"
@@ -165,14 +166,16 @@ static bool reaches_machine(const struct firewall_probe *p, const struct probe_s
 	const struct sockaddr_in sender = address_of(from->far_ip4, 0), own = address_of(ip4, 0);
 	struct sockaddr_in heard = { 0 };
 	socklen_t len = sizeof(heard);
-	char byte;
+	uint8_t packet[IP_HEAD_BYTES + 4]; /* up to the port */
 	/* Both only filter. Without bind, connect would choose the link's address as the local one. */
 	(void)bind(raw, (const struct sockaddr *)&own, sizeof(own));
 	(void)connect(raw, (const struct sockaddr *)&sender, sizeof(sender));
 	if (connects(p, from, ip4, port))
 		return true;
-	while (recvfrom(raw, &byte, 1, 0, (struct sockaddr *)&heard, &len) >= 0)
-		if (heard.sin_addr.s_addr == sender.sin_addr.s_addr)
+	/* The end of an earlier connection to another port may arrive too. */
+	while (recvfrom(raw, packet, sizeof(packet), 0, (struct sockaddr *)&heard, &len) >= 0)
+		if (heard.sin_addr.s_addr == sender.sin_addr.s_addr &&
+		    (packet[IP_HEAD_BYTES + 2] << 8 | packet[IP_HEAD_BYTES + 3]) == port)
 			return true;
 	return false;
 }
