@@ -34,7 +34,9 @@ struct release_spans spans_read(struct arena *a, yyjson_val *releases)
 	yyjson_arr_foreach(releases, i, n, release) {
 		struct release_span *s = &rows[i];
 		s->number = json_int(release, "number", 0);
-		s->lasts = json_bool(release, "restorable", false);
+		const bool is_returning =
+			json_at(release, "withdrawn") && !json_at(release, "ended");
+		s->lasts = json_bool(release, "restorable", false) && !is_returning;
 		s->replaced = json_at(release, "replaced");
 		if (s->number > 1 || !cstr_eq(json_str(release, "kind", ""), "adopted"))
 			s->began_us = MAX(time_at(release, "created"), ended_us);
