@@ -3,6 +3,8 @@
 #include "net/base/parse.h"
 #include "net/dom_json.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/release/wording.h"
+#include "roles/mesos/group_network.h"
 
 /* ---- host names ---- */
 
@@ -44,6 +46,13 @@ bool plan_claims_sites(struct release_plan *p)
 	return false;
 }
 
+static const char *name_of(struct release_plan *p, yyjson_val *app)
+{
+	const char *id = json_str(app, "id", "");
+	const char *service = json_str(json_at(app, "labels"), GROUP_LABEL_SERVICE, NULL);
+	return service ? wording_full_name(&p->compose.arena, id, service) : id;
+}
+
 /* An administrator may give two apps one name, but the edge serves only one of them. */
 void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
 {
@@ -57,7 +66,7 @@ void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
 			if (dom_find(p->sites, taken->key))
 				compose_fail(&p->compose, NULL,
 					     "the service %s has the name %s already; %s",
-					     taken->text, taken->key,
+					     name_of(p, app), taken->key,
 					     p->to.clone
 						     ? "give the clone another domain"
 						     : "take it from that service, or add --force");

@@ -19,6 +19,8 @@ static const struct wording_pair phrases[] = {
 	{ "the disk of its agent",                  "the disk of its server" },
 	{ "there are no agents",                    "there are no servers" },
 	{ "for an offer",                           "for a server" },
+	{ "the last unsuitable offer arrived",      "a server was last found unsuitable" },
+	{ "the last offer was used",                "a server was last chosen" },
 	{ "attribute no agent has",                 "attribute no server has" },
 	{ "when other apps there",                  "when other services there" },
 	{ "is not offered to tasks",                "is not free for containers" },

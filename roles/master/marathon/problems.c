@@ -5,6 +5,7 @@
 
 #include "roles/compose/translate/target.h"
 #include "roles/master/marathon/failing.h"
+#include "roles/master/marathon/standby.h"
 #include "roles/master/marathon/waiting.h"
 #include "roles/master/marathon/warnings.h"
 #include "roles/master/mesos/problems.h"
@@ -125,6 +126,10 @@ const char *marathon_service_of(struct master *m, struct arena *a, const char *i
 	    json_parse(app->spec->json, strlen(app->spec->json), &doc, NULL) != 0)
 		return NULL;
 	yyjson_val *labels = json_at(yyjson_doc_get_root(doc), "labels");
+	const char *primary = json_str(labels, STANDBY_LABEL, NULL);
+	if (primary && standby_find(m->marathon, primary) == app)
+		return marathon_service_of(m, a, primary) ? arena_strdup(a, strrchr(id, '/') + 1)
+							  : NULL;
 	const char *service = json_str(labels, GROUP_LABEL_SERVICE, "");
 	const char *word = remedy_word(a, service);
 	return cstr_eq(word, service) && !json_at(labels, COMPOSE_RUN_LABEL) ? word : NULL;

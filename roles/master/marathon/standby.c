@@ -215,12 +215,30 @@ static bool is_standby(const struct spec *s)
 	       json_at(app, "labels." STANDBY_LABEL);
 }
 
+const struct app *standby_find(struct marathon *ma, const char *app_id)
+{
+	const bool at_root = strrchr(app_id, '/') == app_id;
+	AUTO_FREE char *id = xasprintf("%s-standby%s", app_id, at_root ? "/server" : "");
+	const struct app *standby = find_defined(ma, id);
+	return standby && is_standby(standby->spec) ? standby : NULL;
+}
+
 const struct app *standby_of(const struct app *app)
 {
-	const bool at_root = strrchr(app->id, '/') == app->id;
-	AUTO_FREE char *id = xasprintf("%s-standby%s", app->id, at_root ? "/server" : "");
-	const struct app *standby = find_defined(app->ma, id);
-	return standby && is_standby(standby->spec) ? standby : NULL;
+	return standby_find(app->ma, app->id);
+}
+
+bool standby_is_wanted(struct marathon *ma, const char *app_id, const struct spec *s)
+{
+	const struct volume_index *x = ma->master->volumes;
+	bool is_wanted = false;
+	for (size_t i = 0; i < s->mounts.count; i++)
+		is_wanted |= volume_index_wants_standby(x, s->mounts.rows[i].name);
+	for (size_t i = 0; i < s->volume_count; i++) {
+		AUTO_FREE char *name = xasprintf("%s:%s", app_id, s->volumes[i].path);
+		is_wanted |= volume_index_wants_standby(x, name);
+	}
+	return is_wanted && !s->run_once && !s->at_most_once;
 }
 
 static bool has_image_of(const struct app *standby, const struct app *app)

@@ -16,7 +16,12 @@ const char *standby_only_service(struct marathon *ma, const volume_Volume *v);
 const char *standby_running_task(struct marathon *ma, const char *app_id, const char *agent_id);
 bool standby_service_fails(struct marathon *ma, const char *app_id);
 struct app;
-const struct app *standby_of(const struct app *app); /* NULL: none is defined */
+struct spec;
+/* These two return NULL if no standby is defined. */
+const struct app *standby_of(const struct app *app);
+const struct app *standby_find(struct marathon *ma, const char *app_id);
+/* Whether an app with this definition has a standby, or is to get one. */
+bool standby_is_wanted(struct marathon *ma, const char *app_id, const struct spec *s);
 
 /*
  * A new image runs on the standby first, and the old instance stops only for the switchover. If the

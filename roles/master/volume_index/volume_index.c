@@ -203,9 +203,9 @@ bool volume_index_may_take_over(const struct volume_index *x, const char *key)
 	return volume_index_is_unadmitted(x, key) && map_find_c(&x->copied, key);
 }
 
-bool volume_index_wants_standby(const struct volume_index *x, const char *app_id)
+bool volume_index_wants_standby(const struct volume_index *x, const char *name)
 {
-	return x && map_find_c(&x->primaries, app_id);
+	return x && map_find_c(&x->primaries, name);
 }
 
 bool volume_index_is_switchable(const struct volume_index *x, const char *key)

@@ -169,7 +169,7 @@ test_a_domain_belongs_to_one_project_and_down_says_that_it_ends() {
 	up --steady 0 --domain a.example
 	dcos marathon app show /site/web | jq -e --arg node "$AGENT" '.tasks[0].host == $node'
 	not up -p other --domain a.example
-	said '/site/web has the name a.example already'
+	said 'the service site/web has the name a.example already'
 	dcos compose down 2>&1 | grep -e '--domain web=a.example'
 }
 

@@ -89,7 +89,9 @@ test_failures_and_problems() {
 	shows 'on 2 of 2 servers'
 	eventually 30 status_shows ' shop/big_one  app-'
 	shows '`dcos explain shop/big_one`'
-	dcos explain shop/big_one
+	typed explain shop/big_one
+	shows 'service shop/big_one: '
+	dcos explain shop/big_one | grep '^app /shop/big-one: '
 	refused ' /shop/big-one  app-' dcos status
 	script -qec 'dcos status --json' /dev/null | grep 'on 2 of 2 agents'
 	typed compose cancel
