@@ -47,5 +47,7 @@ test-weather: all $(SERVER_ROOT) $(SERVER_IMAGES) ## faults by seed, and an oper
 		SEED=$$seed E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh || exit; done
 test-weather-protected: all $(SERVER_ROOT) $(SERVER_IMAGES)
 	$(Q)PROTECT=yes SEED=3 E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh
+	$(Q)PROTECT=yes LAYOUT=three ROUNDS='power-cut:database:idle:late private-cut:database:backup:soon' FINALE=no \
+		E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh
 test-deep: test-guides test-weather-protected
 .PHONY: test-guides test-production bench-production test-weather test-weather-protected

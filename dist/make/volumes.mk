@@ -7,7 +7,9 @@ PACKAGES_test += postgresql          # tests/lib/postgres.sh makes an image of i
 # These need micromamba.
 postgis_CONDA = postgresql=17 pgvector postgis
 valkey_CONDA = valkey-server
-$(D)/programs/postgis/.ready $(D)/programs/valkey/.ready: $(D)/programs/%/.ready:
+postgres18_CONDA = postgresql=18
+CONDA_DATABASES = $(patsubst %,$(D)/programs/%/.ready,postgis postgres18 valkey)
+$(CONDA_DATABASES): $(D)/programs/%/.ready:
 	@$(call say,FETCH,$*)
 	$(Q)rm -rf $(@D) && micromamba create -qy -p $(abspath $(@D)) -c conda-forge --override-channels $($*_CONDA)
 	$(Q)touch $@
@@ -17,7 +19,9 @@ $(D)/peers/gosu:
 .PHONY: test-durability test-vm-nfs
 test-durability: all $(SERVER_ROOT) $(SERVER_IMAGES) $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up
 	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh copied_databases.sh shared_room.sh postgres_images.sh postgres_s3.sh postgres_large.sh)
-test-durability: $(D)/programs/postgis/.ready $(D)/programs/valkey/.ready $(D)/peers/gosu
+	$(Q)for newer in postgis postgres18; do \
+		POSTGRES_PREFIX=$(abspath $(D))/programs/$$newer E2E_SECONDS=1500 tests/run tests/durability/postgres_large.sh || exit; done
+test-durability: $(CONDA_DATABASES) $(D)/peers/gosu
 test-deep: test-durability
 bench bench-volumes bench-second_copy: $(D)/programs/image.tar
 

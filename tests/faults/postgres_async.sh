@@ -93,6 +93,7 @@ test_a_time_before_a_takeover_has_its_commits_or_is_refused() {
 	kill -KILL "$sender"
 	dcos volume takeover --yes /shop/rows
 	has_orders 1,2,3
+	pg_amcheck --heapallindexed -h "$(door)" shop
 	eventually 30 log_is_after "${EPOCHREALTIME/./}"
 	refused 'has a gap from' dcos backup restore --yes /shop/rows --at "$unknown"
 	dcos backup restore --yes /shop/rows --at "$saved"

@@ -49,6 +49,7 @@ test_commits_go_on_after_a_power_cut_of_the_leader_with_the_database() {
 	server_cut s2
 	eventually 20 sql 'INSERT INTO orders VALUES (2) ON CONFLICT DO NOTHING'
 	has_orders '{1,2}'
+	database_is_sound shop
 	server s2
 	eventually 30 is_in_sync
 }
@@ -63,6 +64,7 @@ test_a_reboot_of_its_server_switches_the_database_over() {
 	[ "$(server_of /shop/db)" != "$host" ]
 	eventually 30 is_in_sync
 	has_orders '{1,2}'
+	database_is_sound shop
 }
 
 run_tests

@@ -63,6 +63,7 @@ test_the_second_server_takes_over_with_the_last_row() {
 	on s2 timeout 400 dcos-node install --take-over --yes
 	eventually 30 shop /orders
 	[ "$(sql 'SELECT n FROM recent')" = 7 ]
+	database_is_sound postgres
 }
 
 run_tests

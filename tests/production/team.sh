@@ -56,3 +56,7 @@ all_is_well() {
 	eventually 30 apps_are_whole
 	eventually 30 dcos status
 }
+
+database_is_sound() { # NAME: of the user and the database
+	dcos compose -p shop exec -T db pg_amcheck -U "$1" --install-missing --heapallindexed "$1" </dev/null
+}

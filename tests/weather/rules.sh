@@ -53,7 +53,14 @@ stored_orders_are_true() {
 	eventually 10 shop /orders | verdict one_truth 0
 }
 
+# The protected shop takes orders after the loss of a server, unless planned work has taken a second server out.
+needs_no_operator() { # FAULT MOMENT
+	[[ $1 =~ ^(power-cut|private-cut|frozen)$ && $2 =~ ^(idle|release|backup)$ ]] || return 0
+	must 'nobody types a command' eventually 10 verdict some_serve "$EPOCHREALTIME"
+}
+
 judge() { # SINCE
+	! has_failover || must 'the database is sound' database_is_sound postgres
 	must 'one truth' stored_orders_are_true
 	must 'open means serving' verdict open_means_serving "$1"
 	must 'nobody waits for the dead' verdict nobody_waits "$1"

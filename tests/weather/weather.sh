@@ -33,6 +33,7 @@ play() { # FAULT TARGET MOMENT REPAIR
 	fault_strike "$1" "$host" "$4"
 	[[ $1 != private-cut* ]] || jq -nc '{who: "cut", end: now}' >>"$WORK/weather.log"
 	look_on "$HOLD_SECONDS"
+	! has_failover || needs_no_operator "$1" "$3"
 	operate
 	moment_finish "$3"
 	operate
