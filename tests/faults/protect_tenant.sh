@@ -109,7 +109,7 @@ test_the_copies_count_against_the_quota() {
 	quota --mem 576 --disk 1000
 	bob compose protect --yes | tee "$WORK/said"
 	for row in method room pause loses; do [ "$(said "^  $row " | wc -l)" = 2 ]; done
-	eventually 5 explains /shop/db '576 of 576 MB of memory, 200 of 1000 MB of volumes'
+	explains /shop/db '576 of 576 MB of memory, 200 of 1000 MB of volumes'
 	refused 'the quota of group /shop leaves' bob volume create /shop/more 801
 	quota --mem 700 --disk 1000
 	MEMORY=356m refused 'would make it 776' bob compose up --wait
@@ -213,7 +213,7 @@ test_at_latest_does_not_discard_the_second_copy_of_a_volume_without_a_log() {
 test_a_protected_volume_without_a_copy_is_listed_and_counts_once() {
 	bob volume protect --yes --no-standby /shop/files
 	bob volume list | grep -E '^/shop/files +none .*only backups'
-	eventually 5 explains /shop/db '100 of 1000 MB of volumes'
+	explains /shop/db '100 of 1000 MB of volumes'
 }
 
 test_a_store_that_is_away_is_not_taken_for_a_typo() {
@@ -230,7 +230,11 @@ test_the_quota_keeps_the_room_of_copies_that_wait_for_a_second_server() {
 	refused 'the copy needs 100 MB' bob volume protect --yes /shop/files
 	quota --mem 700 --disk 1000
 	bob volume protect --yes /shop/files
-	eventually 5 explains /shop/db '576 of 700 MB of memory, 200 of 1000 MB of volumes'
+	explains /shop/db '576 of 700 MB of memory, 200 of 1000 MB of volumes'
+	bob compose down
+	MEMORY=356m refused 'would make it 776' bob compose up --wait
+	rows_mb=$(($(volume /shop/rows READY used_bytes) >> 20))
+	refused 'the quota of group /shop leaves' bob volume create /shop/more $((800 - rows_mb * 3 / 2))
 }
 
 run_tests

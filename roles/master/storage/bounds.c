@@ -9,7 +9,6 @@
 #include "roles/master/iam/quota.h"
 #include "roles/master/marathon/api/group_quota.h"
 #include "roles/master/mesos/volumes.h"
-#include "roles/master/marathon/standby.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/terminal/amounts.h"
 
@@ -32,12 +31,20 @@ struct disk_accounts {
 /* A copy counts before it exists, or a second node could make its volume full. */
 static int copies_of(const volume_Volume *v)
 {
-	return v->copy_id && v->wants_copy ? 2 : 1;
+	return v->counts_twice ? 2 : 1;
+}
+
+/* A second copy has the size of its volume. A standby has no size, only files. */
+static int sizes_of(const volume_Volume *v)
+{
+	return v->copy_id ? copies_of(v) : 1;
 }
 
 static int64_t charge_of(const volume_Volume *v)
 {
-	return select_is_live(v) ? copies_of(v) * MAX(v->size_mb * MIB, v->used_bytes) : 0;
+	const int64_t own = MAX(v->size_mb * MIB, v->used_bytes);
+	const int64_t copy = v->copy_id ? own : v->used_bytes;
+	return select_is_live(v) ? own + (copies_of(v) - 1) * copy : 0;
 }
 
 static struct disk_account account_of(struct disk_accounts *d, const char *group)
@@ -100,7 +107,7 @@ int bounds_admit(struct storage *s, const volume_Volume *v, int64_t *out_bytes, 
 		}
 	}
 	bool takes_more = v->state == volume_Volume_State_NEW || v->size_mb > size_mb;
-	const int64_t most = (account.left_bytes + charge) / copies_of(v);
+	const int64_t most = (account.left_bytes + charge) / sizes_of(v);
 	if (account.group && takes_more && v->size_mb * MIB > most)
 		return err_set(e, E_NOSPACE,
 			       "the quota of group %s leaves %s for %s; choose a smaller size, or "
@@ -108,23 +115,6 @@ int bounds_admit(struct storage *s, const volume_Volume *v, int64_t *out_bytes, 
 			       account.group, amounts_bytes(&a, MAX(most, (int64_t)0)), v->name);
 	*out_bytes = limit_of(v, account, charge);
 	return 0;
-}
-
-/* For Marathon, which checks definitions against the same quotas. */
-static void publish_copies(struct volume_index *x, const struct volume_list *all)
-{
-	map_clear(&x->copies_mb);
-	map_clear(&x->primaries);
-	volume_each(all, v) {
-		const bool is_primary = v->wants_copy && !v->copy_id;
-		const char *app = is_primary ? standby_only_service(x->master->marathon, v) : NULL;
-		if (app)
-			(void)map_put_c(&x->primaries, app, x);
-		const intptr_t others_mb = (intptr_t)map_find_c(&x->copies_mb, v->name);
-		if (copies_of(v) > 1 && v->size_mb > 0)
-			(void)map_put_c(&x->copies_mb, v->name,
-					(void *)(intptr_t)(others_mb + v->size_mb));
-	}
 }
 
 int bounds_admit_copy(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
@@ -151,11 +141,21 @@ int bounds_admit_copy(struct storage_op *op, volume_Answer *out UNUSED, struct e
 				     amounts_bytes(a, bytes));
 	}
 	map_fini(&d.by_group);
-	publish_copies(&op->storage->index, &all); /* another `protect` may have just ended */
 	if (rc == 0 && op->call.standby_app)
 		rc = quota_admit_standby(op->storage->master->marathon,
 					 op->call.standby_app->of_app, e);
 	return rc;
+}
+
+void bounds_publish_copies(struct volume_index *x, const struct volume_list *all)
+{
+	map_clear(&x->copies_mb);
+	volume_each(all, v) {
+		const intptr_t others_mb = (intptr_t)map_find_c(&x->copies_mb, v->name);
+		if (sizes_of(v) > 1 && v->size_mb > 0)
+			(void)map_put_c(&x->copies_mb, v->name,
+					(void *)(intptr_t)(others_mb + v->size_mb));
+	}
 }
 
 static void evict(struct storage *s, volume_Volume *v, int64_t limit)
@@ -176,7 +176,7 @@ void bounds_enforce(struct storage *s)
 	struct volume_list all = inventory_list(s, &a);
 	struct disk_accounts d = { .store = s->master->store, .all = &all, .arena = &a };
 	struct map used = { 0 }, full = { 0 };
-	publish_copies(&s->index, &all);
+	bounds_publish_copies(&s->index, &all);
 	volume_each(&all, v) {
 		if (v->state != volume_Volume_State_READY)
 			continue;

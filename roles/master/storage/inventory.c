@@ -228,7 +228,11 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 		return;
 	v->copy_id = p->record->members_count > 0 ? p->record->id : NULL;
 	v->failover = p->record->failover;
-	v->wants_copy = !p->record->no_standby && !p->record->ending;
+	const bool awaits_node =
+		!p->record->has_standby &&
+		p->replicas[protect_Replica_Kind_STANDBY].state == protect_Replica_State_UNWANTED;
+	v->counts_twice =
+		!p->record->no_standby && !p->record->ending && (v->copy_id || awaits_node);
 	const bool has_log = !v->copy_id || cstr_eq(p->record->database, v->id);
 	const bool has_store = has_log && inventory_backups(s, c->arena).schedule != NULL;
 	v->protection = p->record->method;

@@ -126,6 +126,7 @@ static void publish(struct storage *s)
 	map_clear(&x->unadmitted);
 	map_clear(&x->switchable);
 	map_clear(&x->copied);
+	map_clear(&x->primaries);
 	map_clear(&x->standbys);
 	map_each(&s->protected, row) {
 		struct protected_volume *p = row->value;
@@ -136,6 +137,8 @@ static void publish(struct storage *s)
 			put_keys(&x->unadmitted, p);
 		if (has_copy(s, p->record))
 			put_keys(&x->copied, p);
+		if (p->record->members_count == 0 && !p->record->no_standby && !p->record->ending)
+			(void)map_put_c(&x->primaries, p->record->name, p);
 		if (can_switch(s, p))
 			put_keys(&x->switchable, p);
 		if (p->record->standby_volume)
@@ -473,6 +476,7 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	}
 	const protect_Record *r = p ? p->record : NULL;
 	const struct volume_list all = inventory_list(s, a);
+	bounds_publish_copies(&s->index, &all); /* before `protect` or `unprotect` returns */
 	const volume_Volume *named = find_live(&all, op->call.text, NULL);
 	const volume_Volume *primary = r && r->members_count > 0 ? find_member(&all, r) : named;
 	const volume_Volume *standby =

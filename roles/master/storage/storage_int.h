@@ -169,6 +169,8 @@ void space_settle(struct storage *s, const char *agent_id);
 int bounds_admit(struct storage *s, const volume_Volume *v, int64_t *out_bytes, struct err *e);
 int bounds_admit_copy(struct storage_op *op, volume_Answer *out, struct err *e);
 void bounds_enforce(struct storage *s);
+/* For Marathon, which checks definitions against the same quotas. */
+void bounds_publish_copies(struct volume_index *x, const struct volume_list *all);
 void bounds_find_problems(struct storage *s, const struct volume_list *all, struct problem_list *l);
 
 /* ---- fence.c ---- */

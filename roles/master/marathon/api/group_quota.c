@@ -61,11 +61,12 @@ static const struct spec *coming_spec(const struct app *app, const struct map *r
  * A standby follows the resources of its app, so an app that grows needs the room for both. The
  * room is also kept while the standby is rebuilt, or waits for a second node.
  */
-static void add_growth_of_standby(struct quota_usage *u, const struct app *app, const struct map *rows)
+static void add_with_standby(struct quota_usage *u, struct marathon *ma, const char *id, const struct spec *primary, const struct map *rows)
 {
-	const struct spec *primary = coming_spec(app, rows), *standby = coming_spec(standby_of(app), rows);
+	const struct spec *standby = coming_spec(standby_find(ma, id), rows);
 	struct quota_usage has = { 0 };
-	if (!primary || (!standby && !volume_index_wants_standby(app->ma->master->volumes, app->id)))
+	add(u, primary);
+	if (!primary || (!standby && !standby_is_wanted(ma, id, primary)))
 		return;
 	const struct quota_usage needs = standby_usage(primary);
 	add(&has, standby);
@@ -80,7 +81,7 @@ static void put_rows(struct map *rows, const struct change *c)
 		(void)map_put_c(rows, c->rows[i].id, &c->rows[i]);
 }
 
-static struct quota_usage usage_of(const struct marathon *ma, const char *group, const struct map *rows)
+static struct quota_usage usage_of(struct marathon *ma, const char *group, const struct map *rows)
 {
 	struct group_quota others = { .disk_mb = volume_index_sizes_mb(ma->master->volumes, group) };
 	if (ma->add_runs)
@@ -88,16 +89,13 @@ static struct quota_usage usage_of(const struct marathon *ma, const char *group,
 	struct quota_usage out = limits_of(&others);
 	map_each(&ma->apps, entry) {
 		const struct app *app = entry->value;
-		if (!path_within(app->id, group))
-			continue;
-		if (!map_find_c(rows, app->id))
-			add(&out, app->spec);
-		add_growth_of_standby(&out, app, rows);
+		if (path_within(app->id, group) && !map_find_c(rows, app->id))
+			add_with_standby(&out, ma, app->id, app->spec, rows);
 	}
 	map_each(rows, entry) {
 		const struct change_row *row = entry->value;
 		if (path_within(row->id, group))
-			add(&out, row->after);
+			add_with_standby(&out, ma, row->id, row->after, rows);
 	}
 	return out;
 }
@@ -152,7 +150,7 @@ int quota_admit_standby(struct marathon *ma, const char *app_id, struct err *e)
 	AUTO_TXN struct kv_txn *state = NULL;
 	const struct app *app = app_id ? app_find(ma, app_id) : NULL;
 	struct group_quota q;
-	if (!app || !app->spec || standby_of(app) || volume_index_wants_standby(ma->master->volumes, app_id))
+	if (!app || !app->spec || standby_of(app) || standby_is_wanted(ma, app_id, app->spec))
 		return 0;
 	if (store_read(ma->store, &state, e) != 0)
 		return e->code;
@@ -171,7 +169,7 @@ int quota_admit_standby(struct marathon *ma, const char *app_id, struct err *e)
 	return 0;
 }
 
-struct group_quota group_quota_used(const struct marathon *ma, const char *group)
+struct group_quota group_quota_used(struct marathon *ma, const char *group)
 {
 	struct quota_usage used = usage_of(ma, group, &(struct map){ 0 });
 	return (struct group_quota){ used.of[CPUS], used.of[MEM], used.of[INSTANCES], used.of[DISK], .images_mb = 0 };

@@ -19,4 +19,4 @@ int quota_admit_standby(struct marathon *ma, const char *app_id, struct err *e);
  */
 void quotas_say(struct buf *out, struct marathon *ma, const char *app_id);
 /* What the group's apps, volumes and runs of jobs take. */
-struct group_quota group_quota_used(const struct marathon *ma, const char *group);
+struct group_quota group_quota_used(struct marathon *ma, const char *group);

@@ -136,7 +136,7 @@ static int check_nodes(struct volume_job *j, struct copy_plan *p)
 	if (r->no_standby)
 		return 0;
 	if (leader_order(j, volume_Call_Verb_MAY_COPY, &w->group, NULL) != 0)
-		return err_wrap(&j->err, "no room for a second copy (--no-standby does without)");
+		return j->err.code;
 	if (w->is.agents < 2)
 		return 0;
 	p->node = copy_node(w);
