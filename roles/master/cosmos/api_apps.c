@@ -48,6 +48,9 @@ static const char *notes_for(struct http_req *r, const struct package *p, yyjson
 	if (!notes || !app)
 		return notes;
 	dcos_name(&name, str_head(vip, (size_t)MAX(str_rfind(vip, ':'), 0)));
+	const char *id = json_str(app, "id", ""), *last = strrchr(id, '/');
+	if (name.len > 0 && last && last != id && !strchr(last, '.') && strstr(notes, VIP_DOMAIN))
+		notes = arena_printf(a, "%s\nA Compose project in its group reaches it by the host name %s.", notes, last + 1);
 	if (name.len > 0)
 		notes = replaced(a, notes, arena_printf(a, "%s" VIP_DOMAIN, p->name), arena_printf(a, "%s" VIP_DOMAIN, buf_cstr(&name)));
 	return replaced(a, notes, arena_printf(a, "task exec /%s ", p->name), arena_printf(a, "task exec %s ", json_str(app, "id", p->name)));
@@ -63,7 +66,7 @@ static void reply_installed(struct http_req *r, const struct install *in, yyjson
 		notes = arena_printf(&r->arena, "%s%s%s", notes ? notes : "", notes ? "\n" : "",
 				     password_hint(r, &in->password));
 	if (in->url.name)
-		notes = arena_printf(&r->arena, "%s\nApps of its group find %s in the secret %s", notes ? notes : "",
+		notes = arena_printf(&r->arena, "%s\nServices of its group find %s in the secret %s", notes ? notes : "",
 				     in->password.secret ? "address and login" : "its address", in->url.name);
 	jw_obj(&w, NULL);
 	jw_str(&w, "packageName", in->package->name);

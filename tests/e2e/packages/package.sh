@@ -107,6 +107,7 @@ test_case 'each app of a package has an address of its own' '
 	dcos signal show | jq -e "any(.cosmos.properties.package_list[]; .appId == \"/team/redis\" and
 		(.packageInformation.packageDefinition | .name == \"redis\" and .version != \"\"))"
 	says "reach it at teamredis.marathon.l4lb.thisdcos.directory:6379" "$WORK/out"
+	says "Compose project in its group reaches it by the host name redis." "$WORK/out"
 	says "in the secret team/redis-url" "$WORK/out"
 	not dcos marathon app update /team/redis instances=2 2>"$WORK/err"
 	says "a second instance would not share its data" "$WORK/err"
