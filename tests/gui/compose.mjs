@@ -29,7 +29,7 @@ journey('a pasted file is checked, deployed, shown as a project and taken down',
 
 	await page.getByLabel('compose.yaml').fill(FILE);
 	await press('Review…');
-	await page.getByText('/cache is the volume /pasted/web.cache').waitFor();
+	await page.getByText('/cache is the volume pasted/web.cache').waitFor();
 	await picture('review');
 	await press('Deploy');
 	await page.getByRole('row', { name: /web running/i }).waitFor();

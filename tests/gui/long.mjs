@@ -561,7 +561,7 @@ journey('Ctrl-K has the actions of repositories, packages, runs, accounts and no
 	await page.route('**/net/v1/vips', route => route.fulfill({ json: [{ vip: 'shop.marathon.l4lb.thisdcos.directory:80', backend: [] }] }));
 	await dialog('add repo', 'Add a repository', 'Add a repository');
 	await dialog('remove ours', 'Remove repository Ours', 'Remove the repository Ours?');
-	await dialog('uninstall', 'Uninstall /cache', 'Uninstall /cache?');
+	await dialog('uninstall', 'Uninstall /cache', 'Uninstall cache?');
 	await dialog('grant superusers', 'Grant a permission to user group superusers', 'Grant a permission');
 	await dialog('add superusers', 'Add a user to user group superusers', 'Add a user to superusers');
 	await dialog('strict', 'Use strict mode', 'Use strict mode?');

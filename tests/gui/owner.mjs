@@ -11,6 +11,27 @@ const LOOKS = [
 	['light', 'light', WIDE],
 ];
 
+const FOREIGN =
+	/(?<![\w-])(mesos|marathon|metronome|l4lb|frameworks?|nodes?|agents?|tasks?|apps?)(?![\w-])/i;
+const ID = /(?<![^\s(“])\/(shop|blog|other)[\w-]*\/\w/;
+
+/* Runs in the browser. Commands, files, logs and paths of secrets are left out, and so is the package that DC/OS named. */
+function ownTexts() {
+	const others =
+		'pre, code, textarea, [role=log], .terminal, .notes .way, li:has([href$="/marathon-lb"])';
+	return [...document.querySelectorAll(':is(main, dialog, .toasts) *')]
+		.filter((e) => e.checkVisibility() && !e.closest(others))
+		.map((e) => [...e.childNodes].map((child) => child.nodeValue ?? ' ').join(''));
+}
+
+async function speaksCompose(page, name) {
+	const [, project] = /#\/projects\/([\w-]+)/.exec(page.url()) ?? [];
+	const isAcross = !project || (await page.getByRole('dialog', { name: 'Search' }).isVisible());
+	const wrong = [FOREIGN, ID, ...(!isAcross ? [new RegExp(`(?<!\\S)${project}/\\w`)] : [])];
+	const found = (await page.evaluate(ownTexts)).filter((text) => wrong.some((w) => w.test(text)));
+	assert.deepEqual(found, [], `${name} shows ${found.join(' | ')}`);
+}
+
 function handsOn(page) {
 	const front = async () =>
 		(await page.getByRole('dialog').count()) ? page.getByRole('dialog') : page;
@@ -56,7 +77,7 @@ function handsOn(page) {
 			await page.getByText('Deploying release').waitFor({ state: 'detached' });
 			return release.number;
 		},
-		/* What is shown is accessible, fits a phone, and has no word of Mesos or Marathon. */
+		/* What is shown is accessible, fits a phone, and has no id and no word of Mesos or Marathon. */
 		async look(name) {
 			await page.getByText('Loading…').first().waitFor({ state: 'detached' });
 			for (const [look, colorScheme, size] of LOOKS) {
@@ -71,8 +92,9 @@ function handsOn(page) {
 			const text = await page.getByRole('main').innerText();
 			assert.doesNotMatch(
 				text,
-				/(?<!master\.)\b(mesos|marathon|metronome|offers?|frameworks?)\b|sealed:/i,
+				/(?<!master\.)\b(mesos|marathon(?!-lb)|metronome|offers?|frameworks?)\b|sealed:/i,
 			);
+			await speaksCompose(page, name);
 		},
 		async logIn(name, password) {
 			await field('Name').fill(name);

@@ -73,6 +73,7 @@ task(
 		await look('new-file');
 		await press('Review…');
 		await see('Create web');
+		await look('first-review');
 		await confirm('Deploy');
 		await released('shop');
 		await row(/web running/);
@@ -86,6 +87,49 @@ task(
 			.getByRole('listitem')
 			.filter({ hasText: /shop.example.test.*running.*Release 1.*no backup/ })
 			.waitFor();
+	},
+);
+
+task(
+	'the main menu needs no word of DC/OS',
+	'projects/shop',
+	async ({ page, look, choose, confirm, see }) => {
+		await choose('Actions for db', 'Restart…');
+		await see('Restart db?');
+		await confirm('Cancel');
+		for (const view of ['catalog', 'domains', 'alerts', 'users', 'servers']) {
+			await show(page, view);
+			await look(`menu-${view}`);
+		}
+		const { node: holder } = await volume(page);
+		await choose(
+			`Actions for ${await page.getByRole('row', { name: holder }).getByRole('link').innerText()}`,
+			'Drain…',
+		);
+		await see(': shop/rows.');
+		await look('drain-dialog');
+	},
+);
+
+task(
+	'a package answers at the address that the catalogue shows',
+	'catalog/postgresql',
+	async ({ page, look, field, fill, press, see }) => {
+		await field('For the project').selectOption('shop');
+		await fill({ Image: process.env.POSTGRES_IMAGE, CPUs: '0.1' });
+		await look('package-form');
+		await press('Install');
+		await see('The services of shop reach it at postgresql:5432.');
+		await look('package-notes');
+		await press('Show the service');
+		await page.getByText('postgresql:5432', { exact: true }).waitFor();
+		for (const host of ['postgresql', 'shoppostgresql.marathon.l4lb.thisdcos.directory'])
+			await wait(
+				`${host} answers`,
+				() => inside('shop', 'db', 'sh', '-c', `pg_isready -h ${host}; true`).includes('accepting'),
+				90,
+			);
+		dcos('package', 'uninstall', '--yes', '--wait', '--app-id=/shop/postgresql', 'postgresql');
 	},
 );
 
@@ -208,11 +252,13 @@ task(
 task(
 	'a plan has a button in place of a command',
 	'projects/shop/data',
-	async ({ page, press, look }) => {
+	async ({ page, press, look, see }) => {
 		await press('Protect…');
 		const plan = page.locator('.planned');
 		assert.doesNotMatch(await plan.innerText(), /dcos |192\.168/);
 		assert.equal(await page.getByRole('checkbox').count(), 0);
+		await see('Protect rows?');
+		await see(/by the programs of db$/);
 		await look('protect-without-backups');
 		await press('“Schedule backups…”');
 		await page.getByRole('dialog', { name: 'Schedule backups' }).waitFor();
@@ -230,6 +276,7 @@ task('a broken change says why', 'projects/shop/files', async (hands) => {
 	await hands.press('Roll back…');
 	await see('Return shop to release 1?'); /* 4 runs again, and has restored 2 */
 	await see('Update web');
+	await look('rollback-dialog');
 	await hands.confirm('Cancel');
 	await hands.follow('Deploy a change');
 	await hands.press('Bring back my last edit');
@@ -267,7 +314,7 @@ task(
 	'projects/shop',
 	async ({ page, choose, press, confirm, see, row }) => {
 		async function byButton() {
-			await press('Start…: shop/web');
+			await press('Start…: web');
 			await confirm('Start');
 		}
 		function byAdvice() {
@@ -435,11 +482,15 @@ task(
 task(
 	'a backup brings deleted rows back',
 	'projects/shop-staging/data',
-	async ({ press, confirm }) => {
+	async ({ press, fill, confirm }) => {
 		sql('DELETE FROM pins', 'shop-staging');
 		await press('Restore…');
 		await confirm('Restore');
 		await pins(42, 'shop-staging');
+		await press('Restore…');
+		await fill({ 'Into another volume': 'before' });
+		await confirm('Restore');
+		dcos('volume', 'remove', '--yes', '/shop-staging/before');
 	},
 );
 
@@ -490,7 +541,8 @@ task(
 		assert.notEqual((await volume(page)).node, lost);
 		await look('home-server-lost');
 		await press(`Remove the server…: Server ${name}`);
-		await see("This loses the node's volumes");
+		await see("This loses the server's volumes");
+		await look('remove-server-dialog');
 		await confirm('Remove the server');
 		await page.getByText(`Server ${name}`).waitFor({ state: 'detached' });
 	},

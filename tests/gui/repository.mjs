@@ -216,15 +216,36 @@ task(
 task(
 	'uploads get a second copy',
 	'projects/blog/data',
-	async ({ look, press, confirm, see, choose }) => {
+	async ({ page, look, press, field, confirm, see, choose }) => {
+		const server = page.locator('.volume dd').first();
+		const inWeb = (line) => dcos('compose', '-p', 'blog', 'exec', '-T', 'web', 'sh', '-c', line);
+		inWeb('echo kept >/uploads/photo');
 		await press('Protect…');
 		await see('down until you use “Switch to the copy…”');
 		await see('with the box below');
 		await confirm('Protect');
 		await see('You switch to the copy');
 		await look('data-files');
+		await choose('More actions for uploads', 'Change protection…');
+		await field('Let the copy take over by itself, losing the newest writes').check();
+		await see(/the copy takes over after \d+ seconds/);
+		await look('failover-dialog');
+		await confirm('Protect');
+		await see('The copy takes over by itself, without the newest writes.');
+		const former = await server.innerText();
 		await press('Switch to the copy…');
+		await see(/^The copy of uploads on/);
+		await look('takeover-dialog');
 		await confirm('Take over');
+		await wait('the copy has taken over', async () => (await server.innerText()) !== former);
+		await wait('the file is there', () => {
+			try {
+				return inWeb('cat /uploads/photo') === 'kept\n';
+			} catch {
+				return false; /* it is starting */
+			}
+		});
+		await see('The copy takes over by itself, without the newest writes.');
 		await choose('More actions for uploads', 'End protection…');
 		await confirm('End protection');
 		await see('The data would be lost.');
@@ -287,7 +308,7 @@ task(
 		await press('Save');
 		await page
 			.getByRole('dialog', { name: 'The schedule is saved' })
-			.getByText('but not /other/files')
+			.getByText('but not other/files')
 			.waitFor();
 		await look('backup-incomplete');
 		await confirm('Done');

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 
 const read = (name, encoding) => fs.readFileSync(`roles/master/page/ui/${name}.js`, encoding);
 const load = (name) => import(`data:text/javascript;base64,${read(name, 'base64')}`);
-const { TASKS, partsOf } = await load('ways');
+const { TASKS, partsOf, renamed, withServers } = await load('ways');
 const { releaseOf } = await load('project/spans');
 
 const shown = (message, project) =>
@@ -28,9 +28,28 @@ for (const [message, project, expected] of [
 	['`dcos backup restore /a --store b:/c`', '/shop', '<dcos backup restore /a --store b:/c>'],
 	['`dcos compose down --purge`', '/shop', '<dcos compose down --purge>'],
 	['node s1: its agent is not connected; see `dcos status`', '/shop', 'the server s1 does not answer'],
+	['server s1: it is not connected; see `dcos status`', '/shop', 'the server s1 does not answer'],
 	['cut at `dcos compose down', '/shop', 'cut at `dcos compose down'],
 ])
 	assert.equal(shown(message, project), expected);
+
+// prettier-ignore
+for (const [text, expected = text] of [
+	['/shop/rows, /shop/db:data (/team/a/b.c): of /shop/db.', '</shop/rows>, </shop/db:data> (</team/a/b.c>): of </shop/db>.'],
+	["the copy's /shop/db isn't here", "the copy's </shop/db> isn't here"],
+	['run `dcos explain /shop/db`, or: dcos volume show /shop/db'],
+	[`s1:/shop/db http://a/shop/db A=/shop/db 'cat /shop/db' "cat /shop/db" /cache`],
+])
+	assert.equal(renamed(text, (id) => `<${id}>`), expected);
+
+for (const [text, expected = text] of [
+	[
+		'No node has 9 CPUs; 2 agents wait for an offer',
+		'No server has 9 CPUs; 2 servers wait for a server',
+	],
+	['waits for node, the node:22, the node-red, "the node" and `a node`'],
+])
+	assert.equal(withServers(text), expected);
 
 for (const [module, name] of TASKS.filter((way) => way.dialog).map((way) => way.dialog.split(' ')))
 	assert.match(read(module, 'utf8'), new RegExp(`^export (function|const) ${name}\\b`, 'm'));

@@ -39,12 +39,14 @@ for (const [server, kind] of Object.entries({ s2: 'server', s3: 'agent' }))
 		'servers',
 		async ({ page, field, look, see }) => {
 			await enter(page, 'Add a server…');
-			await field('The new machine is to').selectOption(kind);
+			await field('The new server is to').selectOption(kind);
 			await look('add-choice');
 			await enter(page, 'Get the command');
 			const line = await page.locator('dialog pre').innerText();
 			assert.match(line, /^curl .* --registry-mirror \S+$/);
-			await see(/^This firewall admits nodes from: 10.9.0.0.* dcos-node install --cluster-network/);
+			await see(
+				/^This firewall admits servers from: 10.9.0.0.* dcos-node install --cluster-network/,
+			);
 			await look(`add-${kind}`);
 			const timed = JSON.parse(on('s1', 'dcos-node master tokens --json')).filter(
 				(t) => Date.parse(t.expires) < Date.now() + 3600000,

@@ -268,7 +268,7 @@ journey('a lost node with a persistent volume: the page says what waits for it, 
 	await page.getByRole('table').getByRole('link', { name, exact: true }).click();
 	await page.getByRole('button', { name: 'Remove permanently…' }).click();
 	await page.getByText('/stays:data').waitFor();
-	await page.getByRole('button', { name: 'Remove node', exact: true }).click();
+	await page.getByRole('button', { name: 'Remove the server', exact: true }).click();
 	await page.locator('dialog').waitFor({ state: 'hidden' });
 	await show(page, 'volumes');
 	await page.getByRole('button', { name: 'Actions for /stays:data' }).click();

@@ -166,7 +166,7 @@ export async function secretNames(details) {
 /* ---- logging in: in front of the page, so that what was typed there stays ---- */
 
 /* Browsers don't know who signed the masters' certificates. */
-export const Authority = () => html`<p class="hint">Your browser will show a certificate warning unless the masters use a public certificate. To avoid it, import <a href="/ca/dcos-ca.crt" download="dcos-ca.crt">the cluster's CA certificate</a>.</p>`;
+export const Authority = () => html`<p class="hint">Your browser will show a certificate warning unless the cluster has a public certificate. To avoid it, import <a href="/ca/dcos-ca.crt" download="dcos-ca.crt">the cluster's CA certificate</a>.</p>`;
 
 /* Whether the cluster sends browsers to HTTPS by now */
 export const hasMoved = async () => location.protocol === 'http:' && (await fetch('/', { headers: { Accept: 'text/html' }, redirect: 'manual' })).type === 'opaqueredirect';

@@ -6,6 +6,7 @@ import { open, Ask, toast, useLoad, isOwnLock } from './parts.js';
 import { rows, runOf, groupOf } from './live.js';
 import { go, route } from './router.js';
 import { mayNot, mayNotCreate, mayNotOnNodes, mayNotOpenTerminal } from './access.js';
+import { shownName } from './names.js';
 
 const forced = force => force ? '?force=true' : '';
 
@@ -122,7 +123,7 @@ export function replacement(spec, n) {
 function Restart({ id, n, close }) {
 	const { value } = useLoad(() => definition(id), [id]), [pull, setPull] = useState(false), docker = value?.spec.container?.docker;
 	return html`
-		<${Ask} title="Restart ${id}?" yes="Restart" close=${close} run=${async force => { await restart(id, force, pull); toast(`Restarting ${id}`); }}>
+		<${Ask} title="Restart ${shownName(id)}?" yes="Restart" close=${close} run=${async force => { await restart(id, force, pull); toast(`Restarting ${shownName(id)}`); }}>
 			<p>${n === 0 ? 'Its program will run again.' : value ? replacement(value.spec, n) : `${count(n, 'instance')} will be replaced.`}</p>
 			${docker && !rows.apps.get(id)?.project && !docker.forcePullImage && !docker.image.includes('@') && html`<label class="check"><input type="checkbox" checked=${pull} onChange=${e => setPull(e.target.checked)} />Pull ${docker.image} again, now and each time an instance starts</label>`}
 		<//>`;
@@ -237,7 +238,7 @@ export function rollBack(deployment) {
 export const agentId = n => n.id.slice('agent:'.length);
 export const operator = (type, body) => call('POST', '/mesos/api/v1', { type, [type.toLowerCase()]: body });
 export const reactivate = n => ({ name: 'Reactivate', why: mayNotOnNodes('activate or deactivate nodes'),
-	run: () => operator('REACTIVATE_AGENT', { agent_id: { value: agentId(n) } }).then(() => toast(`${n.name || n.ip} accepts tasks again`), e => toast(e.message, 'bad')) });
+	run: () => operator('REACTIVATE_AGENT', { agent_id: { value: agentId(n) } }).then(() => toast(`${n.name || n.ip} accepts containers again`), e => toast(e.message, 'bad')) });
 
 /* ---- tasks ---- */
 

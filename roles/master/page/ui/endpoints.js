@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where a service is reached, as its definition says: names inside the cluster, and the public agents' ports for those led outside. */
-import { rows, cluster } from './live.js';
+import { rows, cluster, groupOf } from './live.js';
 import { mayNot, mayNotDo } from './access.js';
+import { isProject } from './names.js';
 
 const DOMAIN = '.marathon.l4lb.thisdcos.directory';
 
@@ -41,9 +42,17 @@ const shortNames = (spec, ports) => (spec.networks || []).filter(n => n.name?.st
 	return [...new Set([...own, ...labels?.aliases?.split(',') ?? []])].map(host => ({ from: 'Internal', network: name, text: port ? `${host}:${port}` : host }));
 });
 
+/* The services of a Compose project reach the first virtual address of /PROJECT/cache as "cache": see group_lookup_package. */
+export function hostInProject(id) {
+	const name = id.split('/').at(-1);
+	return !name.includes('.') && isProject(groupOf(id)) && name;
+}
+
 export function endpoints(spec) {
 	const ports = portsOf(spec) || [], labels = spec.labels || {}, out = [];
 	const edges = [...rows.nodes.values()].filter(n => n.role === 'public agent');
+	const short = labels.DCOS_PACKAGE_NAME && hostInProject(spec.id), first = vipText(ports[0]?.labels?.VIP_0 ?? '');
+	if (short && first?.includes(DOMAIN)) out.push({ from: 'Project', text: first.replace(/^[^:]+/, short) });
 	ports.forEach((p, i) => {
 		const mine = { ...labels, ...p.labels }, outside = exposed({ labels: { HAPROXY_GROUP: mine[`HAPROXY_${i}_GROUP`] ?? labels.HAPROXY_GROUP } });
 		for (const name in p.labels || {})

@@ -330,5 +330,3 @@ export const nodeName = n => n.name || n.ip;
 export const bySort = (a, b) => a.sort < b.sort ? -1 : a.sort > b.sort ? 1 : 0;
 /* "10.0.0.2" or "10.0.0.2:/backups", with the server's name where that is known. */
 export const placeName = (place = '') => place.replace(/^[\d.]+(?=:|$)/, ip => nodeName([...rows.nodes.values()].find(n => n.ip === ip) ?? { ip }));
-/* The same for each address in a sentence about volumes, but not in its commands. */
-export const withNames = (text = '') => text.replace(/`[^`]*`|\b\d+(\.\d+){3}\b/g, found => placeName(found));

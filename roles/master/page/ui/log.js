@@ -331,7 +331,7 @@ export function Log({ agent, path, name, ended }) {
 					<option value="0">All lines</option><option value="1">Warnings and errors</option><option value="2">Errors</option></select>
 				<details class="times" open=${!!(span[0] || span[1])}><summary>Time range</summary>${time(0, 'From')}${time(1, 'To')}</details>
 				<span class="link" role="status"><span class="dot ${hits ? 'good' : ended && state[0] === 'good' ? 'idle' : state[0]}"></span>${hits
-					? count(hits.list.length, 'line') + (hits.list.length >= FOUND_MAX ? ', and more' : '') + (hits.done ? '' : `, ${Math.round(100 * hits.share)} % searched`) : ended && state[0] === 'good' ? 'the task has ended' : state[1]}</span>
+					? count(hits.list.length, 'line') + (hits.list.length >= FOUND_MAX ? ', and more' : '') + (hits.done ? '' : `, ${Math.round(100 * hits.share)} % searched`) : ended && state[0] === 'good' ? 'the container has ended' : state[1]}</span>
 				<span class="space"></span>
 				${!hits && html`<button onClick=${() => openAt('start')}>Oldest</button>`}
 				<button onClick=${() => { all(); openAt(); }}>Newest</button>

@@ -11,6 +11,7 @@ import { mayNotFollow, openWay } from './remedies.js';
 import { TASKS, placed } from './ways.js';
 import { containerActions } from './project/overview.js';
 import { mayNotCreate, mayNotDo, secretNames, accountActions } from './access.js';
+import { qualifiedName } from './names.js';
 
 const SHOWN = 40, OF_A_KIND = 200;
 const TAGGED = 5, PARENTS = 30;            /* images whose tags, ZooKeeper nodes whose children are loaded */
@@ -97,11 +98,12 @@ function loader(pending, loaded) {
 const modules = async () => Object.assign({}, ...await Promise.all(
 	['nodes', 'jobs', 'secrets', 'masters', 'users', 'tenants', 'catalog', 'images', 'zookeeper'].map(name => import(`./views/${name}.js`))));
 
+const serviceName = a => a.project ? qualifiedName(a.id) : a.id;
 const copyAddress = n => ({ name: 'Copy the address of', run: () => copyText(n.ip) });
 
 /*
  * Each source adds what one part of the page has. Its arguments:
- *   object(kind, name, run, first, note), action(x, of, first)   add a result; first: its rank
+ *   object(kind, name, run, first, note, also), action(x, of, first)   add a result; first: its rank
  *   all(kind, list, { text, name, actions, add })                add the rows that may fit
  *   words  what is typed, in lower case; known: see loader();  m: the exports of `modules`
  */
@@ -110,12 +112,12 @@ function basics({ object, action, all, known, words }, m) {
 	action({ name: 'Run a service', why: mayNotCreate('service'), run: to('services', 'create') }, '', 4);
 	const projects = new Map([...rows.apps.values()].filter(a => a.project).map(a => [groupOf(a.id), { id: groupOf(a.id), name: a.project }]));
 	all('project', [...projects.values()], { text: p => p.id.slice(1), actions: projectActions, add: p => object('project', p.id.slice(1), to('projects', p.id.slice(1)), 4) });
-	all('service', [...rows.apps.values()].filter(a => a.project && !a.schedule), { text: a => a.id.slice(1), actions: a => containerActions(a).map(labelled) });
-	all('service', [...rows.apps.values()], { text: a => a.id, actions: serviceActions, add: a => object('service', a.id, to('services', 'detail', a.id), 3, appState(a)[1]) });
+	all('service', [...rows.apps.values()].filter(a => a.project && !a.schedule), { text: a => qualifiedName(a.id), actions: a => containerActions(a).map(labelled) });
+	all('service', [...rows.apps.values()], { text: a => a.project ? `${a.id} ${a.service}` : a.id, name: serviceName, actions: serviceActions, add: a => object('service', serviceName(a), to('services', 'detail', a.id), 3, appState(a)[1], a.project && a.id) });
 	const plan = m.schedule && words.length > 0 && !mayNotDo('see nodes') ? known('maintenance', m.schedule) : {};
-	all('node', [...rows.nodes.values()].filter(n => n.cpus), { text: n => `${nodeName(n)} ${n.ip}`, name: nodeName,
+	all('server node', [...rows.nodes.values()].filter(n => n.cpus), { text: n => `${nodeName(n)} ${n.ip}`, name: nodeName,
 		actions: m.nodeActions && (n => [...m.nodeActions(n), copyAddress(n), ...m.windowOf(plan, n) ? [m.cancelMaintenance(n, again)] : []]),
-		add: n => object(n.role, nodeName(n), to('nodes', n.id.slice(6)), 2, `${n.ip}, ${nodeState(n)[1]}`) });
+		add: n => object('server', nodeName(n), to('nodes', n.id.slice(6)), 2, `${n.ip}, ${nodeState(n)[1]}`, n.role) });
 }
 
 function workloads({ object, action, all }) {
@@ -223,7 +225,7 @@ function zookeeper({ object, all, known, typed }, m) {
 
 function everything(typed, words, known) {
 	const out = [], m = known('modules', modules);
-	const object = (kind, name, run, first, note) => out.push({ kind, name, run, first, note });
+	const object = (kind, name, run, first, note, also) => out.push({ kind, name, run, first, note, also });
 	const action = (x, of = '', first = 1) => out.push({ kind: 'action', name: phrase(x.name, of), run: x.why ? () => toast(x.why, 'wait') : x.run, why: x.why, first: x.why ? first - 5 : first, also: alsoOf(x) });
 	const all = (kind, list, { text, actions, add, name = text }) => {
 		const found = near(list, words, row => `${kind} ${text(row)}`, list.length > 0 && actions ? verbsOf(actions(list[0])) : '');
@@ -262,8 +264,8 @@ function Palette({ close }) {
 	};
 	return html`
 		<${PageDialog} title="Search" onClose=${close}>
-			<input autofocus role="combobox" aria-expanded="true" aria-controls="found" aria-activedescendant=${found[at] && 'found-' + at} aria-label="A page, service, task, node or action"
-				placeholder="A page, service, task, node or action" autocomplete="off" spellcheck=${false} value=${typed} onInput=${e => { type(e.target.value); pick(null); }} onKeyDown=${keys} />
+			<input autofocus role="combobox" aria-expanded="true" aria-controls="found" aria-activedescendant=${found[at] && 'found-' + at} aria-label="A page, project, service, server or action"
+				placeholder="A page, project, service, server or action" autocomplete="off" spellcheck=${false} value=${typed} onInput=${e => { type(e.target.value); pick(null); }} onKeyDown=${keys} />
 			<ul id="found" class="found" role="listbox" aria-label="Results" ref=${list}>${found.map((one, i) => html`
 				<li key=${one.key} id=${'found-' + i} role="option" aria-selected=${i === at ? 'true' : 'false'} class=${one.why ? 'quiet' : ''} title=${one.why || null} onMouseMove=${() => set(i)} onClick=${() => run(one)}>
 					<span>${one.name}</span><span class="quiet">${one.why ? 'unavailable' : one.note ? one.note + ' · ' + one.kind : one.kind}</span></li>`)}</ul>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The master's list of problems, each with buttons for its remedies. */
-import { html, useState, count, capital } from './lib.js';
+import { html, useState, count } from './lib.js';
 import { get } from './api.js';
 import { link, projectLink } from './router.js';
 import {
@@ -14,14 +14,14 @@ import {
 	answering,
 	nodeName,
 	placeName,
-	withNames,
 	groupOf,
 } from './live.js';
 import { Act, Words, useLoad, usePoll, useCalm } from './parts.js';
 import { appActions } from './actions.js';
 import { LastLines, Away, Mend } from './reasons.js';
-import { agentAt, remediesOf, lazy } from './remedies.js';
-import { loadRollbackTarget, mayNotChange, plainly } from './project/model.js';
+import { agentAt, remediesOf, sentenceOf, lazy } from './remedies.js';
+import { loadRollbackTarget, mayNotChange } from './project/model.js';
+import { shownName, waitingOf } from './names.js';
 
 /** @typedef {{ summary: string, loses?: string, steps: { run?: string, on?: string, piped?: boolean }[] }} Remedy */
 /** @typedef {Record<'code' | 'severity' | 'kind' | 'object' | 'cause' | 'remedy', string> & { remedies?: Remedy[], master?: Listed }} Listed */
@@ -34,7 +34,6 @@ const SHOWN_MAX = 200;
 const POLL_MS = 1500;
 /** @type {Record<string, string>} */
 const DOTS = { critical: 'bad', warning: 'wait', notice: '' };
-const OF_DATA = /^(volume|backup|log|standby|takeover|copy)/;
 const RUNS_BADLY = /^(app-(?!unconfined)|deployment-stuck|site-errors|site-closed)/;
 
 /** @type {(p: Listed, a: Service) => string} */
@@ -60,7 +59,7 @@ function whyOf(p, a) {
 	const failed = failure(a);
 	if (unreachable(a))
 		return html`${answering(a)} of ${count(a.instances, 'instance')} running: <${Away} a=${a} />`;
-	let text = html`<${Words} text=${a.waitingFor || p.cause} project=${a.project && groupOf(a.id)} />`;
+	let text = html`<${Words} text=${waitingOf(a) || p.cause} project=${a.project && groupOf(a.id)} />`;
 	if (a.tasksUnhealthy > 0) text = whyUnhealthy(p, a);
 	else if (checksFail(a) && !failed) text = `${checksFail(a)}.`;
 	else if (failingWhy(a)) text = `${failingWhy(a)}. ${effectOfFailing(a)}`;
@@ -99,7 +98,7 @@ const KINDS = {
 		}
 		if (!a) return {};
 		return {
-			what: a.project ? `${groupOf(a.id).slice(1)}/${a.service}` : a.id,
+			what: shownName(a.id),
 			to: link('services', 'detail', a.id),
 			...(p.code === 'site-stopped' && {
 				buttons: appActions(a).filter((/** @type {Button} */ b) => /^(Start|Resume)/.test(b.name)),
@@ -119,7 +118,7 @@ const KINDS = {
 		const a = rows.apps.get('/' + p.object.replaceAll('.', '/'));
 		return a?.schedule
 			? {
-					what: `${groupOf(a.id).slice(1)}/${a.service}`,
+					what: shownName(a.id),
 					to: projectLink(groupOf(a.id), 'schedules'),
 					buttons: [
 						{ name: 'Logs', to: projectLink(groupOf(a.id), 'logs', { service: a.service }) },
@@ -138,19 +137,19 @@ function RollbackButton({ undoes: a, ...button }) {
 
 /** @param {Listed} p */
 function item(p) {
-	const { what = p.object, to, why, buttons = remediesOf(p) } = KINDS[p.kind]?.(p) ?? {};
-	const cause = capital(plainly(p.cause));
+	const { what = shownName(p.object), to, why, buttons = remediesOf(p) } = KINDS[p.kind]?.(p) ?? {};
 	return html`<li key="${RUNS_BADLY.test(p.code) && p.code.startsWith('app-') ? '' : p.code} ${p.object}">
 		<span class="dot ${DOTS[p.severity]}"></span>
 		<div>${to ? html`<a href=${to}><b>${what}</b></a>` : html`<b>${what}</b>`}
-			<div>${why ?? html`<${Words} text="${OF_DATA.test(p.code) ? withNames(cause) : cause}." />`}</div></div>
+			<div>${why ?? html`<${Words} text="${sentenceOf(p, p.cause)}." />`}</div></div>
 		<span class="remedies">${buttons.map((/** @type {Button} */ b) => html`<${b.undoes ? RollbackButton : Act} ...${b} label="${b.name}: ${what}">${b.name}<//>`)}</span></li>`;
 }
 
 /** @returns {Listed[] | undefined} */
 export const useProblems = () =>
-	usePoll(() => get('/dcos/v1/problems'), POLL_MS, [useCalm(changes.nodes + changes.apps)]).value
-		?.problems;
+	usePoll(() => get('/dcos/v1/problems?words=compose'), POLL_MS, [
+		useCalm(changes.nodes + changes.apps),
+	]).value?.problems;
 
 /** A lost server is one problem, although the cluster lists its master apart. @param {Listed[]} list */
 function byServer(list) {

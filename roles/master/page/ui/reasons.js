@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Why something does not run: what an ended task wrote last, and what would let waiting instances start. */
 import { html } from './lib.js';
-import { changes, answering, awayNodes } from './live.js';
+import { rows, changes, answering, awayNodes } from './live.js';
 import { get, marathon } from './api.js';
 import { link } from './router.js';
 import { useLoad, useCalm, useClock, toast, Words } from './parts.js';
 import { definition, persistent } from './actions.js';
+import { shownName } from './names.js';
 
 const BYTES = 2000;
 export const filesUrl = (t, verb, path) => `/agent/${encodeURIComponent(t.agent)}/files/${verb}?path=${encodeURIComponent(path)}`;
@@ -32,13 +33,13 @@ export function In({ at }) {
 /* Nodes of a service do not answer. Instances with persistent volumes wait for them. */
 export function Away({ a }) {
 	const names = awayNodes(a), one = names.length < 2, missing = a.instances - answering(a), { value } = useLoad(() => definition(a.id), [a.id, a.version]);
-	const silent = html`${names.slice(0, 5).join(', ') || 'A node'}${names.length > 5 && ` and ${names.length - 5} more`} ${one ? 'is' : 'are'} not responding.`;
+	const silent = html`${names.slice(0, 5).join(', ') || 'A server'}${names.length > 5 && ` and ${names.length - 5} more`} ${one ? 'is' : 'are'} not responding.`;
 	if (!value) return silent;
 	const { spec } = value, strategy = spec.unreachableStrategy ?? spec.scheduling?.unreachableStrategy;
-	if (strategy === 'disabled') return html`${silent} ${missing === 1 ? 'The missing instance waits' : `The ${missing} missing instances wait`} for ${one ? 'it' : 'them'}${persistent(spec).length > 0 && ', as the data of persistent volumes is there'}. If ${one ? 'it never comes' : 'they never come'} back, remove ${one ? 'it' : 'them'} on the <a href="#/nodes">Nodes</a> page.`;
+	if (strategy === 'disabled') return html`${silent} ${missing === 1 ? 'The missing instance waits' : `The ${missing} missing instances wait`} for ${one ? 'it' : 'them'}${persistent(spec).length > 0 && ', as the data of persistent volumes is there'}. If ${one ? 'it never comes' : 'they never come'} back, remove ${one ? 'it' : 'them'} on the <a href="#/servers">Servers</a> page.`;
 	if (spec.container?.volumes?.some(v => v.external?.name?.startsWith('/')))
 		return html`${silent} The service's data is there, so the service waits until that server is back, a copy takes over, or you restore a backup.`;
-	return html`${silent} Unless ${one ? 'it comes' : 'they come'} back, ${missing === 1 ? 'the missing instance is started on another node' : `the ${missing} missing instances are started on other nodes`}<${In} at=${a.replacedAt} />.`;
+	return html`${silent} Unless ${one ? 'it comes' : 'they come'} back, ${missing === 1 ? 'the missing instance is started on another server' : `the ${missing} missing instances are started on other servers`}<${In} at=${a.replacedAt} />.`;
 }
 
 /* Ask for the value of a secret that is missing; done() follows when it is stored. */
@@ -67,5 +68,5 @@ export function Remedy({ id }) {
 
 export function LastLines({ t, lines = 1 }) {
 	const { value } = useLoad(() => lastLines(t, lines), [t.id]);
-	return value && html`<div class="last"><pre tabindex=${lines > 1 ? 0 : null}>${value.text}</pre><a href=${link('tasks', t.id, 'log', value.file)} aria-label="View log: ${t.task}">View log</a></div>`;
+	return value && html`<div class="last"><pre tabindex=${lines > 1 ? 0 : null}>${value.text}</pre><a href=${link('tasks', t.id, 'log', value.file)} aria-label="View log: ${rows.apps.get(t.app)?.project ? shownName(t.app) : t.task}">View log</a></div>`;
 }

@@ -7,12 +7,13 @@
 import { html, capital } from './lib.js';
 import { call, marathon } from './api.js';
 import { link } from './router.js';
-import { rows, forgetNode } from './live.js';
+import { rows, forgetNode, placeName } from './live.js';
 import { Ask, Tell, Snippet, Words, openDialog, refresh, toast } from './parts.js';
 import { mayNotDo } from './access.js';
 import { agentId, operator } from './actions.js';
 import { operate } from './volumes.js';
-import { loadProject, mayNotChange } from './project/model.js';
+import { loadProject, mayNotChange, plainly } from './project/model.js';
+import { shownName, withNames, withoutIds } from './names.js';
 
 /** @typedef {import('./problems.js').Listed} Listed */
 /** @typedef {import('./problems.js').Remedy} Remedy */
@@ -63,7 +64,7 @@ const COMMANDS = [
 	['backup schedule --resume',        'Resume backups',     () => operate({ type: 'BACKUP_SCHEDULE' })],
 	['domain renew *',                  'Order again',        (name) => call('POST', `/dcos/v1/domains/${name}/renew`)],
 	['job run *',                       'Run now',            (id) => call('POST', `/service/metronome/v1/jobs/${id}/runs`)],
-	['master remove --yes *',           'Remove its master',  (name) => call('DELETE', `/dcos/v1/masters/${name}`)],
+	['master remove --yes *',           'End its control',    (name) => call('DELETE', `/dcos/v1/masters/${name}`)],
 	['node rebalance *',                'Spread',             (id) => marathon('POST', `rebalance?id=${id}`)],
 	['node decommission --yes *',       'Remove the server',  async (ip) => forgetNode((await onAgent('MARK_AGENT_GONE', ip)).id)],
 	['node reactivate *',               'Reactivate',         (ip) => onAgent('REACTIVATE_AGENT', ip)],
@@ -95,8 +96,26 @@ const FORMS = [
 	[/^group-unconfined$/, () => ({ name: 'Tenants', to: link('users', 'tenants') })],
 ];
 
+const OF_DATA = /^(volume|backup|log|standby|takeover|copy)/;
+
+/** A text of a problem. Those about services and jobs may quote their programs. @type {(p: Listed, text: string) => string} */
+export function sentenceOf({ code, kind }, text) {
+	const sentence = /^\S*\//.test(text) ? plainly(text) : capital(plainly(text));
+	if (OF_DATA.test(code)) return withNames(sentence);
+	return kind === 'app' || kind === 'job' ? sentence : withoutIds(sentence);
+}
+
+/** @param {string} object a service, a volume or the address of a server */
+const nameOf = (object) => shownName(placeName(object));
+
+/** @param {Listed} p */
+function subjectOf({ kind, object }) {
+	const scheduled = `/${object.replaceAll('.', '/')}`;
+	return nameOf(kind === 'job' && rows.apps.get(scheduled)?.schedule ? scheduled : object);
+}
+
 /** @param {Remedy} remedy */
-const loss = ({ loses }) => loses && html`<p class="problem">This loses ${loses}.</p>`;
+const loss = ({ loses }) => loses && html`<p class="problem">This loses ${withNames(loses)}.</p>`;
 
 /** @type {(remedy: Remedy) => { yes: string, act: () => Promise<unknown> } | undefined} */
 function actionFor({ steps: [step, ...further] }) {
@@ -106,7 +125,10 @@ function actionFor({ steps: [step, ...further] }) {
 			`^dcos${step.on ? '-node' : ''} ${pattern.replaceAll('*', "([^ ']+)")}$`,
 		).exec(step.run);
 		if (words)
-			return { yes: name.replace(/\$(\d)/, (_, n) => words[n]), act: () => act(...words.slice(1)) };
+			return {
+				yes: name.replace(/\$(\d)/, (_, n) => nameOf(words[n])),
+				act: () => act(...words.slice(1)),
+			};
 	}
 	return undefined;
 }
@@ -121,12 +143,12 @@ function buttonFor(p, remedy) {
 	async function run(left) {
 		let said;
 		for (; left.length > 0; left.shift()) said = await left[0].act();
-		toast(typeof said === 'string' ? said : 'The cluster has accepted the request');
+		toast(typeof said === 'string' ? withNames(said) : 'The cluster has accepted the request');
 		refresh();
 	}
 	const question = {
-		title: `${yes}${yes.includes(p.object) ? '' : `: ${p.object}`}`,
-		text: `${capital(remedy.summary)}.${ofMaster ? ' It also leaves the servers that control the cluster.' : ''}`,
+		title: `${yes}${yes.endsWith(` ${subjectOf(p)}`) ? '' : `: ${subjectOf(p)}`}`,
+		text: `${sentenceOf(p, remedy.summary)}.${ofMaster ? ' It also leaves the servers that control the cluster.' : ''}`,
 		yes,
 		danger: !!remedy.loses,
 		children: loss(remedy),
@@ -148,9 +170,9 @@ const command = ({ run, on, piped }) =>
 
 /** @param {{ p: Listed, remedies: Remedy[], close: () => void }} props */
 const Advice = ({ p, remedies, close }) => html`
-	<${Tell} title="How to fix: ${p.object}" close=${close}>
-		<p><${Words} text="${capital(p.cause)}. ${capital(p.remedy)}." /></p>
-		${remedies.filter((r) => r.steps[0]?.run).map((r) => html`<h3>${capital(r.summary)}</h3>${r.steps.map(command)}${loss(r)}`)}
+	<${Tell} title="How to fix: ${subjectOf(p)}" close=${close}>
+		<p><${Words} text="${sentenceOf(p, p.cause)}. ${sentenceOf(p, p.remedy)}." /></p>
+		${remedies.filter((r) => r.steps[0]?.run).map((r) => html`<h3>${sentenceOf(p, r.summary)}</h3>${r.steps.map(command)}${loss(r)}`)}
 	<//>`;
 
 /** @type {(p: Listed) => Button[]} */

@@ -56,7 +56,7 @@ async function containerOf(t) {
 	const tasks = state.frameworks.flatMap(f => f.tasks || f.executors.flatMap(e => e.tasks));
 	const statuses = tasks.find(x => `${x.framework_id}/${x.id}` === t.id)?.statuses || [];
 	const id = statuses.findLast(s => s.container_status?.container_id)?.container_status.container_id;
-	if (!id) throw new Error('The task has no running container yet.');
+	if (!id) throw new Error('The container is not running yet.');
 	return id;
 }
 

@@ -2,7 +2,9 @@
 /* The API of volumes and backups; see proto/volume.proto. */
 import { ago } from './lib.js';
 import { get, call } from './api.js';
-import { withNames } from './live.js';
+import { appOf } from './live.js';
+import { knownVolumes, withNames } from './names.js';
+import { withServers } from './ways.js';
 
 /**
  * @typedef {object} Volume
@@ -33,19 +35,27 @@ const PATH = '/dcos/v1/volumes';
 const LOOK_MS = 300;
 
 /** @returns {Promise<Volume[]>} */
-export const listVolumes = async () => (await get(PATH)).volumes;
+export async function listVolumes() {
+	const { volumes } = await get(PATH);
+	for (const v of volumes) knownVolumes.add(v.name);
+	return volumes;
+}
+
+/** Scripts match the progress of operations, so the API keeps DC/OS' words. @param {string} line */
+const reworded = (line) =>
+	withServers(withNames(line.replace(/\btask ([\w-]+\.\S+)/g, (all, id) => appOf(id, '') || all)));
 
 /** @type {(operation: object, tell?: (progress: string) => void) => Promise<any>} */
 export async function finish(operation, tell) {
 	let progress = await call('POST', `${PATH}/operations`, operation);
 	while (!progress.done) {
-		tell?.(withNames(progress.lines?.at(-1) ?? 'The cluster is working on it.'));
+		tell?.(reworded(progress.lines?.at(-1) ?? 'The cluster is working on it.'));
 		await new Promise((wake) => setTimeout(wake, LOOK_MS));
 		progress = await get(`${PATH}/operations/${progress.id}`);
 	}
 	const lines = progress.lines || [];
 	if (progress.error)
-		throw Object.assign(new Error(withNames([...lines.slice(-5), progress.error].join('. '))), {
+		throw Object.assign(new Error(reworded([...lines.slice(-5), progress.error].join('. '))), {
 			said: progress.error,
 		});
 	return progress;

@@ -74,7 +74,7 @@ const PLACES = [
 	{ command: 'volume protect *',                tab: 'data', view: 'backups', name: 'Protect…' },
 	{ command: 'volume unprotect *',              tab: 'data', view: 'backups', name: 'End protection…', said: '“End protection…” of $1' },
 	{ command: 'volume takeover *',               tab: 'data', view: 'backups', name: 'Switch to the copy…' },
-	{ command: 'volume move(?: * NODE)?',         tab: 'data', view: 'volumes', name: 'Move…' },
+	{ command: 'volume move(?: * (?:NODE|SERVER))?',         tab: 'data', view: 'volumes', name: 'Move…' },
 	{ command: 'volume (?:list|show *)',          view: 'volumes',  name: 'Volumes' },
 	{ command: 'volume (?:remove|restore)(?: *)?', view: 'volumes', name: 'Volumes', said: 'its menu under Volumes' },
 	{ command: 'domain (?:certificate )?list',    view: 'domains',  name: 'Domains' },
@@ -95,20 +95,22 @@ const PLACES = [
 /** Flags that are fields in the page, commands without backticks, and an operator's words. @type {[RegExp, string][]} */
 const PHRASES = [
 	[/by that command; with --failover,/, 'by that button; with the box below,'],
+	[/an outage of the masters/, 'an outage of the controlling servers'],
+	[/three voters, the loss of one master/, 'three of those, the loss of one'],
 	[/by --domain \S+=HOST or/, 'under Domains, or by'],
 	[/give it one with --domain/, 'give it one under Domains'],
 	[/remove it with --remove-orphans/, 'the next deployment from the tab Files can remove it'],
 	[/Backups: dcos-node help backups/, 'Backups: `dcos backup schedule`'],
 	[/the store does not take the log: (?=the store)/, ''],
 	[
-		/node [\da-f-]{36}-S\d+: its agent is not connected(; see `dcos status`)?/g,
+		/(?:node|server) [\da-f-]{36}-S\d+: (?:its agent|it) is not connected(; see `dcos status`)?/g,
 		'its server is gone',
 	],
 	[
-		/node (\S+): its agent is not connected(; see `dcos status`)?/g,
+		/(?:node|server) (\S+): (?:its agent|it) is not connected(; see `dcos status`)?/g,
 		'the server $1 does not answer',
 	],
-	[/give --store NODE:DIRECTORY/, 'run `dcos backup schedule`'],
+	[/give --store (?:NODE|SERVER):DIRECTORY/, 'run `dcos backup schedule`'],
 	[/: (dcos security (?:secrets \w+|org users grant \S+ \S+) \S*\w)/, ': `$1`'],
 ];
 
@@ -122,7 +124,8 @@ export function placed(way, project, word = '') {
 	const fill = (text = '') => text.replace('$1', word);
 	const isOwn = project && way.tab && (!way.view || !word || word.startsWith(`${project}/`));
 	const at = (isOwn ? way.tab : way.view)?.split('/').map(fill);
-	const said = fill(way.said ?? `“${way.name}”`);
+	const name = isOwn ? word.replace(`${project}/`, '') : word.replace(/^\//, '');
+	const said = (way.said ?? `“${way.name}”`).replace('$1', name);
 	if (!at) return undefined;
 	return isOwn
 		? { ...way, said, project, at: ['projects', project.slice(1), ...at] }
@@ -156,3 +159,21 @@ export function partsOf(message, project) {
 		return { text: text.replace(/\brun $/, 'use ').replace(/\buntil $/, until) };
 	});
 }
+
+const QUOTE_OR_ID = /`[^`]*`?|\bdcos .*|"[^"]*"|\B'[^']*'|(?<![^\s(])(\/[\w.-]+\/[\w./:-]*[\w/])/g;
+
+/**
+ * Replaces each word that has the form /GROUP/NAME. Commands and quotations stay as they are.
+ * @type {(text: string, nameOf: (id: string, before: string) => string) => string}
+ */
+export const renamed = (text, nameOf) =>
+	text.replace(QUOTE_OR_ID, (found, id, at) => (id ? nameOf(id, text.slice(0, at)) : found));
+
+const QUOTE_OR_NODE =
+	/`[^`]*`?|"[^"]*"|\B'[^']*'|\b(an?|another|no|its|the|other|each|every|\d+) (?:node|agent|offer)(s?)(?![\w/=-]|[.:]\w)/gi;
+
+/** For the scheduler's own sentences. Without an article, "node" may be a service or an image. @param {string} text */
+export const withServers = (text) =>
+	text.replace(QUOTE_OR_NODE, (found, article, plural) =>
+		article ? `${article.replace(/^(a)n$/i, '$1')} server${plural}` : found,
+	);

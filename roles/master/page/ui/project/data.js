@@ -12,7 +12,7 @@ export default function Data({ project: { id } }) {
 	const cards = (all) =>
 		all.length === 0
 			? html`<${Empty} icon="shield" title="No stored data">The project has no volumes. Files outside of a volume end with their container.<//>`
-			: html`${all.map((v) => html`<${VolumeCard} key=${v.id} volume=${v} name=${v.name.startsWith(`${id}/`) ? v.name.slice(id.length + 1) : v.name} />`)}<${BackupLine} offersNow />`;
+			: html`${all.map((v) => html`<${VolumeCard} key=${v.id} volume=${v} />`)}<${BackupLine} offersNow />`;
 	return html`<${Section} title="Data" note="Protection keeps a second copy on another server. A backup lets you return to an earlier state.">
 		<${Loaded} from=${useVolumes(id)}>${cards}<//><//>`;
 }

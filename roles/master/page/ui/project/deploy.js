@@ -3,8 +3,10 @@
 import { html, useState } from '../lib.js';
 import { call } from '../api.js';
 import { Ask, Loaded, Problem, Words, openDialog, refresh, toast, useLoad } from '../parts.js';
+import { renamed } from '../ways.js';
 import { Check } from '../form.js';
 import { COMPOSE, addressOf, loadRollbackTarget } from './model.js';
+import { shownName } from '../names.js';
 
 /** @typedef {{ level: string, message: string, file?: string, line?: number }} Note */
 /** @typedef {{ id: string, service: string, change: keyof typeof VERBS, fields: { key: string }[] }} Change */
@@ -31,11 +33,15 @@ export async function deploy(request) {
 	return id;
 }
 
+/** A note also has paths of containers, so only what it calls a volume or data is renamed. @param {string} message */
+const withVolumeNames = (message) =>
+	renamed(message, (id, before) => (/(volume|the data in) (\S+, )*$/.test(before) ? shownName(id) : id));
+
 /** @param {Note} note */
 const noteLine = ({ level, message, file, line }) => html`
 	<p class=${{ error: 'problem', warning: 'hint' }[level] ?? 'quiet'} role=${level === 'error' ? 'alert' : null}>
 		${level === 'warning' && html`<b>Warning: </b>`}
-		${level !== 'info' && file && `${file}, line ${line}: `}<${Words} text=${message} /></p>`;
+		${level !== 'info' && file && `${file}, line ${line}: `}<${Words} text=${withVolumeNames(message)} /></p>`;
 
 /** @param {{ plan: Plan, kept?: Change[] }} props */
 function Changes({ plan, kept = [] }) {

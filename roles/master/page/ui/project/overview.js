@@ -11,6 +11,7 @@ import { Problems, useProblems } from '../problems.js';
 import { lazy } from '../remedies.js';
 import { Rollback } from './deploy.js';
 import { imageName, mayNotChange, signatureOf, safetyOfAll, titleOf, useVolumes } from './model.js';
+import { waitingOf } from '../names.js';
 
 /** @typedef {import('./model.js').Service} Service */
 
@@ -54,7 +55,7 @@ const columnsOf = (project) => [
 		name: 'Status',
 		width: '38%',
 		cell: (s) =>
-			html`<${State} of=${appState(s)} /><span class="why">${inWords(failingWhy(s) || s.waitingFor || s.schedule)}</span>`,
+			html`<${State} of=${appState(s)} /><span class="why">${inWords(failingWhy(s) || waitingOf(s) || s.schedule)}</span>`,
 	},
 	{
 		name: 'Running',

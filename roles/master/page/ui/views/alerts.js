@@ -4,6 +4,7 @@ import { html, useState, when } from '../lib.js';
 import { get, call } from '../api.js';
 import { Page, Loaded, useLoad, Act, Menu, open, Ask, State, toast } from '../parts.js';
 import { Table } from '../table.js';
+import { shownName } from '../names.js';
 
 /**
  * @typedef {{name: string, format: string, host: string, group: ?string, severity: string,
@@ -103,7 +104,7 @@ function NewSilence({ close, done }) {
 	const { values, field } = useFields({ object: '', seconds: '3600' });
 	const save = () => silence(values.object.trim(), Number(values.seconds)).then(done);
 	return html`<${Ask} title="Silence alerts" yes="Silence" close=${close} run=${save} fields>
-		${field('object', 'About', { hint: 'A service, group, job or node. Empty: everything.' })}
+		${field('object', 'About', { hint: 'A service, group, job or server. Empty: everything.' })}
 		${field('seconds', 'For', { choices: DURATIONS })}
 	<//>`;
 }
@@ -156,7 +157,7 @@ function Receivers({ list, again }) {
 /** @param {{one: Silence, again: () => void}} props */
 function Silenced({ one, again }) {
 	const end = () => silence(one.object, 0).then(again, (error) => toast(error.message, 'bad'));
-	return html`<p class="hint">${one.object || 'Everything'} is silenced until ${when(one.until)}.
+	return html`<p class="hint">${shownName(one.object) || 'Everything'} is silenced until ${when(one.until)}.
 		${' '}<button class="plain" onClick=${end}>End the silence</button></p>`;
 }
 

@@ -2,7 +2,7 @@
 /* When and where backups are made, and those that there are. */
 import { html, useState, byText, bytes, count, when } from '../lib.js';
 import { get } from '../api.js';
-import { rows, nodeName, placeName, withNames } from '../live.js';
+import { rows, nodeName, placeName } from '../live.js';
 import {
 	Page,
 	Section,
@@ -28,6 +28,7 @@ import { Table } from '../table.js';
 import { parseEnv } from '../envfile.js';
 import { isOriginal, listBackups, listVolumes, operate, safetyOf } from '../volumes.js';
 import { Operate, protectionActions } from './protection.js';
+import { shownName, withNames } from '../names.js';
 
 /** @typedef {{ store: string, cron: string, keep: number, restic?: string, paused?: boolean }} Plan */
 /** @typedef {{ schedule?: Plan, status: { good_us?: number, tried_us?: number, error?: string }, next_us: number }} Overview */
@@ -171,7 +172,7 @@ const BACKUP_COLUMNS = [
 		name: 'Contents',
 		cell: (b) =>
 			b.lacking?.length
-				? html`<${State} of=${['wait', `lacks ${b.lacking.join(', ')}`]} />`
+				? html`<${State} of=${['wait', `lacks ${b.lacking.map(shownName).join(', ')}`]} />`
 				: count(b.volumes?.length ?? 0, 'volume'),
 	},
 	{ name: 'Size', cell: (b) => bytes(b.bytes) },
@@ -186,7 +187,7 @@ const BACKUP_COLUMNS = [
 
 /** @type {import('../project/model.js').Column<Volume>[]} */
 const VOLUME_COLUMNS = [
-	{ name: 'Volume', kind: 'first', cell: (v) => v.name },
+	{ name: 'Volume', kind: 'first', cell: (v) => shownName(v.name) },
 	{ name: 'Safety', cell: (v) => html`<${State} of=${safetyOf(v)} />` },
 	{ name: 'Server', cell: (v) => placeName(v.node) },
 	{
@@ -194,7 +195,7 @@ const VOLUME_COLUMNS = [
 		kind: 'tool',
 		hidden: true,
 		cell: (v) =>
-			html`<${Menu} label="Actions for ${v.name}" items=${() => protectionActions(v)} />`,
+			html`<${Menu} label="Actions for ${shownName(v.name)}" items=${() => protectionActions(v)} />`,
 	},
 ];
 

@@ -2,16 +2,18 @@
 /* Packages: search, install and change with a form made from the package's option schema, uninstall; and the repositories they come from. */
 import { html, useState, useMemo, byText, count } from '../lib.js';
 import { cosmos } from '../api.js';
-import { rows, useLive, appState } from '../live.js';
+import { rows, useLive, appState, groupOf } from '../live.js';
 import { link, go, amend } from '../router.js';
 import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, PageDialog, toast, fits, open, Ask, Act, State, useChange, Waiting, Words } from '../parts.js';
 import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
 import { Table } from '../table.js';
 import { Lost } from '../actions.js';
 import { SecretNames } from './environment.js';
-import { errorsAt, getIn, put, number, useTyped } from '../form.js';
+import { Choice, errorsAt, getIn, put, number, useTyped } from '../form.js';
 import { rebaseAll, useDraft, Restored } from '../draft.js';
+import { hostInProject } from '../endpoints.js';
 import { asText } from '../diff.js';
+import { shownName } from '../names.js';
 
 export const packageNameOf = p => p.packageInformation?.packageDefinition?.name || p.packageInformation?.name;
 
@@ -130,9 +132,26 @@ const putText = (o, [key, ...rest], value) => ({ ...o, [key]: rest.length > 0 ? 
 
 const Notes = ({ text }) => text && html`<p class="hint notes">${text.split(/(https?:\/\/[^\s)]+)/).map((part, i) => i % 2 ? html`<a href=${part} target="_blank" rel="noreferrer">${part}</a>` : html`<${Words} text=${part} />`)}</p>`;
 
+/* The notes of a package in a project give the address that works there. */
+function forProject(notes, appId) {
+	const host = hostInProject(appId), project = groupOf(appId).slice(1);
+	return host ? notes.replace(/(?:Other \w+ reach|Its group reaches)( .*?)[\w-]+\.marathon\.l4lb\.thisdcos\.directory/, (_, how) => `The services of ${project} reach${how}${host}`)
+		.replace(/\nA Compose project in its group .*/, '') : notes;
+}
+
+/* By default a Compose service reaches only the packages in its project's group. */
+function ProjectChoice({ p, options, set }) {
+	const path = ['service', 'name'], id = getIn(options, path) ?? p.config?.properties?.service?.properties?.name?.default;
+	const projects = [...new Set([...rows.apps.values()].filter(a => a.project).map(a => groupOf(a.id)))].sort(byText);
+	if (typeof id !== 'string' || projects.length === 0) return null;
+	const group = groupOf(id.replace(/^\/*/, '/')), name = id.split('/').at(-1);
+	return html`<${Choice} label="For the project" at="project" value=${projects.includes(group) ? group : ''} options=${[['', 'None'], ...projects.map(to => [to, to.slice(1)])]}
+		onInput=${to => set(now => put(now, path, `${to ?? ''}/${name}`))} hint="By default, a project reaches only the packages that were installed for it." />`;
+}
+
 const installed = (p, appId, notes) => open(close => html`
 	<${PageDialog} title="${p.name} is being installed" onClose=${close}>
-		<${Notes} text=${notes || 'The service is starting.'} />
+		<${Notes} text=${forProject(notes, appId) || 'The service is starting.'} />
 		<div class="buttons"><button onClick=${close}>Close</button><button class="primary" autofocus onClick=${() => { close(); go('services', 'detail', appId); }}>Show the service</button></div>
 	<//>`);
 
@@ -165,7 +184,7 @@ function OptionsForm({ p, given = {}, appId, button, doing, run, done }) {
 			${why && html`<p class="hint">${why}</p>`}
 			${restored && html`<${Restored} discard=${discard}
 				note=${passwords.length > 0 && 'Passwords that you typed were not kept: enter them again.'} />`}
-			<div inert=${busy}>${properties.map(([key, s]) => html`<${Option} key=${key + restored} title=${key === p.name && 'Options'} path=${[key]} schema=${s} options=${options} set=${set} errors=${errors} installed=${appId} required=${p.config.required?.includes(key)} />`)}</div>
+			<div inert=${busy}>${!appId && html`<${ProjectChoice} ...${{ p, options, set }} />`}${properties.map(([key, s]) => html`<${Option} key=${key + restored} title=${key === p.name && 'Options'} path=${[key]} schema=${s} options=${options} set=${set} errors=${errors} installed=${appId} required=${p.config.required?.includes(key)} />`)}</div>
 			${p.marathon && html`<${Preview} p=${p} appId=${appId} options=${options} />`}
 			${error && html`<${Problem} error=${error} />`}
 			<${Waiting} change=${change} />
@@ -197,11 +216,11 @@ function Change({ name, appId, version }) {
 		return cosmos('cosmos/service/update', { appId, packageVersion, options, replace: true });
 	};
 	const tell = ({ warnings = [] }) => {
-		toast([`${appId} is being updated`, ...warnings].join('. '));
+		toast([`${shownName(appId)} is being updated`, ...warnings].join('. '));
 		go('services', 'detail', appId);
 	};
 	return html`
-		<${Page} title="Change ${appId}" path=${[['Catalogue', '#/catalog'], [name, link('catalog', name)]]} actions=${state.value?.versions.length > 1 && html`<label class="check">Version
+		<${Page} title="Change ${shownName(appId)}" path=${[['Catalogue', '#/catalog'], [name, link('catalog', name)]]} actions=${state.value?.versions.length > 1 && html`<label class="check">Version
 			<select value=${state.value.wanted.version} onChange=${e => amend({ version: e.target.value })}>${state.value.versions.map(v => html`<option>${v}</option>`)}</select></label>`}>
 			<p class="hint">The service is regenerated from these options. Direct edits to the service are kept unless an option overrides them.</p>
 			<${Loaded} from=${state}>${({ now, wanted }) => html`<${OptionsForm} key=${wanted.version} p=${wanted} appId=${appId} given=${now.userProvidedOptions || {}} run=${update(wanted)} done=${tell} button="Update" doing="Updating…" />`}<//>
@@ -213,12 +232,12 @@ const versionsOf = async name => Object.entries((await cosmos('package/list-vers
 export function uninstall(name, appId, again) {
 	const run = async () => {
 		const { results = [] } = await cosmos('package/uninstall', { packageName: name, appId }), notes = results.map(r => r.postUninstallNotes).filter(Boolean).join('\n');
-		toast(`${appId} is being uninstalled`);
+		toast(`${shownName(appId)} is being uninstalled`);
 		again();
-		if (notes) open(shut => html`<${PageDialog} title="${appId} is being uninstalled" onClose=${shut}><${Notes} text=${notes} /><div class="buttons"><button class="primary" autofocus onClick=${shut}>Close</button></div><//>`);
+		if (notes) open(shut => html`<${PageDialog} title="${shownName(appId)} is being uninstalled" onClose=${shut}><${Notes} text=${notes} /><div class="buttons"><button class="primary" autofocus onClick=${shut}>Close</button></div><//>`);
 	};
 	return { name: 'Uninstall…', why: mayNot('delete', 'service', appId), run: () => open(close => html`
-		<${Ask} close=${close} danger title="Uninstall ${appId}?" yes="Uninstall" run=${run}
+		<${Ask} close=${close} danger title="Uninstall ${shownName(appId)}?" yes="Uninstall" run=${run}
 			text="Its instances stop, and its service is removed."><${Lost} id=${appId} uninstalls /><//>`) };
 }
 
@@ -234,7 +253,7 @@ function Package({ name, query }) {
 			<select value=${state.value.p.version} onChange=${e => amend({ version: e.target.value })}>${state.value.versions.map(v => html`<option>${v}</option>`)}</select></label>`}>
 			<${Loaded} from=${state}>${({ p, have }) => html`
 				<div class="pkghead"><${PackageIcon} name=${p.name} images=${p.resource?.images} /><p>${p.description}</p></div>
-				${have.map(i => html`<div key=${i.appId} class="card pad between"><span><${State} of=${stateOf(i.appId)} /> as <a href=${link('services', 'detail', i.appId)}>${i.appId}</a>, version ${i.packageInformation?.packageDefinition?.version}</span><span><a class="button" href=${link('catalog', name, { change: i.appId })}>Change…</a> <${Act} danger ...${uninstall(name, i.appId, state.again)}>Uninstall…<//></span></div>`)}
+				${have.map(i => html`<div key=${i.appId} class="card pad between"><span><${State} of=${stateOf(i.appId)} /> as <a href=${link('services', 'detail', i.appId)}>${shownName(i.appId)}</a>, version ${i.packageInformation?.packageDefinition?.version}</span><span><a class="button" href=${link('catalog', name, { change: i.appId })}>Change…</a> <${Act} danger ...${uninstall(name, i.appId, state.again)}>Uninstall…<//></span></div>`)}
 				<section><${Facts} facts=${[['Version', p.version], ['Maintainer', p.maintainer], ['Tags', (p.tags || []).join(', ')], ['Licence', (p.licenses || []).map((l, i) => html`${i > 0 && ', '}<a href=${l.url} target="_blank" rel="noreferrer">${l.name}</a>`)],
 					['Website', p.website && html`<a href=${p.website} target="_blank" rel="noreferrer">${p.website}</a>`], ['Source', p.scm && html`<a href=${p.scm} target="_blank" rel="noreferrer">${p.scm}</a>`]]} /></section>
 				<${Notes} text=${p.preInstallNotes} />

@@ -7,6 +7,7 @@ import { Page, Loaded, useLoad, Menu, Act, Ask, State, Words, open } from '../pa
 import { mayNotDo } from '../access.js';
 import { Field } from '../form.js';
 import { FilteredTable } from '../lists.js';
+import { shownName } from '../names.js';
 
 /**
  * @typedef {object} Domain
@@ -97,7 +98,9 @@ function columnsOf(done) {
 		{
 			name: 'Service',
 			cell: ({ app }) =>
-				app ? html`<a href=${link('services', 'detail', app)}>${app}</a>` : 'The cluster',
+				app
+					? html`<a href=${link('services', 'detail', app)}>${shownName(app)}</a>`
+					: 'The cluster',
 		},
 		{ name: 'Certificate', cell: (d) => html`<${State} of=${STATES[d.state]} />` },
 		{

@@ -62,22 +62,22 @@ export function AddServer({ close }) {
 	const refusal = useLoad(() => get(UPGRADE)).value?.refusal;
 	const [{ command, note }, setInvitation] = useState({ command: '', note: '' });
 	const invite = async () => setInvitation(await call('POST', `/dcos/v1/invitations/${kind}`));
-	const choice = html`<${Choice} label="The new machine is to" ...${bind('kind')} options=${KINDS} hint="To survive the loss of any machine, three must keep the cluster alive." />`;
+	const choice = html`<${Choice} label="The new server is to" ...${bind('kind')} options=${KINDS} hint="To survive the loss of any server, three must keep the cluster alive." />`;
 	if (!command && !refusal)
 		return html`<${Ask} title="Add a server" yes="Get the command" fields stays close=${close} run=${invite}>${choice}<//>`;
 
 	const joined = all.filter((s) => !before.includes(s.id)).map(nameOf);
-	const [firewall, opener] = note.split('\n');
+	const [firewall, opener] = note.replace('admits nodes', 'admits servers').split('\n');
 	const steps = command
-		? html`<p>Paste this line on the new machine, as root. It admits ${kind === 'server' ? 'one machine' : 'any machine'} within the next hour, so keep it secret.</p>
+		? html`<p>Paste this line on the new server, as root. It admits ${kind === 'server' ? 'one server' : 'any server'} within the next hour, so keep it secret.</p>
 			<${Snippet} text=${command} />
 			${note && html`<p class="quiet">${firewall} <code>${opener?.trim()}</code></p>`}`
 		: html`${choice}<p><${Words} text=${refusal} /></p>
 			<${Snippet} text="ssh -t ${loginTo(all)} dcos-node install token ${kind}" />
-			<p>Paste the commands that it prints on the new machine, as root.</p>`;
+			<p>Paste the commands that it prints on the new server, as root.</p>`;
 	return html`<${Tell} title="Add a server" close=${close}>${steps}
-		${kind === 'server' && html`<p>Then add the machine's public address to your domains in DNS.</p>`}
-		<p role="status"><${State} of=${joined.length > 0 ? ['good', `Joined: ${joined.join(', ')}`] : ['busy', 'Waiting for the new machine']} /></p><//>`;
+		${kind === 'server' && html`<p>Then add the server's public address to your domains in DNS.</p>`}
+		<p role="status"><${State} of=${joined.length > 0 ? ['good', `Joined: ${joined.join(', ')}`] : ['busy', 'Waiting for the new server']} /></p><//>`;
 }
 
 function Versions() {

@@ -13,12 +13,13 @@ import { taskColumns } from './tasks.js';
 import { Reboots, reboot } from './reboot.js';
 import { In } from '../reasons.js';
 import { Graphs, useHistory, ofAgent } from '../graph.js';
+import { shownName } from '../names.js';
 
 /* ---- what can be done with an agent ---- */
 
 /* fate: what happens to them */
 function Volumes({ n, fate }) {
-	const { value = [], error } = useLoad(async () => (await listVolumes()).filter(v => v.agent_id === agentId(n) && v.state !== 'TRASH').map(v => v.name), [n.id]);
+	const { value = [], error } = useLoad(async () => (await listVolumes()).filter(v => v.agent_id === agentId(n) && v.state !== 'TRASH').map(v => shownName(v.name)), [n.id]);
 	if (error) return html`<p class="problem">Could not check for persistent volumes: ${error.message}</p>`;
 	return value.length > 0 && html`<p class="problem">${fate}: ${value.slice(0, 10).join(', ')}${value.length > 10 && ` and ${value.length - 10} more`}.</p>`;
 }
@@ -27,20 +28,20 @@ function Drain({ n, close }) {
 	const [grace, setGrace] = useState('60'), [gone, setGone] = useState(false);
 	const path = 'drain?agent=' + encodeURIComponent(agentId(n)), [force, setForce] = useState(false);
 	const apps = useLoad(() => marathon('GET', path), [n.id]).value?.apps || [];
-	const blocked = apps.filter(a => a.blocked).map(a => a.id), bereft = apps.filter(a => a.leavesPath).map(a => `${a.id} (${a.leavesPath})`);
+	const blocked = apps.filter(a => a.blocked).map(a => shownName(a.id)), bereft = apps.filter(a => a.leavesPath).map(a => `${shownName(a.id)} (${a.leavesPath})`);
 	return html`
 		<${Ask} title="Drain ${nodeName(n)}?" yes="Drain" close=${close} fields
-				text="Services that can move start on other nodes before they stop here. The node accepts no new tasks until you reactivate it."
+				text="Services that can move start on other servers before they stop here. The server accepts no new containers until you reactivate it."
 				run=${async () => { if (gone) await operate({ type: 'EVACUATE', node: agentId(n), retire: true }); await operator('DRAIN_AGENT', { agent_id: { value: agentId(n) }, max_grace_period: { seconds: Number(grace) }, mark_gone: gone, dcos_await_replacements: true }); if (force) await marathon('POST', path); toast(`${nodeName(n)} is being drained`); }}>
 			<div class="field"><label for="grace">Maximum grace period (seconds)</label><input id="grace" type="number" min="0" required autofocus value=${grace} onInput=${e => setGrace(e.target.value)} />
-				<small>Caps the time that a task gets to shut down (its taskKillGracePeriodSeconds, 3 by default), and that a job gets to finish.</small></div>
-			<label class="check"><input type="checkbox" checked=${gone} onChange=${e => setGone(e.target.checked)} />Remove the node permanently after draining</label>
-			<${Volumes} n=${n} fate=${gone ? 'These volumes first move to other nodes, with their services' : 'Instances with these volumes stay down until the node is reactivated'} />
+				<small>Caps the time that a container gets to shut down, and that a job gets to finish.</small></div>
+			<label class="check"><input type="checkbox" checked=${gone} onChange=${e => setGone(e.target.checked)} />Remove the server permanently after draining</label>
+			<${Volumes} n=${n} fate=${gone ? 'These volumes first move to other servers, with their services' : 'Instances with these volumes stay down until the server is reactivated'} />
 			${bereft.length > 0 && html`
-				<p class="problem">These services would start on another node without their files: ${bereft.join(', ')}.</p>
+				<p class="problem">These services would start on another server without their files: ${bereft.join(', ')}.</p>
 				<label class="check"><input type="checkbox" required />Move them anyway</label>`}
 			${blocked.length > 0 && html`
-				<p class="problem">These services cannot be replaced on another node, so the drain will wait: ${blocked.slice(0, 10).join(', ')}${blocked.length > 10 && ` and ${blocked.length - 10} more`}.</p>
+				<p class="problem">These services cannot be replaced on another server, so the drain will wait: ${blocked.slice(0, 10).join(', ')}${blocked.length > 10 && ` and ${blocked.length - 10} more`}.</p>
 				<label class="check"><input type="checkbox" checked=${force} onChange=${e => setForce(e.target.checked)} />Stop them anyway</label>`}
 		<//>`;
 }
@@ -66,7 +67,7 @@ function Maintenance({ n, close }) {
 	const [at, setAt] = useState(soon), [hours, setHours] = useState('2');
 	const { value: old } = useLoad(async () => windowOf(await schedule(), n));
 	return html`
-		<${Ask} title="Maintenance of ${nodeName(n)}" yes="Schedule" close=${close} fields text="Frameworks are notified in advance, so that they can move their tasks."
+		<${Ask} title="Maintenance of ${nodeName(n)}" yes="Schedule" close=${close} fields text="Schedulers are notified in advance, so that they can move their containers."
 				run=${async () => { await plan(n, { start: { nanoseconds: new Date(at).getTime() * 1e6 }, duration: { nanoseconds: Math.round(Number(hours) * 3600e9) } }); toast('Maintenance is scheduled'); dispatchEvent(new Event('changed')); }}>
 			<div class="pair"><div class="field"><label for="at">Start</label><input id="at" type="datetime-local" required autofocus value=${at} onInput=${e => setAt(e.target.value)} /></div>
 				<div class="field"><label for="hours">Duration (hours)</label><input id="hours" type="number" min="0.1" step="any" required value=${hours} onInput=${e => setHours(e.target.value)} /></div></div>
@@ -79,16 +80,16 @@ export function nodeActions(n) {
 	const away = n.state === 'drained' || n.state === 'draining' || n.state === 'deactivated', silent = nodeState(n)[0] === 'bad';
 	const ask = props => open(close => html`<${Ask} ...${props} close=${close} />`);
 	const no = mayNotOnNodes('drain or remove nodes');
-	const forget = { name: 'Remove permanently…', danger: true, why: no, run: () => ask({ title: `Remove ${nodeName(n)} permanently?`, yes: 'Remove node', danger: true,
-		text: 'Do this only if the machine will never return. Its tasks will start on other nodes. Services with volumes on it wait until you restore those or give them up.',
+	const forget = { name: 'Remove permanently…', danger: true, why: no, run: () => ask({ title: `Remove ${nodeName(n)} permanently?`, yes: 'Remove the server', danger: true,
+		text: 'Do this only if the server will never return. Its containers will start on other servers. Services with volumes on it wait until you restore those or give them up.',
 		children: html`<${Volumes} n=${n} fate="The data in these volumes will be lost" />`,
 		run: async () => { await operator('MARK_AGENT_GONE', { agent_id: { value: agentId(n) } }); forgetNode(n.id); toast(`Removed ${nodeName(n)}`); if (route().parts[1] === agentId(n)) go('nodes'); } }) };
 	if (n.state === 'unreachable') return [forget];
 	return [
 		...(silent || n.state === 'drained' ? [forget] : []),
-		{ name: 'Drain…', why: no || away && n.state !== 'deactivated' && 'The node is already ' + n.state || silent && 'The node is not responding, so its tasks cannot be stopped', run: () => open(close => html`<${Drain} n=${n} close=${close} />`) },
+		{ name: 'Drain…', why: no || away && n.state !== 'deactivated' && 'The server is already ' + n.state || silent && 'The server is not responding, so its containers cannot be stopped', run: () => open(close => html`<${Drain} n=${n} close=${close} />`) },
 		away ? reactivate(n)
-			: { name: 'Deactivate…', why: mayNotOnNodes('activate or deactivate nodes'), run: () => ask({ title: `Deactivate ${nodeName(n)}?`, yes: 'Deactivate', text: 'Its tasks keep running. The node accepts no new tasks until you reactivate it.',
+			: { name: 'Deactivate…', why: mayNotOnNodes('activate or deactivate nodes'), run: () => ask({ title: `Deactivate ${nodeName(n)}?`, yes: 'Deactivate', text: 'Its containers keep running. The server accepts no new containers until you reactivate it.',
 				run: async () => { await operator('DEACTIVATE_AGENT', { agent_id: { value: agentId(n) } }); toast(`${nodeName(n)} is deactivated`); } }) },
 		reboot(n.ip),
 		{ name: 'Schedule maintenance…', why: mayNotOnNodes('schedule maintenance'), run: () => open(close => html`<${Maintenance} n=${n} close=${close} />`) },

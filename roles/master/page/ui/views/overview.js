@@ -2,12 +2,13 @@
 /* What a service's first page says beside its instances: version, real use and volumes. */
 import { html, ago, amount, bytes, count, when } from '../lib.js';
 import { get } from '../api.js';
-import { rows, useLive } from '../live.js';
+import { rows, useLive, placeName } from '../live.js';
 import { link } from '../router.js';
 import { mayNotOpenTerminal } from '../access.js';
 import { Facts } from '../parts.js';
 import { sourcesOf } from '../lists.js';
 import { ofAgent, useHistory } from '../graph.js';
+import { shownName } from '../names.js';
 
 /** @typedef {{name: string, node: string, users?: string[], used_bytes: number, backup_us: number}} Volume */
 
@@ -30,7 +31,7 @@ async function useOf(tasks) {
 	const samples = (await Promise.all(tasks.map(lastSample))).flat();
 	/** @param {number} i */
 	const mean = (i) => samples.reduce((sum, sample) => sum + sample[i], 0) / samples.length;
-	const of = samples.length > 1 ? `, the mean of ${count(samples.length, 'task')}` : '';
+	const of = samples.length > 1 ? `, the mean of ${count(samples.length, 'container')}` : '';
 	return samples.length > 0 && `${amount(mean(1))} CPUs and ${bytes(mean(2))}${of}`;
 }
 
@@ -43,7 +44,7 @@ async function volumesOf(id) {
 		own.length > 0 &&
 		own.map((v) => {
 			const backup = v.backup_us ? `backed up ${ago(v.backup_us / 1000)} ago` : 'never backed up';
-			return html`<div>${v.name} on ${v.node}: ${bytes(v.used_bytes || 0)}, ${backup}</div>`;
+			return html`<div>${shownName(v.name)} on ${placeName(v.node)}: ${bytes(v.used_bytes || 0)}, ${backup}</div>`;
 		})
 	);
 }

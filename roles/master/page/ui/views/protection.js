@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Volumes with their copies and backups, and the dialogs that protect and restore them. */
 import { html, useState, ago, byText, bytes, capital, when } from '../lib.js';
-import { rows, nodeName, placeName, withNames } from '../live.js';
+import { rows, nodeName, placeName } from '../live.js';
 import {
 	Act,
 	Ask,
@@ -27,6 +27,7 @@ import {
 	listBackups,
 	safetyOf,
 } from '../volumes.js';
+import { knownVolumes, projectInView, shownName, withNames } from '../names.js';
 
 /** @typedef {import('../volumes.js').Volume} Volume */
 /** @typedef {{ volume: Volume, close: () => void }} Props */
@@ -40,7 +41,7 @@ export function Operate({ operation, children, ...question }) {
 	async function run() {
 		try {
 			const { lines = ['Done'] } = await finish(operation(), setProgress);
-			toast(lines.slice(-2).join('\n'));
+			toast(withNames(lines.slice(-2).join('\n')));
 		} finally {
 			setProgress('');
 			refresh();
@@ -75,7 +76,7 @@ function Protect({ volume, close }) {
 	const more = (plan) =>
 		!plan.some((line) => /^ +method +PostgreSQL/.test(line)) &&
 		html`<${Check} label="Let the copy take over by itself, losing the newest writes" ...${bind('failover')} />`;
-	return html`<${Planned} title="Protect ${volume.name}?" yes="Protect" close=${close} operation=${{ type: 'PROTECT', volume: volume.id, failover: failover || undefined }} more=${more} />`;
+	return html`<${Planned} title="Protect ${shownName(volume.name)}?" yes="Protect" close=${close} operation=${{ type: 'PROTECT', volume: volume.id, failover: failover || undefined }} more=${more} />`;
 }
 
 /** @param {Props} props */
@@ -85,7 +86,7 @@ function Move({ volume, close }) {
 		.filter((n) => n.state === 'active' && n.id !== `agent:${volume.agent_id}`)
 		.map((n) => [n.ip, nodeName(n)])
 		.sort((a, b) => byText(a[1], b[1]));
-	return html`<${Operate} title="Move ${volume.name}" yes="Move" close=${close}
+	return html`<${Operate} title="Move ${shownName(volume.name)}" yes="Move" close=${close}
 		operation=${() => ({ type: 'MOVE', volume: volume.id, node: node || undefined })}
 		text="It is on ${placeName(volume.node)}. Its services run while it is copied, and then restart on the other server.">
 		<${Choice} label="To the server" ...${bind('node')} options=${[['', 'The one with the most room'], ...others]} /><//>`;
@@ -94,6 +95,14 @@ function Move({ volume, close }) {
 /** As a field for a date and a time has it. @param {number} ms */
 const localTime = (ms) =>
 	new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toISOString().slice(0, 19);
+
+/** In a project's view, a plain name means a volume of that project. @param {string} typed */
+function targetOf(typed) {
+	const project = projectInView();
+	const name = project && !typed.includes('/') ? `${project}/${typed}` : typed;
+	knownVolumes.add(name.replace(/^\/?/, '/'));
+	return name;
+}
 
 /** @param {Props} props */
 export function Restore({ volume, close }) {
@@ -120,14 +129,14 @@ export function Restore({ volume, close }) {
 	const operation = () => ({
 		type: 'BACKUP_RESTORE',
 		volume: volume.id,
-		to: to.trim() || undefined,
+		to: to.trim() ? targetOf(to.trim()) : undefined,
 		...(backup === 'time' ? { at_us: Date.parse(at) * 1000 } : { backup: backup || undefined }),
 	});
-	return html`<${Operate} title="Restore ${volume.name}" yes="Restore" danger close=${close} operation=${operation}>
+	return html`<${Operate} title="Restore ${shownName(volume.name)}" yes="Restore" danger close=${close} operation=${operation}>
 		<${Choice} label="Return to" ...${bind('backup')} options=${options} hint=${inWords(error?.message)} />
 		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}." />`}
-		<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${volume.name.split(':')[0]}-before" />
-		<p class="hint">The services of ${to.trim() || volume.name} restart, and will not see what was written since. Its present files stay in the trash for 7 days.</p><//>`;
+		<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${shownName(volume.name).split(':')[0]}-before" />
+		<p class="hint">The services of ${to.trim() || shownName(volume.name)} restart, and will not see what was written since. Its present files stay in the trash for 7 days.</p><//>`;
 }
 
 /** @param {Volume} volume */
@@ -146,12 +155,12 @@ export function protectionActions(volume) {
 	if (!isProtected(volume))
 		return [{ name: 'Protect…', why, run: () => openDialog(Protect, { volume }) }, restore, move];
 	const takeOver = {
-		title: `Let the copy of ${volume.name} take over?`,
+		title: `Let the copy of ${shownName(volume.name)} take over?`,
 		yes: 'Take over',
 		operation: { type: 'TAKEOVER', volume: volume.id },
 	};
 	const end = {
-		title: `End the protection of ${volume.name}?`,
+		title: `End the protection of ${shownName(volume.name)}?`,
 		text: 'Its copies end, and its services may restart once. Scheduled backups go on.',
 		yes: 'End protection',
 		operation: () => ({ type: 'UNPROTECT', volume: volume.id }),
@@ -220,13 +229,14 @@ function lastBackupOf(v) {
 		.join(', ');
 }
 
-/** @param {{ volume: Volume, name: string }} props */
-export function VolumeCard({ volume: v, name }) {
+/** @param {{ volume: Volume }} props */
+export function VolumeCard({ volume: v }) {
+	const name = shownName(v.name);
 	const [first, second, ...more] = protectionActions(v);
 	const facts = [
 		['Server', placeName(v.node)],
 		['Size', v.used_bytes > 0 && bytes(v.used_bytes)],
-		['Used by', v.users?.map((id) => rows.apps.get(id)?.service ?? id).join(', ')],
+		['Used by', v.users?.map(shownName).join(', ')],
 		['Last backup', lastBackupOf(v)],
 		...(v.replicas ?? []).map(copyFact),
 		['If its server is lost', fateOf(v)],

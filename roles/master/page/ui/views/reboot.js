@@ -2,9 +2,12 @@
 /* `dcos node reboot`: shows the plan, asks about downtime, and follows the masters' progress. */
 import { html, useEffect } from '../lib.js';
 import { call, get } from '../api.js';
-import { go } from '../router.js';
+import { go, route } from '../router.js';
+import { withServers } from '../ways.js';
+import { placeName } from '../live.js';
 import { Act, Ask, Words, open, toast, useLoad } from '../parts.js';
 import { mayNotDo } from '../access.js';
+import { shownName, withoutIds } from '../names.js';
 
 /** @typedef {{ id: string, message: string, downtime?: boolean, blocked?: boolean, movesPort?: boolean, leavesPath?: string }} Affected */
 /** @typedef {{ ip: string, pausesMasters: boolean, staysDrained: boolean, apps: Affected[] }} Planned */
@@ -19,23 +22,26 @@ const complain = (error) => toast(error.message, 'bad');
 
 /** @param {Affected} app */
 function harmTo({ id, message, downtime, blocked, movesPort, leavesPath }) {
-	if (leavesPath) return `${id} would start on another node without its files in ${leavesPath}`;
-	if (downtime) return `${id} will be down: ${message}`;
-	return (blocked || movesPort) && `${id}: ${message}`;
+	const name = shownName(id);
+	if (leavesPath) return `${name} would start on another server without its files in ${leavesPath}`;
+	if (downtime) return `${name} will be down: ${withServers(withoutIds(message))}`;
+	return (blocked || movesPort) && `${name}: ${withServers(withoutIds(message))}`;
 }
 
 /** @param {Planned} node */
 const harmsOn = ({ ip, apps, pausesMasters, staysDrained }) =>
 	[
 		...apps.map(harmTo),
-		pausesMasters && 'without this master, nothing can be changed and no task is replaced',
+		pausesMasters && 'without this server, nothing can be changed and no container is replaced',
 		staysDrained && 'it stays drained until you reactivate it',
-	].flatMap((harm) => (harm ? `${ip}: ${harm}` : []));
+	].flatMap((harm) => (harm ? `${placeName(ip)}: ${harm}` : []));
 
 /** @param {{ nodes: Planned[], problems: Listed[], close: () => void }} props */
 function Plan({ nodes, problems, close }) {
 	const harms = [
-		...problems.filter((p) => IMPAIRED.includes(p.code)).map((p) => `${p.object}: ${p.cause}`),
+		...problems
+			.filter((p) => IMPAIRED.includes(p.code))
+			.map((p) => `${placeName(p.object)}: ${p.cause}`),
 		...nodes.flatMap(harmsOn),
 	];
 	/** @param {keyof Affected} harm */
@@ -45,15 +51,15 @@ function Plan({ nodes, problems, close }) {
 		const accepted = { accept: having('downtime'), acceptFewer: having('blocked') };
 		await call('POST', PATH, { nodes: nodes.map((n) => n.ip), noticeSeconds: 10, ...accepted });
 		dispatchEvent(new Event('changed'));
-		if (wanted()) go('nodes');
+		if (wanted()) go(route().parts[0] === 'nodes' ? 'nodes' : 'servers');
 		else toast('The reboot has begun');
 	}
 	const warning = html`
 		<div class="problem"><ul>${harms.map((harm) => html`<li><${Words} text=${harm} /></li>`)}</ul></div>
 		<label class="check"><input type="checkbox" required />Reboot anyway</label>`;
 	return html`
-		<${Ask} title="Reboot ${nodes.length > 1 ? `${nodes.length} nodes` : nodes[0].ip}?" yes="Reboot" danger close=${close} run=${run}
-			text="The masters drain, reboot and reactivate one node at a time, and stop at the first problem. You can close this page.">
+		<${Ask} title="Reboot ${nodes.length > 1 ? `${nodes.length} servers` : placeName(nodes[0].ip)}?" yes="Reboot" danger close=${close} run=${run}
+			text="The cluster drains, reboots and reactivates one server at a time, and stops at the first problem. You can close this page.">
 			${harms.length > 0 && warning}
 		<//>`;
 }
@@ -61,7 +67,7 @@ function Plan({ nodes, problems, close }) {
 /** @param {{ all: true } | { nodes: string[] }} which */
 async function preview(which) {
 	const { nodes } = await call('POST', `${PATH}?dryRun=true`, which);
-	const { problems } = await get('/dcos/v1/problems');
+	const { problems } = await get('/dcos/v1/problems?words=compose');
 	open((/** @type {() => void} */ close) => html`<${Plan} ...${{ nodes, problems, close }} />`);
 }
 
@@ -81,7 +87,7 @@ export function Reboots() {
 	}, [running]);
 	if (!value?.node) return null;
 	const { node, nodes, finished, phase, message } = value;
-	const text = `${running ? 'Reboots are' : 'Reboots stopped'} at node ${finished + 1} of ${nodes.length}, ${phase} ${node}${message ? `: ${message}` : ''}`;
+	const text = `${running ? 'Reboots are' : 'Reboots stopped'} at server ${finished + 1} of ${nodes.length}, ${phase} ${placeName(node)}${message ? `: ${message}` : ''}`;
 	const cancel = () => call('DELETE', PATH).then(again, complain);
 	return html`<p class="between ${running ? 'hint' : 'problem'}" role="status">
 		<span><${Words} text=${text} /></span><${Act} run=${cancel}>Reboot no more<//></p>`;

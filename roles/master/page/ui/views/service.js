@@ -16,11 +16,13 @@ import { LastFailure } from './history.js';
 import { Overview } from './overview.js';
 import { coloured } from '../code.js';
 import { Diff, asText, summary } from '../diff.js';
+import { shownName, waitingOf } from '../names.js';
 
 /* As in the list of all tasks, but for the name, which is that of the service. */
 const widths = { Status: '34%', Address: '21%' };
 const columnsFor = port => [{ ...taskColumns[0], name: 'Instance', width: '22%', cell: t => html`<a href=${link('tasks', t.id)} title=${t.task}>${instanceOf(t.task).reverse().join(' ')}</a>` }, ...taskColumns.slice(1).map(c => ({ ...(c.name === 'Address' ? addressColumn(port) : c), width: widths[c.name] || c.width }))];
 const columns = columnsFor(false), withPorts = columnsFor(true);
+const ofProject = columns.map(c => c.name === 'Node' ? { ...c, name: 'Server' } : c);
 
 const allLogs = () => import('./servicelog.js');
 
@@ -38,8 +40,8 @@ function Instances({ a, spec }) {
 	const running = all.filter(t => !t.ended), ended = all.length - running.length, hidden = running.length < a.instances ? Math.max(0, ended - ENDED_SHOWN) : ended;
 	const shown = past ? all : all.slice(0, all.length - hidden), only = soleNode(running);
 	return html`
-		<${Table} label="Instances" columns=${usesPort(spec) ? withPorts : columns} rows=${shown} none=${a.instances > 0 ? 'No instance is running yet.' : a.runOnce || a.ended ? 'Its program has ended. Restart it to run it again.' : 'The service is suspended. Resume it to start instances.'} />
-		${only && html`<p class="quiet">All instances run on ${nodeName(only)}: if that node fails, the service is down until they restart elsewhere.</p>`}
+		<${Table} label="Instances" columns=${a.project ? ofProject : usesPort(spec) ? withPorts : columns} rows=${shown} none=${a.instances > 0 ? 'No instance is running yet.' : a.runOnce || a.ended ? 'Its program has ended. Restart it to run it again.' : 'The service is suspended. Resume it to start instances.'} />
+		${only && html`<p class="quiet">All instances run on ${nodeName(only)}: if that server fails, the service is down until they restart elsewhere.</p>`}
 		${hidden > 0 && html`<p><button class="plain" onClick=${() => setPast(!past)}>${past ? 'Hide' : 'Show'} ${count(hidden, 'ended instance')}</button></p>`}`;
 }
 
@@ -51,7 +53,7 @@ function Endpoints({ spec }) {
 	const list = endpoints(spec);
 	return list.length > 0 && html`<section><h2>Addresses</h2><div class="card pad">${list.map(e => html`
 		<div class="reach"><span class="quiet">${e.from}</span> ${e.open ? html`<a class="mono" href=${e.url} target="_blank" rel="noreferrer">${e.text}</a>` : html`<span class="mono">${e.text}</span>`}
-			<${Copy} text=${e.text} />${e.network && html`<span>in the network ${e.network}, on every port that it listens on</span>`}</div>`)}
+			<${Copy} text=${e.text} />${e.network && html`<span>in the network ${shownName(e.network)}, on every port that it listens on</span>`}</div>`)}
 		${(spec.warnings || []).map(text => html`<p class="wait-text"><${Words} text=${text} /></p>`)}
 		${exposed(spec) && !balanced() && html`<p class="wait-text">The public address does not work yet: the load balancer Marathon-LB is not installed. <a href="#/catalog/marathon-lb">Install it</a></p>`}</div></section>`;
 }
@@ -142,7 +144,7 @@ export default function Service({ id, tab = 'tasks', item }) {
 			actions=${html`${actions.slice(0, 2).map(x => html`<${Act} why=${x.why} run=${x.run}>${x.name}<//>`)}
 				<${Menu} label="More actions" items=${() => actions.slice(2)} />`}>
 			${away && html`<p class="problem">${howMany(a)} running: <${Away} a=${a} /></p>`}
-			${a.waitingFor && running.length === 0 && !why && !away && html`<p class="hint"><${Words} text=${a.waitingFor} /> ${['AgentMaintenance', 'NoCorrespondingReservationFound'].includes(a.waitingForReason) && html`<a href="#/nodes">Nodes</a>`}</p>`}
+			${a.waitingFor && running.length === 0 && !why && !away && html`<p class="hint"><${Words} text=${waitingOf(a)} /> ${['AgentMaintenance', 'NoCorrespondingReservationFound'].includes(a.waitingForReason) && html`<a href="#/servers">Servers</a>`}</p>`}
 			${needsHelp(a.waitingForReason) && !why && tab !== 'explain' && html`<${Remedy} id=${id} />`}
 			${why && !away && html`<div class="problem">${old > 0 && `The new version fails; ${count(old, 'old instance is', 'old instances are')} still serving. `}${why} <${Mend} id=${id} task=${failed} />${failed && html`<${LastLines} key=${failed.id} t=${failed} lines=${4} />`}</div>`}
 			${a.rolledBack && !why && html`<${LastFailure} group=${id} />`}

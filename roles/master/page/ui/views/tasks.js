@@ -158,7 +158,7 @@ function Task({ id, tab, item }) {
 		<${Page} title=${app ? `Instance ${namesOf(t)[1]}` : namesOf(t)[0]} path=${path} note=${html`<${State} of=${taskState(t)} /> ${!app?.project && html`<span class="quiet mono">${t.task}</span>`}`}
 			actions=${!t.ended && html`<${Menu} label="More actions" items=${() => taskActions(t)} />`}>
 			<${Tabs} label="Parts of the task" tabs=${[['Logs', to('log'), tab === 'log'], ['Details', to('details'), tab === 'details'], ['Files', to('files'), tab === 'files'], ['Terminal', to('terminal'), tab === 'terminal', mayNotEnter(t)]]} />
-			${away && tab !== 'details' ? html`<p class="problem">The task's node is not responding. Logs, files and the terminal are unavailable until it returns.</p>` : html`
+			${away && tab !== 'details' ? html`<p class="problem">Its server is not responding. Logs, files and the terminal are unavailable until it returns.</p>` : html`
 			${tab === 'log' && html`<${Logs} key=${item} t=${t} item=${item} to=${to} />`}
 			${tab === 'details' && html`<${Details} t=${t} />`}
 			${tab === 'files' && html`<${Files} t=${t} at=${item} />`}`}

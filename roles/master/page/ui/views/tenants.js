@@ -80,7 +80,7 @@ async function create(path, quota, uids) {
 	await ensure(resource(`dcos:tenant:${path}`), described);
 	await call('PUT', QUOTAS + path, quota);
 	if (!(await quotas()).some((q) => q.group === path && q.tenant))
-		throw new Error("The leader's release has no tenants. Upgrade all masters.");
+		throw new Error("The leader's release has no tenants. Upgrade all servers.");
 	await ensure(`${ACS}/groups/${gid}`, described);
 	for (const rid of grantsOf(path)) {
 		await ensure(resource(rid), described);

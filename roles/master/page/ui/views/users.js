@@ -75,12 +75,12 @@ const examples = ['dcos:superuser', 'dcos:adminrouter:service:marathon', 'dcos:s
 
 /* What people mean, and the permissions that it takes; %: a name or group that they give. */
 const wishes = {
-	services: { name: 'Services of a group, with their logs', ask: 'Group', hint: 'Covers every service in the group. Use / for all services. Their tasks can reach other groups, unless you make it a tenant under Users, Tenants.', rids: ['dcos:service:marathon:marathon:services:/%', 'dcos:mesos:agent:sandbox:app_id:/%', '+dcos:adminrouter:service:marathon'] },
+	services: { name: 'Services of a group, with their logs', ask: 'Group', hint: 'Covers every service in the group. Use / for all services. Their containers can reach other groups, unless you make it a tenant under Users, Tenants.', rids: ['dcos:service:marathon:marathon:services:/%', 'dcos:mesos:agent:sandbox:app_id:/%', '+dcos:adminrouter:service:marathon'] },
 	project: { name: 'Services, jobs and secrets of a group', ask: 'Group', hint: 'For a colleague. To keep a team away from other groups, make it a tenant under Users, Tenants.',
 		get rids() { return ['services', 'jobs', 'secrets'].flatMap(kind => wishes[kind].rids); } },
 	jobs: { name: 'Jobs, with their logs', ask: 'Job', hint: '"db" also covers "db.backup". Leave empty for all jobs.', rids: ['dcos:service:metronome:metronome:jobs:/%', '+dcos:adminrouter:service:metronome'] },
 	secrets: { name: 'Secrets below a path', ask: 'Path', hint: 'Leave empty for all.', rids: ['dcos:secrets:default:/%'] },
-	nodes: { name: 'Nodes, and all tasks on them', rids: ['+dcos:adminrouter:ops:mesos', '+dcos:adminrouter:ops:slave'] },
+	nodes: { name: 'Servers, and all containers on them', rids: ['+dcos:adminrouter:ops:mesos', '+dcos:adminrouter:ops:slave'] },
 	packages: { name: 'Install packages', rids: ['+dcos:adminrouter:package'] },
 	all: { name: 'Everything, as an administrator', rids: ['+dcos:superuser'] },
 	other: { name: 'Another resource' },
@@ -162,7 +162,7 @@ function One({ kind, id }) {
 		<//>`;
 }
 
-const modes = { disabled: 'Anyone who can reach the cluster has full access. To turn on login, choose a mode: strict protects every port.', permissive: 'This page and its API require a login. The Mesos and Marathon ports stay open.',
+const modes = { disabled: 'Anyone who can reach the cluster has full access. To turn on login, choose a mode: strict protects every port.', permissive: 'This page and its API require a login. Other ports, such as 5050 and 8080, stay open and give full access.',
 	strict: 'Every port requires a login, and every action requires a permission.' };
 
 /* The page moves to HTTPS as soon as the cluster sends it there. */
