@@ -81,6 +81,8 @@ void project_print_purged_tokens(struct project *p);
 /* release.c */
 /* The beginning of a command for this project, from any directory. */
 const char *project_command(struct project *p);
+/* Shortens the commands that a sentence advises. The result lasts until the next cli_reword. */
+const char *project_advice(struct project *p, const char *text);
 /* A request of dist/docs/compose-api.md that names the project. */
 struct dom *project_order(struct project *p);
 /* Adds the flags that all releases have, makes the release, and waits for its outcome. */
