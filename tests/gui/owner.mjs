@@ -15,10 +15,9 @@ const FOREIGN =
 	/(?<![\w-])(mesos|marathon|metronome|l4lb|frameworks?|nodes?|agents?|tasks?|apps?)(?![\w-])/i;
 const ID = /(?<![^\s(“])\/(shop|blog|other)[\w-]*\/\w/;
 
-/* Runs in the browser. Commands, files, logs and paths of secrets are left out, and so is the package that DC/OS named. */
+/* Runs in the browser. Commands, files and logs are left out, and so is the package that DC/OS named. */
 function ownTexts() {
-	const others =
-		'pre, code, textarea, [role=log], .terminal, .notes .way, li:has([href$="/marathon-lb"])';
+	const others = 'pre, code, textarea, [role=log], .terminal, li:has([href$="/marathon-lb"])';
 	return [...document.querySelectorAll(':is(main, dialog, .toasts) *')]
 		.filter((e) => e.checkVisibility() && !e.closest(others))
 		.map((e) => [...e.childNodes].map((child) => child.nodeValue ?? ' ').join(''));

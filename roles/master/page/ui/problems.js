@@ -146,10 +146,9 @@ function item(p) {
 }
 
 /** @returns {Listed[] | undefined} */
-export const useProblems = () =>
-	usePoll(() => get('/dcos/v1/problems?words=compose'), POLL_MS, [
-		useCalm(changes.nodes + changes.apps),
-	]).value?.problems;
+export const useProblems = (query = '?words=compose') =>
+	usePoll(() => get(`/dcos/v1/problems${query}`), POLL_MS, [useCalm(changes.nodes + changes.apps)])
+		.value?.problems;
 
 /** A lost server is one problem, although the cluster lists its master apart. @param {Listed[]} list */
 function byServer(list) {

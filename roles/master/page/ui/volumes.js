@@ -42,7 +42,7 @@ export async function listVolumes() {
 }
 
 /** Scripts match the progress of operations, so the API keeps DC/OS' words. @param {string} line */
-const reworded = (line) =>
+export const reworded = (line) =>
 	withServers(withNames(line.replace(/\btask ([\w-]+\.\S+)/g, (all, id) => appOf(id, '') || all)));
 
 /** @type {(operation: object, tell?: (progress: string) => void) => Promise<any>} */

@@ -103,11 +103,11 @@ const PHRASES = [
 	[/Backups: dcos-node help backups/, 'Backups: `dcos backup schedule`'],
 	[/the store does not take the log: (?=the store)/, ''],
 	[
-		/(?:node|server) [\da-f-]{36}-S\d+: (?:its agent|it) is not connected(; see `dcos status`)?/g,
+		/(?:node|server) [\da-f-]{36}-S\d+: (?:its agent|its server|it) is not connected(; see `dcos status`)?/g,
 		'its server is gone',
 	],
 	[
-		/(?:node|server) (\S+): (?:its agent|it) is not connected(; see `dcos status`)?/g,
+		/(?:node|server) (\S+): (?:its agent|its server|it) is not connected(; see `dcos status`)?/g,
 		'the server $1 does not answer',
 	],
 	[/give --store (?:NODE|SERVER):DIRECTORY/, 'run `dcos backup schedule`'],

@@ -3,10 +3,11 @@
 import { html, useState } from '../lib.js';
 import { call } from '../api.js';
 import { Ask, Loaded, Problem, Words, openDialog, refresh, toast, useLoad } from '../parts.js';
+import { groupOf } from '../live.js';
 import { renamed } from '../ways.js';
 import { Check } from '../form.js';
 import { COMPOSE, addressOf, loadRollbackTarget } from './model.js';
-import { shownName } from '../names.js';
+import { isProject, shownName } from '../names.js';
 
 /** @typedef {{ level: string, message: string, file?: string, line?: number }} Note */
 /** @typedef {{ id: string, service: string, change: keyof typeof VERBS, fields: { key: string }[] }} Change */
@@ -33,9 +34,13 @@ export async function deploy(request) {
 	return id;
 }
 
-/** A note also has paths of containers, so only what it calls a volume or data is renamed. @param {string} message */
+/** A note also has paths of containers and servers, which look like volumes. @param {string} message */
 const withVolumeNames = (message) =>
-	renamed(message, (id, before) => (/(volume|the data in) (\S+, )*$/.test(before) ? shownName(id) : id));
+	renamed(message, (id, before) =>
+		before.endsWith('volume ') || (before === 'the data in ' && isProject(groupOf(id)))
+			? shownName(id)
+			: id,
+	);
 
 /** @param {Note} note */
 const noteLine = ({ level, message, file, line }) => html`

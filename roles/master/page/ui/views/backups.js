@@ -26,9 +26,9 @@ import { Check, Choice, Field, randomPassword, useFields } from '../form.js';
 import { agentAt } from '../remedies.js';
 import { Table } from '../table.js';
 import { parseEnv } from '../envfile.js';
-import { isOriginal, listBackups, listVolumes, operate, safetyOf } from '../volumes.js';
+import { isOriginal, listBackups, listVolumes, operate, reworded, safetyOf } from '../volumes.js';
 import { Operate, protectionActions } from './protection.js';
-import { shownName, withNames } from '../names.js';
+import { shownName } from '../names.js';
 
 /** @typedef {{ store: string, cron: string, keep: number, restic?: string, paused?: boolean }} Plan */
 /** @typedef {{ schedule?: Plan, status: { good_us?: number, tried_us?: number, error?: string }, next_us: number }} Overview */
@@ -55,7 +55,7 @@ function failureOf(error) {
 	const text = lacks
 		? `The last backup has saved what it could reach, but not ${lacks}`
 		: `The last backup failed: ${error}`;
-	return html`<p class=${lacks ? 'hint' : 'problem'}><${Words} text=${withNames(text)} /></p>`;
+	return html`<p class=${lacks ? 'hint' : 'problem'}><${Words} text=${reworded(text)} /></p>`;
 }
 
 /** @param {{ schedule?: Plan, servers: string[][], another?: boolean, close: () => void }} props */

@@ -41,7 +41,7 @@ function Usage({ nodes }) {
 
 export default function Dashboard() {
 	const { nodes, apps, tasks } = useLive('nodes', 'apps', 'tasks', 'deployments', 'state');
-	const problems = useProblems(), list = problems ?? [];
+	const problems = useProblems(''), list = problems ?? [];
 	const agents = useMemo(() => [...nodes.values()].filter(n => n.cpus && n.state !== 'unreachable'), [changes.nodes]), masterCount = [...nodes.values()].filter(n => !n.cpus).length;
 	const running = useMemo(() => [...tasks.values()].filter(t => t.state === 'TASK_RUNNING').length, [changes.tasks]);
 	const undone = useMemo(() => [...apps.values()].filter(a => a.rolledBack).length, [changes.apps]);

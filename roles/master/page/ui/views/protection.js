@@ -25,6 +25,7 @@ import {
 	isProtected,
 	keepsUp,
 	listBackups,
+	reworded,
 	safetyOf,
 } from '../volumes.js';
 import { knownVolumes, projectInView, shownName, withNames } from '../names.js';
@@ -41,7 +42,7 @@ export function Operate({ operation, children, ...question }) {
 	async function run() {
 		try {
 			const { lines = ['Done'] } = await finish(operation(), setProgress);
-			toast(withNames(lines.slice(-2).join('\n')));
+			toast(reworded(lines.slice(-2).join('\n')));
 		} finally {
 			setProgress('');
 			refresh();
