@@ -63,7 +63,12 @@ const columnsOf = (project) => [
 		width: '11%',
 		cell: (s) => (s.instances > 0 ? `${answering(s)} of ${s.instances}` : '–'),
 	},
-	{ name: 'Image', kind: 'rare', width: '26%', cell: (s) => imageName(s.image) },
+	{
+		name: 'Image',
+		kind: 'rare',
+		width: '26%',
+		cell: (s) => html`<code>${imageName(s.image)}</code>`,
+	},
 	{
 		name: 'Actions',
 		kind: 'tool',
