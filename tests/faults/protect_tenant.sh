@@ -223,7 +223,9 @@ test_a_store_that_is_away_is_not_taken_for_a_typo() {
 
 test_the_quota_keeps_the_room_of_copies_that_wait_for_a_second_server() {
 	echo yes | dcos node decommission 192.168.65.112
-	eventually 60 not dcos marathon app show /shop/db-standby
+	has_no_standby() { dcos volume list | not grep standby; }
+	eventually 60 has_no_standby
+	not dcos marathon app show /shop/db-standby
 	in_shop
 	MEMORY=356m refused 'would make it 776' bob compose up --wait
 	quota --mem 700 --disk 200
