@@ -62,10 +62,10 @@ journey('a check follows its port, and a terminal gets clicks', async page => {
 journey('by keyboard alone: run a service, scale it, read its log, remove it', async page => {
 	const keys = page.keyboard, go = async words => {
 		await keys.press('Control+k');
-		await page.getByLabel('A page, service').waitFor();
+		await page.getByLabel('A page, project, service').waitFor();
 		await keys.type(words);
 		await keys.press('Enter');
-		await page.getByLabel('A page, service').waitFor({ state: 'detached' });
+		await page.getByLabel('A page, project, service').waitFor({ state: 'detached' });
 	};
 	await page.locator('main h1').waitFor();
 	await go('run a service');
