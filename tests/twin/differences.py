@@ -194,6 +194,7 @@ ROWS = [
     Row("an unhealthy instance",                 "safer: visitors go to the healthy ones", closes_port),
     Row("a site without an instance",            "no server has given a bad answer, so the status is 503", is_unavailable),
     Row("a restart",                             "the next instance may start on another node", loses_copied_files),
+    Row("`restart: no`",                         "safer: the loss of a database's server must not end its clients for good"),
     Row("a reboot",                              "the cluster reboots and drains nodes by itself, which must end or start no service"),
     Row("a stopped or killed service",           "it has no instance, so there is no status to show", forgets_status),
     Row("`kill -s HUP`",                         "safer: a reload must not switch the restart policy off"),

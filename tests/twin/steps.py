@@ -7,6 +7,7 @@ runs the same commands on both sides. A step that does not apply returns False.
 import json
 
 from registry import move_tag
+from projects import STALE
 from visitors import SLOW_REQUEST
 
 
@@ -124,9 +125,16 @@ def write(t):
     t.both(lambda side: [one.order(line) for name in t.running for one in side.observed[name]])
 
 
+def lacks_dependency(t, name):
+    """A failure is then restarted here, so the two sides would part for good; see differences.py."""
+    services = t.project.services
+    needed = [services[other] for other in services[name].get("depends_on", [])]
+    return services[name]["restart"] == "no" and any(s.get("healthcheck") == STALE for s in needed)
+
+
 def crash(t):
     name, code = a_running_service(t), t.random.choice([0, 3])
-    if not name or was_signalled(t):
+    if not name or was_signalled(t) or (code != 0 and lacks_dependency(t, name)):
         return False
     t.history.append(f"crash {name} {code}")
     t.both(lambda side: [one.order(f"exit {code}") for one in side.observed[name]])
