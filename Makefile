@@ -58,8 +58,8 @@ CC_san  = clang
 CC_fuzz = clang
 SANITIZE = -fsanitize=address,undefined -fno-sanitize-recover=undefined
 FLAGS_musl = $(FLAGS) $(call musl,$(D),.) $(NO_PADDING)
-# Optimising doubles the time to compile with sanitizers. It pays only where the hot loops are: net/, store/ and the libraries.
-FLAGS_san  = $(FLAGS) $(if $(filter roles/% tests/%,$<),-O0,-O1) $(SANITIZE)
+# Optimising doubles the time to compile with sanitizers. It pays only where the hot loops are: net/, store/, ZooKeeper and the libraries.
+FLAGS_san  = $(FLAGS) $(if $(filter-out roles/master/zookeeper/%,$(filter roles/% tests/%,$<)),-O0,-O1) $(SANITIZE)
 FLAGS_fuzz = $(FLAGS) -O1 $(SANITIZE) -fsanitize=fuzzer-no-link
 LDFLAGS = -Wl,--gc-sections
 LDFLAGS_musl = $(call musl,$(D),.) -Wl,-z,relro,-z,now,-z,noexecstack,-z,pack-relative-relocs,--build-id=none $(LDFLAGS)
