@@ -21,7 +21,7 @@ def multi_done(t):
 @scenario
 def multi_refused(t):
     """The first that fails is named, and nothing of the others is seen."""
-    a, b = t.client("a"), t.client("b", 1)
+    a = t.client("a")
     a.create("/refused", b"")
     a.create("/refused/old", b"")
     good = ("create", "/refused/x", b"", OPEN, 0)
@@ -33,6 +33,7 @@ def multi_refused(t):
     a.getChildren2("/refused")
     a.create("/refused/s-", flags=SEQUENTIAL)
     a.multi([("create", "/refused/s-", b"", OPEN, SEQUENTIAL), ("delete", "/refused/none", -1)])
+    b = t.client("b", 1)    # only now, as a silent session expires
     b.create("/refused/s-", flags=SEQUENTIAL)
     a.sync("/")
     a.getChildren("/refused")
