@@ -37,14 +37,22 @@ one_copy_counts() {
 	unknown_copies | xargs -rn1 dcos volume remove
 	eventually 10 reserved_disks '[64]'
 }
+pid_of() { pids_of "$(node_called "$1")" | awk '$1 == "agent" || $1 == "master" { print $2 }'; }
+move() { dcos volume move /shop/db 2>&1 | tee "$WORK/moved"; }
+# An order to end cannot be taken back. An agent that has missed the order gets it again, after the move has failed.
+stopped_task_is_gone() {
+	local tasks stopped
+	stopped=$(sed -n 's/^Waiting for task \(.*\) to end$/\1/p' "$WORK/moved")
+	tasks=$(dcos task -q db) && [[ -z $stopped || $tasks != *"$stopped"* ]]
+}
 dies_before_each_step() { # VICTIM
-	local step function nth pid
+	local step function nth
 	while read -r step function nth <&3; do
 		echo "# $1 dies before $step"
-		pid=$(pids_of "$(node_called "$1")" | awk '$1 == "agent" || $1 == "master" { print $2 }')
-		echo "master-job $function $pid $nth" >/run/die-at
-		dcos volume move /shop/db || true
+		echo "master-job $function $(pid_of "$1") $nth" >/run/die-at
+		move || true
 		[ ! -e /run/die-at ]
+		eventually 20 stopped_task_is_gone
 		one_copy_counts
 	done 3<<<"$steps"
 	dcos volume move /shop/db
@@ -73,6 +81,23 @@ test_a_cluster_with_a_busy_database() {
 
 test_the_source_dies() {
 	dies_before_each_step source
+}
+
+test_the_source_dies_before_it_reads_the_order_to_stop() {
+	agent=$(pid_of source) home=$(node_of /shop/db)
+	echo "master-job leader_await $agent 1 $(kill -l STOP)" >/run/die-at
+	: >"$WORK/moved"
+	not move &
+	eventually 10 grep 'Waiting for task' "$WORK/moved"
+	supervisor=$(ps -o ppid:1= "$agent")
+	kill -STOP "$supervisor" # or the agent may be back before the move looks again
+	kill -9 "$agent"
+	wait $!
+	kill -CONT "$supervisor"
+	grep 'The files are unchanged, and a task that was told to end will restart' "$WORK/moved"
+	eventually 20 stopped_task_is_gone
+	one_copy_counts
+	[ "$(node_of /shop/db)" = "$home" ]
 }
 
 test_the_target_dies() {

@@ -3,7 +3,7 @@
  * The executable as it is, but each function named here says that it is about to run (the linker leads calls from other files to us).
  * When /run/die-at holds "ROLE FUNCTION PID", the first process of that role to come there kills process PID, or itself when that is 0, and the
  * file goes: so a test ends an agent, an executor, a container's first process or a helper between any two steps of any of them. See
- * tests/e2e/mesos/agent_steps.sh. A fourth word N waits for that process' Nth call.
+ * tests/e2e/mesos/agent_steps.sh. A fourth word N waits for that process' Nth call. A fifth word is the number of another signal.
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -40,10 +40,11 @@ __attribute__((used)) void step_reached(const char *function)
 	char *end = strchr(name, ' ');
 	static long calls;
 	int whom = end ? (int)strtol(end, &end, 10) : 0;
-	long nth = end ? strtol(end, NULL, 10) : 0;
+	long nth = end ? strtol(end, &end, 10) : 0;
+	int other_signal = end ? (int)strtol(end, NULL, 10) : 0;
 	name[strcspn(name, " \n")] = '\0';
 	if (strcmp(name, function) == 0 && strcmp(wanted, role(words)) == 0 && ++calls >= nth && unlink(DIE_AT) == 0)
-		(void)kill(whom > 0 ? whom : getpid(), SIGKILL);
+		(void)kill(whom > 0 ? whom : getpid(), other_signal > 0 ? other_signal : SIGKILL);
 }
 
 /* All that arguments come in is kept; the stack is aligned by an odd number of words. */

@@ -324,7 +324,10 @@ static int call_hold(struct storage_op *op, volume_Answer *out, struct err *e)
 			continue;
 		bool away = !mesos_volumes_peer(m->mesos, v->agent_id);
 		if (away != (v->state == volume_Volume_State_UNREACHABLE))
-			return err_set(e, E_CLOSED, "%s has %s meanwhile; nothing was changed",
+			return err_set(e, E_CLOSED,
+				       "%s has %s meanwhile. The files are unchanged, and a task "
+				       "that was told to end will restart; see `dcos status`, "
+				       "then try again",
 				       v->node, away ? "stopped answering" : "come back");
 	}
 	/* Apps keep serving while a job's run is waited for. */
