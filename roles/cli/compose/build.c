@@ -206,6 +206,22 @@ static int keep_after_rollback(struct project *p, const struct dom *service, con
 	return 0;
 }
 
+/* The deployed image of this name, or NULL. If services differ in it, a named one decides. */
+static const char *deployed_image(struct project *p, const char *name)
+{
+	const char *image = NULL;
+	dom_each(p->services, service) {
+		yyjson_val *app = project_app(p, service->key);
+		if (!app || !cstr_eq(compose_image_name(&p->compose, service), name) ||
+		    (image && !dom_lists(p->named, service->key)))
+			continue;
+		image = json_str(app, "container.docker.image", NULL);
+		if (json_bool(app, "runOnce", false)) /* a rollback has left it as it was */
+			image = json_str(project_released(p, service->key), "image", image);
+	}
+	return arena_strdup(&p->compose.arena, image);
+}
+
 /* Enters the registry's image, or one that ends in UNBUILT if the service is to be built. */
 static int find_built(struct project *p, struct dom *images, struct dom *service, struct err *e)
 {
@@ -219,6 +235,13 @@ static int find_built(struct project *p, struct dom *images, struct dom *service
 	if (is_pulled(p, service, image)) {
 		dom_remove(service, dom_find(service, "build"));
 		dom_put_text(p->without_build, NULL, service->key);
+		return 0;
+	}
+	/* `scale` ships no code: the tag may be of a later build, and a clone has none. */
+	const bool keeps = cstr_eq(p->cli->command, "compose scale") && !f->compose.build;
+	const char *kept = keeps ? deployed_image(p, name) : NULL;
+	if (kept) {
+		dom_put_text(images, name, kept);
 		return 0;
 	}
 	if (f->compose.no_build && is_unbuilt(image))

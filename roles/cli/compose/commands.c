@@ -152,7 +152,7 @@ static const struct flag version_flags[] = {
 	SWITCH("short", quiet, "print only the number"), FILES, NAME, SHORT_P, PLACE, FLAG_END,
 };
 static const struct flag images_flags[] = { FLAG_QUIET, FORMAT, PROJECT, FLAG_END };
-static const struct flag scale_flags[] = { NO_DEPS, DRY_RUN, PROJECT, FLAG_END };
+static const struct flag scale_flags[] = { BUILD, NO_DEPS, DRY_RUN, PROJECT, FLAG_END };
 static const struct flag pull_flags[] = {
 	SWITCH("ignore-buildable", compose.implied, "skip services that are built (the default)"),
 	SWITCH("ignore-pull-failures", force, "go on if an image cannot be found"),

@@ -83,6 +83,24 @@ test_a_second_build_sends_and_runs_only_what_changed() {
 	said '^Nothing to change'
 }
 
+test_scale_ships_no_code_and_builds_only_what_is_not_deployed() {
+	project small <<<'services: {web: {build: ., init: true, command: sleep 100000}}'
+	printf 'FROM box:1\nCOPY page /\n' >Dockerfile
+	echo old >page
+	dcos compose scale web=1 2>&1 | tee "$WORK/said"
+	said '^Building web on the cluster'
+	dcos compose clone small staging
+	echo new >page
+	build
+	for name in staging small; do
+		dcos compose -p $name scale --builder cluster web=2 2>&1 | tee "$WORK/said"
+		not said 'Building|docker.image'
+		[ "$(inside -p $name --index 2 web cat /page)" = old ]
+		dcos compose -p $name scale --build --dry-run web=2 | grep 'web would be built'
+		dcos compose -p $name down --purge
+	done
+}
+
 test_a_broken_build_fails_and_changes_nothing() {
 	cd "$WORK/shop"
 	printf 'FROM box:1\nRUN echo the cause && exit 3\n' >Dockerfile
