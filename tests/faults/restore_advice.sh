@@ -42,6 +42,7 @@ test_a_lost_volume_with_a_copy_is_taken_over_and_not_restored() {
 	eventually 20 explains /web 'dcos volume takeover /files'
 	eventually 20 status_says 'dcos volume takeover /files.; 0 of 1'
 	eventually 20 status_says 'decommission.*dcos volume takeover /files'
+	status_says "this loses the node's volumes"
 	not dcos backup restore --yes >"$WORK/said" 2>&1
 	grep 'Restored /earlier' "$WORK/said"
 	grep 'Not restored: /files has a second copy' "$WORK/said"

@@ -48,6 +48,24 @@ test_the_writer_stops_without_its_agent_before_the_copy_takes_over() {
 	copy_catches_up /shop/rows
 }
 
+status_says() { { dcos status || true; } | tee "$WORK/status" | grep -e "$1"; }
+
+test_status_announces_the_failover_and_then_warns_of_no_volume() {
+	copy_catches_up /shop/rows
+	next=$(copy_node /shop/rows) lost=$(short_name "$(node_of /shop/rows)")
+	cut_off "$lost"
+	eventually 30 status_says 'wait for the copy of /shop/.* to take over by itself'
+	not grep -E 'volume takeover|decommission --yes' "$WORK/status"
+	eventually 5 status_says 'the copy of the volume /shop/.* takes over by itself'
+	eventually 30 shop_is_on "$next"
+	forget_lost_rows
+	eventually 10 status_says "this loses what is left on its disk, but no app's volume"
+	reconnect "$lost"
+	eventually 60 has_problem volume-diverged
+	remove_returned_copies
+	copy_catches_up /shop/rows
+}
+
 test_an_outage_of_the_masters_stops_the_writer_and_loses_nothing() {
 	home=$(node_of /shop/rows) master=$(pid_of m1 master)
 	kill -STOP "$master"

@@ -134,17 +134,18 @@ static bool over_quota(struct buf *out, const struct app *app)
 /* For volumes on an absent node. `reservation` may be NULL. */
 static bool advise_takeover(struct buf *out, const struct app *app, const char *reservation)
 {
-	static const char advice[] = "if that node is gone, run `dcos volume takeover";
 	const struct volume_index *x = app->ma->master->volumes;
 	const struct volume_mounts *mounts = &app->spec->mounts;
 	for (size_t i = 0; i < mounts->count; i++)
 		if (volume_index_may_take_over(x, mounts->rows[i].name)) {
-			buf_printf(out, "; %s %s`", advice, mounts->rows[i].name);
+			const char *name = mounts->rows[i].name;
+			volume_index_advise_takeover(x, name, name, out);
 			return true;
 		}
 	if (!reservation || app->spec->volume_count == 0 || !volume_index_may_take_over(x, reservation))
 		return false;
-	buf_printf(out, "; %s %s:%s`", advice, app->id, app->spec->volumes[0].path);
+	AUTO_FREE char *own = xasprintf("%s:%s", app->id, app->spec->volumes[0].path);
+	volume_index_advise_takeover(x, reservation, own, out);
 	return true;
 }
 

@@ -13,6 +13,7 @@
 #define NAMES_MAX        8  /* in one problem */
 #define RESTORE_COMMAND  "`dcos backup restore`"
 #define TAKEOVER_COMMAND "dcos volume takeover"
+#define REMOVAL_COMMAND  "dcos node decommission"
 
 /* Whether the copy was replaced while unreachable, by files that lack some of its writes. */
 static bool has_diverged(struct storage *s, struct arena *a, const volume_Volume *v)
@@ -194,7 +195,39 @@ static void advise_restore(struct problem_list *l, struct problem *node, const v
 			node->remedy, v->name, amounts_age(&l->arena, l->unix_us - v->backup_us));
 }
 
-static void advise_on_node(struct problem_list *l, const struct volume_list *all,
+/* The link to the remedy that removes the node, or the list's end. */
+static struct remedy **find_removal(struct problem *node)
+{
+	struct remedy **link = &node->remedies;
+	while (*link && !cstr_starts((*link)->steps[0].run, REMOVAL_COMMAND))
+		link = &(*link)->next;
+	return link;
+}
+
+static void advise_waiting(struct problem_list *l, struct problem *node, const volume_Volume *v)
+{
+	struct remedy **removal = find_removal(node);
+	if (!*removal)
+		return;
+	*removal = (*removal)->next;
+	if (strstr(node->remedy, REMOVAL_COMMAND))
+		node->remedy = arena_printf(
+			&l->arena, "wait for the copy of %s to take over by itself; then %s",
+			v->name, node->remedy);
+}
+
+/* The disk may still have late writes, backups and the volumes of other frameworks. */
+static void correct_loss(struct problem *node, const struct volume_list *all)
+{
+	struct remedy *removal = *find_removal(node);
+	volume_each(all, v)
+		if (select_is_live(v) && !v->standby_of && cstr_eq(v->node, node->object))
+			return;
+	if (removal)
+		removal->loses = "what is left on its disk, but no app's volume";
+}
+
+static void advise_on_node(struct storage *s, struct problem_list *l, const struct volume_list *all,
 			   const volume_Volume *v)
 {
 	struct problem *node = v->state == volume_Volume_State_UNREACHABLE
@@ -202,7 +235,9 @@ static void advise_on_node(struct problem_list *l, const struct volume_list *all
 				       : NULL;
 	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
 		return;
-	if (fallback_has_copy(all, v))
+	if (volume_index_fails_over(&s->index, select_key(v)))
+		advise_waiting(l, node, v);
+	else if (fallback_has_copy(all, v))
 		advise_takeover(l, node, v);
 	else if (has_backup(v))
 		advise_restore(l, node, v);
@@ -388,7 +423,12 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 			explain_hanging(s, l, row->key);
 	volume_each(&all, v) {
 		check_volume(s, l, &all, v);
-		advise_on_node(l, &all, v);
+		advise_on_node(s, l, &all, v);
+	}
+	map_each(&l->by_key, row) {
+		struct problem *p = row->value;
+		if (p->rule == &problem_rules[PROBLEM_NODE_LOST] && !s->index.has_gaps)
+			correct_loss(p, &all);
 	}
 	map_each(&s->index.reports, row) {
 		const struct agent_volumes *agent = row->value;

@@ -110,6 +110,21 @@ static bool has_copy(const struct storage *s, const protect_Record *r)
 	       !node.gone;
 }
 
+/* Only for advice. Under a new leader, the state is STARTING until the keeper has reported. */
+static bool would_fail_over(const struct storage *s, const struct protected_volume *p)
+{
+	const protect_Record *r = p->record;
+	const protect_Replica *copy = &p->replicas[protect_Replica_Kind_STANDBY];
+	if (!has_copy(s, r) || r->ending || copy->state == protect_Replica_State_UNDECIDED)
+		return false;
+	if (!r->copy_agent)
+		return r->in_sync;
+	struct agent_standing node;
+	return r->leased && mesos_standing(s->master->mesos, r->copy_agent, &node) &&
+	       node.connected &&
+	       (copy->as_of_us != 0 || copy->state == protect_Replica_State_STARTING);
+}
+
 static void put_keys(struct map *set, struct protected_volume *p)
 {
 	(void)map_put_c(set, p->record->key, p);
@@ -126,6 +141,7 @@ static void publish(struct storage *s)
 	map_clear(&x->unadmitted);
 	map_clear(&x->switchable);
 	map_clear(&x->copied);
+	map_clear(&x->automatic);
 	map_clear(&x->primaries);
 	map_clear(&x->standbys);
 	map_each(&s->protected, row) {
@@ -137,6 +153,8 @@ static void publish(struct storage *s)
 			put_keys(&x->unadmitted, p);
 		if (has_copy(s, p->record))
 			put_keys(&x->copied, p);
+		if (would_fail_over(s, p))
+			put_keys(&x->automatic, p);
 		if (p->record->members_count == 0 && !p->record->no_standby && !p->record->ending)
 			(void)map_put_c(&x->primaries, p->record->name, p);
 		if (can_switch(s, p))

@@ -179,6 +179,7 @@ void volume_index_clear(struct volume_index *x)
 	map_fini(&x->unadmitted);
 	map_fini(&x->switchable);
 	map_fini(&x->copied);
+	map_fini(&x->automatic);
 	map_fini(&x->primaries);
 	map_fini(&x->standbys);
 	map_fini(&x->updates);
@@ -201,6 +202,20 @@ bool volume_index_is_unadmitted(const struct volume_index *x, const char *key)
 bool volume_index_may_take_over(const struct volume_index *x, const char *key)
 {
 	return volume_index_is_unadmitted(x, key) && map_find_c(&x->copied, key);
+}
+
+bool volume_index_fails_over(const struct volume_index *x, const char *key)
+{
+	return x && map_find_c(&x->automatic, key);
+}
+
+void volume_index_advise_takeover(const struct volume_index *x, const char *key, const char *name,
+				  struct buf *out)
+{
+	if (volume_index_fails_over(x, key))
+		buf_printf(out, "; the copy of the volume %s takes over by itself", name);
+	else
+		buf_printf(out, "; if that node is gone, run `dcos volume takeover %s`", name);
 }
 
 bool volume_index_wants_standby(const struct volume_index *x, const char *name)
@@ -392,7 +407,11 @@ static void explain_trouble(const struct volume_index *x, const char *name, cons
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *host, *trouble = mesos_agent_trouble(x->master->mesos, agent_id, &a, &host);
 	buf_printf(out, "its volume %s is on %s, which %s", name, host, trouble);
-	if (mesos_agent_is_silent(x->master->mesos, agent_id))
+	if (!mesos_agent_is_silent(x->master->mesos, agent_id))
+		return;
+	if (volume_index_may_take_over(x, name))
+		volume_index_advise_takeover(x, name, name, out);
+	else
 		volume_index_advise(x, name, agent_id, out);
 }
 
@@ -410,13 +429,8 @@ bool volume_index_explain(const struct volume_index *x, const struct volume_moun
 				     mesos_agent_is_silent(x->master->mesos, at);
 		if (volume_index_is_full(x, name))
 			buf_printf(out, "its volume %s is full; see `dcos status`", name);
-		else if (is_away && !volume_index_may_take_over(x, name))
-			explain_trouble(x, name, at, out);
 		else if (is_away)
-			buf_printf(out,
-				   "its volume %s is on %s, which %s; if that node is gone, run "
-				   "`dcos volume takeover %s`",
-				   name, host, trouble, name);
+			explain_trouble(x, name, at, out);
 		else if (volume_index_is_unadmitted(x, name) && !map_find_c(&x->holds, name))
 			buf_printf(out,
 				   "its volume %s must be compared with its standby, or waits for "

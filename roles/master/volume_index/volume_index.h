@@ -49,6 +49,7 @@ struct volume_index {
 	/* Likewise, of protected volumes; `switchable` ones can leave a node without downtime: */
 	struct map unadmitted, switchable;
 	struct map copied;    /* likewise, those with a copy that a takeover could use */
+	struct map automatic; /* likewise, those whose copy would take over by itself */
 	struct map primaries; /* names of volumes that have a standby, or are to get one */
 	struct map updates;   /* ids of apps whose update waits only for a switchover */
 	struct map standbys;  /* name of a standby volume -> that of its primary, borrowed */
@@ -86,6 +87,10 @@ bool volume_index_is_full(const struct volume_index *x, const char *key);
 bool volume_index_is_unadmitted(const struct volume_index *x, const char *key);
 bool volume_index_is_switchable(const struct volume_index *x, const char *key);
 bool volume_index_may_take_over(const struct volume_index *x, const char *key);
+bool volume_index_fails_over(const struct volume_index *x, const char *key);
+/* Appends what becomes of a volume that may be taken over. `name` is as in commands. */
+void volume_index_advise_takeover(const struct volume_index *x, const char *key, const char *name,
+				  struct buf *out);
 bool volume_index_wants_standby(const struct volume_index *x, const char *name);
 bool volume_index_is_standby(const struct volume_index *x, const char *name);
 /* Whether it is held, full or unadmitted. */
