@@ -8,3 +8,5 @@
 bool names_are_ids(void);
 /* "shop/my_db" gives "/shop/my-db". The caller frees it; NULL if `name` has no such form. */
 char *names_to_id(const char *name);
+/* "shop/my_db" and "shop.my_db" give "shop.my-db"; other texts stay. The caller frees it. */
+char *names_to_job(const char *name);

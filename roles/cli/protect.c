@@ -182,7 +182,9 @@ static void print_unprotected(yyjson_val *volumes)
 	if (count > UNPROTECTED_SHOWN)
 		printf(" and %zu more", count - UNPROTECTED_SHOWN);
 	if (count > 0)
-		puts("\n`dcos volume protect VOLUME` keeps a copy on a second server.\n");
+		puts("\n`dcos compose protect` keeps a copy of a project's volumes on a second "
+		     "server."
+		     "\nFor other volumes, run `dcos volume protect VOLUME`.\n");
 }
 
 void cli_protect_print_all(struct cli *c)

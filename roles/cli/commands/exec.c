@@ -141,9 +141,12 @@ int exec_order_run(struct cli *c, const char *filter, const struct exec_order *o
 	mesos_v1_agent_Call call = {
 		.has_type = true, .type = mesos_v1_agent_Call_Type_LAUNCH_NESTED_CONTAINER_SESSION, .launch_nested_container_session = &launch,
 	};
-	return run(c, &(struct attached_spec){
+	rc = run(c, &(struct attached_spec){
 		.agent_id = task->agent_id, .container = &id, .launch = &call, .typed = order->typed,
 		.terminal = terminal, .detached = order->detached, .fds = order->fds }, e);
+	if (rc == E_DENIED)
+		return err_set(e, rc, "%s", arena_strdup(&a, cli_reword(c, e->text)));
+	return rc;
 }
 
 int exec_in_task(struct cli *c, const char *filter, char **argv, size_t argc, struct err *e)

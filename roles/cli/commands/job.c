@@ -6,6 +6,7 @@
 #include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
 #include "roles/node/access/permissions.h"
+#include "roles/cli/names.h"
 #include "roles/terminal/goes_on.h"
 
 #define JOBS "/service/metronome/v1/jobs"
@@ -13,7 +14,11 @@
 #define LOOKS_UNTIL_LOST 200           /* polls until a vanished run counts as lost */
 #define LOOKS_UNTIL_TOLD 15            /* polls until we print why a run waits */
 
-static char *job_path(const char *id, const char *rest) { return client_path(JOBS, id, rest); }
+static char *job_path(const char *name, const char *rest)
+{
+	AUTO_FREE char *id = names_to_job(name);
+	return client_path(JOBS, id, rest);
+}
 
 static char *schedule_path(const char *job, const char *schedule)
 {
@@ -83,7 +88,7 @@ static int cmd_update(struct cli *c, struct err *e)
 	int rc = definition_read(c, c->argc == 1 ? c->args[0] : NULL, "job", &d, e);
 	if (rc == 0 && !id_of(&d))
 		return err_set(e, E_USAGE, "the definition has no 'id'; add the ID of the job to change");
-	AUTO_FREE char *path = rc == 0 ? job_path(id_of(&d), "") : NULL;
+	AUTO_FREE char *path = rc == 0 ? client_path(JOBS, id_of(&d), "") : NULL;
 	return rc == 0 ? job_call(c, PUT, id_of(&d), path, d.text, &a, e) : rc;
 }
 
@@ -217,7 +222,8 @@ static yyjson_val *find_run(yyjson_val *runs, const char *id)
 static void tell_waiting(struct cli *c, const char *id)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *path = xasprintf("/dcos/v1/explain?id=%s", c->args[0]);      /* job IDs need no escaping */
+	AUTO_FREE char *job = names_to_job(c->args[0]);
+	AUTO_FREE char *path = xasprintf("/dcos/v1/explain?id=%s", job); /* job IDs need no escaping */
 	const char *why = client_get(c, path, &a, NULL) == 0 ? json_str(answer_json(&a), "waitingFor", NULL) : NULL;
 	if (why)
 		(void)fprintf(stderr, "Run '%s': %s\n", id, why);
@@ -452,10 +458,11 @@ static int cmd_queue(struct cli *c, struct err *e)
 	int rc = client_get(c, "/service/metronome/v1/queue", &a, e);
 	if (rc != 0)
 		return rc;
+	AUTO_FREE char *wanted = c->argc == 1 ? names_to_job(c->args[0]) : NULL;
 	struct table *t = table_new("<JOB ID|<RUN ID");
 	yyjson_arr_foreach(answer_json(&a), i, n, job) {
 		const char *id = json_str(job, "jobId", "");
-		if (c->argc == 1 && strcmp(id, c->args[0]) != 0)
+		if (wanted && strcmp(id, wanted) != 0)
 			continue;
 		json_list_add(&json, job);
 		yyjson_arr_foreach(json_at(job, "runs"), k, m, run) {

@@ -32,7 +32,10 @@ static void print_problem(yyjson_val *p)
 	puts(json_bool(p, "planned", false) ? " (planned work)" : "");
 	remedies_print(&remedies, 10, wording_explain(&a, object, name, json_str(p, "remedy", "")),
 		       json_at(p, "remedies"));
-	printf("%10s%s\n%s\n", "", json_str(p, "cause", ""), buf_cstr(&remedies));
+	const char *advice = buf_cstr(&remedies);
+	if (cstr_eq(json_str(p, "kind", ""), "job"))
+		advice = wording_job(&a, object, name, advice);
+	printf("%10s%s\n%s\n", "", json_str(p, "cause", ""), advice);
 }
 
 static int cmd_status(struct cli *c, struct err *e)

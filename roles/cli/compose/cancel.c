@@ -80,6 +80,15 @@ static bool has_services(const struct project *p)
 	return false;
 }
 
+/* p->names still has the services from before. */
+static void print_removed(const struct project *p)
+{
+	dom_each(p->names, name)
+		if (!compose_find_app(&p->to, name->key))
+			printf("- %s\n", p->prints_ids ? name->key : name->text);
+	(void)fflush(stdout);
+}
+
 /* Marathon goes first: it also knows of a `restart`, and that the project was down before. */
 int compose_cmd_cancel(struct cli *c, struct err *e)
 {
@@ -100,6 +109,7 @@ int compose_cmd_cancel(struct cli *c, struct err *e)
 			return e->code;
 	if (c->interrupted || project_fetch(&p, e) != 0)
 		return e->code;
+	print_removed(&p);
 	if (release_to_restore(&p) == 0 || !has_services(&p)) {
 		(void)fputs("Done: nothing is being deployed.\n", stderr);
 		return 0;

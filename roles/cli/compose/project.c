@@ -137,6 +137,26 @@ static const char *project_reword(void *arg, const char *text)
 	return project_advice(p, wording_sentence_as(&p->sentence, p->names, traits, text));
 }
 
+/* `dcos status` prints "team/shop/web", which stands for `--group /team -p shop web`. */
+static void take_full_names(struct cli *c, struct arena *a, int named)
+{
+	struct cli_flags *f = &c->flags;
+	for (int i = 0; i < named; i++) {
+		char *word = c->args[i], *slash = strrchr(word, '/');
+		if (!slash || !slash[1] || strchr("./", word[0]) || slash[-1] == '/')
+			continue;
+		const char *path = arena_printf(a, "/%.*s", (int)(slash - word), word);
+		const char *name = strrchr(path, '/') + 1;
+		const char *group = arena_printf(a, "%.*s", MAX((int)(name - path) - 1, 1), path);
+		if (i == 0 && !f->compose.project)
+			f->compose.project = xstrdup(name);
+		if (i == 0 && !f->compose.group)
+			f->compose.group = xstrdup(group);
+		if (cstr_eq(f->compose.project, name) && cstr_eq(f->compose.group, group))
+			c->args[i] = slash + 1;
+	}
+}
+
 int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
 		 struct err *e)
 {
@@ -157,6 +177,8 @@ int project_open(struct project *p, struct cli *c, enum project_needs needs, int
 	c->reword_arg = p;
 	p->without_build = dom_new(&p->facts, DOM_LIST);
 	p->named = dom_new(&p->facts, DOM_LIST);
+	if (needs < NEEDS_FILES && !f->compose.files && !f->compose.volumes)
+		take_full_names(c, &p->facts, named);
 	for (int i = 0; i < named; i++)
 		dom_put_text(p->named, NULL, c->args[i]);
 	begin(p, cwd);
@@ -244,6 +266,25 @@ int project_fetch(struct project *p, struct err *e)
 	return rc;
 }
 
+/* A package may be installed in the project's group. */
+static int refuse_service(struct project *p, const char *name, struct err *e)
+{
+	const char *id = compose_id(&p->compose, p->to.group, name);
+	yyjson_val *app = compose_find_app(&p->to, id);
+	const char *advice = "see `dcos compose ps -a`";
+	const bool is_exec = cstr_eq(p->cli->command, "compose exec");
+	const char *verb = cstr_eq(p->cli->command, "compose logs") ? "task log" : "explain";
+	const char *owner = json_str(app, "labels." COMPOSE_PROJECT_LABEL, NULL);
+	if (app && !owner)
+		advice = arena_printf(&p->facts,
+				      "%s is not from a Compose file, so run `dcos %s %s%s`", id,
+				      is_exec ? "task exec" : verb, id, is_exec ? " COMMAND" : "");
+	else if (app && !cstr_eq(owner, p->name)) /* "my_shop" has the group /my-shop */
+		advice = arena_printf(&p->facts, "name it as `-p %s %s`", owner, name);
+	return err_set(e, E_NOTFOUND, "the project %s has no service '%s' in the cluster; %s",
+		       p->name, name, advice);
+}
+
 int project_open_running(struct project *p, struct cli *c, enum project_needs needs, int named,
 			 struct err *e)
 {
@@ -251,10 +292,7 @@ int project_open_running(struct project *p, struct cli *c, enum project_needs ne
 		return e->code;
 	dom_each(p->named, name)
 		if (!project_app(p, name->text))
-			return err_set(e, E_NOTFOUND,
-				       "the project %s has no service '%s' in the cluster; see "
-				       "`dcos compose ps -a`",
-				       p->name, name->text);
+			return refuse_service(p, name->text, e);
 	return 0;
 }
 

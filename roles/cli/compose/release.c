@@ -13,6 +13,7 @@
 #include "roles/cli/tasks.h"
 #include "roles/compose/release/record.h"
 #include "roles/compose/release/rollout.h"
+#include "roles/compose/release/wording.h"
 #include "roles/terminal/goes_on.h"
 
 #define LOOK_FIRST_US (10 * MSEC) /* the pauses then grow with the wait */
@@ -93,11 +94,23 @@ static yyjson_val *changes_of_apps(struct arena *a, yyjson_val *plan)
 	return dom_json_value(a, changes);
 }
 
+static yyjson_val *changes_of_services(struct arena *a, yyjson_val *plan)
+{
+	struct dom *changes = dom_json_read(a, json_at(plan, "changes"));
+	dom_each(changes, change)
+		dom_each(dom_find(change, "fields"), row)
+			dom_each(cstr_eq(dom_text(row, "key", ""), "image") ? row : NULL, side)
+				side->text = wording_image(side->text);
+	return dom_json_value(a, changes);
+}
+
 /* As in Docker, `up` does not notice that the code has changed. */
 static void print_no_change(const struct project *p)
 {
 	const struct cli_flags *f = &p->cli->flags;
 	bool could_build = false;
+	if (cstr_eq(p->cli->command, "compose cancel")) /* it has undone the deployment before */
+		return;
 	dom_each(p->services, service)
 		could_build |= dom_find(service, "build") &&
 			       !cstr_eq(dom_text(service, "pull_policy", ""), "build") &&
@@ -125,7 +138,7 @@ static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
 			     json_str(service, "service", NULL));
 	print_infos(p, plan);
 	(void)print_changes(p->prints_ids ? changes_of_apps(&p->facts, plan)
-					  : json_at(plan, "changes"));
+					  : changes_of_services(&p->facts, plan));
 	if (!json_at(plan, "changes.0") && !dom_true(w->order, "recreate") &&
 	    !dom_first(w->variables))
 		print_no_change(p);
@@ -191,6 +204,11 @@ static const char *sentence_of(struct project *p, yyjson_val *parent, const char
 			     : arena_strdup(&p->facts, project_advice(p, text));
 }
 
+static void print_done(struct project *p, const char *runs)
+{
+	(void)fprintf(stderr, "Done: %s.\n", p->prints_ids ? runs : wording_runs(&p->facts, runs));
+}
+
 /* `release` has state, reason and failedTasks, and a number if it is stored. */
 static int show_outcome(struct release_watch *w, yyjson_val *release, struct err *e)
 {
@@ -208,7 +226,7 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 			printf("%s %s\n", dom_is(variable, DOM_NULL) ? "Removed" : "Stored",
 			       variable->key);
 		(void)fflush(stdout);
-		(void)fprintf(stderr, "Done: %s.\n", reason);
+		print_done(p, reason);
 		if (number > 0)
 			printf("This is release %lld of %s\n", number, p->name);
 		print_sites(w);
@@ -227,7 +245,7 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 
 static void show_idle(const struct release_watch *w, const char *runs)
 {
-	(void)fprintf(stderr, "Done: %s.\n", runs);
+	print_done(w->project, runs);
 	print_sites(w);
 }
 

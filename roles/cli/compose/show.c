@@ -8,6 +8,7 @@
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/rows.h"
 #include "roles/compose/load/model.h"
+#include "roles/compose/release/wording.h"
 #include "roles/terminal/amounts.h"
 
 static void print_unique(struct dom *lines)
@@ -301,7 +302,8 @@ static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct 
 static void print_instances(const struct project *p, const struct dom *rows)
 {
 	dom_each(rows, row) {
-		struct str image = str_of(dom_text(row, "Image", ""));
+		const char *full = dom_text(row, "Image", "");
+		struct str image = str_of(p->prints_ids ? full : wording_image(full));
 		dom_put_text(row, "Image", arena_str(row->arena, str_cut(&image, '@')));
 	}
 	if (!p->prints_ids)

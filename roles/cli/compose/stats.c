@@ -5,6 +5,8 @@
 #include "roles/cli/tasks.h"
 
 #define FIELDS   "BlockIO CPUPerc Container ID MemPerc MemUsage Name NetIO PIDs"
+#define HEADINGS "<NAME|<CPU %|<MEM USAGE / LIMIT|<MEM %|<NET I/O|<BLOCK I/O|<PIDS"
+#define COLUMNS  "Name|CPUPerc|MemUsage|MemPerc|NetIO|BlockIO|PIDs"
 #define EVERY_US SEC
 
 /* Docker prints memory as 1.234MiB, and traffic as 1.23MB. */
@@ -112,11 +114,12 @@ static void print_rows(struct project *p, const struct tasks *cluster,
 				memory_of_node(cluster, one));
 	if (!p->cli->flags.compose.no_stream && isatty(STDOUT_FILENO))
 		(void)fwrite("\033[2J\033[H", 1, strlen("\033[2J\033[H"), stdout);
-	if (!rows_print_formatted(p->cli, FIELDS, rows))
-		rows_print_table(rows,
-				 "~CONTAINER ID|<NAME|<CPU %|<MEM USAGE / LIMIT|<MEM %|<NET "
-				 "I/O|<BLOCK I/O|<PIDS",
-				 "ID|Name|CPUPerc|MemUsage|MemPerc|NetIO|BlockIO|PIDs");
+	if (rows_print_formatted(p->cli, FIELDS, rows))
+		return;
+	if (p->prints_ids)
+		rows_print_table(rows, "~CONTAINER ID|" HEADINGS, "ID|" COLUMNS);
+	else
+		rows_print_table(rows, HEADINGS, COLUMNS);
 }
 
 /* Replaces *last by a new reading, and prints the difference unless it is the first. */

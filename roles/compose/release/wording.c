@@ -370,6 +370,8 @@ const char *wording_full_name(struct arena *a, const char *id, const char *servi
 
 #define EXPLAIN       "`dcos explain "
 #define RIGHT_TO_APPS "dcos:service:marathon:marathon:services:"
+#define RIGHT_TO_EXEC "dcos:mesos:agent:nested_container_session:app_id:"
+#define OWN_REGISTRY  "master.mesos:5000/"
 #define RIGHT_TO_ASK  "dcos:adminrouter:service:marathon full"
 
 static const char *substitute(struct arena *a, const char *text, const char *theirs,
@@ -388,11 +390,46 @@ const char *wording_explain(struct arena *a, const char *id, const char *name, c
 	return strstr(text, theirs) ? substitute(a, text, theirs, ours) : text;
 }
 
+const char *wording_job(struct arena *a, const char *id, const char *name, const char *text)
+{
+	text = substitute(a, text, arena_printf(a, " %s`", id), arena_printf(a, " %s`", name));
+	return substitute(a, text, arena_printf(a, " %s\n", id), arena_printf(a, " %s\n", name));
+}
+
+const char *wording_image(const char *image)
+{
+	return cstr_starts(image, OWN_REGISTRY) ? image + strlen(OWN_REGISTRY) : image;
+}
+
+const char *wording_runs(struct arena *a, const char *text)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	for (const char *at; (at = strstr(text, " of " OWN_REGISTRY));) {
+		const char *image = wording_image(at + strlen(" of "));
+		buf_printf(&out, "%.*s of %.*s", (int)(at - text), text,
+			   (int)strcspn(image, "@,; "), image);
+		text = image + strcspn(image, ",; ");
+	}
+	return arena_printf(a, "%s%s", buf_cstr(&out), text);
+}
+
+/* Whoever may update an app may run commands in it; see permission_for_apps. */
+static const char *exec_as_update(struct arena *a, const char *text)
+{
+	const char *right = strstr(text, RIGHT_TO_EXEC "/");
+	if (!right)
+		return text;
+	const char *id = arena_str(a, str_n(right, strcspn(right, " "))) + strlen(RIGHT_TO_EXEC);
+	return substitute(a, text, arena_printf(a, RIGHT_TO_EXEC "%s create", id),
+			  arena_printf(a, RIGHT_TO_APPS "%s update", id));
+}
+
 const char *wording_grant(struct arena *a, const char *group, const char *text)
 {
-	const char *right = strstr(text, RIGHT_TO_APPS "/");
 	if (!strstr(text, "Missing permission: "))
 		return text;
+	text = exec_as_update(a, text);
+	const char *right = strstr(text, RIGHT_TO_APPS "/");
 	if (!right)
 		return substitute(a, text, RIGHT_TO_ASK, arena_printf(a, "%s read", group));
 	right = arena_str(a, str_n(right, strcspn(right, " ")));

@@ -25,8 +25,13 @@ struct dom *wording_ids(struct arena *a, const char *text);
 /* A service's name outside of its project: "/shop/my-db" and "my_db" give "shop/my_db". */
 const char *wording_full_name(struct arena *a, const char *id, const char *service);
 
-/* These two are for terminals, as the page reads the ids in commands. They may return `text`. */
+/* These are for terminals, as the page reads the ids in commands. They may return `text`. */
 const char *wording_explain(struct arena *a, const char *id, const char *name, const char *text);
+const char *wording_job(struct arena *a, const char *id, const char *name, const char *text);
+/* Leaves out the cluster's own registry. */
+const char *wording_image(const char *image);
+/* Likewise in "web runs 1 instance of IMAGE", where the digest goes too. */
+const char *wording_runs(struct arena *a, const char *text);
 /* Makes a refusal ask for a right to the project in `group`, in the short form of `users grant`. */
 const char *wording_grant(struct arena *a, const char *group, const char *text);
 

@@ -15,9 +15,9 @@ shows() { grep -F -- "$1" "$WORK/said" >/dev/null; }
 status_shows() { typed status || true; shows "$1"; }
 override() { echo "services: {$1}" >compose.override.yaml; }
 
-# Commands, the codes of problems, the registry and the ids of containers in `stats` have fixed names.
+# Commands, the codes of problems and the registry have fixed names.
 only_words_of_compose() {
-	sed -E 's/dcos[ -]node|(app|node)-[a-z-]+ for|master\.mesos|^shop_\S+  //g' screen >words
+	sed -E 's/dcos[ -]node|(app|node)-[a-z-]+ for|master\.mesos//g' screen >words
 	rm screen
 	not grep -iE '\b(apps?|tasks?|agents?|nodes?|offers?|marathon|mesos|check [0-9]|options)\b|my-db' words
 }
@@ -38,8 +38,45 @@ END
 	said 'one restart of my_db'
 	typed status
 	said '^Unprotected volumes: /shop/web$'
+	said '^`dcos compose protect` '
 	not grep Unprotected <(dcos status)
 	only_words_of_compose
+}
+
+test_only_pipes_get_the_registry_and_the_ids_of_containers() {
+	cd "$WORK/shop"
+	typed compose ps
+	said '^web +box:1 '
+	typed compose up -d
+	shows 'web runs 1 instance of box:1'
+	typed compose stats --no-stream
+	said '^shop-web-1 '
+	dcos compose ps | grep -F " $BOX "
+	up | grep -F "1 instance of $BOX"
+	dcos compose stats --no-stream | grep '^shop_web\.'
+	BOX=${BOX%1}2 typed compose up --dry-run
+	said '~ image: "box:1.*" -> "box:2"'
+	rm screen
+}
+
+test_commands_take_the_names_that_status_prints() {
+	project books <<<'services: {nightly_report: {image: $BOX, command: cat /absent, x-dcos: {schedule: "0 3 1 6 *"}}}'
+	up
+	eventually 10 dcos job history books.nightly_report
+	dcos job run books/nightly_report
+	eventually 30 status_shows '`dcos job history --failures books/nightly_report`'
+	not shows nightly-report
+	refused 'dcos job run books.nightly-report' dcos status
+	dcos compose logs shop/web shop/my_db
+	inside shop/my_db test -d /rows
+	refused "no service 'shop/web'" dcos compose -p books logs shop/web
+	dcos marathon app add <<<'{"id": "/books/pg2", "cpus": 0.01, "mem": 32, "cmd": "echo greeting; exec sleep 1000"}'
+	refused 'run `dcos task log /books/pg2`' dcos compose logs pg2
+	eventually 20 eval 'dcos task log /books/pg2 | grep greeting'
+	refused 'run `dcos task exec /books/pg2 COMMAND`' dcos compose exec pg2 true
+	eventually 10 dcos task exec /books/pg2 true
+	dcos marathon app remove --force /books/pg2
+	dcos compose down
 }
 
 test_differences_have_the_keys_of_the_file() {
@@ -95,6 +132,8 @@ test_failures_and_problems() {
 	refused ' /shop/big-one  app-' dcos status
 	script -qec 'dcos status --json' /dev/null | grep 'on 2 of 2 agents'
 	typed compose cancel
+	said '^- big_one$'
+	not said 'Nothing to change'
 	host=$(dcos compose ps --format '{{.Node}}' web)
 	dcos node deactivate "$host"
 	eventually 10 status_shows 'the server is deactivated and accepts no new containers'
@@ -121,10 +160,13 @@ test_a_refusal_names_the_grant_for_the_project() {
 	eventually 10 as_eve typed compose ps
 	not as_eve typed compose up -d
 	not as_eve typed compose env set A=b
+	not as_eve typed compose exec my_db env
+	said 'dcos security org users grant eve /shop update$'
 	not as_eve typed compose restart my_db
 	said 'dcos security org users grant eve /shop update$'
 	dcos security org users grant eve /shop update
 	eventually 10 as_eve typed compose restart my_db
+	eventually 10 as_eve inside my_db test 1
 	typed compose down -v
 	shows 'Removed /shop/web'
 	only_words_of_compose
