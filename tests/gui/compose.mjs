@@ -149,7 +149,7 @@ journey('the tutorial is done in forms, from a folder', async (page) => {
 	await page.getByRole('link', { name: 'web', exact: true }).click();
 	await page.getByRole('link', { name: 'chosen.example' }).waitFor();
 	await page.getByText('web:80', { exact: true }).waitFor();
-	await page.getByText('WORD', { exact: true }).waitFor();
+	await page.getByText('WORD=…', { exact: true }).waitFor();
 	await page.getByText('has failed and was rolled back').waitFor();
 	await picture('service');
 	await show(page, 'dashboard');

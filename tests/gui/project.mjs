@@ -114,7 +114,7 @@ task(
 task(
 	'a package answers at the address that the catalogue shows',
 	'catalog/postgresql',
-	async ({ page, look, field, fill, press, see }) => {
+	async ({ page, look, field, fill, press, see, row }) => {
 		await field('For the project').selectOption('shop');
 		await fill({ Image: process.env.POSTGRES_IMAGE, CPUs: '0.1' });
 		await look('package-form');
@@ -129,11 +129,27 @@ task(
 				() => inside('shop', 'db', 'sh', '-c', `pg_isready -h ${host}; true`).includes('accepting'),
 				90,
 			);
+		await show(page, 'projects/shop');
+		await row(/postgresql running/);
+		dcos('marathon', 'app', 'update', '--force', '/shop/postgresql', 'instances=0');
+		await see('partly stopped');
+		const large = `${process.env.WORK}/large.json`;
+		fs.writeFileSync(large, JSON.stringify({ id: '/shop/large', cmd: 'true', cpus: 900 }));
+		dcos('marathon', 'app', 'add', large);
+		await row(/large waiting/);
+		await page.locator('.pagehead').getByText('waiting').waitFor();
+		const status = page.getByRole('cell', { name: /^waiting/ });
+		assert.ok(await status.evaluate((cell) => cell.scrollWidth <= cell.clientWidth));
+		await look('package-waiting');
+		await show(page, 'projects');
+		await page.getByRole('list', { name: 'Projects' }).getByText('waiting').waitFor();
+		assert.equal(await page.getByText('Other services').count(), 0);
+		dcos('marathon', 'app', 'remove', '--force', '/shop/large');
 		dcos('package', 'uninstall', '--yes', '--wait', '--app-id=/shop/postgresql', 'postgresql');
 	},
 );
 
-task('a shell reaches psql', 'projects/shop', async ({ page, choose, see, look }) => {
+task('a shell reaches psql', 'projects/shop', async ({ page, choose, see, look, follow }) => {
 	await choose('Actions for db', 'Open a shell');
 	await see(/^connected$/);
 	await page.keyboard.type(
@@ -141,6 +157,11 @@ task('a shell reaches psql', 'projects/shop', async ({ page, choose, see, look }
 	);
 	await see('SELECT 42');
 	await look('shell');
+	await follow('Details');
+	await page.getByRole('img', { name: /^CPU used: [\d.]+ now/ }).waitFor();
+	assert.equal(await page.getByText('The limits include').count(), 0);
+	await show(page, 'services/detail/%2Fshop%2Fweb');
+	await see('TITLE=…');
 });
 
 task(
@@ -275,6 +296,9 @@ task('a broken change says why', 'projects/shop/files', async (hands) => {
 	await look('overview-failed');
 	await hands.press('Roll back…');
 	await see('Return shop to release 1?'); /* 4 runs again, and has restored 2 */
+	await see(
+		`The failed release ${number} is undone already, and release ${number - 1} runs again.`,
+	);
 	await see('Update web');
 	await look('rollback-dialog');
 	await hands.confirm('Cancel');
@@ -345,6 +369,7 @@ task(
 		await see(/^1 line$/);
 		assert.match(await page.getByRole('log').innerText(), /release 1\s+web\s+version 1 of Pins/);
 		assert.match(await page.locator('.dated time').first().innerText(), /\s\d\d:\d\d\s*$/);
+		await see('A time without seconds is approximate');
 		await look('logs-hit');
 		await press('Surrounding lines');
 		await page.getByRole('dialog').getByText('ERROR <b>no mail</b>').waitFor();
@@ -376,7 +401,7 @@ task(
 task(
 	'a nightly command runs with the variables',
 	'projects/shop/schedules',
-	async ({ look, press, fill, confirm, released, row, choose, see }) => {
+	async ({ page, look, press, fill, follow, confirm, released, row, choose, see }) => {
 		await press('Add a schedule…');
 		await fill({ Command: 'echo "digest: $TITLE"' });
 		await look('schedule-dialog');
@@ -388,6 +413,24 @@ task(
 		await look('schedules');
 		await choose('Actions for nightly', 'Logs');
 		await see('digest: My <i>pins');
+		await follow('Overview');
+		await follow(/^nightly$/);
+		await see('0 3 * * * Asia/Tokyo');
+		await see(/^1 run$/);
+		await press('Run now');
+		await page
+			.getByRole('row', { name: /succeeded/ })
+			.nth(1)
+			.waitFor();
+		assert.doesNotMatch(await page.getByRole('main').innerText(), /instance|suspended|Addresses/);
+		await look('runs');
+		await follow(/^Log of/);
+		await see('digest: My <i>pins');
+		const path = page.getByRole('navigation', { name: 'Breadcrumb' }).getByRole('link');
+		assert.deepEqual(await path.allTextContents(), ['Projects', 'shop', 'nightly']);
+		await show(page, 'projects/shop/schedules');
+		await choose('Actions for nightly', 'Past runs');
+		await page.getByRole('heading', { name: 'nightly', exact: true }).waitFor();
 	},
 );
 
@@ -413,6 +456,7 @@ task(
 		await press('Create');
 		await see('shown only once');
 		await look('token-dialog');
+		assert.equal(await page.getByText('its authority').getAttribute('download'), 'dcos-ca.crt');
 		const headers = {
 			Authorization: `token=${await page.locator('dialog pre').first().innerText()}`,
 			Cookie: '',
@@ -447,6 +491,17 @@ task(
 			['shop'],
 		);
 		await follow(/^shop$/);
+		await press('Actions for db');
+		for (const name of [
+			/^Restart.*services:\/shop update/,
+			/^Open a shell.*services:\/shop update/,
+		])
+			await page.getByRole('menuitem', { name }).waitFor();
+		await page.keyboard.press('Escape');
+		await follow(/^nightly$/);
+		await see(/^2 runs$/);
+		await follow(/^shop$/);
+		await see('No repository is connected');
 		await follow('Logs');
 		await see('version 1 of Pins');
 		await follow('Releases');
@@ -504,6 +559,11 @@ task(
 		await Promise.all([see('being set up'), confirm('Protect')]);
 		await see('The copy takes over by itself.');
 		await look('data');
+		await show(page, 'projects/shop');
+		await look('overview-protected');
+		const services = page.getByRole('table', { name: 'Services' }).getByRole('link');
+		assert.deepEqual(await services.allTextContents(), ['db', 'nightly', 'web']);
+		await show(page, 'projects/shop/data');
 		sql('INSERT INTO pins VALUES (43)');
 		const second = Math.ceil(Date.now() / 1000) * 1000;
 		await wait('that second has passed', () => Date.now() > second + 1000);

@@ -53,6 +53,15 @@ task(
 		await look('builds');
 		await follow(/^Release \d/);
 		await see('Say one');
+		await show(page, 'projects/blog/logs');
+		await see(/^\d+ lines?$/);
+		assert.doesNotMatch(await page.getByRole('log').innerText(), /dcos-build|manifest/);
+		await show(page, 'services/detail/%2Fblog%2Fweb');
+		await see(/^blog\/web$/);
+		await show(page, 'projects/blog/settings');
+		await press('New token…');
+		await see('The token can deploy');
+		assert.equal(await page.getByText(/git push|push previews/).count(), 0);
 	},
 );
 
@@ -140,6 +149,32 @@ task(
 		await choose('Actions for topic', 'Remove…');
 		await confirm('Remove');
 		await see('No branch has a preview now.');
+	},
+);
+
+task(
+	'a commit that crashes leads to the logs of its release',
+	'projects/blog/settings',
+	async ({ page, look, press, see, follow, released }) => {
+		sh(
+			`sed -i 's|command: httpd -f|restart: always, command: cat /typo|' compose.yaml; git commit -qam Crash`,
+		);
+		push('main');
+		sh('git revert --no-edit HEAD');
+		await press('Check now');
+		await follow('Overview');
+		await page.getByText('has failed and was rolled back').first().waitFor({ timeout: 300000 });
+		const number = await released('blog', 'rolled-back');
+		dcos('compose', '-p', 'blog', 'env', 'set', 'OTHER=1');
+		await released('blog');
+		await see(/Commit \w+ was not deployed/);
+		await look('commit-crashed');
+		await follow(`Logs since release ${number}`);
+		await page
+			.getByRole('log')
+			.getByText(/typo.*No such file/)
+			.first()
+			.waitFor();
 	},
 );
 
@@ -279,10 +314,18 @@ task(
 		await confirm('Move');
 		await wait('it has moved', async () => (await server.innerText()) !== former);
 		await press('Schedule backups…');
-		await field('Server').selectOption({ label: former });
-		await fill({ Directory: `${WORK}/backups` });
+		await field('Server').selectOption({ label: await server.innerText() });
+		await fill({ Directory: `${WORK}/beside` });
 		await page.getByLabel('I keep the passphrase').check();
 		await confirm('Save');
+		await show(page, 'projects');
+		await see('Add a copy off site…');
+		await look('backup-beside');
+		await press('Choose another store…: backups');
+		assert.equal(await field('Server').locator('option:checked').textContent(), former);
+		await fill({ Directory: `${WORK}/backups` });
+		await confirm('Save');
+		await show(page, 'projects/blog/data');
 		await see('You restore the last backup.');
 		await press('Schedule backups…');
 		assert.equal(await field('Also back up now').isChecked(), false);
@@ -313,6 +356,12 @@ task(
 		await look('backup-incomplete');
 		await confirm('Done');
 		await see('backup on the same server');
+		await show(page, 'projects/blog/data');
+		node('down', '--node', await server.innerText());
+		await see('If its server does not return');
+		await press('Restore…');
+		await see(/Its present files on \S+ cannot be read now\.$/);
+		await look('restore-server-lost');
 	},
 );
 

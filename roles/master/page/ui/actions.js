@@ -133,7 +133,8 @@ const ask = props => open(close => html`<${Ask} ...${props} close=${close} />`);
 
 /* As `dcos compose restart`, `stop` and `start`. All other changes go through the project's files. */
 function composeActions(a) {
-	const { id } = a, why = mayNot('update', 'service', id), lasts = !a.runOnce && !a.ended && !a.schedule;
+	const { id } = a, why = mayNot('update', 'service', id) && mayNot('update', 'service', groupOf(id));       /* access is given by the project */
+	const lasts = !a.runOnce && !a.ended && !a.schedule;
 	const change = (yes, text, instances) => ({ name: yes + '…', why, run: () => ask({ title: `${yes} ${a.service}?`, yes, text, run: async force => scale(id, await instances(), force) }) });
 	return [
 		{ name: 'Edit the files', why, run: () => go('projects', groupOf(id).slice(1), 'files') },

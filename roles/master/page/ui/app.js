@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The frame around all views: navigation, connection, command palette. */
 import { html, render, useState, useEffect, useRef, useErrorBoundary, store, when } from './lib.js';
-import { cluster, rows, useLive, start, connect } from './live.js';
+import { cluster, rows, useLive, start, connect, groupOf, scheduledOf } from './live.js';
 import { useRoute, link } from './router.js';
 import { Icon, Copy, Toasts, Problem, switchTheme, toast } from './parts.js';
 import { views } from './views.js';
 import { Account } from './access.js';
+import { isProject } from './names.js';
 
 const states = { live: ['good', 'live'], connecting: ['busy', 'connecting'], reconnecting: ['wait', 'reconnecting'], 'logged out': ['wait', 'logged out'] };
 
 /* The entry of the navigation that an address belongs to. The services of a project and their instances belong to "Projects". */
 function entryOf([at, what, id]) {
-	const service = at === 'services' ? id : at === 'tasks' && rows.tasks.get(what)?.app;
-	return rows.apps.get(service)?.project ? 'projects' : views.find(v => v.path === at)?.within ?? at;
+	const service = at === 'services' ? id : at === 'tasks' && (rows.tasks.get(what)?.app || scheduledOf(what)?.id);
+	return rows.apps.has(service) && isProject(groupOf(service)) ? 'projects' : views.find(v => v.path === at)?.within ?? at;
 }
 
 function Side({ parts }) {

@@ -66,6 +66,12 @@ export function runOf(t) {
 	return run ? [job.split('.').reverse().join('.'), run] : [];
 }
 
+/* The scheduled service of a project that a task is a run of: "shop_nightly_RUN.UUID" */
+export function scheduledOf(task = '') {
+	const [, name = ''] = /([\w-]+)_\d{14}\w{5}\./.exec(task) || [], a = rows.apps.get('/' + name.replaceAll('_', '/'));
+	return a?.project && a.schedule ? a : undefined;
+}
+
 /* The service that a task of Marathon belongs to: "group_web.UUID", "group_pod.instance-UUID.container" */
 export function appOf(task, name) {
 	if (RUN.test(name)) return '';

@@ -48,7 +48,12 @@ export const withNames = (text = '') =>
 	withoutIds(text).replace(/`[^`]*`|\b\d+(\.\d+){3}\b/g, (found) => placeName(found));
 
 /** What a service waits for. A failed check is quoted there, and stays as it is. @param {import('./project/model.js').Service} a */
-export function waitingOf({ project, waitingFor = '', waitingForReason }) {
-	if (!project || /^(Health|Readiness|Backoff)$/.test(waitingForReason)) return waitingFor;
+export function waitingOf({ id, waitingFor = '', waitingForReason }) {
+	if (
+		!waitingFor ||
+		!isProject(groupOf(id)) ||
+		/^(Health|Readiness|Backoff)$/.test(waitingForReason)
+	)
+		return waitingFor;
 	return withServers(withoutIds(waitingFor));
 }

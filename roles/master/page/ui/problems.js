@@ -20,7 +20,7 @@ import { Act, Words, useLoad, usePoll, useCalm } from './parts.js';
 import { appActions } from './actions.js';
 import { LastLines, Away, Mend } from './reasons.js';
 import { agentAt, remediesOf, sentenceOf, lazy } from './remedies.js';
-import { loadRollbackTarget, mayNotChange } from './project/model.js';
+import { loadRollbackTarget, mayNotChange, plainly } from './project/model.js';
 import { shownName, waitingOf } from './names.js';
 
 /** @typedef {{ summary: string, loses?: string, steps: { run?: string, on?: string, piped?: boolean }[] }} Remedy */
@@ -59,7 +59,8 @@ function whyOf(p, a) {
 	const failed = failure(a);
 	if (unreachable(a))
 		return html`${answering(a)} of ${count(a.instances, 'instance')} running: <${Away} a=${a} />`;
-	let text = html`<${Words} text=${waitingOf(a) || p.cause} project=${a.project && groupOf(a.id)} />`;
+	const cause = waitingOf(a) || p.cause;
+	let text = html`<${Words} text=${a.project ? plainly(cause) : cause} project=${a.project && groupOf(a.id)} />`;
 	if (a.tasksUnhealthy > 0) text = whyUnhealthy(p, a);
 	else if (checksFail(a) && !failed) text = `${checksFail(a)}.`;
 	else if (failingWhy(a)) text = `${failingWhy(a)}. ${effectOfFailing(a)}`;

@@ -81,11 +81,16 @@ const schedule = (name, props) => ({
 	run: lazy('./views/backups.js', 'Schedule', props),
 });
 
-/** Problems whose remedy needs the user's choice. @type {[RegExp, (p: Listed) => Button][]} */
+const anotherStore = () => schedule('Choose another store…', { another: true });
+const hasSeveralServers = () =>
+	[...rows.nodes.values()].filter((n) => n.state === 'active').length > 1;
+
+/** Problems whose remedy needs the user's choice. @type {[RegExp, (p: Listed) => Button | false][]} */
 const FORMS = [
 	[/^backup-none$/, () => schedule('Schedule backups…')],
+	[/^backup-beside$/, () => hasSeveralServers() && anotherStore()],
 	[/^backup-beside$/, () => schedule('Add a copy off site…')],
-	[/^(backup-store-gone|log-behind)$/, () => schedule('Choose another store…', { another: true })],
+	[/^(backup-store-gone|log-behind)$/, anotherStore],
 	[
 		/^(node-old|node-lacks-tls|upgrade-stopped)$/,
 		() => ({ name: 'Upgrade…', run: lazy('./views/machines.js', 'Upgrade') }),
@@ -179,7 +184,7 @@ const Advice = ({ p, remedies, close }) => html`
 export function remediesOf(p) {
 	const all = p.remedies ?? [];
 	const buttons = [
-		...FORMS.filter(([codes]) => codes.test(p.code)).map(([, button]) => button(p)),
+		...FORMS.filter(([codes]) => codes.test(p.code)).flatMap(([, button]) => button(p) || []),
 		...all.flatMap((remedy) => buttonFor(p, remedy) ?? []),
 	];
 	/* The masters may refuse to act for root, so root's commands stay in sight. */

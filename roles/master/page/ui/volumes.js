@@ -72,6 +72,9 @@ const BACKUP_OLD_MS = 2 * 86400000;
 
 /** Whether a volume holds a service's present data, and is no copy. @param {Volume} v */
 export const isOriginal = (v) => !v.standby_of && v.state !== 'TRASH' && v.state !== 'UNKNOWN';
+/** The ids of the services that only serve a second copy. @param {Volume[]} volumes */
+export const standbysOf = (volumes) =>
+	new Set(volumes.flatMap((v) => (v.standby_of ? v.users : [])));
 /** @param {Volume} v */
 export const isProtected = (v) => (v.protection ?? 'NONE') !== 'NONE';
 /** @param {Replica} copy */

@@ -6,7 +6,7 @@ import { Ask, Loaded, Problem, Words, openDialog, refresh, toast, useLoad } from
 import { groupOf } from '../live.js';
 import { renamed } from '../ways.js';
 import { Check } from '../form.js';
-import { COMPOSE, addressOf, loadRollbackTarget } from './model.js';
+import { COMPOSE, addressOf, loadReleases, rollbackTarget } from './model.js';
 import { isProject, shownName } from '../names.js';
 
 /** @typedef {{ level: string, message: string, file?: string, line?: number }} Note */
@@ -84,19 +84,32 @@ export function Review({ id, plan, request, done, children, close }) {
 		<//>`;
 }
 
+/** @type {(releases: import('./model.js').Release[], target: number) => unknown} */
+function undoneNote(releases, target) {
+	const newest = releases.at(-1);
+	const running = releases.find((r) => r.current);
+	if (newest?.state !== 'rolled-back' || !running || running.number === target) return null;
+	return html`<p class="hint">The failed release ${newest.number} is undone already, and release ${running.number} runs again. This goes further back.</p>`;
+}
+
 /** Without a number, to the last good release that differs. @param {{ project: import('./model.js').Named, number?: number, yes?: string, close: () => void }} props */
 export function Rollback({ project, number = 0, yes = 'Roll back', close }) {
 	const request = { ...addressOf(project), force: true };
 	const planned = useLoad(async () => {
-		const target = number || (await loadRollbackTarget(project.id));
+		const releases = number ? [] : await loadReleases(project.id);
+		const target = number || rollbackTarget(releases);
 		if (!target) throw new Error('There is no earlier good release.');
-		return dryRun({ ...request, restore: target });
+		return {
+			...(await dryRun({ ...request, restore: target })),
+			note: undoneNote(releases, target),
+		};
 	});
 	const restore = planned.value?.restores ?? number;
 	return html`
 		<${Ask} title="Return ${project.id.slice(1)} to ${restore ? `release ${restore}` : 'an earlier release'}?" yes=${yes} close=${close}
 			unready=${planned.value?.plan.refused ?? true} run=${() => deploy({ ...request, restore })}
 			text="Images, files and variables return together, as a new release. Data in volumes stays as it is.">
+			${planned.value?.note}
 			<${Loaded} from=${planned}>${(/** @type {Planned} */ { plan }) => html`<${Changes} plan=${plan} />`}<//>
 		<//>`;
 }

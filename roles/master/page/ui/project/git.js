@@ -18,7 +18,7 @@ import {
 } from '../parts.js';
 import { mayNotDo } from '../access.js';
 import { Choice, Field, FileField, useFields } from '../form.js';
-import { GIT, mayNotChange, plainly, wordsOf } from './model.js';
+import { GIT, hasFailed, mayNotChange, plainly, wordsOf } from './model.js';
 
 /** @typedef {Record<'branch' | 'project' | 'state' | 'time', string> & { preview?: boolean, commit?: string, host?: string, message?: string, reason?: string, log?: string }} Deployment */
 /**
@@ -136,12 +136,17 @@ export function GitNews({ project, recalls }) {
 			git.trouble,
 			html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Connect, { project })}>Correct it…<//>`,
 		);
+	/* A commit that became a release was built well. */
+	const made = releases.findLast((r) => commit && r.commit?.startsWith(commit) && hasFailed(r));
+	const logs = made
+		? html`<${Act} to=${projectLink(id, 'logs', { since: made.created })}>Logs since release ${made.number}<//>`
+		: builds;
 	const told = recalls ? releases.slice(-1) : releases;
 	if (last?.state === 'failed' && !told.some((r) => commit && r.commit?.startsWith(commit)))
 		return failure(
 			`Commit ${commit} was not deployed`,
 			git?.repository ? asOfCommit(last.reason) : last.reason,
-			html`<${Allow} project=${project} reason=${last.reason} />${builds}`,
+			html`<${Allow} project=${project} reason=${last.reason} />${logs}`,
 		);
 	if (last ? last.state !== 'deploying' : !git?.checking) return null;
 	return html`<div class="card pad deployment" role="status">

@@ -18,8 +18,10 @@ import { coloured, rank } from '../log.js';
 import { releaseOf } from './spans.js';
 
 /** @typedef {{ time: string, message: string, task?: string, server?: string, file?: string, offset?: number, approximate?: boolean, cut?: boolean }} Line a line without a task marks a release */
-/** @typedef {{ lines: Line[], more: boolean, silent: string[] }} Found */
+/** @typedef {{ lines: Line[], more: boolean, silent: string[], oldest?: string }} Found */
 
+/* Builds have a tab of their own. roles/master/builds/task.c names their tasks. */
+const OF_BUILD = /_dcos-build\.[-0-9a-f]{36}$/;
 const LINES = 1000;
 const LINE_CHARS = 4000;
 const POLL_MS = 2000;
@@ -92,9 +94,11 @@ async function search(query) {
 	}
 	await Promise.all(Array.from({ length: AT_ONCE }, askNext));
 	found.lines.sort((a, b) => byTime(a, b) || byText(a.task, b.task));
+	const newest = found.lines.slice(-LINES);
 	return {
 		...found,
-		lines: found.lines.slice(-LINES),
+		lines: newest.filter((line) => !OF_BUILD.test(line.task ?? '')),
+		oldest: newest[0]?.time,
 		more: found.more || found.lines.length > LINES,
 	};
 }
@@ -153,12 +157,11 @@ function Lines({ project, lines, until, filtered }) {
 }
 
 /** @param {import('./model.js').TabProps} props */
-export default function Logs({ project, query }) {
+export default function Logs({ project, members, query }) {
 	const [find, service, level, since, until] = ['find', 'service', 'level', 'since', 'until'].map(
 		(key) => query.get(key) ?? '',
 	);
-	const name =
-		project.services.find((s) => s.service === service)?.id ?? `${project.id}/${service}`;
+	const name = members.find((s) => s.service === service)?.id ?? `${project.id}/${service}`;
 	const asked = String(
 		new URLSearchParams({
 			name,
@@ -187,19 +190,21 @@ export default function Logs({ project, query }) {
 	) => html`<select aria-label=${label} value=${query.get(key) ?? ''}
 		onChange=${(/** @type {any} */ e) => amend({ [key]: e.target.value, until: '' })}>${options.map(([id, text = id]) => html`<option value=${id}>${text}</option>`)}</select>`;
 	const releases = project.releases.map((r) => [r.created, `Since release ${r.number}`]).reverse();
-	const none = find || level ? 'No line matches.' : 'No output yet.';
+	let none = find || level ? 'No line matches.' : 'No output yet.';
+	if (value?.more) none = 'Only builds have written in this period. Press “Older”.';
 	return html`
 		${error && html`<${Problem} error=${error} />`}
 		${value?.silent[0] && html`<p class="hint">Lines may be missing, because these servers do not answer: ${value.silent.join(', ')}.</p>`}
 		<div class="log">
 			<div class="logtop"><${Filter} label="Search the logs" value=${find} onInput=${(text = '') => amend({ find: text, until: '' })} />
-				${select('Service', 'service', [['', 'All services'], ...project.services.map((s) => [s.service])])}
+				${select('Service', 'service', [['', 'All services'], ...members.map((s) => [s.service])])}
 				${select('Level', 'level', LEVELS)}${select('Time', 'since', [...SPANS, ...releases])}
 				<span class="space"></span><span class="quiet">${value && count(value.lines.length, 'line')}${Date.parse(until) > 0 && ` until ${when(until)}`}</span>
-				${value?.more && html`<button onClick=${() => amend({ until: value.lines[0].time })}>Older</button>`}
+				${value?.more && html`<button onClick=${() => amend({ until: value.oldest })}>Older</button>`}
 				${until && html`<button onClick=${() => amend({ until: '' })}>Newest</button>`}</div>
 			<div class="lines dated" ref=${box} tabindex="0" role="log" aria-live="off" aria-label="Log of ${project.name}" onScroll=${scrolled}>
 				${value?.lines[0] ? html`<${Lines} project=${project} lines=${value.lines} until=${until} filtered=${Boolean(find || level)} />` : !error && html`<p class="quiet">${value ? none : 'Loading…'}</p>`}
 			</div>
-		</div>`;
+		</div>
+		${value?.lines.some((line) => line.approximate) && html`<p class="quiet">A time without seconds is approximate, because the program wrote no time in that line.</p>`}`;
 }

@@ -5,7 +5,7 @@ import { get } from '../api.js';
 import { rows, appState, groupOf, cluster } from '../live.js';
 import { mayNot } from '../access.js';
 import { usePoll } from '../parts.js';
-import { isOriginal, isProtected, listVolumes, safetyOf } from '../volumes.js';
+import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../volumes.js';
 
 /**
  * @typedef {object} Release
@@ -32,7 +32,7 @@ import { isOriginal, isProtected, listVolumes, safetyOf } from '../volumes.js';
 /** @typedef {{ id: string, service: string, sites?: string[], published?: string[], [more: string]: any }} Service a row of live.js */
 /** @typedef {{ id: string, name: string }} Named `id` is the project's group */
 /** @typedef {Named & { services: Service[], releases: Release[], current?: Release, cloneOf?: string, git?: import('./git.js').Git }} Project */
-/** @typedef {{ project: Project, item?: string, query: URLSearchParams }} TabProps */
+/** @typedef {{ project: Project, members: Service[], item?: string, query: URLSearchParams }} TabProps */
 /** @typedef {{ project: Project, close: () => void }} DialogProps */
 /**
  * @template Row
@@ -77,9 +77,12 @@ export function rollbackTarget(releases) {
 	return goodBefore(originOf(goodBefore() ?? 0));
 }
 
+/** @type {(id: string) => Promise<Release[]>} */
+export const loadReleases = async (id) =>
+	(await getIfAny(`${COMPOSE}/projects${encodeURI(id)}`))?.releases ?? [];
+
 /** @type {(id: string) => Promise<number | undefined>} */
-export const loadRollbackTarget = async (id) =>
-	rollbackTarget((await getIfAny(`${COMPOSE}/projects${encodeURI(id)}`))?.releases ?? []);
+export const loadRollbackTarget = async (id) => rollbackTarget(await loadReleases(id));
 
 /** @type {(id: string) => Service[]} */
 export const servicesOf = (id) =>
@@ -115,7 +118,7 @@ export function stateOf(services, newest) {
 	const [worst] = states.sort(worstFirst);
 	if (isPending(newest) && !['bad', 'wait'].includes(worst?.[0])) return ['busy', 'deploying'];
 	if (!worst) return hasFailed(newest) ? ['bad', 'failed'] : ['idle', 'not running'];
-	const stopped = states.find(([, word]) => word === 'stopped');
+	const stopped = states.find(([, word]) => ['stopped', 'suspended'].includes(word));
 	if (stopped && worst[0] === 'good') return ['wait', 'partly stopped'];
 	return stopped && worst[0] === 'idle' ? stopped : worst;
 }
@@ -130,6 +133,27 @@ export const useVolumes = (id) =>
 			),
 		VOLUMES_MS,
 	);
+
+/**
+ * The services of a project's files, and then the others of its group, such as packages.
+ * These count only while the project is up.
+ * @type {(project: Project) => Service[]}
+ */
+export function useMembers({ id, services }) {
+	const others = [...rows.apps.values()].filter((a) => !a.project && groupOf(a.id) === id);
+	const { value: ids } = usePoll(
+		async () => {
+			const standbys = standbysOf(others.length > 0 ? await listVolumes() : []);
+			return others.map((a) => a.id).filter((one) => !standbys.has(one));
+		},
+		VOLUMES_MS,
+		[others.length],
+	);
+	const added = others
+		.filter((a) => services.length > 0 && ids?.includes(a.id))
+		.map((a) => ({ ...a, service: a.id.slice(id.length + 1) }));
+	return [...services, ...added.sort((a, b) => byText(a.id, b.id))];
+}
 
 /** The state of the volume that would lose the most. @param {import('../volumes.js').Volume[]} volumes */
 export const safetyOfAll = (volumes) =>

@@ -2,15 +2,24 @@
 /* A project at a glance: its problems, release, data and services. */
 import { html, count } from '../lib.js';
 import { link, go, projectLink } from '../router.js';
-import { rows, appState, answering, failingWhy, isLost } from '../live.js';
+import { rows, appState, answering, failingWhy, groupOf, isLost } from '../live.js';
 import { Section, State, Since, Menu, Icon, Act, inWords, openDialog } from '../parts.js';
 import { mayNotOpenTerminal } from '../access.js';
 import { appActions } from '../actions.js';
 import { Table } from '../table.js';
 import { Problems, useProblems } from '../problems.js';
 import { lazy } from '../remedies.js';
+import { runNow } from '../views/jobs.js';
 import { Rollback } from './deploy.js';
-import { imageName, mayNotChange, signatureOf, safetyOfAll, titleOf, useVolumes } from './model.js';
+import {
+	imageName,
+	mayNotChange,
+	plainly,
+	signatureOf,
+	safetyOfAll,
+	titleOf,
+	useVolumes,
+} from './model.js';
 import { waitingOf } from '../names.js';
 
 /** @typedef {import('./model.js').Service} Service */
@@ -20,7 +29,9 @@ export function containerActions(s) {
 	const task = [...rows.tasks.values()].find(
 		(t) => t.app === s.id && t.state === 'TASK_RUNNING' && !isLost(t),
 	);
-	const why = mayNotOpenTerminal('service', s.id) || (!task && 'No container is running');
+	const denied =
+		mayNotOpenTerminal('service', s.id) && mayNotOpenTerminal('service', groupOf(s.id));
+	const why = denied || (!task && 'No container is running');
 	return [
 		{
 			name: 'Open a shell',
@@ -40,7 +51,7 @@ export function containerActions(s) {
 /** @type {(project: string, s: Service) => unknown[]} */
 const actionsOf = (project, s) => [
 	{ name: 'Logs', run: () => go('projects', project.slice(1), 'logs', { service: s.service }) },
-	...containerActions(s),
+	...(s.schedule ? [runNow(s)] : containerActions(s)),
 	...appActions(s),
 ];
 
@@ -53,9 +64,10 @@ const columnsOf = (project) => [
 	},
 	{
 		name: 'Status',
+		kind: 'wraps',
 		width: '38%',
 		cell: (s) =>
-			html`<${State} of=${appState(s)} /><span class="why">${inWords(failingWhy(s) || waitingOf(s) || s.schedule)}</span>`,
+			html`<${State} of=${appState(s)} /><span class="why">${inWords(plainly(failingWhy(s) || waitingOf(s)) || s.schedule)}</span>`,
 	},
 	{
 		name: 'Running',
@@ -93,8 +105,8 @@ function originOf({ git, cloneOf }) {
 }
 
 /** @param {import('./model.js').TabProps} props */
-export default function Overview({ project }) {
-	const { id, current, services } = project;
+export default function Overview({ project, members: services }) {
+	const { id, current } = project;
 	const volumes = useVolumes(id).value;
 	const names = services.flatMap((s) => [s.id.slice(1).replaceAll('/', '.'), ...(s.sites ?? [])]);
 	const problems = useProblems()?.filter(

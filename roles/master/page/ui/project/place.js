@@ -34,6 +34,7 @@ import {
 	mayNotChange,
 	plainly,
 	rollbackTarget,
+	useMembers,
 } from './model.js';
 
 /** @typedef {import('./model.js').Project} Project */
@@ -91,7 +92,8 @@ function Failure({ project, release }) {
 
 /** @param {import('./model.js').TabProps & { tab?: string }} props */
 function Known({ project, tab, ...rest }) {
-	const { id, services, releases } = project;
+	const { id, releases } = project;
+	const members = useMembers(project);
 	const newest = releases.at(-1);
 	const pending = releases.find(isPending);
 	const why = mayNotChange(project);
@@ -105,14 +107,14 @@ function Known({ project, tab, ...rest }) {
 	const change = project.git?.repository
 		? { run: () => openDialog(DeployCommit, { project }) }
 		: { to: projectLink(id, 'files') };
-	const note = html`<div class="addresses"><${State} of=${stateOf(services, newest)} />${addressesOf(services).slice(0, ADDRESSES_SHOWN)}</div>`;
+	const note = html`<div class="addresses"><${State} of=${stateOf(members, newest)} />${addressesOf(members).slice(0, ADDRESSES_SHOWN)}</div>`;
 	const actions = html`
 		<${Act} why=${why || (!earlier && 'There is no earlier good release.')} run=${() => openDialog(Rollback, { project })}>Roll back…<//>
 		${!shown.deploys && html`<${Act} primary why=${why} ...${change}>Deploy a change<//>`}`;
 	const content =
 		shown.secret && why
 			? html`<${Empty} icon="secrets" title="No permission">${why}<//>`
-			: html`<${Later} key=${shown.path} load=${() => import(`./${shown.path}.js`)} project=${project} ...${rest} />`;
+			: html`<${Later} key=${shown.path} load=${() => import(`./${shown.path}.js`)} project=${project} ...${rest} members=${members} />`;
 	return html`
 		<${Page} title=${id.slice(1)} path=${PATH} note=${note} actions=${actions}>
 			<${Tabs} label="Parts of the project" tabs=${tabs} />

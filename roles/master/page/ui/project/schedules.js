@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The services of a project that run at given times. */
 import { html, useState, when } from '../lib.js';
-import { go } from '../router.js';
+import { go, link } from '../router.js';
 import {
 	Section,
 	Act,
@@ -18,7 +18,7 @@ import {
 import { mayNotSeeJobs } from '../access.js';
 import { Check, Choice, Field, useFields } from '../form.js';
 import { Table } from '../table.js';
-import { jobActions, jobState, listJobs, nextRun } from '../views/jobs.js';
+import { jobIdOf, jobState, listJobs, nextRun, runNow } from '../views/jobs.js';
 import { contentOf, deploy } from './deploy.js';
 import { OWN_COPY, Source, isFromGit } from './source.js';
 import { NAME_RULE, addressOf, mayNotChange } from './model.js';
@@ -98,12 +98,11 @@ export function Add({ project, close }) {
 /** @param {import('./model.js').TabProps} props */
 export default function Schedules({ project }) {
 	const jobs = usePoll(listJobs, POLL_MS);
-	const idOf = (/** @type {Service} */ s) => s.id.slice(1).replaceAll('/', '.');
 	const jobOf = (/** @type {Service} */ s) =>
-		jobs.value?.find((/** @type {{ id: string }} */ j) => j.id === idOf(s));
+		jobs.value?.find((/** @type {{ id: string }} */ j) => j.id === jobIdOf(s.id));
 	/** @param {Service} s */
 	const actionsOf = (s) => [
-		jobActions({ id: idOf(s), service: s.service }, jobs.again)[0],
+		runNow(s),
 		{
 			name: 'Logs',
 			run: () => go('projects', project.id.slice(1), 'logs', { service: s.service }),
@@ -111,7 +110,7 @@ export default function Schedules({ project }) {
 		{
 			name: 'Past runs',
 			why: mayNotSeeJobs(),
-			run: () => go('jobs', 'detail', idOf(s)),
+			run: () => go('services', 'detail', s.id),
 		},
 		{
 			name: 'Edit the files',
@@ -121,7 +120,11 @@ export default function Schedules({ project }) {
 	];
 	/** @type {import('./model.js').Column<Service>[]} */
 	const columns = [
-		{ name: 'Service', kind: 'first', cell: (s) => s.service },
+		{
+			name: 'Service',
+			kind: 'first',
+			cell: (s) => html`<a href=${link('services', 'detail', s.id)}>${s.service}</a>`,
+		},
 		{ name: 'Status', cell: (s) => jobOf(s) && html`<${State} of=${jobState(jobOf(s))} />` },
 		{ name: 'When', cell: (s) => html`<code>${s.schedule}</code> ${s.timezone ?? 'UTC'}` },
 		{

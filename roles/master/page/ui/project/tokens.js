@@ -65,12 +65,12 @@ export function NewToken({ project, close }) {
 			<p>It is shown only once. Store it in your CI as the secret <code>DCOS_ACS_TOKEN</code>.</p>
 			<${Snippet} text=${token} what="the token" /><p>A job then deploys with:</p>
 			<${Snippet} text=${command} />
-			<p class="quiet">Unless the cluster has a public certificate, set <code>${authority}</code> to <a href="/ca/dcos-ca.crt" download>its authority</a>.</p><//>`;
+			<p class="quiet">Unless the cluster has a public certificate, set <code>${authority}</code> to <a href="/ca/dcos-ca.crt" download="dcos-ca.crt">its authority</a>.</p><//>`;
 	return html`<${Ask} title="New deploy token" yes="Create" fields stays close=${close} run=${run}
 			text="The token can deploy ${project.name}, and so read its variables and data. It reaches no other project.">
 		<div class="pair"><${Field} label="Name" autofocus ...${bind('name')} ...${NAME_RULE} />
 			<${Choice} label="Expires" ...${bind('days')} options=${LIVES} /></div>
-		<${Check} label="It may also push previews" ...${bind('previews')} /><//>`;
+		${!project.git?.repository && html`<${Check} label="It may also push previews" ...${bind('previews')} />`}<//>`;
 }
 
 /** @param {{ project: import('./model.js').Project }} props */
@@ -108,7 +108,7 @@ export function Tokens({ project }) {
 				html`<span class="remedies"><${Act} label="Revoke ${t.name}" run=${() => revoke(t)}>Revoke<//></span>`,
 		},
 	];
-	return html`<${Section} title="Deploy tokens" note="For CI and git push. A token reaches only this project."
+	return html`<${Section} title="Deploy tokens" note="For CI${project.git?.repository ? '' : ' and git push'}. A token reaches only this project."
 			actions=${html`<${Act} run=${() => openDialog(NewToken, { project })}>New token…<//>`}>
 		<${Loaded} from=${state}>${() => html`<${Table} label="Deploy tokens" columns=${columns} rows=${state.value.tokens} id=${columns[0].cell} none="There are no tokens." />`}<//><//>`;
 }

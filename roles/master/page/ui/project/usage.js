@@ -45,9 +45,9 @@ function OfService({ of, span }) {
 }
 
 /** @param {import('./model.js').TabProps} props */
-export default function Usage({ project }) {
+export default function Usage({ members }) {
 	const [span, set] = useState('1h');
-	const running = project.services.filter((s) => s.tasksRunning > 0);
+	const running = members.filter((s) => s.tasksRunning > 0);
 	if (running.length === 0)
 		return html`<${Empty} icon="metrics" title="Nothing is running">The use of CPUs and memory appears here.<//>`;
 	return html`<div class="between"><span class="quiet">A graph begins when its containers have started.</span><${SpanSwitch} span=${span} set=${set} /></div>

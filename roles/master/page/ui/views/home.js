@@ -20,7 +20,7 @@ import {
 import { mayNotCreate, mayNotSee } from '../access.js';
 import { Table } from '../table.js';
 import { Problems, useProblems } from '../problems.js';
-import { listVolumes, isOriginal } from '../volumes.js';
+import { listVolumes, isOriginal, standbysOf } from '../volumes.js';
 import { Starts } from '../project/starts.js';
 import {
 	COMPOSE,
@@ -68,14 +68,20 @@ function entriesOf(stored, volumes) {
 	/** @type {Map<string, Stored & Pick<Entry, 'services'>>} */
 	const projects = new Map(stored.map((p) => [p.id, { ...p, services: [] }]));
 	const owned = byOwner(volumes ?? []);
-	const standbys = new Set(volumes?.flatMap((v) => (v.standby_of ? v.users : [])));
+	const standbys = standbysOf(volumes ?? []);
 	const dataOf = (id = '') => volumes && safetyOfAll(owned.get(id) ?? []);
-	const others = [];
+	const plain = [];
 	for (const a of rows.apps.values()) {
 		const id = groupOf(a.id);
 		if (standbys.has(a.id)) continue;
-		if (!a.project) others.push(a);
+		if (!a.project) plain.push(a);
 		else if (!projects.get(id)?.services.push(a)) projects.set(id, { id, services: [a] });
+	}
+	const others = [];
+	for (const a of plain) {
+		const members = projects.get(groupOf(a.id))?.services;
+		if (members?.length) members.push(a); /* as in useMembers */
+		else others.push(a);
 	}
 	const rank = (/** @type {Entry} */ { state }) => (state[0] === 'busy' ? ['good'] : state);
 	return [

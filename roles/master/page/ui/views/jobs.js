@@ -2,9 +2,9 @@
 /* Jobs: programs that run to their end, now or by a schedule (Metronome). */
 import { html, useMemo, byText, count, when, cpus, memory, ago } from '../lib.js';
 import { call } from '../api.js';
-import { useLive, changes, lastFailed } from '../live.js';
+import { useLive, changes, groupOf, lastFailed } from '../live.js';
 import { link, go, amend, route } from '../router.js';
-import { Page, Loaded, useLoad, useCalm, Filter, Facts, Menu, Act, State, Later, open, Ask, toast, fits } from '../parts.js';
+import { Page, Loaded, useLoad, useCalm, Filter, Facts, Menu, Act, State, Later, open, Ask, refresh, toast, fits } from '../parts.js';
 import { mayNot, mayNotCreate } from '../access.js';
 import { Table } from '../table.js';
 
@@ -46,9 +46,14 @@ export const jobActions = (j, again, no = mayNot('update', 'job', j.id)) => [
 		run: async () => { await jobs('DELETE', `/${part(j.id)}?stopCurrentJobRuns=true`); toast(`Removed ${j.id}`); if (route().parts[0] === 'jobs' && route().parts[2] === j.id) go('jobs'); again(); } }) },
 ];
 
-export const stopRun = (job, id, again) => ({ name: 'Stop…', danger: true, why: mayNot('update', 'job', job),
-	run: () => ask({ title: `Stop this run of ${job}?`, yes: 'Stop', danger: true, text: `Run ${id} will end without finishing its work.`,
-		run: async () => { await jobs('POST', `/${part(job)}/runs/${part(id)}/actions/stop`); toast(`Stopping a run of ${job}`); again(); } }) });
+/* The job of a project's scheduled service, and "Run now" for it. */
+export const jobIdOf = id => id.slice(1).replaceAll('/', '.');
+export const runNow = ({ id, service }) => jobActions({ id: jobIdOf(id), service }, refresh,
+	mayNot('update', 'job', id) && mayNot('update', 'job', groupOf(id)))[0];
+
+export const stopRun = (job, id, again, name = job) => ({ name: 'Stop…', danger: true, why: mayNot('update', 'job', job),
+	run: () => ask({ title: `Stop this run of ${name}?`, yes: 'Stop', danger: true, text: `Run ${id} will end without finishing its work.`,
+		run: async () => { await jobs('POST', `/${part(job)}/runs/${part(id)}/actions/stop`); toast(`Stopping a run of ${name}`); again(); } }) });
 
 /* Loaded again while tasks come and go: runs are tasks. */
 function useJobs(load, keys) {
@@ -77,27 +82,32 @@ function Overview({ query }) {
 const Time = ({ at }) => at ? html`<time title=${when(at)}>${ago(Date.parse(at))} ago</time>` : '';
 const took = ms => ms < 60000 ? (ms / 1000).toFixed(1) + ' s' : ago(Date.now() - ms);
 
-function Job({ id }) {
-	const state = useJobs(() =>
-		jobs('GET', `/${part(id)}?embed=activeRuns&embed=schedules&embed=history`), [id]);
+export const loadJob = id => jobs('GET', `/${part(id)}?embed=activeRuns&embed=schedules&embed=history`);
+
+export function Runs({ job: j, name, again, none }) {
 	const columns = useMemo(() => [
 		{ name: 'Run', kind: 'first mono', width: '30%', cell: r => r.id }, { name: 'Status', width: '30%', cell: r => html`<${State} of=${r.state} />${r.reason && html`<span class="why" title=${r.reason}>${r.reason}</span>`}` },
 		{ name: 'Started', width: '14%', cell: r => html`<${Time} at=${r.createdAt} />` },
 		{ name: 'Duration', width: '10%', kind: 'rare', cell: r => r.finishedAt && took(Date.parse(r.finishedAt) - Date.parse(r.createdAt)) },
 		{ name: 'Log', cell: r => r.tasks.map(t => t.id || t).map(task => html`<a href=${link('tasks', task, 'log')} aria-label="Log of ${task}">Log</a> `) },
-		{ name: 'Stop', kind: 'tool', hidden: true, cell: r => r.active && html`<${Menu} label="Actions for ${r.id}" items=${() => [stopRun(id, r.id, state.again)]} />` },
-	], [id]);
+		{ name: 'Stop', kind: 'tool', hidden: true, cell: r => r.active && html`<${Menu} label="Actions for ${r.id}" items=${() => [stopRun(j.id, r.id, again, name)]} />` },
+	], [j.id]);
+	const h = j.history, past = [...h.successfulFinishedRuns.map(r => ({ ...r, state: ['good', 'succeeded'] })), ...h.failedFinishedRuns.map(r => ({ ...r, state: ['bad', 'failed'] }))].sort((a, b) => byText(b.createdAt, a.createdAt));
+	const word = r => r.status === 'ACTIVE' ? 'active' : 'starting';
+	const list = [...j.activeRuns.map(r => ({ ...r, active: true, state: ['busy', word(r)] })), ...past];
+	return html`<section><h2>${count(list.length, 'run')}</h2><${Table} label="Runs" columns=${columns} rows=${list} none=${none} /></section>`;
+}
+
+function Job({ id }) {
+	const state = useJobs(() => loadJob(id), [id]);
 	if (state.error?.status === 404)
 		return html`<${Page} title=${id} path=${[['Jobs', '#/jobs']]}><p>The job ${id} does not exist.</p><//>`;
 	return html`<${Loaded} from=${state}>${j => {
-		const h = j.history, past = [...h.successfulFinishedRuns.map(r => ({ ...r, state: ['good', 'succeeded'] })), ...h.failedFinishedRuns.map(r => ({ ...r, state: ['bad', 'failed'] }))].sort((a, b) => byText(b.createdAt, a.createdAt));
-		const word = r => r.status === 'ACTIVE' ? 'active' : 'starting';
-		const list = [...j.activeRuns.map(r => ({ ...r, active: true, state: ['busy', word(r)] })), ...past];
 		const all = jobActions(j, state.again);
 		return html`<${Page} title=${id} path=${[['Jobs', '#/jobs']]} note=${html`<${State} of=${jobState(j)} /> <span class="quiet">${j.description}</span>`} actions=${html`<${Act} primary why=${all[0].why} run=${all[0].run}>Run now<//><${Menu} label="More actions" items=${() => all.slice(1)} />`}>
 			<section><div class="card pad"><${Facts} facts=${[['Command', j.run.cmd && html`<code>${j.run.cmd}</code>`], ['Image', j.run.docker?.image || j.run.ucr?.image?.id], ['Resources per run', `${cpus(j.run.cpus)}, ${memory(j.run.mem)}`],
 				['Schedule', j.schedules.length > 0 && j.schedules.map(s => html`<div><code>${s.cron}</code> ${s.timezone}${s.enabled ? '' : ', paused'}</div>`)], ['Next run', nextRun(j) && when(nextRun(j))]]} /></div></section>
-			<section><h2>${count(list.length, 'run')}</h2><${Table} label="Runs" columns=${columns} rows=${list} none="This job has not run yet." /></section><//>`;
+			<${Runs} job=${j} again=${state.again} none="This job has not run yet." /><//>`;
 	}}<//>`;
 }
 

@@ -8,6 +8,7 @@ import { mayNotOpenTerminal } from '../access.js';
 import { Facts } from '../parts.js';
 import { sourcesOf } from '../lists.js';
 import { ofAgent, useHistory } from '../graph.js';
+import { imageName } from '../project/model.js';
 import { shownName } from '../names.js';
 
 /** @typedef {{name: string, node: string, users?: string[], used_bytes: number, backup_us: number}} Volume */
@@ -69,7 +70,7 @@ function variablesOf(env) {
 	return shown && html`<code>${shown}</code>${more > 0 && ` and ${more} more`}`;
 }
 
-/** @param {{id: string, env?: Record<string, unknown>, image?: string, since: string, hasVolumes: boolean, secrets?: Record<string, {source?: string}>}} props */
+/** @param {{id: string, env?: Record<string, any>, image?: string, since: string, hasVolumes: boolean, secrets?: Record<string, {source?: string}>}} props */
 export function Overview({ id, env = {}, image, since, hasVolumes, secrets }) {
 	useLive('tasks');
 	const running = [...rows.tasks.values()].filter((t) => t.app === id && t.sandbox && !t.ended);
@@ -79,19 +80,30 @@ export function Overview({ id, env = {}, image, since, hasVolumes, secrets }) {
 	const stored = [...new Set(sourcesOf(secrets))].filter(
 		(name) => !/^(identity|sealed):/.test(name),
 	);
-	const hidden = Object.entries(secrets ?? {}).filter(([, s]) => s.source?.startsWith('sealed:'));
+	const hidden = Object.keys(secrets ?? {}).filter((key) =>
+		secrets?.[key].source?.startsWith('sealed:'),
+	);
+	const sealed = Object.keys(env).filter((name) => hidden.includes(env[name]?.secret));
+	const files = hidden.filter((key) => !sealed.some((name) => env[name].secret === key));
 	const shell =
 		running.length > 0 &&
 		!mayNotOpenTerminal('service', id) &&
 		link('tasks', running[0].id, 'terminal');
 	const facts = [
-		['Image', image && html`<code>${image}</code>`],
+		[
+			'Image',
+			image &&
+				html`<code title=${image}>${rows.apps.get(id)?.project ? imageName(image) : image}</code>`,
+		],
 		['Last changed', since && when(since)],
 		['In use', use],
 		['Data', volumes],
-		['Variables', variablesOf(env)],
+		[
+			'Variables',
+			variablesOf({ ...env, ...Object.fromEntries(sealed.map((name) => [name, '…'])) }),
+		],
 		['Secrets', stored.length > 0 && stored.map(secretButton)],
-		['Hidden values', hidden.map(([name]) => name.replace(/^env-/, '')).join(', ')],
+		['Secret files', files.join(', ')],
 		['Look inside', shell && html`<a href=${shell}>Open a shell</a>`],
 	];
 	return html`<section class="card pad"><${Facts} facts=${facts} /></section>`;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Volumes with their copies and backups, and the dialogs that protect and restore them. */
 import { html, useState, ago, byText, bytes, capital, when } from '../lib.js';
-import { rows, nodeName, placeName } from '../live.js';
+import { rows, groupOf, nodeName, placeName } from '../live.js';
 import {
 	Act,
 	Ask,
@@ -28,13 +28,18 @@ import {
 	reworded,
 	safetyOf,
 } from '../volumes.js';
-import { knownVolumes, projectInView, shownName, withNames } from '../names.js';
+import { isProject, knownVolumes, projectInView, shownName, withNames } from '../names.js';
 
 /** @typedef {import('../volumes.js').Volume} Volume */
 /** @typedef {{ volume: Volume, close: () => void }} Props */
 
 /** @type {Record<string, string>} */
 const COPIES = { STANDBY: 'Second copy', LOG: 'Log of changes', OFF_SITE: 'Log off site' };
+/** @type {Record<string, string>} */
+const LOSSES = {
+	UNREACHABLE: 'If its server does not return',
+	MISSING: 'If its files do not return',
+};
 
 /** A question whose answer runs an operation, and shows how far that is. @param {{ operation: () => object, children?: unknown }} props */
 export function Operate({ operation, children, ...question }) {
@@ -93,6 +98,9 @@ function Move({ volume, close }) {
 		<${Choice} label="To the server" ...${bind('node')} options=${[['', 'The one with the most room'], ...others]} /><//>`;
 }
 
+/** @param {Volume} v */
+const isCutOff = (v) => ['UNREACHABLE', 'MISSING'].includes(v.state);
+
 /** As a field for a date and a time has it. @param {number} ms */
 const localTime = (ms) =>
 	new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toISOString().slice(0, 19);
@@ -127,6 +135,10 @@ export function Restore({ volume, close }) {
 		],
 		...older.map((b) => [b.id, `The backup of ${when(b.unix_us / 1000)}`]),
 	];
+	const fate =
+		isCutOff(volume) && !to.trim()
+			? `Its present files on ${placeName(volume.node)} cannot be read now.`
+			: 'Its present files stay in the trash for 7 days.';
 	const operation = () => ({
 		type: 'BACKUP_RESTORE',
 		volume: volume.id,
@@ -137,12 +149,15 @@ export function Restore({ volume, close }) {
 		<${Choice} label="Return to" ...${bind('backup')} options=${options} hint=${inWords(error?.message)} />
 		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}." />`}
 		<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${shownName(volume.name).split(':')[0]}-before" />
-		<p class="hint">The services of ${to.trim() || shownName(volume.name)} restart, and will not see what was written since. Its present files stay in the trash for 7 days.</p><//>`;
+		<p class="hint">The services of ${to.trim() || shownName(volume.name)} restart, and will not see what was written since. ${fate}</p><//>`;
 }
 
 /** @param {Volume} volume */
 export function protectionActions(volume) {
-	const why = mayNot('update', 'service', volume.name.split(':')[0]);
+	const [id] = volume.name.split(':');
+	const why =
+		mayNot('update', 'service', id) &&
+		mayNot('update', 'service', isProject(groupOf(id)) ? groupOf(id) : id);
 	const restore = {
 		name: 'Restore…',
 		why: mayNotDo('administer the cluster'),
@@ -235,12 +250,12 @@ export function VolumeCard({ volume: v }) {
 	const name = shownName(v.name);
 	const [first, second, ...more] = protectionActions(v);
 	const facts = [
-		['Server', placeName(v.node)],
+		['Server', placeName(v.node) + (v.state === 'UNREACHABLE' ? ', which does not answer' : '')],
 		['Size', v.used_bytes > 0 && bytes(v.used_bytes)],
 		['Used by', v.users?.map(shownName).join(', ')],
 		['Last backup', lastBackupOf(v)],
 		...(v.replicas ?? []).map(copyFact),
-		['If its server is lost', fateOf(v)],
+		[LOSSES[v.state] ?? 'If its server is lost', fateOf(v)],
 	];
 	return html`<div class="card pad volume" role="group" aria-label=${name}>
 		<div class="between"><div><h3>${name}</h3><${State} of=${safetyOf(v)} /></div>

@@ -16,7 +16,7 @@ import { LastFailure } from './history.js';
 import { Overview } from './overview.js';
 import { coloured } from '../code.js';
 import { Diff, asText, summary } from '../diff.js';
-import { shownName, waitingOf } from '../names.js';
+import { isProject, shownName, waitingOf } from '../names.js';
 
 /* As in the list of all tasks, but for the name, which is that of the service. */
 const widths = { Status: '34%', Address: '21%' };
@@ -24,6 +24,7 @@ const columnsFor = port => [{ ...taskColumns[0], name: 'Instance', width: '22%',
 const columns = columnsFor(false), withPorts = columnsFor(true);
 const ofProject = columns.map(c => c.name === 'Node' ? { ...c, name: 'Server' } : c);
 
+const runs = () => import('../project/runs.js');
 const allLogs = () => import('./servicelog.js');
 
 const ENDED_SHOWN = 3;                     /* while instances are missing: they tell why */
@@ -40,7 +41,7 @@ function Instances({ a, spec }) {
 	const running = all.filter(t => !t.ended), ended = all.length - running.length, hidden = running.length < a.instances ? Math.max(0, ended - ENDED_SHOWN) : ended;
 	const shown = past ? all : all.slice(0, all.length - hidden), only = soleNode(running);
 	return html`
-		<${Table} label="Instances" columns=${a.project ? ofProject : usesPort(spec) ? withPorts : columns} rows=${shown} none=${a.instances > 0 ? 'No instance is running yet.' : a.runOnce || a.ended ? 'Its program has ended. Restart it to run it again.' : 'The service is suspended. Resume it to start instances.'} />
+		<${Table} label="Instances" columns=${a.project ? ofProject : usesPort(spec) ? withPorts : columns} rows=${shown} none=${a.instances > 0 ? 'No instance is running yet.' : a.runOnce || a.ended ? 'Its program has ended. Restart it to run it again.' : a.project ? 'The service is stopped. Its menu has “Start…”.' : 'The service is suspended. Resume it to start instances.'} />
 		${only && html`<p class="quiet">All instances run on ${nodeName(only)}: if that server fails, the service is down until they restart elsewhere.</p>`}
 		${hidden > 0 && html`<p><button class="plain" onClick=${() => setPast(!past)}>${past ? 'Hide' : 'Show'} ${count(hidden, 'ended instance')}</button></p>`}`;
 }
@@ -134,13 +135,16 @@ export default function Service({ id, tab = 'tasks', item }) {
 	const { apps } = useLive('apps', 'deployments', 'state'), a = apps.get(id);
 	const state = useLoad(() => definition(id), [id, a?.version]);
 	const parts = id.split('/').filter(Boolean), running = cluster.deployments.filter(d => d.affectedApps.includes(id));
-	const path = a?.project ? [['Projects', '#/projects'], [groupOf(id).slice(1), projectLink(groupOf(id))]] : [['Services', '#/services'], ...parts.slice(0, -1).map((name, i) => [name, link('services', 'overview', '/' + parts.slice(0, i + 1).join('/'))])];
+	const path = a && isProject(groupOf(id)) ? [['Projects', '#/projects'], [groupOf(id).slice(1), projectLink(groupOf(id))]] : [['Services', '#/services'], ...parts.slice(0, -1).map((name, i) => [name, link('services', 'overview', '/' + parts.slice(0, i + 1).join('/'))])];
 	if (!a) return html`<${Page} title=${parts.at(-1) || id} path=${path}>${cluster.loaded && (!state.value || state.error) ? html`
 		<p>${mayNot('read', 'service', id) || `The service ${id} does not exist.`}</p>
 		<p><a href="#/services">All services</a></p>` : html`<p class="quiet">Loading…</p>`}<//>`;
 	const away = unreachable(a), actions = appActions(a), failed = failure(a), why = failingWhy(a), old = why ? oldOnes(a) : 0, to = (t, ...more) => link('services', 'detail', id, t, ...more);
+	const scheduled = a.project && a.schedule;
+	const firstTabs = scheduled ? [['Runs', to('tasks'), tab === 'tasks'], ['Logs', projectLink(groupOf(id), 'logs', { service: a.service })]]
+		: [['Instances', to('tasks'), tab === 'tasks'], ['Logs', to('log'), tab === 'log'], ['Explain', to('explain'), tab === 'explain']];
 	return html`
-		<${Page} title=${a.service ?? parts.at(-1)} path=${path} note=${html`<${State} of=${appState(a)} /> <span class="quiet">${howMany(a)} · ${cpus(a.cpus)} and ${memory(a.mem)} each</span>`}
+		<${Page} title=${a.service ?? parts.at(-1)} path=${path} note=${html`<${State} of=${appState(a)} /> <span class="quiet">${!scheduled && `${howMany(a)} · `}${cpus(a.cpus)} and ${memory(a.mem)} each${scheduled && ' run'}</span>`}
 			actions=${html`${actions.slice(0, 2).map(x => html`<${Act} why=${x.why} run=${x.run}>${x.name}<//>`)}
 				<${Menu} label="More actions" items=${() => actions.slice(2)} />`}>
 			${away && html`<p class="problem">${howMany(a)} running: <${Away} a=${a} /></p>`}
@@ -149,8 +153,9 @@ export default function Service({ id, tab = 'tasks', item }) {
 			${why && !away && html`<div class="problem">${old > 0 && `The new version fails; ${count(old, 'old instance is', 'old instances are')} still serving. `}${why} <${Mend} id=${id} task=${failed} />${failed && html`<${LastLines} key=${failed.id} t=${failed} lines=${4} />`}</div>`}
 			${a.rolledBack && !why && html`<${LastFailure} group=${id} />`}
 			${running.map(d => html`<${Deployment} key=${d.id} d=${d} only=${id} brief=${!!why || away} />`)}
-			<${Tabs} label="Parts of ${id}" tabs=${[['Instances', to('tasks'), tab === 'tasks'], ['Logs', to('log'), tab === 'log'], ['Explain', to('explain'), tab === 'explain'], ['Configuration', to('configuration'), tab === 'configuration'], a.project ? ['Releases', projectLink(groupOf(id), 'releases')] : ['Versions', to('versions'), tab === 'versions']]} />
-			${tab === 'tasks' && html`${state.value && html`<${Overview} ...${overviewOf(a, state.value.spec)} /><${Endpoints} spec=${state.value.spec} />`}<${Instances} a=${a} spec=${state.value?.spec} />`}
+			<${Tabs} label="Parts of ${id}" tabs=${[...firstTabs, ['Configuration', to('configuration'), tab === 'configuration'], a.project ? ['Releases', projectLink(groupOf(id), 'releases')] : ['Versions', to('versions'), tab === 'versions']]} />
+			${tab === 'tasks' && scheduled && html`<${Later} load=${runs} key=${'runs' + id} service=${a} />`}
+			${tab === 'tasks' && !scheduled && html`${state.value && html`<${Overview} ...${overviewOf(a, state.value.spec)} /><${Endpoints} spec=${state.value.spec} />`}<${Instances} a=${a} spec=${state.value?.spec} />`}
 			${tab === 'tasks' && Object.keys(state.value?.spec.labels ?? {}).some(key => /^HAPROXY_(\d+_)?GROUP$/.test(key)) && html`<${Later} load=${traffic} key=${'traffic' + id} id=${id} />`}
 			${tab === 'log' && html`<${Later} load=${allLogs} key=${id} id=${id} />`}
 			${tab === 'explain' && html`<${Explain} id=${id} />`}

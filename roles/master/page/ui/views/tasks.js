@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* All tasks, of Marathon and of other frameworks; and one task with its logs, files and terminal. */
 import { html, useMemo, useState, useEffect, byText, bytes, cpus, memory, when } from '../lib.js';
-import { useLive, changes, taskState, messageOf, nodeState, namesOf, agentOf, nodeName, bySort, tasksInOrder, appOf, groupOf, OF_POD, cluster, rows } from '../live.js';
+import { useLive, changes, taskState, messageOf, nodeState, namesOf, agentOf, nodeName, bySort, tasksInOrder, appOf, scheduledOf, groupOf, OF_POD, cluster, rows } from '../live.js';
 import { get } from '../api.js';
 import { link, projectLink, amend } from '../router.js';
 import { Page, Tabs, State, Menu, Copy, Since, Filter, Facts, Loaded, Problem, Icon, useLoad, fits } from '../parts.js';
 import { Table } from '../table.js';
 import { mayNotSee, mayNotDo } from '../access.js';
-import { taskActions, mayNotEnter } from '../actions.js';
+import { definition, taskActions, mayNotEnter } from '../actions.js';
 import { Log } from '../log.js';
 import { filesUrl } from '../reasons.js';
-import { Graphs, SpanSwitch, useHistory, ofAgent } from '../graph.js';
+import { Graphs, SpanSwitch, useHistory, ofAgent, memoryLimit } from '../graph.js';
+import { isProject } from '../names.js';
 
 /* Without a port if the service has asked for none, unless it uses the one that Marathon gave it. */
 export const address = (t, usesPort) => !t.ip ? '' : t.ip + (t.ports?.length && (usesPort || !t.defaultPort) ? ':' + t.ports[0] : '');
@@ -91,8 +92,12 @@ function Files({ t, at }) {
 function Usage({ t }) {
 	const [span, set] = useState('1h'), executor = t.sandbox?.split('/')[4];
 	const used = useHistory(() => ofAgent(t.agent, 'containers/' + encodeURIComponent(executor), span), t.id + span);
-	const a = rows.apps.get(t.app), more = used && a && [used.cpus - a.cpus, used.memory / 1048576 - a.mem];       /* than the service asks for */
-	return used ? html`<${SpanSwitch} span=${span} set=${set} /><${Graphs} of=${used} />
+	const a = rows.apps.get(t.app) ?? scheduledOf(t.task), defined = useLoad(() => a && definition(a.id), [a?.version]);
+	/* Agents report the reserved CPUs as the limit, even if the service has another limit or none. */
+	const limits = defined.value?.spec.resourceLimits ?? (a?.project ? { cpus: 'unlimited' } : {});
+	const cpuLimit = limits.cpus === 'unlimited' ? 0 : limits.cpus ?? used?.cpus;
+	const more = used && a && !limits.cpus && !limits.mem && [used.cpus - a.cpus, memoryLimit(used.memory) / 1048576 - a.mem];       /* than the service asks for */
+	return used ? html`<${SpanSwitch} span=${span} set=${set} /><${Graphs} of=${{ ...used, cpus: cpuLimit }} />
 		${more && more[0] > 0 && more[1] > 0 && html`<p class="quiet">The limits include ${cpus(more[0])} and ${memory(more[1])} for the task's executor.</p>`}`
 		: !t.ended && html`<p class="quiet">Usage is measured every 10 seconds. The first data appears within a minute.</p>`;
 }
@@ -140,7 +145,7 @@ async function pastTask(id) {
 function pathTo(app) {
 	if (!app) return [['Tasks', '#/tasks']];
 	const to = link('services', 'detail', app.id), group = groupOf(app.id);
-	return app.project ? [['Projects', '#/projects'], [group.slice(1), projectLink(group)], [app.service, to]] : [['Services', '#/services'], [app.id.slice(1), to]];
+	return isProject(group) ? [['Projects', '#/projects'], [group.slice(1), projectLink(group)], [app.service ?? app.id.split('/').at(-1), to]] : [['Services', '#/services'], [app.id.slice(1), to]];
 }
 
 function Task({ id, tab, item }) {
@@ -151,11 +156,11 @@ function Task({ id, tab, item }) {
 	const t = live || kept || past.value;
 	useEffect(() => { if (live) keep(live); }, [live]);
 	const to = (...more) => link('tasks', id, ...more);
-	const app = rows.apps.get(t?.app), path = pathTo(app);
+	const app = rows.apps.get(t?.app) ?? scheduledOf(id), path = pathTo(app);
 	if (!t) return html`<${Page} title=${id.split('/').at(-1)} path=${path}>${past.value === null || past.error ? html`<p>The cluster no longer knows this task, or you may not see it.</p>` : html`<p class="quiet">Loading…</p>`}<//>`;
 	const away = !agentOf(t) ? t.lost : nodeState(agentOf(t))[0] === 'bad';
 	return html`
-		<${Page} title=${app ? `Instance ${namesOf(t)[1]}` : namesOf(t)[0]} path=${path} note=${html`<${State} of=${taskState(t)} /> ${!app?.project && html`<span class="quiet mono">${t.task}</span>`}`}
+		<${Page} title=${app ? `${t.app ? 'Instance' : 'Run'} ${namesOf(t)[1]}` : namesOf(t)[0]} path=${path} note=${html`<${State} of=${taskState(t)} /> ${!app?.project && html`<span class="quiet mono">${t.task}</span>`}`}
 			actions=${!t.ended && html`<${Menu} label="More actions" items=${() => taskActions(t)} />`}>
 			<${Tabs} label="Parts of the task" tabs=${[['Logs', to('log'), tab === 'log'], ['Details', to('details'), tab === 'details'], ['Files', to('files'), tab === 'files'], ['Terminal', to('terminal'), tab === 'terminal', mayNotEnter(t)]]} />
 			${away && tab !== 'details' ? html`<p class="problem">Its server is not responding. Logs, files and the terminal are unavailable until it returns.</p>` : html`
