@@ -500,8 +500,7 @@ task(
 		await page.keyboard.press('Escape');
 		await follow(/^nightly$/);
 		await see(/^2 runs$/);
-		await follow(/^shop$/);
-		await see('No repository is connected');
+		await show(page, 'projects/shop');
 		await follow('Logs');
 		await see('version 1 of Pins');
 		await follow('Releases');

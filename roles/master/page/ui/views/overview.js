@@ -84,7 +84,7 @@ export function Overview({ id, env = {}, image, since, hasVolumes, secrets }) {
 		secrets?.[key].source?.startsWith('sealed:'),
 	);
 	const sealed = Object.keys(env).filter((name) => hidden.includes(env[name]?.secret));
-	const files = hidden.filter((key) => !sealed.some((name) => env[name].secret === key));
+	const others = hidden.filter((key) => !sealed.some((name) => env[name].secret === key));
 	const shell =
 		running.length > 0 &&
 		!mayNotOpenTerminal('service', id) &&
@@ -103,7 +103,7 @@ export function Overview({ id, env = {}, image, since, hasVolumes, secrets }) {
 			variablesOf({ ...env, ...Object.fromEntries(sealed.map((name) => [name, '…'])) }),
 		],
 		['Secrets', stored.length > 0 && stored.map(secretButton)],
-		['Secret files', files.join(', ')],
+		['Secrets in files or commands', others.join(', ')],
 		['Look inside', shell && html`<a href=${shell}>Open a shell</a>`],
 	];
 	return html`<section class="card pad"><${Facts} facts=${facts} /></section>`;
