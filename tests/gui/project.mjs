@@ -600,7 +600,7 @@ task(
 		assert.notEqual((await volume(page)).node, lost);
 		await look('home-server-lost');
 		await press(`Remove the server…: Server ${name}`);
-		await see("This loses the server's volumes");
+		await see('This loses what is left on its disk');
 		await look('remove-server-dialog');
 		await confirm('Remove the server');
 		await page.getByText(`Server ${name}`).waitFor({ state: 'detached' });

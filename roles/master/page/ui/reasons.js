@@ -36,7 +36,7 @@ export function Away({ a }) {
 	const silent = html`${names.slice(0, 5).join(', ') || 'A server'}${names.length > 5 && ` and ${names.length - 5} more`} ${one ? 'is' : 'are'} not responding.`;
 	if (!value) return silent;
 	const { spec } = value, strategy = spec.unreachableStrategy ?? spec.scheduling?.unreachableStrategy;
-	if (strategy === 'disabled') return html`${silent} ${missing === 1 ? 'The missing instance waits' : `The ${missing} missing instances wait`} for ${one ? 'it' : 'them'}${persistent(spec).length > 0 && ', as the data of persistent volumes is there'}. If ${one ? 'it never comes' : 'they never come'} back, remove ${one ? 'it' : 'them'} on the <a href="#/servers">Servers</a> page.`;
+	if (strategy === 'disabled') return html`${silent} ${missing === 1 ? 'The missing instance waits' : `The ${missing} missing instances wait`} for ${one ? 'it' : 'them'}${persistent(spec).length > 0 && ', as the data of persistent volumes is there'}. If ${one ? 'it never comes' : 'they never come'} back, ${persistent(spec).length > 0 && 'restore a backup of the data, or '}remove ${one ? 'it' : 'them'} on the <a href="#/servers">Servers</a> page.`;
 	if (spec.container?.volumes?.some(v => v.external?.name?.startsWith('/')))
 		return html`${silent} The service's data is there, so the service waits until that server is back, a copy takes over, or you restore a backup.`;
 	return html`${silent} Unless ${one ? 'it comes' : 'they come'} back, ${missing === 1 ? 'the missing instance is started on another server' : `the ${missing} missing instances are started on other servers`}<${In} at=${a.replacedAt} />.`;
