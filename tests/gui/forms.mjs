@@ -197,7 +197,7 @@ journey('a pod gets volumes and placement by its form', async (page) => {
 	await page.getByLabel('A pod (several containers)').check();
 	await field(page, 'Command').fill('echo shared | tee out/file >disk/file; exec sleep 1000');
 	await press(page, 'Add a container', 'Add a shared folder', 'Add a persistent volume');
-	await field(page, 'Command').nth(1).fill('until cat in/file; do sleep 1; done; sleep 1000');
+	await field(page, 'Command').nth(1).fill('until grep . in/file; do sleep 1; done; sleep 1000');
 	await field(page, 'Path in main').first().fill('out');
 	await field(page, 'Path in main').nth(1).fill('disk');
 	await field(page, 'Path in container2').first().fill('in');

@@ -600,7 +600,11 @@ task(
 		assert.notEqual((await volume(page)).node, lost);
 		await look('home-server-lost');
 		await press(`Remove the server…: Server ${name}`);
-		await see('This loses what is left on its disk');
+		// The staging copy and the package have no standby, and may be on that server.
+		const hasVolumes = JSON.parse(dcos('volume', 'list', '--json')).some(
+			(v) => v.node === lost && v.state === 'UNREACHABLE' && !v.standby_of,
+		);
+		await see(`This loses ${hasVolumes ? "the server's volumes" : 'what is left on its disk'}`);
 		await look('remove-server-dialog');
 		await confirm('Remove the server');
 		await page.getByText(`Server ${name}`).waitFor({ state: 'detached' });
