@@ -58,6 +58,22 @@ test_a_lost_volume_with_a_copy_is_taken_over_and_not_restored() {
 	grep -x newer "$(files_of /files)/upload"
 }
 
+test_a_volume_in_use_is_restored_before_the_others() {
+	reconnect a1
+	for name in /one /three /two; do eventually 60 dcos volume create $name --node a1; done
+	add_app /three "{$(mounting /three)}"
+	dcos backup create
+	cut_off a1
+	eventually 20 status_says 'restore --yes /two'
+	[ "$(status_says 'restore --yes' | grep -oE '/(one|two|three)' | xargs)" = '/three /one /two' ]
+	dcos marathon app remove /three
+	reconnect a1
+	for name in /one /three /two; do
+		eventually 60 volume $name READY id
+		eventually 20 dcos volume remove --yes $name
+	done
+}
+
 test_a_volume_without_a_backup_in_reach_is_not_sent_to_a_restore() {
 	dcos volume create /beside --node a3
 	dcos backup create

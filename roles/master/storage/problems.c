@@ -58,6 +58,16 @@ static bool has_backup(const volume_Volume *v)
 	       !(v->backup_beside && v->state == volume_Volume_State_UNREACHABLE);
 }
 
+/* The link to the remedy that removes the node, or the list's end. */
+static struct remedy **find_removal(struct problem *node)
+{
+	struct remedy **link = &node->remedies;
+	while (*link && !cstr_starts((*link)->steps[0].run, REMOVAL_COMMAND))
+		link = &(*link)->next;
+	return link;
+}
+
+/* Restoring a volume that nothing uses ends no outage, so the other volumes come first. */
 static void offer_restore(struct problem_list *l, struct problem *p, const volume_Volume *v)
 {
 	struct arena *a = &l->arena;
@@ -68,7 +78,7 @@ static void offer_restore(struct problem_list *l, struct problem *p, const volum
 		.loses = arena_printf(a, "the writes of the last %s",
 				      amounts_age(a, l->unix_us - v->backup_us)),
 	};
-	problems_offer(l, p, restore);
+	remedies_insert(a, v->users_count > 0 ? &p->remedies : find_removal(p), restore);
 }
 
 static struct remedy takeover_of(struct arena *a, const volume_Volume *v)
@@ -193,15 +203,6 @@ static void advise_restore(struct problem_list *l, struct problem *node, const v
 			"%s; to run %s elsewhere from its last backup, which is "
 			"%s old, run " RESTORE_COMMAND,
 			node->remedy, v->name, amounts_age(&l->arena, l->unix_us - v->backup_us));
-}
-
-/* The link to the remedy that removes the node, or the list's end. */
-static struct remedy **find_removal(struct problem *node)
-{
-	struct remedy **link = &node->remedies;
-	while (*link && !cstr_starts((*link)->steps[0].run, REMOVAL_COMMAND))
-		link = &(*link)->next;
-	return link;
 }
 
 static void advise_waiting(struct problem_list *l, struct problem *node, const volume_Volume *v)
