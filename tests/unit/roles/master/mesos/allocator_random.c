@@ -525,10 +525,11 @@ static void slow_fini(struct slow *s)
 	allocator_free(s->a);
 }
 
-TEST(allocator_random, whatever_happens_offers_follow_the_rules_and_nothing_is_left)
+/* Under sanitizers on a busy machine, all rounds together would outlast a test's time limit. */
+static void run_quarter(size_t quarter)
 {
 	uint64_t seed = test_seed();
-	for (size_t round = 0; round < test_rounds(20); round++) {
+	for (size_t round = quarter; round < test_rounds(20); round += 4) {
 		struct slow *s = xcalloc(1, sizeof(*s));
 		slow_init(s, seed + round);
 		for (int i = 0; i < 300; i++) {
@@ -540,3 +541,8 @@ TEST(allocator_random, whatever_happens_offers_follow_the_rules_and_nothing_is_l
 		free(s);
 	}
 }
+
+TEST(allocator_random, offers_follow_the_rules_and_nothing_is_left_1_of_4) { run_quarter(0); }
+TEST(allocator_random, offers_follow_the_rules_and_nothing_is_left_2_of_4) { run_quarter(1); }
+TEST(allocator_random, offers_follow_the_rules_and_nothing_is_left_3_of_4) { run_quarter(2); }
+TEST(allocator_random, offers_follow_the_rules_and_nothing_is_left_4_of_4) { run_quarter(3); }
