@@ -413,7 +413,7 @@ const char *wording_runs(struct arena *a, const char *text)
 	return arena_printf(a, "%s%s", buf_cstr(&out), text);
 }
 
-/* Whoever may update an app may run commands in it; see permission_for_apps. */
+/* The right to update an app also allows `exec` in that app; see permission_for_apps. */
 static const char *exec_as_update(struct arena *a, const char *text)
 {
 	const char *right = strstr(text, RIGHT_TO_EXEC "/");
