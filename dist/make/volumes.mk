@@ -7,8 +7,9 @@ PACKAGES_test += postgresql          # tests/lib/postgres.sh makes an image of i
 # These need micromamba.
 postgis_CONDA = postgresql=17 pgvector postgis
 valkey_CONDA = valkey-server
+postgres17_CONDA = postgresql=17
 postgres18_CONDA = postgresql=18
-CONDA_DATABASES = $(patsubst %,$(D)/programs/%/.ready,postgis postgres18 valkey)
+CONDA_DATABASES = $(patsubst %,$(D)/programs/%/.ready,postgis postgres17 postgres18 valkey)
 $(CONDA_DATABASES): $(D)/programs/%/.ready:
 	@$(call say,FETCH,$*)
 	$(Q)rm -rf $(@D) && micromamba create -qy -p $(abspath $(@D)) -c conda-forge --override-channels $($*_CONDA)

@@ -3,6 +3,7 @@
 
 #include "net/base/log.h"
 #include "roles/agent/copier/pool.h"
+#include "roles/agent/copier/snapshots.h"
 #include "roles/agent/volume_report.h"
 
 #define TEND_US  SEC
@@ -43,12 +44,13 @@ static int grow(const struct pool_tender *t, const char *pool, struct err *e)
 		if (pool_find(&a, t->sized[i].path, NULL, &at) &&
 		    cstr_eq(strrchr(at.pool, '/'), strrchr(pool, '/')))
 			bytes += t->sized[i].bytes;
-	return pool_grow(pool, bytes, e);
+	return pool_grow(pool, bytes > 0 ? bytes + snapshots_bytes(pool) : 0, e);
 }
 
 static int tidy(const struct pool_tender *t UNUSED, const char *pool, struct err *e)
 {
-	return pool_tidy(pool, e);
+	const int rc = snapshots_thin(pool, e);
+	return pool_tidy(pool, e) != 0 ? e->code : rc;
 }
 
 /* Each has a tender of its own, so that a long deletion keeps no pool from growing. */

@@ -317,8 +317,34 @@ int volume_files_install(const struct volume_files *f, const volume_Ask *ask, st
 	return 0;
 }
 
+/* The links come first, as the pool deletes the entries of a subvolume that have none. */
+static int keep_snapshot(const struct volume_files *f, const volume_Ask *ask, struct err *e)
+{
+	const char *name = ask->instant->name;
+	struct pool_place at;
+	if (!name || strchr(name, '/') || ask->dirs_count == 0 ||
+	    !pool_find(f->arena, volume_files_path(f, ask->dirs[0]), ask->dirs[0], &at))
+		return err_set(e, E_MALFORMED, "the volumes have no such snapshot");
+	pool_name_subvolume(f->arena, &at);
+	char **slots = arena_array(f->arena, char *, ask->dirs_count + 1);
+	int rc = 0;
+	for (size_t i = 0; rc == 0 && i < ask->dirs_count; i++) {
+		rc = make_slot(f, ask->dirs[i], ask->point, &slots[i], e);
+		if (rc == 0)
+			rc = pool_link(&at, ask->dirs[i], join(f, slots[i], "data"), e);
+	}
+	if (rc == 0 && (file_sync_parent(slots[0]) != 0 ||
+			rename(join(f, at.top, name), join(f, at.top, at.subvolume)) != 0))
+		rc = err_sys(e, "keep the snapshot '%s'", name);
+	for (; rc != 0 && *slots; slots++)
+		pool_unlink(join(f, *slots, "data"));
+	return rc;
+}
+
 int volume_files_keep(const struct volume_files *f, const volume_Ask *ask, struct err *e)
 {
+	if (ask->instant)
+		return keep_snapshot(f, ask, e);
 	for (size_t i = 0; i < ask->dirs_count; i++) {
 		char *slot;
 		if (i >= ask->sources_count || !cstr_starts(ask->sources[i], VOLUME_DIR_INCOMING))

@@ -174,7 +174,7 @@ test_the_database_returns_to_a_time_and_the_uploads_to_the_backup_before() {
 	before=$(date -u +%FT%T.%6NZ)
 	write_both 3
 	dcos backup create
-	dcos backup restore --yes /shop/files /shop/rows --at "$before"
+	dcos backup restore --yes /shop/files /shop/rows --at "$before" --store "$(dcos backup schedule --json | jq -r .schedule.store)"
 	both_are 2 1
 }
 

@@ -151,6 +151,12 @@ int btrfs_sync(const char *top, struct err *e)
 	return fd < 0 || syncfs(fd) != 0 ? err_sys(e, "write '%s' to the disk", top) : 0;
 }
 
+void btrfs_reclaim(const char *top)
+{
+	AUTO_FD int fd = open_dir(AT_FDCWD, top);
+	(void)control(fd, BTRFS_IOC_SYNC, NULL); /* else that begins within a minute */
+}
+
 /* ---- subvolumes ---- */
 
 static bool change(const char *top, unsigned long request, const char *name)

@@ -26,3 +26,4 @@ bool btrfs_is_unchanged(const char *top, const char *name, const char *snapshot)
 /* The path below `dir` of a subvolume, which no snapshot includes; or NULL. The caller frees it. */
 char *btrfs_find_nested(const char *dir);
 int btrfs_sync(const char *top, struct err *e);
+void btrfs_reclaim(const char *top); /* begins to free the room of deleted subvolumes */

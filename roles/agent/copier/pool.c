@@ -183,7 +183,7 @@ int pool_borrow(struct arena *a, const struct pool_place *at, char **out_path, i
 	const char *name = pool_unique(a, BACKUP);
 	if (fd < 0 || flock(fd, LOCK_SH) != 0)
 		return err_sys(e, "lock '%s'", at->top);
-	if (btrfs_snapshot(at->top, at->subvolume, name, false, e) != 0)
+	if (btrfs_snapshot(at->top, at->subvolume, name, true, e) != 0)
 		return e->code;
 	*out_path = join(a, at->top, name);
 	*out_fd = MOVE_FD(fd);
@@ -195,7 +195,7 @@ int pool_prune(const char *top, const char *prefix, const char *kept, struct err
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *start = arena_printf(&a, "%s-", prefix);
 	for (char **name = pool_names(&a, top); *name; name++)
-		if (cstr_starts(*name, start) && !cstr_eq(*name, kept) &&
+		if (cstr_starts(*name, start) && !cstr_eq(*name, kept) && !cstr_starts(*name, POOL_KEPT) &&
 		    btrfs_delete(top, *name, e) != 0)
 			return e->code;
 	return 0;

@@ -16,6 +16,8 @@
 #include "proto/volume.pb.h"
 #include "roles/runtime/host/dir_tree.h"
 
+#define POOL_KEPT "backup-at-" /* see snapshots.h */
+
 struct pool_place {
 	char *pool, *top; /* paths */
 	char *subvolume;
@@ -48,7 +50,7 @@ char *pool_find_nested(struct arena *a, const volume_Ask *work);
 /* Takes a snapshot that lasts until *out_fd is closed. */
 int pool_borrow(struct arena *a, const struct pool_place *at, char **out_path, int *out_fd,
 		struct err *e);
-/* Deletes the snapshots PREFIX-X, except `kept`, which may be NULL. */
+/* Deletes the snapshots PREFIX-X, except those of POOL_KEPT and `kept`, which may be NULL. */
 int pool_prune(const char *top, const char *prefix, const char *kept, struct err *e);
 
 int pool_mount(const char *pool, struct err *e);

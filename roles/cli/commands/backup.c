@@ -164,6 +164,23 @@ static void print_reachable_times(yyjson_val *backups)
 			print_stretch(backups, v);
 }
 
+static void print_snapshots(struct cli *c)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *v;
+	size_t i, n;
+	if (c->flags.backup_store || cli_volumes_get(c, NULL, &a, &(struct err){ 0 }) != 0)
+		return;
+	yyjson_arr_foreach(json_at(answer_json(&a), "volumes"), i, n, v) {
+		char from[32];
+		if (json_int(v, "snapshots_us", 0) == 0 || json_at(v, "history") ||
+		    !cstr_eq(json_str(v, "state", ""), "READY"))
+			continue;
+		time_iso(json_int(v, "snapshots_us", 0) + SEC, from);
+		printf("%s can return to its snapshots since %.19sZ\n", json_str(v, "name", ""), from);
+	}
+}
+
 static int cmd_list(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -182,6 +199,7 @@ static int cmd_list(struct cli *c, struct err *e)
 	} else {
 		table_print(t);
 		print_reachable_times(json_at(answer_json(&a), "backups"));
+		print_snapshots(c);
 	}
 	table_free(t);
 	buf_fini(&json.out);
@@ -242,8 +260,8 @@ static void print_last_backup(const struct cli *c, yyjson_val *v)
 static void print_choice_of_backup(const struct cli *c)
 {
 	if (!c->flags.backup)
-		puts(c->flags.at ? "Volumes without a saved log return to the last backup before "
-				   "that time."
+		puts(c->flags.at ? "Volumes without a saved log return to the last snapshot or "
+				   "backup before that time."
 				 : "They return to the last backup that has them all.");
 }
 
@@ -471,7 +489,7 @@ static const struct flag remove_flags[] = {
 };
 static const struct flag restore_flags[] = {
 	{ "backup", FLAG_STRING, FLAG_AT(backup), NULL, 0, 0, NULL, "id of the backup (default: the newest that has the volume)" },
-	{ "at",     FLAG_STRING, FLAG_AT(at),     NULL, 0, 0, NULL, "for a protected database: a time with its zone, or latest" },
+	{ "at",     FLAG_STRING, FLAG_AT(at),     NULL, 0, 0, NULL, "for protected volumes: a time with its zone, or latest" },
 	{ "force",  FLAG_BOOL,   FLAG_AT(force),  "false", 0, 0, NULL, "deliver the files even if the backup is damaged" },
 	FLAG_STORE, FLAG_VOLUME_NODE, FLAG_VOLUME_TO, FLAG_YES, FLAG_END,
 };

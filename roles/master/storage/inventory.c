@@ -245,6 +245,7 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 		return;
 	v->copy_id = select_copies_files(p->record) ? p->record->id : NULL;
 	v->failover = p->record->failover;
+	v->snapshots_us = p->replicas[protect_Replica_Kind_STANDBY].snapshots_us;
 	v->takeovers = p->record->takeovers;
 	v->takeovers_count = p->record->takeovers_count;
 	const bool awaits_node =

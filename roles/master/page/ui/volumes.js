@@ -25,6 +25,7 @@ import { withServers } from './ways.js';
  * @property {boolean} [backup_former]
  * @property {string} [protection]
  * @property {boolean} [failover]
+ * @property {number} [snapshots_us]
  * @property {string} [standby_of]
  * @property {Replica[]} [replicas]
  */

@@ -14,6 +14,7 @@
 #define SERVING_US     MINUTE /* a restart waits this long for a deployment to end */
 #define PULL_ROUNDS    60
 #define COMPARE_US     (15 * SEC) /* users wait this long for a copy that may be ahead */
+#define SNAPSHOT_US (10 * SEC) /* between two that are kept */
 #define FROZEN_PART    20         /* of the time, at most */
 
 struct copy_backoff {
@@ -26,6 +27,7 @@ struct copy_keeper {
 	struct copy_backoff rounds, restarts;
 	int64_t due_us, present_us, settled_us; /* present: the copy's node */
 	struct err failure, restart_failure;
+	int64_t snapshot_slot, snapshots_us; /* the last that was ordered; how far they reach back */
 	bool ending;
 };
 
@@ -208,6 +210,7 @@ static int report(struct copy_keeper *k, const struct volume_watch *w, const str
 	const protect_Instant *head = k->link.head;
 	protect_Replica r = { .place = f->copy.placed ? w->is.standby->node : NULL,
 			      .as_of_us = head && !copy_lacks(head, &w->group) ? head->unix_us : 0,
+			      .snapshots_us = k->snapshots_us,
 			      .why = (char *)trouble_of(k, w, f) };
 	struct volume_watch unused;
 	if (r.why)
@@ -325,6 +328,22 @@ static int64_t take_step(struct copy_keeper *k, struct volume_watch *w, const st
 	return failed ? RETRY_US : AT_ONCE_US;
 }
 
+/* By the wall clock, so that all groups have snapshots of the same moments. */
+static void order_snapshot(struct copy_keeper *k, const struct volume_watch *w,
+			   const struct copy_facts *f)
+{
+	const int64_t slot = time_unix_us() / SNAPSHOT_US;
+	struct remote_copier taken;
+	if (slot == k->snapshot_slot || !f->volumes.ready || f->claimed || f->copy.ahead ||
+	    f->ending || f->held || !copy_is_pooled(&w->group))
+		return;
+	volume_Ask ask = copy_ask(k->job->arena, volume_Ask_Verb_SNAPSHOT, w->record, &w->group);
+	ask.patience_us = RETRY_US;
+	k->snapshot_slot = slot;
+	if (remote_open(k->job, job_node_of(w->group.rows), ask, &taken) == 0)
+		k->snapshots_us = taken.first.unix_us;
+}
+
 static int64_t keeper_round(void *keeper)
 {
 	struct copy_keeper *k = keeper;
@@ -349,6 +368,8 @@ static int64_t keeper_round(void *keeper)
 		return LOOK_US;
 	if (report(k, &w, &f, step) != 0)
 		return 0;
+	if (!steps[step].fn || step == COPY_SEND)
+		order_snapshot(k, &w, &f);
 	return steps[step].fn ? take_step(k, &w, &f, step) : LOOK_US;
 }
 

@@ -71,6 +71,46 @@ static int keep_and_unlock(struct volume_job *j, struct replacement *r)
 	return rc;
 }
 
+/* E_UNSUPPORTED: they must be copied. */
+static int keep_snapshot(struct volume_job *j, const struct volume_list *volumes)
+{
+	const struct job_node node = job_node_of(volumes->rows);
+	volume_Ask borrow = { .verb = volume_Ask_Verb_BORROW,
+			      .sources = arena_array(j->arena, char *, volumes->count) };
+	struct remote_copier snapshot;
+	volume_each(volumes, v)
+		borrow.sources[borrow.sources_count++] = v->dir;
+	if (remote_open(j, node, borrow, &snapshot) != 0)
+		return j->err.code;
+	const volume_Ask ask = { .verb = volume_Ask_Verb_KEEP,
+				 .point = j->operation->point,
+				 .instant = snapshot.first.instant,
+				 .dirs = borrow.sources,
+				 .dirs_count = borrow.sources_count };
+	return remote_ask(j, node, ask) != 0 ? j->err.code : remote_end(&snapshot);
+}
+
+/* Takes one snapshot of each subvolume, and leaves the volumes that need a copy in the list. */
+static int keep_snapshots(struct volume_job *j, struct volume_list *volumes)
+{
+	const struct volume_list all = *volumes;
+	*volumes = (struct volume_list){ 0 };
+	volume_each(&all, first) {
+		struct volume_list together = { 0 };
+		volume_each(&all, v)
+			if (v == first || (v->subvolume && cstr_eq(v->subvolume, first->subvolume)))
+				(void)select_add(j->arena, &together, v);
+		if (!together.rows || !cstr_eq(together.rows->id, first->id))
+			continue;
+		const int rc = first->subvolume ? keep_snapshot(j, &together) : E_UNSUPPORTED;
+		if (rc != 0 && rc != E_UNSUPPORTED)
+			return rc;
+		for (size_t i = 0; rc != 0 && i < together.count; i++)
+			(void)select_add(j->arena, volumes, &together.rows[i]);
+	}
+	return 0;
+}
+
 /* This also deletes what an interrupted attempt has saved, which is of another moment. */
 static int delete_earlier_points(struct volume_job *j, const struct volume_list *volumes)
 {
@@ -103,7 +143,7 @@ int point_save(struct volume_job *j)
 	if (is_saved)
 		return 0;
 	if (leader_order(j, volume_Call_Verb_LOCK, &volumes, NULL) != 0 ||
-	    delete_earlier_points(j, &volumes) != 0)
+	    delete_earlier_points(j, &volumes) != 0 || keep_snapshots(j, &volumes) != 0)
 		return j->err.code;
 	leader_unlock(j);
 	return duplicate_each(j, volumes, volumes, keep_and_unlock);

@@ -5,6 +5,7 @@
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/master/storage/job/recall.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/terminal/amounts.h"
@@ -18,6 +19,7 @@ struct saved_backups {
 	struct shelf shelf;
 	volume_Backup *rows; /* newest first */
 	size_t count, damaged;
+	struct recalled_volume *snapshots; /* for a restore to a time */
 };
 
 /* Each backup that is read off site costs seconds, and a site may be down meanwhile. */
@@ -281,13 +283,26 @@ static void add_copy(struct arena *a, struct saved_copies *to, const volume_Volu
 	(void)select_add(a, &to->volumes, v);
 }
 
+static int open_archive(const struct shelf *shelf, const volume_Backup *b, const volume_Volume *copy,
+			struct remote_copier *out)
+{
+	if (!b->id) {
+		*out = container_of(b, struct recalled_volume, backup)->archive;
+		return 0;
+	}
+	struct volume_job *j = shelf->job;
+	/* restic checks what it delivers, so a file off site is not fetched twice. */
+	if (!shelf->off_site && !j->operation->force &&
+	    shelf_check(shelf, b->id, copy->file, copy->sha256) != 0)
+		return j->err.code;
+	return remote_open(j, shelf->node, shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file), out);
+}
+
 static int saved_fill(struct volume_job *j, struct replacement *r)
 {
 	struct saved_copies *from = r->arg;
 	for (size_t i = 0; i < r->volumes.count; i++) {
 		const volume_Volume *copy = &from->volumes.rows[i];
-		const char *id = from->origins[i]->id;
-		volume_Ask get = shelf_ask(from->shelf, volume_Ask_Verb_GET, id, copy->file);
 		volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
 				      .dirs = &r->volumes.rows[i].dir,
 				      .dirs_count = 1,
@@ -296,11 +311,8 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 		struct remote_copier archive, stage;
 		if (replace_repeats(r, i))
 			continue;
-		/* restic checks what it delivers, so a file off site is not fetched twice. */
-		if ((!from->shelf->off_site && !j->operation->force &&
-		     shelf_check(from->shelf, id, copy->file, copy->sha256) != 0) ||
+		if (open_archive(from->shelf, from->origins[i], copy, &archive) != 0 ||
 		    remote_open(j, r->to, unpack, &stage) != 0 ||
-		    remote_open(j, from->shelf->node, get, &archive) != 0 ||
 		    remote_relay(&archive, &stage) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&stage);
@@ -390,6 +402,8 @@ static void add_lost_siblings(struct volume_job *j, const struct saved_backups *
 			      const struct volume_list *taken, struct saved_copies *from)
 {
 	const volume_Backup *b = from->backup;
+	if (!b->id)
+		return;
 	/* A base backup has only its database. */
 	while (b->base_only || !cstr_eq(b->cluster_id, from->backup->cluster_id))
 		if (++b == all->rows + all->count)
@@ -448,6 +462,9 @@ static void say_restored(struct volume_job *j, const struct saved_copies *from,
 			   v->name, r->to.name, pg_time(a, restored_us(from)), from->backup->id,
 			   log->commit_us != 0 ? "; the last commit was at " : "",
 			   log->commit_us != 0 ? pg_time(a, log->commit_us) : "");
+	else if (!from->origins[index]->id)
+		leader_say(j, "Restored %s on %s as of %s, from a snapshot", v->name, r->to.name,
+			   pg_time(a, from->origins[index]->unix_us));
 	else
 		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
 			   r->to.name, from->origins[index]->id,
@@ -475,7 +492,7 @@ static void say_unrestored(struct volume_job *j, const struct saved_copies *from
 	}
 	if (from->replay.base && o->latest)
 		buf_printf(&words, " --at latest");
-	else if (from->replay.base && o->at_us != 0)
+	else if ((from->replay.base || !backup) && o->at_us != 0)
 		buf_printf(&words, " --at %.19s.%06dZ", pg_time(j->arena, o->at_us),
 			   (int)(o->at_us % SEC));
 	if (backup)
@@ -656,18 +673,41 @@ static int plan_together(struct volume_job *j, struct restore_plan *p, char *con
 	return 0;
 }
 
+/* NULL unless a snapshot is closer to the wanted time than any backup. */
+static const volume_Backup *find_snapshot(struct volume_job *j, const struct saved_backups *all,
+					  char *word)
+{
+	const struct recalled_volume *r = recall_find(j, all->snapshots, word);
+	const volume_Backup *b = r ? find_common(j, all, &word, 1) : NULL;
+	return r && (!b || b->unix_us < r->backup.unix_us) ? &r->backup : NULL;
+}
+
+static int plan_snapshot(struct volume_job *j, struct restore_plan *p, const volume_Backup *b)
+{
+	const struct saved_copies from = { .shelf = &p->all->shelf,
+					   .backup = b,
+					   .volumes = watch_only(b->volumes) };
+	return add_part(j, p, from, false);
+}
+
 static int plan_restore(struct volume_job *j, struct restore_plan *p, char *const *words,
 			size_t count)
 {
 	char **plain = arena_array(j->arena, char *, count);
 	size_t plain_count = 0;
 	for (size_t i = 0; i < count; i++) {
-		if (count > 1 && !follows_log(j, p->all, words[i]))
+		const volume_Backup *snapshot = find_snapshot(j, p->all, words[i]);
+		int rc = 0;
+		if (follows_log(j, p->all, words[i]) || (count == 1 && !p->all->snapshots))
+			rc = plan_alone(j, p, words[i]);
+		else if (snapshot)
+			rc = plan_snapshot(j, p, snapshot);
+		else
 			plain[plain_count++] = words[i];
-		else if (plan_alone(j, p, words[i]) != 0)
-			return j->err.code;
+		if (rc != 0)
+			return rc;
 	}
-	if (plain_count == count && (j->operation->at_us != 0 || j->operation->latest))
+	if (plain_count == count && !p->all->snapshots && (j->operation->at_us != 0 || j->operation->latest))
 		return err_set(&j->err, E_NOTFOUND,
 			       "none of these volumes has a saved log; leave out --at, and choose "
 			       "a backup with --backup");
@@ -683,6 +723,25 @@ static int await_users(struct volume_job *j, const struct volume_list *volumes, 
 		if (rc == 0 && select_is_database(v))
 			rc = pg_await_answer(j, v);
 	return rc;
+}
+
+static void say_spread(struct volume_job *j, const struct restore_plan *p)
+{
+	int64_t oldest_us = INT64_MAX, newest_us = 0;
+	if (j->operation->at_us == 0 || p->taken.count < 2)
+		return;
+	for (const struct saved_copies *from = p->copies; from < p->copies + p->count; from++) {
+		for (size_t i = 0; i < from->volumes.count; i++) {
+			const int64_t unix_us = i == 0 ? restored_us(from) : from->origins[i]->unix_us;
+			oldest_us = MIN(oldest_us, unix_us);
+			newest_us = MAX(newest_us, unix_us);
+		}
+	}
+	if (newest_us - oldest_us < SEC)
+		leader_say(j, "The volumes are less than a second apart");
+	else
+		leader_say(j, "The volumes are %s apart; the oldest is as of %s",
+			   amounts_age(j->arena, newest_us - oldest_us), pg_time(j->arena, oldest_us));
 }
 
 static int restore_words(struct volume_job *j, const struct saved_backups *all, char *const *words,
@@ -704,6 +763,7 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 				say_unrestored(j, &p.copies[i]);
 		return j->err.code;
 	}
+	say_spread(j, &p);
 	for (size_t i = 0; i < p.count; i++)
 		if (await_users(j, &p.parts[i].volumes, served[i]) != 0)
 			leader_say(j, "%s", j->err.text);
@@ -810,13 +870,14 @@ static int expand_word(struct volume_job *j, const struct saved_backups *all, ch
 	const struct volume_list project =
 		is_volume ? (struct volume_list){ 0 } : find_project(j, all, word);
 	volume_each(&project, v) {
+		const bool has_snapshot = recall_find(j, all->snapshots, v->id) != NULL;
 		/* The instances of an app share a name, and a new instance has a new id. */
-		char *own = v->kind == volume_Volume_Kind_APP && find_common(j, all, &v->id, 1)
+		char *own = v->kind == volume_Volume_Kind_APP && (has_snapshot || find_common(j, all, &v->id, 1))
 				    ? v->id
 				    : v->name;
 		if (!j->operation->latest && check_named(j, own) != 0)
 			return j->err.code;
-		if (find_common(j, all, &own, 1))
+		if (has_snapshot || find_common(j, all, &own, 1))
 			add_word(j->arena, out, own);
 		else
 			leader_say(j, "%s stays as it is: it has no such backup", v->name);
@@ -824,6 +885,49 @@ static int expand_word(struct volume_job *j, const struct saved_backups *all, ch
 	if (out->count == before)
 		add_word(j->arena, out, word);
 	return 0;
+}
+
+static struct volume_list list_named(struct volume_job *j, char *const *words, size_t count)
+{
+	struct volume_list all = { 0 };
+	for (size_t i = 0; i < count; i++) {
+		struct volume_list named = select_matching(j->arena, &j->all, words[i], select_is_live);
+		if (named.count == 0)
+			named = select_project(j->arena, &j->all, words[i]);
+		volume_each(&named, v)
+			(void)select_add(j->arena, &all, v);
+	}
+	return all;
+}
+
+/* Volumes that all have a snapshot of the wanted time need no store. */
+static int read_sources(struct volume_job *j, char *const *words, size_t count,
+			struct saved_backups *out)
+{
+	const volume_Operation *o = j->operation;
+	const struct err trouble = need_backups(j, out) != 0 ? j->err : (struct err){ 0 };
+	if (o->at_us == 0 || o->backup || o->store)
+		return trouble.code;
+	const struct volume_list named = list_named(j, words, count);
+	const volume_Volume *missed = NULL;
+	bool needs_store = false, has_any_log = false;
+	out->rows = out->rows ? out->rows : arena_new(j->arena, volume_Backup);
+	volume_each(&named, v) {
+		if (v->history || has_log(j, out, v->name))
+			has_any_log = true;
+		else if (recall_volume(j, v, &out->snapshots) != 0)
+			return j->err.code;
+		needs_store |= !recall_find(j, out->snapshots, v->id);
+		missed = v->copy_id ? v : missed;
+	}
+	if (missed && !out->snapshots && !has_any_log)
+		return err_set(&j->err, E_NOTFOUND,
+			       "%s has no snapshot of that time; %sleave out --at, and choose a backup with --backup",
+			       missed->name,
+			       missed->snapshots_us == 0 ? "" : arena_printf(j->arena, "give a time from %s on, or ",
+						      pg_time(j->arena, missed->snapshots_us + SEC)));
+	j->err = trouble;
+	return needs_store || !out->snapshots ? trouble.code : 0;
 }
 
 int saved_restore(struct volume_job *j)
@@ -843,7 +947,7 @@ int saved_restore(struct volume_job *j)
 	for (size_t i = 0; !o->latest && i < count; i++)
 		if (check_named(j, words[i]) != 0)
 			return j->err.code;
-	if (need_backups(j, &all) != 0)
+	if (read_sources(j, words, count, &all) != 0)
 		return j->err.code;
 	struct restore_names names = { 0 };
 	for (size_t i = 0; i < count; i++)

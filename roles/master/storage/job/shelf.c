@@ -57,6 +57,8 @@ int shelf_open(struct volume_job *j, struct shelf *out)
 
 char *shelf_name(const struct shelf *s)
 {
+	if (!s->node.name)
+		return "a store"; /* none could be opened */
 	if (s->off_site)
 		return "the copy off site"; /* the repository's name may hold a password */
 	return arena_printf(s->job->arena, "%s:%s", s->node.name, s->dir);

@@ -126,7 +126,7 @@ export function Restore({ volume, close }) {
 	const { value = [], error } = useLoad(listBackups);
 	const [newest, ...older] = value.filter((b) => b.volumes?.some((v) => v.name === volume.name));
 	const options = [
-		...(hasLog ? [['time', 'A time of my choice']] : []),
+		...(hasLog || volume.snapshots_us ? [['time', 'A time of my choice']] : []),
 		[
 			'',
 			hasLog && !isHere

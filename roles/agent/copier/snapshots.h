@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The snapshots of the last day, to which `backup restore --at` returns the volumes of a pool:
+ *
+ *   POOL/top/backup-at-FROM-UNTIL   see snapshot_rules.h; version 0.4.0 deletes these names
+ *   POOL/peak                       the most bytes that the volumes were found to have
+ *
+ * The group's keeper orders each snapshot, as only the leader knows which files count. The agent
+ * thins them, also in a pool that only the trash still holds. All functions block.
+ */
+#pragma once
+
+#include "net/base/err.h"
+
+/* Deletes those that are no longer due, and all of them while the pool's disk is filling. */
+int snapshots_thin(const char *pool, struct err *e);
+/* An estimate of the room that they take. */
+int64_t snapshots_bytes(const char *pool);
