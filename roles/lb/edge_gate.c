@@ -13,6 +13,7 @@
 #include "roles/discovery/edge_logs.h"
 #include "roles/node/access/access.h"
 #include "roles/node/identity/node_token.h"
+#include "roles/node/masters/known_leader.h"
 #include "roles/node/metrics/tally_send.h"
 #include "roles/node/safe_defaults.h"
 
@@ -31,24 +32,14 @@ static void reuse_ports(void)
 		(void)!write(fd, "1", 1);
 }
 
-static bool find_leader(void *address, struct str key UNUSED, struct str value)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	dcos_ViewMaster m;
-	if (pb_read(&a, dcos_ViewMaster_fields, value, &m, NULL) != 0 || !m.leader || !m.ip)
-		return true;
-	return sock_addr_parse(address, m.ip, (uint16_t)m.port, NULL) != 0;
-}
-
 static void pass_report(struct http_req *r)
 {
-	AUTO_TXN struct kv_txn *view = NULL;
 	struct node *n = access_node(access_door_of(r->arg)->access);
-	struct sock_addr leader = { .len = 0 };
+	dcos_ViewMaster m;
+	struct sock_addr leader;
 	const char *const headers[] = { node_token_header(n, &r->arena), NULL };
-	if (view_begin(n->view, &view, NULL) == 0)
-		(void)view_each(view, dcos_ViewTable_VIEW_MASTER, find_leader, &leader, NULL);
-	if (leader.len == 0)
+	if (!known_leader(n->view, &r->arena, &m) ||
+	    sock_addr_parse(&leader, m.ip, (uint16_t)m.port, NULL) != 0)
 		http_reply_message(r, 503, "No master leads now");
 	else
 		http_proxy(r, &(struct proxy_spec){ .to = &leader,

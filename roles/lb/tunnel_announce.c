@@ -4,6 +4,7 @@
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/node/identity/identity_files.h"
+#include "roles/node/masters/known_leader.h"
 
 #define PAUSE_MIN_US (250 * MSEC)
 #define PAUSE_MAX_US (8 * SEC)
@@ -63,23 +64,13 @@ static void on_late(struct loop_timer *t)
 	attempt_ended(container_of(t, struct tunnel_announce, timer), &e);
 }
 
-static bool on_master(void *arg, struct str key UNUSED, struct str value)
+static int find_leader(struct view *v, struct sock_addr *out, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	dcos_ViewMaster m;
-	struct err e;
-	return pb_read(&arena, dcos_ViewMaster_fields, value, &m, &e) != 0 || !m.leader || !m.ip ||
-	       sock_addr_parse(arg, m.ip, (uint16_t)m.rpc_port, &e) != 0;
-}
-
-static int find_leader(struct view *v, struct sock_addr *out, struct err *e)
-{
-	AUTO_TXN struct kv_txn *txn = NULL;
-	out->len = 0;
-	int rc = view_begin(v, &txn, e);
-	if (rc == 0)
-		rc = view_each(txn, dcos_ViewTable_VIEW_MASTER, on_master, out, e);
-	return rc == 0 && out->len == 0 ? err_set(e, E_NOTLEADER, "there is no leading master") : rc;
+	if (!known_leader(v, &arena, &m))
+		return err_set(e, E_NOTLEADER, "there is no leading master");
+	return sock_addr_parse(out, m.ip, (uint16_t)m.rpc_port, e);
 }
 
 static void attempt(struct loop_timer *t)

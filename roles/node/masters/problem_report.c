@@ -2,9 +2,8 @@
 #include "roles/node/masters/problem_report.h"
 
 #include "net/http/http.h"
-#include "net/protobuf/pb_util.h"
-#include "proto/cluster.pb.h"
 #include "roles/node/identity/node_token.h"
+#include "roles/node/masters/known_leader.h"
 
 #define PROBLEMS_MAX 100
 
@@ -20,16 +19,6 @@ void problem_report_add(struct problem_report *r, const char *code, const char *
 	jw_end(&r->writer);
 }
 
-static bool write_leader_url(void *url, struct str key UNUSED, struct str value)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	dcos_ViewMaster m;
-	if (pb_read(&a, dcos_ViewMaster_fields, value, &m, NULL) != 0 || !m.leader || !m.ip)
-		return true;
-	buf_printf(url, "http://%s:%u" PROBLEM_REPORT_PATH, m.ip, (unsigned)m.port);
-	return false;
-}
-
 static void report_on_done(struct http_call *c, const struct http_answer *a UNUSED,
 			   const struct err *e UNUSED)
 {
@@ -40,16 +29,14 @@ static void send_to_leader(struct problem_report *r, struct str body)
 {
 	static const struct http_call_events events = { .done = report_on_done };
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_BUF struct buf url = BUF_INIT;
-	AUTO_TXN struct kv_txn *view = NULL;
-	if (r->node->view && view_begin(r->node->view, &view, NULL) == 0)
-		(void)view_each(view, dcos_ViewTable_VIEW_MASTER, write_leader_url, &url, NULL);
-	if (url.len == 0)
+	dcos_ViewMaster leader;
+	if (!known_leader(r->node->view, &a, &leader))
 		return;
 	const char *const headers[] = { node_token_header(r->node, &a), NULL };
 	struct http_call_spec spec = {
 		.method = POST,
-		.url = buf_cstr(&url),
+		.url = arena_printf(&a, "http://%s:%u" PROBLEM_REPORT_PATH, leader.ip,
+				    (unsigned)leader.port),
 		.headers = headers,
 		.body = body,
 		.peers = r->node->peers,
