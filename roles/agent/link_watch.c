@@ -3,63 +3,94 @@
 
 #include <errno.h>
 
+#include "net/base/file.h"
+#include "roles/discovery/overlay.h"
 #include "roles/node/masters/problem_report.h"
 
 /* Beats are counted instead of time, so a machine that was paused blames no link. */
 #define BEAT_US      (5 * SEC)
 #define BROKEN_BEATS 6 /* longer than an agent needs to notice that it has lost the leader */
 #define PROBES_MAX   4
+#define PEERS_A_BEAT 2 /* so each of three servers tries all its links */
+
+/* One attempt to connect. */
+struct link_attempt {
+	int fd;
+	struct loop_fd *watch; /* of fd; NULL: the attempt has ended */
+	bool is_silent;        /* no answer, so far */
+};
 
 /* Lasts until the peer answers, or the leader misses it too. */
 struct link_probe {
 	char *agent_id;          /* owned; NULL: this slot is free */
 	int64_t reregistered_us; /* of the peer, when the failures began */
-	int attempts;            /* all but the last have failed */
-	int fd;
-	struct loop_fd *watch; /* of fd; NULL: no attempt is under way */
+	int failures;
+	struct link_attempt direct, in_overlay;
+	bool needs_detour; /* both have failed */
 };
 
 struct link_watch {
 	struct agent *agent; /* borrowed */
 	struct link_probe probes[PROBES_MAX];
-	size_t beats;
+	size_t turn;
+	char *detours; /* owned: the text of OVERLAY_DETOURS_FILE; NULL: unknown */
 	struct loop_timer timer;
 	struct problem_report problems;
 };
 
-/* ---- one probe ---- */
+/* ---- one attempt ---- */
 
-static void end_attempt(struct link_probe *p)
+static void attempt_end(struct link_attempt *t)
 {
-	if (!p->watch)
+	if (!t->watch)
 		return;
-	loop_fd_free(MOVE(p->watch));
-	(void)close(p->fd);
-}
-
-static void probe_fini(struct link_probe *p)
-{
-	end_attempt(p);
-	free(p->agent_id);
-	*p = (struct link_probe){ 0 };
+	loop_fd_free(MOVE(t->watch));
+	(void)close(t->fd);
 }
 
 /* Any other error is the peer's answer, or a shortage on this machine. */
-static void take_result(struct link_probe *p, int error)
+static bool is_silence(int error)
 {
-	if (error == EHOSTUNREACH || error == ENETUNREACH || error == ETIMEDOUT)
-		end_attempt(p);
-	else
-		probe_fini(p);
+	return error == EINPROGRESS || error == EHOSTUNREACH || error == ENETUNREACH ||
+	       error == ETIMEDOUT;
 }
 
-static void probe_on_result(struct loop_fd *watch, int events UNUSED)
+static void attempt_on_result(struct loop_fd *watch, int events UNUSED)
 {
-	struct link_probe *p = loop_fd_arg(watch);
+	struct link_attempt *t = loop_fd_arg(watch);
 	int error = 0;
 	socklen_t len = sizeof(error);
-	(void)getsockopt(p->fd, SOL_SOCKET, SO_ERROR, &error, &len); /* else nothing is blamed */
-	take_result(p, error);
+	(void)getsockopt(t->fd, SOL_SOCKET, SO_ERROR, &error, &len); /* else nothing is blamed */
+	t->is_silent = is_silence(error);
+	attempt_end(t);
+}
+
+/* device "": any. */
+static void attempt_begin(struct link_attempt *t, struct loop *l, const struct sock_addr *to,
+			  const char *device)
+{
+	AUTO_FD int fd = socket(to->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	attempt_end(t);
+	t->is_silent = false;
+	if (fd < 0 || (device[0] && setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, device,
+					       (socklen_t)strlen(device)) != 0))
+		return;
+	const int error = connect(fd, &to->sa, to->len) == 0 ? 0 : errno;
+	t->is_silent = is_silence(error);
+	if (error != EINPROGRESS)
+		return;
+	t->fd = MOVE_FD(fd);
+	t->watch = loop_fd_new(l, t->fd, LOOP_WRITE, attempt_on_result, t);
+}
+
+/* ---- one peer ---- */
+
+static void probe_fini(struct link_probe *p)
+{
+	attempt_end(&p->direct);
+	attempt_end(&p->in_overlay);
+	free(p->agent_id);
+	*p = (struct link_probe){ 0 };
 }
 
 /* Returns false unless the leader is in touch with both ends. */
@@ -75,28 +106,41 @@ static bool find_peer(const struct agent *a, const char *id, struct arena *arena
 	       !cstr_eq(out->ip, a->node.ip);
 }
 
-static void begin_attempt(const struct agent *a, struct link_probe *p)
+/* Replaces a node's address by that of its end of the tunnel. */
+static bool find_tunnel_end(struct view *view, const char *ip, struct sock_addr *to)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct str value;
+	dcos_ViewOverlay row;
+	if (to->sa.sa_family != AF_INET || view_begin(view, &txn, NULL) != 0 ||
+	    view_get(txn, dcos_ViewTable_VIEW_OVERLAY, str_of(ip), &value, NULL) != 0 ||
+	    pb_read(&arena, dcos_ViewOverlay_fields, value, &row, NULL) != 0)
+		return false;
+	to->in.sin_addr.s_addr = htonl(overlay_tunnel_ip(row.number));
+	return true;
+}
+
+/* Counts the last attempts, and begins the next ones. Adds the peer to `detours` if it needs one. */
+static void probe_step(const struct agent *a, struct link_probe *p, struct buf *detours)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	dcos_ViewAgent peer;
 	struct sock_addr to;
-	end_attempt(p);
 	if (!find_peer(a, p->agent_id, &arena, &peer) || peer.port > UINT16_MAX ||
 	    sock_addr_parse(&to, peer.ip, (uint16_t)peer.port, NULL) != 0) {
 		probe_fini(p);
 		return;
 	}
-	p->attempts = peer.reregistered_us == p->reregistered_us ? p->attempts + 1 : 1;
+	const bool failed = p->direct.is_silent && peer.reregistered_us == p->reregistered_us;
 	p->reregistered_us = peer.reregistered_us;
-
-	AUTO_FD int fd = socket(to.sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	const int error = fd >= 0 && connect(fd, &to.sa, to.len) == 0 ? 0 : errno;
-	if (error != EINPROGRESS) {
-		take_result(p, error);
-		return;
-	}
-	p->fd = MOVE_FD(fd);
-	p->watch = loop_fd_new(a->node.loop, p->fd, LOOP_WRITE, probe_on_result, p);
+	p->failures = failed ? p->failures + 1 : 0;
+	p->needs_detour |= failed && p->in_overlay.is_silent;
+	attempt_begin(&p->direct, a->node.loop, &to, "");
+	if (p->needs_detour)
+		buf_printf(detours, "%s\n", peer.ip);
+	else if (find_tunnel_end(a->node.view, peer.ip, &to))
+		attempt_begin(&p->in_overlay, a->node.loop, &to, OVERLAY_DEVICE);
 }
 
 /* ---- all peers in turn ---- */
@@ -134,7 +178,7 @@ static char *next_peer_id(struct link_watch *w)
 	if (count < 2 || view_begin(view, &txn, NULL) != 0 ||
 	    view_each(txn, dcos_ViewTable_VIEW_AGENT, find_own_index, &s, NULL) != 0)
 		return NULL;
-	s.wanted_index = (s.own_index + 1 + w->beats++ % (count - 1)) % count;
+	s.wanted_index = (s.own_index + 1 + w->turn++ % (count - 1)) % count;
 	(void)view_each(txn, dcos_ViewTable_VIEW_AGENT, find_wanted, &s,
 			NULL); /* else none is found */
 	return s.found;
@@ -154,15 +198,34 @@ static void add_next_peer(struct link_watch *w)
 		slot->agent_id = MOVE(id);
 }
 
+/* After a failure, the next beat tries again. */
+static void tell_lb(struct link_watch *w, const char *detours)
+{
+	if (cstr_eq(w->detours, detours))
+		return;
+	AUTO_FREE char *path = node_path(&w->agent->node, OVERLAY_DETOURS_FILE);
+	AUTO_FREE char *next = xasprintf("%s.new", path);
+	const bool is_told = detours[0] ? file_replace(next, path, 0644, str_of(detours),
+						       &(struct err){ 0 }) == 0
+					: unlink(path) == 0 || errno == ENOENT;
+	free(w->detours);
+	w->detours = is_told ? xstrdup(detours) : NULL;
+}
+
 static void link_watch_on_beat(struct loop_timer *t)
 {
+	AUTO_BUF struct buf detours = BUF_INIT;
 	struct link_watch *w = container_of(t, struct link_watch, timer);
 	loop_timer_start_lazy(w->agent->node.loop, t, BEAT_US, link_watch_on_beat);
-	if (w->agent->registered && w->agent->info.id)
+	for (struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++)
+		if (!p->direct.is_silent)
+			probe_fini(p);
+	for (int i = 0; i < PEERS_A_BEAT && w->agent->registered && w->agent->info.id; i++)
 		add_next_peer(w);
 	for (struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++)
 		if (p->agent_id)
-			begin_attempt(w->agent, p);
+			probe_step(w->agent, p, &detours);
+	tell_lb(w, buf_cstr(&detours));
 }
 
 static void link_watch_on_look(struct problem_report *r)
@@ -172,7 +235,8 @@ static void link_watch_on_look(struct problem_report *r)
 	const struct link_watch *w = container_of(r, struct link_watch, problems);
 	dcos_ViewAgent peer;
 	for (const struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++)
-		if (p->attempts > BROKEN_BEATS && find_peer(w->agent, p->agent_id, &arena, &peer))
+		if (p->failures >= BROKEN_BEATS && p->direct.is_silent &&
+		    find_peer(w->agent, p->agent_id, &arena, &peer))
 			buf_printf(&peers, "%s%s:%u", peers.len > 0 ? ", " : "", peer.ip,
 				   (unsigned)peer.port);
 	if (peers.len > 0)
@@ -199,5 +263,6 @@ void link_watch_stop(struct link_watch *w)
 	problem_report_stop(&w->problems);
 	for (size_t i = 0; i < PROBES_MAX; i++)
 		probe_fini(&w->probes[i]);
+	free(w->detours);
 	free(w);
 }

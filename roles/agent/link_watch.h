@@ -3,9 +3,12 @@
  * Finds agents that the leader reaches but this node does not, and reports the problem link-broken.
  *
  * A probe is a TCP connection to the peer's agent port. The peer's kernel accepts or refuses it,
- * however busy or old its agent is. Each beat probes one further peer, and repeats the few probes
+ * however busy or old its agent is. Each beat probes two further peers, and repeats the few probes
  * that have failed, so a node's traffic does not grow with the cluster. Failures count only while
  * both agents stay connected to the leader, so a dead or rebooting machine is no broken link.
+ *
+ * If the peer is silent in the overlay too, `lb` sends the containers' packets through the leader
+ * until the peer answers directly. A firewall that blocks only the agent's port causes no detour.
  */
 #pragma once
 

@@ -29,6 +29,8 @@
 #define OVERLAY_NODE_PREFIX_MAX 28         /* leaves addresses for five containers */
 #define OVERLAY_TUNNEL_PREFIX 16           /* of 44.128.0.0 */
 #define OVERLAY_NODES_MAX 65534
+/* In the state directory: the agent lists the nodes that `lb` must reach through the leader, an address a line. */
+#define OVERLAY_DETOURS_FILE "detours"
 #define OVERLAY_DEVICE "vtep1024"          /* name, port and VNI are those of DC/OS */
 #define OVERLAY_WG_DEVICE "dcos-wg"        /* replaces it when the overlay is encrypted */
 #define OVERLAY_BLOCK_DEVICE "dcos-no-wg"  /* drops packets if required WireGuard fails */

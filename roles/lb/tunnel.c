@@ -6,6 +6,9 @@
  * A machine that is not a cluster node, such as the host of a local cluster, has no tunnel. It
  * routes packets for containers directly to their node, which works if the two share a network.
  *
+ * While the link to a node is broken, its neighbour entry has the leader's MAC address instead. The
+ * leader's kernel then routes the packets on.
+ *
  * With encryption, each other node is a WireGuard peer instead (tunnel_wg.h), and a machine that is
  * not a node gets no routes.
  *
@@ -21,6 +24,7 @@
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/linux/netlink.h"
+#include "net/linux/sysctl.h"
 #include "net/linux/uplink.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
@@ -31,6 +35,7 @@
 #include "roles/lb/tunnel_announce.h"
 #include "roles/lb/tunnel_ports.h"
 #include "roles/lb/tunnel_wg.h"
+#include "roles/node/masters/known_leader.h"
 #include "roles/node/safe_defaults.h"
 #include "roles/runtime/network/config.h"
 #include "roles/runtime/network/group_rules.h"
@@ -46,6 +51,7 @@ struct tunnel_peer {
 	uint32_t ip4, number;
 	struct wg_key key;
 	bool has_key;
+	bool has_detour;                     /* through the node `relay` */
 	bool asked;                          /* tunnel_ports_probe */
 	bool due, gone;                      /* a pending change; a pending removal */
 };
@@ -82,6 +88,7 @@ struct tunnel {
 	struct tunnel_state announced;       /* while `announce` runs */
 	struct tunnel_announce *announce;    /* owned; NULL: nothing to announce */
 	bool stale_peers;                    /* the kernel may have peers or routes of removed nodes */
+	uint32_t relay;                      /* the number of the node that carries the detours */
 	struct map peers;                    /* address -> struct tunnel_peer; excludes this node */
 	struct loop_timer more, retry, look;
 };
@@ -292,6 +299,8 @@ static int make_end(struct tunnel *t, struct err *e)
 	const struct tunnel_wg_config c = wg_config(t);
 	if (rc == 0)
 		rc = tunnel_set_addresses(&c, OVERLAY_DEVICE, e);
+	/* A master without containers does not forward yet. Only detours need this. */
+	(void)sysctl_link(4, OVERLAY_DEVICE, "forwarding", 1, &(struct err){ 0 });
 	return rc == 0 ? nl_link_up(OVERLAY_DEVICE, e) : rc;
 }
 
@@ -342,17 +351,20 @@ static int set_visitor_route(const struct tunnel *t, const struct tunnel_peer *p
 static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct err *e)
 {
 	uint32_t inside = overlay_tunnel_ip(p->number);
-	uint8_t mac[6];
+	uint8_t mac[6], next_hop[6];
 	int rc = 0;
 	overlay_tunnel_mac(p->number, mac);
+	overlay_tunnel_mac(p->has_detour ? t->relay : p->number, next_hop);
 	if (!p->gone)
 		rc = nl_tunnel_peer(OVERLAY_DEVICE, true, inside, mac, p->ip4, e);
+	if (rc == 0 && !p->gone && p->has_detour)
+		rc = nl_neighbour_add(OVERLAY_DEVICE, inside, next_hop, e);
 	if (rc == 0)
 		rc = set_route(t, p, inside, OVERLAY_DEVICE, e);
 	if (rc == 0)
 		rc = set_visitor_route(t, p, OVERLAY_DEVICE, e);
 	if (rc == 0 && t->six)
-		rc = set_peer6(t, p, mac, e);
+		rc = set_peer6(t, p, next_hop, e);
 	return rc == 0 && p->gone ? nl_tunnel_peer(OVERLAY_DEVICE, false, inside, mac, p->ip4, e) : rc;
 }
 
@@ -695,6 +707,35 @@ static void look_at_ports(struct tunnel *t)
 	probe_peers(t);
 }
 
+static bool has_line(const char *text, const char *line)
+{
+	for (struct str rest = str_of(text); rest.len > 0;)
+		if (str_eq_c(str_cut(&rest, '\n'), line))
+			return true;
+	return false;
+}
+
+static void follow_detours(struct tunnel *t)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *path = node_path(t->node, OVERLAY_DETOURS_FILE), *listed = NULL;
+	const struct tunnel_peer *relay = NULL;
+	dcos_ViewMaster leader;
+	if (file_read(path, &listed, &(struct err){ 0 }) == 0 && known_leader(t->node->view, &a, &leader))
+		relay = map_find_c(&t->peers, leader.ip);
+	map_each(&t->peers, entry) {
+		struct tunnel_peer *p = entry->value;
+		const bool wanted = relay && p != relay && has_line(listed, entry->key);
+		if (wanted == p->has_detour && (!wanted || t->relay == relay->number))
+			continue;
+		LOG(INFO, "the way to a node's containers changes", "node=%s through=%s", entry->key, wanted ? leader.ip : "none");
+		p->has_detour = wanted;
+		p->due = true;
+		loop_timer_start(t->node->loop, &t->more, 0, on_more);
+	}
+	t->relay = relay ? relay->number : 0;
+}
+
 static void on_look(struct loop_timer *timer)
 {
 	struct tunnel *t = container_of(timer, struct tunnel, look);
@@ -702,6 +743,8 @@ static void on_look(struct loop_timer *timer)
 	if (t->isolated && t->network_count > 1)
 		isolate(t);
 	keep_visitor_rule(t);
+	if (t->ready && !t->failed && !t->encrypted)
+		follow_detours(t);
 	if (has_lost_routes(t)) {
 		LOG(WARN, "restoring the routes of the overlay", "nodes=%zu", map_count(&t->peers));
 		on_retry(&t->retry);

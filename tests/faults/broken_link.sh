@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Two nodes cannot reach each other, and both still reach the leader.
 . tests/lib/e2e.sh
+. tests/lib/compose.sh
 . tests/lib/volumes.sh
 . tests/lib/problems.sh
 exec </dev/null
@@ -12,16 +13,38 @@ links_are() { # JSON
 	json "[.problems[] | select(.code == \"link-broken\") | [.object, (.cause | scan(\"[0-9.]+:5051\"))]] | sort == $1"
 }
 
+web_reaches_db() { dcos compose -p shop exec -T web busybox timeout 5 wget -qO- http://db/page; }
+has_detour() { nsenter --net="$WORK/state/$1/netns" ip -4 neigh show dev vtep1024 | cut -d' ' -f3 | sort | uniq -d | grep .; }
+
 test_status_names_the_pair_but_no_dead_node_and_no_hung_agent() {
 	start_cluster --agents 4 --public-agents 0
+	push_box
+	dcos volume create /shop/rows --node a1
+	dcos volume create /shop/files --node a2
+	project shop <<END
+services:
+  db: {image: $BOX, init: true, volumes: ["rows:/data"], command: "sh -c 'echo row >/data/page; exec httpd -f -h /data'"}
+  web: {image: $BOX, init: true, volumes: ["files:/data"]}
+volumes: {rows: , files: }
+END
+	up
 	dcos-node status --json --state-dir "$WORK/state" | jq -e '.processes[] | select(.node == "a4" and .role == "agent").pid' >"$WORK/hung"
 	kill -STOP "$(<"$WORK/hung")"
 	cut_off a3
 	eventually 15 listed node-disconnected 114
 	ended link-broken
 	nft 'table bridge pair { chain frames { type filter hook forward priority 0;
-		iifname "dcos0-a1" oifname "dcos0-a2" drop; }; }'
+		iifname { "dcos0-a1", "dcos0-a2" } oifname { "dcos0-a1", "dcos0-a2" } tcp dport 5051 drop; }; }'
 	eventually 20 links_are '[["192.168.65.111", "192.168.65.112:5051"], ["192.168.65.112", "192.168.65.111:5051"]]'
+}
+
+test_containers_take_a_detour_only_if_the_overlay_is_cut_too() {
+	not has_detour a1
+	nft add rule bridge pair frames iifname dcos0-a1 oifname dcos0-a2 drop
+	eventually 10 web_reaches_db
+	has_detour a1
+	nft add rule bridge pair frames iifname dcos0-a2 oifname dcos0-a1 drop
+	eventually 10 web_reaches_db
 }
 
 test_the_problem_ends_with_its_cause() {
@@ -29,6 +52,7 @@ test_the_problem_ends_with_its_cause() {
 	kill -CONT "$(<"$WORK/hung")"
 	reconnect a3
 	eventually 15 ended link-broken
+	eventually 10 not has_detour a1
 	eventually 15 dcos status
 }
 
