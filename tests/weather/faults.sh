@@ -21,19 +21,19 @@ fault_end() {
 	rm "$WORK/fault/undo"
 }
 
-can_log_in() { [ -e "$SERVERS/$1.on" ] && ip -o link show "$1-public" | grep -q ' master '; }
+can_log_in() { [ -e "$SERVERS/$1.on" ] && [ ! -e "$SERVERS/$1.hung" ] && ip -o link show "$1-public" | grep -q ' master '; }
 
 # With two servers, nobody can tell at which end the network between them is broken.
 needs_repair() { # KIND MACHINE
 	fault_lasts && grep -qw "$1" "$WORK/fault/kinds" || return
-	[ "$2" = "$(<"$WORK/fault/machine")" ] || [ "$LAYOUT $1" = 'two network' ]
+	[ "$2" = "$(<"$WORK/fault/machine")" ] || [ "$LAYOUT $1" = 'two network' ] || grep -qsx "$2" "$WORK/fault/other-ends"
 }
 repair() { needs_repair "$@" && fault_may_end && fault_end; } # KIND MACHINE: fails while the repair is not done
 
 fault_prepare() { # FAULT MACHINE
 	rm -rf "$WORK/fault"
 	mkdir "$WORK/fault"
-	case $1 in disk-back | clone) take_snapshot "$2" ;; esac
+	case $1 in disk-back | clone) take_snapshot "$2" ;; no-room) fill_others "$2" ;; esac
 }
 
 fault_strike() { # FAULT MACHINE REPAIR
@@ -69,12 +69,28 @@ strike_public_cut() {
 	lasts 'machine network' plug "$1" public
 }
 
-drop_frames() { # MACHINE iifname|oifname: at the switch, where the machine cannot see it
-	nft "table bridge cut { chain frames { type filter hook forward priority 0; $2 \"$1-private\" drop; }; }"
+drop_frames() { # CONDITION...: at the switch, where the machines cannot see it
+	nft "table bridge cut { chain frames { type filter hook forward priority 0; $(printf '%s drop; ' "$@") }; }"
 	lasts 'machine network' nft delete table bridge cut
 }
-strike_private_cut_in() { drop_frames "$1" oifname; }
-strike_private_cut_out() { drop_frames "$1" iifname; }
+port_of() { echo "\"$1-$(node_network)\""; }
+strike_private_cut_in() { drop_frames "oifname $(port_of "$1")"; }
+strike_private_cut_out() { drop_frames "iifname $(port_of "$1")"; }
+
+strike_link_cut() {
+	local pair
+	others "$1" | pick >"$WORK/fault/other-ends"
+	diary "the link's other end is $(<"$WORK/fault/other-ends")"
+	pair="{ $(port_of "$1"), $(port_of "$(<"$WORK/fault/other-ends")") }"
+	drop_frames "iifname $pair oifname $pair"
+}
+
+strike_packet_loss() { drop_frames {i,o}"ifname $(port_of "$1") numgen random mod 5 0"; }
+
+strike_private_down() {
+	machines >"$WORK/fault/other-ends"
+	drop_frames "iifname "{s1,s2,s3,s4}-private
+}
 
 # A machine that is paused answers nothing, but this kernel would, so the cables go too.
 freezer_of() { echo "$(findmnt -rn -t cgroup2 -o TARGET | head -1)/server-$1"; }
@@ -94,7 +110,10 @@ thaw() {
 
 thaw_all() {
 	local host
-	for host in $(machines); do [ ! -e "$SERVERS/$host.on" ] || thaw "$host"; done
+	for host in $(machines); do
+		[ ! -e "$SERVERS/$host.hung" ] || resume_disk "$host"
+		[ ! -e "$SERVERS/$host.on" ] || thaw "$host"
+	done
 	nft flush ruleset bridge
 }
 
@@ -121,6 +140,29 @@ strike_new_address() {
 strike_disk_full() {
 	on "$1" sh -c 'fallocate -l 30G /var/full; cat /dev/zero >>/var/full; true'
 	lasts disk on "$1" rm /var/full
+}
+
+reset_machine() {
+	SERVERS_LOSE_WRITES=1 server_cut "$1"
+	server "$1"
+}
+
+strike_disk_read_only() {
+	mountpoint "$SERVERS/$1"
+	mount -o remount,abort "$SERVERS/$1" # what ext4 does after an error
+	lasts 'machine disk' reset_machine "$1"
+}
+
+resume_disk() {
+	fsfreeze --unfreeze "$SERVERS/$1"
+	rm "$SERVERS/$1.hung"
+}
+
+strike_disk_hung() {
+	mountpoint "$SERVERS/$1"
+	touch "$SERVERS/$1.hung"
+	fsfreeze --freeze "$SERVERS/$1"
+	lasts 'machine disk' resume_disk "$1"
 }
 
 # The second pass is short, and sees the disk as of one instant.
@@ -171,6 +213,36 @@ strike_restore_nearby() {
 	on "$SPARE" timeout 300 dcos-node install server --restore /root/dcos --passphrase-file passphrase "${mode[@]}" "${OWN_SERVICES[@]}"
 	on "$SPARE" timeout 300 dcos backup restore --yes --store /root/dcos
 	lasts none cancel_spare
+}
+
+# ---- The database, and room ----
+
+signal_database() { # MACHINE SIGNAL; a backend may end meanwhile
+	on "$1" sh -c "pgrep -x postgres | xargs -r kill -$2" || true
+}
+
+strike_database_hung() {
+	signal_database "$1" STOP
+	lasts machine signal_database "$1" CONT
+}
+
+# Other apps reserve the memory of all machines but this one. Status may warn of that before the machine is lost.
+fill_others() { # MACHINE
+	dcos node list --json | jq --arg ip "$(node_ip "$1")" '{id: "/filler", apps: map(select(.resources and .hostname != $ip) | {
+		id: "n\(.hostname[-1:])", cmd: "exec sleep 9999", cpus: 0.01, mem: (.resources.mem - .used_resources.mem - 128),
+		constraints: [["hostname", "IS", .hostname]]})}' | dcos marathon group add
+	look_on 60
+	! grep -q '"failover-lacks-room"' "$WORK/problems" || touch "$WORK/fault/warned"
+}
+
+make_room() { # MACHINE
+	server "$1"
+	eventually 10 dcos marathon group remove --force /filler
+}
+
+strike_no_room() {
+	server_cut "$1"
+	lasts machine make_room "$1"
 }
 
 # ---- Roles and settings ----

@@ -22,15 +22,17 @@ members() { type_in dcos-node master members --json; }
 leader_now() { machine_at "$(members | jq -er '.members[] | select(.state == "leader").ip')"; }
 has_its_voters() { members | jq -e "(.members | length) == $(servers | wc -l) and (.members | map(select(.role == \"voter\")) | length) == $(voters)" >/dev/null; }
 
+machine_of() { machine_at "$(dcos volume list --json | jq -er --arg name "$1" '.[] | select(.name == $name and .state == "READY").node')"; } # VOLUME
 target_leader() { leader_now; }
 target_follower() { others "$(leader_now)" | pick; }
-target_database() { machine_at "$(dcos volume list --json | jq -er '.[] | select(.name == "/shop/data" and .state == "READY").node')"; }
+target_database() { machine_of /shop/data; }
 target_backups() { machine_at "$(dcos backup schedule --json | jq -er '.schedule.store | split(":")[0]')"; }
 target_terminal() { cat "$WORK/terminal"; }
 
 rent_for_weather() { # MACHINE
 	rent "$1"
-	tar -c -C tests/weather chat compose.override.yaml -C "$WORK" .env | on "$1" tar -x -C shop
+	tar -c -C tests/weather chat compose.override.yaml uploads uploads.yaml -C "$WORK" .env | on "$1" tar -x -C shop
+	tar -chC / usr/bin/btrfs usr/sbin/mkfs.btrfs usr/lib/x86_64-linux-gnu/liblzo2.so.2 | on "$1" tar -xC /
 }
 
 join_cluster() { # MACHINE server|agent FLAG...
@@ -44,6 +46,7 @@ lay_out() {
 	mkdir "$WORK/effects"
 	outside_start tests/weather/observers.py
 	printf '%s\n' "DOMAIN=$SITE" PGPASSWORD=made-up "REPLICAS=$(servers | head -2 | wc -l)" >"$WORK/.env"
+	! has_failover || echo COMPOSE_FILE=compose.yaml:compose.override.yaml:uploads.yaml >>"$WORK/.env"
 	for host in $(machines); do rent_for_weather "$host"; done
 	echo s1 >"$WORK/terminal"
 	site_points_to s1
@@ -60,11 +63,17 @@ lay_out() {
 	*) database=s2 store=s3 ;;
 	esac
 	dcos volume create /shop/data --node $database
+	! has_failover || dcos volume create /shop/uploads --node $database
 	dcos compose up -d
 	dcos alert add "http://$INTERNET:9099/pager"
 	dcos backup schedule --store "$store:$STORE" --passphrase-file passphrase
 	type_in cat passphrase >"$WORK/passphrase"
-	[ "${PROTECT:-}" != yes ] || dcos compose protect --yes
+	if has_failover; then
+		dcos compose protect --yes --failover
+		touch "$WORK/has-uploads"
+	elif [ "${PROTECT:-}" = yes ]; then
+		dcos compose protect --yes
+	fi
 	eventually 30 shop /
 	touch "$WORK/open"
 	eventually 30 promises_hold

@@ -42,11 +42,20 @@ def connect(address, facts):
     return plain
 
 
+def upload(connect, n):
+    def is_stored(answer):
+        return answer.read() == b"%d\n" % n
+
+    observing.attempt("uploader", connect, "POST", f"/uploads/{n}", is_stored, upload=n)
+
+
 def use_each_address(n):
     for index, address in enumerate(observing.addresses()):
         there = functools.partial(connect, address)
         background(observing.visit, there)
         background(observing.buy, there, n * ADDRESSES_MAX + index)
+        if (observing.WORK / "has-uploads").exists():
+            background(upload, there, n * ADDRESSES_MAX + index)
 
 
 def open_websocket(address):

@@ -74,6 +74,10 @@ work_without_status() {
 	for host in $(servers); do
 		if ! can_log_in "$host" && repair machine "$host"; then return 0; fi
 	done
+	if pager_has no-majority >/dev/null && needs_repair network s1; then # as that alert advises
+		repair network s1
+		return
+	fi
 	for host in $(servers); do
 		! can_log_in "$host" || once "advice $host $(fault_lasts && echo early)" || continue
 		! can_log_in "$host" || { follow_advice "$host" dcos status; return; }

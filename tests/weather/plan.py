@@ -4,8 +4,10 @@
 plan.py LAYOUT ROUND... prints them again, or says why one of them is impossible.
 A round is FAULT:TARGET:MOMENT:REPAIR. REPAIR says when a physical remedy takes effect: `late` is
 after the cluster has given the machine up, so that the operator has to do without it.
+With PROTECT=yes, a seed has three servers and two rounds, and further faults.
 """
 
+import os
 import random
 import sys
 
@@ -32,6 +34,19 @@ TARGETS = ["leader", "follower", "database", "backups", "terminal"]
 MOMENTS = ["idle", "release", "backup", "move", "drain", "upgrade"]
 REPAIRS = ["soon", "late"]
 ROUNDS = 4
+GROUP = LAYOUTS
+if os.environ.get("PROTECT") == "yes":
+    FAULTS += [
+        ["disk-read-only"],
+        ["disk-hung"],
+        ["database-hung"],
+        ["link-cut"],
+        ["packet-loss"],
+        ["private-down"],
+        ["no-room"],
+    ]
+    ROUNDS = 2
+    GROUP = ["three", "three-public", "three", "three-agent", "three"] * 2
 
 
 def objection(layout, fault, target, moment, repair):
@@ -45,6 +60,8 @@ def objection(layout, fault, target, moment, repair):
         return "that needs a second server"
     if fault == "ctrl-c" and moment == "idle":
         return "there is no command to interrupt"
+    if fault in ("database-hung", "no-room") and target != "database":
+        return "that fault needs the target database"
     if fault == "frozen" and repair == "soon":
         return "a machine is frozen for minutes, so its repair is late"
     return None
@@ -55,13 +72,13 @@ def is_new(variants, hand):
 
 
 def deal(seed):
-    """Deals all faults to the five layouts of the seed's group, and fills each hand at random."""
-    group, place = divmod(seed - 1, len(LAYOUTS))
+    """Deals all faults to the layouts of the seed's group, and fills each hand at random."""
+    group, place = divmod(seed - 1, len(GROUP))
     dice = random.Random(group)
-    hands = {layout: [] for layout in LAYOUTS}
+    hands = [(layout, []) for layout in GROUP]
     faults = [variants for _ in range(3) for variants in dice.sample(FAULTS, len(FAULTS))]
     for variants in faults:
-        for layout in sorted(LAYOUTS, key=lambda layout: (len(hands[layout]), dice.random())):
+        for layout, hand in sorted(hands, key=lambda each: (len(each[1]), dice.random())):
             choices = [
                 (fault, target, moment, repair)
                 for fault in variants
@@ -70,10 +87,10 @@ def deal(seed):
                 for repair in REPAIRS
                 if not objection(layout, fault, target, moment, repair)
             ]
-            if choices and len(hands[layout]) < ROUNDS and is_new(variants, hands[layout]):
-                hands[layout].append(":".join(dice.choice(choices)))
+            if choices and len(hand) < ROUNDS and is_new(variants, hand):
+                hand.append(":".join(dice.choice(choices)))
                 break
-    return LAYOUTS[place], *hands[LAYOUTS[place]]
+    return GROUP[place], *hands[place][1]
 
 
 plan = deal(int(sys.argv[1])) if sys.argv[1].isdigit() else sys.argv[1:]

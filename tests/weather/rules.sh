@@ -50,13 +50,21 @@ effects_last() { # MOMENT...
 
 stored_orders_are_true() {
 	touch "$WORK/orders-asked"
-	eventually 10 shop /orders | verdict one_truth 0
+	eventually 10 shop /orders | verdict one_truth 0 || return
+	has_failover || return 0
+	dcos volume show --json /shop/uploads |
+		jq -c '.[].takeovers[]? | {who: "takeover", start: ((.as_of_us // .unix_us) / 1e6), end: (.unix_us / 1e6)}' >>"$WORK/weather.log"
+	eventually 10 shop /uploads | verdict uploads_are_kept 0
 }
 
-# The protected shop takes orders after the loss of a server, unless planned work has taken a second server out.
+# The protected shop serves in spite of one fault, unless planned work has taken a second server out.
+# It needs the private network, and room; status must have warned of the lack of room.
 needs_no_operator() { # FAULT MOMENT
-	[[ $1 =~ ^(power-cut|private-cut|frozen)$ && $2 =~ ^(idle|release|backup)$ ]] || return 0
-	must 'nobody types a command' eventually 10 verdict some_serve "$EPOCHREALTIME"
+	if [ "$1" = private-down ]; then
+		must 'somebody is told' eventually 15 pager_has no-majority
+	elif [[ $2 =~ ^(idle|release|backup)$ && ! -e $WORK/fault/warned ]]; then
+		must 'nobody types a command' eventually 10 verdict some_serve "$EPOCHREALTIME"
+	fi
 }
 
 judge() { # SINCE
@@ -67,14 +75,45 @@ judge() { # SINCE
 	must 'the stranger gets nothing' verdict stranger_gets_nothing "$1"
 }
 
-# Three servers survive the loss of any one, and two that of the second. The database has one disk, so its machine is spared.
+runs_without() { # APP MACHINE
+	dcos marathon task list --json "$1" | jq -e --arg ip "$(node_ip "$2")" 'any(.host != $ip and .state == "TASK_RUNNING")'
+}
+
+comes_true() { # MACHINE OBJECT EFFECT: a row of `dcos status --if-lost` for the protected shop
+	case $3 in
+	majority) look ;;
+	continues | restarts | follows-data) runs_without "$2" "$1" ;;
+	standby | copy) [[ $(machine_of "$2") = s[^${1#s}] ]] ;;
+	backups-stop) not dcos backup create ;;
+	*) false ;;
+	esac || { echo "the loss of $1 was to have the effect $3 on $2"; return 1; }
+}
+
+predict_loss() { # MACHINE
+	dcos status --if-lost --json | jq -r --arg ip "$(node_ip "$1")" '.[] | select(.node == $ip) | "\(.object) \(.effect)"' | tee "$WORK/predicted"
+	dcos marathon task list --json | jq -r --arg ip "$(node_ip "$1")" '.[] | select(.host == $ip).appId' >"$WORK/affected"
+	not grep -vxFf <(cut -d' ' -f1 "$WORK/predicted") "$WORK/affected" && not grep needs- "$WORK/predicted"
+}
+
+prediction_holds() { # MACHINE
+	local object effect
+	while read -r -u 3 object effect; do
+		must '--if-lost is true' eventually 20 comes_true "$1" "$object" "$effect"
+	done 3<"$WORK/predicted"
+	remark "as predicted for $1: $(paste -sd, "$WORK/predicted")"
+	grep -q backups-stop "$WORK/predicted" || must '--if-lost is true' dcos backup create
+}
+
+# Three servers survive the loss of any one, and two that of the second. The machine of a database without a standby is spared.
 one_more_cut() {
 	local host start
-	host=$(others "$(target_database)" | pick)
+	host=$(if has_failover; then servers; else others "$(target_database)"; fi | pick)
+	! has_failover || must '"No problems" is true' eventually 10 predict_loss "$host"
 	fault_prepare power-cut "$host"
 	fault_strike power-cut "$host" soon
 	start=$EPOCHSECONDS
 	look_on 30
+	! has_failover || { needs_no_operator power-cut idle; prediction_holds "$host"; }
 	must '"No problems" is true' verdict some_serve $((start + 15))
 	must '"No problems" is true' look
 	operate

@@ -6,6 +6,7 @@ The test adds lines of its own to $WORK/weather.log:
     {"who": "look", "end": TIME, "instances": [the chat's tasks], "struck": the public address of the fault's target}
     {"who": "cut", "end": TIME}                     the target has lost its private network
     {"who": "loss", "start": TIME, "end": TIME}     the loss of orders from that time was announced
+    {"who": "takeover", "start": TIME, "end": TIME} a copy of the uploads as of `start` took over at `end`
 """
 
 import bisect
@@ -21,6 +22,8 @@ from pathlib import Path
 WORK = Path(os.environ["WORK"])
 # The product aims at 10 and 2 seconds. A busy machine needs more, and the faults of this kind last for minutes.
 GRACE_SECONDS = 30
+# A server that is cut off may take uploads until its lease of 20 seconds ends.
+UPLOADS_SECONDS = 20 + GRACE_SECONDS
 
 
 def read_lines():
@@ -51,6 +54,23 @@ def one_truth():
         announced = any(x["start"] <= order["end"] and order["start"] <= x["end"] for x in losses)
         if order["order"] not in stored and order["end"] < asked and not announced:
             yield f"order {order['order']}, taken by {order['address']} at {clock(order['end'])}, is lost"
+
+
+def uploads_are_kept():
+    """The stored uploads come on stdin. A takeover may lose those after its snapshot, for a short time."""
+    stored = {int(number) for number in sys.stdin}
+    asked = (WORK / "orders-asked").stat().st_mtime
+    acknowledged = [u for u in lines_of("uploader") if "error" not in u and u["end"] < asked]
+    takeovers = lines_of("takeover")
+    if not acknowledged:
+        yield "no upload was acknowledged"
+    for upload in acknowledged:
+        if upload["upload"] not in stored and not any(
+            t["start"] <= upload["end"]
+            and upload["start"] <= min(t["end"], t["start"] + UPLOADS_SECONDS)
+            for t in takeovers
+        ):
+            yield f"upload {upload['upload']}, taken at {clock(upload['end'])}, is lost"
 
 
 def open_failures(attempts):
@@ -115,7 +135,7 @@ def nobody_waits():
 def working_addresses():
     failed = set()
     addresses = {line.split()[0] for line in (WORK / "hosts").read_text().splitlines()}
-    for who in "visitor", "buyer":
+    for who in ["visitor", "buyer"] + ["uploader"] * (WORK / "has-uploads").exists():
         good = {a["address"] for a in lines_of(who) if "error" not in a and a["start"] > SINCE}
         failed |= addresses - good
     return addresses - failed, failed
@@ -127,7 +147,7 @@ def all_serve():
 
 def some_serve():
     if not working_addresses()[0]:
-        yield "no address serves both visitors and buyers"
+        yield "no address serves all kinds of visitors"
 
 
 def alerts_have_ended():

@@ -2,14 +2,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # The weather: does the cluster tell the truth in faults that nobody listed, and do its remedies work?
 #
-#   SEED=N                              a layout and four rounds, chosen by plan.py
+#   SEED=N                              a layout and its rounds, chosen by plan.py
 #   LAYOUT=three ROUNDS="FAULT:TARGET:MOMENT:REPAIR ..."     these instead; plan.py lists the values
-#   PROTECT=yes                         protect the database with `dcos compose protect`
+#   PROTECT=yes                         `dcos compose protect`; three servers also get uploads, under --failover
 #   FINALE=no                           leave out the last cut and the reboot of all machines
 #
 # A round begins a command (moments.sh), strikes a machine (faults.sh), lets the operator work (operator.sh), and
 # applies the rules (rules.sh). After a failed round the layout is installed anew, and its logs stay in $WORK/failed-N.
 # alone: it boots up to five machines
+export SERVERS_HAVE_LOOPS=1
 . tests/lib/e2e.sh
 . tests/lib/servers.sh
 . tests/production/outside.sh
@@ -31,7 +32,7 @@ play() { # FAULT TARGET MOMENT REPAIR
 	fault_prepare "$1" "$host"
 	moment_begin "$3" "$1"
 	fault_strike "$1" "$host" "$4"
-	[[ $1 != private-cut* ]] || jq -nc '{who: "cut", end: now}' >>"$WORK/weather.log"
+	[[ $1 != private-cut* && $1 != link-cut ]] || jq -nc '{who: "cut", end: now}' >>"$WORK/weather.log"
 	look_on "$HOLD_SECONDS"
 	! has_failover || needs_no_operator "$1" "$3"
 	operate
@@ -43,7 +44,7 @@ play() { # FAULT TARGET MOMENT REPAIR
 weather_case() { # NAME COMMAND...
 	local start=$SECONDS failed=$e2e_failed
 	: >"$WORK/figures"
-	test_case "$1" "set -o pipefail -E; trap e2e_where ERR; DICE=$(cksum <<<"${*:2}" | cut -c1-4); ${*:2}"
+	test_case "$1" "set -o pipefail -E; trap e2e_where ERR; DICE=$(cksum <<<"${*:2}${PROTECT:+ ${SEED:-}}" | cut -c1-4); ${*:2}"
 	remark "$((SECONDS - start)) s"
 	cat "$WORK/figures"
 	[ "$e2e_failed" = "$failed" ] || tear_down "failed-$e2e_failed"
