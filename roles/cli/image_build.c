@@ -2,11 +2,11 @@
 #include "roles/cli/image_build.h"
 
 #include <errno.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
+#include "net/base/spawn.h"
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
 #include "roles/cli/config.h"
@@ -78,17 +78,15 @@ int image_full_name(struct arena *a, const char *tag, const char **out, struct e
 /* Talking to a registry gives up root, so each image gets a process. out_fd takes its output, or is -1. */
 static int run_image_command(char **argv, int out_fd, struct err *e)
 {
-	posix_spawn_file_actions_t actions;
-	int status = 0;
-	pid_t pid;
+	const struct spawn_spec spec = {
+		.path = "/proc/self/exe",
+		.argv = (const char *const *)argv,
+		.fds = { STDIN_FILENO, out_fd < 0 ? STDOUT_FILENO : out_fd,
+			 out_fd < 0 ? STDERR_FILENO : out_fd },
+	};
 	(void)fflush(stdout);
-	(void)posix_spawn_file_actions_init(&actions);
-	for (int fd = STDOUT_FILENO; out_fd >= 0 && fd <= STDERR_FILENO; fd++)
-		(void)posix_spawn_file_actions_adddup2(&actions, out_fd, fd);
-	int failure = posix_spawn(&pid, "/proc/self/exe", &actions, NULL, argv, environ);
-	(void)posix_spawn_file_actions_destroy(&actions);
-	errno = failure;
-	if (failure != 0 || waitpid(pid, &status, 0) < 0)
+	const int status = spawn_run(spec, NULL);
+	if (status < 0)
 		return err_sys(e, "run `dcos-node image %s`", argv[2]);
 	return status == 0 ? 0 : err_set(e, E_IO, "the image was not built and pushed; see above");
 }

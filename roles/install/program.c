@@ -4,13 +4,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
+#include "net/base/spawn.h"
 #include "net/base/file.h"
-#include "net/base/read_whole.h"
 
 /* Pass the input in a memfd, so that a full pipe cannot block either side. */
 static int input_fd(struct str input)
@@ -27,56 +26,15 @@ static int input_fd(struct str input)
 	return fd;
 }
 
-static int read_output(int fd, struct buf *out, struct err *e)
-{
-	if (read_whole(fd, out) == 0)
-		return 0;
-	return errno == EFBIG ? err_set(e, E_TOOBIG, "its output is too long")
-			      : err_sys(e, "read its output");
-}
-
-static int spawn(const char *const argv[], int in, int out, pid_t *pid)
-{
-	posix_spawn_file_actions_t files;
-	int rc = posix_spawn_file_actions_init(&files);
-	if (rc != 0)
-		return rc;
-	rc = posix_spawn_file_actions_adddup2(&files, in, STDIN_FILENO);
-	if (rc == 0 && out >= 0)
-		rc = posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO);
-	if (rc == 0)
-		rc = posix_spawnp(pid, argv[0], &files, NULL, (char *const *)argv, environ);
-	(void)posix_spawn_file_actions_destroy(&files);
-	return rc;
-}
-
 int program_run(const char *const argv[], struct str input, struct buf *out, struct err *e)
 {
 	AUTO_FD int in = input_fd(input);
-	AUTO_FD int from = -1;
-	AUTO_FD int to = -1;
-	int pipe_fds[2], status;
-	pid_t pid;
-	if (in < 0 || (out && pipe2(pipe_fds, O_CLOEXEC) != 0))
-		return err_sys(e, "start '%s'", argv[0]);
-	if (out) {
-		from = pipe_fds[0];
-		to = pipe_fds[1];
-	}
+	const struct spawn_spec spec = { .argv = argv, .fds = { in, STDOUT_FILENO, STDERR_FILENO } };
 	(void)fflush(NULL);
-	errno = spawn(argv, in, to, &pid);
-	if (errno != 0)
-		return err_sys(e, "start '%s'", argv[0]);
-	if (to >= 0)
-		(void)close(MOVE_FD(to));
-	int rc = out ? read_output(from, out, e) : 0;
-	if (from >= 0)
-		(void)close(MOVE_FD(from));         /* further writes get SIGPIPE */
-	while (waitpid(pid, &status, 0) < 0)
-		if (errno != EINTR)
-			return err_sys(e, "wait for '%s'", argv[0]);
-	if (rc != 0)
-		return err_wrap(e, "%s", argv[0]);
+	const int status = in < 0 ? -1 : spawn_run(spec, out);
+	if (status < 0)
+		return errno == EFBIG ? err_set(e, E_TOOBIG, "%s: its output is too long", argv[0])
+				      : err_sys(e, "start '%s'", argv[0]);
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 

@@ -3,10 +3,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 
+#include "net/base/spawn.h"
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
 #include "net/limits.h"
@@ -14,30 +13,18 @@
 int tool_spawn(const char *const *argv, int in_fd, int out_fd, int log_fd, pid_t *out_pid,
 	       struct err *e)
 {
-	posix_spawn_file_actions_t actions;
-	(void)posix_spawn_file_actions_init(&actions);
-	if (in_fd < 0)
-		(void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null",
-						       O_RDONLY, 0);
-	else
-		(void)posix_spawn_file_actions_adddup2(&actions, in_fd, STDIN_FILENO);
-	(void)posix_spawn_file_actions_adddup2(&actions, out_fd, STDOUT_FILENO);
-	(void)posix_spawn_file_actions_adddup2(&actions, log_fd, STDERR_FILENO);
-	int failure = posix_spawnp(out_pid, argv[0], &actions, NULL, (char *const *)argv, environ);
-	(void)posix_spawn_file_actions_destroy(&actions);
-	if (failure != 0)
+	*out_pid =
+		spawn_start(&(struct spawn_spec){ .argv = argv, .fds = { in_fd, out_fd, log_fd } });
+	if (*out_pid < 0)
 		return err_set(e, E_UNSUPPORTED, "cannot run %s: %s; install it on this node",
-			       argv[0], strerror(failure));
+			       argv[0], strerror(errno));
 	return 0;
 }
 
 static int await_exit(const char *name, pid_t pid, int log_fd, struct err *e)
 {
 	AUTO_BUF struct buf said = { .max = MIB };
-	int status = -1;
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		continue;
-	if (status == 0)
+	if (spawn_wait(pid) == 0)
 		return 0;
 	(void)lseek(log_fd, 0, SEEK_SET);
 	(void)read_whole(log_fd, &said); /* its beginning is enough */

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/node/machine/program_output.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 
+#include "net/base/spawn.h"
 #include "net/base/file.h"
 #include "net/base/time.h"
 
@@ -39,42 +38,18 @@ static void output_discard(int fd, int64_t until_us)
 	} while (!buf_ok(&rest));
 }
 
-static int spawn(const char *program, char *const argv[], char *const envp[], int out_fd, pid_t *out_pid)
-{
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	(void)posix_spawn_file_actions_init(&files);
-	(void)posix_spawnattr_init(&attr);
-	(void)posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	(void)posix_spawn_file_actions_adddup2(&files, out_fd, STDOUT_FILENO);
-	(void)posix_spawn_file_actions_adddup2(&files, out_fd, STDERR_FILENO);
-	/* Worker threads block all signals, and roles ignore SIGPIPE. Programs must not inherit that. */
-	sigset_t signals;
-	(void)sigemptyset(&signals);
-	(void)posix_spawnattr_setsigmask(&attr, &signals);
-	(void)sigaddset(&signals, SIGPIPE);
-	(void)posix_spawnattr_setsigdefault(&attr, &signals);
-	/* Its own process group lets us kill its children too. */
-	(void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
-					      POSIX_SPAWN_SETSIGDEF);
-	int rc = posix_spawn(out_pid, program, &files, &attr, argv, envp ? envp : environ);
-	(void)posix_spawnattr_destroy(&attr);
-	(void)posix_spawn_file_actions_destroy(&files);
-	return rc;
-}
-
 int program_output(char *const argv[], char *const envp[], int64_t timeout_us, struct buf *out, int *out_status, struct err *e)
 {
 	AUTO_FREE char *program = file_program(argv[0]);
 	int fds[2], status = -1;
-	pid_t pid = 0;
 	*out_status = -1;
 	if (!program)
 		return err_set(e, E_NOTFOUND, "this machine has no program '%s'", argv[0]);
 	if (pipe2(fds, O_CLOEXEC) != 0)
 		return err_sys(e, "make a pipe for '%s'", argv[0]);
-	errno = spawn(program, argv, envp, fds[1], &pid);
-	int rc = errno == 0 ? 0 : err_sys(e, "start '%s'", program);
+	const pid_t pid = spawn_start(&(struct spawn_spec){ .path = program, .argv = (const char *const *)argv, .envp = envp,
+							    .fds = { SPAWN_NULL, fds[1], fds[1] }, .is_detached = true });
+	int rc = pid > 0 ? 0 : err_sys(e, "start '%s'", program);
 	(void)close(fds[1]);
 	if (rc == 0) {
 		int64_t until_us = time_now_us() + timeout_us;

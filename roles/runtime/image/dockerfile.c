@@ -2,10 +2,10 @@
 #include "roles/runtime/image/dockerfile.h"
 
 #include <errno.h>
-#include <spawn.h>
 #include <sys/wait.h>
 
 #include "net/base/array.h"
+#include "net/base/spawn.h"
 #include "net/base/file.h"
 #include "net/tls/tls.h"
 #include "roles/runtime/host/dir_tree.h"
@@ -38,20 +38,15 @@ static void add_flag(struct builder_call *call, const char *flag, const char *va
 
 static int run(const char *const *words, struct err *e)
 {
-	posix_spawn_file_actions_t actions;
-	int status = 0;
-	pid_t pid;
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-	errno = posix_spawnp(&pid, words[0], &actions, NULL, (char *const *)words, environ);
-	int rc = errno != 0 || waitpid(pid, &status, 0) < 0 ? err_sys(e, "run '%s'", words[0]) : 0;
-	posix_spawn_file_actions_destroy(&actions);
-	if (rc == 0 && status != 0)
+	const struct spawn_spec spec = { .argv = words,
+					 .fds = { STDIN_FILENO, STDERR_FILENO, STDERR_FILENO } };
+	const int status = spawn_run(spec, NULL);
+	if (status > 0)
 		return err_set(e, E_IO,
 			       "`%s %s` has failed; see its output above, or choose another "
 			       "program with DCOS_BUILDER",
 			       words[0], words[1]);
-	return rc;
+	return status < 0 ? err_sys(e, "run '%s'", words[0]) : 0;
 }
 
 static bool is_installed(struct arena *a, const char *name)

@@ -1,54 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/runtime/supervisor/host_user.h"
 
-#include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdio.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "net/base/spawn.h"
 #include "roles/runtime/host/read.h"
 
 #define ANSWER_BYTES_MAX (64 * 1024)
 
 /* ---- running getent and id ---- */
 
-static int start(const char *const argv[], int out_fd, pid_t *pid)
-{
-	posix_spawn_file_actions_t files;
-	int rc = posix_spawn_file_actions_init(&files);
-	if (rc != 0)
-		return rc;
-	rc = posix_spawn_file_actions_adddup2(&files, out_fd, STDOUT_FILENO);
-	if (rc == 0)
-		rc = posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-	if (rc == 0)
-		rc = posix_spawnp(pid, argv[0], &files, NULL, (char *const *)(uintptr_t)argv, environ);
-	(void)posix_spawn_file_actions_destroy(&files);
-	return rc;
-}
-
 /* Runs a program and appends its output as separate lines. Appends nothing if it fails. */
 static void ask(const char *const argv[], struct buf *out)
 {
-	struct err e = { 0 };
-	AUTO_BUF struct buf answer = BUF_INIT;
-	int ends[2], status = 0;
-	pid_t pid;
-	if (pipe2(ends, O_CLOEXEC) != 0)
-		return;
-	int rc = start(argv, ends[1], &pid);
-	(void)close(ends[1]);
-	if (rc == 0) {
-		rc = read_fd(ends[0], argv[0], ANSWER_BYTES_MAX, &answer, &e);
-		(void)close(MOVE_FD(ends[0]));           /* before waiting, so that SIGPIPE stops further output */
-		while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-			;
-	}
-	if (ends[0] >= 0)
-		(void)close(ends[0]);
-	if (rc == 0 && status == 0)
+	AUTO_BUF struct buf answer = { .max = ANSWER_BYTES_MAX };
+	if (spawn_run((struct spawn_spec){ .argv = argv, .fds = { STDIN_FILENO, STDOUT_FILENO, SPAWN_NULL } }, &answer) == 0)
 		buf_printf(out, "\n" STR_FMT "\n", STR_ARG(buf_view(&answer)));
 }
 
