@@ -69,6 +69,30 @@ static void type_plain(struct dom *t)
 	}
 }
 
+static void type_plain_as_python(struct dom *t)
+{
+	const struct str s = str_of(t->text);
+	char *lower = arena_str(t->arena, s);
+	int64_t whole;
+	double real;
+	for (char *p = lower; *p; p++)
+		*p = (char)tolower((unsigned char)*p);
+	if (s.len == 0 || is_among(lower, "~ null")) {
+		t->kind = DOM_NULL;
+		t->text = NULL;
+	} else if (is_among(lower, "true yes on false no off")) {
+		t->kind = DOM_BOOL;
+		t->text = is_among(lower, "true yes on") ? "true" : "false";
+	} else if ((s.len == 1 || s.p[0] != '0') && str_i64(s, &whole)) {
+		t->kind = DOM_NUMBER;
+		t->text = arena_printf(t->arena, "%lld", (long long)whole);
+	} else if (str_find(s, '.') > 0 && strspn(s.p, "0123456789.-") == s.len &&
+		   str_f64(s, &real)) {
+		t->kind = DOM_NUMBER;
+		t->text = arena_printf(t->arena, "%.17e", real);
+	}
+}
+
 /* ---- reading ---- */
 
 struct yaml_walk {
@@ -78,6 +102,7 @@ struct yaml_walk {
 	struct dom place; /* of the event */
 	struct map anchors;
 	size_t nodes;
+	bool as_python; /* see yaml_read */
 	struct err err; /* sticks */
 };
 
@@ -169,7 +194,7 @@ static void read_members(struct yaml_walk *w, struct dom *map, int depth)
 		if (!key->text && w->err.code == 0)
 			(void)err_set(&w->err, E_MALFORMED,
 				      "a key cannot be a list or map; put {{ }} into quotes");
-		if (twin)
+		if (twin && !w->as_python)
 			(void)err_set(&w->err, E_MALFORMED,
 				      "'%.80s' is in line %u already; remove one", key->text,
 				      twin->line);
@@ -206,7 +231,7 @@ static void read_scalar(struct yaml_walk *w, struct dom *t, bool is_key)
 	t->text = arena_str(t->arena, text);
 	if (!is_key && w->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
 	    !cstr_eq(t->tag, YAML_STR_TAG))
-		type_plain(t);
+		(w->as_python ? type_plain_as_python : type_plain)(t);
 }
 
 /* Reads the value that begins with the current event. Never NULL. */
@@ -238,26 +263,46 @@ static struct dom *read_value(struct yaml_walk *w, int depth, bool is_key)
 	return t;
 }
 
+static struct dom *read_documents(struct yaml_walk *w)
+{
+	struct dom *documents = dom_from(&w->place, DOM_LIST, NULL);
+	if (yaml_parser_initialize(&w->parser))
+		yaml_parser_set_input_string(&w->parser,
+					     (const unsigned char *)(w->text.p ? w->text.p : ""),
+					     w->text.len);
+	else
+		(void)err_set(&w->err, E_IO, "no memory for YAML");
+	while (advance(w, w->as_python && documents->first ? YAML_DOCUMENT_END_EVENT
+							   : YAML_STREAM_END_EVENT))
+		if (w->event.type == YAML_DOCUMENT_START_EVENT && advance(w, YAML_NO_EVENT))
+			dom_put(documents, NULL, read_value(w, 0, false));
+	yaml_parser_delete(&w->parser);
+	map_fini(&w->anchors);
+	return documents;
+}
+
 struct dom *yaml_dom_read(struct arena *a, const char *file, struct str text, unsigned *out_line,
 			  struct err *e)
 {
 	struct yaml_walk w = { .text = text, .place = { .arena = a, .file = file } };
-	struct dom *documents = dom_from(&w.place, DOM_LIST, NULL);
-	if (yaml_parser_initialize(&w.parser))
-		yaml_parser_set_input_string(
-			&w.parser, (const unsigned char *)(text.p ? text.p : ""), text.len);
-	else
-		(void)err_set(&w.err, E_IO, "no memory for YAML");
-	while (advance(&w, YAML_STREAM_END_EVENT))
-		if (w.event.type == YAML_DOCUMENT_START_EVENT && advance(&w, YAML_NO_EVENT))
-			dom_put(documents, NULL, read_value(&w, 0, false));
-	yaml_parser_delete(&w.parser);
-	map_fini(&w.anchors);
+	struct dom *documents = read_documents(&w);
 	if (w.err.code == 0)
 		return documents;
 	*out_line = w.place.line;
 	*e = w.err;
 	return NULL;
+}
+
+int yaml_read(struct str text, yyjson_doc **out, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf json = BUF_INIT;
+	struct yaml_walk w = { .text = text, .place = { .arena = &a }, .as_python = true };
+	const struct dom *first = read_documents(&w)->first;
+	if (w.err.code != 0)
+		return err_set(e, w.err.code, "line %u: %s", w.place.line, w.err.text);
+	dom_write_json(first ? first : dom_from(&w.place, DOM_MAP, NULL), &json);
+	return json_parse(buf_cstr(&json), json.len, out, e);
 }
 
 /* ---- writing ---- */

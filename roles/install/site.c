@@ -11,7 +11,7 @@
 
 #include "net/base/map.h"
 #include "net/tls/sha512_crypt.h"
-#include "net/yaml.h"
+#include "net/yaml_dom.h"
 #include "roles/install/acme_settings.h"
 
 const char *const site_file_names[SITE_FILES] = {

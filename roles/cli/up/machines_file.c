@@ -7,7 +7,7 @@
 #include <arpa/inet.h>
 
 #include "net/json.h"
-#include "net/yaml.h"
+#include "net/yaml_dom.h"
 #include "roles/cli/cli.h"
 #include "roles/cli/up/up.h"
 

@@ -3,7 +3,7 @@
 
 #include <sys/stat.h>
 
-#include "net/yaml.h"
+#include "net/yaml_dom.h"
 #include "roles/install/site.h"
 
 static const char sample[] =
