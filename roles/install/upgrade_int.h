@@ -3,7 +3,7 @@
 #pragma once
 
 #include "roles/install/install.h"
-#include "roles/node/masters/master_call.h"
+#include "roles/node/masters/master_choice.h"
 
 /* ---- upgrade.c: this machine ---- */
 uint32_t version_feature_level(const char *id);

@@ -25,21 +25,22 @@
 struct upgrade_link {
 	struct node_config config;
 	struct node node;
-	struct master_caller caller;
+	struct master_client caller;
 };
 
 static int link_open(struct upgrade_link *l, enum machine_kind k, struct err *e)
 {
 	*l = (struct upgrade_link){ .config.state_dir = STATE_DIR, .node.config = &l->config };
 	log_set_level(LOG_ERROR);
-	master_caller_init(&l->caller, &l->node, NULL);
+	master_choice_init(&l->caller, &l->node, NULL);
 	int rc = identity_load(&l->node, has_master(k) ? "master/" : "node/", e);
 	return rc == 0 ? 0 : err_wrap(e, "read this machine's identity");
 }
 
 static void link_close(struct upgrade_link *l)
 {
-	master_caller_fini(&l->caller);
+	master_client_fini(&l->caller);
+	loop_free(l->node.loop);
 	identity_fini(&l->node.identity);
 	free(l->config.cluster);
 }

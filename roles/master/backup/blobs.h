@@ -8,7 +8,7 @@
 #pragma once
 
 #include "net/base/map.h"
-#include "roles/master/backup/client.h"
+#include "roles/node/masters/master_client.h"
 #include "roles/master/backup/file.h"
 
 struct backup_blobs {

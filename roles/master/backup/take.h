@@ -2,7 +2,7 @@
 /* Takes a backup of the state, the keys and the images from the master that a client is connected to. */
 #pragma once
 
-#include "roles/master/backup/client.h"
+#include "roles/node/masters/master_client.h"
 #include "roles/master/backup/file.h"
 
 struct backup_take {

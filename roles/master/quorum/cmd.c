@@ -17,7 +17,7 @@
 #include "roles/node/identity/clone.h"
 #include "roles/node/identity/removed.h"
 #include "roles/node/machine/versions.h"
-#include "roles/node/masters/master_call.h"
+#include "roles/node/masters/master_choice.h"
 #include "roles/node/state_dir.h"
 #include "roles/terminal/verb.h"
 #include "store/disk.h"
@@ -34,7 +34,7 @@ struct cmd_config {
 struct master_session {
 	struct cmd_config config;
 	struct node node;
-	struct master_caller caller;
+	struct master_client caller;
 };
 
 #define AT(field) offsetof(struct cmd_config, field)
@@ -404,7 +404,7 @@ static int cmd_recover(struct master_session *s, int argc, char **argv, struct e
 	(void)argc;
 	(void)argv;
 	list_tables(tables);
-	int rc = store_inspect(s->caller.loop, dir, tables, before, e);
+	int rc = store_inspect(s->node.loop, dir, tables, before, e);
 	if (rc == 0) {
 		printf("Member %llu of cluster %s: %zu members, its log ends with entry %llu of term %llu.\n",
 		       (unsigned long long)before->member_id, before->cluster_id, before->member_count,
@@ -419,7 +419,7 @@ static int cmd_recover(struct master_session *s, int argc, char **argv, struct e
 	if (rc == 0)
 		rc = write_lost(s, before, e);
 	if (rc == 0)
-		rc = store_recover(s->caller.loop, dir, s->node.identity.fingerprint, tables, after, e);
+		rc = store_recover(s->node.loop, dir, s->node.identity.fingerprint, tables, after, e);
 	if (rc == 0 && unlink(excluded) != 0 && errno != ENOENT)
 		rc = err_sys(e, "remove '%s'", excluded);
 	if (rc == 0)
@@ -478,9 +478,10 @@ static int run(const struct master_verb *v, int argc, char **argv, struct err *e
 		rc = load_identity(s, e);
 	}
 	if (rc == 0) {
-		master_caller_init(&s->caller, &s->node, s->config.master);
+		master_choice_init(&s->caller, &s->node, s->config.master);
 		rc = v->fn(s, argc - argi, argv + argi, e);
-		master_caller_fini(&s->caller);
+		master_client_fini(&s->caller);
+		loop_free(s->node.loop);
 	}
 	identity_fini(&s->node.identity);
 	flag_free(tables, &s->config);

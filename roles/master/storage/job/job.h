@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "roles/master/backup/client.h"
+#include "roles/node/masters/master_client.h"
 #include "roles/master/storage/job/select.h"
 
 #define JOB_SERVING_US (5 * MINUTE) /* for apps to serve again after a stop */

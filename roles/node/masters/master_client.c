@@ -1,19 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/master/backup/client.h"
+#include "roles/node/masters/master_client.h"
 
 #include "proto/cluster.pb.h"
 #include "roles/node/identity/identity_files.h"
 #include "roles/node/identity/node_token.h"
 
+#define CONNECT_US (2 * SEC) /* these two: of master_call_at */
+#define CALL_US    (15 * SEC)
+
+/* The first result counts, as a master may close the connection right after its reply. */
 static void client_wake(struct master_client *c, const struct err *e)
 {
-	c->err = *e;
+	if (!c->has_ended)
+		c->err = *e;
+	c->has_ended = true;
 	loop_stop(c->node->loop);
 }
 
 static int client_wait(struct master_client *c, struct err *e)
 {
 	buf_reset(&c->reply);
+	c->has_ended = false;
 	loop_run(c->node->loop);
 	if (c->err.code != 0)
 		*e = c->err;
@@ -22,7 +29,11 @@ static int client_wait(struct master_client *c, struct err *e)
 
 static void client_on_open(struct rpc_peer *p)
 {
-	client_wake(rpc_peer_arg(p), &(struct err){ 0 });
+	char name[128];
+	struct err e = { 0 };
+	if (!rpc_peer_name(p, name, sizeof(name)) || !cstr_starts(name, "master/"))
+		(void)err_set(&e, E_DENIED, "the peer is not a master");
+	client_wake(rpc_peer_arg(p), &e);
 }
 
 static void client_on_close(struct rpc_peer *p, const struct err *e)
@@ -66,19 +77,50 @@ static void client_on_reply(struct rpc_call *call, struct str reply, const struc
 	client_wake(c, e);
 }
 
+static int call_with_bytes(struct master_client *c, uint32_t method, struct str payload,
+			   int64_t timeout_us, struct err *e)
+{
+	if (!c->peer)
+		return err_set(e, E_CLOSED, "the connection to master %s is lost", c->host);
+	rpc_call_start(c->peer, &c->call, method, payload, timeout_us, client_on_reply);
+	return client_wait(c, e);
+}
+
 int master_client_call(struct master_client *c, const struct master_method *m, const void *in,
 		       struct arena *a, void *out, struct err *e)
 {
 	AUTO_BUF struct buf bytes = BUF_INIT;
-	if (!c->peer)
-		return err_set(e, E_CLOSED, "the connection to master %s is lost", c->host);
 	int rc = pb_write(m->in, in, &bytes, e);
-	if (rc != 0)
-		return rc;
-	rpc_call_start(c->peer, &c->call, m->number, buf_view(&bytes), m->timeout_us,
-		       client_on_reply);
-	rc = client_wait(c, e);
+	if (rc == 0)
+		rc = call_with_bytes(c, m->number, buf_view(&bytes), m->timeout_us, e);
 	return rc != 0 ? rc : pb_read(a, m->out, buf_view(&c->reply), out, e);
+}
+
+struct connect_deadline {
+	struct loop_timer timer;
+	struct master_client *client;
+};
+
+static void client_on_late(struct loop_timer *t)
+{
+	static const struct err late = { E_TIMEOUT, "no answer in time" };
+	client_wake(container_of(t, struct connect_deadline, timer)->client, &late);
+}
+
+int master_call_at(struct master_client *c, const struct sock_addr *to, uint32_t method,
+		   struct str payload, struct err *e)
+{
+	struct connect_deadline deadline = { .client = c };
+	char where[SOCK_ADDR_TEXT];
+	*e = (struct err){ 0 };
+	loop_timer_start(c->node->loop, &deadline.timer, CONNECT_US, client_on_late);
+	int rc = master_client_connect(c, to, e);
+	loop_timer_stop(&deadline.timer);
+	if (rc == 0)
+		rc = call_with_bytes(c, method, payload, CALL_US, e);
+	rpc_peer_close(MOVE(c->peer));
+	sock_addr_text(to, where);
+	return rc == 0 ? 0 : err_wrap(e, "%s", where);
 }
 
 int master_client_kv(struct master_client *c, const keyval_Call *in, struct arena *a,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Blocking calls to a master, for commands and child processes that have a master's identity. Each
+ * Blocking calls to a master, for commands and child processes that have a node's identity. Each
  * call runs the loop until it is answered.
  */
 #pragma once
@@ -17,6 +17,8 @@ struct master_client {
 	struct buf reply; /* of the last call or request */
 	int64_t length;   /* Content-Length of the last request's response */
 	struct err err;
+	bool has_ended;     /* the call or request, with `err` */
+	const char *master; /* for master_choice.h */
 };
 
 struct master_method {
@@ -30,6 +32,9 @@ int master_client_init(struct master_client *c, struct node *n, struct err *e);
 void master_client_fini(struct master_client *c);
 /* Replaces the current connection, if any. A connection that breaks is never made again. */
 int master_client_connect(struct master_client *c, const struct sock_addr *to, struct err *e);
+/* One call on a connection of its own, with short timeouts. The reply is in c->reply. */
+int master_call_at(struct master_client *c, const struct sock_addr *to, uint32_t method,
+		   struct str payload, struct err *e);
 /* Decodes the reply into *out, in the arena. */
 int master_client_call(struct master_client *c, const struct master_method *m, const void *in,
 		       struct arena *a, void *out, struct err *e);
