@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See public_cert.h. Retries back off, because CAs allow only a few failures per name and hour. */
 #include "roles/master/adminrouter/public_cert.h"
 
-#include "net/base/log.h"
-#include "net/http/acme.h"
-#include "net/tls/issue.h"
+#include "net/http/acme_renewer.h"
 #include "roles/node/machine/authorities.h"
 #include "roles/node/identity/identity_files.h"
 
 #define FILE_NAME "acme.pem"             /* the chain, then its key */
 #define FIRST_US (2 * SEC)               /* by then this master is listening */
-#define LOOK_US HOUR
-#define RETRY_US (15 * SEC)              /* quadruples each time, up to LOOK_US */
 
 struct public_cert {
 	struct master *master;               /* borrowed */
@@ -19,14 +14,8 @@ struct public_cert {
 	void (*renewed)(void *arg);
 	void (*prove)(void *arg, const char *cert_pem, const char *key_pem);
 	void *arg;                           /* for both callbacks */
-	struct loop_timer timer;
-	int64_t retry_us;
-	struct acme *acme;                   /* order in progress, or NULL */
-	struct tls_ctx *tls;                 /* verifies the ACME server */
-	uint8_t secret[32];
+	struct acme_renewer renewer;
 };
-
-static void on_timer(struct loop_timer *t);
 
 /*
  * Return the file's first line, a digest of the settings. If they change, we need a new
@@ -42,80 +31,53 @@ static char *mark_of(const struct public_cert *p)
 	return xasprintf("settings %s", hex);
 }
 
-static void on_done(void *arg, const char *cert_pem, const char *key_pem, const struct err *e)
+static int store(struct acme_renewer *r, const char *hosts UNUSED, const char *pem, struct err *e)
 {
-	struct public_cert *p = arg;
-	struct err failed = *e;
-	if (p->acme)
-		p->retry_us = MAX(p->retry_us, acme_wait_us(p->acme));
-	p->acme = NULL;
-	if (failed.code == 0) {
-		AUTO_FREE char *mark = mark_of(p);
-		AUTO_FREE char *text = xasprintf("%s\n%s\n%s", mark, cert_pem, key_pem);
-		(void)identity_write(&p->master->node, FILE_NAME, text, 0600, &failed);
-		explicit_bzero(text, strlen(text));
-	}
-	if (failed.code != 0) {
-		LOG(WARN, "cannot get a certificate by ACME", "names=%s again_s=%lld reason=\"%s\"", p->config.hosts,
-		    (long long)(p->retry_us / SEC), failed.text);
-		loop_timer_start(p->master->node.loop, &p->timer, p->retry_us, on_timer);
-		p->retry_us = MIN(p->retry_us * 4, LOOK_US);
-		return;
-	}
-	LOG(INFO, "received a new certificate by ACME", "names=%s", p->config.hosts);
-	p->retry_us = RETRY_US;
-	p->renewed(p->arg);
+	const struct public_cert *p = container_of(r, struct public_cert, renewer);
+	AUTO_FREE char *mark = mark_of(p), *text = xasprintf("%s\n%s", mark, pem);
+	const int rc = identity_write(&p->master->node, FILE_NAME, text, 0600, e);
+	explicit_bzero(text, strlen(text));
+	if (rc == 0)
+		p->renewed(p->arg);
+	return rc;
 }
 
-static void on_prove(void *arg, const char *cert_pem, const char *key_pem)
+static void on_prove(void *r, const char *cert_pem, const char *key_pem)
 {
-	const struct public_cert *p = arg;
+	const struct public_cert *p = container_of(r, struct public_cert, renewer);
 	p->prove(p->arg, cert_pem, key_pem);
 }
 
-static bool is_due(const struct public_cert *p)
+static const char *due_hosts(struct acme_renewer *r)
 {
-	AUTO_FREE char *text = NULL;
-	AUTO_FREE char *mark = mark_of(p);
-	struct err e = { 0 };
-	int64_t from_us, until_us;
-	return identity_read(&p->master->node, FILE_NAME, &text, &e) != 0 || !cstr_starts(text, mark) || issue_times(text, &from_us, &until_us, &e) != 0 ||
-	       loop_unix_us(p->master->node.loop) > from_us + (until_us - from_us) / 3 * 2;
+	const struct public_cert *p = container_of(r, struct public_cert, renewer);
+	AUTO_FREE char *text = NULL, *mark = mark_of(p);
+	if (p->master->node.rehearsal || acme_renewer_waits(r, p->config.hosts))
+		return NULL;
+	const bool is_stored = identity_read(&p->master->node, FILE_NAME, &text, &(struct err){ 0 }) == 0 && cstr_starts(text, mark);
+	return is_stored && !acme_renewer_is_due(r, text) ? NULL : p->config.hosts;
 }
 
-static int open_tls(struct public_cert *p, struct err *e)
+static int prepare(struct acme_renewer *r, struct err *e)
 {
+	const struct public_cert *p = container_of(r, struct public_cert, renewer);
 	AUTO_BUF struct buf ca = BUF_INIT;
-	int rc = read_authorities(p->config.ca_file, &ca, e);
+	int rc = identity_derive(&p->master->node, IDENTITY_CLUSTER, "acme", r->secret, e);
+	if (rc != 0 || r->tls)
+		return rc;
+	rc = read_authorities(p->config.ca_file, &ca, e);
 	struct tls_config c = { .verify = TLS_VERIFY_REQUIRED, .ca_pem = buf_cstr(&ca) };
-	return rc == 0 ? tls_ctx_new(&c, &p->tls, e) : rc;
-}
-
-static void on_timer(struct loop_timer *t)
-{
-	struct public_cert *p = container_of(t, struct public_cert, timer);
-	struct err e = { 0 };
-	loop_timer_start(t->loop, t, LOOK_US, on_timer);
-	if (p->acme || p->master->node.rehearsal || !is_due(p))
-		return;
-	int rc = p->tls ? 0 : open_tls(p, &e);
-	if (rc == 0)
-		rc = identity_derive(&p->master->node, IDENTITY_CLUSTER, "acme", p->secret, &e);
-	if (rc != 0) {
-		on_done(p, NULL, NULL, &e);
-		return;
-	}
-	struct acme_config c = { .loop = t->loop, .directory = p->config.directory, .contact = p->config.contact, .hosts = p->config.hosts,
-				 .secret = p->secret, .tls = p->tls, .done = on_done, .prove = on_prove, .arg = p };
-	p->acme = acme_start(&c);
+	return rc == 0 ? tls_ctx_new(&c, &r->tls, e) : rc;
 }
 
 struct public_cert *public_cert_new(struct master *m, const struct public_cert_config *c, void (*renewed)(void *arg),
 				    void (*prove)(void *arg, const char *cert_pem, const char *key_pem), void *arg)
 {
 	struct public_cert *p = xcalloc(1, sizeof(*p));
-	*p = (struct public_cert){ .master = m, .config = *c, .renewed = renewed, .prove = prove, .arg = arg, .retry_us = RETRY_US };
-	loop_timer_start(m->node.loop, &p->timer, FIRST_US, on_timer);
+	*p = (struct public_cert){ .master = m, .config = *c, .renewed = renewed, .prove = prove, .arg = arg };
+	p->renewer = (struct acme_renewer){ .loop = m->node.loop, .directory = c->directory, .contact = c->contact, .retry_us = 15 * SEC,
+					    .retry_max_us = HOUR, .next = due_hosts, .prepare = prepare, .store = store, .prove = on_prove };
+	acme_renewer_look(&p->renewer, FIRST_US);
 	return p;
 }
 
@@ -123,10 +85,7 @@ void public_cert_free(struct public_cert *p)
 {
 	if (!p)
 		return;
-	loop_timer_stop(&p->timer);
-	acme_cancel(p->acme);
-	tls_ctx_free(p->tls);
-	explicit_bzero(p->secret, sizeof(p->secret));
+	acme_renewer_fini(&p->renewer);
 	free(p);
 }
 
