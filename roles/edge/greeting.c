@@ -207,12 +207,22 @@ static struct edge_svc *passthrough_for(const struct edge *e, struct str name)
 	return r && r->service->rules.passes_tls ? edge_svc_of(r) : NULL;
 }
 
+/* Without a leader no instance is marked as lost, so the edge's own attempts must tell. */
+static bool all_servers_fail(const struct edge_svc *s)
+{
+	for (size_t i = 0; i < s->server_count; i++)
+		if (s->servers[i]->up &&
+		    s->servers[i]->slot->ejected_until_us <= loop_now_us(s->edge->loop))
+			return false;
+	return true;
+}
+
 static bool can_serve(const struct edge_route *r, struct str path UNUSED)
 {
 	const struct edge_svc *s = edge_svc_of(r);
 	for (const struct edge_backend *b = r->service->backends; b; b = b->next)
 		if (b->up && !b->draining && !b->lost)
-			return true;
+			return !all_servers_fail(s);
 	return loop_now_us(s->edge->loop) < s->replaced_until_us;
 }
 
