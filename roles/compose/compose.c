@@ -16,6 +16,7 @@ void compose_init(struct compose *c, const struct compose_disk *disk, const char
 	c->variables = dom_new(&c->arena, DOM_MAP);
 	c->stored = dom_new(&c->arena, DOM_MAP);
 	c->inactive = dom_new(&c->arena, DOM_MAP);
+	c->unset = dom_new(&c->arena, DOM_MAP);
 	c->env_files = dom_new(&c->arena, DOM_LIST);
 	c->notes = dom_new(&c->arena, DOM_LIST);
 }
@@ -31,7 +32,8 @@ static void note(struct compose *c, const char *level, const struct dom *at, con
 		 va_list ap)
 {
 	char message[600];
-	if (c->notes->count >= NOTES_MAX && (c->failed || !cstr_eq(level, "error")))
+	if (c->notes->count >= NOTES_MAX &&
+	    (c->failed || c->is_obstructed || !cstr_eq(level, "error")))
 		return;
 	(void)vsnprintf(message, sizeof(message), fmt, ap);
 	for (char *p = message; *p; p++)
@@ -57,6 +59,16 @@ void compose_fail(struct compose *c, const struct dom *at, const char *fmt, ...)
 	note(c, "error", at, fmt, ap);
 	va_end(ap);
 	c->failed = true;
+}
+
+void compose_obstruct(struct compose *c, const struct dom *at, const char *fmt, ...)
+{
+	va_list ap;
+	va_start(ap, fmt);
+	note(c, "error", at, fmt, ap);
+	va_end(ap);
+	c->is_obstructed |= c->collects;
+	c->failed |= !c->collects;
 }
 
 void compose_warn(struct compose *c, const struct dom *at, const char *fmt, ...)

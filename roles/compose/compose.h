@@ -57,7 +57,9 @@ struct compose {
 	struct dom *model;
 	struct dom *inactive; /* the services of other profiles */
 	struct dom *notes;    /* [{level: error|warning|info, file, line, message}] */
+	struct dom *unset;    /* a variable that the files miss -> whether they require it */
 	bool failed;
+	bool collects, is_obstructed; /* see compose_obstruct */
 };
 
 void compose_init(struct compose *c, const struct compose_disk *disk, const char *cwd);
@@ -66,6 +68,11 @@ void compose_fini(struct compose *c);
 
 /* `at` gives file and line, and may be NULL. */
 void compose_fail(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
+/*
+ * A fault that leaves the model usable. It is compose_fail, unless c->collects: then it sets only
+ * is_obstructed, so that later stages add their faults, and whoever has set `collects` must refuse.
+ */
+void compose_obstruct(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 void compose_warn(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 void compose_inform(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 /* Marks the variable as COMPOSE_ASKED, if it is set. */

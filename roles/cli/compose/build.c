@@ -107,8 +107,9 @@ static void check_context(struct project *p, const struct dom *build)
 			     "the context '%.200s' is not a directory; clone it, and name the copy",
 			     context);
 	else if (access(file, R_OK) != 0)
-		compose_fail(c, build, "there is no %s to build from; check context and dockerfile",
-			     compose_relative(c, c->cwd, file));
+		compose_obstruct(c, build,
+				 "there is no %s to build from; check context and dockerfile",
+				 compose_relative(c, c->cwd, file));
 }
 
 /* --pull is about the named services. */

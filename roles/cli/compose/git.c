@@ -137,6 +137,20 @@ static int put_stand_ins(struct project *p, struct dom *section, struct err *e)
 	return 0;
 }
 
+/* A key without '=' drops its change. */
+static void put_changes(struct dom *patch, const char *lines)
+{
+	for (struct str rest = str_of(lines); rest.p;) {
+		struct dom *changes = dom_open(patch, "set", DOM_MAP);
+		struct str value = str_cut(&rest, '\n');
+		const char *key = arena_str(patch->arena, str_cut(&value, '='));
+		if (value.p)
+			dom_put_text(changes, key, arena_str(patch->arena, value));
+		else
+			(void)dom_open(changes, key, DOM_NULL);
+	}
+}
+
 static struct dom *common_settings(struct project *p)
 {
 	const struct cli_flags *f = &p->cli->flags;
@@ -151,6 +165,7 @@ static struct dom *common_settings(struct project *p)
 	put_optional(patch, "target", f->git.target);
 	put_optional(patch, "preStart", f->git.pre_start);
 	put_list(patch, "buildArgs", f->build_args);
+	put_changes(patch, f->env);
 	put_list(patch, "databases", f->git.databases);
 	return patch;
 }
@@ -488,6 +503,7 @@ static int cmd_previews_list(struct cli *c, struct err *e)
 	VALUES("domain", compose.domains, "[SERVICE=]HOST[:PORT]: a public name (repeat)"), \
 	VALUES("file", git.files, "Compose file, from the top of the repository (repeat)"), VALUES("f", git.files, NULL), \
 	STAND_IN, \
+	VALUES("set", env, "SERVICE.KEY=[VALUE]: change or remove a key (repeat)"), \
 	VALUE("dockerfile", git.dockerfile, "deploy this Dockerfile, and no Compose file"), \
 	VALUE("context", git.context, "the directory of its build (at first the top)"), \
 	VALUE("target", git.target, "its stage (at first the last)"), \

@@ -23,6 +23,7 @@ struct dom *prepare_try(struct project *p, const struct compose_target *to, bool
 	struct dom *const notes = c->notes;
 	const struct dom *const last_note = p->last_note;
 	const struct compose_disk disk = c->disk;
+	const bool was_obstructed = c->is_obstructed;
 	struct dom *unbuilt = dom_new(&c->arena, DOM_MAP);
 	struct compose_target trial = *to;
 	dom_each(p->services, service)
@@ -38,6 +39,7 @@ struct dom *prepare_try(struct project *p, const struct compose_target *to, bool
 	c->disk = disk;
 	c->notes = notes;
 	c->failed = false;
+	c->is_obstructed = was_obstructed;
 	p->last_note = last_note;
 	return apps;
 }

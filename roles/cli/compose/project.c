@@ -37,6 +37,8 @@ static void print_note(struct project *p, const struct dom *note, enum colour co
 
 int project_report(struct project *p, struct err *e)
 {
+	if (p->compose.is_obstructed && !p->compose.failed)
+		return 0; /* pushed_refuse reports all obstacles together */
 	const struct dom *first = p->last_note ? p->last_note->next : p->compose.notes->first;
 	p->last_note = p->compose.notes->last;
 	for (const struct dom *note = first; note; note = note->next)
@@ -65,6 +67,7 @@ static void begin(struct project *p, const char *cwd)
 	struct arena *a = &p->compose.arena;
 	compose_fini(&p->compose);
 	compose_init(&p->compose, &disk, cwd);
+	p->compose.collects = p->stand_ins;
 	p->capture.checkout = p->compose.cwd;
 	p->capture.store_command = dom_text(p->stand_ins, "command", NULL);
 	for (char **variable = environ; *variable; variable++) {
@@ -100,6 +103,8 @@ static int load(struct project *p, enum project_needs needs, bool only_name, str
 			       "there is no compose.yaml in this directory or above; name a file "
 			       "with -f%s",
 			       needs >= NEEDS_FILES ? "" : ", or a running project with -p");
+	if (!only_name)
+		stand_ins_review(p);
 	return only_name && needs != NEEDS_NAME && !p->compose.failed ? 0 : project_report(p, e);
 }
 

@@ -6,3 +6,5 @@
 
 /* Adds `inherited` to the request. E_CONFLICT: the push would discard a database. */
 int pushed_add_to_order(struct project *p, struct dom *order, struct err *e);
+/* Fails with the obstacles that the client has found, and those of the master's plan. */
+int pushed_refuse(struct project *p, struct dom *order, struct err *e);

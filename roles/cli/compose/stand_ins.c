@@ -7,6 +7,7 @@
 
 #include "net/base/file.h"
 #include "net/dom_json.h"
+#include "roles/compose/review/review.h"
 #include "roles/node/node.h"
 
 static void append_variables(struct project *p, const char *directory)
@@ -74,6 +75,38 @@ int stand_ins_place(struct project *p, struct err *e)
 			return e->code;
 	(void)unsetenv("DCOS_STAND_INS"); /* the name is valid */
 	return 0;
+}
+
+static bool has_run(struct project *p)
+{
+	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "releases")), release)
+		if (cstr_eq(dom_text(release, "state", ""), "succeeded") &&
+		    dom_first(dom_find(release, "services")))
+			return true;
+	return false;
+}
+
+void stand_ins_review(struct project *p)
+{
+	const struct cli_flags *f = &p->cli->flags;
+	dom_each(dom_find(p->stand_ins, "obstacles"), obstacle)
+		compose_obstruct(&p->compose, NULL, "%s", obstacle->text);
+	if (!dom_find(p->stand_ins, "review"))
+		return;
+	review_repository(&(struct review){
+		.compose = &p->compose,
+		.disk = p->capture.disk, /* what it reads is no input of the release */
+		.arena = &p->facts,
+		.command = dom_text(p->stand_ins, "review", ""),
+		.group = p->to.group,
+		.domains = f->compose.domains,
+		.stand_ins = dom_find(p->stand_ins, "files"),
+		.has_chosen_files =
+			f->compose.files || dom_find(p->compose.variables, "COMPOSE_FILE"),
+		.is_dockerfile = dom_true(p->stand_ins, "isDockerfile"),
+		.is_first = !has_run(p),
+		.is_strict = !f->force && json_bool(answer_json(&p->stored), "strict", false),
+	});
 }
 
 /* A name without a dot is usually a directory for data, which starts empty anyway. */

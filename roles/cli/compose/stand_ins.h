@@ -8,6 +8,9 @@
  *     variables   lines to append to .env
  *     buildsSeeVariables   those lines stay in the .env at the top, as in 0.4.0
  *     command     the command that takes --stand-in
+ *     obstacles   sentences about what the leader has found against the commit
+ *     review      how commands name the project; absent for a preview
+ *     isDockerfile   the Compose file was generated
  *
  * Without that variable, these functions do nothing.
  */
@@ -17,5 +20,7 @@
 
 /* Call before the files are loaded. Sets p->stand_ins, and deletes the JSON file. */
 int stand_ins_place(struct project *p, struct err *e);
+/* Call after the load. Adds the obstacles, and the findings of compose/review. */
+void stand_ins_review(struct project *p);
 /* Warns of mounted files that the commit lacks, and returns the checkout to the commit. */
 int stand_ins_remove(struct project *p, struct err *e);

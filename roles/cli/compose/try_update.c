@@ -48,8 +48,8 @@ bool try_update_is_wanted(const struct project *p, const struct dom *order)
 	const struct cli_flags *f = &p->cli->flags;
 	const bool is_push = dom_find(order, "inherited");
 	return f->try_now || f->compose.stop ||
-	       (is_push && !f->force && dom_true(p->compose.model, "x-dcos.trial.pushes") &&
-		current_release(p));
+	       (is_push && !f->force && !f->dry_run &&
+		dom_true(p->compose.model, "x-dcos.trial.pushes") && current_release(p));
 }
 
 static bool pin_images(struct project_trial *t, yyjson_val *release, const struct dom *only,

@@ -145,6 +145,9 @@ int project_up(struct project *p, struct err *e)
 	dom_put_bool(order, "noRecreate", f->compose.no_recreate);
 	dom_put_bool(order, "removeOrphans", f->compose.orphans);
 	dom_put_bool(order, "anyNode", f->dry_run && !p->to.several_nodes); /* see prepare.c */
+	if (p->compose.is_obstructed)
+		return pushed_refuse(p, order, e);
+	p->compose.collects = false;
 	/* A refusal should come before a long build. */
 	if (project_must_build(p) && !f->dry_run && project_release(p, order, true, e) != 0)
 		return e->code;

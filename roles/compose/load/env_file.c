@@ -167,7 +167,7 @@ void env_file_read(struct compose *c, const struct dom *file, const struct varia
 	bool has_stored = add_stored(c, path, into);
 	if (c->disk.read(c->disk.arg, &c->arena, path, &text, &e) != 0) {
 		if (e.code != E_NOTFOUND || (dom_true(file, "required") && !has_stored))
-			compose_fail(c, file, "%s", e.text);
+			compose_obstruct(c, file, "%s", e.text);
 		return;
 	}
 	dom_put_text(c->env_files, NULL, path)->tag = dom_text(file, "format", NULL);

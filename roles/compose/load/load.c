@@ -6,6 +6,7 @@
 #include "net/limits.h"
 #include "net/yaml_dom.h"
 #include "roles/compose/load/canon.h"
+#include "roles/compose/load/changes.h"
 #include "roles/compose/load/env_file.h"
 #include "roles/compose/load/model.h"
 
@@ -339,6 +340,7 @@ int compose_load(struct compose *c, const struct compose_request *r)
 				     .variables = c->variables };
 	c->model = read_project(&top, paths);
 	dom_put_text(c->model, "name", name);
+	compose_changes_apply(c);
 	if (!c->failed)
 		canon_finish(c, c->model);
 	if (!c->failed && !dom_first(dom_find(c->model, "services")))

@@ -46,6 +46,12 @@ static size_t closing_brace(struct str s)
 	return last;
 }
 
+static void note_unset(struct compose *c, const char *name, bool is_required)
+{
+	if (c->collects && c->unset->count < LIMIT_YAML_KEYS && !dom_true(c->unset, name))
+		dom_put_bool(c->unset, arena_strdup(&c->arena, name), is_required);
+}
+
 static bool expand(struct interpolation *x, struct str text, int depth);
 
 /* `inner` is NAME, or that with one of - + ? :- :+ :? and a text. False if it is neither. */
@@ -69,12 +75,14 @@ static bool substitute(struct interpolation *x, struct str inner, int depth)
 	} else if (sign == '-') {
 		return expand(x, rest, depth + 1);
 	} else if (sign == '?') {
-		compose_fail(x->compose, x->value, "the variable %s is required: " STR_FMT "%s",
-			     name, STR_ARG(rest),
-			     rest.len > 0
-				     ? ""
+		note_unset(x->compose, name, true);
+		compose_obstruct(
+			x->compose, x->value, "the variable %s is required: " STR_FMT "%s", name,
+			STR_ARG(rest),
+			rest.len > 0 ? ""
 				     : "set it in .env, or store it with `dcos compose env set`");
 	} else {
+		note_unset(x->compose, name, false);
 		compose_warn(x->compose, x->value, "the variable %s is not set, so it is empty",
 			     name);
 	}

@@ -69,6 +69,7 @@ void release_plan_open(struct release_plan *p, const struct release_input *in)
 {
 	*p = (struct release_plan){ .in = in };
 	compose_source_open(&p->compose, &p->source, in->source);
+	p->compose.collects = json_at(in->order, "inherited"); /* a push lists all its obstacles */
 	struct arena *a = &p->compose.arena;
 	p->to = (struct compose_target){ .group = in->group, .replaces = plan_asks(p, "force") };
 	p->differences = dom_new(a, DOM_MAP);
@@ -226,6 +227,7 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 	plan_check_losses(p);
 	plan_find_upgrades(p);
 	plan_choose_point(p);
+	p->compose.failed |= p->compose.is_obstructed;
 	if (!p->compose.failed)
 		plan_make_steps(p);
 }

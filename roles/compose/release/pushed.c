@@ -50,12 +50,13 @@ static void check_env_files(struct release_plan *p)
 	dom_each(inherited(p, "envFiles"), file)
 		buf_printf(&flags, " --env-file %s", dom_text(file, "", ""));
 	if (count > 0)
-		compose_fail(c, NULL,
-			     "this commit would drop or replace what the last `up` took from its "
-			     "env file: %s%s. "
-			     "Where that `up` ran, run `%s env set%s`" OR_FORCE,
-			     buf_cstr(&lost), count > VARIABLES_SAID ? ", and more" : "",
-			     command_of(p), flags.len > 0 ? buf_cstr(&flags) : " --env-file .env");
+		compose_obstruct(
+			c, NULL,
+			"this commit would drop or replace what the last `up` took from its "
+			"env file: %s%s. "
+			"Where that `up` ran, run `%s env set%s`" OR_FORCE,
+			buf_cstr(&lost), count > VARIABLES_SAID ? ", and more" : "", command_of(p),
+			flags.len > 0 ? buf_cstr(&flags) : " --env-file .env");
 }
 
 static void check_shell(struct release_plan *p)
@@ -63,11 +64,12 @@ static void check_shell(struct release_plan *p)
 	struct compose *c = &p->compose;
 	dom_each(dom_json_read(&c->arena, json_at(p->in->standing.variables, "shell")), earlier)
 		if (plan_can_store(earlier->key) && is_replaced(c, earlier))
-			compose_fail(c, NULL,
-				     "a committed value would replace %s, which the last `up` took "
-				     "from its shell. "
-				     "In that shell, run `%s env set %s=\"$%s\"`" OR_FORCE,
-				     earlier->key, command_of(p), earlier->key, earlier->key);
+			compose_obstruct(
+				c, NULL,
+				"a committed value would replace %s, which the last `up` took "
+				"from its shell. "
+				"In that shell, run `%s env set %s=\"$%s\"`" OR_FORCE,
+				earlier->key, command_of(p), earlier->key, earlier->key);
 }
 
 /* ---- files ---- */
@@ -100,11 +102,12 @@ static void check_files(struct release_plan *p)
 		    (cstr_eq(path->text, "directory") && is_written(c, path->key)))
 			continue;
 		const char *shown = compose_relative(c, c->cwd, path->key);
-		compose_fail(c, NULL,
-			     "the last `up` sent %s, which this commit lacks. Store it with `%s "
-			     "remote --stand-in %s%s`, or run `git add -f %s` and commit" OR_FORCE,
-			     shown, command_of(p), shown,
-			     cstr_eq(path->text, "directory") ? "/FILE" : "", shown);
+		compose_obstruct(
+			c, NULL,
+			"the last `up` sent %s, which this commit lacks. Store it with `%s "
+			"remote --stand-in %s%s`, or run `git add -f %s` and commit" OR_FORCE,
+			shown, command_of(p), shown,
+			cstr_eq(path->text, "directory") ? "/FILE" : "", shown);
 	}
 }
 
@@ -133,17 +136,18 @@ static void check_left_behind(struct release_plan *p, yyjson_val *app, const cha
 {
 	struct compose *c = &p->compose;
 	if (!plan_find_service(p->apps, service) && !json_bool(app, "runOnce", false))
-		compose_fail(c, NULL,
-			     "the chosen Dockerfile would end the service %s; return to the "
-			     "Compose files with `%s remote --dockerfile ''`" OR_FORCE,
-			     service, command_of(p));
+		compose_obstruct(c, NULL,
+				 "the chosen Dockerfile would end the service %s; return to the "
+				 "Compose files with `%s remote --dockerfile ''`" OR_FORCE,
+				 service, command_of(p));
 	dom_each(dom_json_read(&c->arena, json_at(app, "container.volumes")), row) {
 		const char *name = dom_text(row, "external.name", NULL);
 		if (name && !volume_is_anchor(name) && !is_mounted(p->apps, name))
-			compose_fail(c, NULL,
-				     "with the chosen Dockerfile, no service would mount %s; `dcos "
-				     "volume export` and `import` copy its data" OR_FORCE,
-				     name);
+			compose_obstruct(
+				c, NULL,
+				"with the chosen Dockerfile, no service would mount %s; `dcos "
+				"volume export` and `import` copy its data" OR_FORCE,
+				name);
 	}
 }
 
@@ -189,12 +193,12 @@ void plan_check_inherited_domains(struct release_plan *p)
 	dom_each(plan_asks(p, "force") || c->failed ? NULL : inherited(p, "domains"), host)
 		if (host->key && host->text && !dom_find(services, host->text) &&
 		    !dom_find(c->inactive, host->text) && !is_served(p, host->key))
-			compose_fail(c, NULL,
-				     "%s leads to the service %s, which this commit lacks. Move "
-				     "the domain with "
-				     "`%s remote --domain %s=%s`, or drop it with --domain ''",
-				     host->key, host->text, command_of(p),
-				     services && services->count == 1 ? services->first->key
-								      : "SERVICE",
-				     host->key);
+			compose_obstruct(
+				c, NULL,
+				"%s leads to the service %s, which this commit lacks. Move "
+				"the domain with "
+				"`%s remote --domain %s=%s`, or drop it with --domain ''",
+				host->key, host->text, command_of(p),
+				services && services->count == 1 ? services->first->key : "SERVICE",
+				host->key);
 }

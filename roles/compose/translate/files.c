@@ -98,9 +98,9 @@ static struct compose_entry *list_source(struct compose_service *s, const struct
 	if (c->disk.list(c->disk.arg, &c->arena, source, &first, &e) == 0)
 		return first;
 	if (e.code == E_TOOBIG)
-		compose_fail(c, mount, "%s; " TOO_MUCH, e.text);
+		compose_obstruct(c, mount, "%s; " TOO_MUCH, e.text);
 	else if (e.code != E_NOTFOUND || dom_at(mount, "bind.create_host_path"))
-		compose_fail(c, mount, "%s", e.text);
+		compose_obstruct(c, mount, "%s", e.text);
 	return NULL;
 }
 
@@ -250,7 +250,7 @@ static bool read_content(struct compose *c, const struct dom *declared, struct s
 	struct err e = { 0 };
 	*out = str_of(dom_text(text, "", ""));
 	if (file && c->disk.read(c->disk.arg, &c->arena, file, out, &e) != 0)
-		compose_fail(c, declared, "%s", e.text);
+		compose_obstruct(c, declared, "%s", e.text);
 	else if (variable && !text)
 		compose_fail(c, declared,
 			     "%s takes its value from the variable %s; set that in .env",

@@ -142,7 +142,7 @@ static void add_anchor(struct compose_service *s, const struct dom *mount, const
 	if (is_taken(s, target_of(s, anchor)))
 		return;
 	if (s->to->several_nodes && !compose_has_volume(s->to, name))
-		compose_fail(
+		compose_obstruct(
 			c, mount,
 			"%s mounts %s, which differs from server to server; name the server with "
 			"this "
@@ -428,11 +428,12 @@ static void add_bind(struct compose_service *s, const struct dom *mount)
 {
 	const char *source = dom_text(mount, "source", "");
 	if (strstr(source, "/docker.sock") || strstr(source, "/podman.sock"))
-		compose_fail(s->compose, mount,
-			     "%s mounts docker.sock, but a cluster has no Docker daemon. The edge "
-			     "follows Traefik's labels itself, and the web page shows containers "
-			     "and logs; put the service into a profile, or remove the mount",
-			     s->name);
+		compose_obstruct(
+			s->compose, mount,
+			"%s mounts docker.sock, but a cluster has no Docker daemon. The edge "
+			"follows Traefik's labels itself, and the web page shows containers "
+			"and logs; put the service into a profile, or remove the mount",
+			s->name);
 	else if (local_source(s->compose, mount))
 		add_local(s, mount, source);
 	else

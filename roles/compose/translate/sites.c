@@ -77,10 +77,11 @@ static const char *domains_for(struct compose_service *s, const char *lines, boo
 					      ? arena_str(s->app->arena, name)
 					      : obvious_service(s->all);
 		if (must_exist && !dom_find(s->all, service))
-			compose_fail(s->compose, NULL,
-				     "the domain '" STR_FMT
-				     "' names none of the project's services; write SERVICE=HOST",
-				     STR_ARG(line));
+			compose_obstruct(
+				s->compose, NULL,
+				"the domain '" STR_FMT
+				"' names none of the project's services; write SERVICE=HOST",
+				STR_ARG(line));
 		if (cstr_eq(service, s->name))
 			buf_printf(&own, "," STR_FMT, STR_ARG(domain));
 	}
@@ -265,10 +266,11 @@ static int64_t usual_port(struct compose_service *s, const struct dom *site)
 				found = number;
 		}
 	if (several)
-		compose_fail(s->compose, site,
-			     "%s has several ports; say which its domain leads to, as in 'x-dcos: "
-			     "HOST:%lld'",
-			     s->name, (long long)found);
+		compose_obstruct(
+			s->compose, site,
+			"%s has several ports; say which its domain leads to, as in 'x-dcos: "
+			"HOST:%lld'",
+			s->name, (long long)found);
 	return found != 0 ? found : undeclared_port(s, site);
 }
 

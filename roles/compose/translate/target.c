@@ -181,10 +181,10 @@ const char *compose_volume_name(struct compose *c, const struct compose_target *
 			return arena_strdup(&c->arena, path);
 	}
 	if (dom_true(volume, "external") && !to->is_moving)
-		compose_fail(c, volume,
-			     "the external volume '%s' does not exist; run `dcos volume create "
-			     "%s`, or set its 'name:' to one of `dcos volume list`",
-			     name, own);
+		compose_obstruct(c, volume,
+				 "the external volume '%s' does not exist; run `dcos volume create "
+				 "%s`, or set its 'name:' to one of `dcos volume list`",
+				 name, own);
 	return own;
 }
 

@@ -133,6 +133,7 @@ static void project_get(struct http_req *r)
 	struct dom *out = copy_for(r, dom_find(p->record, "settings"));
 	struct dom *repository = dom_find(out, "repository"), *previews = dom_find(out, "previews");
 	hide_stand_ins(out);
+	dom_remove(out, is_writer ? NULL : dom_find(out, "set"));
 	hide_stand_ins(previews);
 	dom_put_text(out, "id", p->id);
 	dom_put_text(out, "publicUrl", public_url(&r->arena, ((struct git *)r->arg)->master));

@@ -150,8 +150,9 @@ static void change_on_stored(void *arg, const struct err *e)
 static bool concerns_production(const struct git_change *c, const struct git_project *p)
 {
 	static const char *const members[] = {
-		"domains", "files",  "profiles",  "volumes",  "repository.allow", "dockerfile",
-		"context", "target", "buildArgs", "preStart", "databases",        "standIns"
+		"domains",    "files",    "profiles", "volumes",   "repository.allow",
+		"dockerfile", "context",  "target",   "buildArgs", "preStart",
+		"databases",  "standIns", "set"
 	};
 	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		if (json_at(c->patch, members[i]))
@@ -188,11 +189,11 @@ static void apply(struct git_change *c, struct git_project *p, struct dom *setti
 /* Version 0.4.0 would ignore these settings, and would show stand-ins to all readers. */
 static bool has_new_settings(const struct dom *settings)
 {
-	static const char *const paths[] = { "volumes",           "dockerfile",
-					     "context",           "target",
-					     "buildArgs",         "preStart",
-					     "databases",         "standIns",
-					     "previews.standIns", "repository.waitFor" };
+	static const char *const paths[] = {
+		"volumes",           "dockerfile",         "context",   "target",
+		"buildArgs",         "preStart",           "databases", "standIns",
+		"previews.standIns", "repository.waitFor", "set"
+	};
 	for (size_t i = 0; i < ARRAY_LEN(paths); i++)
 		if (dom_text(settings, paths[i], NULL) || dom_first(dom_at(settings, paths[i])))
 			return true;

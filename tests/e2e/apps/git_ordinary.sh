@@ -151,7 +151,7 @@ test_a_chosen_Dockerfile_replaces_the_Compose_file() {
 		'CMD httpd -f -p $PORT' 'FROM live' 'ENV BUILT=for-tests' >docker/Dockerfile
 	connect
 	refused 'mounts its source' ship
-	paste_remedies dockerfile
+	dcos compose remote --dockerfile docker/Dockerfile --context app
 	dcos compose remote --target live --build-arg API --volume /data --database db --pre-start 'echo "$DATABASE_URL" >/data/migrated'
 	dcos compose env set API=api
 	dcos security secrets create rails/db-url --value postgresql://db
@@ -161,6 +161,41 @@ test_a_chosen_Dockerfile_replaces_the_Compose_file() {
 	dcos compose remote --volume /other
 	refused 'no service would mount /rails/data' ship
 	dcos compose -p rails down
+}
+
+test_one_refusal_has_all_the_commands_that_a_file_for_development_needs() {
+	project diary <<END
+services:
+  web:
+    {build: ., $QUICK, command: npm run dev, ports: ['3000:80'], env_file: app.env, environment: ['KEY=\${KEY:?}'],
+     volumes: ['.:/app', '/srv/diary:/data', '/etc/localtime:/etc/localtime:ro', 'rows:/rows'], depends_on: [proxy]}
+  proxy: {image: '$BOX', ports: ['80:80'], volumes: ['/var/run/docker.sock:/var/run/docker.sock']}
+volumes: {rows: {name: diary-rows}}
+END
+	printf '%s\n' "FROM $BOX" 'COPY page /app/' 'WORKDIR /app' 'CMD ["httpd", "-f"]' >Dockerfile
+	echo code >page
+	echo WORD=word >app.env
+	echo app.env >.gitignore
+	connect --domain diary.example.com
+	refused 'KEY is required' ship
+	said 'Error: .*app.env'
+	said 'Error: .*docker.sock'
+	said 'Error: .*dcos:host:files'
+	KEY=key paste_remedies '-p diary'
+	refused 'found no obstacle' push -o dry-run dcos main
+	not said 'is unknown'
+	dcos compose -p diary releases --json | jq -e 'map(.kind) == ["variables"]'
+	push dcos main
+	dcos compose -p diary env set KEY=next
+	dcos compose clone diary diary-copy
+	dcos compose -p diary-copy exec web sh -c 'echo $KEY $WORD $(cat /app/*)' | grep -x 'next word code'
+	dcos compose -p diary-copy down
+	dcos compose -p diary exec web sh -c 'busybox mkdir /app/db; echo SQLite format 3 >/app/db/rows'
+	refused 'would discard the database' ship
+	eval "$(sed -n 's/^remote:   //p' "$WORK/said")"
+	ship
+	dcos compose -p diary exec web cat /app/db/rows | grep SQLite
+	dcos compose -p diary down
 }
 
 preview_is_a_notice() {

@@ -10,17 +10,18 @@
 
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
+#include "net/base/shell.h"
 #include "net/yaml_dom.h"
 #include "roles/compose/load/exposed.h"
 #include "roles/master/git/job/job.h"
 #include "roles/master/git/model/wrapper.h"
 #include "roles/node/machine/authorities.h"
 
-#define ENTRY_BYTES   (4 * KIB) /* that a file takes at least */
-#define USUAL_PORT    80
-#define LINKS_MAX     40 /* in one path, as in Linux */
-#define LFS_POINTER   "^version https://git-lfs\\.github\\.com/spec/"
-#define UNLESS_NEEDED ". If the project runs without it, mark it export-ignore in .gitattributes"
+#define ENTRY_BYTES (4 * KIB) /* that a file takes at least */
+#define USUAL_PORT  80
+#define LINKS_MAX   40 /* in one path, as in Linux */
+#define LFS_POINTER "^version https://git-lfs\\.github\\.com/spec/"
+#define PATHS_SAID  5
 
 static const char *inside(struct git_job *j, const char *path)
 {
@@ -84,8 +85,23 @@ static const char *shown_path(struct git_job *j, struct str path)
 	return git_wire_text(&j->arena, str_cut(&path, '\n'), LIMIT_RELEASE_TEXT_BYTES);
 }
 
+static void add_unfetched(struct git_job *j, struct dom *obstacles, struct str path,
+			  const char *what)
+{
+	const char *shown = shown_path(j, path);
+	dom_put_text(
+		obstacles, NULL,
+		arena_printf(&j->arena,
+			     "%s is %s, which the cluster does not fetch; commit its content, or "
+			     "deploy from a full checkout. If the project runs without it, run "
+			     "`echo %s >>.gitattributes` and commit",
+			     shown, what,
+			     shell_quote(&j->arena,
+					 arena_printf(&j->arena, "\"/%s\" export-ignore", shown))));
+}
+
 /* A submodule would be an empty directory, and the site would break without an error. */
-static int refuse_submodules(struct git_job *j, struct err *e)
+static int find_submodules(struct git_job *j, struct dom *obstacles, struct err *e)
 {
 	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
 	if (git_run(j,
@@ -95,18 +111,15 @@ static int refuse_submodules(struct git_job *j, struct err *e)
 		return e->code;
 	for (struct str rest = buf_view(&listing); rest.len > 0;) {
 		struct str path = str_cut(&rest, '\0');
-		if (str_starts(str_cut(&path, '\t'), STR("160000 ")))
-			return err_set(
-				e, E_UNSUPPORTED,
-				"%s is a submodule, which the cluster does not fetch; commit its "
-				"files, or run `dcos compose up` in a full checkout" UNLESS_NEEDED,
-				shown_path(j, path));
+		if (str_starts(str_cut(&path, '\t'), STR("160000 ")) &&
+		    obstacles->count < PATHS_SAID)
+			add_unfetched(j, obstacles, path, "a submodule");
 	}
 	return 0;
 }
 
 /* git grep also fails if nothing matches, but not fatally. */
-static int refuse_lfs(struct git_job *j, struct err *e)
+static int find_lfs(struct git_job *j, struct dom *obstacles, struct err *e)
 {
 	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
 	struct err why = { 0 };
@@ -118,10 +131,10 @@ static int refuse_lfs(struct git_job *j, struct err *e)
 		return why.code == E_IO && !cstr_starts(why.text, "fatal:")
 			       ? 0
 			       : err_set(e, why.code, "%s", why.text);
-	return err_set(e, E_UNSUPPORTED,
-		       "%s is in Git LFS, which the cluster does not fetch; commit the file "
-		       "itself, or run `dcos compose up` in a full checkout" UNLESS_NEEDED,
-		       shown_path(j, buf_view(&listing)));
+	struct str rest = buf_view(&listing);
+	for (int i = 0; i < PATHS_SAID && rest.len > 0; i++)
+		add_unfetched(j, obstacles, str_cut(&rest, '\n'), "in Git LFS");
+	return 0;
 }
 
 static bool is_in_tree(struct git_job *j, const char *name)
@@ -169,7 +182,38 @@ const char *git_checkout_resolve(struct git_job *j, const char *path)
 	return arena_str(&j->arena, buf_view(&done));
 }
 
-static int read_dockerfile(struct git_job *j, const char *path, struct buf *out, struct err *e)
+/* Of the files that match, that with the shortest path outside of hidden directories; or NULL. */
+static const char *find_nearest(struct git_job *j, const char *const *patterns)
+{
+	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
+	struct str nearest = { 0 };
+	for (; *patterns && listing.len == 0; patterns++)
+		(void)git_run(j,
+			      GIT_WORDS("-C", inside(j, GIT_TREE), "--work-tree=.", "ls-files",
+					"-z", *patterns, ":!.*"),
+			      &(struct git_io){ .out = &listing },
+			      &(struct err){ 0 }); /* only for advice */
+	for (struct str rest = buf_view(&listing); rest.len > 0;) {
+		const struct str path = str_cut(&rest, '\0');
+		if ((!nearest.p || path.len < nearest.len) && str_find(path, '`') < 0)
+			nearest = path;
+	}
+	return nearest.p ? shell_quote(&j->arena, shown_path(j, nearest)) : NULL;
+}
+
+static int refuse_empty_top(struct git_job *j, const char *command, struct err *e)
+{
+	const char *file = find_nearest(j, GIT_WORDS("*compose[.-]prod*.y*ml", "*compose.y*ml"));
+	const char *found = file ? file : find_nearest(j, GIT_WORDS("*/Dockerfile"));
+	return err_set(e, E_INVALID, "the commit has no compose.yaml or Dockerfile at its top; %s",
+		       found ? arena_printf(&j->arena, "run `%s remote %s %s`", command,
+					    file ? "-f" : "--dockerfile", found)
+			     : "add one, or name the file with -f or --dockerfile of `dcos compose "
+			       "remote`");
+}
+
+static int read_dockerfile(struct git_job *j, const char *command, const char *path,
+			   struct buf *out, struct err *e)
 {
 	const char *file = git_checkout_resolve(j, arena_printf(&j->arena, GIT_TREE "/%s", path));
 	AUTO_FD int fd = file ? open(file, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
@@ -179,20 +223,16 @@ static int read_dockerfile(struct git_job *j, const char *path, struct buf *out,
 			       "--dockerfile of `dcos compose remote` or `follow`",
 			       path);
 	if (fd < 0)
-		return err_set(
-			e, E_INVALID,
-			"the commit has no compose.yaml or Dockerfile at its top; add one, or "
-			"name the file with -f or --dockerfile of `dcos compose remote` or "
-			"`follow`");
+		return refuse_empty_top(j, command, e);
 	(void)read_whole(fd, out); /* the build reports a file that cannot be read */
 	return 0;
 }
 
-static int wrap_dockerfile(struct git_job *j, bool is_preview, struct err *e)
+static int wrap_dockerfile(struct git_job *j, const char *command, bool is_preview, struct err *e)
 {
 	AUTO_BUF struct buf dockerfile = { .max = LIMIT_YAML_BYTES }, text = BUF_INIT;
 	const struct dom *settings = dom_find(j->record, "settings");
-	if (read_dockerfile(j, git_wrapper_dockerfile(settings), &dockerfile, e) != 0)
+	if (read_dockerfile(j, command, git_wrapper_dockerfile(settings), &dockerfile, e) != 0)
 		return e->code;
 	const unsigned exposed =
 		exposed_read(buf_view(&dockerfile), dom_text(settings, "target", NULL)).port;
@@ -212,7 +252,7 @@ static int wrap_dockerfile(struct git_job *j, bool is_preview, struct err *e)
 	return create(j, GIT_TREE "/compose.yaml", 0644, buf_view(&text), e);
 }
 
-int git_checkout(struct git_job *j, const char *commit, struct err *e)
+int git_checkout(struct git_job *j, const char *commit, struct dom *obstacles, struct err *e)
 {
 	const struct git_io io = { .file_bytes = LIMIT_GIT_TREE_BYTES };
 	if (measure(j, commit, e) != 0 ||
@@ -220,15 +260,16 @@ int git_checkout(struct git_job *j, const char *commit, struct err *e)
 		    GIT_WORDS("--work-tree", inside(j, GIT_TREE), "read-tree", "--reset", "-u",
 			      commit),
 		    &io, e) != 0 ||
-	    refuse_submodules(j, e) != 0 || refuse_lfs(j, e) != 0)
+	    find_submodules(j, obstacles, e) != 0 || find_lfs(j, obstacles, e) != 0)
 		return e->code;
 	return 0;
 }
 
-int git_checkout_complete(struct git_job *j, bool is_preview, bool *out_wrapped, struct err *e)
+int git_checkout_complete(struct git_job *j, const char *command, bool is_preview,
+			  bool *out_wrapped, struct err *e)
 {
 	*out_wrapped = dom_at(j->record, "settings.dockerfile") || !has_compose_file(j);
-	return *out_wrapped ? wrap_dockerfile(j, is_preview, e) : 0;
+	return *out_wrapped ? wrap_dockerfile(j, command, is_preview, e) : 0;
 }
 
 int git_checkout_stand_ins(struct git_job *j, const struct dom *stand_ins, struct err *e)

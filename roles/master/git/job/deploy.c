@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Pushes, followed branches and previews all end here, in the `dcos compose up` that users run. */
+#include "roles/compose/load/changes.h"
 #include "roles/compose/load/env_file.h"
 #include "roles/compose/translate/rules.h"
 #include "roles/master/git/job/job.h"
@@ -179,9 +180,9 @@ static bool names_files(const struct dom *words)
 }
 
 static int supply(struct git_job *j, const struct git_task *t, yyjson_val *production,
-		  const char *command, struct err *e)
+		  const char *command, struct dom *stand_ins, struct err *e)
 {
-	struct dom *stand_ins = dom_new(&j->arena, DOM_MAP);
+	dom_put_text(stand_ins, "review", t->host ? NULL : command);
 	dom_put_text(stand_ins, "command",
 		     arena_printf(&j->arena, "%s %s", command, t->host ? "previews on" : "remote"));
 	dom_each(dom_at(j->record, t->host ? "settings.previews.standIns" : "settings.standIns"),
@@ -209,7 +210,21 @@ static void warn_of_unused_settings(struct git_job *j)
 	}
 }
 
-/* Completes the command and the tree by what the commit does not say. */
+/* In the form of load/changes.h, or NULL. */
+static const char *changes_of(struct git_job *j)
+{
+	AUTO_BUF struct buf lines = BUF_INIT, keys = BUF_INIT;
+	dom_each(dom_at(j->record, "settings.set"), change) {
+		buf_printf(&lines, "%s=%s\n", change->key, change->text);
+		buf_printf(&keys, " %s", change->key);
+	}
+	if (lines.len == 0)
+		return NULL;
+	git_leader_say(j, "Changed by --set:%s", buf_cstr(&keys));
+	return arena_strdup(&j->arena, buf_cstr(&lines));
+}
+
+/* Checks the commit out, and completes the command and the tree by what the commit does not say. */
 static int complete(struct git_job *j, const struct git_task *t, yyjson_val *production,
 		    struct dom *words, struct dom *variables, struct err *e)
 {
@@ -226,32 +241,39 @@ static int complete(struct git_job *j, const struct git_task *t, yyjson_val *pro
 					   dom_text(j->record, "settings.name",
 						    strrchr(j->id, '/') + 1)),
 				  parent[1] ? " --group " : "", parent[1] ? parent : ""));
-	if (git_inherit(j, &estate, words, inherited, e) != 0 ||
-	    supply(j, t, production, dom_text(inherited, "command", ""), e) != 0 ||
-	    (!names_files(words) && git_checkout_complete(j, t->host != NULL, &is_wrapped, e) != 0))
+	const char *command = dom_text(inherited, "command", "");
+	struct dom *stand_ins = dom_new(&j->arena, DOM_MAP);
+	if (git_checkout(j, t->commit, dom_open(stand_ins, "obstacles", DOM_LIST), e) != 0 ||
+	    git_inherit(j, &estate, words, inherited, e) != 0 ||
+	    (!names_files(words) &&
+	     git_checkout_complete(j, command, t->host != NULL, &is_wrapped, e) != 0))
 		return e->code;
 	if (dom_at(j->record, "settings.dockerfile"))
 		add_flag(words, "file", "compose.yaml"); /* without the commit's override */
 	if (!is_wrapped)
 		warn_of_unused_settings(j);
+	const struct dom *changes =
+		dom_put_text(variables, COMPOSE_CHANGES_VARIABLE, changes_of(j));
 	const struct dom *volumes = dom_at(j->record, "settings.volumes");
-	if (is_wrapped && (!volumes || volumes->first)) /* an empty list lets pushes discard data */
+	if ((is_wrapped || changes) &&
+	    (!volumes || volumes->first)) /* an empty list lets pushes discard data */
 		dom_put(inherited, "volumes",
 			volumes ? dom_copy(volumes) : dom_new(&j->arena, DOM_LIST));
 	if (!t->host)
 		dom_put_text(variables, "DCOS_INHERITED", dom_json_text(&j->arena, inherited));
-	return 0;
+	dom_put_bool(stand_ins, "isDockerfile", is_wrapped);
+	return supply(j, t, production, command, stand_ins, e);
 }
 
+/* row NULL: a dry run. */
 static int deploy(struct git_job *j, const struct git_task *t, const struct dom *row, struct err *e)
 {
 	struct dom *variables = dom_new(&j->arena, DOM_MAP);
 	yyjson_val *production = NULL;
-	git_leader_say(j, "Deploying %.*s of %s to %s", COMMIT_SHOWN, t->commit, t->branch,
-		       t->project);
+	git_leader_say(j, "%s %.*s of %s to %s", row ? "Deploying" : "Planning to deploy",
+		       COMMIT_SHOWN, t->commit, t->branch, t->project);
 	if ((t->host && log_in_for_preview(j, t->project, e) != 0) ||
-	    git_deploy_read_project(j, j->id, token_for(j, j->id), &production, e) != 0 ||
-	    git_checkout(j, t->commit, e) != 0)
+	    git_deploy_read_project(j, j->id, token_for(j, j->id), &production, e) != 0)
 		return e->code;
 	dom_put_text(variables, "DCOS_BUILDER", "cluster");
 	dom_put_text(variables, "DCOS_STAND_INS", GIT_STAND_INS);
@@ -260,11 +282,12 @@ static int deploy(struct git_job *j, const struct git_task *t, const struct dom 
 	dom_put_text(variables, "DCOS_COMMIT_AUTHOR", dom_text(row, "author", NULL));
 	dom_put_text(variables, "DCOS_COMMIT_MESSAGE", dom_text(row, "message", NULL));
 	struct dom *words = up_command(j, t, production);
+	dom_put_text(words, NULL, row ? NULL : "--dry-run");
 	if (complete(j, t, production, words, variables, e) != 0)
 		return e->code;
 	if (git_run_client(j, words, variables, token_for(j, t->project), t->host != NULL, e) != 0)
 		return e->code;
-	if (!t->host)
+	if (row && !t->host)
 		dom_put_text(dom_find(j->record, "state"), "domains",
 			     dom_text(j->record, "wishes.domains", NULL));
 	return 0;
@@ -306,4 +329,13 @@ int git_deploy(struct git_job *j, const struct git_task *t, struct err *e)
 		return rc;
 	git_agenda_end(j->record, t, rc != 0 ? e->text : NULL);
 	return git_leader_save(j, e) != 0 ? e->code : rc;
+}
+
+int git_deploy_plan(struct git_job *j, const struct git_task *t, struct err *e)
+{
+	if (t->host || t->deed != GIT_DEPLOY)
+		return err_set(e, E_INVALID, "only production has a dry run; leave out -o dry-run");
+	if (git_checkout_jail(j, e) != 0 || deploy(j, t, NULL, e) != 0)
+		return e->code;
+	return err_set(e, E_CONFLICT, "the dry run found no obstacle; push without -o dry-run");
 }

@@ -115,15 +115,16 @@ void git_cache_end_turn(struct git_job *j);
 
 /* A root directory with the client and an empty tree. */
 int git_checkout_jail(struct git_job *j, struct err *e);
-/* Fills the tree. */
-int git_checkout(struct git_job *j, const char *commit, struct err *e);
+/* Fills the tree, and adds to `obstacles` a sentence about each kind of file that it lacks. */
+int git_checkout(struct git_job *j, const char *commit, struct dom *obstacles, struct err *e);
 /*
  * The master's path of the file that the client will find at `path`, or NULL. No link leads out of
  * the root directory, provided that the client does not run yet.
  */
 const char *git_checkout_resolve(struct git_job *j, const char *path);
 /* Writes compose.yaml if the tree has none or a Dockerfile was chosen, and then sets *out_wrapped. */
-int git_checkout_complete(struct git_job *j, bool is_preview, bool *out_wrapped, struct err *e);
+int git_checkout_complete(struct git_job *j, const char *command, bool is_preview,
+			  bool *out_wrapped, struct err *e);
 /* Writes GIT_STAND_INS, in the form of roles/cli/compose/stand_ins.h. */
 int git_checkout_stand_ins(struct git_job *j, const struct dom *stand_ins, struct err *e);
 
@@ -149,6 +150,8 @@ int git_deploy_read_project(struct git_job *j, const char *project, const char *
  * GIT_E_YIELD the row stays as it began.
  */
 int git_deploy(struct git_job *j, const struct git_task *t, struct err *e);
+/* Only says the plan, and stores nothing. It always fails, so that git moves no branch. */
+int git_deploy_plan(struct git_job *j, const struct git_task *t, struct err *e);
 
 /* ---- the verbs ---- */
 

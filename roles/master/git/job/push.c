@@ -291,7 +291,7 @@ static const char *find_lacking(struct git_job *j, const struct git_task *t)
 }
 
 static int deploy_update(struct git_job *j, const struct git_update *u, const struct dom *refs,
-			 bool forces, struct err *e)
+			 const struct git_push *push, struct err *e)
 {
 	struct git_task task = { 0 };
 	if (plan(j, u, &task, e) != 0)
@@ -299,11 +299,14 @@ static int deploy_update(struct git_job *j, const struct git_update *u, const st
 	if (!cstr_eq(commit_of(refs, u->ref), u->new))
 		return err_set(
 			e, E_CONFLICT,
-			"the branch has changed meanwhile, or the pack is incomplete; push again");
-	task.forces = forces;
+			"the branch has changed meanwhile, or the pack is incomplete; push again, "
+			"after `git config http.version HTTP/1.1` if the pack was damaged");
+	task.forces = push->forces;
 	task.lacks = task.host ? NULL : find_lacking(j, &task);
 	if (check_pending(j, &task, e) != 0 || (u->new &&set_ref(j, GIT_LAST_REF, u->new, e) != 0))
 		return e->code;
+	if (push->is_dry)
+		return git_deploy_plan(j, &task, e);
 	return git_deploy(j, &task, e) != 0 ? e->code : follow_record(j, e);
 }
 
@@ -328,8 +331,7 @@ static void deploy_all(struct git_job *j, const struct git_push *push, int reque
 	for (const struct git_update *u = push->updates; u < push->updates + push->count; u++) {
 		struct err e = of_all;
 		int outcome = rc;
-		while (rc == 0 &&
-		       (outcome = deploy_update(j, u, refs, push->forces, &e)) == GIT_E_YIELD) {
+		while (rc == 0 && (outcome = deploy_update(j, u, refs, push, &e)) == GIT_E_YIELD) {
 			git_cache_end_turn(j);
 			rc = unpack(j, request_fd, GIT_TURN_USUAL, &refs, &of_all);
 			e = of_all;

@@ -47,6 +47,7 @@ static bool is_forge(const char *text) { return forge_find(text); }
 static bool is_token(const char *text) { return is_of(text, LETTERS "_-.=+/~"); }
 static bool is_pem(const char *text) { return strstr(text, "-----BEGIN CERTIFICATE-----"); }
 static bool is_source(const char *text) { return cstr_eq(text, "branches") || cstr_eq(text, "pulls"); }
+static bool is_key(const char *text) { return is_line(text) && !strchr(text, '='); }
 static bool is_variable(const char *text) { return is_of(text, LETTERS "_.-"); }
 
 static const struct git_setting of_repository[] = {
@@ -85,6 +86,7 @@ static const struct git_setting of_project[] = {
 	{ "preStart",    ONE_TEXT,  is_line,     .what = "a command on one line" },
 	{ "databases",   TEXT_LIST, is_database, .what = "a list of [VARIABLE=]NAME, where NAME is a package in the project's group" },
 	{ "standIns",    VARIABLES, is_inside,   .what = "a map from paths below the top of the repository to a text or null" },
+	{ "set",         VARIABLES, is_key,      .what = "a map from keys such as web.command to a text or null" },
 	{ "repository",  SECTION,   .members = of_repository },
 	{ "previews",    SECTION,   .members = of_previews },
 	{ .name = NULL },

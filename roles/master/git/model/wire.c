@@ -83,8 +83,10 @@ int git_wire_read_push(struct arena *a, struct str head, struct git_push *out, s
 		has_options |= has_word(line, "push-options");
 	}
 	if (rc == 0 && has_options)
-		while ((rc = read_packet(&head, &line)) > 0)
+		while ((rc = read_packet(&head, &line)) > 0) {
 			out->forces |= str_eq(line, STR("force"));
+			out->is_dry |= str_eq(line, STR("dry-run"));
+		}
 	return rc == 0 ? 0 : err_set(e, E_MALFORMED, "this is not a push of git; use `git push`");
 }
 

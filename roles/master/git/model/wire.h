@@ -29,6 +29,7 @@ struct git_push {
 	size_t count;
 	bool has_bands;
 	bool forces; /* git push -o force */
+	bool is_dry; /* git push -o dry-run */
 };
 
 /* `head` is the start of the request. Texts are in the arena. E_MALFORMED, E_TOOBIG. */

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/load/changes.h"
+
+#include "net/limits.h"
+#include "net/yaml_dom.h"
+#include "roles/compose/load/canon.h"
+#include "roles/compose/load/variables.h"
+
+/* Names may have dots, so the longest one that begins `path` is meant. */
+static struct dom *child_at(const struct dom *parent, const char *path, const char **out_rest)
+{
+	struct dom *found = NULL;
+	size_t len = 0;
+	dom_each(parent, child) {
+		const char *name = child->key ? child->key : dom_text(child, "target", "");
+		if (strlen(name) > len && cstr_starts(path, name) &&
+		    strchr(".", path[strlen(name)])) {
+			found = child;
+			len = strlen(name);
+		}
+	}
+	*out_rest = path[len] ? path + len + 1 : NULL;
+	return found;
+}
+
+static void remove_key(struct dom *parent, const char *path)
+{
+	const char *rest;
+	struct dom *child = child_at(parent, path, &rest);
+	if (child && rest) {
+		remove_key(child, rest);
+		return;
+	}
+	for (; child && !rest; child = child_at(parent, path, &rest)) /* files may repeat a mount */
+		dom_remove(parent, child);
+}
+
+static void remove_service(struct dom *services, const struct dom *service)
+{
+	dom_remove(services, service);
+	dom_each(services, other) {
+		struct dom *needed = dom_find(other, "depends_on");
+		dom_remove(needed, dom_find(needed, service->key));
+	}
+}
+
+static void merge_value(struct compose *c, const char *service, const char *path, struct str text)
+{
+	struct err e = { 0 };
+	struct dom *value = dom_first(yaml_dom_read(&c->arena, NULL, text, &(unsigned){ 0 }, &e));
+	if (!value) {
+		compose_fail(c, NULL, "a value of --set for %s is not YAML: %s", service, e.text);
+		return;
+	}
+	struct dom *file = dom_new(&c->arena, DOM_MAP),
+		   *parent = dom_open(file, "services", DOM_MAP);
+	const char *key = service;
+	const bool is_mount = path && cstr_starts(path, "volumes./");
+	struct str rest = str_of(is_mount ? "volumes" : path);
+	for (int depth = 0; rest.p && depth < LIMIT_YAML_DEPTH; depth++) {
+		parent = dom_open(parent, key, DOM_MAP);
+		key = arena_str(&c->arena, str_cut(&rest, '.'));
+	}
+	if (is_mount)
+		dom_put(dom_open(parent, key, DOM_LIST), NULL, dom_copy(value));
+	else
+		dom_put(parent, key, dom_copy(value));
+	variables_expand(c, &(struct variables){ c->variables, NULL }, file);
+	canon_read(c, file, c->directory);
+	if (!c->failed)
+		canon_merge(c->model, file);
+}
+
+void compose_changes_apply(struct compose *c)
+{
+	struct dom *services = dom_find(c->model, "services");
+	struct str lines = str_of(dom_text(c->variables, COMPOSE_CHANGES_VARIABLE, ""));
+	while (lines.len > 0 && !c->failed && compose_fits(c)) {
+		struct str value = str_cut(&lines, '\n');
+		const char *key = arena_str(&c->arena, str_cut(&value, '=')), *path;
+		struct dom *service = child_at(services, key, &path);
+		const bool is_entry = cstr_starts(key, "volumes.") || cstr_starts(key, "networks.");
+		if (!service && is_entry && value.len == 0)
+			remove_key(c->model, key);
+		else if (!service)
+			compose_warn(c, NULL,
+				     "--set %.200s names no service of the files; drop the setting "
+				     "by giving that key without '='",
+				     key);
+		else if (value.len > 0)
+			merge_value(c, service->key, path, value);
+		else if (path)
+			remove_key(service, path);
+		else
+			remove_service(services, service);
+	}
+}
