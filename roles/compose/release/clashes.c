@@ -53,6 +53,18 @@ static const char *name_of(struct release_plan *p, yyjson_val *app)
 	return service ? wording_full_name(&p->compose.arena, id, service) : id;
 }
 
+/* The files do not show such a domain, and the changes do not list those of a removed service. */
+static void check_orphaned_domains(struct release_plan *p)
+{
+	dom_each(json_at(p->in->order, "domains") ? NULL : p->removed, id) {
+		yyjson_val *app = compose_find_app(&p->to, id->text);
+		dom_each(json_at(app, "labels." COMPOSE_DOMAINS_LABEL) ? sites_of_running(p, app) : NULL, site)
+			if (!dom_find(p->sites, site->key))
+				plan_take_away(p, "the domain %s ends with the service %s; to keep the domain, run `up` with --domain SERVICE=%s",
+					       site->key, plan_service_of(p, app), site->key);
+	}
+}
+
 /* An administrator may give two apps one name, but the edge serves only one of them. */
 void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
 {
@@ -71,6 +83,8 @@ void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
 						     ? "give the clone another domain"
 						     : "take it from that service, or add --force");
 	}
+	if (!json_at(p->in->order, "inherited")) /* pushed.c has refused that */
+		check_orphaned_domains(p);
 }
 
 /*

@@ -217,6 +217,8 @@ static void apply_edit(struct dom *order, const struct release_base *base)
 	struct dom *source = dom_put(order, "source", dom_json_read(order->arena, base->source));
 	source_files_edit(source, dom_find(order, "edit"));
 	dom_remove(order, dom_find(order, "edit"));
+	if (!dom_find(order, "commit"))
+		dom_put_text(order, "commit", json_str(base->release.head, "commit", NULL));
 	offer_all(order, "environment", json_at(base->release.variables, "shell"));
 	take_images(order, base, false);
 }

@@ -35,13 +35,13 @@ static yyjson_val *release_in_effect(yyjson_val *project)
 	return found;
 }
 
-/* "" if a service still has the image of another commit. */
+/* "" if a service still has the image of another commit, or was edited in the page. */
 static const char *commit_in_effect(yyjson_val *project)
 {
 	yyjson_val *release = release_in_effect(project), *name, *service;
 	size_t i, n;
 	yyjson_obj_foreach(json_at(release, "services"), i, n, name, service)
-		if (json_at(service, "imageCommit"))
+		if (json_at(service, "imageCommit") || json_at(service, "edited"))
 			return "";
 	return json_str(release, "commit", "");
 }
