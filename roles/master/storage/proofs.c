@@ -10,6 +10,7 @@
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/master.h"
+#include "roles/master/quorum/own_client.h"
 #include "roles/mesos/proofs.h"
 #include "roles/node/access/access.h"
 
@@ -45,18 +46,10 @@ static int start_command(struct weekly_proofs *w, struct master *m, struct err *
 	(void)file_read(arena_printf(&a, LOCAL_TOKENS "/%s", store_cluster_id(m->store)), &token,
 			&(struct err){ 0 });
 	char *argv[] = { "dcos", "backup", "prove", NULL };
-	char *envp[] = {
-		arena_printf(&a, "DCOS_URL=http://%s:%u", m->node.ip, m->config.adminrouter_port),
-		arena_printf(&a, "DCOS_ACS_TOKEN=%s", token ? token : ""),
-		arena_printf(&a, "DCOS_DIR=%s/proofs", m->config.common.state_dir),
-		NULL,
-	};
 	struct child_spec spec = CHILD_SPEC_INIT;
 	spec.argv = argv;
-	spec.envp = envp;
 	spec.stdout_fd = STDERR_FILENO; /* the report, without what the services have printed */
-	spec.pdeathsig = SIGKILL;
-	return child_start(m->node.loop, &w->command, &spec, proofs_on_exit, e);
+	return own_client_start(m, token, spec, &w->command, proofs_on_exit, e);
 }
 
 void proofs_start_due(struct weekly_proofs *w, struct master *m)

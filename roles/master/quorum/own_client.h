@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the command `dcos` as a child of a master, against that master's Admin Router. */
+#pragma once
+
+#include "net/loop/loop.h"
+
+struct master;
+
+/* `spec` has the arguments and descriptors. `token` is NULL in an open cluster. */
+int own_client_start(struct master *m, const char *token, struct child_spec spec, struct child *c,
+		     void (*exited)(struct child *c, int wait_status), struct err *e);
