@@ -27,7 +27,7 @@ static bool is_digest(const char *text)
 }
 
 /* Returns NULL if the request fails, or if a HEAD is answered without the digest. */
-static const char *ask(struct registry *r, bool head, struct err *e)
+static const char *ask(struct registry *r, bool head, bool *out_limited, struct err *e)
 {
 	struct manifest_get m = { .text = BUF_INIT };
 	uint8_t sum[32];
@@ -47,6 +47,7 @@ static const char *ask(struct registry *r, bool head, struct err *e)
 	hex_encode(sum, sizeof(sum), hex);
 	buf_fini(&m.text);
 	*e = (struct err){ 0 };
+	*out_limited = m.get.status == 429;
 	if (m.get.err.code != 0) {
 		(void)registry_failed(r, &m.get.err, e);
 		return NULL;
@@ -66,9 +67,10 @@ int tag_digest(struct arena *a, const dcos_ImageJob *job, const char **out, stru
 	*out = NULL;
 	for (struct registry *r = list.rows; !*out && r < list.rows + list.count; r++) {
 		r->loop = loop;
-		*out = ask(r, true, e);
-		if (!*out && r->reached)
-			*out = ask(r, false, e);
+		bool is_limited;
+		*out = ask(r, true, &is_limited, e);
+		if (!*out && r->reached && !is_limited)
+			*out = ask(r, false, &is_limited, e);
 	}
 	loop_free(loop);
 	return e->code;
