@@ -4,6 +4,7 @@
 
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/progress.h"
+#include "roles/compose/release/points.h"
 #include "roles/compose/release/rollout.h"
 
 static yyjson_val *releases_of(const struct project *p)
@@ -18,6 +19,13 @@ static int cancel_releases(struct project *p, long long *out_count, struct err *
 	AUTO_FREE char *path = client_path(COMPOSE_API "/releases", p->to.group, "");
 	if (yyjson_arr_size(releases_of(p)) == 0)
 		return 0;
+	yyjson_val *release;
+	size_t i, n;
+	yyjson_arr_foreach(releases_of(p), i, n, release)
+		if (json_bool(release, "replacesData", false) && !json_at(release, "ended"))
+			return err_set(e, E_CONFLICT, POINTS_MUST_FINISH,
+				       (long long)json_int(release, "number", 0),
+				       project_command(p));
 	if (client_call(p->cli, DELETE, path, NULL, NULL, &a, e) != 0)
 		return e->code;
 	*out_count = (long long)json_int(answer_json(&a), "cancelled", 0);

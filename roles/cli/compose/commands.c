@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs and flags of `dcos compose`. */
+#include "roles/cli/compose/auto_update.h"
 #include "roles/cli/compose/build_remote.h"
 #include "roles/cli/compose/explain.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/json_report.h"
+#include "roles/cli/compose/leader_jobs.h"
 #include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/protect.h"
 #include "roles/cli/compose/settings.h"
+#include "roles/cli/compose/trial.h"
 
 static int cmd_up(struct cli *c, struct err *e)
 {
@@ -211,6 +214,11 @@ static const struct flag token_flags[] = {
 	VALUE("expires", compose.expires, "after this time, such as 90days, or never (default: a year)"),
 	VALUES("allow", compose.allow, "a permission dcos:host:..., or another /PROJECT (repeat)"), PROJECT, FLAG_END,
 };
+static const struct flag auto_update_flags[] = {
+	VALUE("cron", cron, "when the window opens, in UTC (default '0 3 * * 2')"),
+	VALUE("after", since, "how long a new image waits (default 3days)"),
+	VALUES("allow", compose.allow, "as for a deploy token (repeat)"), FLAG_JSON, PROJECT, FLAG_END,
+};
 static const struct flag token_list_flags[] = { SWITCH("all", all, "those of all projects"), FORMAT, PROJECT, FLAG_END };
 static const struct flag releases_flags[] = { FORMAT, PROJECT, FLAG_END };
 static const struct flag traffic_flags[] = { SWITCH("traffic", long_form, "also show each release's requests, errors and latency"), FORMAT, PROJECT, FLAG_END };
@@ -225,6 +233,7 @@ static const struct flag project_flags[] = { PROJECT, FLAG_END };
 #define SERVICES "[<service>...]", 0, 1000
 const struct command compose_commands[] = {
 	{ "compose",         "", 0, 0, NULL,          NULL,                "Run Docker Compose projects" },
+	{ "compose auto-update", "[<on|off|now|check>]", 0, 1, auto_update_flags, compose_cmd_auto_update, "Try and deploy moved tags each week" },
 	{ "compose build",   SERVICES, build_flags,   compose_cmd_build,   "Build the images, and push them to the cluster" },
 	{ "compose builds",  "", 0, 0, releases_flags, compose_cmd_builds, "List the project's builds on the cluster" },
 	{ "compose builds cancel", "[<build>]", 0, 1, project_flags, compose_cmd_builds_cancel, "Cancel this build, or all that have not ended" },
@@ -270,6 +279,8 @@ const struct command compose_commands[] = {
 	{ "compose unprotect", SERVICES, unprotect_flags, compose_cmd_unprotect, "Remove the second copies, and stop saving the logs" },
 	{ "compose up",      SERVICES, up_flags,      cmd_up,              "Deploy what has changed; roll back if it fails" },
 	{ "compose version", "", 0, 0, version_flags, compose_cmd_version, "Print the release of Docker Compose that is followed" },
+	{ "__hold",    "<copy> <pid>", 2, 2, NULL,    trial_cmd_hold,      "Renew the lease of a trial's copy" },
+	{ "__project", "<verb> <group> <name>", 3, 3, NULL, leader_jobs_cmd,     "Do a job for the leading master" },
 	CMD_END,
 };
 /* clang-format on */

@@ -3,6 +3,7 @@
 
 #include "net/dom_json.h"
 #include "roles/compose/load/source.h"
+#include "roles/compose/load/source_files.h"
 
 /* *out lives as long as the project. */
 static int fetch(struct project *p, const char *list, const char *id, const char *query,
@@ -21,7 +22,8 @@ static int load(struct project *p, yyjson_val *answer, struct err *e)
 	struct compose *c = &p->compose;
 	struct compose_source *source = arena_new(&p->facts, struct compose_source);
 	struct dom *sent = dom_json_read(&scratch, json_at(answer, "source"));
-	dom_put_text(dom_open(sent, "enabled", DOM_LIST), NULL, p->named->first->text);
+	dom_put_text(dom_open(sent, "enabled", DOM_LIST), NULL,
+		     dom_text(p->named->first, "", NULL));
 	compose_fini(c);
 	compose_source_open(c, source, dom_json_value(&p->facts, sent));
 	c->variables = dom_json_read(&c->arena, json_at(answer, "variables.shell"));
@@ -109,4 +111,32 @@ int deployed_open(struct project *p, struct cli *c, struct err *e)
 	pin_image(p, json_at(answer, "release"), dom_find(p->services, c->args[0]));
 	c->flags.compose.no_build = true; /* a release does not keep the contexts of builds */
 	return 0;
+}
+
+int deployed_load_order(struct project *p, const struct dom *order, struct err *e)
+{
+	yyjson_val *answer = NULL;
+	if (fetch(p, COMPOSE_API "/releases", p->to.group, "?embed=source&whole=true", &answer,
+		  e) != 0)
+		return e->code;
+	struct dom *next = dom_json_read(&p->facts, answer), *images = dom_new(&p->facts, DOM_MAP);
+	struct dom *variables = dom_open(next, "variables", DOM_MAP);
+	if (dom_find(order, "source"))
+		dom_put(next, "source", dom_copy(dom_find(order, "source")));
+	else if (dom_find(next, "source"))
+		source_files_edit(dom_find(next, "source"), dom_find(order, "edit"));
+	else
+		return err_set(e, E_NOTFOUND,
+			       "the cluster has no files of %s; " COMPOSE_NEEDS_DIRECTORY, p->name);
+	dom_each(dom_find(order, "variables"), variable)
+		dom_put_text(dom_open(variables, "stored", DOM_MAP), variable->key, variable->text);
+	dom_each(dom_find(order, "environment"), variable)
+		dom_put_text(dom_open(variables, "shell", DOM_MAP), variable->key, variable->text);
+	dom_each(dom_at(next, "release.services"), service)
+		dom_put_text(images, dom_text(service, "name", ""),
+			     dom_text(service, "image", NULL));
+	p->to.images = images;
+	p->to.services =
+		dom_first(dom_find(order, "services")) ? dom_find(order, "services") : NULL;
+	return load(p, dom_json_value(&p->facts, next), e);
 }

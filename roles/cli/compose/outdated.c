@@ -8,6 +8,8 @@
 #include "roles/cli/image_build.h"
 #include "roles/runtime/image/tag_list.h"
 
+#define LOGIN_VARIABLE "MESOS_DOCKER_CONFIG"
+
 /* Empty if the name has none. */
 static struct str tag_of(const char *name)
 {
@@ -72,16 +74,38 @@ static struct dom *row_of(struct cli *c, struct dom *asked, const struct dom *se
 	return row;
 }
 
+/* The other members of a config.json name programs, which a project may not choose. */
+static void use_login(struct arena *a, const char *config)
+{
+	struct dom *plain = dom_new(a, DOM_MAP);
+	yyjson_val *given = NULL;
+	(void)unsetenv(LOGIN_VARIABLE);
+	if (json_parse_in(a, str_of(config), &given, NULL) != 0)
+		return;
+	dom_put(plain, "auths", dom_json_read(a, json_at(given, "auths")));
+	(void)setenv(LOGIN_VARIABLE, dom_json_text(a, plain), 1);
+}
+
+struct dom *outdated_rows(struct project *p, const struct dom *logins)
+{
+	struct dom *asked = dom_new(&p->facts, DOM_MAP), *rows = dom_new(&p->facts, DOM_LIST);
+	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "releases")), release)
+		dom_each(dom_true(release, "current") ? dom_find(release, "services") : NULL,
+			 service) {
+			if (logins)
+				use_login(&p->facts,
+					  dom_text(dom_find(logins, service->key), "", ""));
+			dom_put(rows, NULL, row_of(p->cli, asked, service));
+		}
+	return rows;
+}
+
 int compose_cmd_outdated(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
 	if (rows_check_format(c, NULL, e) != 0 || project_open_stored(&p, c, false, e) != 0)
 		return e->code;
-	struct dom *asked = dom_new(&p.facts, DOM_MAP), *rows = dom_new(&p.facts, DOM_LIST);
-	dom_each(dom_json_read(&p.facts, json_at(answer_json(&p.stored), "releases")), release)
-		dom_each(dom_true(release, "current") ? dom_find(release, "services") : NULL,
-			 service)
-			dom_put(rows, NULL, row_of(c, asked, service));
+	const struct dom *rows = outdated_rows(&p, NULL);
 	if (!rows->first)
 		return err_set(
 			e, E_NOTFOUND,

@@ -5,3 +5,9 @@
 #include "roles/cli/compose/project_int.h"
 
 compose_command_fn compose_cmd_outdated;
+/*
+ * Asks the registries about the current release, and returns a list of {Service, Image, Running,
+ * Available, Tag, SameMajor, Highest, Error}. `logins` maps services to a config.json; with NULL,
+ * this machine's logins count.
+ */
+struct dom *outdated_rows(struct project *p, const struct dom *logins);

@@ -228,6 +228,9 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 	progress_clear(&w->progress);
 	if (project_fetch(p, &(struct err){ 0 }) == 0)
 		relay_warnings(p, w->plan);
+	if (json_at(release, "point.error"))
+		(void)fprintf(stderr, "Warning: this release has no restore point, as %s\n",
+			      json_str(release, "point.error", ""));
 	if (state == RELEASE_SUCCEEDED) {
 		dom_each(w->variables, variable)
 			printf("%s %s\n", dom_is(variable, DOM_NULL) ? "Removed" : "Stored",

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/cli/compose/trial.h"
 
+#include <errno.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 
 #include "net/base/format.h"
 #include "net/base/rnd.h"
@@ -12,11 +16,13 @@
 #include "roles/cli/tasks.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/record.h"
+#include "roles/compose/release/trial_rules.h"
 #include "roles/terminal/goes_on.h"
 
-#define LOOK_EVERY_US (200 * MSEC)
-#define RELEASE_US    HOUR /* without --wait-timeout */
-#define LINE_BYTES    2000
+#define LOOK_EVERY_US  (200 * MSEC)
+#define RELEASE_US     HOUR /* without --wait-timeout */
+#define RENEW_EVERY_US (TRIAL_LEASE_US / 8)
+#define LINE_BYTES     2000
 
 bool trial_stop(struct project_trial *t, enum trial_verdict verdict, const char *fmt, ...)
 {
@@ -149,6 +155,13 @@ static int remove_copy(struct project *copy, struct err *e)
 	return delete_stored(copy, COMPOSE_API "/projects", e);
 }
 
+int trial_discard(struct project *copy, struct err *e)
+{
+	if (!dom_true(copy->to.clone, "trial"))
+		return err_set(e, E_CONFLICT, "%s is not the copy of a trial", copy->to.group);
+	return remove_copy(copy, e);
+}
+
 static bool is_disposable(const struct project_trial *t)
 {
 	yyjson_val *clone = json_at(answer_json(&t->copy.stored), "clone");
@@ -181,6 +194,30 @@ static bool check_vacant(struct project_trial *t, const char *group)
 					  name, is_trash ? "--purge " : "", name);
 	}
 	return true;
+}
+
+/* ---- the lease ---- */
+
+int trial_cmd_hold(struct cli *c, struct err *e)
+{
+	AUTO_FREE char *path = client_path(COMPOSE_API "/trials", c->args[0], "");
+	if (prctl(PR_SET_PDEATHSIG, (long)SIGKILL) != 0)
+		return err_sys(e, "tie the lease to its trial");
+	for (; getppid() == strtol(c->args[1], NULL, 10); client_pause(c, RENEW_EVERY_US)) {
+		AUTO_ANSWER struct answer a = { 0 };
+		c->timeout_us = RENEW_EVERY_US;
+		(void)client_call(c, PUT, path, NULL, NULL, &a,
+				  &(struct err){ 0 }); /* it is repeated */
+	}
+	return 0;
+}
+
+static int start_holder(struct project_trial *t, struct err *e)
+{
+	char *argv[] = { "dcos", "__hold", (char *)t->copy.to.group,
+			 arena_printf(t->arena, "%d", getpid()), NULL };
+	errno = posix_spawn(&t->holder, "/proc/self/exe", NULL, NULL, argv, environ);
+	return errno != 0 ? err_sys(e, "start the process that keeps the copy") : 0;
 }
 
 /* ---- beginning and end ---- */
@@ -218,7 +255,7 @@ bool trial_open(struct project_trial *t, struct project *original, const char *g
 				  "this login may not deploy the copy; get the rights to the group "
 				  "%s, or a deploy token with `--allow %s`",
 				  c->flags.compose.group, c->flags.compose.group);
-	if (e.code != 0)
+	if (e.code != 0 || start_holder(t, &e) != 0)
 		return trial_give_up(t, &e);
 	if (is_disposable(t)) {
 		trial_say("Removing the copy of an earlier trial");
@@ -262,6 +299,8 @@ void trial_close(struct project_trial *t)
 	const char *(*const reword)(void *, const char *) = c->reword;
 	if (t->mark)
 		clear_away(t);
+	if (t->holder > 0 && kill(t->holder, SIGKILL) == 0)
+		(void)waitpid(t->holder, NULL, 0);
 	if (c->interrupted)
 		(void)trial_stop(t, TRIAL_NOT_JUDGED, "the command was interrupted");
 	goes_on_clear();
@@ -345,6 +384,8 @@ bool trial_release(struct project_trial *t, struct dom *order)
 		return true;
 	dom_each(dom_json_read(t->arena, json_at(t->release, "failedTasks")), task)
 		cli_task_last_words(c, task->text);
-	return trial_stop(t, state == RELEASE_CANCELLED ? TRIAL_NOT_JUDGED : TRIAL_FAILED, "%s",
+	const bool is_blameless =
+		state == RELEASE_CANCELLED || json_bool(t->release, "blameless", false);
+	return trial_stop(t, is_blameless ? TRIAL_NOT_JUDGED : TRIAL_FAILED, "%s",
 			  json_str(t->release, "reason", ""));
 }

@@ -6,6 +6,8 @@
  *
  * A trial begins by removing an earlier copy, whose command may have been killed. If that command
  * still runs, it finds releases that lack its mark, and judges nothing.
+ * A child process renews the copy's lease, as the trial itself may wait for hours. When both have
+ * died, the leader removes the copy.
  */
 #pragma once
 
@@ -21,6 +23,7 @@ struct project_trial {
 	const char *mark;     /* the author of this trial's releases; NULL if it could not begin */
 	yyjson_val *release;  /* the last of those */
 	struct dom *statuses; /* site -> its first good answer */
+	pid_t holder;         /* of the lease; or 0 */
 	enum trial_verdict verdict;
 	const char *reason; /* unless it has passed */
 };
@@ -41,3 +44,7 @@ struct dom *trial_first_order(struct project_trial *t);
 bool trial_release(struct project_trial *t, struct dom *order);
 /* Removes the copy, and bypasses the trash. */
 void trial_close(struct project_trial *t);
+/* The same for an opened project, which must be the copy of a trial. */
+int trial_discard(struct project *copy, struct err *e);
+/* Renews the lease of this copy for as long as the parent process lives. */
+int trial_cmd_hold(struct cli *c, struct err *e);

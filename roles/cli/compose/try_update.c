@@ -21,6 +21,7 @@ static const char collation_script[] =
 struct update_trial {
 	struct project_trial trial;
 	const struct dom *order;
+	bool has_disk;          /* the files are on this machine */
 	yyjson_val *running;    /* the original's release */
 	struct dom *collations; /* of the copy's databases before the update */
 	struct dom *pins;       /* the images that have been tried */
@@ -78,15 +79,18 @@ static bool start_running_release(struct update_trial *u)
 }
 
 /* The update may move a site to another port or service. */
-static const struct dom *updated_apps(struct project *p)
+static const struct dom *updated_apps(struct update_trial *u)
 {
+	struct project *p = u->trial.original;
 	struct dom *apps = dom_new(&p->facts, DOM_LIST);
 	dom_each(dom_json_read(&p->facts, p->to.apps), app) {
 		const struct dom *service = dom_find(p->names, dom_text(app, "id", ""));
 		if (service && p->to.services && !dom_lists(p->to.services, service->text))
 			dom_put(apps, NULL, app);
 	}
-	const struct dom *defined = prepare_try(p, &p->to, false);
+	const struct dom *defined =
+		u->has_disk ? prepare_try(p, &p->to, false)
+			    : dom_find(compose_translate(&p->compose, &p->to), "apps");
 	dom_each(defined, app)
 		dom_put(apps, NULL, app);
 	return defined ? apps : NULL;
@@ -94,8 +98,8 @@ static const struct dom *updated_apps(struct project *p)
 
 static bool update_copy(struct update_trial *u)
 {
-	static const char *const of_original[] = { "domains", "inherited", "lacksCommit", "message",
-						   "saveData" };
+	static const char *const of_original[] = { "domains", "inherited", "lacksCommit",
+						   "message", "saveData",  "basedOn" };
 	struct project_trial *t = &u->trial;
 	struct project *p = t->original;
 	struct dom *order = dom_copy(u->order);
@@ -103,7 +107,7 @@ static bool update_copy(struct update_trial *u)
 	for (size_t i = 0; i < ARRAY_LEN(of_original); i++)
 		dom_remove(order, dom_find(order, of_original[i]));
 	trial_say("Updating the copy");
-	if (!trial_release(t, order) || !trial_check_services(t, updated_apps(p)))
+	if (!trial_release(t, order) || !trial_check_services(t, updated_apps(u)))
 		return false;
 	trial_say("  the update took %s, with its migrations",
 		  amounts_age(t->arena, loop_now_us(p->cli->loop) - start_us));
@@ -140,7 +144,7 @@ static bool run_test(struct update_trial *u, const char *test)
 	bool reads_disk = !dom_find(u->order, "inherited");
 	for (size_t i = 0; i < ARRAY_LEN(with_files); i++)
 		reads_disk |= dom_find(service, with_files[i]) != NULL;
-	return trial_run_test(&u->trial, test, reads_disk ? u->pins : NULL);
+	return trial_run_test(&u->trial, test, reads_disk && u->has_disk ? u->pins : NULL);
 }
 
 /* Dependants start again even if they are unchanged: a running program may not notice a new schema. */
@@ -189,10 +193,12 @@ static bool check_original_unchanged(struct update_trial *u)
 			  t->original->name);
 }
 
-int try_update(struct project *p, struct dom *order, struct err *e)
+static int judge(struct project *p, struct dom *order, bool has_disk, struct trial_outcome *out,
+		 struct err *e)
 {
 	const char *test = dom_text(p->compose.model, "x-dcos.trial.test", NULL);
 	struct update_trial u = { .order = order,
+				  .has_disk = has_disk,
 				  .running = current_release(p),
 				  .collations = dom_new(&p->facts, DOM_MAP),
 				  .pins = dom_new(&p->facts, DOM_MAP) };
@@ -208,6 +214,7 @@ int try_update(struct project *p, struct dom *order, struct err *e)
 			       "the test '%.80s' is no service, or would run in production too; "
 			       "define it with a profile that is off",
 			       test);
+	dom_put_bool(order, "stopFirst", true);
 	if (project_release(p, order, true, e) != 0) /* a refusal should come before a long trial */
 		return e->code;
 
@@ -220,10 +227,26 @@ int try_update(struct project *p, struct dom *order, struct err *e)
 		(void)fprintf(stderr, "Trial %s, so %s is unchanged: %s\n",
 			      t->verdict == TRIAL_FAILED ? "failed" : "not judged", p->name,
 			      t->reason);
-		return err_set(e, E_CONFLICT, "%s", "");
+		*out = (struct trial_outcome){ t->verdict, t->reason };
+		return 0;
 	}
 	dom_each(u.pins, pin)
 		dom_put_text(dom_open(order, "images", DOM_MAP), pin->key, pin->text);
+	*out = (struct trial_outcome){ .verdict = TRIAL_PASSED };
 	trial_say("Trial passed");
 	return 0;
+}
+
+int try_update(struct project *p, struct dom *order, struct err *e)
+{
+	struct trial_outcome outcome = { .verdict = TRIAL_NOT_JUDGED };
+	if (judge(p, order, true, &outcome, e) != 0)
+		return e->code;
+	return outcome.verdict == TRIAL_PASSED ? 0 : err_set(e, E_CONFLICT, "%s", "");
+}
+
+int try_update_stored(struct project *p, struct dom *order, struct trial_outcome *out,
+		      struct err *e)
+{
+	return judge(p, order, false, out, e);
 }

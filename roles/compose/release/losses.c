@@ -74,8 +74,9 @@ static void note_edits(struct release_plan *p, struct dom *row)
 {
 	struct dom *edited =
 		dom_json_read(row->arena, json_at(standing_row(p, row->key), "edited"));
-	yyjson_val *change = p->in->is_edit ? plan_change_of(p->changes, dom_text(row, "app", ""))
-					    : NULL,
+	const bool is_by_hand = p->in->is_edit && !plan_asks(p, "onlyImages");
+	yyjson_val *change =
+			   is_by_hand ? plan_change_of(p->changes, dom_text(row, "app", "")) : NULL,
 		   *field;
 	const char *user = p->in->user ? p->in->user : "";
 	size_t i, n;

@@ -6,6 +6,7 @@
 
 #define IMAGE_BYTES    1000
 #define HOST_BYTES     253
+#define TOKEN_BYTES    8192
 #define SOURCE_MEMBERS 32
 #define LOGIN_BYTES    ((size_t)LIMIT_APP_SEALED_BYTES)
 
@@ -58,7 +59,7 @@ static const struct order_member of_release[] = {
 	{ "scale",         MAP,    is_count,        LIMIT_COMPOSE_SERVICES, 0,                  "a map from services to numbers" },
 	{ "steadySeconds", SINGLE, is_amount,       0,                      0,                  "a number, not below 0" },
 	COUNT("stopSeconds"),
-	SWITCH("saveData"), SWITCH("restoreData"), COUNT("before"), SWITCH("upgradePostgres"),
+	SWITCH("saveData"), SWITCH("restoreData"), COUNT("before"), SWITCH("upgradePostgres"), SWITCH("stopFirst"), SWITCH("onlyImages"),
 	TEXT("commit", LIMIT_RELEASE_TEXT_BYTES), TEXT("author", LIMIT_RELEASE_TEXT_BYTES), TEXT("message", LIMIT_RELEASE_TEXT_BYTES),
 	SWITCH("force"), SWITCH("noDeps"), SWITCH("recreate"), SWITCH("noRecreate"), SWITCH("removeOrphans"),
 	SWITCH("anyNode"), SWITCH("acceptLosses"), TEXT("lacksCommit", LIMIT_RELEASE_TEXT_BYTES),
@@ -69,6 +70,7 @@ static const struct order_member of_release[] = {
 /* Members that need or exclude each other. */
 static const struct { const char *one; bool needs; const char *other; } pairs[] = {
 	{ "basedOn",       true,  "edit" },
+	{ "onlyImages",    true,  "edit" },
 	{ "keepVariables", true,  "restore" },
 	{ "restoreData",   true,  "restore" },
 	{ "before",        true,  "restoreData" },
@@ -90,6 +92,10 @@ static const struct { const char *one; bool needs; const char *other; } pairs[] 
 };
 static const struct order_member of_pull[] = { PLACE, IMAGES("pulled"), { .name = NULL } };
 static const struct order_member of_settings[] = { PLACE, SWITCH("strict"), SWITCH("maintenance"), SWITCH("saveData"), { .name = NULL } };
+static const struct order_member of_updates[] = {
+	PLACE, TEXT("action", LIMIT_RELEASE_TEXT_BYTES), TEXT("cron", LIMIT_RELEASE_TEXT_BYTES), COUNT("waitSeconds"), TEXT("token", TOKEN_BYTES),
+	{ .name = NULL },
+};
 static const struct order_member of_token[] = {
 	TEXT("name", LIMIT_RELEASE_TEXT_BYTES), COUNT("expiresSeconds"),
 	{ "allow",         LIST,   is_text,         LIMIT_DEPLOY_TOKEN_RIGHTS, LIMIT_APP_ID_BYTES, "a list of permissions and groups" },
@@ -215,6 +221,11 @@ int release_order_check_pull(yyjson_val *order, struct err *e)
 int release_order_check_settings(yyjson_val *order, struct err *e)
 {
 	return check_members(of_settings, order, e);
+}
+
+int release_order_check_updates(yyjson_val *order, struct err *e)
+{
+	return check_members(of_updates, order, e);
 }
 
 int release_order_check_token(yyjson_val *order, struct err *e)

@@ -2,6 +2,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/changed_keys.h"
 #include "roles/compose/release/internal_ports.h"
+#include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/site_check.h"
 #include "roles/compose/release/wording.h"
@@ -213,6 +214,7 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 	size_t i, n;
 	p->changes = json_at(dry_run, "changes");
 	plan_take_loaded(p);
+	migrations_order_updates(p);
 	yyjson_arr_foreach(json_at(dry_run, "warnings"), i, n, warning)
 		if (yyjson_is_str(warning) && yyjson_arr_size(p->changes) > 0)
 			compose_warn(&p->compose, NULL, "%s",
@@ -317,6 +319,8 @@ void release_plan_write(const struct release_plan *p, struct jw *w, const char *
 	write_dom(w, "keptPasswords", p->kept_passwords);
 	if (p->restored_point)
 		write_dom(w, "before", dom_find(p->restored_point, "before"));
+	if (p->needs_upgrade)
+		jw_bool(w, "needsUpgrade", true);
 	write_dom(w, "losses", p->losses);
 	write_dom(w, "sites", p->sites);
 	write_dom(w, "read", p->source.read);

@@ -60,13 +60,14 @@ struct release_plan {
 	struct dom *point;                /* that it saves, or NULL */
 	const struct dom *restored_point; /* or NULL */
 	struct dom *upgrades;             /* see postgres.c; or NULL */
+	bool needs_upgrade;               /* of PostgreSQL, for which the request has not asked */
 	struct dom *restarts;             /* services */
 	/*
 	 * [{method, path}], in order. The one with `applies` sends release_plan_body, if it has a path.
 	 * One with an `operation` on volumes sends that, and lasts until it is done.
 	 * It may have `failure`, the words before its error; `advice`, the sentence after that error;
 	 * `rescue`, a step to take before the release fails; and `leaves`, a sentence about the data
-	 * that it has replaced, for any later failure.
+	 * that it has replaced, for any later failure. With `onlyWarns`, its failure ends nothing.
 	 */
 	struct dom *steps;
 };

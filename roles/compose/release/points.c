@@ -4,6 +4,7 @@
 #include "net/base/time.h"
 #include "net/dom_json.h"
 #include "roles/compose/release/add_step.h"
+#include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/volume_names.h"
@@ -66,7 +67,7 @@ void points_record(struct project_record *record, struct release *release,
 
 bool points_need_level(const struct release_plan *plan)
 {
-	return plan->restored_point || (plan->point && !dom_true(plan->point, "logged"));
+	return plan->restored_point || (plan->point && !dom_true(plan->point, "automatic"));
 }
 
 /* The first point of the releases that have failed since the last good release, or NULL. */
@@ -147,10 +148,15 @@ static bool has_copy(const struct release_plan *p, const struct dom *point, cons
 	return false;
 }
 
+static bool is_logged(const struct dom *point, const char *name)
+{
+	return dom_lists(dom_find(point, "logged"), name);
+}
+
 static bool has_all_copies(const struct release_plan *p, const struct dom *point)
 {
 	dom_each(dom_find(point, "volumes"), name)
-		if (!has_copy(p, point, name->text))
+		if (!is_logged(point, name->text) && !has_copy(p, point, name->text))
 			return false;
 	return true;
 }
@@ -188,20 +194,6 @@ static void warn_of_left_out(struct release_plan *p, const struct dom *point)
 
 /* ---- saving ---- */
 
-static bool may_migrate(struct release_plan *p)
-{
-	dom_each(p->apps, app) {
-		const char *id = dom_text(app, "id", "");
-		const bool runs_step = dom_true(app, "runOnce") &&
-				       (plan_touches(p, id, "") || plan_asks(p, "recreate") ||
-					!members_is_done(compose_find_app(&p->to, id)));
-		if (runs_step || plan_touches(p, id, "container.docker.image") ||
-		    plan_touches(p, id, "files"))
-			return true;
-	}
-	return false;
-}
-
 static struct dom *new_point(struct release_plan *p, bool copies)
 {
 	struct dom *point = copy_into(&p->compose.arena, p->in->point);
@@ -209,43 +201,39 @@ static struct dom *new_point(struct release_plan *p, bool copies)
 	size_t i, n;
 	if (dom_find(point, "volumes"))
 		return point;
-	dom_put_bool(point, "logged", !copies);
+	dom_put_bool(point, "automatic", !copies);
 	dom_put_text(point, "converts", p->upgrades ? p->upgrades->first->key : NULL);
-	yyjson_arr_foreach(p->to.volumes, i, n, v)
-		if (holds_project_data(p, v) && cstr_eq(json_str(v, "kind", "NAMED"), "NAMED") &&
-		    !foreign_user(p, v) && (copies || json_at(v, "history")))
-			dom_put_text(dom_open(point, "volumes", DOM_LIST), NULL,
-				     json_str(v, "name", ""));
+	yyjson_arr_foreach(p->to.volumes, i, n, v) {
+		const char *name = json_str(v, "name", "");
+		const bool has_log = json_at(v, "history");
+		if (!holds_project_data(p, v) || !cstr_eq(json_str(v, "kind", "NAMED"), "NAMED") ||
+		    foreign_user(p, v))
+			continue;
+		if (copies || has_log || json_at(v, "subvolume"))
+			dom_put_text(dom_open(point, "volumes", DOM_LIST), NULL, name);
+		if (!copies && has_log)
+			dom_put_text(dom_open(point, "logged", DOM_LIST), NULL, name);
+	}
 	return dom_find(point, "volumes") ? point : NULL;
-}
-
-/* Other people's programs expect Docker's order. The project's own code has the rollback label. */
-static void warn_of_overlap(struct release_plan *p)
-{
-	dom_each(p->apps, app)
-		if (plan_touches(p, dom_text(app, "id", ""), "container.docker.image") &&
-		    compose_find_app(&p->to, dom_text(app, "id", "")) &&
-		    dom_number(app, "upgradeStrategy.maximumOverCapacity", 0) > 0 &&
-		    !dom_true(app, "runOnce") && !dom_at(app, "labels." COMPOSE_ROLLBACK_LABEL))
-			compose_warn(&p->compose, NULL,
-				     "the old version of %s keeps running beside the new version, "
-				     "and its locks can block a migration; to stop it first, write "
-				     "'deploy: {update_config: {order: stop-first}}'",
-				     plan_service_in(app));
 }
 
 static void choose_saved(struct release_plan *p)
 {
 	const bool is_asked = plan_asks(p, "saveData") || p->upgrades;
-	const bool copies = is_asked || json_bool(p->in->order, "saveData",
-						  json_bool(p->in->record, "saveData", false));
-	if (!p->in->point || plan_asks(p, "withData") || (!is_asked && !may_migrate(p)))
+	const bool copies = is_asked || points_are_asked_for(p->in);
+	if (!p->in->point || plan_asks(p, "withData") || (!is_asked && !migrations_are_possible(p)))
 		return;
 	p->point = new_point(p, copies);
-	if (!copies)
-		return;
-	warn_of_left_out(p, p->point);
-	warn_of_overlap(p);
+	if (copies)
+		warn_of_left_out(p, p->point);
+}
+
+static bool has_copies(const struct dom *point)
+{
+	dom_each(dom_find(point, "volumes"), name)
+		if (!is_logged(point, name->text))
+			return true;
+	return false;
 }
 
 /* The good point of the newest release that has copies, or NULL. */
@@ -253,7 +241,7 @@ static const struct dom *point_to_keep(const struct release_plan *p)
 {
 	const struct dom *kept = NULL;
 	dom_each(p->in->points, point)
-		if (has_all_copies(p, point) &&
+		if (has_copies(point) && has_all_copies(p, point) &&
 		    (!kept || number_at(point, "of") != number_at(kept, "of")))
 			kept = point;
 	return kept;
@@ -263,14 +251,17 @@ struct dom *plan_save_point(struct release_plan *p)
 {
 	struct dom *sources = dom_new(&p->compose.arena, DOM_LIST);
 	dom_each(dom_find(p->point, "volumes"), name)
-		if (!dom_find(p->upgrades, name->text)) /* an upgrade keeps the old files anyway */
+		/* An upgrade keeps the old files anyway. */
+		if (!is_logged(p->point, name->text) && !dom_find(p->upgrades, name->text))
 			dom_put_text(sources, NULL, name->text);
-	if (!sources->first || dom_true(p->point, "logged"))
+	if (!sources->first)
 		return NULL;
 	struct dom *step = add_step_for_point(p, "POINT_SAVE", p->point, "the data was not saved");
 	dom_put(dom_find(step, "operation"), "sources", sources);
 	dom_put_text(dom_find(step, "operation"), "kept_point",
 		     dom_text(point_to_keep(p), "id", NULL));
+	dom_put_bool(dom_find(step, "operation"), "no_pause", dom_true(p->point, "automatic"));
+	dom_put_bool(step, "onlyWarns", dom_true(p->point, "automatic"));
 	dom_put_text(step, "advice",
 		     "Nothing was deployed; `up --no-save-data` deploys without a copy");
 	return step;
@@ -332,8 +323,7 @@ static void choose_restored(struct release_plan *p)
 	const struct dom *latest = NULL, *other = NULL;
 	dom_each(p->in->points, point) {
 		const long long before = number_at(point, "before");
-		if (!dom_find(point, "of") ||
-		    (!dom_true(point, "logged") && !has_all_copies(p, point)))
+		if (!dom_find(point, "of") || !has_all_copies(p, point))
 			continue;
 		other = point;
 		if (number_at(point, "of") != of ||
@@ -344,7 +334,7 @@ static void choose_restored(struct release_plan *p)
 			p->restored_point = point;
 	}
 	if (latest && (time_of(latest) - time_of(p->restored_point) > RETRY_US ||
-		       dom_true(latest, "logged") != dom_true(p->restored_point, "logged"))) {
+		       dom_true(latest, "automatic") != dom_true(p->restored_point, "automatic"))) {
 		ask_to_choose(p, p->restored_point, latest);
 	} else if (latest) {
 		check_restorable(p, p->restored_point);
@@ -375,12 +365,28 @@ void plan_check_unconverted(struct release_plan *p, const char *volume, bool run
 				     volume, undo_command(&p->compose.arena, p->in, point));
 }
 
+static void mention_point(struct release_plan *p)
+{
+	dom_each(p->in->points, point)
+		if (number_at(point, "of") == json_int(p->in->restored.head, "number", -1) &&
+		    has_all_copies(p, point)) {
+			compose_warn(&p->compose, NULL,
+				     "if release %lld has migrated data, the earlier code may not "
+				     "start; `%s` returns the data too",
+				     number_at(point, "before"),
+				     undo_command(&p->compose.arena, p->in, point));
+			return;
+		}
+}
+
 void plan_choose_point(struct release_plan *p)
 {
 	if (plan_asks(p, "restoreData"))
 		choose_restored(p);
 	else if (p->in->kind != RELEASE_ROLLBACK)
 		choose_saved(p);
+	else if (migrations_are_possible(p))
+		mention_point(p);
 }
 
 /* Returns the step's operation. */

@@ -4,10 +4,13 @@
  *
  *     id        of its copies in the trash (roles/master/storage/job/point.h)
  *     volumes   their names
- *     logged    nothing was copied: they are databases whose saved WAL reaches `time`
+ *     automatic nobody has asked for it, so it has only volumes that need no pause
+ *     logged    those volumes of which nothing was copied: databases whose saved WAL reaches `time`
  *     converts  the volume whose PostgreSQL the release upgrades, if any
  *     time      no write from before this time is missing
  *     of        the last good release at that time, whose code fits the data
+ *
+ * An automatic point that could not be saved has only `error`.
  *
  * After a failed release, several points are of the same release. The first is the good one, as
  * the failed release may have migrated the data in the others.
@@ -18,6 +21,16 @@
 
 #define POINTS_LEVEL   6
 #define POINTS_FEATURE "restore points of Compose projects"
+/* Arguments: the release's number, and the project's command. */
+#define POINTS_MUST_FINISH                                                                         \
+	"release %lld is replacing data, and the project would stay down without it; wait until "  \
+	"`%s releases` shows its end"
+
+/* By a flag, or by the project's setting. */
+static inline bool points_are_asked_for(const struct release_input *in)
+{
+	return json_bool(in->order, "saveData", json_bool(in->record, "saveData", false));
+}
 
 /* Sets in->points, each with the number of its release as `before`, and in->point. own: or NULL. */
 void points_read(struct arena *a, const struct project_record *record, const struct release *own,

@@ -81,7 +81,8 @@ static void add_upgrade(struct release_plan *p, struct dom *old, const struct do
 	dom_put_text(upgrade, "mount", dom_text(mount, "containerPath", ""));
 	dom_put_text(upgrade, "subpath", dom_text(mount, "subPath", NULL));
 	dom_put_text(upgrade, "data_dir", dom_text(app, "env.PGDATA", NULL));
-	compose_warn(&p->compose, NULL, "%s is down while %s is converted to PostgreSQL %u",
+	compose_warn(&p->compose, NULL,
+		     "%s is down while the volume %s is converted to PostgreSQL %u",
 		     plan_service_in(app), row->key, major_of(app));
 }
 
@@ -108,6 +109,7 @@ static void object(struct release_plan *p, const struct dom *old, const struct d
 		"`dcos compose up -d --upgrade-postgres`",
 		major_of(app), major_of(old), plan_service_in(app),
 		data_mount(app) ? "" : "mount the volume at /var/lib/postgresql, and ");
+	p->needs_upgrade = true;
 	if (dom_number(old, "tasksRunning", 0) > 0 && !dom_find(old, "failing") &&
 	    !plan_asks(p, "force") && is_from_its_makers(app) &&
 	    cstr_eq(dom_text(old, "env.PGDATA", ""), dom_text(app, "env.PGDATA", "")))

@@ -33,7 +33,7 @@ void project_record_end(struct release *release, enum release_state state)
 	assert(project_record_is_pending(release));
 	release->state = state;
 	assert(!project_record_is_pending(release));
-	release->rollout = NULL;
+	release->rollout = release->schemas = NULL;
 	release->parts[PART_ORDER] = NULL; /* with its user's token */
 	if (state == RELEASE_ROLLED_BACK)
 		release->parts[PART_RESULT] = NULL;
@@ -93,6 +93,22 @@ struct release *project_record_first_pending(const struct project_record *record
 {
 	release_each(record, release)
 		if (project_record_is_pending(release))
+			return release;
+	return NULL;
+}
+
+const char *project_record_command(struct arena *a, const struct project_record *record)
+{
+	const int parent = (int)(strrchr(record->id, '/') - record->id);
+	return arena_printf(a, "dcos compose -p %s%s%.*s", record->name,
+			    parent > 0 ? " --group " : "", parent, record->id);
+}
+
+const struct release *project_record_unstoppable(const struct project_record *record)
+{
+	release_each(record, release)
+		if (project_record_is_pending(release) && release->replaces_data &&
+		    !release->rollout)
 			return release;
 	return NULL;
 }

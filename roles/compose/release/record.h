@@ -41,7 +41,7 @@ struct release {
 	int64_t number;
 	enum release_kind kind;
 	enum release_state state;
-	const char *via;             /* "edit", "clone" or "domains" */
+	const char *via;             /* "edit", "images", "clone" or "domains" */
 	const char *created, *ended; /* ISO 8601 */
 	const char *withdrawn;       /* when its automatic rollback began */
 	const char *user, *author, *commit, *message;
@@ -52,7 +52,11 @@ struct release {
 	struct dom *services;          /* plan.h */
 	struct dom *replaced;          /* the apps whose containers it replaces */
 	struct dom *failed_tasks;
-	struct dom *point;   /* the data from before it; see points.h */
+	struct dom *point;    /* the data from before it; see points.h */
+	struct dom *schemas;  /* service -> its database's fingerprint before it; while pending */
+	const char *migrated; /* a service whose schema it has changed, if it has failed */
+	bool is_blameless;    /* it has failed because of a registry or a server, not of its code */
+	bool replaces_data; /* it has removed services for that, so only its end brings them back */
 	struct dom *rollout; /* the saved state of rollout.h */
 	struct dom *unknown; /* members that a later version has stored */
 
@@ -78,6 +82,7 @@ struct project_record {
 	 *     clone       {of, domain, domains, sealed, overridden} (translate/clone.c)
 	 *     strict      a release that takes somebody's work away is refused (losses.c)
 	 *     saveData    a release that may migrate data copies the volumes first (points.h)
+	 *     updates     and trialToken: roles/master/projects/updates.h
 	 *     bornSeconds when the record was made, since 1970; the project's history begins then
 	 *     pulledAt    image name -> the time of its last `pull`, for `pull_policy: daily`
 	 */
@@ -104,6 +109,11 @@ struct release *project_record_standing_before(const struct project_record *reco
 struct release *project_record_first_pending(const struct project_record *record);
 /* The release to which a rollback returns if the user names none. */
 struct release *project_record_previous(const struct project_record *record);
+
+/* "dcos compose -p NAME", with --group if the project needs that. */
+const char *project_record_command(struct arena *a, const struct project_record *record);
+/* The pending release that would leave the project without its services if it ended now; or NULL. */
+const struct release *project_record_unstoppable(const struct project_record *record);
 
 bool project_record_is_pending(const struct release *release);
 /* Whether a leader has work to do for the project. */

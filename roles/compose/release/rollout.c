@@ -3,7 +3,7 @@
  * The saved state is {steps, names, expected, deployed, outdated, awaited}: the steps still to take,
  * the plan's names, three members of a verdict_question, and the deployment of the last step as
  * {id, version, applies}. `copied` says that data has been replaced, `leaves` by what, and
- * `withdrawn` when the return to the earlier version began.
+ * `withdrawn` when the return to the earlier version began. `unsaved` says why there is no point.
  */
 #include "roles/compose/release/rollout.h"
 
@@ -399,6 +399,11 @@ static int fail_step(struct rollout *r, const char *cause)
 {
 	const struct dom *step = dom_first(dom_find(r->state, "steps"));
 	const char *advice = dom_text(step, "advice", NULL);
+	if (dom_true(step, "onlyWarns")) {
+		dom_put_text(r->state, "unsaved", arena_strdup(&r->arena, cause));
+		dom_remove(dom_find(r->state, "steps"), step);
+		return enter(r, STEP);
+	}
 	if (advice)
 		cause = arena_printf(&r->arena, "%s. %s", cause, advice);
 	if (!dom_find(step, "rescue"))
@@ -563,7 +568,9 @@ static void say_kept(const struct rollout *r, const struct dom *names, struct bu
 			   "; %s was not rolled back, because its new version may have changed its "
 			   "data",
 			   dom_text(dom_find(names, id->text), "", id->text));
-	buf_puts(out, ". If the old version can use that data, ");
+	buf_printf(out, ". If the %s can use that data, ",
+		   r->in->kind == RELEASE_ROLLBACK ? "version from before this rollback"
+						   : "old version");
 	if (r->in->record)
 		buf_printf(out, "run `dcos compose -p %s rollback%s" STR_FMT "`", r->in->name,
 			   parent.len > 0 ? " --group " : "", STR_ARG(parent));

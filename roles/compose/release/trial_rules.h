@@ -5,6 +5,14 @@
 #include "net/dom.h"
 #include "net/json.h"
 
+#define VERDICT_PASSED     "passed"
+#define VERDICT_FAILED     "failed"
+#define VERDICT_NOT_JUDGED "not judged"
+#define VERDICT_DEPLOYED   "deployed" /* of an automatic update */
+
+#define TRIAL_LEASE_US                                                                             \
+	(2 * MINUTE) /* the leader removes a copy whose client is silent for longer */
+
 /* From HOST/PATH to {service, port, host, path}, for the apps' sites that speak plain HTTP. */
 struct dom *trial_rules_sites(struct arena *a, const struct dom *apps);
 /* Both are HTTP statuses. `now` 0: no answer. `before` 0: the site has not been asked. */

@@ -28,6 +28,11 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(DEPLOYMENT_STUCK,  "deployment-stuck",   APP,     "running",  WARNING,  0,        "run `dcos explain {}`; `dcos marathon deployment rollback` undoes the change") \
 	X(GIT_STUCK,         "git-stuck",          APP,     "git",      WARNING,  10 * MINUTE, "remove the cause; see `dcos-node help git-follow`") \
 	X(COMMIT_FAILED,     "commit-failed",      APP,     "git",      WARNING,  0,        "push a correction; `dcos compose follow` in the project's folder shows the log") \
+	X(SCHEMA_CHANGED,    "schema-changed",     APP,     "schema",   WARNING,  0,        "deploy a correction, or return code and data: `dcos-node help updates`") \
+	X(UPDATE_FAILED,     "update-failed",      APP,     "update",   WARNING,  0,        "`dcos compose auto-update` shows the report") \
+	X(UPDATE_DEPLOYED,   "update-deployed",    APP,     "update",   NOTICE,   0,        "`dcos compose auto-update` shows the report") \
+	X(UPDATE_UNCHECKED,  "update-unchecked",   APP,     "tags",     WARNING,  0,        "remove the cause, then run `dcos compose auto-update on`") \
+	X(TRIAL_LEFT,        "trial-left",         APP,     "trial",    NOTICE,   0,        "remove the copy: `dcos-node help compose-trials`") \
 	X(PREVIEW_BROKEN,    "preview-broken",     APP,     "running",  NOTICE,   5 * SEC,  "run `dcos explain {}`") \
 	X(SITE_CLOSED,       "site-closed",        APP,     "labels",   CRITICAL, 0,        "correct its labels; see `dcos-node help sites`") \
 	X(SITE_ONE_NODE,     "site-on-one-node",   APP,     "spread",   WARNING,  30 * SEC, "run `dcos node rebalance {}`") \

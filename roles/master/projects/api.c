@@ -18,6 +18,7 @@
 #include "roles/master/projects/history.h"
 #include "roles/master/projects/loaded.h"
 #include "roles/master/projects/projects_int.h"
+#include "roles/master/projects/updates.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/secrets/secret.h"
 #include "roles/node/access/permissions.h"
@@ -437,6 +438,12 @@ static void releases_delete(struct http_req *r)
 	if (!serves(r, releases_delete) || !admits(r, id, MAY_UPDATE, releases_delete) ||
 	    !open_slot(r, id, NULL, &s))
 		return;
+	if (project_record_unstoppable(s->record)) {
+		http_reply_message(r, 409, POINTS_MUST_FINISH,
+				   (long long)project_record_unstoppable(s->record)->number,
+				   project_record_command(&r->arena, s->record));
+		return;
+	}
 	size_t count = project_record_count_pending(s->record);
 	driver_cancel_pending(s, "it was cancelled");
 	if (count > 0)
@@ -567,6 +574,55 @@ static void settings_post(struct http_req *r)
 	slot_reply(s, r, 200, STR("{}"));
 }
 
+static void updates_get(struct http_req *r)
+{
+	const char *id = id_in_path(r);
+	struct project_record *record = NULL;
+	if (serves(r, updates_get) && admits(r, id, MAY_UPDATE, updates_get) &&
+	    read_record(r, id, &record))
+		updates_reply(((struct projects *)r->arg)->updates, r, record);
+}
+
+/* Opens the project that r's body names. Returns false as `admits` does. */
+static bool open_named(struct http_req *r, void (*handler)(struct http_req *r),
+		       yyjson_doc **out_body, struct project_slot **out)
+{
+	struct err e = { 0 };
+	if (!serves(r, handler))
+		return false;
+	if (json_parse_request(r->body, out_body, &e) != 0) {
+		http_reply_err(r, &e);
+		return false;
+	}
+	const char *id = id_in_body(r, yyjson_doc_get_root(*out_body));
+	return admits(r, id, MAY_UPDATE, handler) && open_slot(r, id, NULL, out);
+}
+
+static void updates_post(struct http_req *r)
+{
+	AUTO_JSON yyjson_doc *body = NULL;
+	struct project_slot *s;
+	if (open_named(r, updates_post, &body, &s))
+		updates_change(s, r, yyjson_doc_get_root(body));
+}
+
+static void trials_post(struct http_req *r)
+{
+	AUTO_JSON yyjson_doc *body = NULL;
+	struct project_slot *s;
+	if (open_named(r, trials_post, &body, &s))
+		updates_try(s, r, yyjson_doc_get_root(body));
+}
+
+static void trial_put(struct http_req *r)
+{
+	const char *id = id_in_path(r);
+	if (!serves(r, trial_put) || !admits(r, id, MAY_UPDATE, trial_put))
+		return;
+	updates_renew_lease(((struct projects *)r->arg)->updates, id);
+	http_reply(r, 200, "application/json", STR("{}"));
+}
+
 static void loaded_get(struct http_req *r)
 {
 	const char *id = id_in_path(r);
@@ -613,6 +669,10 @@ const struct route project_routes[] = {
 	{ GET,    "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 0,                   "A project's deploy tokens" },
 	{ POST,   "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 64 * KIB,            "Make one: {name, expiresSeconds, allow}" },
 	{ DELETE, "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 0,                   "Revoke one. ?name=" },
+	{ POST,   "/dcos/v1/compose/trials",         trials_post,     PERMISSION, LIMIT_RELEASE_BYTES, "Try a release on a copy of the data. ?deploy=" },
+	{ PUT,    "/dcos/v1/compose/trials/{*id}",   trial_put,       PERMISSION, 0,                   "Keep a trial's copy for two more minutes" },
+	{ POST,   "/dcos/v1/compose/updates",        updates_post,    PERMISSION, 16 * KIB,            "Ask the registries, or set automatic updates: {name, group, action}" },
+	{ GET,    "/dcos/v1/compose/updates/{*id}",  updates_get,     PERMISSION, 0,                   "Its new images, automatic updates and last trial" },
 	ROUTE_END,
 };
 /* clang-format on */

@@ -15,6 +15,7 @@
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/compose/release/members.h"
+#include "roles/compose/release/migrations.h"
 #include "roles/compose/release/overlap.h"
 #include "roles/compose/release/points.h"
 #include "roles/compose/release/spans.h"
@@ -24,9 +25,11 @@
 #include "roles/master/projects/driver_int.h"
 #include "roles/node/access/access.h"
 #include "roles/mesos/group_network.h"
+#include "roles/mesos/task_cause.h"
 #include "store/features.h"
 
-#define CALL_US (2 * MINUTE)
+#define CALL_US    (2 * MINUTE)
+#define SCHEMAS_US (10 * SEC) /* a database that hangs must not hold up its repair */
 
 /* ---- its life ---- */
 
@@ -77,6 +80,7 @@ static void driver_stop(struct release_driver *d)
 	http_call_cancel(d->call);
 	loop_timer_stop(&d->pause);
 	digests_cancel(d->digests);
+	project_job_cancel(d->schema_job);
 	d->projects = NULL;
 	if (!d->is_working || work_cancel(&d->work))
 		driver_free(d);
@@ -113,6 +117,11 @@ static void driver_on_gone(struct http_req *r)
 	struct release_driver *d = r->user;
 	d->req = NULL;
 	driver_stop(d);
+}
+
+static const char *token_of(const struct release_driver *d)
+{
+	return d->authorization ? strchr(d->authorization, '=') + 1 : NULL;
 }
 
 static void driver_on_thought(struct work *w);
@@ -323,11 +332,29 @@ static void put_reason_with_ids(struct release_driver *d)
 	d->release->reason_with_ids = keep_reason(d->slot, d->rollout->reason_with_ids);
 }
 
+static bool spares_code(const struct deployment_cause *cause)
+{
+	return cause->code == BLAME_PULL || cause->code == BLAME_DISK_FULL ||
+	       cause->code == BLAME_INSTANCE_LOST ||
+	       (cause->output && task_cause_of(cause->output).kind == CAUSE_LAUNCH);
+}
+
+static const char *advice_on_data(struct release_driver *d)
+{
+	const struct release *failed = migrations_unresolved(d->slot->record);
+	if (!failed || d->release->replaces_data)
+		return points_advice(&d->arena, &d->in, d->release);
+	const struct migration_advice advice =
+		migrations_advise(&d->arena, d->slot->record, failed);
+	return arena_printf(&d->arena, ". Warning: %s. Either %s", advice.cause, advice.remedy);
+}
+
 static void finish(struct release_driver *d)
 {
 	struct rollout *r = d->rollout;
 	if (r->outcome != RELEASE_SUCCEEDED) {
-		const char *advice = points_advice(&d->arena, &d->in, d->release);
+		const char *advice = advice_on_data(d);
+		d->release->is_blameless = r->ended && spares_code(&r->ended->cause);
 		r->reason = arena_printf(&d->arena, "%s%s", r->reason, advice);
 		r->reason_with_ids = arena_printf(&d->arena, "%s%s", r->reason_with_ids, advice);
 	}
@@ -360,6 +387,22 @@ static bool search_digests(struct release_driver *d, struct release *release,
 	return d->digests;
 }
 
+static void driver_on_schemas(void *arg, const struct dom *result);
+
+static void ask_databases(struct release_driver *d, const char *verb,
+			  void (*done)(void *arg, const struct dom *result))
+{
+	const struct project_job_order order = { .record = d->slot->record,
+						 .verb = verb,
+						 .token = token_of(d),
+						 .timeout_us = SCHEMAS_US,
+						 .done = done,
+						 .arg = d };
+	project_job_cancel(d->schema_job);
+	d->asked_us = d->now_us;
+	d->schema_job = project_job_start(d->projects->master, &order);
+}
+
 /* Between the plan and its first step. */
 static void prepare(struct release_driver *d)
 {
@@ -371,7 +414,11 @@ static void prepare(struct release_driver *d)
 			return;
 	}
 	slot_save(d->slot);
-	think(d);
+	if (!d->release->schemas && !d->rollout->is_blocked &&
+	    migrations_need_watch(d->rollout->plan))
+		ask_databases(d, "schemas", driver_on_schemas);
+	else
+		think(d);
 }
 
 static void driver_on_digests(void *arg)
@@ -406,8 +453,25 @@ static void note_outcome(struct release_driver *d)
 static void conclude(struct release_driver *d)
 {
 	bool has_succeeded = d->rollout->outcome == RELEASE_SUCCEEDED;
-	if (!search_digests(d, d->release, has_succeeded ? DIGESTS_AFTER : DIGESTS_OF_RUNNING))
+	if (!has_succeeded && dom_first(d->release->schemas) &&
+	    !dom_true(d->slot->record->settings, "clone.trial"))
+		ask_databases(d, "schemas", driver_on_schemas);
+	else if (!search_digests(d, d->release, has_succeeded ? DIGESTS_AFTER : DIGESTS_OF_RUNNING))
 		finish(d);
+}
+
+static void driver_on_schemas(void *arg, const struct dom *result)
+{
+	struct release_driver *d = arg;
+	const struct dom *schemas = dom_find(result, "schemas");
+	d->schema_job = NULL;
+	if (d->need == ROLLOUT_ENDED) {
+		d->release->migrated = migrations_find_changed(MOVE(d->release->schemas), schemas);
+		conclude(d);
+	} else {
+		d->release->schemas = copy_to(d->slot, schemas);
+		prepare(d);
+	}
 }
 
 /* ---- its plan ---- */
@@ -467,6 +531,8 @@ static void record_plan(struct release_driver *d)
 	began_note(s->record, plan->to.began);
 	if (plan->to.clone)
 		dom_put(s->record->settings, "clone", copy_to(s, plan->to.clone));
+	if (dom_true(plan->to.clone, "trial"))
+		dom_put_text(s->record->settings, "trialToken", keep(s, token_of(d)));
 	if (d->in.kind != RELEASE_FILES)
 		share_part(d->release,
 			   project_record_find(s->record, d->in.kind == RELEASE_ROLLBACK
@@ -602,7 +668,7 @@ static const char *via_of(yyjson_val *request)
 	if (json_at(request, "source"))
 		return NULL;
 	if (json_at(request, "edit"))
-		return "edit";
+		return json_bool(request, "onlyImages", false) ? "images" : "edit";
 	return json_at(request, "cloneOf")   ? "clone"
 	       : json_at(request, "domains") ? "domains"
 					     : NULL;
@@ -641,7 +707,7 @@ static void make_way(struct release_driver *d, struct project_slot *s)
 	const bool replaces =
 		json_bool(d->in.order, "force", false) ||
 		(pending == 1 && !is_unrelated && release_plan_forces(plan, plan->to.apps));
-	if (pending == 0 || !replaces)
+	if (pending == 0 || !replaces || project_record_unstoppable(s->record))
 		return;
 	/* As a cancelled one it would stand, and its rollback would count as a change by hand. */
 	release_each(s->record, release) {
@@ -762,6 +828,11 @@ static void send_call(struct release_driver *d)
 		free(d->copy_url);
 		d->copy_url = xstrdup(url);
 	}
+	if (spec.method == DELETE && r->plan && (r->plan->restored_point || r->plan->upgrades) &&
+	    !d->release->replaces_data) {
+		d->release->replaces_data = true;
+		slot_save(d->slot);
+	}
 	d->call = http_call_start(m->node.loop, &spec, &events, d);
 }
 
@@ -782,6 +853,23 @@ static void observe(struct release_driver *d)
 	think(d);
 }
 
+static void driver_on_unblocked(void *arg, const struct dom *result)
+{
+	struct release_driver *d = arg;
+	d->schema_job = NULL;
+	dom_each(dom_find(result, "unblocked"), service)
+		LOG(INFO, "ended an idle transaction that blocked a migration",
+		    "project=%s service=%s", d->in.group, service->text);
+}
+
+/* A one-time step runs beside the old version, and so does the project's own code. */
+static void unblock_migration(struct release_driver *d)
+{
+	if (d->release->rollout && dom_first(d->release->schemas) &&
+	    migrations_have_priority(&d->in) && d->now_us - d->asked_us > SCHEMAS_US)
+		ask_databases(d, "unblock", driver_on_unblocked);
+}
+
 static void driver_on_rested(struct loop_timer *t)
 {
 	think(container_of(t, struct release_driver, pause));
@@ -790,6 +878,11 @@ static void driver_on_rested(struct loop_timer *t)
 static void save_state(struct release_driver *d)
 {
 	d->release->rollout = copy_to(d->slot, d->rollout->state);
+	if (dom_find(d->release->rollout, "unsaved")) {
+		d->release->point = dom_new(&d->slot->arena, DOM_MAP);
+		dom_put_text(d->release->point, "error",
+			     dom_text(d->release->rollout, "unsaved", ""));
+	}
 	if (d->outputs[NEW_RESULT].id[0])
 		slot_attach(d->slot, d->release, PART_RESULT, &d->outputs[NEW_RESULT]);
 	stored_part_fini(&d->outputs[NEW_RESULT]);
@@ -823,6 +916,7 @@ static void driver_on_thought(struct work *w)
 			send_call(d);
 		break;
 	case ROLLOUT_PAUSE:
+		unblock_migration(d);
 		loop_timer_start(w->loop, &d->pause, d->rollout->pause_us, driver_on_rested);
 		break;
 	case ROLLOUT_PLANNED:
@@ -873,7 +967,7 @@ static void resume(struct project_slot *s, struct release *release)
 	d->in.is_resumed = true;
 	d->restores = release->restores;
 	d->in.user = arena_strdup(&d->arena, release->user);
-	d->in.is_edit = cstr_eq(release->via, "edit");
+	d->in.is_edit = cstr_eq(release->via, "edit") || cstr_eq(release->via, "images");
 	take_turn(d, s, release);
 	if (read_inputs(d, s->record, release, NULL, &e) != 0)
 		fail(d, &e);

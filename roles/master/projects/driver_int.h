@@ -3,6 +3,7 @@
 #pragma once
 
 #include "roles/compose/release/derive.h"
+#include "roles/master/projects/job.h"
 #include "roles/master/projects/projects_int.h"
 
 enum {
@@ -36,6 +37,8 @@ struct release_driver {
 	struct http_call *call;
 	struct loop_timer pause;
 	struct digest_search *digests;
+	struct project_job *schema_job;
+	int64_t asked_us; /* when the last such job began */
 
 	/* The worker's, while it runs. */
 	struct work work;

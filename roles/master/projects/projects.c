@@ -4,6 +4,7 @@
 #include "roles/master/projects/began.h"
 #include "roles/master/projects/maintenance.h"
 #include "roles/master/projects/projects_int.h"
+#include "roles/master/projects/updates.h"
 
 #define AGAIN_US (2 * SEC)
 #define STALE_US HOUR
@@ -15,6 +16,7 @@ static bool cancel_stale(struct project_slot *s)
 	bool any = false;
 	release_each(s->record, release) {
 		if (!project_record_is_pending(release) || release->rollout ||
+		    release->replaces_data ||
 		    !time_parse_iso(str_of(release->created), &created_us) ||
 		    now_us - created_us < STALE_US)
 			continue;
@@ -32,6 +34,7 @@ static void projects_on_resume(struct loop_timer *t)
 	struct dom *ids = dom_new(&a, DOM_LIST);
 	struct err e = { 0 };
 	began_record_running(ps);
+	updates_load(ps->updates);
 	(void)stored_list(ps, true, ids, &e);
 	dom_each(ids, id) {
 		struct project_slot *s;
@@ -55,6 +58,7 @@ static void projects_on_stored(struct project_slot *s)
 	if (!s->record || dom_find(s->record->settings, "maintenance"))
 		maintenance_publish(s->projects, s->id,
 				    s->record && dom_true(s->record->settings, "maintenance"));
+	updates_note(s->projects->updates, s->id, s->record);
 	overlaps_settle(s);
 }
 
@@ -66,6 +70,7 @@ struct projects *projects_new(struct master *m)
 				 .on_stored = projects_on_stored,
 				 .on_lost = projects_on_lost };
 	list_init(&ps->drivers);
+	ps->updates = updates_new(ps);
 	if (identity_derive(&m->node, IDENTITY_CLUSTER, "projects", ps->key, &ps->trouble) != 0)
 		LOG(ERROR, "no release can be read or stored", "reason=%s", ps->trouble.text);
 	return ps;
@@ -86,6 +91,7 @@ void projects_lead(struct projects *ps, bool leads)
 		"the leading master has changed; `dcos compose releases` shows what was stored");
 	loop_timer_stop(&ps->resume);
 	driver_stop_all(ps, NULL);
+	updates_stop(ps->updates);
 	map_each(&ps->slots, entry)
 		slot_drop(entry->value, &why);
 }
@@ -95,6 +101,7 @@ void projects_free(struct projects *ps)
 	if (!ps)
 		return;
 	projects_lead(ps, false);
+	updates_free(ps->updates);
 	map_fini(&ps->slots);
 	explicit_bzero(ps->key, sizeof(ps->key));
 	free(ps);

@@ -8,6 +8,8 @@
  *   tokens.c     deploy tokens
  *   driver.c     one release, from its plan to its outcome
  *   driver_work.c  what a driver does on a worker
+ *   updates.c    automatic updates, trials for the page, and abandoned copies
+ *   job.c        runs the leader's own client
  *   digests.c    asks agents what the names of images stand for
  *   overlaps.c   corrects releases that ran beside a failed one
  *   maintenance.c  closes a project's sites
@@ -38,6 +40,7 @@ struct projects {
 	struct map slots;    /* project id -> struct project_slot; owned */
 	struct list drivers; /* struct release_driver; owned */
 	struct loop_timer resume;
+	struct project_updates *updates;
 	/* Called for a slot that is stored and has a pending release. */
 	void (*on_turn)(struct project_slot *slot);
 	/* Called for a slot that is stored, before any request sees it. It may save the slot. */

@@ -4,7 +4,8 @@
 #include "tests/lib/test.h"
 
 #define VOLUMES                                                                                    \
-	"[{'name':'/p/db','state':'READY','history':'h'},{'name':'/p/files','state':'READY'},"     \
+	"[{'name':'/p/db','state':'READY','history':'h'},{'name':'/p/"                             \
+	"files','state':'READY'},{'name':'/p/safe','state':'READY','subvolume':'s'},"              \
 	"{'name':'/p/shared','state':'READY','users':['/q/web']},{'name':'/p/sub/"                 \
 	"x','state':'READY'},"                                                                     \
 	"{'name':'/p/db-standby','state':'READY','standby_of':'/p/db'},"                           \
@@ -55,12 +56,13 @@ static struct release_plan *plan_with(struct point_case *c, const char *order, c
 	return p;
 }
 
-TEST(points, an_automatic_point_takes_no_step)
+TEST(points, an_automatic_point_takes_only_the_log_and_snapshots)
 {
 	struct point_case c;
 	struct release_plan *p = plan_with(&c, "{}", "postgres:15.1", "/p/db");
-	EQ_STR(dom_json_text(&p->compose.arena, dom_find(p->point, "volumes")), "[\"/p/db\"]");
-	EQ_INT(plan_save_point(p) == NULL, true);
+	EQ_STR(dom_json_text(&p->compose.arena, dom_find(p->point, "logged")), "[\"/p/db\"]");
+	EQ_STR(dom_json_text(&p->compose.arena, dom_at(plan_save_point(p), "operation.sources")),
+	       "[\"/p/safe\"]");
 	EQ_INT(p->compose.notes->count, 0);
 	compose_fini(&p->compose);
 }
@@ -71,7 +73,7 @@ TEST(points, a_retry_copies_only_own_volumes_and_keeps_the_first_point)
 	struct release_plan *p = plan_with(&c, "{'saveData':true}", "postgres:15.1", "/p/db");
 	const struct dom *operation = dom_find(plan_save_point(p), "operation");
 	EQ_STR(dom_json_text(&p->compose.arena, dom_find(operation, "sources")),
-	       "[\"/p/db\",\"/p/files\"]");
+	       "[\"/p/db\",\"/p/files\",\"/p/safe\"]");
 	EQ_STR(dom_text(operation, "kept_point", ""), "b");
 	compose_fini(&p->compose);
 }

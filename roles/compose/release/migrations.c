@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/release/migrations.h"
+
+#include "net/dom_json.h"
+#include "roles/compose/release/plan_int.h"
+#include "roles/compose/release/points.h"
+
+#define IMAGE               "container.docker.image"
+#define STOPPED_FIRST_LABEL "DCOS_COMPOSE_STOPPED_FIRST"
+
+enum database_kind migrations_database_of(const struct dom *app)
+{
+	static const struct {
+		enum database_kind kind;
+		const char *image, *directory;
+	} rows[] = {
+		{ DATABASE_POSTGRES, "postgres", "/var/lib/postgresql" },
+		{ DATABASE_MYSQL, "mariadb", "/var/lib/mysql" },
+		{ DATABASE_MYSQL, "mysql", "/var/lib/mysql" },
+	};
+	const char *image = dom_text(app, IMAGE, ""), *slash = strrchr(image, '/');
+	const char *name = slash ? slash + 1 : image;
+	for (size_t i = 0; i < ARRAY_LEN(rows) && !dom_true(app, "runOnce"); i++) {
+		if (str_eq_c(str_n(name, strcspn(name, ":@")), rows[i].image))
+			return rows[i].kind;
+		dom_each(dom_at(app, "container.volumes"), mount)
+			if (cstr_starts(dom_text(mount, "containerPath", ""), rows[i].directory))
+				return rows[i].kind;
+	}
+	return DATABASE_NONE;
+}
+
+/* ---- the plan ---- */
+
+static bool runs_database(const struct release_plan *p)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		if (plan_service_of(p, app) && json_int(app, "tasksRunning", 0) > 0 &&
+		    migrations_database_of(dom_json_read(&a, app)) != DATABASE_NONE)
+			return true;
+	}
+	return false;
+}
+
+bool migrations_are_possible(const struct release_plan *p)
+{
+	dom_each(p->apps, app) {
+		const char *id = dom_text(app, "id", "");
+		const bool runs_step = dom_true(app, "runOnce") &&
+				       (plan_touches(p, id, "") || plan_asks(p, "recreate") ||
+					!members_is_done(compose_find_app(&p->to, id)));
+		if (runs_step || plan_touches(p, id, IMAGE) || plan_touches(p, id, "files"))
+			return true;
+	}
+	return false;
+}
+
+bool migrations_need_watch(const struct release_plan *p)
+{
+	return p->in->kind != RELEASE_ROLLBACK && !plan_asks(p, "withData") &&
+	       migrations_are_possible(p) && runs_database(p);
+}
+
+bool migrations_have_priority(const struct release_input *in)
+{
+	return json_bool(in->order, "stopFirst", false) || points_are_asked_for(in);
+}
+
+static void stop_first(struct dom *app)
+{
+	dom_put_number(dom_find(app, "upgradeStrategy"), "minimumHealthCapacity", 0);
+	dom_put_number(dom_find(app, "upgradeStrategy"), "maximumOverCapacity", 0);
+	dom_put_text(dom_open(app, "labels", DOM_MAP), STOPPED_FIRST_LABEL, "true");
+}
+
+/* A service is not restarted only to get the order of its files back. */
+static void keep_order(struct release_plan *p, struct dom *app)
+{
+	struct dom *changes = dom_json_read(app->arena, p->changes);
+	dom_each(changes, change) {
+		struct dom *fields = dom_find(change, "fields");
+		if (!cstr_eq(dom_text(change, "id", ""), dom_text(app, "id", "")))
+			continue;
+		dom_each(fields, row) {
+			const char *field = dom_text(row, "field", "");
+			if (cstr_eq(field, "upgradeStrategy.minimumHealthCapacity") ||
+			    cstr_eq(field, "upgradeStrategy.maximumOverCapacity") ||
+			    cstr_eq(field, "labels." STOPPED_FIRST_LABEL))
+				dom_remove(fields, row);
+			else if (!cstr_eq(field, "instances"))
+				return;
+		}
+		if (!dom_first(fields))
+			dom_remove(changes, change);
+		stop_first(app);
+		p->changes = dom_json_value(app->arena, changes);
+	}
+}
+
+/*
+ * Other people's programs expect Docker's order. The project's own code, and a service whose file
+ * says start-first, have the rollback label.
+ */
+void migrations_order_updates(struct release_plan *p)
+{
+	const bool is_wanted = migrations_have_priority(p->in);
+	dom_each(p->in->kind == RELEASE_ROLLBACK ? NULL : p->apps, app) {
+		const char *id = dom_text(app, "id", "");
+		yyjson_val *running = compose_find_app(&p->to, id);
+		if (!running || dom_true(app, "runOnce") || members_is_scheduled(running) ||
+		    dom_number(app, "upgradeStrategy.maximumOverCapacity", 0) == 0)
+			continue;
+		if (is_wanted && plan_touches(p, id, IMAGE) &&
+		    !dom_at(app, "labels." COMPOSE_ROLLBACK_LABEL) && runs_database(p)) {
+			stop_first(app);
+			compose_warn(&p->compose, NULL,
+				     "%s stops before its new image starts, so that its locks "
+				     "cannot block a migration; to keep it serving, write 'deploy: "
+				     "{update_config: {order: start-first}}'",
+				     plan_service_in(app));
+		} else if (json_at(running, "labels." STOPPED_FIRST_LABEL)) {
+			keep_order(p, app);
+		}
+	}
+}
+
+/* ---- after a failure ---- */
+
+const char *migrations_find_changed(const struct dom *before, const struct dom *after)
+{
+	dom_each(before, service)
+		if (!cstr_eq(dom_text(dom_find(after, service->key), "", service->text),
+			     service->text))
+			return service->key;
+	return NULL;
+}
+
+/* A change of some other service says nothing about the code that uses the database. */
+static bool resolves(const struct release *later, const struct release *failed)
+{
+	if (later->state != RELEASE_SUCCEEDED)
+		return false;
+	dom_each(later->replaced, app)
+		if (dom_lists(failed->replaced, app->text))
+			return true;
+	return (later->changed || dom_first(later->replaced)) && !later->is_partial &&
+	       (later->kind == RELEASE_FILES || later->kind == RELEASE_ROLLBACK);
+}
+
+const struct release *migrations_unresolved(const struct project_record *record)
+{
+	const struct release *found = NULL;
+	release_each(record, release)
+		if (found && resolves(release, found))
+			found = NULL;
+		else if (!found && release->migrated)
+			found = release;
+	return found;
+}
+
+struct migration_advice migrations_advise(struct arena *a, const struct project_record *record,
+					  const struct release *failed)
+{
+	const char *command = project_record_command(a, record);
+	struct migration_advice advice = { 0 };
+	long long good = 0, saved = 0;
+	for (const struct release *r = record->oldest; r != failed->next; r = r->next)
+		if (r->state == RELEASE_SUCCEEDED)
+			good = r->number;
+		else if (dom_find(r->point, "of"))
+			saved = r->number;
+	advice.cause = arena_printf(a,
+				    "the failed release %lld has changed the schema of the "
+				    "database %s, so the earlier version may not start again",
+				    (long long)failed->number, failed->migrated);
+	advice.remedy = "correct the release and deploy again";
+	if (good == 0)
+		return advice;
+	if (saved > good)
+		advice.undo = arena_printf(a, "%s rollback --with-data %lld --before %lld", command,
+					   good, saved);
+	const char *back = advice.undo ? arena_printf(a, "code and data with `%s`", advice.undo)
+				       : arena_printf(a,
+						      "to a backup with `%s stop`, `dcos backup "
+						      "restore %s` and `%s rollback %lld`",
+						      command, record->id, command, good);
+	advice.remedy = arena_printf(a,
+				     "%s, or return %s. If the earlier version can use the new "
+				     "schema, deploy its files with --force-recreate",
+				     advice.remedy, back);
+	return advice;
+}

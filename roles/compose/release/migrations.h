@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a release does to the schemas of the project's databases. Pure. */
+#pragma once
+
+#include "roles/compose/release/plan.h"
+
+enum database_kind { DATABASE_NONE, DATABASE_POSTGRES, DATABASE_MYSQL };
+
+/* Judges a definition by its image and mounts. */
+enum database_kind migrations_database_of(const struct dom *app);
+/* Whether the plan runs other code: new images, mounted files, or one-time steps. */
+bool migrations_are_possible(const struct release_plan *p);
+/* Whether the schemas are worth comparing if the plan fails. */
+bool migrations_need_watch(const struct release_plan *p);
+/* Whether the old version must give way to a migration: after a trial, or with saved data. */
+bool migrations_have_priority(const struct release_input *in);
+/* Lets the old version stop first where its locks could block a migration. Amends the plan. */
+void migrations_order_updates(struct release_plan *p);
+
+/* Both map services to fingerprints. Returns a service that has another one now, or NULL. */
+const char *migrations_find_changed(const struct dom *before, const struct dom *after);
+/* The first failed release that has changed a schema, unless code has started on that since. */
+const struct release *migrations_unresolved(const struct project_record *record);
+
+struct migration_advice {
+	const char *cause, *remedy;
+	const char *undo; /* the command that returns code and data; NULL without a restore point */
+};
+struct migration_advice migrations_advise(struct arena *a, const struct project_record *record,
+					  const struct release *failed);

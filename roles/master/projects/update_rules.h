@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * When a project asks the registries, and which of its moved tags it takes. Pure. The state is the
+ * setting `updates` of the record, with times in Unix seconds:
+ *
+ *     cron, waitSeconds, token   only while automatic updates are on
+ *     window            when the next one opens; it moves on when its work is done
+ *     checked, error    the last check, and why some of it could not run
+ *     images            that check's rows (cli/compose/outdated.h), with Since: the first sighting
+ *     rejected          digests that have had their attempt
+ *     run               the last window's attempt: {time, after, images, verdict, reason, log, ended}
+ *     trial             the last trial for the page: {time, verdict, reason, log}
+ *
+ *     daily: CHECK        in the window: CHECK --> OPEN --> (trial, release) --> CONCLUDE
+ */
+#pragma once
+
+#include "roles/compose/release/record.h"
+#include "roles/compose/release/trial_rules.h"
+
+enum update_action { UPDATE_NOTHING, UPDATE_CHECK, UPDATE_OPEN, UPDATE_CONCLUDE };
+
+struct update_step {
+	enum update_action action;
+	int64_t due_s;
+};
+
+/* For a project without a running job. */
+struct update_step update_rules_next(const struct project_record *record);
+/* Takes `cron`, `waitSeconds` and `token` from a request. */
+int update_rules_turn_on(struct project_record *record, yyjson_val *request, int64_t now_s,
+			 struct err *e);
+void update_rules_turn_off(struct project_record *record);
+/* Copies the result of the job `check`. */
+void update_rules_note_check(struct project_record *record, const struct dom *result,
+			     int64_t now_s);
+/* Begins `run`, and returns the request to try. NULL: the window is done without a trial. */
+struct dom *update_rules_open(struct project_record *record, int64_t now_s);
+/* Ends `run` by its release, or else by its trial. A run with neither is repeated. */
+void update_rules_conclude(struct project_record *record, int64_t now_s);
+/* The rows of the images that still run. A moved one has Update: waiting, due, rejected or pinned. */
+struct dom *update_rules_images(struct arena *a, const struct project_record *record,
+				int64_t now_s);
+/* The ended run, while it is news: a success for a day, a failure until the next good release. */
+const struct dom *update_rules_news(const struct project_record *record, int64_t now_s);

@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/projects/updates.h"
+
+#include "net/base/log.h"
+#include "roles/compose/release/order.h"
+#include "roles/master/marathon/groups.h"
+#include "roles/master/projects/job.h"
+#include "roles/master/projects/projects_int.h"
+#include "roles/master/projects/update_problems.h"
+#include "roles/master/projects/update_rules.h"
+#include "roles/node/access/access.h"
+#include "store/features.h"
+
+#define UPDATES_LEVEL 6
+#define LOOK_EVERY_US (10 * SEC)
+#define SETTLE_US     (20 * SEC) /* for agents to find a new leader */
+#define SHORT_JOB_US  (10 * MINUTE)
+#define TRIAL_US      (4 * HOUR)
+#define JOBS_MAX      8
+
+enum update_job { JOB_CHECK, JOB_WINDOW, JOB_TRIAL, JOB_DISCARD };
+
+/* What the leader remembers of a record, so that it reads only those with work or problems. */
+struct update_watch {
+	struct project_updates *updates;
+	char *id;
+	struct update_step next;
+	bool has_problems;
+	int64_t lease_end_us; /* 0 unless the project is a trial's copy */
+	bool is_left;         /* the copy's removal has failed */
+	struct project_job *job;
+	enum update_job kind;
+};
+
+struct project_updates {
+	struct projects *projects;
+	struct map watches; /* project id -> struct update_watch; owned */
+	struct loop_timer look;
+	int64_t settled_us;
+};
+
+static struct loop *loop_of(const struct project_updates *u)
+{
+	return u->projects->master->node.loop;
+}
+
+static int64_t unix_s(const struct project_updates *u)
+{
+	return loop_unix_us(loop_of(u)) / SEC;
+}
+
+static struct dom *state_in(struct project_slot *s)
+{
+	return dom_open(s->record->settings, "updates", DOM_MAP);
+}
+
+static bool is_doing(const struct update_watch *w, enum update_job kind)
+{
+	return w && w->job && w->kind == kind;
+}
+
+/* ---- jobs ---- */
+
+static void note_verdict(struct dom *run, const struct dom *result)
+{
+	const char *reason = dom_text(result, "error", dom_text(result, "reason", NULL));
+	const char *verdict =
+		dom_find(result, "error") ? VERDICT_NOT_JUDGED : dom_text(result, "verdict", "");
+	dom_put_text(run, "verdict", arena_strdup(run->arena, verdict));
+	dom_put_text(run, "reason", arena_strdup(run->arena, reason));
+	dom_put_text(run, "log", arena_strdup(run->arena, dom_text(result, "log", "")));
+}
+
+static void watch_on_result(void *arg, const struct dom *result)
+{
+	struct update_watch *w = arg;
+	struct project_slot *s;
+	w->job = NULL;
+	if (dom_find(result, "error"))
+		LOG(WARN, "a job of a project has failed", "project=%s error=\"%s\"", w->id,
+		    dom_text(result, "error", ""));
+	if (w->kind == JOB_DISCARD) {
+		w->is_left = dom_find(result, "error");
+		w->lease_end_us = loop_now_us(loop_of(w->updates)) + SHORT_JOB_US;
+		return;
+	}
+	if (slot_open(w->updates->projects, w->id, NULL, &s, &(struct err){ 0 }) != 0)
+		return;
+	if (w->kind == JOB_CHECK)
+		update_rules_note_check(s->record, result, unix_s(w->updates));
+	else
+		note_verdict(dom_open(state_in(s), w->kind == JOB_TRIAL ? "trial" : "run", DOM_MAP),
+			     result);
+	slot_save(s);
+}
+
+static void start_job(struct update_watch *w, enum update_job kind, struct project_job_order order)
+{
+	assert(!w->job);
+	order.timeout_us = kind == JOB_WINDOW || kind == JOB_TRIAL ? TRIAL_US : SHORT_JOB_US;
+	order.done = watch_on_result;
+	order.arg = w;
+	w->kind = kind;
+	w->job = project_job_start(w->updates->projects->master, &order);
+}
+
+static void start_check(struct update_watch *w, const struct project_record *record,
+			const char *token)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *variables = NULL;
+	(void)stored_read_json(
+		w->updates->projects, record, project_record_standing(record), PART_VARIABLES, &a,
+		&variables,
+		&(struct err){ 0 }); /* a registry then says that the login is missing */
+	const char *logins = dom_json_text(&a, dom_json_read(&a, json_at(variables, "logins")));
+	start_job(w, JOB_CHECK,
+		  (struct project_job_order){
+			  .record = record, .verb = "check", .token = token, .input = logins });
+}
+
+static void discard_copy(struct update_watch *w)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct project_job_order order = { .record =
+						   projects_record(w->updates->projects, w->id, &a),
+					   .verb = "discard" };
+	if (!order.record)
+		return;
+	order.token = dom_text(order.record->settings, "trialToken", NULL);
+	start_job(w, JOB_DISCARD, order);
+}
+
+static void take_step(struct update_watch *w)
+{
+	const int64_t now_s = unix_s(w->updates);
+	struct project_slot *s;
+	if (slot_open(w->updates->projects, w->id, NULL, &s, &(struct err){ 0 }) != 0)
+		return;
+	struct project_job_order order = { .record = s->record,
+					   .verb = "update",
+					   .token = dom_text(state_in(s), "token", NULL) };
+	w->next = update_rules_next(s->record);
+	if (w->next.due_s > now_s)
+		return;
+	if (w->next.action == UPDATE_CHECK) {
+		start_check(w, s->record, order.token);
+		return;
+	}
+	if (w->next.action == UPDATE_CONCLUDE)
+		update_rules_conclude(s->record, now_s);
+	else
+		order.input = dom_json_text(&s->arena, update_rules_open(s->record, now_s));
+	slot_save(s);
+	if (order.input)
+		start_job(w, JOB_WINDOW, order);
+}
+
+static size_t count_jobs(struct project_updates *u, enum update_job kind)
+{
+	size_t count = 0;
+	map_each(&u->watches, entry)
+		count += is_doing(entry->value, kind);
+	return count;
+}
+
+/* Projects take turns, for the sake of the servers' memory and the registries' limits. */
+static bool has_turn(const struct update_watch *w)
+{
+	struct project_updates *u = w->updates;
+	if (w->next.due_s > unix_s(u) || loop_now_us(loop_of(u)) < u->settled_us ||
+	    u->projects->master->node.rehearsal)
+		return false;
+	return w->next.action == UPDATE_CONCLUDE ||
+	       count_jobs(u, w->next.action == UPDATE_CHECK ? JOB_CHECK : JOB_WINDOW) == 0;
+}
+
+static bool awaits_time(const struct update_watch *w)
+{
+	return w->lease_end_us != 0 || w->next.action != UPDATE_NOTHING;
+}
+
+static void updates_on_look(struct loop_timer *t)
+{
+	struct project_updates *u = container_of(t, struct project_updates, look);
+	bool any_awaits = false;
+	map_each(&u->watches, entry) {
+		struct update_watch *w = entry->value;
+		any_awaits |= awaits_time(w);
+		if (!w->job && w->lease_end_us != 0 && w->lease_end_us <= loop_now_us(loop_of(u)))
+			discard_copy(w);
+		else if (!w->job && has_turn(w))
+			take_step(w);
+	}
+	if (any_awaits)
+		loop_timer_start(loop_of(u), t, LOOK_EVERY_US, updates_on_look);
+}
+
+/* ---- records ---- */
+
+static struct update_watch *watch_open(struct project_updates *u, const char *id)
+{
+	struct update_watch *w = map_find_c(&u->watches, id);
+	if (w)
+		return w;
+	w = xmalloc(sizeof(*w));
+	*w = (struct update_watch){ .updates = u, .id = xstrdup(id), .next.due_s = INT64_MAX };
+	(void)map_put_c(&u->watches, id, w);
+	return w;
+}
+
+static void watch_free(struct update_watch *w)
+{
+	(void)map_remove_c(&w->updates->watches, w->id);
+	project_job_cancel(w->job);
+	free(w->id);
+	free(w);
+}
+
+void updates_note(struct project_updates *u, const char *id, const struct project_record *record)
+{
+	struct update_watch *w = watch_open(u, id);
+	if (!record) {
+		watch_free(w);
+		return;
+	}
+	w->next = update_rules_next(record);
+	w->has_problems = update_problems_exist(record, unix_s(u));
+	if (!dom_true(record->settings, "clone.trial"))
+		w->lease_end_us = 0;
+	else if (w->lease_end_us == 0)
+		w->lease_end_us = loop_now_us(loop_of(u)) + TRIAL_LEASE_US;
+	if (awaits_time(w))
+		loop_timer_start(loop_of(u), &u->look, 0, updates_on_look);
+}
+
+void updates_renew_lease(struct project_updates *u, const char *id)
+{
+	struct update_watch *w = map_find_c(&u->watches, id);
+	if (w && w->lease_end_us != 0)
+		w->lease_end_us = loop_now_us(loop_of(u)) + TRIAL_LEASE_US;
+}
+
+struct project_updates *updates_new(struct projects *ps)
+{
+	struct project_updates *u = xmalloc(sizeof(*u));
+	*u = (struct project_updates){ .projects = ps };
+	return u;
+}
+
+void updates_load(struct project_updates *u)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct dom *ids = dom_new(&a, DOM_LIST);
+	struct err e = { 0 };
+	if (stored_list(u->projects, false, ids, &e) != 0)
+		LOG(ERROR, "no project is updated automatically", "error=\"%s\"", e.text);
+	u->settled_us = loop_now_us(loop_of(u)) + SETTLE_US;
+	dom_each(ids, id) {
+		AUTO_ARENA struct arena of_record = ARENA_INIT;
+		updates_note(u, id->text, projects_record(u->projects, id->text, &of_record));
+	}
+}
+
+void updates_stop(struct project_updates *u)
+{
+	loop_timer_stop(&u->look);
+	map_each(&u->watches, entry)
+		watch_free(entry->value);
+}
+
+void updates_free(struct project_updates *u)
+{
+	map_fini(&u->watches);
+	free(u);
+}
+
+void updates_find_problems(struct master *m, struct problem_list *l)
+{
+	if (!m->projects)
+		return;
+	map_each(&m->projects->updates->watches, entry) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		const struct update_watch *w = entry->value;
+		const struct project_record *record =
+			w->has_problems || w->is_left ? projects_record(m->projects, w->id, &a)
+						      : NULL;
+		size_t app_count = 0;
+		if (!record)
+			continue;
+		(void)apps_within(m->marathon, &a, w->id, &app_count);
+		if (w->is_left)
+			update_problems_add_left_copy(l, record);
+		else if (app_count > 0)
+			update_problems_add(l, record);
+	}
+}
+
+/* ---- requests ---- */
+
+void updates_reply(struct project_updates *u, struct http_req *r,
+		   const struct project_record *record)
+{
+	struct arena *a = &r->arena;
+	record = record ? record : project_record_new(a, "", "");
+	const struct update_watch *w = map_find_c(&u->watches, record->id);
+	struct dom *shown =
+		dom_json_read(a, dom_json_value(a, dom_find(record->settings, "updates")));
+	struct dom *trial = dom_find(shown, "trial"), *run = dom_find(shown, "run");
+	const int64_t window_s = (int64_t)dom_number(shown, "window", 0);
+	dom_remove(shown, dom_find(shown, "token"));
+	dom_put(shown, "images", update_rules_images(a, record, unix_s(u)));
+	dom_put_bool(shown, "busy",
+		     (w && w->job) || (window_s > 0 && window_s <= unix_s(u)) ||
+			     update_rules_next(record).due_s <= unix_s(u));
+	if (run && is_doing(w, JOB_WINDOW))
+		dom_put_text(run, "log", project_job_log(w->job, a));
+	if (trial && is_doing(w, JOB_TRIAL)) {
+		dom_put_text(trial, "log", project_job_log(w->job, a));
+	} else if (trial && !dom_find(trial, "verdict")) {
+		dom_put_text(trial, "verdict", VERDICT_NOT_JUDGED);
+		dom_put_text(trial, "reason",
+			     "the trial was stopped, or the leading master has changed");
+	}
+	http_reply(r, 200, "application/json", str_of(dom_json_text(a, shown)));
+}
+
+static const char *token_in(struct http_req *r)
+{
+	bool by_cookie;
+	return r->uid ? arena_str(&r->arena, access_token(r, &by_cookie)) : NULL;
+}
+
+static int check_idle(const struct update_watch *w, struct err *e)
+{
+	if (w->job)
+		return err_set(e, E_CONFLICT,
+			       "a check or a trial of %s is running; wait for its end", w->id);
+	if (count_jobs(w->updates, JOB_CHECK) + count_jobs(w->updates, JOB_TRIAL) >= JOBS_MAX)
+		return err_set(
+			e, E_CONFLICT,
+			"%d checks and trials of other projects are running; try again later",
+			JOBS_MAX);
+	return 0;
+}
+
+static int change(struct project_slot *s, struct http_req *r, yyjson_val *body, struct err *e)
+{
+	struct update_watch *w = watch_open(s->projects->updates, s->id);
+	const char *action = json_str(body, "action", "");
+	struct dom *state = state_in(s);
+	if (cstr_eq(action, "on")) {
+		if (store_use_feature(s->projects->master->store, UPDATES_LEVEL,
+				      "automatic updates of Compose projects", e) != 0)
+			return e->code;
+		return update_rules_turn_on(s->record, body, unix_s(w->updates), e);
+	}
+	if (cstr_eq(action, "off")) {
+		if (is_doing(w, JOB_WINDOW))
+			project_job_cancel(MOVE(w->job));
+		update_rules_turn_off(s->record);
+	} else if (cstr_eq(action, "stop")) {
+		if (is_doing(w, JOB_TRIAL))
+			project_job_cancel(MOVE(w->job));
+	} else if (cstr_eq(action, "now")) {
+		if (!dom_find(state, "cron"))
+			return err_set(e, E_CONFLICT,
+				       "automatic updates are off; run `%s auto-update on`",
+				       project_record_command(&r->arena, s->record));
+		dom_put_number(state, "window", (double)unix_s(w->updates));
+		dom_remove(state, dom_find(state, "checked"));
+	} else if (!cstr_eq(action, "check")) {
+		return err_set(e, E_INVALID, "'%s' is no action; write on, off, now or check",
+			       action);
+	} else if (check_idle(w, e) == 0) {
+		start_check(w, s->record, dom_text(state, "token", token_in(r)));
+	}
+	return e->code;
+}
+
+void updates_change(struct project_slot *s, struct http_req *r, yyjson_val *body)
+{
+	struct err e = { 0 };
+	if (release_order_check_updates(body, &e) != 0 || change(s, r, body, &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	slot_save(s);
+	slot_reply(s, r, 200, STR("{}"));
+}
+
+void updates_try(struct project_slot *s, struct http_req *r, yyjson_val *body)
+{
+	struct update_watch *w = watch_open(s->projects->updates, s->id);
+	enum release_kind kind;
+	struct err e = { 0 };
+	if (release_order_check(body, &kind, &e) == 0 &&
+	    (kind != RELEASE_FILES || json_at(body, "cloneOf")))
+		(void)err_set(&e, E_INVALID,
+			      "a trial is of the project's own files; send 'source' or 'edit'");
+	if (e.code != 0 || check_idle(w, &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	AUTO_FREE char *input = str_dup(r->body);
+	const char *verb = http_query_bool(r, "deploy", false) ? "update" : "try";
+	dom_put_number(dom_put(state_in(s), "trial", dom_new(&s->arena, DOM_MAP)), "time",
+		       (double)unix_s(w->updates));
+	slot_save(s);
+	start_job(
+		w, JOB_TRIAL,
+		(struct project_job_order){
+			.record = s->record, .verb = verb, .token = token_in(r), .input = input });
+	slot_reply(s, r, 202, STR("{}"));
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The leader's jobs between releases: automatic updates (update_rules.h), checks and trials for the
+ * page, and the removal of a trial's copy whose client has died. That removal has the client's own
+ * login, which the copy's record keeps as `trialToken`. A project has one job at a time.
+ */
+#pragma once
+
+#include "roles/compose/release/record.h"
+#include "roles/master/master.h"
+#include "roles/master/problems/problems.h"
+
+struct project_slot;
+struct project_updates;
+
+struct project_updates *updates_new(struct projects *ps);
+void updates_free(struct project_updates *u); /* after updates_stop */
+void updates_load(struct project_updates *u); /* on the leader; may be repeated */
+void updates_stop(struct project_updates *u);
+/* The project's record has been stored, or with NULL removed. */
+void updates_note(struct project_updates *u, const char *id, const struct project_record *record);
+void updates_renew_lease(struct project_updates *u, const char *id);
+void updates_find_problems(struct master *m, struct problem_list *l);
+
+/* These answer r, whose user may update the project. `record` may be NULL. */
+void updates_reply(struct project_updates *u, struct http_req *r,
+		   const struct project_record *record);
+void updates_change(struct project_slot *s, struct http_req *r, yyjson_val *body);
+void updates_try(struct project_slot *s, struct http_req *r, yyjson_val *body);
