@@ -9,6 +9,7 @@
 #include "net/base/parse.h"
 #include "net/base/rnd.h"
 #include "net/base/time.h"
+#include "roles/cli/commands/newer_code.h"
 #include "roles/cli/volumes.h"
 #include "roles/terminal/amounts.h"
 
@@ -177,7 +178,8 @@ static void print_snapshots(struct cli *c)
 		    !cstr_eq(json_str(v, "state", ""), "READY"))
 			continue;
 		time_iso(json_int(v, "snapshots_us", 0) + SEC, from);
-		printf("%s can return to its snapshots since %.19sZ\n", json_str(v, "name", ""), from);
+		printf("%s can return to its snapshots since %.19sZ\n", json_str(v, "name", ""),
+		       from);
 	}
 }
 
@@ -388,6 +390,7 @@ static int cmd_restore(struct cli *c, struct err *e)
 		return restore_several(c, o, e);
 	if (print_affected(c, o.volume, &left_out, e) != 0)
 		return e->code;
+	newer_code_warn(c, &o);
 	const char *lost = left_out ? "the lost volumes that have no copy"
 				    : "every volume that is unreachable or missing";
 	const char *what = o.volume ? o.volume : lost;
