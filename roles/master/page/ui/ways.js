@@ -36,6 +36,7 @@ export const TASKS = [
 	{ tab: 'data',      name: 'Restore data',      needs: ADMIN, also: 'database backup' },
 	{ tab: 'schedules', name: 'Schedules',         also: 'cron nightly jobs' },
 	{ tab: 'schedules', name: 'Add a schedule…',   needs: 'change', dialog: 'project/schedules Add', also: 'new cron nightly job' },
+	{ tab: 'updates',   name: 'Updates',           needs: 'change', also: 'outdated new images automatic trial restore points', command: 'compose (?:outdated|auto-update(?: on| now)?)' },
 	{ tab: 'builds',    name: 'Builds',            command: 'compose builds' },
 	{ tab: 'previews',  name: 'Previews',          also: 'branches pull requests', command: 'compose previews (?:list|on)' },
 	{ tab: 'previews',  name: 'Copy to staging…',  needs: 'change', dialog: 'project/previews Clone', also: 'clone duplicate' },
@@ -56,6 +57,7 @@ export const TASKS = [
 // prettier-ignore
 const PLACES = [
 	{ command: 'compose ps',                      tab: 'overview',  name: 'Overview' },
+	{ command: 'compose rollback --with-data *(?: --before *)?', tab: 'updates', name: 'Restore points' },
 	{ command: 'compose rollback *',              tab: 'releases/$1', name: 'Release $1', said: 'a rollback to release $1' },
 	{ command: 'compose env unset *',             tab: 'variables', name: 'Remove', said: '“Remove” in the tab Variables' },
 	{ command: 'compose env set --env-file .env', tab: 'variables', name: 'Paste .env…' },

@@ -3,6 +3,7 @@
 import { html, useState } from '../lib.js';
 import { call } from '../api.js';
 import { Ask, Loaded, Problem, Words, openDialog, refresh, toast, useLoad } from '../parts.js';
+import { projectLink } from '../router.js';
 import { groupOf } from '../live.js';
 import { renamed } from '../ways.js';
 import { Check, Choice } from '../form.js';
@@ -30,6 +31,8 @@ export async function dryRun(request) {
 		(/** @type {{ body?: any }} */ error) =>
 			error.body?.plan ? error.body : Promise.reject(error),
 	);
+	if (answer.plan.needsUpgrade && !request.upgradePostgres)
+		return dryRun({ ...request, upgradePostgres: true });
 	// The review shows the warnings and asks, which is what a strict project demands.
 	if (answer.plan.refused && answer.plan.losses?.length > 0 && !request.acceptLosses)
 		return dryRun({ ...request, acceptLosses: true });
@@ -90,18 +93,37 @@ function Changes({ plan, kept = [], isRollback }) {
  */
 export function Review({ id, plan, request, done, children, close }) {
 	const [prune, setPrune] = useState(false);
+	const [tries, setTries] = useState(false);
+	const [saves, setSaves] = useState(false);
+	const [converts, setConverts] = useState(true);
+	const isUpdate =
+		(request.source || request.edit) &&
+		!request.cloneOf &&
+		plan.changes.some((c) => c.change === 'update');
 	// A change of variables alone is no occasion for remarks on the files.
 	const notes = plan.notes.filter((n) => request.source || request.edit || !n.file);
 	const orphans = request.removeOrphans ? plan.changes.filter((c) => c.change === 'remove') : [];
 	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
 	async function run(_force, wanted) {
-		await deploy({ ...request, removeOrphans: prune || undefined });
-		if (wanted()) done?.(id);
+		const chosen = {
+			...request,
+			removeOrphans: prune || undefined,
+			saveData: saves || undefined,
+			upgradePostgres: (converts && request.upgradePostgres) || undefined,
+		};
+		await (tries ? call('POST', `${COMPOSE}/trials?deploy=true`, chosen) : deploy(chosen));
+		if (!wanted()) return;
+		done?.(id);
+		if (tries) location.hash = projectLink(id, 'updates');
 	}
 	return html`
 		<${Ask} title="Deploy ${id.slice(1)}?" yes="Deploy" close=${close} run=${run}>
 			<${Changes} plan=${{ ...plan, notes }} kept=${prune ? [] : orphans} />
 			${orphans.length > 0 && html`<${Check} value=${prune} onInput=${setPrune} label="Remove the others: ${orphans.map((c) => c.service).join(', ')}" />`}
+			${request.upgradePostgres && html`<${Check} value=${converts} onInput=${setConverts} label="Convert the database, and keep the old data for a rollback" />`}
+			${isUpdate && html`<${Check} value=${tries} onInput=${setTries} label="Try it on a copy of the data first" />`}
+			${isUpdate && !request.upgradePostgres && html`<${Check} value=${saves} onInput=${setSaves} label="Save the data for a rollback" />`}
+			${(tries || saves) && html`<p class="quiet">Services pause while their volumes are copied. Beside a database, a service stops before its new image starts.</p>`}
 			${children}
 		<//>`;
 }
@@ -114,11 +136,11 @@ function undoneNote(releases, target) {
 	return html`<p class="hint">The failed release ${newest.number} is undone already, and release ${running.number} runs again. This goes further back.</p>`;
 }
 
-/** Without a number, to the last good release that differs. @param {{ project: import('./model.js').Named, number?: number, yes?: string, close: () => void }} props */
-export function Rollback({ project, number = 0, yes = 'Roll back', close }) {
+/** Without a number, to the last good release that differs. @param {{ project: import('./model.js').Named, number?: number, before?: number, yes?: string, close: () => void }} props */
+export function Rollback({ project, number = 0, before, yes = 'Roll back', close }) {
 	const [variables, setVariables] = useState('usual');
 	const keepVariables = variables === 'usual' ? undefined : variables === 'keep';
-	const [withData, setWithData] = useState(false);
+	const [withData, setWithData] = useState(Boolean(before));
 	const restoreData = withData || undefined;
 	const request = { ...addressOf(project), force: true, keepVariables, restoreData };
 	const planned = useLoad(async () => {
@@ -126,7 +148,7 @@ export function Rollback({ project, number = 0, yes = 'Roll back', close }) {
 		const target = number || rollbackTarget(releases);
 		if (!target) throw new Error('There is no earlier good release.');
 		return {
-			...(await dryRun({ ...request, restore: target })),
+			...(await dryRun({ ...request, restore: target, before: withData ? before : undefined })),
 			note: number ? null : undoneNote(releases, target),
 			hasPoint: releases.some((r) => r.point?.of === target),
 		};

@@ -8,11 +8,11 @@ import { Choice, FileField } from '../form.js';
 import { ReleaseForm, contentOf, dryRun, useUnsent } from './deploy.js';
 import { Edits, OWN_COPY, Source, isFromGit } from './source.js';
 import { Upload } from './upload.js';
-import { addressOf } from './model.js';
+import { addressOf, isPending } from './model.js';
 
 /** @typedef {import('./model.js').Project} Project */
 
-/** By project. A release that is rolled back leaves no files in the cluster. @type {Map<string, object>} */
+/** By project. A failed trial or a release that is rolled back leaves no files in the cluster. @type {Map<string, object>} */
 const lastSent = new Map();
 
 /** @param {{ project: Project, source: import('./deploy.js').Source, number: number }} props */
@@ -37,10 +37,14 @@ function Editor({ project, source: { files, composeFiles }, number }) {
 		setEdits({});
 		go('projects', project.id.slice(1));
 	}
+	const sent = lastSent.get(project.id) ?? {};
 	const undone =
 		changed.length === 0 &&
-		project.releases.at(-1)?.state === 'rolled-back' &&
-		lastSent.get(project.id);
+		Object.entries(sent).some(
+			([name, { before, after }]) => before === files[name] && after !== before,
+		) &&
+		!isPending(project.releases.at(-1)) &&
+		sent;
 	const actions = html`${undone && html`<${Act} run=${() => setEdits(undone)}>Bring back my last edit<//>`}
 		<${Act} to=${projectLink(project.id, 'files', 'upload')}>Upload a folder<//>`;
 	const source =

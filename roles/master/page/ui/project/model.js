@@ -28,12 +28,12 @@ import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../v
  * @property {boolean} [changed]
  * @property {boolean} [current]
  * @property {boolean} [restorable]
- * @property {{ of?: number }} [point]
+ * @property {{ of?: number, error?: string, time: string, volumes: string[] }} [point]
  * @property {Record<string, { image?: string, digest?: string, imageCommit?: string, domains?: string[], sites?: string[] }>} [services]
  */
 /** @typedef {{ id: string, service: string, sites?: string[], published?: string[], [more: string]: any }} Service a row of live.js */
 /** @typedef {{ id: string, name: string }} Named `id` is the project's group */
-/** @typedef {Named & { services: Service[], releases: Release[], current?: Release, cloneOf?: string, maintenance?: boolean, git?: import('./git.js').Git }} Project */
+/** @typedef {Named & { services: Service[], releases: Release[], current?: Release, cloneOf?: string, maintenance?: boolean, saveData?: boolean, git?: import('./git.js').Git }} Project */
 /** @typedef {{ project: Project, members: Service[], item?: string, query: URLSearchParams }} TabProps */
 /** @typedef {{ project: Project, close: () => void }} DialogProps */
 /**
@@ -112,6 +112,7 @@ export function projectOf(id, [stored, git]) {
 		git,
 		cloneOf: stored?.clone?.of,
 		maintenance: stored?.maintenance,
+		saveData: stored?.saveData,
 	};
 }
 
@@ -186,6 +187,7 @@ export const outcomeOf = ({ state }) => [OUTCOMES[state] ?? 'busy', state.replac
 
 /** @type {Record<string, string>} */
 const PURPOSES = {
+	images: 'New images',
 	files: 'Deployed from files',
 	variables: 'Changed variables',
 	adopted: 'Changes made by hand',

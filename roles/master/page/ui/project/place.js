@@ -51,6 +51,7 @@ const ADDRESSES_SHOWN = 3;
 const TABS = [
 	{ name: 'Overview' },
 	{ name: 'Releases' },
+	{ name: 'Updates', within: 'Releases', secret: true },
 	{ name: 'Builds', within: 'Releases' },
 	{ name: 'Previews', within: 'Releases' },
 	{ name: 'Logs' },
