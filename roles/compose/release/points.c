@@ -260,7 +260,6 @@ struct dom *plan_save_point(struct release_plan *p)
 	dom_put(dom_find(step, "operation"), "sources", sources);
 	dom_put_text(dom_find(step, "operation"), "kept_point",
 		     dom_text(point_to_keep(p), "id", NULL));
-	dom_put_bool(dom_find(step, "operation"), "no_pause", dom_true(p->point, "automatic"));
 	dom_put_bool(step, "onlyWarns", dom_true(p->point, "automatic"));
 	dom_put_text(step, "advice",
 		     "Nothing was deployed; `up --no-save-data` deploys without a copy");
