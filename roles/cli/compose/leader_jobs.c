@@ -112,6 +112,8 @@ static int job_try(struct project *p, struct dom *order, struct dom *result, str
 	if (try_update_stored(p, order, &outcome, e) != 0)
 		return e->code;
 	dom_put_text(result, "verdict", verdicts[outcome.verdict]);
+	if (outcome.verdict == TRIAL_FAILED)
+		outcome.reason = arena_printf(&p->facts, "on the copy, %s", outcome.reason);
 	dom_put_text(result, "reason", outcome.reason);
 	return 0;
 }
