@@ -98,7 +98,7 @@ struct cli {
 	int64_t wait_end_us;     /* set by client_begin_wait; else 0 */
 	bool interrupted;        /* by Ctrl-C, after client_catch_interrupt */
 	int exit_code;           /* returned if the command succeeds; default 0 */
-	/* Optional: puts a sentence about apps and tasks into this command's words. */
+	/* Optional: replaces the ids in a text that quotes no program by this command's names. */
 	const char *(*reword)(void *reword_arg, const char *text);
 	void *reword_arg;
 	bool speaks_of_volumes; /* for `reword`: an operation on volumes is running */

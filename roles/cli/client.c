@@ -12,6 +12,7 @@
 #include "roles/cli/config.h"
 #include "roles/cli/failover.h"
 #include "roles/cli/masters.h"
+#include "roles/cli/wording.h"
 
 #define PROBE_TIMEOUT_US (5 * SEC)
 #define HINT_AFTER_US (3 * SEC)
@@ -108,7 +109,11 @@ int client_explain_answer(const struct cli *c, const struct answer *a, struct er
 {
 	struct err told = { 0 };
 	int rc = client_explain(a->status, a->body, &told);
-	return err_set(e, rc, "%s", cli_reword(c, told.text));
+	AUTO_JSON yyjson_doc *doc = cli_words(c) == WORDS_OF_COMPOSE ? yyjson_read(a->body, strlen(a->body), 0) : NULL;
+	yyjson_val *refusal = yyjson_doc_get_root(doc);
+	if (a->status == 409 && json_at(refusal, "deployments"))
+		return err_set(e, rc, "The service is locked by one or more deployments. Override with --force. See `dcos compose ps`.");
+	return err_set(e, rc, "%s", cli_reword(c, json_str(refusal, "messageForCompose", told.text)));
 }
 
 /* ---- requests ---- */

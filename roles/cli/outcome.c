@@ -2,6 +2,8 @@
 #include "roles/cli/outcome.h"
 
 #include "roles/cli/marathon.h"
+#include "roles/cli/wording.h"
+#include "roles/mesos/causes.h"
 
 #define NAMED_MAX 4  /* in the last line */
 #define ASKED_MAX 16 /* apps, for their versions */
@@ -87,6 +89,8 @@ bool outcome_can_roll_back(struct cli *c, const struct wait_outcome *o)
 
 static const char *remedy_for(struct cli *c, const char *id)
 {
+	if (cli_words(c) == WORDS_OF_COMPOSE)
+		return "deploy a fix by `dcos compose up`, with --force";
 	return has_good_version(c, id) ? "`dcos marathon app rollback`, or deploy a fix by `app "
 					 "update` or `apply`, with --force"
 				       : "deploy a fix by `app update` or `apply`, with --force";
@@ -102,9 +106,12 @@ int outcome_check_stuck(struct cli *c, struct wait_outcome *o, const char *id, y
 	}
 	if (!json_bool(told, "stuck", false))
 		return 0;
-	return err_set(e, E_CONFLICT,
-		       "'%s' does not come up: %.280s. See `dcos explain %s`; then %s", id,
-		       json_str(told, "failing", json_str(told, "waitingFor", "")), id,
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *name = arena_strdup(&a, cli_reword(c, id));
+	const char *explain =
+		arena_strdup(&a, cli_reword(c, arena_printf(&a, "`dcos explain %s`", id)));
+	return err_set(e, E_CONFLICT, "'%s' does not come up: %.280s. See %s; then %s", name,
+		       cli_cause(c, &a, told, ""), explain,
 		       o->remedy ? o->remedy : remedy_for(c, id));
 }
 
@@ -117,21 +124,21 @@ struct outcome_walk {
 	struct buf runs, awaits, newest;
 };
 
-/* The cause of the app's failures or, if that is from before the retry, the rest of `why`. */
-static const char *latest_news(const struct wait_outcome *o, yyjson_val *app, const char *why)
+/* A failure from before the retry is no news. */
+static void say_news(struct outcome_walk *w, const char *name, yyjson_val *app)
 {
-	const char *cause = json_str(app, "failing", NULL);
-	if (!cause)
-		return why;
-	if (!map_find_c(&o->outdated, json_str(app, "failedTask", "")))
-		return cause;
-	AUTO_FREE char *head = xasprintf("%s; ", cause);
-	return cstr_starts(why, head) ? why + strlen(head) : "it was started again";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const bool is_outdated = json_at(app, "failing") &&
+				 map_find_c(&w->of->outdated, json_str(app, "failedTask", ""));
+	buf_printf(&w->awaits, "%s: %s", name,
+		   is_outdated ? causes_since_retry(&a, app, cli_names(w->cli, &a))
+			       : cli_cause(w->cli, &a, app, ""));
 }
 
 static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 {
 	const char *id = json_str(app, "id", "");
+	AUTO_FREE char *name = xstrdup(cli_reword(w->cli, id));
 	bool deployed = map_find_c(&w->of->deployed, id);
 	long long pod_instances = (long long)yyjson_arr_size(json_at(app, "instances"));
 	long long running = json_int(app, "tasksRunning", pod_instances);
@@ -139,6 +146,10 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 	if (w->steady && running == 0 && json_int(app, "ended.exitCode", 0) != 0) {
 		free(w->of->failed_task);
 		w->of->failed_task = xstrdup(json_str(app, "ended.taskId", ""));
+		if (cli_words(w->cli) == WORDS_OF_COMPOSE)
+			return err_set(e, E_CONFLICT,
+				       "%s has ended with status %lld; see `dcos compose logs`",
+				       name, (long long)json_int(app, "ended.exitCode", 0));
 		return err_set(e, E_CONFLICT,
 			       "%s has ended with status %lld; see `dcos task log --completed %s`",
 			       id, (long long)json_int(app, "ended.exitCode", 0),
@@ -146,10 +157,10 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 	}
 	if (w->found <= NAMED_MAX && running == 0 && json_at(app, "ended"))
 		buf_printf(&w->runs, "%s%s has ended with status %lld", w->found > 1 ? ", " : "",
-			   id, (long long)json_int(app, "ended.exitCode", 0));
+			   name, (long long)json_int(app, "ended.exitCode", 0));
 	else if (w->found <= NAMED_MAX)
-		buf_printf(&w->runs, "%s%s runs %lld instance%s%s%s", w->found > 1 ? ", " : "", id,
-			   running, running == 1 ? "" : "s", image ? " of " : "",
+		buf_printf(&w->runs, "%s%s runs %lld instance%s%s%s", w->found > 1 ? ", " : "",
+			   name, running, running == 1 ? "" : "s", image ? " of " : "",
 			   image ? image : "");
 	if (w->found <= NAMED_MAX && json_int(app, "tasksUnhealthy", 0) > 0)
 		buf_printf(&w->runs, " (%lld unhealthy)",
@@ -160,7 +171,7 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 	if (deployed || !why)
 		return 0;
 	if (w->awaits.len == 0)
-		buf_printf(&w->awaits, "%s: %s", id, latest_news(w->of, app, why));
+		say_news(w, name, app);
 	return outcome_check_stuck(w->cli, w->of, id, app, e);
 }
 

@@ -6,6 +6,8 @@
 
 #include "roles/cli/marathon.h"
 #include "roles/cli/tasks.h"
+#include "roles/cli/wording.h"
+#include "roles/mesos/deployment_outcome.h"
 #include "roles/terminal/goes_on.h"
 #include "roles/terminal/term.h"
 
@@ -120,12 +122,13 @@ void progress_say(struct progress *p, const char *text)
 /* ---- deployments ---- */
 
 /* Writes a step's actions. For a long step, only the first few that are still waiting. */
-static void say_actions(yyjson_val *actions, bool last_step, struct buf *out)
+static void say_actions(const struct cli *c, yyjson_val *actions, bool last_step, struct buf *out)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	yyjson_val *action;
 	size_t i, all, said = 0, more = 0;
 	yyjson_arr_foreach(actions, i, all, action) {
-		const char *why = json_str(action, "failing", json_str(action, "waitingFor", NULL));
+		const char *why = cli_cause(c, &a, action, NULL);
 		if (all > ACTIONS_SAID && !why)
 			continue;
 		if (said == ACTIONS_SAID) {
@@ -133,7 +136,7 @@ static void say_actions(yyjson_val *actions, bool last_step, struct buf *out)
 			continue;
 		}
 		buf_printf(out, "%s%s %s", said++ > 0 ? "; " : " ", action_word(json_str(action, "action", "")),
-			   json_str(action, "app", json_str(action, "pod", "")));
+			   cli_reword(c, json_str(action, "app", json_str(action, "pod", ""))));
 		if (why)
 			buf_printf(out, ": %s", why);
 	}
@@ -143,12 +146,12 @@ static void say_actions(yyjson_val *actions, bool last_step, struct buf *out)
 		buf_puts(out, all > 0 || last_step ? " almost done" : " about to begin");
 }
 
-void cli_deployment_text(yyjson_val *deployment, struct buf *out)
+void cli_deployment_text(const struct cli *c, yyjson_val *deployment, struct buf *out)
 {
 	int64_t step = json_int(deployment, "currentStep", 1);
 	int64_t steps = json_int(deployment, "totalSteps", (int64_t)yyjson_arr_size(json_at(deployment, "steps")));
 	buf_printf(out, "step %lld of %lld:", (long long)step, (long long)steps);
-	say_actions(json_at(deployment, "currentActions"), step == steps, out);
+	say_actions(c, json_at(deployment, "currentActions"), step == steps, out);
 }
 
 yyjson_val *cli_deployment_find(yyjson_val *deployments, const char *id)
@@ -246,8 +249,8 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 		return 0;
 	outcome_add_deployment(w->outcome, d);
 	buf_reset(&w->awaits);
-	cli_deployment_text(d, &w->awaits);
-	progress_say(&w->progress, cli_reword(c, buf_cstr(&w->awaits)));
+	cli_deployment_text(c, d, &w->awaits);
+	progress_say(&w->progress, buf_cstr(&w->awaits));
 	return judge_actions(c, w, d, e);
 }
 
@@ -279,13 +282,17 @@ static int judge_app(struct cli *c, struct wait_outcome *o, const char *id, bool
 		return rc;
 	yyjson_val *app = json_at(answer_json(&a), "app"), *failure = json_at(app, "lastTaskFailure");
 	if (a.status == 404)
-		return err_set(e, E_CONFLICT, "app '%s' was removed in the meantime", id);
+		return err_set(e, E_CONFLICT, "%s'%s' was removed in the meantime", cli_words(c) == WORDS_OF_DCOS ? "app " : "", cli_reword(c, id));
 	*out_young |= has_young(app);
 	if (yyjson_arr_size(json_at(app, "deployments")) > 0 || json_int(app, "tasksRunning", 0) >= json_int(app, "tasksWanted", json_int(app, "instances", 0)))
 		return 0;
-	if (strcmp(json_str(failure, "timestamp", ""), json_str(app, "version", "")) > 0) {
-		if (!o->failed_task)
-			o->failed_task = xstrdup(json_str(failure, "taskId", ""));
+	const bool has_failed = strcmp(json_str(failure, "timestamp", ""), json_str(app, "version", "")) > 0;
+	if (has_failed && !o->failed_task)
+		o->failed_task = xstrdup(json_str(failure, "taskId", ""));
+	if (cli_words(c) == WORDS_OF_COMPOSE)
+		return err_set(e, E_CONFLICT, "'%s' was started, but its program ended right away%s%s; see `dcos compose logs`",
+			       cli_reword(c, id), has_failed ? ": " : "", has_failed ? json_str(failure, "message", "") : "");
+	if (has_failed) {
 		return err_set(e, E_CONFLICT,
 			       "app '%s' was started, but its program ended right away: %s. `dcos "
 			       "task log --completed %s stderr` shows its output",
@@ -381,7 +388,7 @@ static int tell_rollback(struct cli *c, const char *id, const struct wait_outcom
 {
 	static const int allow[] = { 403, 404, 405, 0 };
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *path = marathon_path("/v2/deployments", id, "");
+	AUTO_FREE char *path = marathon_path("/v2/deployments", id, cli_words(c) == WORDS_OF_COMPOSE ? "?embed=outcome" : "");
 	if (client_call(c, GET, path, NULL, allow, &a, e) != 0)
 		return err_wrap(e, "cannot tell whether the deployment succeeded");
 	if (json_bool(answer_json(&a), "cancelled", false))
@@ -394,6 +401,13 @@ static int tell_rollback(struct cli *c, const char *id, const struct wait_outcom
 		quote_tasks_in(c, why);
 	await_rollback(c, json_str(answer_json(&a), "undoneBy", ""));
 	bool partial = json_bool(answer_json(&a), "partial", false);
+	AUTO_ARENA struct arena texts = ARENA_INIT;
+	AUTO_BUF struct buf cause = BUF_INIT;
+	const struct deployment_outcome *ended = deployment_outcome_read(&texts, json_at(answer_json(&a), "outcome"));
+	if (cli_words(c) == WORDS_OF_COMPOSE && ended && ended->cause.app && !partial) {
+		deployment_cause_say(&cause, &ended->cause, cli_reword(c, ended->cause.app));
+		why = buf_cstr(&cause);
+	}
 	return err_set(e, E_CONFLICT, "the deployment %s: %s", partial ? "failed" : "was rolled back", why);
 }
 
@@ -421,14 +435,23 @@ static int await_outcome(struct cli *c, struct wait *w, int64_t end_us, struct e
 		if (reached) {
 			progress_clear(&w->progress);
 			if (!w->outcome->quiet)
-				(void)fprintf(stderr, "Done: %s.\n", cli_reword(c, buf_cstr(&w->awaits)));
+				(void)fprintf(stderr, "Done: %s.\n", buf_cstr(&w->awaits));
 			break;
 		}
 		if (loop_now_us(c->loop) >= end_us)
 			return err_set(e, E_TIMEOUT, "not ready in time: %s", buf_cstr(&w->awaits));
-		progress_say(&w->progress, cli_reword(c, buf_cstr(&w->awaits)));
+		progress_say(&w->progress, buf_cstr(&w->awaits));
 	}
 	return 0;
+}
+
+static int tell_timeout(struct cli *c, const char *id, struct wait *w, struct err *e)
+{
+	AUTO_FREE char *advice = cli_words(c) == WORDS_OF_COMPOSE ? xstrdup("`dcos compose ps`")
+		: xasprintf("`dcos marathon deployment watch %s`%s", id,
+			    outcome_can_roll_back(c, w->outcome) ? ", or undo it with `dcos marathon app rollback APP`" : "");
+	return err_set(e, E_TIMEOUT, "the deployment did not finish in time and continues (%.280s); follow it with %s",
+		       buf_cstr(&w->awaits), advice);
 }
 
 int cli_outcome_wait(struct cli *c, const char *id, struct wait_outcome *o, struct err *e)
@@ -441,10 +464,7 @@ int cli_outcome_wait(struct cli *c, const char *id, struct wait_outcome *o, stru
 	while (!c->interrupted && !w.over && rc == 0) {
 		rc = look(c, id, &w, e);
 		if (!w.over && rc == 0 && loop_now_us(c->loop) >= end_us)
-			rc = err_set(e, E_TIMEOUT,
-				     "the deployment did not finish in time and continues (%.280s); follow "
-				     "it with `dcos marathon deployment watch %s`%s", buf_cstr(&w.awaits), id,
-				     outcome_can_roll_back(c, o) ? ", or undo it with `dcos marathon app rollback APP`" : "");
+			rc = tell_timeout(c, id, &w, e);
 		if (!w.over && rc == 0)
 			client_pause(c, MIN(LOOK_FIRST_US + (loop_now_us(c->loop) - start_us) / 10, LOOK_EVERY_US));
 	}
@@ -460,8 +480,6 @@ int cli_outcome_wait(struct cli *c, const char *id, struct wait_outcome *o, stru
 	progress_clear(&w.progress);
 	if (rc != 0 && o->failed_task)
 		cli_task_last_words(c, o->failed_task);
-	if (rc != 0 && c->reword)
-		(void)err_set(e, rc, "%s", cli_reword(c, e->text));
 	if (c->reword)
 		goes_on_note("the change continues; `dcos compose ps` shows how far it is");
 	else if (w.over)

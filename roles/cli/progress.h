@@ -22,7 +22,7 @@ void progress_say(struct progress *p, const char *text);
 void progress_clear(struct progress *p);       /* clears the line before other output */
 
 /* Describes a deployment's progress: "step 1 of 2: scale /sise: 1 instance is waiting: …". */
-void cli_deployment_text(yyjson_val *deployment, struct buf *out);
+void cli_deployment_text(const struct cli *c, yyjson_val *deployment, struct buf *out);
 /* Finds a deployment by ID, or returns NULL. */
 yyjson_val *cli_deployment_find(yyjson_val *deployments, const char *id);
 int64_t cli_wait_end_us(const struct cli *c);        /* the --timeout deadline on the loop's clock */

@@ -91,7 +91,7 @@ void units_find_problems(struct logs *lg)
 		problem_report_add(&lg->problems, "component-down", lg->node.hostname, buf_cstr(&cause));
 	if (removed_master_is_idle(&lg->node) && presence_of(lg->config.common.state_dir, "agent").alive)
 		problem_report_add(&lg->problems, "master-removed", lg->node.hostname,
-				   "this server runs tasks, but its master was removed from the cluster");
+				   "this server runs containers, but its master was removed from the cluster");
 }
 
 void units_each(const struct logs *lg, void (*fn)(void *arg, const struct unit *u, bool healthy, const char *output), void *arg)

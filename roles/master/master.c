@@ -709,12 +709,12 @@ static void stop(struct master *m, struct listeners *ls)
 }
 
 /* argv with shorthands expanded into flags. It is never freed. */
-struct words {
+struct master_words {
 	char **argv;
 	int argc;
 };
 
-static void add_word(struct words *w, char *word)
+static void add_word(struct master_words *w, char *word)
 {
 	w->argv = xrealloc(w->argv, (size_t)(w->argc + 2) * sizeof(*w->argv));
 	w->argv[w->argc++] = word;
@@ -730,7 +730,7 @@ static void add_setting(void *arg, const char *flag, struct str line)
 			str_starts(line, STR("server.")) ? ": further masters join with --join TOKEN-FILE HOST" : "");
 }
 
-static int add_zoo_cfg(struct words *w, const char *path, struct err *e)
+static int add_zoo_cfg(struct master_words *w, const char *path, struct err *e)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
 	int rc = disk_read_file(&disk_real, path, ZOO_CFG_BYTES, &text, e);
@@ -745,7 +745,7 @@ static int add_zoo_cfg(struct words *w, const char *path, struct err *e)
  */
 static int expand_words(int *argc, char ***argv, struct err *e)
 {
-	struct words w = { 0 };
+	struct master_words w = { 0 };
 	int rc = 0;
 	for (int i = 0; rc == 0 && i < *argc; i++) {
 		if (strcmp((*argv)[i], "--zoo-cfg") == 0 && i + 1 < *argc) {

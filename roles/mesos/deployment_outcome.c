@@ -2,24 +2,24 @@
 #include "roles/mesos/deployment_outcome.h"
 
 #include "net/dom_json.h"
+#include "roles/mesos/causes.h"
 
-#define FAILED "new instance {task} failed: "
+#define FAILED "new instance [{task}|of {app}] failed: "
 
 /* clang-format off */
 static const struct {
 	const char *name, *sentence;
-	const char *for_compose; /* NULL: the same sentence */
 } causes[] = {
-	[BLAME_UNKNOWN]        = { "unknown",       "an instance failed", NULL },
-	[BLAME_HIDDEN]         = { "hidden",        "ask a user who may read all its apps", "ask a user who may read all its services" },
-	[BLAME_INSTANCE_ENDED] = { "instanceEnded", FAILED "{output}", NULL },
-	[BLAME_INSTANCE_LOST]  = { "instanceLost",  FAILED "{output}", FAILED "its server has lost the container" },
-	[BLAME_DISK_FULL]      = { "diskFull",      FAILED "the disk of its agent is full", FAILED "the disk of its server is full" },
-	[BLAME_UNREADY]        = { "unready",       FAILED "it was not ready within {seconds} s", NULL },
-	[BLAME_UNHEALTHY]      = { "unhealthy",     FAILED "it was not ready within {seconds} s; health check: {output}", NULL },
-	[BLAME_PULL]           = { "pullFailed",    "{app} was not stopped: {output}", NULL },
-	[BLAME_STANDBY]        = { "standbyFailed", "{app} was not stopped, as its standby fails with the new image: {output}", NULL },
-	[BLAME_DEADLINE]       = { "deadline",      "{app} was not deployed within {seconds} s", NULL },
+	[BLAME_UNKNOWN]        = { "unknown",       "an instance failed" },
+	[BLAME_HIDDEN]         = { "hidden",        "ask a user who may read all its [apps|services]" },
+	[BLAME_INSTANCE_ENDED] = { "instanceEnded", FAILED "{output}" },
+	[BLAME_INSTANCE_LOST]  = { "instanceLost",  FAILED "[{output}|its server has lost the container]" },
+	[BLAME_DISK_FULL]      = { "diskFull",      FAILED "the disk of its [agent|server] is full" },
+	[BLAME_UNREADY]        = { "unready",       FAILED "it was not ready within {seconds} s" },
+	[BLAME_UNHEALTHY]      = { "unhealthy",     FAILED "it was not ready within {seconds} s; health check: {output}" },
+	[BLAME_PULL]           = { "pullFailed",    "{app} was not stopped: {output}" },
+	[BLAME_STANDBY]        = { "standbyFailed", "{app} was not stopped, as its standby fails with the new image: {output}" },
+	[BLAME_DEADLINE]       = { "deadline",      "{app} was not deployed within {seconds} s" },
 };
 
 static const char *const kinds[] = {
@@ -31,27 +31,16 @@ static const char *const kinds[] = {
 };
 /* clang-format on */
 
-static void say_argument(struct buf *out, struct str name, const struct deployment_cause *c,
-			 const char *service)
-{
-	if (str_eq_c(name, "seconds"))
-		buf_printf(out, "%lld", (long long)c->seconds);
-	else if (str_eq_c(name, "output"))
-		buf_puts(out, c->output && c->output[0] ? c->output : "it ended");
-	else if (service)
-		buf_printf(out, "%s%s", str_eq_c(name, "task") ? "of " : "", service);
-	else
-		buf_str(out, str_of(str_eq_c(name, "task") ? c->task : c->app));
-}
-
 void deployment_cause_say(struct buf *out, const struct deployment_cause *c, const char *service)
 {
-	const char *own = service ? causes[c->code].for_compose : NULL;
-	for (struct str rest = str_of(own ? own : causes[c->code].sentence); rest.len > 0;) {
-		buf_str(out, str_cut(&rest, '{'));
-		if (rest.p)
-			say_argument(out, str_cut(&rest, '}'), c, service);
-	}
+	const struct dom no_names = { .kind = DOM_MAP };
+	const struct cause arguments = {
+		.app = service ? service : c->app,
+		.task = c->task,
+		.output = c->output && c->output[0] ? c->output : "it ended",
+		.seconds = (double)c->seconds,
+	};
+	causes_fill(out, causes[c->code].sentence, &arguments, service ? &no_names : NULL);
 }
 
 /* Copies the text to *at, which it advances. */

@@ -92,7 +92,7 @@ task(
 		}
 		assert.ok(await page.getByRole('button', { name: 'Roll back…' }).isDisabled());
 		await ship('s/expose:/ports: ["8000:80"], &/');
-		await see(/Missing permission: dcos:host:port:8000 full\.$/);
+		await see(/Missing permission: dcos:host:port:8000\.$/);
 		await look('repository-refused');
 		await press('Allow port 8000…');
 		await confirm('Allow and deploy');
@@ -271,13 +271,13 @@ task(
 		const inWeb = (line) => dcos('compose', '-p', 'blog', 'exec', '-T', 'web', 'sh', '-c', line);
 		inWeb('echo kept >/uploads/photo');
 		await press('Protect…');
-		await see('down until you use “Switch to the copy…”');
+		await see('down until “Switch to the copy…”');
 		await see('with the box below');
 		await confirm('Protect');
 		await see('You switch to the copy');
 		await look('data-files');
 		await choose('More actions for uploads', 'Change protection…');
-		await field('Let the copy take over by itself, losing the newest writes').check();
+		await field('Let the copy take over by itself, losing the newest writes (--failover)').check();
 		await see(/the copy takes over after \d+ seconds/);
 		await look('failover-dialog');
 		await confirm('Protect');

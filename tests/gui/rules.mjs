@@ -5,7 +5,7 @@ import fs from 'node:fs';
 
 const read = (name, encoding) => fs.readFileSync(`roles/master/page/ui/${name}.js`, encoding);
 const load = (name) => import(`data:text/javascript;base64,${read(name, 'base64')}`);
-const { TASKS, partsOf, renamed, withServers } = await load('ways');
+const { TASKS, partsOf, renamed } = await load('ways');
 const { releaseOf } = await load('project/spans');
 
 const shown = (message, project) =>
@@ -19,16 +19,16 @@ const shown = (message, project) =>
 for (const [message, project, expected] of [
 	['see `dcos compose logs`', '/shop', 'see [“Logs”](projects shop logs)'],
 	['see `dcos compose logs`', undefined, 'see <dcos compose logs>'],
-	['run `dcos compose -p a rollback --group /team`', '/shop', 'use [“Roll back…”](projects team/a overview)'],
+	['run `dcos compose -p a rollback --group /team`', '/shop', 'run [“Roll back…”](projects team/a overview)'],
 	['`dcos compose -p a env set --env-file .env`', '/team/a', '[“Paste .env…”](projects team/a variables)'],
-	['until `dcos volume takeover /shop/up`', '/shop', 'until you use [“Switch to the copy…”](projects shop data)'],
+	['until `dcos volume takeover /shop/up`', '/shop', 'until [“Switch to the copy…”](projects shop data)'],
 	['`dcos backup restore /other/up`', '/shop', '[“Restore…”](backups)'],
 	['`dcos backup schedule --store NODE:DIRECTORY --passphrase-file FILE`', '/shop', '[“Schedule backups…”](backups)'],
 	['`dcos explain /shop/web`', '/shop', '[“Explain”](services detail /shop/web explain)'],
 	['`dcos backup restore /a --store b:/c`', '/shop', '<dcos backup restore /a --store b:/c>'],
 	['`dcos compose down --purge`', '/shop', '<dcos compose down --purge>'],
-	['node s1: its agent is not connected; see `dcos status`', '/shop', 'the server s1 does not answer'],
-	['server s1: it is not connected; see `dcos status`', '/shop', 'the server s1 does not answer'],
+	['check: node s1: its agent is not connected', '/shop', 'check: node s1: its agent is not connected'],
+	['Show it: dcos security secrets get a/b', '/shop', 'Show it: [“a/b”](secrets)'],
 	['cut at `dcos compose down', '/shop', 'cut at `dcos compose down'],
 ])
 	assert.equal(shown(message, project), expected);
@@ -41,15 +41,6 @@ for (const [text, expected = text] of [
 	[`s1:/shop/db http://a/shop/db A=/shop/db 'cat /shop/db' "cat /shop/db" /cache`],
 ])
 	assert.equal(renamed(text, (id) => `<${id}>`), expected);
-
-for (const [text, expected = text] of [
-	[
-		'No node has 9 CPUs; 2 agents wait for an offer',
-		'No server has 9 CPUs; 2 servers wait for a server',
-	],
-	['waits for node, the node:22, the node-red, "the node" and `a node`'],
-])
-	assert.equal(withServers(text), expected);
 
 for (const [module, name] of TASKS.filter((way) => way.dialog).map((way) => way.dialog.split(' ')))
 	assert.match(read(module, 'utf8'), new RegExp(`^export (function|const) ${name}\\b`, 'm'));

@@ -9,18 +9,17 @@
 #include "roles/cli/commands/node_find.h"
 #include "roles/cli/names.h"
 #include "roles/cli/tasks.h"
-#include "roles/compose/release/wording.h"
 #include "roles/mesos/group_network.h"
 
 #define EXPLAIN "/dcos/v1/explain?id="
 
-static void print_rules(const struct cli *c, yyjson_val *rules)
+static void print_rules(bool is_service, yyjson_val *rules)
 {
 	yyjson_arr_iter it;
 	yyjson_val *r;
 	if (yyjson_arr_size(rules) == 0)
 		return;
-	struct table *t = table_new(c->reword ? "<RULE|<NEEDS|<MOST FREE|REFUSED BY|SERVERS" : "<RULE|<NEEDS|<MOST FREE|REFUSED BY|AGENTS");
+	struct table *t = table_new(is_service ? "<RULE|<NEEDS|<MOST FREE|REFUSED BY|SERVERS" : "<RULE|<NEEDS|<MOST FREE|REFUSED BY|AGENTS");
 	yyjson_arr_iter_init(rules, &it);
 	while ((r = yyjson_arr_iter_next(&it))) {
 		AUTO_FREE char *refused = xasprintf("%lld", (long long)json_int(r, "refused", 0));
@@ -49,7 +48,7 @@ static void print_offers(yyjson_val *rules)
 	table_free(t);
 }
 
-static void print_timeline(const struct cli *c, yyjson_val *events)
+static void print_timeline(yyjson_val *events)
 {
 	yyjson_arr_iter it;
 	yyjson_val *ev;
@@ -58,7 +57,7 @@ static void print_timeline(const struct cli *c, yyjson_val *events)
 	puts("");
 	yyjson_arr_iter_init(events, &it);
 	while ((ev = yyjson_arr_iter_next(&it)))
-		printf("%s  %s\n", json_str(ev, "time", ""), cli_reword(c, json_str(ev, "event", "")));
+		printf("%s  %s\n", json_str(ev, "time", ""), json_str(ev, "event", ""));
 }
 
 static void print_apps(yyjson_val *apps)
@@ -177,35 +176,13 @@ static void print_json_with(yyjson_val *explanation, yyjson_val *failures)
 	print_json(yyjson_doc_get_root(whole));
 }
 
-static const char *reword_service(void *arg, const char *text)
-{
-	const struct dom *names = arg;
-	return wording_sentence_as(names->arena, names, WORDING_ACROSS_PROJECTS, text);
-}
-
-/* On a terminal, a Compose service is called as in `dcos status`. Clear c->reword before `names` ends. */
-static void speak_of_service(struct cli *c, struct dom *names, yyjson_val *explanation)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	const char *id = json_str(explanation, "id", "");
-	AUTO_FREE char *path = xasprintf("/service/marathon/v2/apps%s", id);
-	if (names_are_ids() || !cstr_eq(json_str(explanation, "kind", ""), "app") || client_get(c, path, &a, &(struct err){ 0 }) != 0)
-		return;
-	const char *service = arena_strdup(names->arena, json_str(json_at(answer_json(&a), "app.labels"), GROUP_LABEL_SERVICE, NULL));
-	if (!service)
-		return;
-	dom_put_text(names, id, wording_full_name(names->arena, id, service));
-	c->reword = reword_service;
-	c->reword_arg = names;
-}
-
 static int explain(struct cli *c, const char *name, struct err *e)
 {
-	AUTO_ARENA struct arena words = ARENA_INIT;
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_BUF struct buf path = BUF_INIT;
 	buf_puts(&path, EXPLAIN);
 	url_encode(&path, str_of(name));
+	buf_puts(&path, names_are_ids() || c->flags.json ? "" : "&words=compose");
 	int rc = client_get(c, buf_cstr(&path), &a, e);
 	if (rc != 0)
 		return rc;
@@ -215,15 +192,15 @@ static int explain(struct cli *c, const char *name, struct err *e)
 		print_json_with(v, failures);
 		return 0;
 	}
-	speak_of_service(c, dom_new(&words, DOM_MAP), v);
-	printf("%s %s: ", c->reword ? "service" : json_str(v, "kind", ""), cli_reword(c, json_str(v, "id", "")));
-	printf("%s\n", cli_reword(c, json_str(v, "summary", "")));
+	const char *service = cstr_eq(json_str(v, "kind", ""), "app") ? json_str(v, "name", NULL) : NULL;
+	printf("%s %s: ", service ? "service" : json_str(v, "kind", ""), service ? service : json_str(v, "id", ""));
+	printf("%s\n", json_str(v, "summary", ""));
 	if (json_at(v, "trouble"))
 		printf("the masters cannot make changes: %s\n", json_str(v, "trouble", ""));
 	if (json_at(v, "failing"))
-		printf("fails: %s\n", cli_reword(c, json_str(v, "waitingFor", json_str(v, "failing", ""))));
+		printf("fails: %s\n", json_str(v, "waitingFor", json_str(v, "failing", "")));
 	else if (json_at(v, "waitingFor"))
-		printf("waits for: %s\n", cli_reword(c, json_str(v, "waitingFor", "")));
+		printf("waits for: %s\n", json_str(v, "waitingFor", ""));
 	if (json_at(v, "failedTask"))
 		printf("output of the last failed task: dcos task log --completed %s stderr\n",
 		       json_str(v, "failedTask", ""));
@@ -234,15 +211,14 @@ static int explain(struct cli *c, const char *name, struct err *e)
 		cli_task_last_words(c, json_str(v, "waiting.task", ""));
 	}
 	if (json_at(v, "smallestChange"))
-		printf("smallest change: %s\n", cli_reword(c, json_str(v, "smallestChange", "")));
+		printf("smallest change: %s\n", json_str(v, "smallestChange", ""));
 	print_apps(json_at(v, "apps"));
 	if (!json_at(v, "failing"))              /* it found a node, and failed there */
-		print_rules(c, json_at(v, "rules"));
-	if (!c->reword || yyjson_arr_size(json_at(v, "rules")) == 0)
+		print_rules(service, json_at(v, "rules"));
+	if (!service || yyjson_arr_size(json_at(v, "rules")) == 0)
 		print_offers(json_at(v, "offers"));
 	print_edge_failures(failures);
-	print_timeline(c, json_at(v, "timeline"));
-	c->reword = NULL;
+	print_timeline(json_at(v, "timeline"));
 	return 0;
 }
 

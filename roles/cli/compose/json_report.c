@@ -22,6 +22,8 @@ void json_report_plan(const struct project *p, yyjson_val *plan)
 	buf_reset(&report.release);
 	report.object = dom_new(a, DOM_MAP);
 	dom_put_text(report.object, "project", arena_strdup(a, p->to.group));
+	dom_put_text(report.object, "missingPermission",
+		     arena_strdup(a, json_str(plan, "missingPermission", NULL)));
 	struct dom *changes = dom_open(report.object, "changes", DOM_LIST);
 	dom_each(dom_json_read(a, json_at(plan, "changes")), change) {
 		struct dom *row = dom_open(changes, NULL, DOM_MAP);

@@ -138,11 +138,13 @@ static int load_with_stored(struct project *p, enum project_needs needs, const c
 static const char *project_reword(void *arg, const char *text)
 {
 	struct project *p = arg;
-	const unsigned traits = p->cli->speaks_of_volumes ? WORDING_OF_VOLUMES : 0;
 	arena_reset(&p->sentence);
 	if (p->prints_ids)
 		return arena_strdup(&p->sentence, text);
-	return project_advice(p, wording_sentence_as(&p->sentence, p->names, traits, text));
+	const struct dom *names = p->cli->speaks_of_volumes
+					  ? wording_unambiguous(&p->sentence, p->names, p->to.apps)
+					  : p->names;
+	return project_advice(p, wording_names(&p->sentence, names, text));
 }
 
 /* `dcos status` prints "team/shop/web", which stands for `--group /team -p shop web`. */

@@ -14,6 +14,7 @@
 #include "roles/cli/compose/settings.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
+#include "roles/cli/wording.h"
 #include "roles/compose/release/record.h"
 #include "roles/compose/release/rollout.h"
 #include "roles/compose/release/wording.h"
@@ -169,9 +170,7 @@ static void report_others(struct project *p, const char *reported_task)
 			continue;
 		(void)fprintf(stderr, "%s fails too: %s\n",
 			      p->prints_ids ? id : project_service_of(p, app),
-			      cli_reword(p->cli, json_str(app, "failing",
-							  json_str(app, "lastTaskFailure.message",
-								   "it has ended"))));
+			      json_at(app, "failing") ? cli_cause(p->cli, &p->facts, app, "") : json_str(app, "lastTaskFailure.message", "it has ended"));
 		cli_task_last_words(p->cli, json_str(app, "lastTaskFailure.taskId", ""));
 	}
 }
@@ -211,9 +210,9 @@ static const char *sentence_of(struct project *p, yyjson_val *parent, const char
 			     : arena_strdup(&p->facts, project_advice(p, text));
 }
 
-static void print_done(struct project *p, const char *runs)
+static void print_done(const char *runs)
 {
-	(void)fprintf(stderr, "Done: %s.\n", p->prints_ids ? runs : wording_runs(&p->facts, runs));
+	(void)fprintf(stderr, "Done: %s.\n", runs);
 }
 
 /* `release` has state, reason and failedTasks, and a number if it is stored. */
@@ -236,7 +235,7 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 			printf("%s %s\n", dom_is(variable, DOM_NULL) ? "Removed" : "Stored",
 			       variable->key);
 		(void)fflush(stdout);
-		print_done(p, reason);
+		print_done(reason);
 		if (number > 0)
 			printf("This is release %lld of %s\n", number, p->name);
 		print_sites(w);
@@ -255,7 +254,7 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 
 static void show_idle(const struct release_watch *w, const char *runs)
 {
-	print_done(w->project, runs);
+	print_done(runs);
 	print_sites(w);
 }
 

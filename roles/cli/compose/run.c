@@ -8,6 +8,7 @@
 #include "roles/cli/commands/exec.h"
 #include "roles/cli/compose/deployed.h"
 #include "roles/cli/progress.h"
+#include "roles/cli/wording.h"
 #include "roles/compose/load/canon.h"
 #include "roles/compose/load/model.h"
 #include "roles/mesos/resume.h"
@@ -207,16 +208,16 @@ static int attend(struct cli *c, const char *id, struct err *e)
 		if (client_get(c, path, &a, e) != 0)
 			return e->code;
 		yyjson_val *app = json_at(answer_json(&a), "app");
-		const char *why = json_str(app, "failing", json_str(app, "waitingFor", ""));
+		AUTO_ARENA struct arena words = ARENA_INIT;
+		const char *why = cli_cause(c, &words, app, "");
 		if (running_task(app, 1)) {
 			progress_clear(&progress);
 			return exec_attend(c, running_task(app, 1), e);
 		}
 		if (json_at(app, "lastTaskFailure") || json_at(app, "ended") ||
 		    json_bool(app, "stuck", false))
-			return err_set(
-				e, E_CONFLICT, "the command does not start: %s",
-				cli_reword(c, json_str(app, "lastTaskFailure.message", why)));
+			return err_set(e, E_CONFLICT, "the command does not start: %s",
+				       json_str(app, "lastTaskFailure.message", why));
 		if (why[0] && looks > QUIET_LOOKS)
 			progress_say(&progress, why);
 		client_pause(c, looks > QUIET_LOOKS ? SEC / 2 : LOOK_EVERY_US);

@@ -7,6 +7,7 @@
 #include "net/yaml_dom.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/rows.h"
+#include "roles/cli/wording.h"
 #include "roles/compose/load/model.h"
 #include "roles/compose/release/wording.h"
 #include "roles/terminal/amounts.h"
@@ -282,8 +283,7 @@ static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct 
 	}
 	if ((int64_t)n < json_int(app, "tasksWanted", instances))
 		add_row(p, rows, app, json_at(app, "failing") ? "restarting" : "created",
-			cli_reword(p->cli, json_str(app, "failing",
-						    json_str(app, "waitingFor", "Waiting"))));
+			cli_cause(p->cli, rows->arena, app, "Waiting"));
 	else if (json_at(app, "ended"))
 		dom_put_text(add_row(p, rows, app, "exited",
 				     arena_printf(rows->arena, "Exited (%lld)",

@@ -218,8 +218,8 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 	yyjson_arr_foreach(json_at(dry_run, "warnings"), i, n, warning)
 		if (yyjson_is_str(warning) && yyjson_arr_size(p->changes) > 0)
 			compose_warn(&p->compose, NULL, "%s",
-				     wording_sentence(&p->compose.arena, p->names,
-						      yyjson_get_str(warning)));
+				     wording_names(&p->compose.arena, p->names,
+						   yyjson_get_str(warning)));
 	plan_check_sites(p, exposed);
 	if (p->in->kind != RELEASE_ROLLBACK)
 		plan_check_shared_files(p);
@@ -307,6 +307,8 @@ void release_plan_write(const struct release_plan *p, struct jw *w, const char *
 {
 	jw_obj(w, key);
 	jw_bool(w, "refused", p->compose.failed);
+	if (p->missing)
+		jw_str(w, "missingPermission", p->missing);
 	write_dom(w, "notes", p->compose.notes);
 	write_changes(p, w);
 	write_dom(w, "restarts", p->restarts);

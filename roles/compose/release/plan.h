@@ -61,6 +61,7 @@ struct release_plan {
 	const struct dom *restored_point; /* or NULL */
 	struct dom *upgrades;             /* see postgres.c; or NULL */
 	bool needs_upgrade;               /* of PostgreSQL, for which the request has not asked */
+	const char *missing;              /* the permission for whose lack it is refused, or NULL */
 	struct dom *restarts;             /* services */
 	/*
 	 * [{method, path}], in order. The one with `applies` sends release_plan_body, if it has a path.

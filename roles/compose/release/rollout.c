@@ -45,10 +45,16 @@ enum {
 	ENDED
 };
 
-static const char *reworded(const struct rollout *r, struct arena *a, const char *text)
+static const struct dom *names_of(const struct rollout *r)
 {
-	return wording_sentence_as(a, r->plan ? r->plan->names : dom_find(r->state, "names"),
-				   r->phase == COPY ? WORDING_OF_VOLUMES : 0, text);
+	return r->plan ? r->plan->names : dom_find(r->state, "names");
+}
+
+/* For Marathon's refusals and the progress of operations on volumes. */
+static const char *with_names(struct rollout *r, const char *text)
+{
+	yyjson_val *apps = r->plan && r->phase == COPY ? r->plan->to.apps : NULL;
+	return wording_names(&r->latest, wording_unambiguous(&r->latest, names_of(r), apps), text);
 }
 
 static int enter(struct rollout *r, int phase)
@@ -91,7 +97,7 @@ static int look_again(struct rollout *r, const char *progress)
 {
 	int64_t waited_us = r->now_us - r->since_us;
 	buf_reset(&r->progress);
-	buf_puts(&r->progress, progress ? reworded(r, &r->latest, progress) : "");
+	buf_puts(&r->progress, progress ? progress : "");
 	return pause_for(r, MAX(MIN(LOOK_FIRST_US + waited_us / 10, LOOK_EVERY_US),
 				MIN(waited_us / 200, LOOK_LAST_US)));
 }
@@ -125,8 +131,13 @@ static void set_outcome(struct rollout *r, enum release_state outcome, const cha
 
 static int end(struct rollout *r, enum release_state outcome, const char *reason)
 {
-	set_outcome(r, outcome, reworded(r, &r->latest, reason), reason);
+	set_outcome(r, outcome, reason, reason);
 	return enter(r, ENDED);
+}
+
+static const char *sentence_of(struct release_verdict v)
+{
+	return v.failure ? v.failure : v.awaits ? v.awaits : v.runs;
 }
 
 static bool is_ok(const struct rollout *r)
@@ -134,12 +145,17 @@ static bool is_ok(const struct rollout *r)
 	return r->status >= 200 && r->status < 300;
 }
 
+static const char *message_of(yyjson_val *refusal)
+{
+	return json_str(refusal, "messageForCompose", json_str(refusal, "message", NULL));
+}
+
 /* The server's message, with Marathon's explanations and with the command's name for an option. */
 static const char *complaint(struct rollout *r)
 {
 	static const char option[] = "?force=true";
 	AUTO_BUF struct buf text = BUF_INIT;
-	const char *message = json_str(r->answer, "message", NULL);
+	const char *message = message_of(r->answer);
 	const char *at = message ? strstr(message, option) : NULL;
 	yyjson_val *row, *plain = json_at(r->answer, "explanation");
 	size_t i, n;
@@ -186,20 +202,20 @@ static int refuse(struct rollout *r)
 	if (r->status == 403 && !r->plan->to.tenant && !r->in->record)
 		compose_fail(c, NULL,
 			     "the project would be %s (for a tenant's group, add --group): %s",
-			     r->in->group, reworded(r, &r->latest, complaint(r)));
-	else if (cstr_starts(json_str(r->answer, "missing.resource", ""), "dcos:host:port:") &&
-		 strstr(complaint(r), "`expose`"))
+			     r->in->group, with_names(r, complaint(r)));
+	else if (cstr_starts(json_str(r->answer, "missing.resource", ""), "dcos:host:port:"))
 		compose_fail(c, NULL,
 			     "use `expose` in place of `ports`, unless the port itself must be "
 			     "public. %s",
-			     reworded(r, &r->latest, complaint(r)));
+			     with_names(r, complaint(r)));
 	else
-		compose_fail(c, NULL, "%s", reworded(r, &r->latest, complaint(r)));
-	dom_each(dom_json_read(&r->latest, json_at(r->answer, "allMissing")), row) {
-		const char *message = dom_text(row, "message", "");
-		if (!cstr_eq(message, json_str(r->answer, "message", "")))
-			compose_fail(c, NULL, "%s", reworded(r, &r->latest, message));
-	}
+		compose_fail(c, NULL, "%s", with_names(r, complaint(r)));
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(r->answer, "allMissing"), i, n, row)
+		if (message_of(row) && !cstr_eq(message_of(row), message_of(r->answer)))
+			compose_fail(c, NULL, "%s", with_names(r, message_of(row)));
+	r->plan->missing = json_str(r->answer, "missing.resource", NULL);
 	return planned(r);
 }
 
@@ -271,12 +287,13 @@ static const char *find_idle(struct rollout *r)
 	const struct release_plan *p = r->plan;
 	if (p->steps->count != 1 || dom_find(p->steps->first, "path") || r->is_blocked)
 		return NULL;
-	const struct verdict_question q = { .apps = p->to.apps,
+	struct verdict_question q = { .apps = p->to.apps,
 					    .expected = expect(r, p->to.apps),
 					    .is_strict = steady_us(r) > 0 };
 	const struct release_verdict v = verdict_on_apps(&r->arena, &q);
 	r->idle_with_ids = v.runs;
-	return v.failure || v.awaits ? NULL : reworded(r, &r->arena, v.runs);
+	q.names = names_of(r);
+	return v.failure || v.awaits ? NULL : verdict_on_apps(&r->arena, &q).runs;
 }
 
 static int in_sites(struct rollout *r)
@@ -425,8 +442,7 @@ static int in_copy(struct rollout *r)
 						 dom_text(steps->first, "failure", ""),
 						 json_str(r->answer, "error", "")));
 	if (!json_bool(r->answer, "done", false))
-		return look_again(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")), "",
-					      "copying the data"));
+		return look_again(r, with_names(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")), "", "copying the data")));
 	dom_put_text(r->state, "leaves", dom_text(steps->first, "leaves", NULL));
 	dom_put_bool(r->state, "copied", dom_find(r->state, "leaves"));
 	dom_remove(steps, steps->first);
@@ -539,12 +555,14 @@ static int in_await(struct rollout *r)
 		return observe(r, OBSERVE_DEPLOYMENTS, COMPOSE_MARATHON "/v2/deployments");
 	if (!awaited_deployment(r))
 		return enter(r, OUTCOME);
-	const struct release_verdict v = verdict_on_deployment(&r->latest, awaited_deployment(r));
+	const struct release_verdict v = verdict_on_deployment(&r->latest, awaited_deployment(r), names_of(r));
 	r->backs_off |= v.backs_off;
 	note_failed_task(r, v.task);
 	const struct release_step step = decide(r, STAGE_DEPLOYING, &v);
-	return step.action == RELEASE_ENDS ? end(r, step.state, v.failure)
-					   : look_again(r, v.awaits);
+	if (step.action != RELEASE_ENDS)
+		return look_again(r, v.awaits);
+	set_outcome(r, step.state, v.failure, verdict_on_deployment(&r->latest, awaited_deployment(r), NULL).failure);
+	return enter(r, ENDED);
 }
 
 static int in_outcome(struct rollout *r)
@@ -589,7 +607,7 @@ static const char *say_rollback(struct rollout *r, const struct dom *names)
 	buf_puts(&text,
 		 is_partial ? "the deployment failed: " : "the deployment was rolled back: ");
 	if (sentence && !json_at(r->told, "outcome"))
-		buf_puts(&text, names ? reworded(r, &r->latest, sentence) : sentence);
+		buf_puts(&text, sentence);
 	else
 		deployment_cause_say(&text, cause,
 				     names ? dom_text(dom_find(names, app), "", app) : NULL);
@@ -639,7 +657,7 @@ static int in_undo(struct rollout *r)
 	if (!r->has_answer)
 		return observe(r, OBSERVE_DEPLOYMENTS, COMPOSE_MARATHON "/v2/deployments");
 	if (awaited_deployment(r))
-		v = verdict_on_deployment(&r->latest, awaited_deployment(r));
+		v = verdict_on_deployment(&r->latest, awaited_deployment(r), names_of(r));
 	if (decide(r, STAGE_UNDOING, &v).action == RELEASE_WAITS)
 		return look_again(r, "returning to the earlier version");
 	if (v.failure)
@@ -652,8 +670,9 @@ static int in_verify(struct rollout *r)
 	if (!r->has_answer)
 		return ask_for_apps(r);
 	int64_t left_us = r->since_us + watch_us(r) - r->now_us;
-	const struct verdict_question q = {
+	struct verdict_question q = {
 		.apps = json_at(r->answer, "apps"),
+		.names = names_of(r),
 		.expected = dom_find(r->state, "expected"),
 		.deployed = dom_find(r->state, "deployed"),
 		.outdated = dom_find(r->state, "outdated"),
@@ -666,7 +685,9 @@ static int in_verify(struct rollout *r)
 	if (step.action == RELEASE_WAITS)
 		return v.awaits ? look_again(r, v.awaits)
 				: pause_for(r, MIN(left_us, LOOK_EVERY_US));
-	return end(r, step.state, v.failure ? v.failure : v.awaits ? v.awaits : v.runs);
+	q.names = NULL;
+	set_outcome(r, step.state, sentence_of(v), sentence_of(verdict_on_apps(&r->latest, &q)));
+	return enter(r, ENDED);
 }
 
 static int in_ended(struct rollout *r UNUSED)

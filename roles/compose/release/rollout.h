@@ -49,7 +49,7 @@ struct rollout {
 	struct buf progress; /* one line for people */
 	enum release_state outcome; /* RELEASE_DEPLOYING until it is known */
 	const char *reason;
-	const char *idle_with_ids, *reason_with_ids; /* the same two before wording.h */
+	const char *idle_with_ids, *reason_with_ids; /* the same two in the words of DC/OS */
 	struct dom *failed_tasks;
 
 	/* rollout.c */

@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/verdict.h"
 
+#include "roles/compose/release/wording.h"
 #include "roles/compose/translate/target.h"
+#include "roles/mesos/causes.h"
 
 #define APPS_SAID 4
 
-static const char *stuck_text(struct arena *a, const char *id, yyjson_val *told)
+static const char *stuck_text(struct arena *a, const struct dom *names, const char *id, yyjson_val *told)
 {
 	if (!json_bool(told, "stuck", false))
 		return NULL;
+	const char *why = causes_failing_or_waiting(a, told, names);
 	return arena_printf(a,
 			    "%s does not come up: %.280s. See `dcos explain %s`; then correct the "
 			    "files and deploy again",
-			    id, json_str(told, "failing", json_str(told, "waitingFor", "")), id);
+			    causes_name(names, id), why ? why : "", id);
 }
 
 /* "RestartApplication" is "restart". */
@@ -25,7 +28,7 @@ static const char *verb_of(yyjson_val *action)
 	return "start";
 }
 
-struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deployment)
+struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deployment, const struct dom *names)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
 	struct release_verdict v = { 0 };
@@ -35,14 +38,14 @@ struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deploy
 		   (long long)json_int(deployment, "totalSteps", 1));
 	yyjson_arr_foreach(json_at(deployment, "currentActions"), i, n, action) {
 		const char *id = json_str(action, "app", "");
-		const char *why = json_str(action, "failing", json_str(action, "waitingFor", NULL));
+		const char *why = causes_failing_or_waiting(a, action, names);
 		v.backs_off |= cstr_eq(json_str(action, "waitingForReason", ""), "Backoff");
 		if (!v.failure) {
 			v.task = arena_strdup(a, json_str(action, "failedTask", v.task));
-			v.failure = stuck_text(a, id, action);
+			v.failure = stuck_text(a, names, id, action);
 		}
 		if ((why || n <= APPS_SAID) && said++ < APPS_SAID)
-			buf_printf(&text, "%s %s %s%s%s", said > 1 ? ";" : ":", verb_of(action), id,
+			buf_printf(&text, "%s %s %s%s%s", said > 1 ? ";" : ":", verb_of(action), causes_name(names, id),
 				   why ? ": " : "", why ? why : "");
 	}
 	if (said > APPS_SAID)
@@ -65,7 +68,7 @@ static bool has_young(yyjson_val *app)
 }
 
 /* A program that exits at once still completes its deployment. */
-static void judge_deployed(struct arena *a, yyjson_val *app, struct release_verdict *v)
+static void judge_deployed(struct arena *a, const char *name, yyjson_val *app, struct release_verdict *v)
 {
 	yyjson_val *last = json_at(app, "lastTaskFailure");
 	int64_t wanted = json_int(app, "tasksWanted", json_int(app, "instances", 0));
@@ -77,7 +80,7 @@ static void judge_deployed(struct arena *a, yyjson_val *app, struct release_verd
 	v->failure = arena_printf(a,
 				  "%s was started, but its program ended right away%s%s; see "
 				  "`dcos compose logs`",
-				  json_str(app, "id", ""), has_failed ? ": " : "",
+				  name, has_failed ? ": " : "",
 				  has_failed ? json_str(last, "message", "") : "");
 }
 
@@ -85,52 +88,59 @@ static void judge_unchanged(struct arena *a, const struct verdict_question *q, y
 			    struct release_verdict *v)
 {
 	const char *id = json_str(app, "id", ""), *cause = json_str(app, "failing", NULL);
-	const char *why = json_str(app, "waitingFor", q->is_strict ? cause : NULL);
+	const char *why = causes_waiting(a, app, q->names);
+	if (!why && q->is_strict)
+		why = cause;
 	if (!why)
 		return;
-	if (cause && dom_lists(q->outdated, json_str(app, "failedTask", ""))) {
-		const char *head = arena_printf(a, "%s; ", cause);
-		why = cstr_starts(why, head) ? why + strlen(head) : "it was started again";
-	}
+	if (cause && dom_lists(q->outdated, json_str(app, "failedTask", "")))
+		why = causes_since_retry(a, app, q->names);
 	if (!v->awaits)
-		v->awaits = arena_printf(a, "%s: %s", id, why);
+		v->awaits = arena_printf(a, "%s: %s", causes_name(q->names, id), why);
 	v->task = arena_strdup(a, json_str(app, "failedTask", v->task));
-	v->failure = stuck_text(a, id, app);
+	v->failure = stuck_text(a, q->names, id, app);
 }
 
 static void judge(struct arena *a, const struct verdict_question *q, const struct dom *expected,
 		  yyjson_val *app, struct release_verdict *v)
 {
-	const char *id = expected->key;
+	const char *id = expected->key, *name = causes_name(q->names, id);
 	long long status = (long long)json_int(app, "ended.exitCode", 0);
 	if (!app) {
-		v->failure = arena_printf(a, "%s was removed in the meantime", id);
+		v->failure = arena_printf(a, "%s was removed in the meantime", name);
 	} else if (strcmp(json_str(app, "versionInfo.lastConfigChangeAt", ""), expected->text) <
 		   0) {
-		v->failure = arena_printf(a, "%s was rolled back in the meantime", id);
+		v->failure = arena_printf(a, "%s was rolled back in the meantime", name);
 	} else if (status != 0) { /* a service that is not restarted lets its deployment finish */
 		v->task = arena_strdup(a, json_str(app, "ended.taskId", NULL));
 		v->failure = arena_printf(
-			a, "%s has ended with status %lld; see `dcos compose logs`", id, status);
+			a, "%s has ended with status %lld; see `dcos compose logs`", name, status);
 	} else if (!dom_lists(q->deployed, id)) {
 		judge_unchanged(a, q, app, v);
 	} else if (q->watches) {
-		judge_deployed(a, app, v);
+		judge_deployed(a, name, app, v);
 	}
 }
 
-static void say_runs(struct buf *out, yyjson_val *app)
+/* A user of Compose has written neither the cluster's registry nor the digests in it. */
+static struct str image_of(yyjson_val *app, const struct dom *names)
+{
+	const char *full = json_str(app, "container.docker.image", "");
+	const char *shown = names ? wording_image(full) : full;
+	return shown == full ? str_of(full) : str_n(shown, strcspn(shown, "@"));
+}
+
+static void say_runs(struct buf *out, const struct dom *names, yyjson_val *app)
 {
 	const char *schedule = json_str(app, "labels." COMPOSE_SCHEDULE_LABEL, NULL);
 	long long running = (long long)json_int(app, "tasksRunning", 0);
-	buf_printf(out, "%s%s ", out->len > 0 ? ", " : "", json_str(app, "id", ""));
+	buf_printf(out, "%s%s ", out->len > 0 ? ", " : "", causes_name(names, json_str(app, "id", "")));
 	if (schedule)
 		buf_printf(out, "has the schedule '%s'", schedule);
 	else if (running == 0 && json_at(app, "ended"))
 		buf_puts(out, "has ended with status 0");
 	else
-		buf_printf(out, "runs %lld instance%s of %s", running, running == 1 ? "" : "s",
-			   json_str(app, "container.docker.image", ""));
+		buf_printf(out, "runs %lld instance%s of " STR_FMT, running, running == 1 ? "" : "s", STR_ARG(image_of(app, names)));
 	/* tasksUnhealthy lacks an instance whose check has failed only within its grace period. */
 	long long unhealthy = running - (long long)json_int(app, "tasksHealthy", 0);
 	if (json_at(app, "healthChecks.0") && unhealthy > 0)
@@ -149,7 +159,7 @@ struct release_verdict verdict_on_apps(struct arena *a, const struct verdict_que
 		if (v.failure)
 			return v;
 		if (count++ < APPS_SAID)
-			say_runs(&runs, app);
+			say_runs(&runs, q->names, app);
 	}
 	if (count > APPS_SAID)
 		buf_printf(&runs, ", and %zu more run", count - APPS_SAID);

@@ -15,11 +15,13 @@ struct release_verdict {
 	bool backs_off; /* a new instance has ended */
 };
 
-/* Judges a row of /v2/deployments. */
-struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deployment);
+/* Judges a row of /v2/deployments. `names` is as in mesos/causes.h. */
+struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deployment,
+					     const struct dom *names);
 
 struct verdict_question {
-	yyjson_val *apps;           /* as /v2/apps lists them */
+	yyjson_val *apps; /* as /v2/apps lists them */
+	const struct dom *names;
 	const struct dom *expected; /* app id -> the time of the configuration that it must have */
 	const struct dom *deployed; /* the ids of those that the release has started */
 	const struct dom *outdated; /* tasks that had failed before their app was tried again */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Marathon speaks of apps, tasks and agents, and its own clients rely on those words. This puts its
- * sentences and fields into the words of a Compose file. Pure; results are in the arena.
+ * The names that a Compose file has for Marathon's ids and fields. Sentences get their words where they
+ * are made: see mesos/causes.h and mesos/words.h. Pure; results are in the arena.
  */
 #pragma once
 
@@ -10,18 +10,13 @@
 
 /* Adds the project's apps to `names`, a map from app ids to services. It copies the texts. */
 void wording_learn(struct dom *names, const char *group, const char *project, yyjson_val *apps);
-/* Names those apps and their tasks by their services. Commands in backquotes keep their ids. */
-const char *wording_sentence(struct arena *a, const struct dom *names, const char *text);
-
-enum wording_trait {
-	WORDING_ACROSS_PROJECTS = 1, /* its reader is in no project, so all commands stay */
-	WORDING_OF_VOLUMES = 2,      /* most of its paths are volumes */
-	WORDING_QUOTES_NOBODY = 4,   /* otherwise, a program's words may follow the first colon */
-};
-const char *wording_sentence_as(struct arena *a, const struct dom *names, unsigned traits,
-				const char *text);
-/* Lists the ids that the sentence would look up in `names`. */
-struct dom *wording_ids(struct arena *a, const char *text);
+/*
+ * Replaces the ids of those apps and their tasks, except in commands. The text must quote no program,
+ * whose paths look like ids.
+ */
+const char *wording_names(struct arena *a, const struct dom *names, const char *text);
+/* The `names` of these apps, except for ids that one of their volumes has too. */
+struct dom *wording_unambiguous(struct arena *a, const struct dom *names, yyjson_val *apps);
 /* A service's name outside of its project: "/shop/my-db" and "my_db" give "shop/my_db". */
 const char *wording_full_name(struct arena *a, const char *id, const char *service);
 
@@ -30,8 +25,6 @@ const char *wording_explain(struct arena *a, const char *id, const char *name, c
 const char *wording_job(struct arena *a, const char *id, const char *name, const char *text);
 /* Leaves out the cluster's own registry. */
 const char *wording_image(const char *image);
-/* Likewise in "web runs 1 instance of IMAGE", where the digest goes too. */
-const char *wording_runs(struct arena *a, const char *text);
 /* Makes a refusal ask for a right to the project in `group`, in the short form of `users grant`. */
 const char *wording_grant(struct arena *a, const char *group, const char *text);
 

@@ -46,7 +46,7 @@ void compose_clone_rename(struct compose_service *s, struct dom *sites)
 	const char *domain = dom_text(s->to->clone, "domain", NULL);
 	if (sites->first && !domain && !dom_true(s->to->clone, "trial"))
 		compose_warn(s->compose, NULL,
-			     "%s has no public name in this clone; give it one with --domain",
+			     "%s has no public name in this clone; give it a domain (--domain)",
 			     s->name);
 	dom_each(sites, site) {
 		const struct dom *hosts = dom_find(site, "hosts");

@@ -38,13 +38,14 @@ static void describe(struct alert *a, const struct problem *p)
 {
 	AUTO_BUF struct buf remedies = BUF_INIT;
 	struct jw w = jw_start(&remedies);
-	remedies_write(&w, NULL, p->remedies);
+	remedies_write(&w, NULL, p->remedies, WORDS_OF_DCOS);
 	free(a->cause);
 	free(a->remedy);
 	free(a->remedies);
 	a->remedies = xstrdup(buf_cstr(&remedies));
 	a->cause = xstrdup(p->cause);
-	a->remedy = xstrdup(p->remedy);
+	AUTO_ARENA struct arena words = ARENA_INIT;
+	a->remedy = xstrdup(words_choose(&words, WORDS_OF_DCOS, p->remedy));
 }
 
 void ledger_fini(struct alert_ledger *l)

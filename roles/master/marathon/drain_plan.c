@@ -228,7 +228,8 @@ static void write_message(struct jw *w, const struct departure *d, const char *w
 		jw_int(w, "movesPort", port);
 		words = arena_printf(&a, "%s; its port %lld gets another address", words, port);
 	}
-	jw_str(w, "message", words);
+	jw_str(w, "message", words_choose(&a, WORDS_OF_DCOS, words));
+	jw_str(w, "messageForCompose", words_choose(&a, WORDS_OF_COMPOSE, words));
 }
 
 static bool has_data(const struct spec *s)

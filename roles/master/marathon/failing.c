@@ -159,10 +159,6 @@ static void say_end(struct buf *out, const char *message)
 	static const char fetch[] = "Failed to fetch all URIs for container ";
 	struct str text = str_of(message);
 	const char *cause = str_starts(text, STR(fetch)) ? strstr(text.p, "': ") : NULL;
-	if (str_ends(text, STR("No space left on device"))) {
-		buf_puts(out, "the disk of its agent is full");
-		return;
-	}
 	if (cause) {
 		buf_printf(out, "Failed to fetch all URIs%s", cause + 1);
 		return;
@@ -183,6 +179,12 @@ bool failure_is_memory(const struct failure *f)
 	return task_cause_of(f->message).kind == CAUSE_MEMORY;
 }
 
+bool failure_is_full_disk(const struct failure *f)
+{
+	const struct task_cause cause = task_cause_of(f->message);
+	return cause.kind != CAUSE_HEALTH && str_ends(cause.detail, STR("No space left on device"));
+}
+
 void failure_say(struct buf *out, const struct app *app)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -191,6 +193,8 @@ void failure_say(struct buf *out, const struct app *app)
 	if (cause.kind == CAUSE_HEALTH) {
 		buf_puts(out, "health check: ");
 		check_cause_say(out, detail, app->spec);
+	} else if (failure_is_full_disk(&app->failure)) {
+		buf_puts(out, "the disk of its agent is full");
 	} else if (cause.kind != CAUSE_MEMORY) {
 		say_end(out, detail);
 	} else if (spec_is_pod(app->spec)) {

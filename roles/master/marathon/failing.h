@@ -20,6 +20,7 @@ bool app_is_stuck(const struct app *app);
 /* Whether the app has no deployment, and a check has failed for all of an instance's readySeconds. */
 bool app_was_left_unready(const struct app *app);
 bool failure_is_memory(const struct failure *f);             /* the task exceeded its limit */
+bool failure_is_full_disk(const struct failure *f);
 void failure_say(struct buf *out, const struct app *app);    /* e.g. "health check: GET /up answered 404 Not Found" */
 /* Writes why a health check failed, without the host: "GET /up answered 404". */
 void check_cause_say(struct buf *out, const char *cause, const struct spec *spec);

@@ -4,6 +4,7 @@
 
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/model.h"
+#include "roles/mesos/causes.h"
 
 enum health health_of(const struct instance *i)
 {
@@ -24,19 +25,20 @@ bool health_check_failed(const struct instance *i, size_t check)
 	return !c->healthy && (c->has_healthy || early);
 }
 
-void health_say(struct buf *out, const struct instance *i)
+void health_explain(struct causes *out, const struct instance *i)
 {
+	AUTO_BUF struct buf output = BUF_INIT;
 	for (size_t k = 0; k < i->check_count; k++) {
 		const mesos_v1_CheckResult *c = &i->checks[k];
 		if (c->healthy)
 			continue;
-		buf_printf(out, ": %s: ", i->task_id);
-		if (i->check_count > 1)
-			buf_printf(out, "check %zu: ", k + 1);
 		if (c->cause)
-			check_cause_say(out, c->cause, i->app->spec);
+			check_cause_say(&output, c->cause, i->app->spec);
 		else
-			buf_puts(out, c->has_healthy ? "the last check failed" : "no check has succeeded yet");
+			buf_puts(&output, c->has_healthy ? "the last check failed" : "no check has succeeded yet");
+		/* compose/translate/life.c gives a service with a domain a second check */
+		causes_add(out, i->check_count == 1 ? DUE_ONLY_CHECK : k == 1 ? DUE_SECOND_CHECK : DUE_OTHER_CHECK,
+			   .task = i->task_id, .number = (double)k + 1, .output = buf_cstr(&output));
 		return;
 	}
 }

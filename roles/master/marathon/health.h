@@ -15,8 +15,9 @@ bool health_check_failed(const struct instance *i, size_t check);
 /* Whether a terminal update means that the executor killed the task for failed health checks. */
 bool health_killed(const struct instance *i, const mesos_v1_TaskStatus *s);
 bool health_ever_good(const struct instance *i);             /* each of its checks succeeded once */
-/* Writes ": <task>: <cause>" for the first check that is not healthy. */
-void health_say(struct buf *out, const struct instance *i);
+struct causes;
+/* Adds the first check that has not succeeded. */
+void health_explain(struct causes *out, const struct instance *i);
 
 /* ---- health_take.c ---- */
 /*

@@ -6,7 +6,7 @@
 #include "roles/compose/translate/target.h"
 #include "roles/compose/translate/trial_label.h"
 #include "roles/master/marathon/failing.h"
-#include "roles/master/marathon/standby.h"
+#include "roles/master/marathon/service_names.h"
 #include "roles/master/marathon/waiting.h"
 #include "roles/master/marathon/warnings.h"
 #include "roles/master/mesos/problems.h"
@@ -92,21 +92,23 @@ static bool is_moving(const struct app *app, int64_t unix_us)
 }
 
 /* The sentence that /v2/apps has for it, or NULL. */
-static const char *explanation(struct arena *a, const struct app *app)
+static const char *explanation(struct arena *a, const struct app *app, enum words words)
 {
 	AUTO_BUF struct buf json = BUF_INIT;
 	struct jw w = jw_start(&json);
 	yyjson_val *fields;
 	jw_obj(&w, NULL);
-	out_waiting(&w, app);
+	out_waiting_in(&w, app, words);
 	jw_end(&w);
 	if (json_parse_in(a, buf_view(&json), &fields, NULL) != 0)
 		return NULL;
 	const char *why = json_str(fields, "failing", json_str(fields, "waitingFor", NULL));
 	if (!why && app_has_failed(app))
-		return arena_printf(
-			a, "it has ended with status %d, and its restartPolicy leaves it so",
-			(int)app->ends.exit_code);
+		return arena_printf(a,
+				    words_choose(a, words,
+						 "it has ended with status %d, and its "
+						 "[restartPolicy|'restart'] leaves it so"),
+				    (int)app->ends.exit_code);
 	if (why || !app_relapses(app))
 		return why;
 	AUTO_BUF struct buf cause = BUF_INIT;
@@ -114,26 +116,27 @@ static const char *explanation(struct arena *a, const struct app *app)
 	return arena_printf(a, "an instance was restarted lately: %s", buf_cstr(&cause));
 }
 
+static const char *cause_of(struct arena *a, const char *why, const struct app_condition *c)
+{
+	return arena_printf(a, "%s%s%lld of %lld instances ready", why ? why : "", why ? "; " : "",
+			    (long long)c->ready, (long long)c->wanted);
+}
+
+static struct problem *add_problem(struct problem_list *l, const struct app *app,
+				   const struct app_condition *c, bool explains)
+{
+	struct arena *a = &l->arena;
+	const char *why = explains ? explanation(a, app, WORDS_OF_DCOS) : NULL;
+	struct problem *p = problems_add(l, problem_of_app(c), app->id, "%s", cause_of(a, why, c));
+	if (why && service_names_find(app->ma, a, app->id))
+		p->cause_for_compose =
+			problems_line(l, cause_of(a, explanation(a, app, WORDS_OF_COMPOSE), c));
+	return p;
+}
+
 static bool is_stopped_site(const struct spec *s)
 {
 	return s->instances == 0 && s->edge_labels && strstr(s->json, "_VHOST\":");
-}
-
-const char *marathon_service_of(struct master *m, struct arena *a, const char *id)
-{
-	const struct app *app = app_find(m->marathon, id);
-	AUTO_JSON yyjson_doc *doc = NULL;
-	if (!app || !app->spec ||
-	    json_parse(app->spec->json, strlen(app->spec->json), &doc, NULL) != 0)
-		return NULL;
-	yyjson_val *labels = json_at(yyjson_doc_get_root(doc), "labels");
-	const char *primary = json_str(labels, STANDBY_LABEL, NULL);
-	if (primary && standby_find(m->marathon, primary) == app)
-		return marathon_service_of(m, a, primary) ? arena_strdup(a, strrchr(id, '/') + 1)
-							  : NULL;
-	const char *service = json_str(labels, GROUP_LABEL_SERVICE, "");
-	const char *word = remedy_word(a, service);
-	return cstr_eq(word, service) && !json_at(labels, COMPOSE_RUN_LABEL) ? word : NULL;
 }
 
 /* A change through Marathon would differ from the project's files, so these remedies name Compose. */
@@ -194,10 +197,7 @@ void marathon_find_problems(struct master *m, struct problem_list *l)
 		if (code == PROBLEM_NONE || is_moving(app, l->unix_us) ||
 		    strstr(app->spec->json, "\"" COMPOSE_TRIAL_LABEL "\":"))
 			continue;
-		const char *why = found++ < EXPLAINED_MAX ? explanation(&l->arena, app) : NULL;
-		struct problem *p = problems_add(
-			l, code, app->id, "%s%s%lld of %lld instances ready", why ? why : "",
-			why ? "; " : "", (long long)c.ready, (long long)c.wanted);
+		struct problem *p = add_problem(l, app, &c, found++ < EXPLAINED_MAX);
 		advise_for_project(l, p, app);
 		if (c.fails)
 			continue; /* no node is an excuse for that */

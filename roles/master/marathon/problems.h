@@ -8,5 +8,3 @@
 void marathon_find_problems(struct master *m, struct problem_list *l);
 /* Reports the series that each of them has. */
 void marathon_each_series(void *master, metric_fn *fn, void *fn_arg);
-/* The name of the app in its Compose file, or NULL. It is safe in a command. */
-const char *marathon_service_of(struct master *m, struct arena *a, const char *id);

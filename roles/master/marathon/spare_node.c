@@ -101,8 +101,8 @@ static void fail_round(struct spare_check *c, int64_t now_us, const char *host, 
 	const unsigned failed = c->failed_rounds + 1;
 	end_round(c, now_us + MIN(failed * BAD_US, HOUR),
 		  failed < 2 ? NULL
-			     : xasprintf("only the node that runs it can get its image, so it "
-					 "would not survive that node; on %s: %s",
+			     : xasprintf("only the server that runs it can get its image, so it "
+					 "would not survive that server; on %s: %s",
 					 host, e->text));
 	c->failed_rounds = failed;
 }

@@ -8,6 +8,7 @@
 #include "roles/master/marathon/survey.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/causes.h"
 
 #define AGENTS_A_TURN 100000      /* tests of an agent; 0.1 to 0.2 s */
 
@@ -253,14 +254,15 @@ static void less(struct buf *out, const char *name, int64_t needs, int64_t has)
 		buf_printf(out, "%s%.10g %s instead of %.10g", out->len > 0 ? ", " : "with ", (double)has / 1000.0, name, (double)needs / 1000.0);
 }
 
-static void other_constraints(struct buf *out, const struct survey *s)
+/* Returns whether no agent has the constraint's attribute. */
+static bool other_constraints(struct buf *out, const struct survey *s)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct spec *spec = s->app->spec;
 	struct place at = place_of_agent(s->app, &a, s->nearest.agent);
 	if (at.far) {
 		buf_printf(out, "%sthe constraint @region:IS:%s", out->len > 0 ? ", " : "with ", place_value(&a, at, "@region"));
-		return;
+		return false;
 	}
 	size_t best = 0;
 	for (size_t i = 1; i < spec->constraint_count && i < ARRAY_LEN(s->without); i++)
@@ -270,8 +272,7 @@ static void other_constraints(struct buf *out, const struct survey *s)
 	buf_printf(out, "%swithout the constraint %s:%s", out->len > 0 ? ", " : "", c->field, constraint_op_name(c->op));
 	if (c->value && *c->value)
 		buf_printf(out, ":%s", c->value);
-	if (s->short_of[REJECT_CONSTRAINT] == s->agents && !(s->known >> best & 1))
-		buf_printf(out, ", whose attribute no agent has,");
+	return s->short_of[REJECT_CONSTRAINT] == s->agents && !(s->known >> best & 1);
 }
 
 static void other_ports(struct buf *out, const struct survey *s)
@@ -308,14 +309,13 @@ void survey_write_change(const struct survey *s, struct jw *w)
 	jw_end(w);
 }
 
-void survey_say_change(const struct survey *s, struct buf *out)
+void survey_suggest(const struct survey *s, struct causes *out)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
 	const struct nearest *n = &s->nearest;
 	const struct spec *spec = s->app->spec;
 	if (old_one_makes_room(s)) {
-		buf_printf(out, "with \"upgradeStrategy\": {\"minimumHealthCapacity\": %s, \"maximumOverCapacity\": 0} an old instance ends first, "
-			   "and it fits on %s", spec->instances > 1 ? "0.5" : "0", s->old.host);
+		causes_add(out, DUE_FITS_AFTER_STOP, .number = spec->instances > 1 ? 0.5 : 0, .host = s->old.host);
 		return;
 	}
 	if (!n->agent || n->why == 0 || n->why & NO_CHANGE_HELPS)
@@ -335,9 +335,9 @@ void survey_say_change(const struct survey *s, struct buf *out)
 		other_ports(&text, s);
 	if (n->why >> REJECT_ROLE & 1)
 		other_role(&text, n->agent);
-	if (n->why >> REJECT_CONSTRAINT & 1)
-		other_constraints(&text, s);
-	buf_printf(&text, "%sit fits on %s%s", text.len > 0 ? " " : "", n->agent->hostname,
-		   crowded ? " when other apps there are smaller or gone" : "");
-	buf_str(out, buf_view(&text));
+	const bool is_unknown = n->why >> REJECT_CONSTRAINT & 1 && other_constraints(&text, s);
+	causes_add(out, is_unknown ? DUE_NO_ATTRIBUTE : text.len > 0 ? DUE_FITS_CHANGED : DUE_FITS,
+		   .detail = buf_cstr(&text), .host = n->agent->hostname);
+	if (crowded)
+		causes_add(out, DUE_CROWDED);
 }

@@ -61,9 +61,10 @@ bool survey_is_affordable(struct marathon *ma);
 enum reject survey_first_reason(const struct survey *s);
 /*
  * Suggests a change, such as "with 2 cpus instead of 99 it fits on a1", or shrinking other apps on
- * a full cluster. Writes nothing if no change would help.
+ * a full cluster. Adds nothing if no change would help.
  */
-void survey_say_change(const struct survey *s, struct buf *out);
+struct causes;
+void survey_suggest(const struct survey *s, struct causes *out);
 /* Writes the member `change`: the cpus and mem of that change, if it lowers them. */
 struct jw;
 void survey_write_change(const struct survey *s, struct jw *w);

@@ -1,22 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What an app waits for, as a sentence for people and a word for programs. For instances that wait
+ * What an app waits for, as a sentence for people and codes for programs. For instances that wait
  * for an offer, all agents are surveyed on request; for launched ones, their last update or check
  * result is used.
  */
 #include "roles/master/marathon/waiting.h"
+
+#include <math.h>
 
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/health.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/pull_ahead.h"
 #include "roles/master/marathon/reservations.h"
+#include "roles/master/marathon/service_names.h"
 #include "roles/master/marathon/standby.h"
 #include "roles/master/mesos/explain.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/causes.h"
 
-static const struct { const char *reason, *words; } waits[] = {
-#define WAIT_ROW(name, reason, words) { reason, words },
+static const struct { const char *reason; enum cause_code cause; } waits[] = {
+#define WAIT_ROW(name, reason, cause) { reason, cause },
 	WAIT_TABLE(WAIT_ROW)
 };
 
@@ -27,25 +31,11 @@ struct wait_facts {
 	const struct survey *agents;         /* if none of them fits */
 	const struct instance *unhealthy;
 	int64_t replace_us;                  /* wall clock; 0: no instance is about to be replaced */
-	size_t detail_at, detail_len;        /* the part that the brief sentence lacks */
 };
-
-/* Marks what was written since `at` as detail. */
-static void note_detail(struct wait_facts *f, const struct buf *out, size_t at)
-{
-	f->detail_at = at;
-	f->detail_len = out->len - at;
-}
 
 /* ---- for an offer ---- */
 
-static void amount(struct buf *out, int64_t milli)
-{
-	if (milli % 1000 == 0)
-		buf_printf(out, "%lld", (long long)(milli / 1000));
-	else
-		buf_json_num(out, (double)milli / 1000);
-}
+static double units(int64_t milli) { return (double)milli / 1000; }
 
 /* Whether the root disk has room, so the shortage is of disks for path and mount volumes. */
 static bool wants_other_disks(const struct survey *s)
@@ -66,51 +56,42 @@ static const char *app_at_port(const struct marathon *ma, const char *agent_id, 
 	return NULL;
 }
 
-static void port_shortage(struct buf *out, const struct survey *s)
+static void port_shortage(struct cause *c, const struct survey *s)
 {
 	const struct taken_port *t = &s->taken_port;
-	const char *app = t->offered && t->agent_id ? app_at_port(s->app->ma, t->agent_id, t->port) : NULL;
-	buf_printf(out, "port %u %s%s%s", t->port,
-		   t->offered ? "is in use" : "is not offered to tasks", app ? " by " : "",
-		   app ? app : "");
+	c->number = t->port;
+	c->app = t->offered && t->agent_id ? app_at_port(s->app->ma, t->agent_id, t->port) : NULL;
+	c->code = c->app ? DUE_PORT_OF_APP : t->offered ? DUE_PORT_IN_USE : DUE_PORT_WITHHELD;
 }
 
-static void shortage(struct buf *out, const struct survey *s, enum reject r)
+static void shortage(struct causes *out, const struct survey *s, enum reject r)
 {
 	const struct spec *spec = s->app->spec;
 	const struct { enum reject r; const char *name; int64_t needs, most; } scalars[] = {
 		{ REJECT_CPUS, "cpus", spec->cpus_milli, s->most_cpus }, { REJECT_MEM, "MiB of memory", spec->mem_milli, s->most_mem },
 		{ REJECT_DISK, "MiB of disk", spec->disk_milli + spec->root_milli, s->most_disk }, { REJECT_GPUS, "gpus", spec->gpus_milli, s->most_gpus },
 	};
-	static const char *const clauses[REJECT_COUNT] = {
-		[REJECT_ROLE] = "resources of another role", [REJECT_CONSTRAINT] = "constraints not fulfilled", [REJECT_PORTS] = "too few free ports",
-		[REJECT_RESERVATION] = "none of its volumes", [REJECT_MAINTENANCE] = "in maintenance, drained or deactivated",
-		[REJECT_SCARCE] = "GPUs that are kept for apps with gpus",
+	static const enum cause_code codes[REJECT_COUNT] = {
+		[REJECT_ROLE] = DUE_OTHER_ROLE, [REJECT_CONSTRAINT] = DUE_CONSTRAINTS, [REJECT_PORTS] = DUE_FEW_PORTS,
+		[REJECT_RESERVATION] = DUE_NO_VOLUMES, [REJECT_MAINTENANCE] = DUE_MAINTENANCE, [REJECT_SCARCE] = DUE_GPUS_KEPT,
 	};
-	for (size_t i = 0; i < ARRAY_LEN(scalars); i++) {
-		if (scalars[i].r != r)
-			continue;
-		if (r == REJECT_DISK && wants_other_disks(s)) {
-			buf_puts(out, "no disk of the type, size and path that a volume requires");
-			break;
-		}
-		amount(out, scalars[i].needs);
-		buf_printf(out, " %s needed, at most ", scalars[i].name);
-		amount(out, scalars[i].most);
-		buf_puts(out, " free");
-		break;
-	}
-	if (r == REJECT_PORTS && s->taken_port.port > 0)
-		port_shortage(out, s);
+	struct cause c = { .code = codes[r] };
+	for (size_t i = 0; i < ARRAY_LEN(scalars); i++)
+		if (scalars[i].r == r)
+			c = (struct cause){ .code = DUE_SHORT, .resource = scalars[i].name, .needed = units(scalars[i].needs), .free = units(scalars[i].most) };
+	if (r == REJECT_DISK && wants_other_disks(s))
+		c.code = DUE_NO_SUCH_DISK;
+	else if (r == REJECT_PORTS && s->taken_port.port > 0)
+		port_shortage(&c, s);
 	else if (r == REJECT_MAINTENANCE && spec->needs_new_agent)
-		buf_puts(out, "in maintenance, drained, deactivated or of an older release");
-	else if (clauses[r])
-		buf_puts(out, clauses[r]);
-	buf_printf(out, " on %lld of %lld agents", (long long)s->short_of[r], (long long)s->agents);
+		c.code = DUE_OLD_AGENTS;
+	c.count = (double)s->short_of[r];
+	c.total = (double)s->agents;
+	causes_append(out, c);
 }
 
 /* Reports the quota limits that an instance would exceed. Reusing a reservation needs no quota. */
-static bool over_quota(struct buf *out, const struct app *app)
+static bool over_quota(struct causes *out, const struct app *app)
 {
 	const struct spec *s = app->spec;
 	struct resources left = mesos_quota_left(app->ma->master->mesos, s->role);
@@ -122,17 +103,14 @@ static bool over_quota(struct buf *out, const struct app *app)
 	for (size_t i = 0; i < ARRAY_LEN(scalars) && !reservation_free_for(app); i++) {
 		if (scalars[i].needs <= scalars[i].left)
 			continue;
-		buf_puts(out, over++ > 0 ? ", " : "");
-		amount(out, scalars[i].needs);
-		buf_printf(out, " %s needed, ", scalars[i].name);
-		amount(out, scalars[i].left);
-		buf_printf(out, " left of the quota of role %s", s->role);
+		causes_add(out, DUE_QUOTA, .resource = scalars[i].name, .needed = units(scalars[i].needs), .free = units(scalars[i].left), .name = s->role);
+		over++;
 	}
 	return over > 0;
 }
 
 /* For volumes on an absent node. `reservation` may be NULL. */
-static bool advise_takeover(struct buf *out, const struct app *app, const char *reservation)
+static bool advise_takeover(struct causes *out, const struct app *app, const char *reservation)
 {
 	const struct volume_index *x = app->ma->master->volumes;
 	const struct volume_mounts *mounts = &app->spec->mounts;
@@ -150,7 +128,7 @@ static bool advise_takeover(struct buf *out, const struct app *app, const char *
 }
 
 /* For an app with volumes on an absent node. One that has a backup goes first. */
-static void advise_on_loss(struct buf *out, const struct app *app, const char *agent_id)
+static void advise_on_loss(struct causes *out, const struct app *app, const char *agent_id)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct volume_index *x = app->ma->master->volumes;
@@ -166,7 +144,7 @@ static void advise_on_loss(struct buf *out, const struct app *app, const char *a
 }
 
 /* Whether so many of its volumes are on unusable agents that an instance has none to use. */
-static bool waits_for_volume(struct buf *out, const struct app *app)
+static bool waits_for_volume(struct causes *out, const struct app *app)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *host = NULL, *trouble = NULL, *troubled = NULL, *absent = NULL;
@@ -195,11 +173,7 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
 	}
 	if (usable >= app->to_launch)
 		return false;
-	if (app->to_launch == 1)
-		buf_puts(out, "1 instance is waiting for its volume");
-	else
-		buf_printf(out, "%lld instances are waiting for a volume", (long long)app->to_launch);
-	buf_printf(out, " on %s, which %s", host, trouble);
+	causes_add(out, app->to_launch == 1 ? DUE_OWN_VOLUME : DUE_OWN_VOLUMES, .count = (double)app->to_launch, .host = host, .detail = trouble);
 	if (absent && !advise_takeover(out, app, troubled))
 		advise_on_loss(out, app, absent);
 	return true;
@@ -209,42 +183,29 @@ static bool waits_for_volume(struct buf *out, const struct app *app)
  * Writes the shortages and the smallest change that helps. A role mismatch, as on public agents, is
  * mentioned only if all agents have one.
  */
-static const char *short_of(struct buf *out, const struct survey *s, struct wait_facts *f)
+static const char *short_of(struct causes *out, const struct survey *s, struct wait_facts *f)
 {
 	enum reject first = survey_first_reason(s);
-	const char *comma = "";
-	for (unsigned r = first; r < REJECT_COUNT; r++) {
-		if (s->short_of[r] == 0)
-			continue;
-		buf_puts(out, comma);
-		shortage(out, s, (enum reject)r);
-		comma = ", ";
-	}
+	for (unsigned r = first; r < REJECT_COUNT; r++)
+		if (s->short_of[r] > 0)
+			shortage(out, s, (enum reject)r);
 	const struct spec *spec = s->app->spec;
 	if (s->short_of[REJECT_ROLE] == s->agents && spec->role_count == 1 && cstr_eq(spec->roles[0], "slave_public"))
-		buf_puts(out, "; the cluster has no public agent with room, so add one with `--public`");
-	AUTO_BUF struct buf change = BUF_INIT;
-	survey_say_change(s, &change);
-	size_t at = out->len;
-	if (change.len > 0)
-		buf_printf(out, "; %s", buf_cstr(&change));
-	note_detail(f, out, at);
+		causes_add(out, DUE_NO_PUBLIC_AGENT);
+	survey_suggest(s, out);
 	f->agents = s;
 	return first < REJECT_COUNT ? reject_name(first) : "Offer";
 }
 
-static const char *waiting_for_offer(struct buf *out, const struct app *app, const struct survey *s, struct wait_facts *f)
+static const char *waiting_for_offer(struct causes *out, const struct app *app, const struct survey *s, struct wait_facts *f)
 {
 	int64_t left = app->delay_until_us - loop_now_us(app->ma->loop);
-	const char *is = app->to_launch == 1 ? " is" : "s are";
 	if (left > 0) {
 		if (app->finished && !app_fails(app))
-			buf_puts(out, "its command ends without an error (what should run once is a job, not an app); ");
-		buf_printf(out, "%lld instance%s waiting", (long long)app->to_launch, is);
-		size_t at = out->len;
-		buf_printf(out, " for %.1f s", (double)left / (double)SEC);
-		note_detail(f, out, at);
-		buf_puts(out, ", since the last one ended right away");
+			causes_add(out, DUE_ENDS_WELL);
+		causes_add(out, DUE_UNLAUNCHED, .count = (double)app->to_launch);
+		causes_add(out, DUE_DELAY, .delay = (double)left / SEC);
+		causes_add(out, DUE_BACKOFF);
 		return "Backoff";
 	}
 	f->is_short = true;
@@ -253,48 +214,45 @@ static const char *waiting_for_offer(struct buf *out, const struct app *app, con
 	if (volume_index_explain(app->ma->master->volumes, &app->spec->mounts, out) || waits_for_volume(out, app))
 		return reject_name(REJECT_RESERVATION);
 	if (s && s->agents == 0) {
-		buf_puts(out, "there are no agents");
+		causes_add(out, DUE_NO_AGENTS);
 		return "NoAgents";
 	}
 	if (s && s->suitable == 0)
 		return short_of(out, s, f);
 	f->is_short = false;
-	buf_printf(out, "%lld instance%s waiting", (long long)app->to_launch, is);
+	causes_add(out, DUE_UNLAUNCHED, .count = (double)app->to_launch);
 	if (!s)
 		return waits[WAIT_LAUNCH].reason;
-	buf_printf(out, " for an offer: %lld of %lld agents have room", (long long)s->suitable, (long long)s->agents);
+	causes_add(out, DUE_OFFER, .count = (double)s->suitable, .total = (double)s->agents);
 	return "Offer";
 }
 
 /* ---- for instances ---- */
 
 /* Appends details about a new instance that delays the app. Returns false if this one does not. */
-static bool told_by(struct buf *out, const struct app *app, const struct instance *i, struct wait_facts *f)
+static bool told_by(struct causes *out, const struct app *app, const struct instance *i, struct wait_facts *f)
 {
 	switch (app->waits) {
 	case WAIT_RUNNING:
 		if (instance_running(i))
 			return false;
 		if (i->message && *i->message)
-			buf_printf(out, ": %s: %.*s", i->task_id, (int)strcspn(i->message, "\n"),
-				   i->message);
+			causes_add(out, DUE_TASK_MESSAGE, .task = i->task_id,
+				   .output = arena_str(out->arena, str_n(i->message, strcspn(i->message, "\n"))));
 		return true;
 	case WAIT_HEALTH:
 		if (!instance_running(i) || instance_healthy(i))
 			return false;
-		size_t at = out->len;
-		health_say(out, i);
-		note_detail(f, out, at);
+		health_explain(out, i);
 		f->unhealthy = i;
 		return true;
 	case WAIT_READY:
 		if (!instance_running(i) || !instance_healthy(i) || !i->awaits_readiness)
 			return false;
 		if (i->readiness_status == 0)
-			buf_printf(out, ": the readiness check of %s has no result yet", i->task_id);
+			causes_add(out, DUE_READINESS_SILENT, .task = i->task_id);
 		else
-			buf_printf(out, ": the readiness check of %s answered %u", i->task_id,
-				   i->readiness_status);
+			causes_add(out, DUE_READINESS_ANSWER, .task = i->task_id, .number = i->readiness_status);
 		return true;
 	default:
 		return true;
@@ -311,33 +269,31 @@ static const struct instance *unreachable(const struct app *app, bool killed)
 	return NULL;
 }
 
-static void waiting_for_machine(struct buf *out, const struct app *app, const struct instance *i, struct wait_facts *f)
+static void waiting_for_machine(struct causes *out, const struct app *app, const struct instance *i, struct wait_facts *f)
 {
 	const struct marathon *ma = app->ma;
 	int64_t patience = MAX(i->agent_removed ? 0 : ma->master->config.replace_lost_us, app->spec->inactive_after_us);
 	int64_t left = i->since_us + patience - loop_unix_us(ma->loop);
-	buf_printf(out, "machine %s does not answer: ", i->host);
 	f->replace_us = app->spec->unreachable_kept ? 0 : i->since_us + patience;
 	const bool has_volume = app->spec->volume_count + app->spec->mounts.count > 0;
 	if (app->spec->unreachable_kept && has_volume)
-		buf_puts(out, "its instance waits for it, since its volume is there");
+		causes_add(out, DUE_KEPT_FOR_VOLUME, .host = i->host);
 	else if (app->spec->unreachable_kept)
-		buf_puts(out, "its instance waits for it, since its unreachableStrategy is disabled");
+		causes_add(out, DUE_KEPT_BY_STRATEGY, .host = i->host);
 	else if (left > 0)
-		buf_printf(out, "its instance is replaced elsewhere in %lld s, unless it returns", (long long)((left + SEC - 1) / SEC));
+		causes_add(out, DUE_REPLACED_SOON, .host = i->host, .seconds = ceil((double)left / SEC));
 	else
-		buf_puts(out, "its instance is being replaced elsewhere");
+		causes_add(out, DUE_REPLACED_NOW, .host = i->host);
 	if (app->spec->unreachable_kept && has_volume && !advise_takeover(out, app, i->reservation))
 		advise_on_loss(out, app, i->agent_id);
 }
 
 /* Appends why an old instance does not end, if its machine is lost. */
-static bool say_lost_kill(struct buf *out, const struct app *app)
+static bool say_lost_kill(struct causes *out, const struct app *app)
 {
 	const struct instance *i = unreachable(app, app->waits != WAIT_IMAGE);
 	if (i)
-		buf_printf(out, "; machine %s does not answer: if it is gone for good, run "
-			   "`dcos node decommission %s`", i->host, i->host);
+		causes_add(out, DUE_KILL_LOST, .host = i->host);
 	return i != NULL;
 }
 
@@ -359,45 +315,42 @@ static bool is_awaited(const struct app *app, const struct instance *i)
 }
 
 /* An agent that hangs while its machine answers counts as lost only after minutes. */
-static void say_silent_agent(struct buf *out, const struct app *app)
+static void say_silent_agent(struct causes *out, const struct app *app)
 {
 	for (size_t k = 0; k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
 		if (!is_awaited(app, i) || !mesos_agent_is_silent(app->ma->master->mesos, i->agent_id))
 			continue;
-		buf_printf(out, "; node %s does not answer: see `dcos explain %s`", i->host, i->host);
+		causes_add(out, DUE_AGENT_SILENT, .host = i->host);
 		return;
 	}
 }
 
 /* During a mass outage no machine counts as lost, and its instances still count as running. */
-static bool say_outage(struct buf *out, const struct app *app)
+static bool say_outage(struct causes *out, const struct app *app)
 {
 	for (size_t k = 0; k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
 		if (!mesos_agent_in_outage(app->ma->master->mesos, i->agent_id))
 			continue;
-		buf_printf(out, "machine %s does not answer, like more than a third of the agents: "
-			   "their instances count as running and are not replaced; check the "
-			   "network", i->host);
+		causes_add(out, DUE_OUTAGE, .host = i->host);
 		return true;
 	}
 	return false;
 }
 
 /* The scheduler spares the old instance for a standby as it does for an image. */
-static bool waits_for_standby(struct buf *out, const struct app *app, struct wait_facts *f)
+static bool waits_for_standby(struct causes *out, const struct app *app, struct wait_facts *f)
 {
 	const protect_Watch_Update update = standby_update(app->ma, app->id);
 	if (update == protect_Watch_Update_NO_UPDATE)
 		return false;
 	f->reason = "Standby";
-	buf_printf(out, "the old version keeps serving until its standby %s",
-		   update == protect_Watch_Update_STANDBY_FIRST ? "runs the new image" : "has caught up and takes over");
+	causes_add(out, update == protect_Watch_Update_STANDBY_FIRST ? DUE_STANDBY_FIRST : DUE_STANDBY_BEHIND);
 	return true;
 }
 
-static void waiting_for_instances(struct buf *out, const struct app *app, struct wait_facts *f)
+static void waiting_for_instances(struct causes *out, const struct app *app, struct wait_facts *f)
 {
 	if (app->waits == WAIT_RUNNING && unreachable(app, false)) {
 		waiting_for_machine(out, app, unreachable(app, false), f);
@@ -405,13 +358,10 @@ static void waiting_for_instances(struct buf *out, const struct app *app, struct
 	}
 	if (app->waits == WAIT_IMAGE && waits_for_standby(out, app, f))
 		return;
-	if (app->waits == WAIT_TURN)
-		buf_puts(out, "an earlier step of the deployment is not done");
-	else if (pull_ahead_failure(app))
-		buf_printf(out, "the old version keeps serving: %s", pull_ahead_failure(app));
+	if (app->waits != WAIT_TURN && pull_ahead_failure(app))
+		causes_add(out, DUE_PULL_FAILED, .output = pull_ahead_failure(app));
 	else
-		buf_printf(out, "%lld of %lld instance%s %s to %s", (long long)app->waiting, (long long)app->waiting_of,
-			   app->waiting_of == 1 ? "" : "s", app->waiting == 1 ? "has" : "have", waits[app->waits].words);
+		causes_add(out, waits[app->waits].cause, .count = (double)app->waiting, .total = (double)app->waiting_of);
 	for (size_t k = 0; app->spec && k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
 		if (!i->killing && instance_current(i, app->spec) && !app_fails(app) && told_by(out, app, i, f))
@@ -435,17 +385,16 @@ static void write_failed_check(struct jw *w, const struct instance *i)
 	jw_str(w, "task", i->task_id);
 }
 
-/* offset: where in `text` the positions of f count from. */
-static void write_facts(struct jw *w, const struct wait_facts *f, struct str text, size_t offset)
+static void write_wait(struct jw *w, const struct wait_facts *f, const struct causes *all, const struct dom *names)
 {
+	const char *whole = causes_say(all, CAUSES_ALL, names), *brief = causes_say(all, CAUSES_FAILURE | CAUSES_WAIT, names);
+	jw_str(w, "waitingFor", whole);
+	jw_str(w, "waitingForReason", f->reason);
 	jw_obj(w, "waiting");
 	jw_str(w, "reason", f->reason);
-	if (f->detail_len > 0) {
-		AUTO_BUF struct buf brief = BUF_INIT;
-		buf_str(&brief, str_head(text, offset + f->detail_at));
-		buf_str(&brief, str_from(text, offset + f->detail_at + f->detail_len));
-		jw_strn(w, "brief", buf_view(&brief));
-	}
+	causes_write(w, "causes", all);
+	if (!cstr_eq(brief, whole))
+		jw_str(w, "brief", brief);
 	if (f->replace_us > 0)
 		jw_time(w, "replaceAt", f->replace_us);
 	if (f->unhealthy)
@@ -459,45 +408,63 @@ static void write_facts(struct jw *w, const struct wait_facts *f, struct str tex
  * The cause of failures comes first because lists truncate the text, unless there is a shortage,
  * which must be fixed first.
  */
-static void write_waiting(struct jw *w, const struct app *app, const struct wait_facts *f, struct buf *what)
+static bool add_failure(struct causes *all, const struct app *app, const struct wait_facts *f)
 {
-	AUTO_BUF struct buf text = BUF_INIT, cause = BUF_INIT;
+	AUTO_BUF struct buf output = BUF_INIT;
 	if (app_fails(app))
-		failure_say(&cause, app);
-	if (f->is_short || cause.len == 0)
-		buf_printf(&text, "%s%s%s", buf_cstr(what), cause.len > 0 ? "; last failure: " : "",
-			   buf_cstr(&cause));
-	else
-		buf_printf(&text, "%s; %s", buf_cstr(&cause), buf_cstr(what));
-	if (app->waits != WAIT_NOTHING || what->len > 0) {
-		jw_strn(w, "waitingFor", buf_view(&text));
-		jw_str(w, "waitingForReason", f->reason);
-		write_facts(w, f, buf_view(&text), f->is_short ? 0 : text.len - what->len);
+		failure_say(&output, app);
+	if (output.len == 0)
+		return false;
+	causes_add(all, failure_is_full_disk(&app->failure) ? DUE_DISK_FULL : DUE_FAILED, .output = buf_cstr(&output));
+	if (!f->is_short) {
+		const struct cause failure = all->rows[all->count - 1];
+		memmove(all->rows + 1, all->rows, (all->count - 1) * sizeof(failure));
+		all->rows[0] = failure;
 	}
-	if (!f->is_short && cause.len > 0)
-		jw_strn(w, "failing", buf_view(&cause));
-	if (cause.len > 0)
+	return true;
+}
+
+void out_waiting_by(struct jw *w, const struct app *app, const struct survey *agents, enum words words)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct causes all = { .arena = &a };
+	struct wait_facts f = { .reason = waits[app->waits].reason };
+	if (waits_for_offer(app))
+		f.reason = waiting_for_offer(&all, app, agents, &f);
+	else if (say_outage(&all, app))
+		f.reason = "Outage";
+	else if (app->waits != WAIT_NOTHING)
+		waiting_for_instances(&all, app, &f);
+
+	const bool is_waiting = all.count > 0, fails = add_failure(&all, app, &f);
+	const struct dom *names = words == WORDS_OF_COMPOSE ? service_names_in(app->ma, &all) : NULL;
+	if (is_waiting)
+		write_wait(w, &f, &all, names);
+	if (fails && !f.is_short)
+		jw_str(w, "failing", causes_say(&all, CAUSES_FAILURE, names));
+	if (fails)
 		jw_str(w, "failedTask", app->failure.task_id);
 	if (app_is_stuck(app) || app_was_left_unready(app))
 		jw_bool(w, "stuck", true);
 }
 
-void out_waiting_by(struct jw *w, const struct app *app, const struct survey *agents)
-{
-	AUTO_BUF struct buf what = BUF_INIT;
-	struct wait_facts f = { .reason = waits[app->waits].reason };
-	if (waits_for_offer(app))
-		f.reason = waiting_for_offer(&what, app, agents, &f);
-	else if (say_outage(&what, app))
-		f.reason = "Outage";
-	else if (app->waits != WAIT_NOTHING)
-		waiting_for_instances(&what, app, &f);
-	write_waiting(w, app, &f, &what);
-}
-
-void out_waiting(struct jw *w, const struct app *app)
+void out_waiting_in(struct jw *w, const struct app *app, enum words words)
 {
 	bool ask = waits_for_offer(app) && survey_is_affordable(app->ma);
 	struct survey agents = ask ? survey(app) : (struct survey){ 0 };
-	out_waiting_by(w, app, ask ? &agents : NULL);
+	out_waiting_by(w, app, ask ? &agents : NULL, words);
+}
+
+void out_waiting(struct jw *w, const struct app *app) { out_waiting_in(w, app, WORDS_OF_DCOS); }
+
+void out_waiting_for_page(struct jw *w, const struct app *app)
+{
+	bool ask = waits_for_offer(app) && survey_is_affordable(app->ma);
+	struct survey agents = ask ? survey(app) : (struct survey){ 0 };
+	out_waiting_by(w, app, ask ? &agents : NULL, WORDS_OF_DCOS);
+	if (app->waits == WAIT_NOTHING)
+		return;
+	jw_obj(w, "forCompose");
+	out_waiting_by(w, app, ask ? &agents : NULL, WORDS_OF_COMPOSE);
+	jw_end(w);
 }

@@ -30,10 +30,11 @@ static bool may_be_rebooting(const struct agent *a, int64_t unix_us)
 static void blame_machine(struct problem_list *l, struct problem *master)
 {
 	if (master)
-		problems_offer_instead(l, master,
-				       (struct remedy){ .summary = "bring the machine back",
-							.steps = { { .repair = REPAIR_MACHINE,
-								     .on = master->object } } });
+		problems_offer_instead(
+			l, master,
+			(struct remedy){
+				.summary = "bring the [machine|server] back",
+				.steps = { { .repair = REPAIR_MACHINE, .on = master->object } } });
 }
 
 static void add_silent(struct problem_list *l, const struct agent *a)
@@ -41,12 +42,13 @@ static void add_silent(struct problem_list *l, const struct agent *a)
 	const char *host = a->info->hostname;
 	struct problem *p;
 	if (is_lost(a))
-		p = problems_add(l, PROBLEM_NODE_LOST, host, "%s",
-				 a->leaving ? "the machine was shut down, and has not come back"
-					    : "the node does not answer");
+		p = problems_add(
+			l, PROBLEM_NODE_LOST, host,
+			a->leaving ? "the [machine|server] was shut down, and has not come back"
+				   : "the [node|server] does not answer");
 	else
 		p = problems_add(l, PROBLEM_NODE_DISCONNECTED, host,
-				 "its agent is not connected to the masters");
+				 "[its agent|it] is not connected to the masters");
 	p->node = p->object;
 	if (a->sm.state == AGENT_UNREACHABLE && a->unreachable_us != 0)
 		p->since_us = a->unreachable_us;
@@ -62,12 +64,12 @@ static struct problem *add_draining(struct problem_list *l, const struct agent *
 			first = t->id;
 	}
 	if (count == 0)
-		return problems_add(
-			l, PROBLEM_NODE_DRAINING, a->info->hostname,
-			"the node is draining; the end of its tasks is not confirmed yet");
+		return problems_add(l, PROBLEM_NODE_DRAINING, a->info->hostname,
+				    "the [node|server] is draining; the end of its "
+				    "[tasks|containers] is not confirmed yet");
 	return problems_add(l, PROBLEM_NODE_DRAINING, a->info->hostname,
-			    "the node is draining; %zu %s %s", count,
-			    count == 1 ? "task remains:" : "tasks remain, such as", first);
+			    "the [node|server] is draining; %zu [task|container]%s %s", count,
+			    count == 1 ? " remains:" : "s remain, such as", first);
 }
 
 static void add_drained(struct problem_list *l, const struct agent *a)
@@ -75,9 +77,10 @@ static void add_drained(struct problem_list *l, const struct agent *a)
 	struct problem *p =
 		a->life.drain == mesos_v1_DrainState_DRAINING
 			? add_draining(l, a)
-			: problems_add(l, PROBLEM_NODE_DRAINED, a->info->hostname,
-				       "the node is %s and accepts no new tasks",
-				       a->life.drain_us != 0 ? "drained" : "deactivated");
+			: problems_add(
+				  l, PROBLEM_NODE_DRAINED, a->info->hostname,
+				  "the [node|server] is %s and accepts no new [tasks|containers]",
+				  a->life.drain_us != 0 ? "drained" : "deactivated");
 	if (a->life.drain_us != 0)
 		p->since_us = a->life.drain_us;
 	problems_excuse_node(l, a->info->hostname);
@@ -92,9 +95,9 @@ static bool lacks_tls(const struct agent *a)
 static void add_old(const struct master *m, struct problem_list *l, const char *host)
 {
 	if (!m->all_upgraded) {
-		(void)problems_add(
-			l, PROBLEM_NODE_OLD, host,
-			"it runs an earlier release, so the nodes call each other without TLS");
+		(void)problems_add(l, PROBLEM_NODE_OLD, host,
+				   "it runs an earlier release, so the [nodes|servers] call each "
+				   "other without TLS");
 		return;
 	}
 	struct problem *p = problems_add(
@@ -122,10 +125,10 @@ void mesos_find_problems(struct master *m, struct problem_list *l)
 		if (a->life.deactivated)
 			add_drained(l, a);
 		if (a->avoided.until_us > loop_now_us(m->node.loop))
-			problems_add(
-				l, PROBLEM_NODE_AVOIDED, a->info->hostname,
-				"new tasks avoid this node, because %s starts only on others: %s",
-				a->avoided.witness, a->avoided.cause);
+			problems_add(l, PROBLEM_NODE_AVOIDED, a->info->hostname,
+				     "new [tasks|containers] avoid this [node|server], because %s "
+				     "starts only on others: %s",
+				     a->avoided.witness, a->avoided.cause);
 	}
 }
 

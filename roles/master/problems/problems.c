@@ -32,9 +32,9 @@ static char *remedy_for(struct arena *a, const char *pattern, const char *object
 }
 
 /* Causes quote what tasks wrote, and end up in terminals and headers. */
-static char *one_line(struct arena *a, const char *text)
+char *problems_line(struct problem_list *l, const char *text)
 {
-	char *line = arena_strdup(a, text);
+	char *line = arena_str(&l->arena, str_n(text, strnlen(text, CAUSE_BYTES - 1)));
 	for (size_t at = 0, end = strlen(line); at < end;) {
 		size_t len = str_utf8_len(str_n(line + at, end - at));
 		if (len == 0 || (unsigned char)line[at] < ' ' || line[at] == 0x7f)
@@ -62,27 +62,44 @@ bool problem_is_in_group(const struct problem *p, const char *group)
 	return true;
 }
 
+PRINTF(3, 0)
+static char *format_cause(struct problem_list *l, enum words words, const char *cause, va_list ap)
+{
+	char text[CAUSE_BYTES]; /* a long cause is cut */
+	(void)format_list(text, sizeof(text), words_choose(&l->arena, words, cause), ap);
+	return problems_line(l, text);
+}
+
 struct problem *problems_add(struct problem_list *l, enum problem_code code, const char *object,
 			     const char *cause, ...)
 {
 	assert(code < PROBLEM_NONE);
-	char text[CAUSE_BYTES];
-	va_list ap;
-	va_start(ap, cause);
-	(void)format_list(text, sizeof(text), cause, ap); /* a long cause is cut */
-	va_end(ap);
-
 	struct arena *a = &l->arena;
 	struct problem *p = arena_new(a, struct problem);
 	p->rule = &problem_rules[code];
-	p->object = one_line(a, object);
+	p->object = problems_line(l, object);
 	p->key = problem_key(a, p->rule, p->object);
-	p->cause = one_line(a, text);
+
+	va_list ap;
+	va_start(ap, cause);
+	p->cause = format_cause(l, WORDS_OF_DCOS, cause, ap);
+	va_end(ap);
+	va_start(ap, cause);
+	p->cause_for_compose =
+		strchr(cause, '|') ? format_cause(l, WORDS_OF_COMPOSE, cause, ap) : NULL;
+	va_end(ap);
+
 	p->remedy = remedy_for(a, p->rule->remedy, p->object);
 	p->remedies = remedies_of(a, code, p->object, l->leader);
 	p->since_us = p->rule_since_us = l->unix_us;
 	(void)map_put_c(&l->by_key, p->key, p);
 	return p;
+}
+
+void problems_restate(struct problem_list *l, struct problem *p, const char *cause)
+{
+	p->cause = words_choose(&l->arena, WORDS_OF_DCOS, cause);
+	p->cause_for_compose = words_choose(&l->arena, WORDS_OF_COMPOSE, cause);
 }
 
 void problems_offer(struct problem_list *l, struct problem *p, struct remedy r)
@@ -164,8 +181,10 @@ void problems_settle(struct problem_list *l, const struct problem_list *previous
 	qsort(l->listed, l->count, sizeof(struct problem *), worst_first);
 }
 
-void problems_write_one(struct jw *w, const struct problem_list *l, const struct problem *p)
+void problems_write_one(struct jw *w, const struct problem_list *l, const struct problem *p,
+			enum words words)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	jw_obj(w, NULL);
 	jw_str(w, "code", p->rule->code);
 	jw_str(w, "severity", severity_name(p->rule->severity));
@@ -174,9 +193,10 @@ void problems_write_one(struct jw *w, const struct problem_list *l, const struct
 	if (p->name)
 		jw_str(w, "name", p->name);
 	jw_time(w, "since", p->since_us);
-	jw_str(w, "cause", p->cause);
-	jw_str(w, "remedy", p->remedy);
-	remedies_write(w, "remedies", p->remedies);
+	jw_str(w, "cause",
+	       words == WORDS_OF_COMPOSE && p->cause_for_compose ? p->cause_for_compose : p->cause);
+	jw_str(w, "remedy", words_choose(&a, words, p->remedy));
+	remedies_write(w, "remedies", p->remedies, words);
 	if (p->node)
 		jw_str(w, "node", p->node);
 	jw_bool(w, "planned", p->planned_us == l->unix_us);

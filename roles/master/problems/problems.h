@@ -14,7 +14,9 @@
 struct problem {
 	const struct problem_rule *rule;
 	const char *key; /* kind, topic and object: the same while the problem lasts */
-	const char *object, *cause, *remedy;
+	const char *object, *cause;
+	const char *cause_for_compose; /* NULL: the same */
+	const char *remedy;      /* may have choices (mesos/words.h), so it quotes no program */
 	const char *name;        /* "shop/db", only in the copies of compose_words.c */
 	struct remedy *remedies; /* what `remedy` says, as data; NULL if no command ends it */
 	const char *node;        /* the machine whose absence is the cause, or NULL */
@@ -41,9 +43,13 @@ struct problem_list {
 void problems_init(struct problem_list *l, int64_t unix_us);
 void problems_fini(struct problem_list *l);
 
-/* Copies the object and the cause. The caller may then set remedy, node and since_us. */
+/* The format may have choices. The caller may then set remedy, node and since_us. */
 struct problem *problems_add(struct problem_list *l, enum problem_code code, const char *object,
 			     const char *cause, ...) PRINTF(4, 5);
+/* Replaces the cause by a text with choices. */
+void problems_restate(struct problem_list *l, struct problem *p, const char *cause);
+/* A copy of the text that is fit for a cause. */
+char *problems_line(struct problem_list *l, const char *text);
 /* Adds a remedy to those that remedy.c has for the code; see remedies_insert for the order. */
 void problems_offer(struct problem_list *l, struct problem *p, struct remedy r);
 /* Replaces the remedies that lose nothing, when a finder knows the cause better. */
@@ -60,4 +66,5 @@ void problems_settle(struct problem_list *l, const struct problem_list *previous
 char *problem_key(struct arena *a, const struct problem_rule *rule, const char *object);
 /* Whether it is about an app in "/shop", or a job "shop.…". The leading slash is optional. */
 bool problem_is_in_group(const struct problem *p, const char *group);
-void problems_write_one(struct jw *w, const struct problem_list *l, const struct problem *p);
+void problems_write_one(struct jw *w, const struct problem_list *l, const struct problem *p,
+			enum words words);

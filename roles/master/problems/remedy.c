@@ -23,7 +23,7 @@ static const struct {
 	/*  code               .summary, .steps, .loses */
 	ROW(DEPLOYMENT_STUCK,  .summary = "undo the change",                   .steps = RUN("dcos marathon deployment rollback {}")),
 	ROW(SITE_ONE_NODE,     .summary = "spread the instances",              .steps = RUN("dcos node rebalance {}")),
-	ROW(SITE_STOPPED,      .summary = "start the app",                     .steps = RUN("dcos marathon app start {}")),
+	ROW(SITE_STOPPED,      .summary = "start the [app|service]",                     .steps = RUN("dcos marathon app start {}")),
 	ROW(NO_CERTIFICATE,    .summary = "once the cause is mended, order the certificate", .steps = RUN("dcos domain renew {}")),
 	ROW(CERT_NOT_RENEWED,  .summary = "order a certificate",               .steps = RUN("dcos domain renew {}")),
 	ROW(CERT_EXPIRED,      .summary = "order a certificate",               .steps = RUN("dcos domain renew {}")),
@@ -31,21 +31,21 @@ static const struct {
 			       .loses = "the records that lead to the former servers"),
 	ROW(JOB_FAILED,        .summary = "run the job again",                 .steps = RUN("dcos job run {}")),
 	ROW(JOB_MISSED,        .summary = "run the job now",                   .steps = RUN("dcos job run {}")),
-	ROW(NODE_LOST,         .summary = "bring the machine back",            .steps = REPAIR(MACHINE)),
-	ROW(NODE_LOST,         .summary = "if the machine is gone for good, remove the node", .steps = RUN("dcos node decommission --yes {}"),
-			       .loses = "the node's volumes"),
-	ROW(NODE_DISCONNECTED, .summary = "start the node's services",         .steps = START_SERVICES),
-	ROW(NODE_DISCONNECTED, .summary = "if the machine hangs, reset it",    .steps = REPAIR(MACHINE)),
-	ROW(NODE_DRAINING,     .summary = "to cancel the drain, reactivate the node", .steps = RUN("dcos node reactivate {}")),
-	ROW(NODE_DRAINED,      .summary = "when the work on the node is done, reactivate it", .steps = RUN("dcos node reactivate {}")),
-	ROW(NODE_AVOIDED,      .summary = "once the node is mended, use it again", .steps = RUN("dcos node reactivate {}")),
-	ROW(LINK_BROKEN,       .summary = "repair the network between the nodes", .steps = REPAIR(NETWORK)),
-	ROW(COMPONENT_DOWN,    .summary = "start the node's services",         .steps = START_SERVICES),
+	ROW(NODE_LOST,         .summary = "bring the [machine|server] back",            .steps = REPAIR(MACHINE)),
+	ROW(NODE_LOST,         .summary = "if the [machine|server] is gone for good, remove the [node|server]", .steps = RUN("dcos node decommission --yes {}"),
+			       .loses = "the [node|server]'s volumes"),
+	ROW(NODE_DISCONNECTED, .summary = "start the [node|server]'s services",         .steps = START_SERVICES),
+	ROW(NODE_DISCONNECTED, .summary = "if the [machine|server] hangs, reset it",    .steps = REPAIR(MACHINE)),
+	ROW(NODE_DRAINING,     .summary = "to cancel the drain, reactivate the [node|server]", .steps = RUN("dcos node reactivate {}")),
+	ROW(NODE_DRAINED,      .summary = "when the work on the [node|server] is done, reactivate it", .steps = RUN("dcos node reactivate {}")),
+	ROW(NODE_AVOIDED,      .summary = "once the [node|server] is mended, use it again", .steps = RUN("dcos node reactivate {}")),
+	ROW(LINK_BROKEN,       .summary = "repair the network between the [nodes|servers]", .steps = REPAIR(NETWORK)),
+	ROW(COMPONENT_DOWN,    .summary = "start the [node|server]'s services",         .steps = START_SERVICES),
 	ROW(DISK_FILLING,      .summary = "free space, or enlarge the disk",   .steps = REPAIR(DISK)),
 	ROW(DISK_FULL,         .summary = "free space, or enlarge the disk",   .steps = REPAIR(DISK)),
-	ROW(DISK_FAILED,       .summary = "repair its disk, or reset the machine", .steps = REPAIR(MACHINE)),
-	ROW(REBOOT_STOPPED,    .summary = "reboot no further nodes",           .steps = RUN("dcos node reboot cancel")),
-	ROW(UPGRADE_STOPPED,   .summary = "upgrade no further nodes",          .steps = RUN_ON(LEADER, "dcos-node upgrade --all --cancel")),
+	ROW(DISK_FAILED,       .summary = "repair its disk, or reset the [machine|server]", .steps = REPAIR(MACHINE)),
+	ROW(REBOOT_STOPPED,    .summary = "reboot no further [nodes|servers]",           .steps = RUN("dcos node reboot cancel")),
+	ROW(UPGRADE_STOPPED,   .summary = "upgrade no further [nodes|servers]",          .steps = RUN_ON(LEADER, "dcos-node upgrade --all --cancel")),
 	ROW(RECEIVER_FAILING,  .summary = "once the receiver works, test it",  .steps = RUN("dcos alert test {}")),
 	ROW(VOLUME_LOST,       .summary = "give the volume up",                .steps = RUN("dcos volume remove --yes {}"),
 			       .loses = "all files of the volume"),
@@ -57,10 +57,10 @@ static const struct {
 	ROW(BACKUP_UNUSABLE,   .summary = "make a backup, and prove it",       .steps = { { .run = "dcos backup create" }, { .run = "dcos backup prove {}" } }),
 	ROW(BACKUP_OVERDUE,    .summary = "make a backup",                     .steps = RUN("dcos backup create")),
 	ROW(BACKUP_PAUSED,     .summary = "once all volumes are restored, resume the schedule", .steps = RUN("dcos backup schedule --resume")),
-	ROW(MASTER_DOWN,       .summary = "if the machine runs, start its services", .steps = START_SERVICES),
-	ROW(MASTER_DOWN,       .summary = "bring the machine back",            .steps = REPAIR(MACHINE)),
-	ROW(MAJORITY_AT_RISK,  .summary = "if the machine runs, start its services", .steps = START_SERVICES),
-	ROW(MAJORITY_AT_RISK,  .summary = "bring the machine back",            .steps = REPAIR(MACHINE)),
+	ROW(MASTER_DOWN,       .summary = "if the [machine|server] runs, start its services", .steps = START_SERVICES),
+	ROW(MASTER_DOWN,       .summary = "bring the [machine|server] back",            .steps = REPAIR(MACHINE)),
+	ROW(MAJORITY_AT_RISK,  .summary = "if the [machine|server] runs, start its services", .steps = START_SERVICES),
+	ROW(MAJORITY_AT_RISK,  .summary = "bring the [machine|server] back",            .steps = REPAIR(MACHINE)),
 	ROW(MASTER_LAGGING,    .summary = "restart the master",                .steps = RUN_ON(OBJECT, "dcos-node services restart dcos-mesos-master")),
 	ROW(MASTER_LAGGING,    .summary = "if it lags again, replace its slow disk", .steps = REPAIR(DISK)),
 	ROW(MASTER_REMOVED,    .summary = "let the server's master join again", .steps = JOIN_AGAIN),
@@ -133,14 +133,15 @@ static void write_step(struct jw *w, const struct remedy_step *s)
 	jw_end(w);
 }
 
-void remedies_write(struct jw *w, const char *key, const struct remedy *list)
+void remedies_write(struct jw *w, const char *key, const struct remedy *list, enum words words)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	jw_arr(w, key);
 	for (const struct remedy *r = list; r; r = r->next) {
 		jw_obj(w, NULL);
-		jw_str(w, "summary", r->summary);
+		jw_str(w, "summary", words_choose(&a, words, r->summary));
 		if (r->loses)
-			jw_str(w, "loses", r->loses);
+			jw_str(w, "loses", words_choose(&a, words, r->loses));
 		jw_arr(w, "steps");
 		for (size_t i = 0; i < REMEDY_STEPS_MAX; i++)
 			if (r->steps[i].run || r->steps[i].repair != REPAIR_NONE)

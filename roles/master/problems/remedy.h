@@ -8,6 +8,7 @@
 
 #include "net/json.h"
 #include "roles/master/problems/rules.h"
+#include "roles/mesos/words.h"
 
 #define REMEDY_STEPS_MAX 2
 
@@ -22,7 +23,7 @@ struct remedy_step {
 	bool piped; /* the command reads the output of the step before */
 };
 
-/* Strings are static, or in the arena of the problem's list. */
+/* Strings are static, or in the arena of the problem's list. The two sentences may have choices. */
 struct remedy {
 	const char *summary; /* an imperative, with the condition under which it applies */
 	struct remedy_step steps[REMEDY_STEPS_MAX];
@@ -37,4 +38,4 @@ struct remedy *remedies_of(struct arena *a, enum problem_code code, const char *
 void remedies_insert(struct arena *a, struct remedy **list, struct remedy r);
 /* `text` as one word of sh, quoted only if necessary. Pass every name in a command through it. */
 const char *remedy_word(struct arena *a, const char *text);
-void remedies_write(struct jw *w, const char *key, const struct remedy *list);
+void remedies_write(struct jw *w, const char *key, const struct remedy *list, enum words words);

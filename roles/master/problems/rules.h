@@ -23,7 +23,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(APP_DOWN,          "app-down",           APP,     "running",  CRITICAL, 5 * SEC,  "run `dcos explain {}`") \
 	X(APP_OUT_OF_MEMORY, "app-out-of-memory",  APP,     "running",  WARNING,  0,        "raise its limit: `dcos marathon app update {} mem=MIB`") \
 	X(APP_CRASHING,      "app-crashing",       APP,     "running",  WARNING,  0,        "run `dcos explain {}`") \
-	X(APP_UNPLACED,      "app-unplaced",       APP,     "running",  WARNING,  5 * SEC,  "`dcos explain {}` shows what each node lacks") \
+	X(APP_UNPLACED,      "app-unplaced",       APP,     "running",  WARNING,  5 * SEC,  "`dcos explain {}` shows what each [node|server] lacks") \
 	X(APP_DEGRADED,      "app-degraded",       APP,     "running",  WARNING,  30 * SEC, "run `dcos explain {}`") \
 	X(DEPLOYMENT_STUCK,  "deployment-stuck",   APP,     "running",  WARNING,  0,        "run `dcos explain {}`; `dcos marathon deployment rollback` undoes the change") \
 	X(GIT_STUCK,         "git-stuck",          APP,     "git",      WARNING,  10 * MINUTE, "remove the cause; see `dcos-node help git-follow`") \
@@ -50,7 +50,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(HOOK_PAUSED,       "hook-paused",        CLUSTER, "hook",     WARNING,  0,        "if this cluster is to get the visitors, run `dcos domain hook resume {}`") \
 	X(JOB_FAILED,        "job-failed",         JOB,     "outcome",  WARNING,  0,        "see `dcos job history --failures {}`, then `dcos job run {}`") \
 	X(JOB_MISSED,        "job-missed",         JOB,     "outcome",  WARNING,  0,        "`dcos job run {}` runs it now") \
-	X(NODE_LOST,         "node-lost",          NODE,    "answers",  CRITICAL, 5 * SEC,  "check that the machine is up, and run `dcos-node doctor` on it; if it is gone for good, run `dcos node decommission {}`") \
+	X(NODE_LOST,         "node-lost",          NODE,    "answers",  CRITICAL, 5 * SEC,  "check that the [machine|server] is up, and run `dcos-node doctor` on it; if it is gone for good, run `dcos node decommission {}`") \
 	X(NODE_DISCONNECTED, "node-disconnected",  NODE,    "answers",  WARNING,  30 * SEC, "run `dcos-node doctor` on it") \
 	X(NODE_DRAINING,     "node-draining",      NODE,    "drained",  NOTICE,   0,        "keep it running until it is empty; `dcos node drain --dry-run {}` shows what is left") \
 	X(NODE_DRAINED,      "node-drained",       NODE,    "drained",  NOTICE,   0,        "when the work on it is done, run `dcos node reactivate {}`") \
@@ -62,11 +62,11 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(PORT_TAKEN,        "port-not-published", NODE,    "ports",    WARNING,  0,        "stop the program that `ss -lntup` shows there, or publish another port") \
 	X(COMPONENT_DOWN,    "component-down",     NODE,    "roles",    CRITICAL, 45 * SEC, "run `dcos-node doctor` on it") \
 	X(LOGS_WAITING,      "logs-not-forwarded", NODE,    "logs",     WARNING,  MINUTE,   "check the collector and its login; rotation deletes lines that wait too long") \
-	X(IMAGE_AT_RISK,     "image-few-copies",   CLUSTER, "copies",   WARNING,  2 * MINUTE, "run `dcos node doctor`; the other nodes need their registry and free disk space") \
-	X(IMAGE_LOST,        "image-lost",         CLUSTER, "layers",   WARNING, 2 * MINUTE, "bring the missing nodes back, push the image again, or remove it") \
+	X(IMAGE_AT_RISK,     "image-few-copies",   CLUSTER, "copies",   WARNING,  2 * MINUTE, "run `dcos node doctor`; the other [nodes|servers] need their registry and free disk space") \
+	X(IMAGE_LOST,        "image-lost",         CLUSTER, "layers",   WARNING, 2 * MINUTE, "bring the missing [nodes|servers] back, push the image again, or remove it") \
 	X(DISK_FILLING,      "disk-filling",       NODE,    "disk",     WARNING,  0,        "free space on it: `dcos-node help recovery-disk`") \
 	X(DISK_FULL,         "disk-full",          NODE,    "disk",     CRITICAL, 0,        "free space on it: `dcos-node help recovery-disk`") \
-	X(DISK_FAILED,       "disk-failed",        NODE,    "writes",   CRITICAL, 0,        "look at `dmesg` there, and repair the disk or reset the machine") \
+	X(DISK_FAILED,       "disk-failed",        NODE,    "writes",   CRITICAL, 0,        "look at `dmesg` there, and repair the disk or reset the [machine|server]") \
 	X(REBOOT_STOPPED,    "reboot-stopped",     NODE,    "reboot",   WARNING,  0,        "fix that and repeat `dcos node reboot`, or run `dcos node reboot cancel`") \
 	X(UPGRADE_STOPPED,   "upgrade-stopped",    NODE,    "upgrade",  WARNING,  0,        "fix that and repeat `dcos-node upgrade FILE --all`, or run `dcos-node upgrade --all --cancel`") \
 	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \
@@ -81,10 +81,10 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(VOLUME_FILLING,    "volume-filling",     CLUSTER, "size",     WARNING,  0,        "delete files in it, or raise that limit: `dcos-node help volumes-sizes`") \
 	X(VOLUME_FULL,       "volume-full",        CLUSTER, "size",     CRITICAL, 0,        "raise that limit: `dcos-node help volumes-sizes`") \
 	X(VOLUMES_APART,     "volumes-apart",      CLUSTER, "place",    WARNING,  15 * SEC, "`dcos volume move {} NODE` brings all of them there") \
-	X(TAKEOVER_NEEDED,   "takeover-needed",    CLUSTER, "standby",  CRITICAL, 10 * SEC, "bring the absent node back, or choose the copy that counts: `dcos volume takeover {} NODE`") \
-	X(FAILOVER_NO_ROOM,  "failover-lacks-room", CLUSTER, "room",    WARNING,  30 * SEC, "make room on that node: stop other services there, or lower what they reserve") \
+	X(TAKEOVER_NEEDED,   "takeover-needed",    CLUSTER, "standby",  CRITICAL, 10 * SEC, "bring the absent [node|server] back, or choose the copy that counts: `dcos volume takeover {} NODE`") \
+	X(FAILOVER_NO_ROOM,  "failover-lacks-room", CLUSTER, "room",    WARNING,  30 * SEC, "make room on that [node|server]: stop other services there, or lower what they reserve") \
 	X(FAILOVER_VOTERS,   "failover-lacks-voter", CLUSTER, "voters", WARNING,  30 * SEC, "add a third server; on a master, `dcos-node install token server` prints the command") \
-	X(STANDBY_BEHIND,    "standby-behind",     CLUSTER, "standby",  WARNING,  30 * SEC, "until it has caught up, the loss of one node stops its services or loses writes; see `dcos-node help protect`") \
+	X(STANDBY_BEHIND,    "standby-behind",     CLUSTER, "standby",  WARNING,  30 * SEC, "until it has caught up, the loss of one [node|server] stops its services or loses writes; see `dcos-node help protect`") \
 	X(TAKEOVER_LOSES,    "takeover-loses",     CLUSTER, "losses",   NOTICE,   0,        "drains and new images switch over too; `dcos volume protect --no-standby {}` does without takeovers") \
 	X(LOG_BEHIND,        "log-behind",         CLUSTER, "log",      WARNING,  15 * SEC, "remove the cause, or choose another store: `dcos backup schedule --store NODE:DIRECTORY`") \
 	X(LOG_NOT_OFF_SITE,  "log-not-off-site",   CLUSTER, "off-site", WARNING,  2 * MINUTE, "remove the cause; the upload is tried again each minute") \

@@ -12,7 +12,7 @@ static void add_down(struct problem_list *l, const struct quorum_master *down, s
 			     down->host, "this master is down; %zu of %zu voters are left%s", up,
 			     voters, at_risk ? ", and the cluster needs each of them" : "");
 	struct remedy remove = {
-		.summary = "if the machine is gone for good, remove its master",
+		.summary = "if the [machine|server] is gone for good, remove its master",
 		.steps[0] = { .run = arena_printf(&l->arena, "dcos-node master remove --yes %s",
 						  remedy_word(&l->arena, down->name)),
 			      .on = l->leader },

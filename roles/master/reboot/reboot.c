@@ -271,8 +271,8 @@ void reboot_find_problems(struct master *m, struct problem_list *l)
 		return;
 	const char *ip = p.nodes[p.finished].ip;
 	if (p.error)
-		problems_add(l, PROBLEM_REBOOT_STOPPED, ip, "reboots stopped at this node: %s",
-			     p.error);
+		problems_add(l, PROBLEM_REBOOT_STOPPED, ip,
+			     "reboots stopped at this [node|server]: %s", p.error);
 	else if (p.phase != reboot_Phase_CHECK)
 		problems_excuse_node(l, ip);
 }

@@ -152,7 +152,7 @@ static void get_problems(struct http_req *r)
 		if (for_compose)
 			compose_words_write(s->master, &w, &s->problems, p);
 		else
-			problems_write_one(&w, &s->problems, p);
+			problems_write_one(&w, &s->problems, p, WORDS_OF_DCOS);
 	}
 	jw_end(&w);
 	if (access_sees(iam_door(s->master->iam, IAM_ADMINROUTER), r, "dcos:superuser", MAY_FULL))

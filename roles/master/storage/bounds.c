@@ -210,12 +210,12 @@ void bounds_find_problems(struct storage *s, const struct volume_list *all, stru
 		int64_t limit = limit_of(v, account, charge_of(v));
 		if (!select_is_live(v) || v->used_bytes < limit / 100 * NEARLY_PERCENT)
 			continue;
-		problems_add(l, v->full ? PROBLEM_VOLUME_FULL : PROBLEM_VOLUME_FILLING, v->name,
-			     "the volume holds %s, and %s allows %s%s",
-			     amounts_bytes(&a, v->used_bytes),
-			     has_own_limit(v) ? "its size"
-					      : arena_printf(&a, "the quota of %s", account.group),
-			     amounts_bytes(&a, limit), v->full ? ", so its tasks are stopped" : "");
+		problems_add(
+			l, v->full ? PROBLEM_VOLUME_FULL : PROBLEM_VOLUME_FILLING, v->name,
+			"the volume holds %s, and %s allows %s%s", amounts_bytes(&a, v->used_bytes),
+			has_own_limit(v) ? "its size"
+					 : arena_printf(&a, "the quota of %s", account.group),
+			amounts_bytes(&a, limit), v->full ? ", so its containers are stopped" : "");
 	}
 	map_fini(&d.by_group);
 }

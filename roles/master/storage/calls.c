@@ -30,7 +30,10 @@ static int call_begin(struct storage_op *op, volume_Answer *out, struct err *e U
 
 static int call_say(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
 {
-	storage_op_say(op, op->call.text ? op->call.text : "");
+	if (op->call.method)
+		op->progress.method = arena_strdup(&op->arena, op->call.method);
+	else
+		storage_op_say(op, op->call.text ? op->call.text : "");
 	return 0;
 }
 
@@ -409,9 +412,9 @@ static int call_serving(struct storage_op *op, volume_Answer *out, struct err *e
 static int call_pull(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	if (!volume_index_report(op->storage->master->volumes, op->call.agent_id))
-		return err_set(
-			e, E_CLOSED,
-			"the other node is not connected, so nothing was stopped; see `dcos node`");
+		return err_set(e, E_CLOSED,
+			       "the other server is not connected, so nothing was stopped; see "
+			       "`dcos node`");
 	call_each(op, v) {
 		for (size_t i = 0; i < v->users_count; i++) {
 			struct app *app = app_find(op->storage->master->marathon, v->users[i]);
@@ -424,7 +427,7 @@ static int call_pull(struct storage_op *op, volume_Answer *out, struct err *e)
 				continue;
 			pull_ahead_forget(app, op->call.agent_id); /* the next move tries again */
 			return err_wrap(
-				e, "%s could not start on the other node, so nothing was stopped",
+				e, "%s could not start on the other server, so nothing was stopped",
 				app->id);
 		}
 	}
@@ -438,7 +441,7 @@ static int call_image(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (!id)
 		return err_set(e, E_NOTFOUND, "no service, or more than one, mounts the volume");
 	if (!volume_index_report(&op->storage->index, op->call.agent_id))
-		return err_set(e, E_CLOSED, "the node is not connected");
+		return err_set(e, E_CLOSED, "the server is not connected");
 	struct app *app = app_find(ma, id);
 	const int rc = pull_ahead(app, op->call.agent_id, e);
 	if (rc == 0)

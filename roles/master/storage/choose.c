@@ -119,10 +119,10 @@ int choose_agent(struct storage *s, const volume_Call *call, const char **out_id
 {
 	struct agent_choice c = { .storage = s,
 				  .call = call,
-				  .refusal.text = "there is no other agent" };
+				  .refusal.text = "there is no other server" };
 	mesos_each_agent(s->master->mesos, consider, &c);
 	if (!c.best)
-		return err_set(e, E_CONFLICT, "cannot place %s: %s; make room or add a node",
+		return err_set(e, E_CONFLICT, "cannot place %s: %s; make room or add a server",
 			       call->volumes[0].name, c.refusal.text);
 	*out_id = c.best;
 	return 0;

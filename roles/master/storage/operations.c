@@ -73,7 +73,7 @@ int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *
 	AUTO_BUF struct buf bytes = BUF_INIT;
 	struct rpc_peer *agent = mesos_volumes_peer(op->storage->master->mesos, agent_id);
 	if (!agent || !ask)
-		return err_set(e, E_CLOSED, "its agent is not connected; see `dcos status`");
+		return err_set(e, E_CLOSED, "it is not connected; see `dcos status`");
 	ask->job = op->progress.id;
 	if (pb_write(volume_Ask_fields, ask, &bytes, e) != 0)
 		return e->code;

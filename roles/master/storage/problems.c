@@ -94,12 +94,13 @@ static struct remedy takeover_of(struct arena *a, const volume_Volume *v)
 static void add_lost(struct storage *s, struct problem_list *l, const struct volume_list *all,
 		     const volume_Volume *v)
 {
-	const char *cause =
-		v->state == volume_Volume_State_MISSING
-			? arena_printf(&l->arena, "the volume's files are not on %s", v->node)
-			: "the volume's node was removed from the cluster; if its disk is "
-			  "intact, install that machine again";
-	struct problem *p = problems_add(l, PROBLEM_VOLUME_LOST, v->name, "%s", cause);
+	struct problem *p = v->state == volume_Volume_State_MISSING
+				    ? problems_add(l, PROBLEM_VOLUME_LOST, v->name,
+						   "the volume's files are not on %s", v->node)
+				    : problems_add(l, PROBLEM_VOLUME_LOST, v->name,
+						   "the volume's [node|server] was removed from "
+						   "the cluster; if its disk is "
+						   "intact, install that [machine|server] again");
 	if (fallback_has_copy(all, v)) {
 		p->remedy = arena_printf(&l->arena, "run `" TAKEOVER_COMMAND " %s`", v->name);
 		problems_offer_instead(l, p, takeover_of(&l->arena, v));
@@ -138,10 +139,10 @@ static void check_volume(struct storage *s, struct problem_list *l, const struct
 
 static void blame_network(struct problem_list *l, struct problem *p)
 {
-	p->remedy = "repair its network to the other nodes; it then comes back by itself";
+	p->remedy = "repair its network to the other [nodes|servers]; it then comes back by itself";
 	problems_offer_instead(
 		l, p,
-		(struct remedy){ .summary = "repair the network between the nodes",
+		(struct remedy){ .summary = "repair the network between the [nodes|servers]",
 				 .steps = { { .repair = REPAIR_NETWORK, .on = p->object } } });
 }
 
@@ -156,10 +157,11 @@ static void explain_cut_off(struct storage *s, struct problem_list *l, const cha
 	struct problem *master = problems_find(l, PROBLEM_MASTER_DOWN, ip);
 	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
 		return;
-	node->cause = report->said.aside
-			      ? "the server runs, but is cut off from the cluster; it has "
-				"stepped aside and takes no visitors"
-			      : "the node runs, but is cut off from the cluster";
+	problems_restate(l, node,
+			 report->said.aside
+				 ? "the server runs, but is cut off from the cluster; it has "
+				   "stepped aside and takes no visitors"
+				 : "the [node|server] runs, but is cut off from the cluster");
 	blame_network(l, node);
 	if (master)
 		blame_network(l, master);
@@ -174,14 +176,16 @@ static void explain_hanging(struct storage *s, struct problem_list *l, const cha
 	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
 		return;
 	const struct agent_volumes *last = map_find_c(&s->index.reports, agent_id);
-	node->cause = last->report.write_fails
-			      ? "the node runs, but its disk refuses writes"
-			      : "the node runs, but its disk has stopped answering";
-	node->remedy = "look at `dmesg` there, and repair the disk or reset the machine; it then "
-		       "comes back by itself";
+	problems_restate(l, node,
+			 last->report.write_fails
+				 ? "the [node|server] runs, but its disk refuses writes"
+				 : "the [node|server] runs, but its disk has stopped answering");
+	node->remedy =
+		"look at `dmesg` there, and repair the disk or reset the [machine|server]; it then "
+		"comes back by itself";
 	problems_offer_instead(
 		l, node,
-		(struct remedy){ .summary = "repair its disk, or reset the machine",
+		(struct remedy){ .summary = "repair its disk, or reset the [machine|server]",
 				 .steps = { { .repair = REPAIR_MACHINE, .on = node->object } } });
 }
 
@@ -228,7 +232,7 @@ static void correct_loss(struct problem *node, const struct volume_list *all)
 		if (select_is_live(v) && !v->standby_of && cstr_eq(v->node, node->object))
 			return;
 	if (removal)
-		removal->loses = "what is left on its disk, but no app's volume";
+		removal->loses = "what is left on its disk, but no [app|service]'s volume";
 }
 
 static void advise_on_node(struct storage *s, struct problem_list *l, const struct volume_list *all,
@@ -275,9 +279,10 @@ static void check_disk(struct storage *s, struct problem_list *l, const char *ag
 		return;
 	bool full = space == DISK_SPACE_NONE;
 	problems_add(l, full ? PROBLEM_DISK_FULL : PROBLEM_DISK_FILLING, host,
-		     "its disk has %s of %s free%s", amounts_bytes(&l->arena, report->free_bytes),
-		     amounts_bytes(&l->arena, report->total_bytes),
-		     full ? ", so new tasks avoid it" : "");
+		     full ? "its disk has %s of %s free, so new [tasks|containers] avoid it"
+			  : "its disk has %s of %s free",
+		     amounts_bytes(&l->arena, report->free_bytes),
+		     amounts_bytes(&l->arena, report->total_bytes));
 }
 
 static void check_trash(struct storage *s, struct problem_list *l, const char *agent_id,
@@ -308,8 +313,8 @@ static void check_beside(struct problem_list *l, const struct volume_list *all)
 		buf_printf(&names, " and %zu more", count - NAMES_MAX);
 	if (count > 0)
 		problems_add(l, PROBLEM_BACKUP_BESIDE, "backups",
-			     "the backup of %s is only on the %s own node", buf_cstr(&names),
-			     count > 1 ? "volumes'" : "volume's");
+			     "the backup of %s is only on the %s own [node|server]",
+			     buf_cstr(&names), count > 1 ? "volumes'" : "volume's");
 }
 
 static void check_backups(struct problem_list *l, const volume_Overview *o,
@@ -397,7 +402,8 @@ static void check_store(struct storage *s, struct problem_list *l, const volume_
 			return; /* the usual remedy, --resume, works */
 	} else if (!mesos_volumes_knows_agent(s->master->mesos, old)) {
 		p = problems_add(l, PROBLEM_BACKUP_STORE_GONE, "backups",
-				 "the node of the store %s has left the cluster", schedule->store);
+				 "the [node|server] of the store %s has left the cluster",
+				 schedule->store);
 	}
 	const char *node = p ? node_for_store(s) : NULL;
 	if (!node)
@@ -408,8 +414,9 @@ static void check_store(struct storage *s, struct problem_list *l, const volume_
 		(struct remedy){
 			.summary = schedule->paused
 					   ? "once all volumes are restored, begin a store on "
-					     "another node"
-					   : "begin a store on another node, and make a backup",
+					     "another [node|server]"
+					   : "begin a store on another [node|server], and make a "
+					     "backup",
 			.steps = { { .run = arena_printf(a, "dcos backup schedule --store %s --now",
 							 store) } } });
 }

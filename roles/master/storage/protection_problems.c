@@ -52,8 +52,11 @@ static struct remedy reactivation(struct problem_list *l, const char *node)
 {
 	struct arena *a = &l->arena;
 	const char *run = arena_printf(a, "dcos node reactivate %s", remedy_word(a, node));
-	return (struct remedy){ .summary = "when the work on its node is done, reactivate the node",
-				.steps = { { .run = run } } };
+	return (struct remedy){
+		.summary =
+			"when the work on its [node|server] is done, reactivate the [node|server]",
+		.steps = { { .run = run } }
+	};
 }
 
 static void check_replica(struct mesos *mesos, struct problem_list *l, const volume_Volume *v,

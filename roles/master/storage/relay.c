@@ -21,7 +21,7 @@ static int blame(struct storage_op *op, const char *agent_id, struct err *e)
 {
 	const char *host = agent_id, *ip;
 	(void)mesos_agent_address(op->storage->master->mesos, agent_id, &host, &ip);
-	return err_wrap(e, "node %s", host);
+	return err_wrap(e, "server %s", host);
 }
 
 static void relay_go_on(struct storage_op *op, const char *agent_id, struct err e)

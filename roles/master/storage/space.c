@@ -62,10 +62,11 @@ int space_reserve(struct storage *s, const char *agent_id, const char *dir, int6
 	long long most_mb = now_mb + spare.disk_milli / 1000;
 	resources_fini(&spare);
 	if (size_mb > most_mb)
-		return err_set(e, E_NOSPACE,
-			       "the node can reserve at most %lld MB for %s; choose a smaller size "
-			       "or another node",
-			       most_mb, volume_name_of_dir(&a, dir));
+		return err_set(
+			e, E_NOSPACE,
+			"the server can reserve at most %lld MB for %s; choose a smaller size "
+			"or another server",
+			most_mb, volume_name_of_dir(&a, dir));
 	if (now && destroy(ms, agent_id, now, e) != 0)
 		return e->code;
 	return size_mb > 0 ? create(ms, agent_id, dir, size_mb, e) : 0;

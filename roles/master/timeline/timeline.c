@@ -11,7 +11,7 @@ void timeline_add(struct timeline *s, int64_t unix_us, const char *fmt, ...)
 	if (unix_us == 0)
 		return;
 	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);      /* truncation is fine: only people read it */
+	(void)vsnprintf(text, sizeof(text), words_choose(s->arena, s->words, fmt), ap);      /* truncation is fine: only people read it */
 	va_end(ap);
 	text[strcspn(text, "\n")] = '\0';          /* drop later lines, such as statistics */
 	if (s->count == s->cap) {

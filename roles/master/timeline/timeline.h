@@ -4,6 +4,7 @@
 
 #include "net/base/arena.h"
 #include "net/json.h"
+#include "roles/mesos/words.h"
 
 struct moment {
 	int64_t unix_us;
@@ -12,6 +13,7 @@ struct moment {
 
 struct timeline {
 	struct arena *arena;       /* borrowed; holds all events */
+	enum words words;          /* for the choices in formats */
 	struct moment *v;
 	size_t count, cap;
 };

@@ -213,8 +213,8 @@ void upgrade_find_problems(struct master *m, struct problem_list *l)
 		return;
 	const char *ip = p.nodes[p.finished].ip;
 	if (p.error)
-		problems_add(l, PROBLEM_UPGRADE_STOPPED, ip, "the upgrade stopped at this node: %s",
-			     p.error);
+		problems_add(l, PROBLEM_UPGRADE_STOPPED, ip,
+			     "the upgrade stopped at this [node|server]: %s", p.error);
 	else if (p.phase != upgrade_Phase_CHECK)
 		problems_excuse_node(l, ip);
 }

@@ -9,6 +9,7 @@
 #include "roles/master/mesos/explain.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/recovery.h"
+#include "roles/mesos/causes.h"
 #include "store/features.h"
 
 #define HOME_KEYS VOLUME_KEYS "homes" /* a name follows, with its slash */
@@ -210,12 +211,10 @@ bool volume_index_fails_over(const struct volume_index *x, const char *key)
 }
 
 void volume_index_advise_takeover(const struct volume_index *x, const char *key, const char *name,
-				  struct buf *out)
+				  struct causes *out)
 {
-	if (volume_index_fails_over(x, key))
-		buf_printf(out, "; the copy of the volume %s takes over by itself", name);
-	else
-		buf_printf(out, "; if that node is gone, run `dcos volume takeover %s`", name);
+	causes_add(out, volume_index_fails_over(x, key) ? DUE_FAILS_OVER : DUE_MAY_TAKE_OVER,
+		   .name = name);
 }
 
 bool volume_index_wants_standby(const struct volume_index *x, const char *name)
@@ -384,29 +383,24 @@ bool volume_index_may_restore(const struct volume_index *x, const char *name, co
 }
 
 void volume_index_advise(const struct volume_index *x, const char *name, const char *agent_id,
-			 struct buf *out)
+			 struct causes *out)
 {
 	if (!x || volume_index_is_standby(x, name)) /* its keeper builds another */
 		return;
 	if (!volume_index_may_restore(x, name, agent_id))
-		buf_printf(out,
-			   "; no backup is within reach, so bring that node back, or give the "
-			   "data up with `dcos volume remove %s`",
-			   name);
+		causes_add(out, DUE_NO_BACKUP, .name = name);
 	else if (is_member(x, agent_id))
-		buf_puts(out, "; if that node is gone, run `dcos backup restore`");
+		causes_add(out, DUE_MAY_RESTORE);
 	else
-		buf_puts(
-			out,
-			"; `dcos backup restore` brings it back, `dcos volume remove` gives it up");
+		causes_add(out, DUE_MUST_RESTORE);
 }
 
 static void explain_trouble(const struct volume_index *x, const char *name, const char *agent_id,
-			    struct buf *out)
+			    struct causes *out)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *host, *trouble = mesos_agent_trouble(x->master->mesos, agent_id, &a, &host);
-	buf_printf(out, "its volume %s is on %s, which %s", name, host, trouble);
+	causes_add(out, DUE_VOLUME_AWAY, .name = name, .host = host, .detail = trouble);
 	if (!mesos_agent_is_silent(x->master->mesos, agent_id))
 		return;
 	if (volume_index_may_take_over(x, name))
@@ -416,47 +410,34 @@ static void explain_trouble(const struct volume_index *x, const char *name, cons
 }
 
 bool volume_index_explain(const struct volume_index *x, const struct volume_mounts *mounts,
-			  struct buf *out)
+			  struct causes *out)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *others = NULL, *host;
-	size_t before = out->len;
-	for (size_t i = 0; x && i < mounts->count && out->len == before; i++) {
+	size_t before = out->count;
+	for (size_t i = 0; x && i < mounts->count && out->count == before; i++) {
 		const char *name = mounts->rows[i].name, *at = agent_of(x, &mounts->rows[i]);
 		const char *trouble =
 			at ? mesos_agent_trouble(x->master->mesos, at, &a, &host) : NULL;
 		const bool is_away = trouble && !map_find_c(&x->holds, name) &&
 				     mesos_agent_is_silent(x->master->mesos, at);
 		if (volume_index_is_full(x, name))
-			buf_printf(out, "its volume %s is full; see `dcos status`", name);
+			causes_add(out, DUE_VOLUME_FULL, .name = name);
 		else if (is_away)
 			explain_trouble(x, name, at, out);
 		else if (volume_index_is_unadmitted(x, name) && !map_find_c(&x->holds, name))
-			buf_printf(out,
-				   "its volume %s must be compared with its standby, or waits for "
-				   "a takeover or a lease; see `dcos status`",
-				   name);
+			causes_add(out, DUE_VOLUME_UNADMITTED, .name = name);
 		else if (volume_index_holds(x, name))
-			buf_printf(out, "its volume %s is being moved or restored", name);
+			causes_add(out, DUE_VOLUME_HELD, .name = name);
 		else if (trouble)
 			explain_trouble(x, name, at, out);
 		else if (!at && is_named(&mounts->rows[i]) && has_unknown_copy(x, &mounts->rows[i]))
-			buf_printf(out,
-				   "a node has an unknown copy of its volume %s; run `dcos volume "
-				   "restore` or `remove` for it",
-				   name);
+			causes_add(out, DUE_UNKNOWN_COPY, .name = name);
 		else if (!at && is_named(&mounts->rows[i]) && x->has_gaps)
-			buf_printf(
-				out,
-				"the masters were restored, and its volume may be on a node that "
-				"is not back; if it is new, run `dcos volume create %s`",
-				name);
+			causes_add(out, DUE_MASTERS_RESTORED, .name = name);
 		else if (at && others && strcmp(at, others) != 0)
-			buf_printf(out,
-				   "its volume %s is not on the node of its other volumes; use "
-				   "`dcos volume move`",
-				   name);
+			causes_add(out, DUE_VOLUMES_APART, .name = name);
 		others = at ? at : others;
 	}
-	return out->len > before;
+	return out->count > before;
 }

@@ -88,9 +88,10 @@ bool volume_index_is_unadmitted(const struct volume_index *x, const char *key);
 bool volume_index_is_switchable(const struct volume_index *x, const char *key);
 bool volume_index_may_take_over(const struct volume_index *x, const char *key);
 bool volume_index_fails_over(const struct volume_index *x, const char *key);
+struct causes;
 /* Appends what becomes of a volume that may be taken over. `name` is as in commands. */
 void volume_index_advise_takeover(const struct volume_index *x, const char *key, const char *name,
-				  struct buf *out);
+				  struct causes *out);
 bool volume_index_wants_standby(const struct volume_index *x, const char *name);
 bool volume_index_is_standby(const struct volume_index *x, const char *name);
 /* Whether it is held, full or unadmitted. */
@@ -109,9 +110,9 @@ void volume_index_follow(struct volume_index *x, const struct volume_mounts *mou
 			 const char *agent_id);
 /* Whether a backup may have this volume, apart from one on its absent agent. */
 bool volume_index_may_restore(const struct volume_index *x, const char *name, const char *agent_id);
-/* Appends "; " and what to do about a volume without a copy, whose agent is silent or removed. */
+/* Appends what to do about a volume without a copy, whose agent is silent or removed. */
 void volume_index_advise(const struct volume_index *x, const char *name, const char *agent_id,
-			 struct buf *out);
+			 struct causes *out);
 /* If the volumes keep a task from starting anywhere, says why and returns true. */
 bool volume_index_explain(const struct volume_index *x, const struct volume_mounts *mounts,
-			  struct buf *out);
+			  struct causes *out);

@@ -18,6 +18,7 @@
 #include "net/http/util.h"
 #include "net/json.h"
 #include "net/tls/scram.h"
+#include "roles/mesos/words.h"
 #include "roles/node/access/callers.h"
 #include "roles/node/access/facts_view.h"
 #include "roles/node/access/insiders.h"
@@ -249,13 +250,13 @@ static bool is_sweeping(const struct missing *m)
 	       (cstr_eq(m->rid, PERMISSION_APPS ":/") && m->may != MAY_READ);
 }
 
-static const char *forbidden_text(struct arena *a, const struct missing *m)
+static const char *forbidden_text(struct arena *a, const struct missing *m, enum words words)
 {
 	const char *refusal = "You are not authorized to perform this operation";
 	if (!m || !m->rid)
 		return refusal;
 	if (m->reason)
-		refusal = arena_printf(a, "%s: %s", refusal, m->reason);
+		refusal = arena_printf(a, "%s: %s", refusal, words_choose(a, words, m->reason));
 	if (!is_plain(m->rid) || !is_plain(m->uid))
 		return arena_printf(a, "%s; `dcos security why` tells what is missing.", refusal);
 	if (is_sweeping(m))
@@ -265,22 +266,24 @@ static const char *forbidden_text(struct arena *a, const struct missing *m)
 			    may_name(m->may), m->uid, m->rid, may_name(m->may));
 }
 
-const char *access_refusal(struct http_req *r, const char *rid, const char *reason)
+const char *access_refusal(struct http_req *r, const char *rid, const char *reason, enum words words)
 {
-	return forbidden_text(&r->arena, &(struct missing){ rid, r->uid, MAY_FULL, reason });
+	return forbidden_text(&r->arena, &(struct missing){ rid, r->uid, MAY_FULL, reason }, words);
 }
 
 static void reply_forbidden(struct http_req *r, const struct missing *m)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	const char *text = forbidden_text(&r->arena, m);
+	const char *text = forbidden_text(&r->arena, m, WORDS_OF_DCOS);
 	if (wants_page(r)) {
 		reply_page(r, 403, "Forbidden", text, NULL);
 		return;
 	}
 	jw_obj(&w, NULL);
 	jw_str(&w, "message", text);
+	if (m && m->reason)
+		jw_str(&w, "messageForCompose", forbidden_text(&r->arena, m, WORDS_OF_COMPOSE));
 	if (m && m->rid) {
 		jw_obj(&w, "missing");
 		jw_str(&w, "resource", m->rid);
@@ -923,7 +926,7 @@ int access_approve(const struct subject *who, enum mesos_action action, const ch
 	if (d.allowed)
 		return 0;
 	if (d.rid)
-		return err_set(e, E_DENIED, "%s", forbidden_text(&a, &(struct missing){ d.rid, who->uid, d.may, NULL }));
+		return err_set(e, E_DENIED, "%s", forbidden_text(&a, &(struct missing){ d.rid, who->uid, d.may, NULL }, WORDS_OF_DCOS));
 	return err_set(e, E_DENIED, "Not authorized: --acls do not allow %s%s to %s", list,
 		       object ? arena_printf(&a, " for '%.100s'", object) : "",
 		       who->principal ? arena_printf(&a, "principal '%.100s'", who->principal)

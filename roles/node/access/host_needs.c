@@ -262,7 +262,7 @@ static bool lifts_memory_limit(const struct facts *f)
 #define FILES PERMISSION_HOST ":files"
 #define NAMES PERMISSION_HOST ":names"
 #define ZOOKEEPER PERMISSION_HOST ":zookeeper"
-#define PARAMETERS { "container.docker.parameters", NULL, "run.docker.parameters" }
+#define PARAMETERS { "[container.docker.parameters|an option]", NULL, "run.docker.parameters" }
 
 static const struct feature {
 	bool (*is_used)(const struct facts *f);
@@ -270,8 +270,8 @@ static const struct feature {
 	const char *fields[HOST_FORMS];      /* in an app, a pod, a job; NULL: as in an app */
 	const char *effect;
 } features[] = {
-	{ is_privileged,       PRIVILEGED, { "container.docker.privileged", NULL, "privileged" },
-	  "gives the task all rights on the agent" },
+	{ is_privileged,       PRIVILEGED, { "[container.docker.|]privileged", NULL, "privileged" },
+	  "gives the [task|container] all rights on [the agent|its server]" },
 	{ changes_seccomp,     PRIVILEGED, { "container.linuxInfo.seccomp", "linuxInfo.seccomp" },
 	  "replaces the seccomp profile" },
 	{ has_capabilities,    PRIVILEGED, { "linux_info" },
@@ -281,19 +281,19 @@ static const struct feature {
 	{ is_unreadable,       PRIVILEGED, PARAMETERS,
 	  "has an unknown or unsupported parameter" },
 	{ shares_namespaces,   PRIVILEGED, PARAMETERS,
-	  "shares a namespace with the agent (pid, ipc, uts or userns)" },
+	  "shares a namespace with the [agent|server] (pid, ipc, uts or userns)" },
 	{ tunes_host,          PRIVILEGED, PARAMETERS,
-	  "affects other tasks (sysctl, cpu-shares, blkio-weight, oom-score-adj, or ulimit rtprio or nice)" },
-	{ mounts_host_path,    FILES,      { "container.volumes.hostPath", "volumes.host",
+	  "affects other [tasks|containers] (sysctl, cpu-shares, blkio-weight, oom-score-adj, or ulimit rtprio or nice)" },
+	{ mounts_host_path,    FILES,      { "[container.volumes.hostPath|an entry of volumes]", "volumes.host",
 					     "run.volumes.hostPath" },
-	  "mounts a path of the agent" },
+	  "mounts a path of the [agent|server]" },
 	{ covers_host_path,    FILES,      { "container.volumes.containerPath",
 					     "volumeMounts.mountPath", "run.volumes.containerPath" },
 	  "is outside the sandbox, and the task has no image" },
 	{ mounts_by_parameter, FILES,      PARAMETERS,
-	  "mounts a path or a named volume of the agent" },
-	{ mounts_external,     FILES,      { "container.volumes.external" },
-	  "can mount any volume that the agent can reach" },
+	  "mounts a path or a named volume of the [agent|server]" },
+	{ mounts_external,     FILES,      { "[container.volumes.external|driver_opts]" },
+	  "can mount any volume that the [agent|server] can reach" },
 	{ fetches_from_host,   FILES,      { "fetch.uri", "artifacts.uri", "run.artifacts.uri" },
 	  "is not an HTTP or FTP URL, so it is read with the rights of the agent" },
 	{ reads_edge_file,     FILES,      { "the label HAPROXY_n_SSL_CERT" },
@@ -303,13 +303,13 @@ static const struct feature {
 	{ reads_site_keys,     PRIVILEGED, { "the secret " SECRET_EDGE },
 	  "has the private keys of all sites" },
 	{ takes_address,       NAMES,      { "a VIP label" },
-	  "takes an IP address on all nodes; a name such as /GROUP/APP:80 does not" },
+	  "takes an IP address on all [nodes|servers]; a name such as /GROUP/APP:80 does not" },
 	{ takes_service_name,  NAMES,      { "the label DCOS_SERVICE_NAME" },
 	  "differs from the app's id" },
 	{ is_scheduler,        ZOOKEEPER,  { "the label " SDK_SCHEDULER_LABEL },
 	  "lets the task store data in the masters' ZooKeeper" },
-	{ lifts_memory_limit,  PERMISSION_HOST_RESOURCES, { "resourceLimits.mem" },
-	  "lets the task use memory that no quota counts; give a number, in a group of `dcos security tenant create`" },
+	{ lifts_memory_limit,  PERMISSION_HOST_RESOURCES, { "[resourceLimits.mem|mem_limit]" },
+	  "lets the [task|container] use memory that no quota counts; give a number, in a group of `dcos security tenant create`" },
 };
 
 static void read_facts(struct arena *a, const mesos_v1_TaskInfo *task, struct facts *f)
@@ -357,7 +357,7 @@ static struct host_need **add_published(struct arena *a, const mesos_v1_Labels *
 			continue;
 		*end = arena_new(a, struct host_need);
 		(*end)->rid = arena_printf(a, PERMISSION_HOST ":port:%u", p.port);
-		(*end)->reason = arena_printf(a, "publish takes port %u on all nodes; a site needs only a domain, and in Compose `expose`", p.port);
+		(*end)->reason = arena_printf(a, "[publish|'ports'] takes port %u on all [nodes|servers]; a site needs only a domain[, and in Compose `expose`|]", p.port);
 		end = &(*end)->next;
 	}
 	return end;

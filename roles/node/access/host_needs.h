@@ -23,7 +23,7 @@ enum host_form { HOST_APP, HOST_POD, HOST_JOB, HOST_FORMS };
 
 struct host_need {
 	const char *rid;             /* needs the action `full` */
-	const char *reason;          /* names the field; contains no user text */
+	const char *reason;          /* names the field, with choices (mesos/words.h); contains no user text */
 	struct host_need *next;
 };
 

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "net/http/http.h"
+#include "roles/mesos/words.h"
 
 /* The message of access_permits_because for the action `full`, in r's arena. */
-const char *access_refusal(struct http_req *r, const char *rid, const char *reason);
+const char *access_refusal(struct http_req *r, const char *rid, const char *reason,
+			   enum words words);

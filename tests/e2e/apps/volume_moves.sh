@@ -213,7 +213,7 @@ test_retiring_nodes_takes_volumes_and_images_along() {
 		dcos-node image pull --store-dir "$WORK/pulled" "master.mesos:5000/own:$i"
 	done
 	not dcos node drain --decommission 192.168.65.113 >"$WORK/out"
-	grep "/shop/db:data: there is no other agent" "$WORK/out"
+	grep "/shop/db:data: there is no other server" "$WORK/out"
 	no_row_is_lost
 }
 

@@ -165,6 +165,8 @@ static struct dom *up_command(struct git_job *j, const struct git_task *t, yyjso
 	}
 	add_project(words, t->project,
 		    json_str(production, "name", dom_text(settings, "name", NULL)));
+	/* The page offers a followed repository the permission that this report names. */
+	dom_put_text(words, NULL, dom_find(settings, "repository") ? "--json" : NULL);
 	/* A project keeps its domains. Giving them again would undo a later change on the page. */
 	if (has_new_domains(j))
 		add_flags(words, "domain", dom_find(settings, "domains"));

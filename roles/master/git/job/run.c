@@ -268,12 +268,14 @@ int git_run(struct git_job *j, const char *const *words, const struct git_io *io
 int git_run_client(struct git_job *j, const struct dom *words, const struct dom *variables,
 		   const char *token, bool yields, struct err *e)
 {
+	AUTO_BUF struct buf report = { .max = LIMIT_GIT_LISTING_BYTES };
 	struct git_program p = {
 		.path = "/proc/self/exe",
 		.root = j->jail,
 		.words = words,
 		.variables = variables ? dom_copy(variables) : dom_new(&j->arena, DOM_MAP),
 		.io.file_bytes = 2 * LIMIT_GIT_TREE_BYTES,
+		.io.out = dom_lists(words, "--json") ? &report : NULL,
 		.most_us = LIMIT_GIT_DEPLOY_US,
 		.is_heard = true,
 		.yields = yields,
@@ -284,7 +286,11 @@ int git_run_client(struct git_job *j, const struct dom *words, const struct dom 
 	dom_put_text(p.variables, "DCOS_ACS_TOKEN", token);
 	dom_put_text(p.variables, "DCOS_COMPOSE_NAMES", "services");
 	dom_put_text(p.variables, "DCOS_COMPOSE_HIDE", "DCOS_ACS_TOKEN");
-	return run(j, &p, e);
+	const int rc = run(j, &p, e);
+	yyjson_val *outcome;
+	if (report.len > 0 && json_parse_in(&j->arena, buf_view(&report), &outcome, NULL) == 0 && git_agenda_row(j->record, j->id))
+		dom_put_text(git_agenda_row(j->record, j->id), "missingPermission", json_str(outcome, "missingPermission", NULL));
+	return rc;
 }
 
 /* ---- HTTP ---- */

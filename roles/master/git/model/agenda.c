@@ -184,8 +184,9 @@ struct git_task git_agenda_next(struct dom *record, const struct git_heads *head
 
 struct dom *git_agenda_begin(struct dom *record, const struct git_task *t, int64_t unix_us)
 {
-	static const char *const outdated[] = { "reason",   "author",  "message",
-						"reported", "warning", "release" };
+	static const char *const outdated[] = { "reason",           "author",  "message",
+						"reported",         "warning", "release",
+						"missingPermission" };
 	struct dom *row = dom_open(state_of(record, "deployments"), t->project, DOM_MAP);
 	struct dom *hosts = state_of(record, "hosts");
 	assert(t->deed == GIT_DEPLOY || (t->deed == GIT_REMOVE && t->host));

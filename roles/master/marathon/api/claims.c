@@ -116,7 +116,8 @@ static void check_scaling(const struct change *c, struct faults *f)
 			continue;
 		if (app->spec->image_volume && s->image && !s->keeps_image_volumes && strstr(s->json, "\"imageVolumes\""))
 			fault_add(f, "/instances", "the image of %s keeps data in the volume %s, which several instances "
-				  "would lose; export what you need of it, and remove the app and that volume first",
+				  "would lose; export what you need of it, and remove the app and that volume first "
+				  "(in a project: `dcos compose rm -fsv SERVICE`)",
 				  s->id, app->spec->image_volume);
 		const char *why = s->claim_count > 0 ? "an external volume that is not shared"
 				: s->every_node ? "everyNode"

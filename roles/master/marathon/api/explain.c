@@ -8,13 +8,16 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/outcomes.h"
+#include "roles/master/marathon/service_names.h"
 #include "roles/master/marathon/waiting.h"
 #include "roles/master/timeline/timeline.h"
+#include "roles/mesos/causes.h"
 #include "roles/mesos/task.h"
 
 #define FAILURES_TOLD 100                /* the timeline shows the latest instances */
 
 struct explain_query {
+	const char *service;       /* its name, if the client wants the words of Compose; else NULL */
 	struct arena *arena;
 	const struct app *app;
 	struct survey survey;
@@ -82,42 +85,44 @@ static void write_rules(struct explain_query *q, struct jw *w)
 	jw_end(w);
 }
 
+static enum words words_for(const char *service) { return service ? WORDS_OF_COMPOSE : WORDS_OF_DCOS; }
+
 static void write_change(const struct explain_query *q, struct jw *w)
 {
-	AUTO_BUF struct buf out = BUF_INIT;
-	survey_say_change(&q->survey, &out);
-	if (out.len > 0)
-		jw_strn(w, "smallestChange", buf_view(&out));
+	struct causes change = { .arena = q->arena };
+	survey_suggest(&q->survey, &change);
+	if (change.count > 0)
+		jw_str(w, "smallestChange", causes_say(&change, CAUSES_ALL, q->service ? service_names_in(q->app->ma, &change) : NULL));
 }
 
 /* ---- timeline ---- */
 
-static void tell_instance(struct timeline *st, const struct instance *i)
+static void tell_instance(struct timeline *st, const struct instance *i, const char *name)
 {
-	timeline_add(st, i->staged_us, "%s was launched on %s%s%s", i->task_id, i->host, i->placement ? ": " : "", i->placement ? i->placement : "");
-	timeline_add(st, i->started_us, "%s runs", i->task_id);
+	timeline_add(st, i->staged_us, "%s was launched on %s%s%s", name, i->host, i->placement ? ": " : "", i->placement ? i->placement : "");
+	timeline_add(st, i->started_us, "%s runs", name);
 	if (i->since_us != i->started_us && i->since_us != i->staged_us)
-		timeline_add(st, i->since_us, "%s is %s%s%s", i->task_id, task_state_name(i->state), i->message && *i->message ? ": " : "",
+		timeline_add(st, i->since_us, "%s is %s%s%s", name, task_state_name(i->state), i->message && *i->message ? ": " : "",
 			  i->message ? i->message : "");
 	for (size_t k = 0; k < i->check_count; k++) {
 		const mesos_v1_CheckResult *c = &i->checks[k];
 		const char *which = i->check_count > 1 ? arena_printf(st->arena, " %zu", k + 1) : "";
 		const char *again = c->consecutive_failures > 1 ? arena_printf(st->arena, " %u times in a row", c->consecutive_failures) : "";
-		timeline_add(st, c->first_success_us, "health check%s of %s first succeeded", which, i->task_id);
-		timeline_add(st, c->last_failure_us, "health check%s of %s failed%s: %s", which, i->task_id, again, c->cause ? c->cause : "no answer");
+		timeline_add(st, c->first_success_us, "health check%s of %s first succeeded", which, name);
+		timeline_add(st, c->last_failure_us, "health check%s of %s failed%s: %s", which, name, again, c->cause ? c->cause : "no answer");
 	}
 }
 
-static void write_timeline(const struct app *app, struct http_req *r, struct jw *w)
+static void write_timeline(const struct app *app, const char *service, struct http_req *r, struct jw *w)
 {
-	struct timeline st = { .arena = &r->arena };
+	struct timeline st = { .arena = &r->arena, .words = words_for(service) };
 	const struct ended_deployment *undone = app->spec ? outcomes_undone_by(app->ma, app->spec->version) : NULL;
 	const struct failure *f = &app->failure;
 	const struct deployment *d = app->deployment;
 	if (app->spec) {
-		timeline_add(&st, app->spec->first_us, "the app was defined");
+		timeline_add(&st, app->spec->first_us, "the [app|service] was defined");
 		if (app->spec->unix_us != app->spec->first_us)
-			timeline_add(&st, app->spec->unix_us, "the app was updated to its current version");
+			timeline_add(&st, app->spec->unix_us, "the [app|service] was updated to its current version");
 	}
 	if (undone)
 		timeline_add(&st, app->spec->unix_us, "this version rolls a deployment back: %s",
@@ -126,15 +131,15 @@ static void write_timeline(const struct app *app, struct http_req *r, struct jw 
 		timeline_add(&st, d->unix_us, "deployment %s began; it is at step %u of %u", d->id, d->step + 1, d->step_count);
 	size_t first = app->instance_count > FAILURES_TOLD ? app->instance_count - FAILURES_TOLD : 0;
 	for (size_t i = first; i < app->instance_count; i++)
-		tell_instance(&st, app->instances[i]);
+		tell_instance(&st, app->instances[i], service ? service : app->instances[i]->task_id);
 	if (f->task_id)
-		timeline_add(&st, f->unix_us, "%s on %s ended as %s: %s", f->task_id,
+		timeline_add(&st, f->unix_us, "%s on %s ended as %s: %s", service ? service : f->task_id,
 			     f->host ? f->host : "an agent",
 			     task_state_name((mesos_v1_TaskState)f->state),
 			     f->message && *f->message ? f->message : "no message");
-	timeline_add(&st, app->stats.since_us, "it began to wait for an offer");
-	timeline_add(&st, app->stats.last_unused_us, "the last unsuitable offer arrived");
-	timeline_add(&st, app->stats.last_used_us, "the last offer was used");
+	timeline_add(&st, app->stats.since_us, "it began to wait for [an offer|a server]");
+	timeline_add(&st, app->stats.last_unused_us, "[the last unsuitable offer arrived|a server was last found unsuitable]");
+	timeline_add(&st, app->stats.last_used_us, "[the last offer was used|a server was last chosen]");
 	timeline_write(&st, w);
 }
 
@@ -148,7 +153,7 @@ static int64_t count_running(const struct app *app)
 	return running;
 }
 
-static void write_summary(const struct app *app, const struct survey *s, struct jw *w)
+static void write_summary(const struct app *app, const struct survey *s, enum words words, struct jw *w)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	int64_t running = count_running(app);
@@ -161,7 +166,7 @@ static void write_summary(const struct app *app, const struct survey *s, struct 
 	jw_strn(w, "summary", buf_view(&out));
 	if (store_trouble(app->ma->store))
 		jw_str(w, "trouble", store_trouble(app->ma->store)->text);     /* it blocks all launches and changes */
-	out_waiting_by(w, app, s);
+	out_waiting_by(w, app, s, words);
 }
 
 /* Names the last task that failed under the current definition; its output is the most useful. */
@@ -183,7 +188,7 @@ void marathon_explain_task(struct marathon *ma, struct spec *s, const char *fram
 {
 	const struct app alone = { .ma = ma, .id = (char *)s->id, .spec = s, .to_launch = 1, .waits = WAIT_LAUNCH };
 	struct explain_query q = { .arena = a, .app = &alone, .survey = survey(&alone) };
-	out_waiting_by(w, &alone, &q.survey);
+	out_waiting_by(w, &alone, &q.survey, WORDS_OF_DCOS);
 	write_waiting(&q, framework_id, w);
 }
 
@@ -199,11 +204,15 @@ bool marathon_explain(struct marathon *ma, const char *id, struct http_req *r, s
 	jw_obj(w, NULL);
 	jw_str(w, "kind", "app");
 	jw_str(w, "id", app->id);
-	write_summary(app, waits ? &q.survey : NULL, w);
+	if (str_eq_c(http_query(r, "words"), "compose"))
+		q.service = service_names_find(ma, &r->arena, app->id);
+	if (q.service)
+		jw_str(w, "name", q.service);
+	write_summary(app, waits ? &q.survey : NULL, words_for(q.service), w);
 	write_failed_task(app, w);
 	if (waits)
 		write_waiting(&q, ma->client.id, w);
-	write_timeline(app, r, w);
+	write_timeline(app, q.service, r, w);
 	jw_end(w);
 	return true;
 }

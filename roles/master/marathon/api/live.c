@@ -95,7 +95,7 @@ void marathon_live_app(struct marathon *ma, const char *id, struct jw *w)
 	if (app->deployment)
 		jw_str(w, "deployment", app->deployment->id);
 	write_from_definition(w, s);
-	out_waiting(w, app);
+	out_waiting_for_page(w, app);
 	jw_end(w);
 }
 

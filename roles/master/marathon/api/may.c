@@ -239,6 +239,7 @@ static bool refuses_with_list(const struct access_door *door, const struct chang
 	if (!all->first)
 		return false;
 	dom_put_text(answer, "message", dom_text(all->first, "message", ""));
+	dom_put_text(answer, "messageForCompose", dom_text(all->first, "messageForCompose", ""));
 	dom_put(answer, "missing", dom_copy(all->first));
 	http_reply(r, 403, "application/json", str_of(dom_json_text(&r->arena, answer)));
 	return true;

@@ -140,7 +140,7 @@ static void queue_entry(struct jw *w, const struct app *app, bool last_offers, u
 	jw_time(w, "since", app->stats.since_us);
 	offers_summary(w, app, &agents);
 	if (!(embed & EMBED_STRICT))
-		out_waiting_by(w, app, ask ? &agents : NULL);
+		out_waiting_by(w, app, ask ? &agents : NULL, WORDS_OF_DCOS);
 	if (last_offers) {
 		struct unused u = { w, loop_unix_us(app->ma->loop) };
 		jw_arr(w, "lastUnusedOffers");

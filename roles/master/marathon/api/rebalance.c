@@ -164,7 +164,7 @@ void rebalance_find_problems(struct master *m, struct problem_list *l)
 	for (size_t i = 0; all.known >= SURVIVING_AGENTS && i < count; i++)
 		if (look_at_app(&all, spots, crowded[i], NULL) > 0)
 			(void)problems_add(l, PROBLEM_SITE_ONE_NODE, crowded[i]->id,
-					   "all %zu instances run on %s, so the loss of that node would interrupt the site",
+					   "all %zu instances run on %s, so the loss of that [node|server] would interrupt the site",
 					   crowded[i]->instance_count, crowded[i]->instances[0]->host);
 	spots_fini(spots);
 	agents_fini(&all);

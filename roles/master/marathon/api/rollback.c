@@ -145,7 +145,7 @@ static void blame_run(struct app *app)
 {
 	AUTO_BUF struct buf why = BUF_INIT;
 	failure_say(&why, app);
-	if (str_ends(task_cause_of(app->failure.message).detail, STR("No space left on device")))
+	if (failure_is_full_disk(&app->failure))
 		blame(app, (struct deployment_cause){ .code = BLAME_DISK_FULL, .task = app->ends.task_id });
 	else
 		rollback_fail(app, app->ends.task_id, buf_cstr(&why));

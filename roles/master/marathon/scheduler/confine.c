@@ -22,10 +22,10 @@ static const struct way_out {
 	unsigned bit;
 	const char *rid, *effect;
 } ways_out[] = {
-	{ IN_HOST_NETWORK,   PERMISSION_HOST ":reach:host",       "is in the host's network, where it reaches all tasks" },
+	{ IN_HOST_NETWORK,   PERMISSION_HOST ":reach:host",       "is in the host's network, where it reaches all [tasks|containers]" },
 	{ IN_SHARED_NETWORK, PERMISSION_HOST ":reach:shared",     "is in a network that it shares with other groups" },
-	{ REACH_CLUSTER,     PERMISSION_HOST ":reach:cluster",    "reaches the ports of nodes" },
-	{ REACH_PUBLISHED,   PERMISSION_HOST ":reach:cluster",    "reaches the published ports of nodes" },
+	{ REACH_CLUSTER,     PERMISSION_HOST ":reach:cluster",    "reaches the ports of [nodes|servers]" },
+	{ REACH_PUBLISHED,   PERMISSION_HOST ":reach:cluster",    "reaches the published ports of [nodes|servers]" },
 	{ REACH_LINK_LOCAL,  PERMISSION_HOST ":reach:link-local", "reaches link-local addresses, where clouds keep credentials" },
 };
 /* clang-format on */
@@ -283,7 +283,7 @@ static bool permits_edge_label(const struct confine_request *c, struct str key, 
 	return permits(c,
 		       arena_printf(a, PERMISSION_HOST ":share:%s",
 				    app[0] != '/' || path_fault(app) ? "/" : app),
-		       id, "has the edge ask an app of another group",
+		       id, "has the edge ask [an app|a service] of another group",
 		       "name one of its own in FORWARD_AUTH");
 }
 
@@ -318,9 +318,9 @@ static bool permits_ways_out(const struct confine_request *c, const struct spec 
 			     const char *shown_id)
 {
 	for (const struct way_out *w = ways_out; w < ways_out + ARRAY_LEN(ways_out); w++)
-		if ((gained & w->bit) &&
-		    !permits(c, w->rid, shown_id, w->effect,
-			     "without the field networks it gets its group's own"))
+		if ((gained & w->bit) && !permits(c, w->rid, shown_id, w->effect,
+						  "without [the field networks|network_mode and "
+						  "x-dcos.reach] it gets its group's own"))
 			return false;
 	for (size_t i = 0; i < s->member_count; i++)
 		if (!permits_edge_labels(c, s->members[i].app, shown_id))
@@ -342,7 +342,7 @@ bool confine_permits(const struct confine_request *c, const struct spec *s, cons
 			return false;
 		return !has.limited || spec_burst_milli(s) == 0 ||
 		       permits(c, PERMISSION_HOST_RESOURCES, shown_id,
-			       "has resourceLimits.mem, but no tenant's quota",
+			       "has [resourceLimits.mem|mem_limit], but no tenant's quota",
 			       "raise mem instead, or ask for `dcos security tenant create GROUP`");
 	}
 	if (s->gpus_milli > (c->before ? c->before->gpus_milli : 0) &&

@@ -15,13 +15,13 @@
 /* clang-format off */
 #define FATE_TABLE(X) \
 	/* name           code        words */ \
-	X(FATE_ENDS,     "ends",     "runs on every node; stops last") \
-	X(FATE_MOVES,     "moves",    "moves to another node") \
-	X(FATE_RESTARTS,  "restarts", "stops first and starts on another node: it has an exclusive volume or a minimumHealthCapacity of 0") \
-	X(FATE_WAITS,     "waits",    "stops and waits for the node, which has its volume") \
-	X(FATE_SWITCHES,  "switches", "switches over to its standby on another node") \
+	X(FATE_ENDS,     "ends",     "runs on every [node|server]; stops last") \
+	X(FATE_MOVES,     "moves",    "moves to another [node|server]") \
+	X(FATE_RESTARTS,  "restarts", "stops first and starts on another [node|server]: it has an exclusive volume or a minimumHealthCapacity of 0") \
+	X(FATE_WAITS,     "waits",    "stops and waits for the [node|server], which has its volume") \
+	X(FATE_SWITCHES,  "switches", "switches over to its standby on another [node|server]") \
 	X(FATE_PAUSES,    "pauses",   "is a standby; its database goes on without it") \
-	X(FATE_NO_ROOM,   "no-room",  "cannot be replaced: no other node has room for it") \
+	X(FATE_NO_ROOM,   "no-room",  "cannot be replaced: no other [node|server] has room for it") \
 	X(FATE_FAILS,     "fails",    "cannot be replaced: its new instances fail or wait for a deployment")
 #define FATE_ENUM(name, ...) name,
 enum fate { FATE_TABLE(FATE_ENUM) };

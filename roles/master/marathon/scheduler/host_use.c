@@ -95,7 +95,9 @@ void host_use_list_missing(const struct access_door *door, struct http_req *r, c
 		dom_put_text(row, "app", s->id);
 		dom_put_text(row, "resource", arena_strdup(out->arena, n->rid));
 		dom_put_text(row, "action", "full");
-		dom_put_text(row, "message", access_refusal(r, n->rid, arena_printf(&a, "in %s, %s", s->id, n->reason)));
+		const char *reason = arena_printf(&a, "in %s, %s", s->id, n->reason);
+		dom_put_text(row, "message", access_refusal(r, n->rid, reason, WORDS_OF_DCOS));
+		dom_put_text(row, "messageForCompose", access_refusal(r, n->rid, reason, WORDS_OF_COMPOSE));
 	}
 }
 
@@ -130,7 +132,7 @@ static bool permits_every_node(const struct access_door *door, struct http_req *
 	bool same_size = before && before->every_node && s->cpus_milli <= before->cpus_milli && s->mem_milli <= before->mem_milli;
 	return !s->every_node || same_size ||
 	       access_permits_because(door, r, PERMISSION_HOST_RESOURCES, MAY_FULL,
-				      arena_printf(&a, "in %s, everyNode starts tasks that no quota counts", s->id));
+				      arena_printf(&a, "in %s, [everyNode starts tasks|'mode: global' starts containers] that no quota counts", s->id));
 }
 
 bool host_use_permits_ports(const struct access_door *door, struct http_req *r, const struct spec *s,

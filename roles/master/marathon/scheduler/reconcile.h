@@ -75,27 +75,24 @@ struct instance {
 	int64_t kill_sent_us;          /* loop time; 0: not sent by this master yet */
 };
 
-/*
- * The first thing that an unfinished app waits for. The words complete "2 of 3 instances have to
- * …".
- */
+/* The first thing that an unfinished app waits for. The cause is a row of mesos/cause_table.h. */
 #define WAIT_TABLE(X) \
-	/* name         reason         words */ \
-	X(WAIT_NOTHING, "",            "") \
-	X(WAIT_TURN,    "EarlierStep", "wait for an earlier step of the deployment") \
-	X(WAIT_VOLUME,  "Volume",      "wait until another app's task releases its external volume") \
-	X(WAIT_NEEDED,  "Dependency",  "wait until a dependency is back from a restore or move") \
-	X(WAIT_IMAGE,   "Image",       "keep serving until the new image is pulled") \
-	X(WAIT_LAUNCH,  "Launch",      "be launched") \
-	X(WAIT_RUNNING, "Running",     "become running") \
-	X(WAIT_HEALTH,  "Health",      "become healthy") \
-	X(WAIT_READY,   "Readiness",   "become ready") \
-	X(WAIT_VISIBLE, "Visibility",  "be reachable by name and virtual IP on every node") \
-	X(WAIT_TRIAL,   "Observation", "stay ready for a while before old ones are stopped") \
-	X(WAIT_OLD,     "Replacement", "be replaced by the new version") \
-	X(WAIT_FINISH,  "Completion",  "finish") \
-	X(WAIT_END,     "Termination", "end")
-#define WAIT_ENUM(name, reason, words) name,
+	/* name         reason         cause */ \
+	X(WAIT_NOTHING, "",            DUE_COUNT) \
+	X(WAIT_TURN,    "EarlierStep", DUE_EARLIER_STEP) \
+	X(WAIT_VOLUME,  "Volume",      DUE_EXTERNAL_VOLUME) \
+	X(WAIT_NEEDED,  "Dependency",  DUE_DEPENDENCY) \
+	X(WAIT_IMAGE,   "Image",       DUE_IMAGE) \
+	X(WAIT_LAUNCH,  "Launch",      DUE_LAUNCH) \
+	X(WAIT_RUNNING, "Running",     DUE_RUNNING) \
+	X(WAIT_HEALTH,  "Health",      DUE_HEALTH) \
+	X(WAIT_READY,   "Readiness",   DUE_READINESS) \
+	X(WAIT_VISIBLE, "Visibility",  DUE_VISIBILITY) \
+	X(WAIT_TRIAL,   "Observation", DUE_OBSERVATION) \
+	X(WAIT_OLD,     "Replacement", DUE_REPLACEMENT) \
+	X(WAIT_FINISH,  "Completion",  DUE_COMPLETION) \
+	X(WAIT_END,     "Termination", DUE_TERMINATION)
+#define WAIT_ENUM(name, reason, cause) name,
 enum wait { WAIT_TABLE(WAIT_ENUM) WAIT_COUNT };
 
 struct reconcile_in {

@@ -6,7 +6,7 @@
 import { rows, groupOf, placeName } from './live.js';
 import { route } from './router.js';
 import { views } from './views.js';
-import { renamed, withServers } from './ways.js';
+import { renamed } from './ways.js';
 
 /** The full names of the volumes that the page has heard of. @type {Set<string>} */
 export const knownVolumes = new Set();
@@ -48,12 +48,9 @@ export const withNames = (text = '') =>
 	withoutIds(text).replace(/`[^`]*`|\b\d+(\.\d+){3}\b/g, (found) => placeName(found));
 
 /** What a service waits for. A failed check is quoted there, and stays as it is. @param {import('./project/model.js').Service} a */
-export function waitingOf({ id, waitingFor = '', waitingForReason }) {
-	if (
-		!waitingFor ||
-		!isProject(groupOf(id)) ||
-		/^(Health|Readiness|Backoff)$/.test(waitingForReason)
-	)
-		return waitingFor;
-	return withServers(withoutIds(waitingFor));
+export function waitingOf({ id, waitingFor = '', waitingForReason, forCompose }) {
+	if (!forCompose || !isProject(groupOf(id))) return waitingFor;
+	if (waitingForReason === 'Backoff') return forCompose.waiting.brief;
+	const quotes = forCompose.waiting.causes.some((/** @type {object} */ cause) => 'output' in cause);
+	return quotes ? forCompose.waitingFor : withoutIds(forCompose.waitingFor);
 }

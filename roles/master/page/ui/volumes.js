@@ -4,7 +4,6 @@ import { ago } from './lib.js';
 import { get, call } from './api.js';
 import { appOf } from './live.js';
 import { knownVolumes, withNames } from './names.js';
-import { withServers } from './ways.js';
 
 /**
  * @typedef {object} Volume
@@ -42,9 +41,9 @@ export async function listVolumes() {
 	return volumes;
 }
 
-/** Scripts match the progress of operations, so the API keeps DC/OS' words. @param {string} line */
+/** Scripts match the progress of operations, so the API keeps the ids. @param {string} line */
 export const reworded = (line) =>
-	withServers(withNames(line.replace(/\btask ([\w-]+\.\S+)/g, (all, id) => appOf(id, '') || all)));
+	withNames(line.replace(/\btask ([\w-]+\.\S+)/g, (all, id) => appOf(id, '') || all));
 
 /** @type {(operation: object, tell?: (progress: string) => void) => Promise<any>} */
 export async function finish(operation, tell) {

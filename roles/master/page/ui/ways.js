@@ -94,27 +94,8 @@ const PLACES = [
 	{ command: 'security org users grant * * *',  view: 'users/user/$1', name: 'Grant a permission…' },
 ];
 
-/** Flags that are fields in the page, commands without backticks, and an operator's words. @type {[RegExp, string][]} */
-const PHRASES = [
-	[/by that command; with --failover,/, 'by that button; with the box below,'],
-	[/an outage of the masters/, 'an outage of the controlling servers'],
-	[/three voters, the loss of one master/, 'three of those, the loss of one'],
-	[/by --domain \S+=HOST or/, 'under Domains, or by'],
-	[/give it one with --domain/, 'give it one under Domains'],
-	[/remove it with --remove-orphans/, 'the next deployment from the tab Files can remove it'],
-	[/Backups: dcos-node help backups/, 'Backups: `dcos backup schedule`'],
-	[/the store does not take the log: (?=the store)/, ''],
-	[
-		/(?:node|server) [\da-f-]{36}-S\d+: (?:its agent|its server|it) is not connected(; see `dcos status`)?/g,
-		'its server is gone',
-	],
-	[
-		/(?:node|server) (\S+): (?:its agent|its server|it) is not connected(; see `dcos status`)?/g,
-		'the server $1 does not answer',
-	],
-	[/give --store (?:NODE|SERVER):DIRECTORY/, 'run `dcos backup schedule`'],
-	[/: (dcos security (?:secrets \w+|org users grant \S+ \S+) \S*\w)/, ': `$1`'],
-];
+/** Refusals and the notes of packages end in these commands, without backticks. */
+const BARE_COMMAND = /(?<=: )dcos security (?:secrets \w+|org users grant \S+ \S+) \S*\w/;
 
 const WORD = '([\\w/][\\w/.:@-]*)';
 const BY_COMMAND = [...TASKS, ...PLACES].flatMap((way) =>
@@ -150,15 +131,11 @@ function wayFor(command, project) {
  * @type {(message: string, project?: string) => Part[]} `project` is the id of the one that it is about
  */
 export function partsOf(message, project) {
-	const texts = PHRASES.reduce((text, phrase) => text.replace(...phrase), message).split('`');
+	const texts = message.replace(BARE_COMMAND, '`$&`').split('`');
 	if (texts.length % 2 === 0) texts.push(texts.splice(-2).join('`')); // a backtick without a partner
-	const ways = texts.map((text, i) => (i % 2 ? wayFor(text, project) : undefined));
 	return texts.map((text, i) => {
-		const way = ways[i];
-		if (way) return { text: way.said ?? way.name, way };
-		if (!ways[i + 1]) return { text, isCode: i % 2 === 1 };
-		const until = texts[i + 2].startsWith(' ') ? 'until ' : 'until you use ';
-		return { text: text.replace(/\brun $/, 'use ').replace(/\buntil $/, until) };
+		const way = i % 2 ? wayFor(text, project) : undefined;
+		return way ? { text: way.said ?? way.name, way } : { text, isCode: i % 2 === 1 };
 	});
 }
 
@@ -170,12 +147,3 @@ const QUOTE_OR_ID = /`[^`]*`?|\bdcos .*|"[^"]*"|\B'[^']*'|(?<![^\s(])(\/[\w.-]+\
  */
 export const renamed = (text, nameOf) =>
 	text.replace(QUOTE_OR_ID, (found, id, at) => (id ? nameOf(id, text.slice(0, at)) : found));
-
-const QUOTE_OR_NODE =
-	/`[^`]*`?|"[^"]*"|\B'[^']*'|\b(an?|another|no|its|the|other|each|every|\d+) (?:node|agent|offer)(s?)(?![\w/=-]|[.:]\w)/gi;
-
-/** For the scheduler's own sentences. Without an article, "node" may be a service or an image. @param {string} text */
-export const withServers = (text) =>
-	text.replace(QUOTE_OR_NODE, (found, article, plural) =>
-		article ? `${article.replace(/^(a)n$/i, '$1')} server${plural}` : found,
-	);

@@ -352,7 +352,7 @@ static int keep_log(struct log_keeper *k)
 	if (k->store.session && k->schedule_us != k->w.is.schedule_us)
 		close_store(k);
 	if (!k->store.session && open_store(k) != 0)
-		return err_wrap(&j->err, "the store does not take the log");
+		return err_wrap(&j->err, "the log is not saved");
 	if (continue_history(k) != 0)
 		return j->err.code;
 	k->wants_base = !cstr_eq(k->w.record->based_history, k->history);

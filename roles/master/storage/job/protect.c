@@ -468,6 +468,10 @@ int protect_volume(struct volume_job *j)
 	bool as_files = false;
 	if (watch_named(j, &p.w) != 0 || choose_method(j, &p.w, &as_files) != 0)
 		return j->err.code;
+	const volume_Call method = { .verb = volume_Call_Verb_SAY,
+				     .method = as_files ? "files" : "postgres" };
+	if (leader_call(j, &method, j->arena, &(volume_Answer){ 0 }) != 0)
+		return j->err.code;
 	if (as_files)
 		return protect_files(j, &p.w);
 	int rc = inspect(j, &p) || place_standby(j, &p) ? j->err.code : 0;
@@ -618,10 +622,11 @@ static int await_loss_of_node(struct volume_job *j, struct volume_watch *w, stru
 	    j->operation->lossless || (named.agent_id && !cstr_eq(named.agent_id, copy_agent)))
 		return 0;
 	if (j->operation->dry_run) {
-		leader_say(j,
-			   "The disk of %s refuses writes. That node will count as lost, with all "
-			   "its tasks",
-			   w->primary->node);
+		leader_say(
+			j,
+			"The disk of %s refuses writes. That server will count as lost, with all "
+			"its containers",
+			w->primary->node);
 		return 0;
 	}
 	if (check_takeover(j, w, named) != 0)

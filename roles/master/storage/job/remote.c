@@ -19,7 +19,7 @@ static int ask_node(struct volume_job *j, struct job_node node, volume_Ask *ask,
 		rc = pb_read(a, volume_Piece_fields, pb_bytes_view(answer.data), out, &j->err);
 	if (rc == 0 && out->error && (out->error[0] || out->code != 0))
 		rc = err_set(&j->err, out->code < 0 ? out->code : E_IO, "%s", out->error);
-	return rc != 0 ? err_wrap(&j->err, "node %s", node.name) : 0;
+	return rc != 0 ? err_wrap(&j->err, "server %s", node.name) : 0;
 }
 
 int remote_ask(struct volume_job *j, struct job_node node, volume_Ask ask)
@@ -168,7 +168,7 @@ int remote_file_read(struct remote_copier *c, const char *path, int64_t offset, 
 	if (exchange(c, read, a, &piece) != 0)
 		return c->job->err.code;
 	if (piece.absent)
-		return err_set(&c->job->err, E_NOTFOUND, "node %s has no file '%s'", c->node.name,
+		return err_set(&c->job->err, E_NOTFOUND, "server %s has no file '%s'", c->node.name,
 			       path);
 	*out = pb_bytes_view(piece.data);
 	return 0;

@@ -30,7 +30,8 @@ int shelf_open(struct volume_job *j, struct shelf *out)
 	const char *store = j->operation->store ? j->operation->store : out->schedule.store;
 	if (!store)
 		return err_set(&j->err, E_USAGE,
-			       "no backups are scheduled; give --store NODE:DIRECTORY");
+			       "no backups are scheduled; run `dcos backup schedule`, or give "
+			       "--store NODE:DIRECTORY");
 	struct str dir = str_of(store);
 	char *node = store[0] == '/' ? NULL : arena_str(j->arena, str_cut(&dir, ':'));
 	while (str_ends(dir, STR("/")))
@@ -46,7 +47,7 @@ int shelf_open(struct volume_job *j, struct shelf *out)
 	if (rc == E_NOTFOUND && out->scheduled)
 		return err_set(
 			&j->err, rc,
-			"the node of the store %s is not connected; bring it back, or choose "
+			"the server of the store %s is not connected; bring it back, or choose "
 			"another store with `dcos backup schedule --store NODE:DIRECTORY`",
 			store);
 	if (rc != 0)

@@ -30,7 +30,8 @@ static void stands(const char *json, const char *want)
 {
 	AUTO_JSON yyjson_doc *doc = yyjson_read(json, strlen(json), 0);
 	AUTO_BUF struct buf out = BUF_INIT;
-	cli_deployment_text(yyjson_doc_get_root(doc), &out);
+	static const struct cli plain;
+	cli_deployment_text(&plain, yyjson_doc_get_root(doc), &out);
 	EQ_STR(buf_cstr(&out), want);
 }
 

@@ -20,7 +20,7 @@ import { mayNotDo } from '../access.js';
 import { Choice, Field, FileField, useFields } from '../form.js';
 import { GIT, hasFailed, mayNotChange, plainly, wordsOf } from './model.js';
 
-/** @typedef {Record<'branch' | 'project' | 'state' | 'time', string> & { preview?: boolean, commit?: string, host?: string, message?: string, reason?: string, log?: string }} Deployment */
+/** @typedef {Record<'branch' | 'project' | 'state' | 'time', string> & { preview?: boolean, commit?: string, host?: string, message?: string, reason?: string, missingPermission?: string, log?: string }} Deployment */
 /**
  * @typedef {object} Git
  * @property {string} [branch]
@@ -86,10 +86,9 @@ export function Connect({ project: { id, git }, close }) {
 		<${RepositoryFields} bind=${bind} hasToken=${git?.repository?.hasToken} /><//>`;
 }
 
-/** A commit can write the reason, so only rights on the servers are offered, and by their name. @param {Props & { reason?: string }} props */
-function Allow({ project: { id, git }, reason = '' }) {
-	const [, right] = /Missing permission: (dcos:host:[\w:/.-]+) /.exec(reason) ?? [];
-	if (!right || !git?.repository) return null;
+/** Only rights on the servers are offered, and by their name. @param {Props & { right: string }} props */
+function Allow({ project: { id, git }, right }) {
+	if (!right.startsWith('dcos:host:') || !git?.repository) return null;
 	const [, port] = /^dcos:host:port:(\d+)$/.exec(right) ?? [];
 	const name = `Allow ${port ? `port ${port}` : right}`;
 	const effect = port
@@ -111,11 +110,11 @@ export const DeployCommit = ({ project: { id, git }, close }) => html`
 	<${Ask} title="Deploy a change" yes="Check now" close=${close} run=${() => checkNow(id, false)}
 		text="Push a commit to ${git?.branch ?? 'the default branch'} of ${git?.repository?.url}. The cluster finds and deploys it by itself, or at once if you check now." />`;
 
-/** A refusal addresses the repository's token, not the reader. "Allow…" replaces its advice. */
-const asOfCommit = (reason = '') =>
-	reason
-		.replace('You are not authorized', 'Commits are not authorized')
-		.replace(/ An administrator can grant it: .* dcos:host:\S+ \w+/, '');
+/** The cluster's own refusal addresses the repository's token, not the reader. @param {string} right */
+const refusalOfCommit = (right) =>
+	right.startsWith('dcos:host:port:')
+		? `Commits may not publish this port, and a site needs only \`expose\` and a domain. Missing permission: ${right}.`
+		: `Commits are not authorized to do this. Missing permission: ${right}.`;
 
 /**
  * What happens to the newest commit before it becomes a release.
@@ -145,8 +144,10 @@ export function GitNews({ project, recalls }) {
 	if (last?.state === 'failed' && !told.some((r) => commit && r.commit?.startsWith(commit)))
 		return failure(
 			`Commit ${commit} was not deployed`,
-			git?.repository ? asOfCommit(last.reason) : last.reason,
-			html`<${Allow} project=${project} reason=${last.reason} />${logs}`,
+			last.missingPermission?.startsWith('dcos:host:')
+				? refusalOfCommit(last.missingPermission)
+				: last.reason,
+			html`<${Allow} project=${project} right=${last.missingPermission ?? ''} />${logs}`,
 		);
 	if (last ? last.state !== 'deploying' : !git?.checking) return null;
 	return html`<div class="card pad deployment" role="status">

@@ -64,7 +64,7 @@ function plannedLine(line) {
 		: html`<p><${Words} text=${line} /></p>`;
 }
 
-/** The same after the cluster's own account of what would happen. @param {{ operation: object, more?: (plan: string[]) => unknown }} props */
+/** The same after the cluster's own account of what would happen. @param {{ operation: object, more?: (method?: string) => unknown }} props */
 function Planned({ operation, more, ...question }) {
 	const key = JSON.stringify(operation);
 	const plan = useLoad(
@@ -72,16 +72,16 @@ function Planned({ operation, more, ...question }) {
 		[key],
 	);
 	return html`<${Operate} ...${question} operation=${() => operation} unready=${plan.value?.key !== key}>
-		<${Loaded} from=${plan}>${() => html`<div class="planned">${plan.value.lines?.map(withNames).map(plannedLine)}</div>`}<//>${plan.value && more?.(plan.value.lines ?? [])}<//>`;
+		<${Loaded} from=${plan}>${() => html`<div class="planned">${plan.value.lines?.map(withNames).map(plannedLine)}</div>`}<//>${plan.value && more?.(plan.value.method)}<//>`;
 }
 
 /** @param {Props} props */
 function Protect({ volume, close }) {
 	const [{ failover }, bind] = useFields({ failover: Boolean(volume.failover) });
-	/** PostgreSQL's standby takes over by itself anyway. @param {string[]} plan */
-	const more = (plan) =>
-		!plan.some((line) => /^ +method +PostgreSQL/.test(line)) &&
-		html`<${Check} label="Let the copy take over by itself, losing the newest writes" ...${bind('failover')} />`;
+	/** PostgreSQL's standby takes over by itself anyway. @param {string} [method] */
+	const more = (method) =>
+		method !== 'postgres' &&
+		html`<${Check} label="Let the copy take over by itself, losing the newest writes (--failover)" ...${bind('failover')} />`;
 	return html`<${Planned} title="Protect ${shownName(volume.name)}?" yes="Protect" close=${close} operation=${{ type: 'PROTECT', volume: volume.id, failover: failover || undefined }} more=${more} />`;
 }
 

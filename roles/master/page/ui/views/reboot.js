@@ -3,13 +3,12 @@
 import { html, useEffect } from '../lib.js';
 import { call, get } from '../api.js';
 import { go, route } from '../router.js';
-import { withServers } from '../ways.js';
 import { placeName } from '../live.js';
 import { Act, Ask, Words, open, toast, useLoad } from '../parts.js';
 import { mayNotDo } from '../access.js';
-import { shownName, withoutIds } from '../names.js';
+import { shownName } from '../names.js';
 
-/** @typedef {{ id: string, message: string, downtime?: boolean, blocked?: boolean, movesPort?: boolean, leavesPath?: string }} Affected */
+/** @typedef {{ id: string, messageForCompose: string, downtime?: boolean, blocked?: boolean, movesPort?: boolean, leavesPath?: string }} Affected */
 /** @typedef {{ ip: string, pausesMasters: boolean, staysDrained: boolean, apps: Affected[] }} Planned */
 /** @typedef {{ code: string, object: string, cause: string }} Listed */
 
@@ -21,11 +20,11 @@ const notAdministrator = () => mayNotDo('administer the cluster');
 const complain = (error) => toast(error.message, 'bad');
 
 /** @param {Affected} app */
-function harmTo({ id, message, downtime, blocked, movesPort, leavesPath }) {
+function harmTo({ id, messageForCompose, downtime, blocked, movesPort, leavesPath }) {
 	const name = shownName(id);
 	if (leavesPath) return `${name} would start on another server without its files in ${leavesPath}`;
-	if (downtime) return `${name} will be down: ${withServers(withoutIds(message))}`;
-	return (blocked || movesPort) && `${name}: ${withServers(withoutIds(message))}`;
+	if (downtime) return `${name} will be down: ${messageForCompose}`;
+	return (blocked || movesPort) && `${name}: ${messageForCompose}`;
 }
 
 /** @param {Planned} node */

@@ -5,6 +5,7 @@
 #include "roles/master/marathon/health.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/scheduler/task.h"
+#include "roles/mesos/causes.h"
 #include "tests/lib/test.h"
 
 #define V1 "2026-01-01T00:00:00.000Z"
@@ -175,9 +176,10 @@ TEST(marathon_health, healthy_is_who_passes_all_checks)
 	s = status(one_bad, 2);
 	TRUE(health_take(i, NULL, &s));
 	EQ_INT(health_of(i), HEALTH_BAD);
-	AUTO_BUF struct buf why = BUF_INIT;
-	health_say(&why, i);
-	EQ_STR(buf_cstr(&why), ": web.1: check 2: connection refused");
+	AUTO_ARENA struct arena texts = ARENA_INIT;
+	struct causes why = { .arena = &texts };
+	health_explain(&why, i);
+	EQ_STR(causes_say(&why, CAUSES_ALL, NULL), "web.1: check 2: connection refused");
 }
 
 TEST(marathon_health, update_without_results_leaves_what_was_known)

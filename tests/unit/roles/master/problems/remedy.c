@@ -7,7 +7,7 @@ static const char *json_of(struct problem_list *l, const struct problem *p)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	remedies_write(&w, NULL, p->remedies);
+	remedies_write(&w, NULL, p->remedies, WORDS_OF_DCOS);
 	return arena_str(&l->arena, buf_view(&out));
 }
 
@@ -16,7 +16,7 @@ static const char *text_of(struct problem_list *l, const struct problem *p)
 	AUTO_BUF struct buf out = BUF_INIT;
 	yyjson_val *remedies;
 	EQ_INT(json_parse_in(&l->arena, str_of(json_of(l, p)), &remedies, NULL), 0);
-	remedies_print(&out, 0, p->remedy, remedies);
+	remedies_print(&out, 0, words_choose(&l->arena, WORDS_OF_DCOS, p->remedy), remedies);
 	return arena_str(&l->arena, buf_view(&out));
 }
 
