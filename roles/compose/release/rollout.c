@@ -632,8 +632,10 @@ static int in_judge(struct rollout *r)
 {
 	if (!r->has_answer)
 		return ask_for_apps(r);
-	if (!r->ended)
-		r->ended = infer_outcome(r);
+	/* Marathon keeps only the last outcomes, and none of a leader of 0.4.0. */
+	const struct deployment_outcome *inferred = infer_outcome(r);
+	if (!r->ended || (r->ended->kind == ENDED_FINISHED && inferred->reverted > 0))
+		r->ended = inferred;
 	const struct release_step step = decide(r, STAGE_DEPLOYING, &(struct release_verdict){ 0 });
 	if (step.action == RELEASE_GOES_ON)
 		return enter(r, STEP);
