@@ -70,6 +70,17 @@ bool deployment_outcome_is_rollback(const struct deployment_outcome *o)
 	return o->kind == ENDED_ROLLED_BACK || o->kind == ENDED_PARTLY_ROLLED_BACK;
 }
 
+void deployment_outcome_say_kept(struct buf *out, const struct deployment_outcome *o,
+				 const char *id, const struct dom *names)
+{
+	const char *sibling = dom_text(dom_find(o->siblings, id), "", NULL);
+	buf_printf(out, "; %s was not rolled back, because ", causes_name(names, id));
+	if (sibling)
+		buf_printf(out, "it shares its image with %s", causes_name(names, sibling));
+	else
+		buf_puts(out, "its new version may have changed its data");
+}
+
 static void write_text(struct jw *w, const char *key, const char *text)
 {
 	if (text)
@@ -101,6 +112,10 @@ void deployment_outcome_write(struct jw *w, const char *key, const struct deploy
 	jw_arr(w, "kept");
 	dom_each(o->kept, id)
 		jw_str(w, NULL, id->text);
+	jw_end(w);
+	jw_obj(w, "siblings");
+	dom_each(o->siblings, id)
+		jw_str(w, id->key, id->text);
 	jw_end(w);
 	write_text(w, "undoneBy", o->undone_by);
 	write_text(w, "undoneAt", o->undone_at);
@@ -136,6 +151,7 @@ struct deployment_outcome *deployment_outcome_read(struct arena *a, yyjson_val *
 		.remaining = json_int(v, "remaining", 0),
 		.replaced = json_int(v, "replaced", 0),
 		.kept = dom_json_read(a, json_at(v, "kept")),
+		.siblings = dom_json_read(a, json_at(v, "siblings")),
 		.undone_by = arena_strdup(a, json_str(v, "undoneBy", NULL)),
 		.undone_at = arena_strdup(a, json_str(v, "undoneAt", NULL)),
 	};

@@ -48,10 +48,15 @@ struct deployment_outcome {
 	/* Its apps: as they were before it, as it has made them, or as a later change has. */
 	int64_t reverted, remaining, replaced;
 	struct dom *kept; /* ids of apps whose new version may have changed data; may be NULL */
+	struct dom *
+		siblings; /* of those that only share a built image with such an app: id -> its id */
 	const char *undone_by, *undone_at; /* id and version of the automatic rollback, or NULL */
 };
 
 bool deployment_outcome_is_rollback(const struct deployment_outcome *o);
+/* Appends why the app `id` of `kept` was not rolled back. `names` is as in causes.h. */
+void deployment_outcome_say_kept(struct buf *out, const struct deployment_outcome *o,
+				 const char *id, const struct dom *names);
 void deployment_outcome_write(struct jw *w, const char *key, const struct deployment_outcome *o);
 /* Copies into the arena. NULL if v is absent, or of a kind that this version does not know. */
 struct deployment_outcome *deployment_outcome_read(struct arena *a, yyjson_val *v);

@@ -582,10 +582,7 @@ static void say_kept(const struct rollout *r, const struct dom *names, struct bu
 	const struct str group = str_of(r->in->group);
 	const struct str parent = str_head(group, (size_t)str_rfind(group, '/'));
 	dom_each(r->ended->kept, id)
-		buf_printf(out,
-			   "; %s was not rolled back, because its new version may have changed its "
-			   "data",
-			   dom_text(dom_find(names, id->text), "", id->text));
+		deployment_outcome_say_kept(out, r->ended, id->text, names);
 	buf_printf(out, ". If the %s can use that data, ",
 		   r->in->kind == RELEASE_ROLLBACK ? "version from before this rollback"
 						   : "old version");

@@ -101,13 +101,16 @@ static struct deployment_outcome outcome_of(struct arena *a, const struct change
 {
 	const bool undoes = c->undoes && cstr_eq(c->ended[0], d->id);
 	const bool is_automatic = undoes && !c->req && d->cause;
-	struct deployment_outcome o = { .kept = dom_new(a, DOM_LIST) };
+	struct deployment_outcome o = { .kept = dom_new(a, DOM_LIST),
+					.siblings = dom_new(a, DOM_MAP) };
 	for (const struct original *x = d->originals; x < d->originals + d->original_count; x++) {
 		const struct app *app = app_find(c->ma, x->id);
 		count_app(&o, d, app, map_find_c(rows, x->id), undoes);
 		if (is_automatic && x->version && o.kept->count < APPS_NAMED &&
-		    irreversible_since(app, d, x->version))
+		    irreversible_since(app, d, x->version)) {
 			dom_put_text(o.kept, NULL, x->id);
+			dom_put_text(o.siblings, x->id, irreversible_sibling(app, d, x->version));
+		}
 	}
 	if (is_automatic) {
 		o.kind = o.kept->first ? ENDED_PARTLY_ROLLED_BACK : ENDED_ROLLED_BACK;
@@ -234,7 +237,7 @@ static struct deployment_outcome as_shown(struct marathon *ma, const struct http
 	struct deployment_outcome o = *d->outcome;
 	if (r && !marathon_shows(ma, r, d->scope)) {
 		o.cause = (struct deployment_cause){ .code = BLAME_HIDDEN };
-		o.kept = NULL;
+		o.kept = o.siblings = NULL;
 	}
 	return o;
 }
@@ -245,12 +248,13 @@ const char *outcomes_reason(struct marathon *ma, struct http_req *r,
 	AUTO_BUF struct buf text = BUF_INIT;
 	const struct deployment_outcome o = as_shown(ma, r, d);
 	deployment_cause_say(&text, &o.cause, NULL);
-	dom_each(o.kept, id)
+	dom_each(o.kept, id) {
+		deployment_outcome_say_kept(&text, &o, id->text, NULL);
 		buf_printf(&text,
-			   "; %s was not rolled back, because its new version may have changed "
-			   "its data. If the old version can use that data, run "
-			   "`dcos marathon app rollback %s`",
-			   id->text, id->text);
+			   ". If the old version can use that data, run `dcos marathon app "
+			   "rollback %s`",
+			   id->text);
+	}
 	return arena_strdup(&r->arena, buf_cstr(&text));
 }
 
