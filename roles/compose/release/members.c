@@ -37,6 +37,12 @@ bool members_is_done(yyjson_val *app)
 	return json_bool(app, "runOnce", false) && json_int(app, "ended.exitCode", -1) == 0;
 }
 
+bool members_is_withheld(yyjson_val *app)
+{
+	return json_bool(app, "runOnce", false) && !json_at(app, "ended") &&
+	       json_int(app, "instances", 0) > 0 && json_int(app, "tasksWanted", 1) == 0;
+}
+
 struct restart_round {
 	const struct dom *services, *running, *wanted, *updated;
 	bool with_dependants;

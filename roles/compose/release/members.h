@@ -13,6 +13,8 @@ bool members_is_one_off(yyjson_val *app);   /* made by `dcos compose run` */
 bool members_is_scheduled(yyjson_val *app); /* it has no instances; a job runs it */
 /* Whether it is a one-time step that has run with success. */
 bool members_is_done(yyjson_val *app);
+/* Whether Marathon has rolled the step back after a newer version ran, and so does not run it. */
+bool members_is_withheld(yyjson_val *app);
 
 /*
  * Returns the services to restart, dependencies first: `wanted`, and those that depend with

@@ -209,6 +209,18 @@ static bool is_of_other(const struct release *release, const struct dom *service
 	return false;
 }
 
+void project_record_skip_steps(struct project_record *record, const struct release *failed,
+			       const struct dom *ids)
+{
+	const struct release *standing = project_record_standing(record);
+	dom_each(standing ? standing->services : NULL, row) {
+		const char *image = dom_text(row, "image", "");
+		if (dom_lists(ids, dom_text(row, "app", "")) &&
+		    !cstr_eq(dom_text(dom_find(failed->services, row->key), "image", image), image))
+			dom_put_text(row, "skipped", image);
+	}
+}
+
 void project_record_settle_images(struct project_record *record, const struct release *release)
 {
 	struct dom *digests = record->digests, *pulled = record->pulled;

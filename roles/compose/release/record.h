@@ -124,6 +124,9 @@ bool project_record_can_restore(const struct release *release);
 /* After a failure: describes the services that have gone back, or are gone, as they are in `result`. */
 void project_record_correct(const struct project_record *record, struct release *release,
 			    yyjson_val *result);
+/* After an automatic rollback of new code: the steps with these ids stay skipped, as after `rollback`. */
+void project_record_skip_steps(struct project_record *record, const struct release *failed,
+			       const struct dom *ids);
 /* Notes the digests of a release that has ended, and forgets the pulls that it has used. */
 void project_record_settle_images(struct project_record *record, const struct release *release);
 /*

@@ -57,11 +57,16 @@ bool plan_returns_code(const struct release_plan *p)
 	return n != yyjson_arr_size(released.apps);
 }
 
+static bool has_run(yyjson_val *step)
+{
+	return members_is_done(step) || members_is_withheld(step);
+}
+
 /* Old migration code may fail on newer data, and would then keep the rollback from finishing. */
 static bool skips_step(struct release_plan *p, struct dom *row, yyjson_val *old)
 {
 	yyjson_val *running = plan_app_of(p, row->key);
-	if (!json_bool(old, "runOnce", false) || !members_is_done(running))
+	if (!json_bool(old, "runOnce", false) || !has_run(running))
 		return false;
 	if (!differ_at(old, running, "versionInfo.lastConfigChangeAt"))
 		return true;
@@ -93,7 +98,7 @@ bool plan_stays_skipped(struct release_plan *p, const struct dom *app)
 {
 	const char *service = plan_service_in(app);
 	yyjson_val *row = description(&p->in->standing, service);
-	if (!json_at(row, "skipped") || !members_is_done(plan_app_of(p, service)) ||
+	if (!json_at(row, "skipped") || !has_run(plan_app_of(p, service)) ||
 	    !is_old_step(p, app, row))
 		return false;
 	compose_warn(&p->compose, NULL,

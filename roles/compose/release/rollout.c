@@ -625,6 +625,16 @@ static const struct deployment_outcome *infer_outcome(struct rollout *r)
 	return old_outcome_infer(&r->arena, &d);
 }
 
+static void note_withheld(struct rollout *r)
+{
+	yyjson_val *app;
+	size_t i, n;
+	r->withheld = dom_new(&r->arena, DOM_LIST);
+	yyjson_arr_foreach(json_at(r->answer, "apps"), i, n, app)
+		if (members_is_withheld(app))
+			dom_put_text(r->withheld, NULL, arena_strdup(&r->arena, json_str(app, "id", "")));
+}
+
 static int in_judge(struct rollout *r)
 {
 	if (!r->has_answer)
@@ -636,6 +646,7 @@ static int in_judge(struct rollout *r)
 	const struct release_step step = decide(r, STAGE_DEPLOYING, &(struct release_verdict){ 0 });
 	if (step.action == RELEASE_GOES_ON)
 		return enter(r, STEP);
+	note_withheld(r);
 	if (step.corrects_result)
 		write_result(r);
 	if (step.action == RELEASE_ENDS)

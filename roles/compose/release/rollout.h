@@ -51,6 +51,7 @@ struct rollout {
 	const char *reason;
 	const char *idle_with_ids, *reason_with_ids; /* the same two in the words of DC/OS */
 	struct dom *failed_tasks;
+	struct dom *withheld; /* the ids of the steps that ran before they were rolled back */
 
 	/* rollout.c */
 	int phase;

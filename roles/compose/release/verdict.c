@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/verdict.h"
 
+#include "roles/compose/release/members.h"
 #include "roles/compose/release/wording.h"
 #include "roles/compose/translate/target.h"
 #include "roles/mesos/causes.h"
 
 #define APPS_SAID 4
 
-static const char *stuck_text(struct arena *a, const struct dom *names, const char *id, yyjson_val *told)
+static const char *stuck_text(struct arena *a, const struct dom *names, const char *id,
+			      yyjson_val *told)
 {
 	if (!json_bool(told, "stuck", false))
 		return NULL;
@@ -28,7 +30,8 @@ static const char *verb_of(yyjson_val *action)
 	return "start";
 }
 
-struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deployment, const struct dom *names)
+struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deployment,
+					     const struct dom *names)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
 	struct release_verdict v = { 0 };
@@ -45,8 +48,8 @@ struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deploy
 			v.failure = stuck_text(a, names, id, action);
 		}
 		if ((why || n <= APPS_SAID) && said++ < APPS_SAID)
-			buf_printf(&text, "%s %s %s%s%s", said > 1 ? ";" : ":", verb_of(action), causes_name(names, id),
-				   why ? ": " : "", why ? why : "");
+			buf_printf(&text, "%s %s %s%s%s", said > 1 ? ";" : ":", verb_of(action),
+				   causes_name(names, id), why ? ": " : "", why ? why : "");
 	}
 	if (said > APPS_SAID)
 		buf_printf(&text, "; and %zu more", said - APPS_SAID);
@@ -68,7 +71,8 @@ static bool has_young(yyjson_val *app)
 }
 
 /* A program that exits at once still completes its deployment. */
-static void judge_deployed(struct arena *a, const char *name, yyjson_val *app, struct release_verdict *v)
+static void judge_deployed(struct arena *a, const char *name, yyjson_val *app,
+			   struct release_verdict *v)
 {
 	yyjson_val *last = json_at(app, "lastTaskFailure");
 	int64_t wanted = json_int(app, "tasksWanted", json_int(app, "instances", 0));
@@ -134,13 +138,17 @@ static void say_runs(struct buf *out, const struct dom *names, yyjson_val *app)
 {
 	const char *schedule = json_str(app, "labels." COMPOSE_SCHEDULE_LABEL, NULL);
 	long long running = (long long)json_int(app, "tasksRunning", 0);
-	buf_printf(out, "%s%s ", out->len > 0 ? ", " : "", causes_name(names, json_str(app, "id", "")));
+	buf_printf(out, "%s%s ", out->len > 0 ? ", " : "",
+		   causes_name(names, json_str(app, "id", "")));
 	if (schedule)
 		buf_printf(out, "has the schedule '%s'", schedule);
+	else if (members_is_withheld(app))
+		buf_puts(out, "is not run again after the rollback");
 	else if (running == 0 && json_at(app, "ended"))
 		buf_puts(out, "has ended with status 0");
 	else
-		buf_printf(out, "runs %lld instance%s of " STR_FMT, running, running == 1 ? "" : "s", STR_ARG(image_of(app, names)));
+		buf_printf(out, "runs %lld instance%s of " STR_FMT, running,
+			   running == 1 ? "" : "s", STR_ARG(image_of(app, names)));
 	/* tasksUnhealthy lacks an instance whose check has failed only within its grace period. */
 	long long unhealthy = running - (long long)json_int(app, "tasksHealthy", 0);
 	if (json_at(app, "healthChecks.0") && unhealthy > 0)

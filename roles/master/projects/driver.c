@@ -362,6 +362,7 @@ static void finish(struct release_driver *d)
 	put_reason_with_ids(d);
 	if (r->failed_tasks->first)
 		d->release->failed_tasks = copy_to(d->slot, r->failed_tasks);
+	project_record_skip_steps(d->slot->record, d->release, r->withheld);
 	project_record_settle_images(d->slot->record, d->release);
 	of_apps_follow(d->projects->master->metronome); /* its changes precede the record's */
 	slot_save(d->slot);
