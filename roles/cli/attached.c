@@ -27,6 +27,7 @@
 #define ERROR_BYTES_MAX (64 * 1024)
 
 struct attached {
+	struct loop_timer deadline;
 	struct cli *cli;
 	const struct attached_spec *spec;
 	char *path, *key_line;
@@ -568,6 +569,7 @@ static void attached_fini(struct attached *a)
 	restore(a);
 	drop_input(a);
 	http_call_cancel(a->out);
+	loop_timer_stop(&a->deadline);
 	loop_timer_stop(&a->beat);
 	loop_timer_stop(&a->out_retry);
 	loop_fd_free(MOVE(a->typed));
@@ -623,10 +625,19 @@ int attached_finish(struct attached *a, struct attached_end *out_end, struct err
 	return rc;
 }
 
+static void on_deadline(struct loop_timer *t)
+{
+	struct attached *a = container_of(t, struct attached, deadline);
+	(void)err_set(&a->err, E_TIMEOUT, "the container has not answered within %lld s", (long long)(a->spec->timeout_us / SEC));
+	end(a);
+}
+
 int attached_run(struct cli *c, const struct attached_spec *spec, struct attached_end *out_end,
 		 struct err *e)
 {
 	struct attached *a = attached_start(c, spec);
+	if (spec->timeout_us > 0)
+		loop_timer_start(c->loop, &a->deadline, spec->timeout_us, on_deadline);
 	while (!a->over)
 		loop_run(c->loop);
 	return attached_finish(a, out_end, e);

@@ -19,6 +19,7 @@ struct attached_spec {
 	bool detached;                               /* only start the session */
 	bool typed;                                  /* forward stdin; false: send EOF at once */
 	bool terminal;                               /* use a TTY at both ends */
+	int64_t timeout_us;                          /* of attached_run; 0: none */
 	const int *fds;                              /* in place of stdin, stdout and stderr; or NULL */
 };
 

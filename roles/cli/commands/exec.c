@@ -143,7 +143,7 @@ int exec_order_run(struct cli *c, const char *filter, const struct exec_order *o
 	};
 	rc = run(c, &(struct attached_spec){
 		.agent_id = task->agent_id, .container = &id, .launch = &call, .typed = order->typed,
-		.terminal = terminal, .detached = order->detached, .fds = order->fds }, e);
+		.terminal = terminal, .detached = order->detached, .timeout_us = order->timeout_us, .fds = order->fds }, e);
 	if (rc == E_DENIED)
 		return err_set(e, rc, "%s", arena_strdup(&a, cli_reword(c, e->text)));
 	return rc;

@@ -10,7 +10,8 @@ struct exec_order {
 	const char *user; /* NULL: the task's */
 	bool typed;       /* pass on the input */
 	bool terminal, detached;
-	int fds[3]; /* its input, output and errors */
+	int64_t timeout_us; /* 0: none */
+	int fds[3];         /* its input, output and errors */
 };
 
 /* Runs a program in a task's container. Its status becomes c->exit_code. */

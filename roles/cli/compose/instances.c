@@ -84,6 +84,7 @@ int instances_run_tool(struct project *p, const struct service_instance *instanc
 		.argv = argv,
 		.argc = argc,
 		.user = call->as_service ? NULL : "0",
+		.timeout_us = call->timeout_us,
 		.typed = call->in_fd != NULL,
 		.fds = { call->in_fd ? *call->in_fd : STDIN_FILENO,
 			 call->out_fd ? *call->out_fd : out_fd, err_fd },

@@ -30,6 +30,7 @@ struct tool_call {
 	const char *words[5];      /* the tool's name and arguments */
 	const char *program;       /* of the image, which gets all the words; NULL: a tool */
 	bool as_service;           /* as the service's user instead of root */
+	int64_t timeout_us;        /* 0: none */
 	const int *in_fd, *out_fd; /* NULL: no input; output that the caller gets as a text */
 };
 /* The tool's complaint becomes the error. `out_text` lives in the project's arena; NULL ok. */

@@ -8,10 +8,10 @@
 
 #include "net/dom_json.h"
 #include "roles/cli/client_int.h"
+#include "roles/cli/compose/front_pages.h"
 #include "roles/cli/compose/json_report.h"
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/compose/questions.h"
-#include "roles/cli/compose/settings.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
 #include "roles/cli/wording.h"
@@ -26,9 +26,10 @@
 struct release_watch {
 	struct project *project;
 	const struct dom *order;
-	bool only_checks;            /* nothing is shown but refusals */
-	yyjson_val *plan;            /* that has been shown; in the project's `facts` */
-	const struct dom *variables; /* that a new release stores or removes; or NULL */
+	bool only_checks;              /* nothing is shown but refusals */
+	yyjson_val *plan;              /* that has been shown; in the project's `facts` */
+	const struct dom *variables;   /* that a new release stores or removes; or NULL */
+	const struct dom *front_pages; /* as they answered before */
 	int64_t start_us, end_us;
 	struct progress progress;
 };
@@ -170,7 +171,9 @@ static void report_others(struct project *p, const char *reported_task)
 			continue;
 		(void)fprintf(stderr, "%s fails too: %s\n",
 			      p->prints_ids ? id : project_service_of(p, app),
-			      json_at(app, "failing") ? cli_cause(p->cli, &p->facts, app, "") : json_str(app, "lastTaskFailure.message", "it has ended"));
+			      json_at(app, "failing")
+				      ? cli_cause(p->cli, &p->facts, app, "")
+				      : json_str(app, "lastTaskFailure.message", "it has ended"));
 		cli_task_last_words(p->cli, json_str(app, "lastTaskFailure.taskId", ""));
 	}
 }
@@ -239,6 +242,8 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 		if (number > 0)
 			printf("This is release %lld of %s\n", number, p->name);
 		print_sites(w);
+		(void)fflush(stdout);
+		front_pages_after(p, w->front_pages, w->plan);
 		return 0;
 	}
 	yyjson_arr_foreach(json_at(release, "failedTasks"), i, n, task)
@@ -495,8 +500,11 @@ int project_release(struct project *p, struct dom *order, bool only_checks, stru
 	dom_put_number(order, "steadySeconds", (double)c->flags.steady_us / SEC);
 	if (c->flags.grace)
 		dom_put_number(order, "stopSeconds", strtod(c->flags.grace, NULL));
-	if (settings_ask_sites(p, order, e) != 0 || questions_ask(p, order, e) != 0)
+	if (questions_ask(p, order, e) != 0)
 		return e->code;
+	w.front_pages = only_checks ? NULL : front_pages_before(p, order);
+	if (w.front_pages && c->interrupted)
+		return err_set(e, E_CONFLICT, "nothing was deployed");
 	progress_init(&w.progress);
 	int rc = p->is_stored ? release_on_master(&w, e) : release_here(&w, e);
 	progress_fini(&w.progress);

@@ -4,9 +4,7 @@
 #include <stdio.h>
 
 #include "net/dom_json.h"
-#include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/questions.h"
-#include "roles/compose/release/site_check.h"
 #include "roles/discovery/edge_rules.h"
 
 /* Sets the switch if the command has an argument, and prints its state. */
@@ -42,32 +40,6 @@ int compose_cmd_save_data(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
 	return run_switch(&p, c, "saveData", "set to copy its volumes before each update", e);
-}
-
-int settings_ask_sites(struct project *p, struct dom *order, struct err *e)
-{
-	if (!json_bool(answer_json(&p->stored), "strict", false) || p->cli->flags.force ||
-	    dom_find(order, "restore") || dom_find(order, "answering"))
-		return 0;
-	if (!p->to.apps && project_fetch(p, e) != 0)
-		return e->code;
-	struct dom *answering = dom_open(order, "answering", DOM_MAP);
-	for (const struct service_instance *one = instances_running(p); one; one = one->next) {
-		struct tool_call call = { .words = { SITE_CHECK_TOOL }, .as_service = true };
-		struct err why = { 0 };
-		if (dom_true(dom_find(answering, one->service), "") ||
-		    !site_check_address(dom_json_read(&p->facts, one->app), &call.words[1],
-					&call.words[2]))
-			continue;
-		/* After a failure, whose cause may be the node, a site keeps the check that it has. */
-		if (instances_run_tool(p, one, &call, NULL, &why) == 0)
-			dom_put_bool(answering, arena_strdup(order->arena, one->service), true);
-		else
-			compose_warn(&p->compose, NULL,
-				     "a new version cannot be compared with this instance: %s",
-				     why.text);
-	}
-	return 0;
 }
 
 static void warn_of_open_ways(struct project *p, const struct dom *app, const char *service)

@@ -12,6 +12,7 @@
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/projects/expiry.h"
 #include "roles/master/projects/maintenance.h"
+#include "roles/master/projects/site_errors.h"
 #include "roles/master/projects/updates.h"
 #include "roles/master/quorum/problems.h"
 #include "roles/master/reboot/reboot.h"
@@ -29,7 +30,7 @@ static void (*const finders[])(struct master *m, struct problem_list *l) = {
 	overlay_find_problems,   cosmos_find_problems,      upgrade_find_problems,
 	rebalance_find_problems, git_find_problems,         if_lost_find_problems,
 	proofs_find_problems,    maintenance_find_problems, expiry_find_problems,
-	updates_find_problems,
+	updates_find_problems,   site_errors_name_releases,
 };
 
 void finders_run(struct master *m, struct problem_list *l)
