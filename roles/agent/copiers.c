@@ -253,12 +253,13 @@ static void copier_on_place(struct rpc_call *call, struct str place, const struc
 static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err *e)
 {
 	ask->top = volume_files_top(f->agent, f->arena, NULL);
-	if (ask->copy_id && ask->sources_count == 0)
+	const bool names_none = ask->sources_count == 0 && ask->verb != volume_Ask_Verb_MIRROR;
+	if (ask->copy_id && names_none)
 		return 0;
 	if (ask->verb == volume_Ask_Verb_FIND_RESTIC || ask->verb == volume_Ask_Verb_LIST_OFF_SITE)
 		return 0;
 	const bool fetches = ask->verb == volume_Ask_Verb_FILES && ask->tag;
-	if (ask->verb >= volume_Ask_Verb_PUT && ask->sources_count == 0 && !fetches)
+	if (ask->verb >= volume_Ask_Verb_PUT && names_none && !fetches)
 		return ask->path && ask->path[0] == '/'
 			       ? 0
 			       : err_set(e, E_INVALID, "a backup store needs an absolute path");
@@ -329,6 +330,8 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 	if (ask->verb == volume_Ask_Verb_UPGRADE &&
 	    sealed_spec_write_both(a, f->arena, ask, e) != 0)
 		return e->code;
+	if (ask->verb == volume_Ask_Verb_MIRROR)
+		copiers_end_mirrors(a, ask);
 	struct copier_child *k = xcalloc(1, sizeof(*k));
 	*k = (struct copier_child){ .agent = a, .arena = ARENA_INIT };
 	k->work = PB_DUP(&k->arena, volume_Ask, ask, e);
@@ -357,6 +360,16 @@ void copiers_close(struct agent *a, const char *job, const char *session)
 		if (!k->exited && (!job || cstr_eq(job, k->work->job)) &&
 		    (!session || cstr_eq(session, row->key)))
 			(void)kill(-k->child.pid, SIGKILL);
+	}
+}
+
+void copiers_end_mirrors(struct agent *a, const volume_Ask *ask)
+{
+	map_each(&a->copiers, row) {
+		const struct copier_child *k = row->value;
+		if (k->work->verb == volume_Ask_Verb_MIRROR && cstr_eq(k->work->copy_id, ask->copy_id) &&
+		    !cstr_eq(k->work->job, ask->job))
+			copiers_close(a, NULL, row->key);
 	}
 }
 

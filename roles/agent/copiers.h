@@ -16,3 +16,5 @@ void copiers_close(struct agent *a, const char *job, const char *session); /* NU
 bool copiers_owe_round(struct agent *a);
 /* Cleans up after the copiers of an earlier agent process. Call once the containers are known. */
 void copiers_recover(struct agent *a);
+/* Ends other jobs' mirrors of ask->copy_id, whose files are about to be replaced or used. */
+void copiers_end_mirrors(struct agent *a, const volume_Ask *ask);

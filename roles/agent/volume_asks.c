@@ -108,6 +108,7 @@ static int change(const struct volume_files *f, const volume_Ask *ask, struct er
 	case volume_Ask_Verb_ADOPT:
 		if (check_unused(f->agent, ask->dirs, ask->dirs_count, e) != 0)
 			return e->code;
+		copiers_end_mirrors(f->agent, ask);
 		return ask->verb == volume_Ask_Verb_SWAP ? volume_files_swap(f, ask, e)
 							 : volume_files_adopt(f, ask, e);
 	case volume_Ask_Verb_DROP:

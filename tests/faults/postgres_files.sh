@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# PostgreSQL with a second volume is copied as files, and its log is saved as well.
+# PostgreSQL with a shared second volume is copied as files, and its log is saved as well.
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
@@ -18,7 +18,12 @@ test_the_group_gets_a_copy_and_the_database_a_log() {
 	start_cluster --agents 3 --public-agents 0
 	push_postgres
 	start_shop
-	echo '{services: {db: {volumes: ["dumps:/dumps"]}}, volumes: {dumps: }}' >compose.override.yaml
+	cat >compose.override.yaml <<'END'
+services:
+  db: {volumes: ["dumps:/dumps"]}
+  reader: {image: $POSTGRES_IMAGE, command: sleep 9999, stop_signal: SIGKILL, volumes: ["dumps:/dumps"]}
+volumes: {dumps: }
+END
 	up
 	buy 1
 	echo old >"$(files_of /shop/dumps)/dump"

@@ -5,7 +5,7 @@
  *
  *   on the copy's node     head             the newest whole protect.Instant, written after its files
  *                          holders/NAME     a link that holds a pool, or without btrfs a tree of entries
- *                          promoted/ENTRY   the volumes to be, during a takeover
+ *                          promoted/ENTRY   the volumes to be, during a takeover or beside a standby
  *   on the volumes' node   serial           of the last instant sent; it reveals a disk that went back
  *                          converted/ENTRY  the volumes to be, and after SWAP their old files
  */

@@ -30,6 +30,7 @@ static copier_fn *const verbs[] = {
 	[volume_Ask_Verb_FOLLOW]  = copier_follow,
 	[volume_Ask_Verb_PROMOTE] = copier_promote,
 	[volume_Ask_Verb_DEMOTE]  = copier_demote,
+	[volume_Ask_Verb_MIRROR]  = copier_receive,
 	[volume_Ask_Verb_RECALL]  = copier_recall,
 	[volume_Ask_Verb_BORROW]  = copier_borrow,
 	[volume_Ask_Verb_SNAPSHOT]      = copier_snapshot,

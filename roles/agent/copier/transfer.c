@@ -6,10 +6,17 @@
  */
 #include "roles/agent/copier/transfer.h"
 
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdio.h>
+#include <sys/syscall.h>
+
+#include "net/base/file.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
-#include "roles/agent/copier/pool.h"
+#include "roles/agent/copier/copy_dir.h"
 #include "roles/agent/copier/tar.h"
+#include "roles/node/node.h"
 
 int transfer_send_record(void *channel, const volume_Record *r, struct err *e)
 {
@@ -85,15 +92,37 @@ int transfer_receive_pass(struct copier_channel *c, struct tree_writer *w, struc
 	return 0;
 }
 
+/* The stage replaces an earlier mirror in one step, and then outlasts the session. */
+static int publish_mirror(struct arena *a, const volume_Ask *work, const char **root, struct err *e)
+{
+	if (!copy_dir_is_name(work->copy_id) || work->dirs_count != 1)
+		return err_set(e, E_MALFORMED, "a mirror needs the id of a copy, and one volume");
+	const struct copy_dir d = copy_dir_at(a, work->top, work->copy_id);
+	const char *path = copy_dir_path(&d, COPY_PROMOTED, pool_entry(a, work->dirs[0]));
+	if (node_mkdirs(copy_dir_path(&d, COPY_PROMOTED, NULL), 0700, e) != 0)
+		return e->code;
+	if ((syscall(SYS_renameat2, AT_FDCWD, work->stage, AT_FDCWD, path, RENAME_EXCHANGE) != 0 &&
+	     rename(work->stage, path) != 0) || file_sync_parent(path) != 0)
+		return err_sys(e, "create '%s'", path);
+	*root = path;
+	return dir_tree_remove(work->stage, e);
+}
+
 int copier_receive(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct tree_writer w;
 	struct tree_scan check = { .root = work->stage, .own = true };
 	int rc = tree_writer_open(&w, work->stage, work->bytes, e);
 	if (rc == 0)
 		rc = channel_confirm(c, e);
-	while (rc == 0)
-		rc = transfer_receive_pass(c, &w, &check, e) != 0 ? e->code : channel_confirm(c, e);
+	while (rc == 0) {
+		rc = transfer_receive_pass(c, &w, &check, e);
+		if (rc == 0 && work->verb == volume_Ask_Verb_MIRROR && check.root == work->stage)
+			rc = publish_mirror(&a, work, &check.root, e);
+		if (rc == 0)
+			rc = channel_confirm(c, e);
+	}
 	tree_scan_fini(&check);
 	tree_writer_close(&w);
 	return rc;

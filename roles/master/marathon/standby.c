@@ -252,7 +252,7 @@ static bool could_switch(const struct app *app)
 {
 	const struct spec *s = app->spec;
 	if (!s || !app->deployment || !s->image || s->instances != 1 || app->instance_count != 1 ||
-	    s->mounts.count + s->volume_count != 1)
+	    s->mounts.count + s->volume_count == 0)
 		return false;
 	const struct instance *i = app->instances[0];
 	const char *key = s->mounts.count > 0 ? s->mounts.rows[0].name : i->reservation;

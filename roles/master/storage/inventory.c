@@ -261,7 +261,7 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 	for (const protect_Replica *r = p->replicas; r < p->replicas + ARRAY_LEN(p->replicas);
 	     r++) {
 		const bool is_standby = r->kind == protect_Replica_Kind_STANDBY;
-		if (r->state == protect_Replica_State_UNWANTED || p->record->ending ||
+		if (r->state == protect_Replica_State_UNWANTED || p->record->ending || r->kind == protect_Replica_Kind_FOLLOWERS ||
 		    (is_standby ? p->record->no_standby : !has_store))
 			continue;
 		protect_Replica *shown = &v->replicas[v->replicas_count++];
@@ -275,6 +275,26 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 			show_read_only(shown);
 		if (is_standby && p->record->copy_agent)
 			hide_bygone_copy(s, p->record->copy_agent, shown);
+	}
+}
+
+static void add_followers(struct volume_census *c, const volume_Volume *database)
+{
+	const struct protected_volume *p = inventory_protected(c->storage, database->id);
+	if (p->record->no_standby || p->record->ending ||
+	    p->replicas[protect_Replica_Kind_STANDBY].state == protect_Replica_State_UNWANTED)
+		return;
+	protect_Replica *shown = arena_new(c->arena, protect_Replica);
+	*shown = p->replicas[protect_Replica_Kind_FOLLOWERS];
+	if (shown->as_of_us != 0)
+		shown->behind_us = MAX(loop_unix_us(c->storage->master->node.loop) - shown->as_of_us, (int64_t)0);
+	volume_each(&c->list, v) {
+		if (!select_can_follow(v, database))
+			continue;
+		v->follows = database->name;
+		v->counts_twice = true;
+		v->replicas = shown;
+		v->replicas_count = 1;
 	}
 }
 
@@ -294,6 +314,9 @@ struct volume_list inventory_list(struct storage *s, struct arena *a)
 	add_backup_times(&c);
 	volume_each(&c.list, v)
 		add_protection(&c, v);
+	volume_each(&c.list, v)
+		if (v->protection == protect_Record_Method_POSTGRES)
+			add_followers(&c, v);
 	select_arrange(a, &c.list);
 	return c.list;
 }

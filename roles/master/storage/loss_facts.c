@@ -75,7 +75,7 @@ void loss_facts_of_storage(struct storage *s, struct arena *a, struct loss_facts
 	f->store_node = store_node(s, a);
 	f->volumes = arena_array(a, struct loss_volume, all.count + 1);
 	volume_each(&all, v) {
-		if (v->state != volume_Volume_State_READY || v->standby_of)
+		if (v->state != volume_Volume_State_READY || v->standby_of || v->follows)
 			continue;
 		f->volumes[f->volume_count++] = (struct loss_volume){
 			.node = v->node,

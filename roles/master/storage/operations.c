@@ -218,7 +218,8 @@ static int check_rehearsal(const struct storage *s, const volume_Operation *o, s
 bool storage_op_is_keeper(const volume_Operation *o)
 {
 	return o->type == volume_Operation_Type_KEEP_STANDBY ||
-	       o->type == volume_Operation_Type_KEEP_LOG;
+	       o->type == volume_Operation_Type_KEEP_LOG ||
+	       o->type == volume_Operation_Type_KEEP_FOLLOWERS;
 }
 
 static int check_room(const struct storage *s, const volume_Operation *next, struct err *e)

@@ -120,7 +120,7 @@ static void check_volume(struct storage *s, struct problem_list *l, const struct
 	const char *host, *ip;
 	if (map_find_c(&s->locks, select_key(v)) || v->standby_of)
 		return;
-	if (v->frozen_us > FREEZE_US && v->users_count > 0 && !v->protection)
+	if (v->frozen_us > FREEZE_US && v->users_count > 0 && !v->protection && !v->follows)
 		problems_add(l, PROBLEM_BACKUP_FREEZES, v->name,
 			     "its last backup has paused %s for %s", v->users[0],
 			     amounts_age(&l->arena, v->frozen_us));

@@ -20,6 +20,8 @@
 #define BASE_US    (15 * SEC)
 #define NEAR_US    MINUTE /* a drain does not wait for a standby that is further behind */
 
+#define FOLLOWERS_LEVEL 6 /* an older leader would give their standby up */
+
 /* ---- the records ---- */
 
 static void protected_free(struct protected_volume *p)
@@ -30,6 +32,7 @@ static void protected_free(struct protected_volume *p)
 		free(p->replicas[i].losses);
 	}
 	free(p->permitted_task);
+	map_fini(&p->followers);
 	lessor_forget(p);
 	arena_fini(&p->arena);
 	free(p);
@@ -147,6 +150,8 @@ static bool would_fail_over(const struct storage *s, const struct protected_volu
 static void put_keys(struct map *set, struct protected_volume *p)
 {
 	(void)map_put_c(set, p->record->key, p);
+	map_each(&p->followers, row)
+		(void)map_put_c(set, row->key, p);
 	for (size_t i = 0; i < p->record->members_count; i++) {
 		const volume_Volume v = select_member(&p->record->members[i]);
 		(void)map_put_c(set, select_key(&v), p);
@@ -221,14 +226,20 @@ static bool is_running(const struct storage *s, const char *id, volume_Operation
 }
 
 /* Returns whether it runs. */
-static bool keep_running(struct storage *s, struct protected_volume *p, volume_Operation_Type type)
+static bool keep_running(struct storage *s, struct protected_volume *p, protect_Replica_Kind kind)
 {
+	static const volume_Operation_Type keepers[] = {
+		[protect_Replica_Kind_STANDBY] = volume_Operation_Type_KEEP_STANDBY,
+		[protect_Replica_Kind_LOG] = volume_Operation_Type_KEEP_LOG,
+		[protect_Replica_Kind_FOLLOWERS] = volume_Operation_Type_KEEP_FOLLOWERS,
+	};
+	const volume_Operation_Type type = keepers[kind];
 	const bool of_member = type == volume_Operation_Type_KEEP_LOG && p->record->database;
 	const volume_Operation keeper = { .type = type,
 					  .volume =
 						  of_member ? p->record->database : p->record->id };
 	const int64_t now_us = loop_now_us(s->master->node.loop);
-	int64_t *after_us = &p->start_after_us[type == volume_Operation_Type_KEEP_LOG];
+	int64_t *after_us = &p->start_after_us[kind];
 	struct storage_op *op;
 	if (is_running(s, keeper.volume, type))
 		return true;
@@ -271,9 +282,11 @@ static void protection_on_look(struct loop_timer *t)
 	map_each(&s->protected, row) {
 		struct protected_volume *p = row->value;
 		follow_firsts(s, p, has_store);
-		all_run &= keep_running(s, p, volume_Operation_Type_KEEP_STANDBY);
+		all_run &= keep_running(s, p, protect_Replica_Kind_STANDBY);
 		if (needs_log_keeper(p->record, has_store))
-			all_run &= keep_running(s, p, volume_Operation_Type_KEEP_LOG);
+			all_run &= keep_running(s, p, protect_Replica_Kind_LOG);
+		if (map_count(&p->followers) > 0)
+			all_run &= keep_running(s, p, protect_Replica_Kind_FOLLOWERS);
 	}
 	if (map_count(&s->protected) == 0)
 		loop_timer_stop(t);
@@ -478,6 +491,23 @@ static void watch_copy(struct storage_op *op, struct protected_volume *p, volume
 	}
 }
 
+static void note_followers(struct protected_volume *p, const struct volume_list *all)
+{
+	map_clear(&p->followers);
+	volume_each(all, v)
+		if (cstr_eq(v->follows, p->record->name))
+			(void)map_put_c(&p->followers, v->name, p);
+}
+
+static bool all_mirror(struct storage *s)
+{
+	map_each(&s->index.reports, row)
+		if (volume_index_report(&s->index, row->key) &&
+		    mesos_agent_level(s->master->mesos, row->key) < FOLLOWERS_LEVEL)
+			return false;
+	return store_has_level(s->master->store, FOLLOWERS_LEVEL);
+}
+
 int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	struct storage *s = op->storage;
@@ -496,6 +526,8 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	const protect_Record *r = p ? p->record : NULL;
 	const struct volume_list all = inventory_list(s, a);
 	bounds_publish_copies(&s->index, &all); /* before `protect` or `unprotect` returns */
+	if (p)
+		note_followers(p, &all);
 	const volume_Volume *named = find_live(&all, op->call.text, NULL);
 	const volume_Volume *primary = r && select_copies_files(r) ? find_member(&all, r) : named;
 	const volume_Volume *standby =
@@ -514,6 +546,7 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 		.trial_goes_on = trial && !trial->progress.done,
 		.keeps_log = is_running(s, op->call.text, volume_Operation_Type_KEEP_LOG),
 		.voters = count_voters(m),
+		.all_mirror = all_mirror(s),
 		.app = named ? (char *)standby_only_service(m->marathon, named) : NULL,
 		.schedule_us = schedule ? schedule->since_us : 0,
 		.schedule_paused = schedule && schedule->paused
@@ -561,6 +594,8 @@ int protection_may_begin(struct storage_op *op, volume_Answer *out UNUSED, struc
 		return err_set(e, E_TOOBIG,
 			       "%d volumes are protected, which is the most; unprotect one",
 			       LIMIT_VOLUME_JOBS);
+	if (op->call.any && store_use_feature(op->storage->master->store, FOLLOWERS_LEVEL, "volumes that follow a standby", e) != 0)
+		return e->code;
 	return store_use_feature(op->storage->master->store, PROTECTED_FEATURE_LEVEL,
 				 PROTECTED_FEATURE, e);
 }

@@ -13,6 +13,7 @@ static const struct {
 	[protect_Replica_Kind_STANDBY]  = { PROBLEM_STANDBY_BEHIND,   30 * SEC,   "the standby" },
 	[protect_Replica_Kind_LOG]      = { PROBLEM_LOG_BEHIND,       30 * SEC,   "the log in the store" },
 	[protect_Replica_Kind_OFF_SITE] = { PROBLEM_LOG_NOT_OFF_SITE, 5 * MINUTE, "the log off site" },
+	[protect_Replica_Kind_FOLLOWERS] = { PROBLEM_STANDBY_BEHIND,  HOUR,       "the copy" },
 };
 /* clang-format on */
 
@@ -131,8 +132,8 @@ static bool is_excused(struct storage *s, struct problem_list *l, const struct v
 	const struct problem *before = l->previous ? map_find_c(&l->previous->by_key, key) : NULL;
 	struct protected_volume *p = inventory_protected(s, v->id);
 	int64_t bytes = 0;
-	if (!p)
-		return false;
+	if (!p) /* it follows a database, whose standby has a problem of its own */
+		return r->state == protect_Replica_State_STARTING;
 	p->has_problem[r->kind] = before && before->listed_us != 0;
 	if (p->has_problem[r->kind])
 		return false;

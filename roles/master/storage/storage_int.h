@@ -73,10 +73,11 @@ struct protected_volume {
 	protect_Replica replicas[_protect_Replica_Kind_ARRAYSIZE]; /* their strings are owned */
 	struct first_copy firsts[_protect_Replica_Kind_ARRAYSIZE];
 	bool has_problem[_protect_Replica_Kind_ARRAYSIZE]; /* in the last list of problems */
-	int64_t start_after_us[2];                         /* loop times: of its two keepers, */
+	int64_t start_after_us[_protect_Replica_Kind_ARRAYSIZE]; /* loop times: of its keepers, */
 	int64_t base_after_us;                             /* and of a base backup */
 	int64_t base_pause_us;
 	struct volume_lease lease;
+	struct map followers; /* the names of the volumes that follow it, as of the last watch */
 	char *permitted_task; /* over the watched connection; owned, may be NULL */
 	/* The connection that has reported a read-only disk, and until when that counts (loop time). */
 	const struct rpc_peer *read_only_agent;

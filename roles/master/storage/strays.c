@@ -13,6 +13,9 @@ static bool wants_copy(struct storage *s, const char *id, const char *agent_id)
 		if (cstr_eq(inventory_home(s, &v), agent_id))
 			return true;
 	}
+	const volume_Volume standby = { .name = p->record->standby_volume };
+	if (standby.name && cstr_eq(inventory_home(s, &standby), agent_id))
+		return true;
 	return p->record->successor || cstr_eq(p->record->copy_agent, agent_id);
 }
 

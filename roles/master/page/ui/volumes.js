@@ -24,6 +24,7 @@ import { knownVolumes, withNames } from './names.js';
  * @property {boolean} [backup_former]
  * @property {string} [protection]
  * @property {boolean} [failover]
+ * @property {string} [follows]
  * @property {number} [snapshots_us]
  * @property {string} [standby_of]
  * @property {Replica[]} [replicas]
@@ -76,14 +77,14 @@ export const isOriginal = (v) => !v.standby_of && v.state !== 'TRASH' && v.state
 export const standbysOf = (volumes) =>
 	new Set(volumes.flatMap((v) => (v.standby_of ? v.users : [])));
 /** @param {Volume} v */
-export const isProtected = (v) => (v.protection ?? 'NONE') !== 'NONE';
+export const isProtected = (v) => (v.protection ?? 'NONE') !== 'NONE' || Boolean(v.follows);
 /** @param {Replica} copy */
 export const keepsUp = (copy) => ['IN_SYNC', 'FOLLOWING', 'IDLE'].includes(copy.state);
 /** A first copy passes through troubled states, such as a standby that has yet to start. @param {Replica} copy */
 export const isBeingSetUp = (copy) => Boolean(copy.first) && !keepsUp(copy);
 
 /** @type {Record<string, string>} */
-const LAGS = { STANDBY: 'copy behind', LOG: 'log not saved', OFF_SITE: 'log not off site' };
+const LAGS = { FOLLOWERS: 'copy behind', STANDBY: 'copy behind', LOG: 'log not saved', OFF_SITE: 'log not off site' };
 
 /** Why a restore would not find the last backup after the loss of the volume's server. @param {Volume} v */
 export function backupFlaw(v) {

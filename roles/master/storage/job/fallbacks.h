@@ -13,7 +13,7 @@ static inline bool fallback_has_copy(const struct volume_list *all, const volume
 {
 	volume_each(all, other)
 		if (other->state == volume_Volume_State_READY &&
-		    cstr_eq(other->standby_of, v->name))
+		    cstr_eq(other->standby_of, v->follows ? v->follows : v->name))
 			return true;
 	return v->copy_id && v->replicas_count > 0 &&
 	       v->replicas->kind == protect_Replica_Kind_STANDBY &&

@@ -160,3 +160,4 @@ job_fn save_backup, save_check_images;
 job_fn saved_list, saved_verify, saved_restore, saved_remove;
 job_fn schedule_set, schedule_pause;
 job_fn protect_volume, protect_end, protect_take_over, protect_keep, pg_keep_standby, pg_keep_log;
+job_fn pg_keep_followers;

@@ -30,6 +30,7 @@ static job_fn *const operations[] = {
 	[volume_Operation_Type_TAKEOVER]        = protect_take_over,
 	[volume_Operation_Type_KEEP_STANDBY]    = protect_keep,
 	[volume_Operation_Type_KEEP_LOG]        = pg_keep_log,
+	[volume_Operation_Type_KEEP_FOLLOWERS]  = pg_keep_followers,
 	[volume_Operation_Type_POINT_SAVE]      = point_save,
 	[volume_Operation_Type_POINT_RESTORE]   = point_restore,
 	[volume_Operation_Type_UPGRADE]         = pg_upgrade_volume,

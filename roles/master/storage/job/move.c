@@ -125,13 +125,27 @@ static int copy_together(struct volume_job *j, struct volume_list volumes, char 
 	return 0;
 }
 
+/* The database that all the other volumes follow, or NULL. */
+static const volume_Volume *find_database(const struct volume_list *volumes)
+{
+	const volume_Volume *found = NULL;
+	volume_each(volumes, v) {
+		if (v->follows)
+			continue;
+		if (found || v->protection != protect_Record_Method_POSTGRES)
+			return NULL;
+		found = v;
+	}
+	return found;
+}
+
 static int move_together(struct volume_job *j, struct volume_list volumes, char *node)
 {
 	bool served = leader_await_serving(j, &volumes, 0) == 0;
 	bool switches = false;
 	int rc = volumes.rows->copy_id ? copy_move(j, volumes.rows, node, &switches) : 0;
-	if (volumes.count == 1 && !volumes.rows->copy_id && select_is_database(volumes.rows))
-		rc = pg_move(j, volumes.rows, node);
+	if (find_database(&volumes))
+		rc = pg_move(j, find_database(&volumes), node);
 	else if (rc == 0 && !switches)
 		rc = PG_NO_STANDBY;
 	if (rc == PG_NO_STANDBY)

@@ -8,6 +8,7 @@
  * commit no client has seen the standby. If the job dies, the keeper finishes or undoes its work.
  */
 #include "net/base/time.h"
+#include "roles/master/storage/job/pg_followers.h"
 #include "roles/master/storage/job/postgres.h"
 
 #define PROMOTE_US    HOUR /* the standby first replays all that it has */
@@ -32,10 +33,17 @@ char *pg_successor_source(const struct volume_watch *w)
 	return w->standby->state == volume_Volume_State_MISSING ? w->primary->dir : w->standby->dir;
 }
 
+/* The volumes that go to the standby's node. */
+static struct volume_list moving_of(struct volume_job *j, const struct volume_watch *w)
+{
+	struct volume_list all = select_followers(j->arena, &w->group, w->primary);
+	(void)select_add(j->arena, &all, w->primary);
+	return all;
+}
+
 static struct volume_list both_of(struct volume_job *j, const struct volume_watch *w)
 {
-	struct volume_list both = { 0 };
-	(void)select_add(j->arena, &both, w->primary);
+	struct volume_list both = moving_of(j, w);
 	(void)select_add(j->arena, &both, w->standby);
 	return both;
 }
@@ -43,11 +51,11 @@ static struct volume_list both_of(struct volume_job *j, const struct volume_watc
 /* Whatever can be refused comes before the promotion. */
 static int lock(struct volume_job *j, const struct volume_watch *w)
 {
-	const struct volume_list both = both_of(j, w), primary = watch_only(w->primary);
+	const struct volume_list both = both_of(j, w), moving = moving_of(j, w);
 	int64_t limit_bytes;
 	if (leader_order(j, volume_Call_Verb_LOCK, &both, NULL) != 0)
 		return j->err.code;
-	return leader_reserve(j, &primary, w->standby->agent_id, &limit_bytes);
+	return leader_reserve(j, &moving, w->standby->agent_id, &limit_bytes);
 }
 
 /* Such a primary may have commits that its standby lacks, and may even go on taking them. */
@@ -122,9 +130,10 @@ static int check_successor(struct volume_job *j, const struct volume_watch *w, c
 	return remote_file_remove(&files, "standby.signal");
 }
 
-static int put_in_place(struct volume_job *j, volume_Volume *v, struct job_node node, char *source)
+/* Installs the last of the volumes, and records the node for all of them at once. */
+static int put_in_place(struct volume_job *j, struct volume_list volumes, struct job_node node, char *source)
 {
-	const struct volume_list one = watch_only(v);
+	volume_Volume *v = &volumes.rows[volumes.count - 1];
 	const volume_Ask install = { .verb = volume_Ask_Verb_INSTALL,
 				     .dirs = &v->dir,
 				     .dirs_count = 1,
@@ -132,15 +141,16 @@ static int put_in_place(struct volume_job *j, volume_Volume *v, struct job_node 
 				     .sources_count = 1 };
 	if (remote_ask(j, node, install) != 0)
 		return j->err.code;
-	return leader_order(j, volume_Call_Verb_COMMIT, &one, node.agent_id);
+	return leader_order(j, volume_Call_Verb_COMMIT, &volumes, node.agent_id);
 }
 
 /* A primary that hangs would use up its grace period, or never end. */
 static int kill_primary(struct volume_job *j, const struct volume_watch *w)
 {
+	const struct volume_list moving = moving_of(j, w);
 	const volume_Call call = { .verb = volume_Call_Verb_STOP,
-				   .volumes = w->primary,
-				   .volumes_count = 1,
+				   .volumes = moving.rows,
+				   .volumes_count = moving.count,
 				   .at_once = true };
 	volume_Answer answer;
 	return leader_call(j, &call, j->arena, &answer);
@@ -154,7 +164,7 @@ enum old_primary {
 
 static int install(struct volume_job *j, struct volume_watch *w, enum old_primary old)
 {
-	const struct volume_list both = both_of(j, w);
+	const struct volume_list both = both_of(j, w), moving = moving_of(j, w);
 	const struct failover_facts none = { 0 };
 	char *source = pg_successor_source(w);
 	struct volume_watch seen;
@@ -165,18 +175,23 @@ static int install(struct volume_job *j, struct volume_watch *w, enum old_primar
 	    leader_await(j, volume_Call_Verb_STOP, &awaited) != 0 ||
 	    (is_left_with_commits(w) && leader_await_writers(j, &both) != 0) ||
 	    check_successor(j, w, source) != 0 ||
-	    put_in_place(j, w->primary, job_node_of(w->standby), source) != 0)
+	    pg_followers_install(j, w) != 0 || put_in_place(j, moving, job_node_of(w->standby), source) != 0)
 		return j->err.code;
 	/* Without that, a new standby is built. */
 	const bool follows =
 		old == OLD_FOLLOWS &&
-		put_in_place(j, w->standby, job_node_of(w->primary), w->primary->dir) == 0;
+		put_in_place(j, watch_only(w->standby), job_node_of(w->primary), w->primary->dir) == 0;
 	if (pg_record_step(j, w, follows ? FAILOVER_BUILD : FAILOVER_FINISH, &none) != 0 ||
 	    (!follows && pg_standby_stop(j, w) != 0))
 		return j->err.code;
 	if (follows) /* only its reservation is left, which `dcos volume list` would not show */
 		(void)replace_discard(j, w->primary);
-	leader_say(j, "%s is now on %s", w->primary->name, w->standby->node);
+	volume_each(&moving, v) {
+		/* Files that may have later writes are listed as an unused copy, until a person decides. */
+		if (old == OLD_FOLLOWS && !cstr_eq(v->id, w->primary->id))
+			(void)replace_discard(j, v);
+		leader_say(j, "%s is now on %s", v->name, w->standby->node);
+	}
 	return watch_take(j, w->record->id, NULL, &seen); /* so that the leader learns it at once */
 }
 
@@ -243,6 +258,10 @@ static int switch_locked(struct volume_job *j, struct volume_watch *w, struct pg
 			 struct pg_console *standby, enum takeover_reason reason)
 {
 	const struct volume_list old = watch_only(w->primary);
+	struct pg_mirror mirror;
+	if (pg_mirror_open(j, j->arena, w, &mirror) != 0 || pg_mirror_pass(&mirror, false) != 0 ||
+	    pg_mirror_pass(&mirror, false) != 0)
+		return j->err.code;
 	/* The checkpoints shorten the two shutdowns, for which clients wait. */
 	if (leader_await_images(j, &old, job_node_of(w->standby)) != 0 ||
 	    pg_console_run(primary, CHECKPOINT_US, "CHECKPOINT;") != 0 ||
@@ -251,7 +270,7 @@ static int switch_locked(struct volume_job *j, struct volume_watch *w, struct pg
 		return j->err.code;
 	pg_console_close(primary);
 	if (leader_await(j, volume_Call_Verb_STOP, &old) != 0 || take_again(j, w) != 0 ||
-	    await_standby(j, w, standby) != 0 || promote(j, w, standby, reason) != 0)
+	    pg_mirror_pass(&mirror, true) != 0 || await_standby(j, w, standby) != 0 || promote(j, w, standby, reason) != 0)
 		return j->err.code;
 	return install(j, w, OLD_FOLLOWS);
 }

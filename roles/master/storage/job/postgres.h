@@ -6,6 +6,7 @@
  *   pg_keeper.c    the keeper of the standby: gathers facts for failover.h, and takes its steps
  *   pg_log.c       the keeper of the log: copies it to the store, and off site
  *   pg_promote.c   makes the standby the volume
+ *   pg_followers.c mirrors the service's other volumes to the standby's node
  *   pg_standby.c   sets up a primary and its standby
  *   pg_losses.c    what a standby cannot have
  *   pg_lockout.c   releases a primary that refuses the cluster's login

@@ -24,6 +24,9 @@ static int watch_named(struct volume_job *j, struct volume_watch *out)
 	if (found.rows->standby_of)
 		return err_set(&j->err, E_INVALID, "%s is the standby of %s; name that volume",
 			       found.rows->name, found.rows->standby_of);
+	if (found.rows->follows &&
+	    select_one(j->arena, &j->all, found.rows->follows, select_is_live, &found, &j->err) != 0)
+		return j->err.code;
 	if (watch_take(j, found.rows->id, NULL, out) != 0)
 		return j->err.code;
 	return out->primary
@@ -55,12 +58,17 @@ struct protect_plan {
 	uint64_t store_device;  /* of the disk that gets a first base backup, or 0 */
 };
 
+static struct volume_list followers_of(struct volume_job *j, const struct protect_plan *p)
+{
+	return p->no_standby ? (struct volume_list){ 0 } : select_followers(j->arena, &p->w.group, p->w.primary);
+}
+
 static void say_row(struct volume_job *j, const char *title, const char *text)
 {
 	leader_say(j, "  %-9s%s", title, text);
 }
 
-/* A standby would leave a database's other volumes behind, so such a group is copied as files. */
+/* A standby would leave shared volumes behind, so such a group is copied as files. */
 static int choose_method(struct volume_job *j, const struct volume_watch *w, bool *out_as_files)
 {
 	const volume_Volume *v = w->primary;
@@ -181,12 +189,16 @@ static int check_standby_room(struct volume_job *j, const struct protect_plan *p
 /* The quota must also have room for a standby that waits for a second node. */
 static int check_new_standby(struct volume_job *j, struct protect_plan *p)
 {
-	volume_Volume copy = *p->w.primary;
-	copy.size_mb = 0; /* a standby counts with its files */
-	copy.used_bytes = MAX(copy.used_bytes, base_bytes(p));
+	struct volume_list copies = followers_of(j, p);
+	int64_t bytes = 0;
+	select_add(j->arena, &copies, p->w.primary)->used_bytes = MAX(p->w.primary->used_bytes, base_bytes(p));
+	volume_each(&copies, v) {
+		v->size_mb = 0; /* a standby counts with its files */
+		bytes += v->used_bytes;
+	}
 	const volume_Call quota = { .verb = volume_Call_Verb_MAY_COPY,
-				    .volumes = &copy,
-				    .volumes_count = 1,
+				    .volumes = copies.rows,
+.volumes_count = copies.count,
 				    .standby_app = &(protect_StandbyApp){ .of_app = p->w.is.app } };
 	volume_Answer answer;
 	if (p->no_standby || p->w.standby)
@@ -195,7 +207,7 @@ static int check_new_standby(struct volume_job *j, struct protect_plan *p)
 	    check_program(j, p, "touch") != 0)
 		return j->err.code;
 	if (leader_call(j, &quota, j->arena, &answer) != 0 ||
-	    (p->node.agent_id && check_standby_room(j, p, copy.used_bytes) != 0))
+	    (p->node.agent_id && check_standby_room(j, p, bytes) != 0))
 		return err_wrap(&j->err, "no room for a standby (--no-standby does without)");
 	return 0;
 }
@@ -288,6 +300,11 @@ static void say_plan(struct volume_job *j, const struct protect_plan *p)
 		p->schedule.restic
 			? "with all servers: the last minute"
 			: "with all servers: everything; see `dcos backup schedule --restic`");
+	const struct volume_list followers = followers_of(j, p);
+	volume_each(&followers, other) {
+		say_row(j, "follows", arena_printf(a, "%s (%s), as a copy of its changed files beside the standby", other->name, amounts_bytes(a, other->used_bytes)));
+		say_row(j, "", "a failover loses its last minute or so; its old files are kept");
+	}
 	if (p->losses)
 		say_row(j, "warning",
 			arena_printf(a, "each takeover or restore loses %s", p->losses));
@@ -297,7 +314,8 @@ static void say_plan(struct volume_job *j, const struct protect_plan *p)
 
 static const char *const kind_words[] = { [protect_Replica_Kind_STANDBY] = "the standby",
 					  [protect_Replica_Kind_LOG] = "the log in the store",
-					  [protect_Replica_Kind_OFF_SITE] = "the log off site" };
+					  [protect_Replica_Kind_OFF_SITE] = "the log off site",
+[protect_Replica_Kind_FOLLOWERS] = "the copy of the other volumes" };
 
 static bool is_up(const protect_Replica *r)
 {
@@ -348,6 +366,9 @@ static int64_t await_replicas(void *wait)
 		a->progress.rc = err_set(&j->err, E_CONFLICT, "the protection was ended meanwhile");
 	for (size_t i = 0; a->progress.rc == 0 && i < w.primary->replicas_count; i++)
 		waits |= follow_replica(j, &a->progress, &w.primary->replicas[i]);
+	for (size_t i = 0; a->progress.rc == 0 && i < w.group.count; i++)
+		if (w.group.rows[i].follows && w.group.rows[i].replicas_count > 0)
+			waits |= follow_replica(j, &a->progress, w.group.rows[i].replicas);
 	/* An unwanted standby is not listed, and its keeper needs a moment to notice the change. */
 	waits |= a->wants_standby && !a->progress.said[protect_Replica_Kind_STANDBY];
 	return waits && a->progress.rc == 0 ? LOOK_US : 0;
@@ -375,7 +396,8 @@ static int record_protection(struct volume_job *j, struct protect_plan *p)
 		};
 	}
 	p->w.record->no_standby = p->no_standby != NULL;
-	if (leader_order(j, volume_Call_Verb_MAY_PROTECT, NULL, NULL) != 0)
+	const volume_Call may = { .verb = volume_Call_Verb_MAY_PROTECT, .any = followers_of(j, p).count > 0 };
+	if (leader_call(j, &may, j->arena, &(volume_Answer){ 0 }) != 0)
 		return j->err.code;
 	return watch_store(j, v->id, &p->w);
 }
@@ -462,12 +484,26 @@ static int protect_files(struct volume_job *j, struct volume_watch *w)
 
 /* ---- the commands ---- */
 
+/* Turns *w to the group's only database, if that can have a standby which the rest follows. */
+static bool turn_to_database(struct volume_job *j, struct volume_watch *w)
+{
+	struct protect_plan p = { 0 };
+	const bool suits = !w->record && w->group.count > 1 && w->is.agents > 1 && !j->operation->no_standby &&
+			   find_database(j, w, &p) == 0 && p.w.primary && !p.no_log && !p.w.primary->copy_id &&
+			   !pg_standby_obstacle(j, &p.w, &p.database) && check_base_backup(j, &p) == 0;
+	pg_console_close(&p.database);
+	if (suits)
+		*w = p.w;
+	return suits;
+}
+
 int protect_volume(struct volume_job *j)
 {
 	struct protect_plan p = { 0 };
 	bool as_files = false;
 	if (watch_named(j, &p.w) != 0 || choose_method(j, &p.w, &as_files) != 0)
 		return j->err.code;
+	as_files = as_files && !turn_to_database(j, &p.w);
 	const volume_Call method = { .verb = volume_Call_Verb_SAY,
 				     .method = as_files ? "files" : "postgres" };
 	if (leader_call(j, &method, j->arena, &(volume_Answer){ 0 }) != 0)
@@ -493,6 +529,9 @@ int protect_volume(struct volume_job *j)
 			       : j->err.code;
 	if (watch_end_trial(j, wait.id) != 0)
 		return j->err.code;
+	const struct volume_list followers = followers_of(j, &p);
+	volume_each(&followers, v)
+		leader_say(j, "%s is protected", v->name);
 	leader_say(j, "%s is protected", p.w.primary->name);
 	return 0;
 }
@@ -572,6 +611,9 @@ static void say_loss(struct volume_job *j, const struct volume_watch *w,
 				     amounts_age(j->arena, time_unix_us() - commit_us));
 	leader_say(j, "%s goes on with its standby on %s. %s", w->primary->name, w->standby->node,
 		   loses);
+	volume_each(&w->group, v)
+		if (v->follows)
+			leader_say(j, "%s loses its last changes; its files on %s are kept", v->name, v->node);
 }
 
 static int take_standby(struct volume_job *j, struct volume_watch *w)

@@ -156,6 +156,29 @@ void select_arrange(struct arena *a, struct volume_list *l)
 	map_fini(&bonds);
 }
 
+bool select_can_follow(const volume_Volume *v, const volume_Volume *database)
+{
+	size_t common = 0;
+	if (!select_is_live(v) || v->kind != volume_Volume_Kind_NAMED || v->own_disk || v->protection ||
+	    volume_is_anchor(v->name) || cstr_eq(v->id, database->id) ||
+	    !cstr_eq(v->agent_id, database->agent_id))
+		return false;
+	for (size_t i = 0; i < v->users_count; i++)
+		for (size_t k = 0; k < database->users_count; k++)
+			common += cstr_eq(v->users[i], database->users[k]);
+	return common > 0 && common == v->users_count;
+}
+
+struct volume_list select_followers(struct arena *a, const struct volume_list *l,
+				    const volume_Volume *database)
+{
+	struct volume_list found = { 0 };
+	volume_each(l, v)
+		if (select_can_follow(v, database))
+			(void)select_add(a, &found, v);
+	return found;
+}
+
 /* ---- what a user means ---- */
 
 struct volume_list select_matching(struct arena *a, const struct volume_list *l, const char *word,

@@ -34,6 +34,10 @@ char *select_name(struct arena *a, const char *word); /* adds the leading slash 
 
 /* Sorts by name, with the volume in use before its other copies, newest first; sets `group`. */
 void select_arrange(struct arena *a, struct volume_list *l);
+/* Whether `v` is a further named volume that only the users of the database mount. */
+bool select_can_follow(const volume_Volume *v, const volume_Volume *database);
+struct volume_list select_followers(struct arena *a, const struct volume_list *l,
+				    const volume_Volume *database);
 /* The volumes with this id or name, or else those of the app with this id. `is` may be NULL. */
 struct volume_list select_matching(struct arena *a, const struct volume_list *l, const char *word,
 				   volume_filter *is);

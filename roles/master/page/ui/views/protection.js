@@ -34,7 +34,7 @@ import { isProject, knownVolumes, projectInView, shownName, withNames } from '..
 /** @typedef {{ volume: Volume, close: () => void }} Props */
 
 /** @type {Record<string, string>} */
-const COPIES = { STANDBY: 'Second copy', LOG: 'Log of changes', OFF_SITE: 'Log off site' };
+const COPIES = { FOLLOWERS: 'Second copy', STANDBY: 'Second copy', LOG: 'Log of changes', OFF_SITE: 'Log off site' };
 /** @type {Record<string, string>} */
 const LOSSES = {
 	UNREACHABLE: 'If its server does not return',
@@ -221,6 +221,7 @@ function copyFact(copy) {
 
 /** @param {Volume} v */
 function fateOf(v) {
+	if (v.follows) return `The copy follows ${shownName(v.follows)}, without the newest writes.`;
 	const copy = v.replicas?.find((c) => c.kind === 'STANDBY' && keepsUp(c));
 	if (copy?.state === 'IN_SYNC') return 'The copy takes over by itself.';
 	if (copy)
