@@ -78,6 +78,8 @@ static int keep_snapshot(struct volume_job *j, const struct volume_list *volumes
 	volume_Ask borrow = { .verb = volume_Ask_Verb_BORROW,
 			      .sources = arena_array(j->arena, char *, volumes->count) };
 	struct remote_copier snapshot;
+	if (!volumes->rows->subvolume)
+		return err_set(&j->err, E_UNSUPPORTED, "%s is not on btrfs", volumes->rows->name);
 	volume_each(volumes, v)
 		borrow.sources[borrow.sources_count++] = v->dir;
 	if (remote_open(j, node, borrow, &snapshot) != 0)
@@ -102,8 +104,8 @@ static int keep_snapshots(struct volume_job *j, struct volume_list *volumes)
 				(void)select_add(j->arena, &together, v);
 		if (!together.rows || !cstr_eq(together.rows->id, first->id))
 			continue;
-		const int rc = first->subvolume ? keep_snapshot(j, &together) : E_UNSUPPORTED;
-		if (rc != 0 && rc != E_UNSUPPORTED)
+		const int rc = keep_snapshot(j, &together);
+		if (rc != 0 && (rc != E_UNSUPPORTED || j->operation->no_pause))
 			return rc;
 		for (size_t i = 0; rc != 0 && i < together.count; i++)
 			(void)select_add(j->arena, volumes, &together.rows[i]);
