@@ -49,6 +49,7 @@ test_the_size_of_a_volume_sets_its_room() {
 	eventually 10 serves
 	dcos volume resize /shop/config 1800MB
 	eventually 10 has_free_mb 1800
+	eventually 10 has_problem takeover-loses
 }
 
 run_tests

@@ -65,6 +65,7 @@ static const char console[] =
 	"database=postgres\n"
 	"case $(psql -Xw --command= postgres 2>&1 </dev/null) in\n"
 	"*'too many clients'*) database='dbname=postgres replication=database' ;;\n"
+	"*'database \"postgres\" '*) database=template1 ;;\n"
 	"esac\n"
 	"exec psql -XqAtw --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse \"$database\"\n";
 

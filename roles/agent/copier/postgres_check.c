@@ -160,7 +160,7 @@ static int recover(struct staged_database *d, yyjson_val **out_facts, struct err
 	const bool replays = faccessat(d->dir, "recovery.signal", F_OK, 0) == 0;
 	protect_Position end = { 0 };
 	if ((replays && postgres_log_end(d->dir, &end, e) != 0) ||
-	    query(d, "postgres", facts_sql, &said, e) != 0 ||
+	    query(d, "template1", facts_sql, &said, e) != 0 ||
 	    parse_facts(d->arena, buf_cstr(&said), out_facts, e) != 0)
 		return err_wrap(e, "PostgreSQL does not start");
 	const uint64_t lsn = (uint64_t)json_int(*out_facts, "lsn", 0);

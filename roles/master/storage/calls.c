@@ -449,29 +449,10 @@ static int call_image(struct storage_op *op, volume_Answer *out, struct err *e)
 	return rc == PULL_GOES_ON ? 0 : rc;
 }
 
-static bool saves_rarely(const struct spec *s)
-{
-	static const char *const names[] = { "redis", "valkey" };
-	static const char *const settings[] = { "appendonly", ".conf" };
-	const char *slash = strrchr(s->image, '/'), *name = slash ? slash + 1 : s->image;
-	bool found = false;
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		found |= str_eq_c(str_n(name, strcspn(name, ":@")), names[i]);
-	for (size_t i = 0; i < ARRAY_LEN(settings); i++)
-		found &= !strstr(s->json, settings[i]);
-	return found;
-}
-
 static int call_saves_rarely(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
 {
-	call_each(op, v) {
-		for (size_t i = 0; i < v->users_count; i++) {
-			const struct app *app =
-				app_find(op->storage->master->marathon, v->users[i]);
-			if (app && app->spec && app->spec->image && saves_rarely(app->spec))
-				out->app = app->id;
-		}
-	}
+	call_each(op, v)
+		out->app = out->app ? out->app : protection_rare_saver(op->storage, v);
 	return 0;
 }
 

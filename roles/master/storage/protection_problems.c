@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the copies of protected volumes that are behind, by their keepers' reports. */
+#include "roles/master/marathon/model.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/terminal/amounts.h"
@@ -143,11 +144,45 @@ static bool is_excused(struct storage *s, struct problem_list *l, const struct v
 	return first_copy_goes_on(&p->firsts[r->kind], r, bytes, l->unix_us);
 }
 
+static bool saves_rarely(const struct spec *s)
+{
+	static const char *const names[] = { "redis", "valkey" };
+	static const char *const settings[] = { "appendonly", ".conf" };
+	const char *slash = strrchr(s->image, '/'), *name = slash ? slash + 1 : s->image;
+	bool found = false;
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		found |= str_eq_c(str_n(name, strcspn(name, ":@")), names[i]);
+	for (size_t i = 0; i < ARRAY_LEN(settings); i++)
+		found &= !strstr(s->json, settings[i]);
+	return found;
+}
+
+char *protection_rare_saver(struct storage *s, const volume_Volume *v)
+{
+	for (size_t i = 0; i < v->users_count; i++) {
+		const struct app *app = app_find(s->master->marathon, v->users[i]);
+		if (app && app->spec && app->spec->image && saves_rarely(app->spec))
+			return app->id;
+	}
+	return NULL;
+}
+
+static void check_saving(struct storage *s, struct problem_list *l, const volume_Volume *v)
+{
+	const char *app = v->copy_id ? protection_rare_saver(s, v) : NULL;
+	if (!app)
+		return;
+	struct problem *p = problems_add(l, PROBLEM_TAKEOVER_LOSES, v->name,
+		"%s may save only once an hour, and a failover or restore loses what it has not saved", app);
+	p->remedy = "send it CONFIG SET appendonly yes, then add --appendonly yes to its command";
+}
+
 void protection_find_problems(struct storage *s, const struct volume_list *all,
 			      struct problem_list *l)
 {
 	volume_each(all, v) {
 		const volume_Volume *standby = NULL;
+		check_saving(s, l, v);
 		if (v->replicas_count == 0)
 			continue;
 		const bool has_copy =

@@ -206,6 +206,8 @@ void protection_moves(struct storage *s, const volume_Volume *v,
 		      const char *to); /* its home is changed */
 typedef int storage_call_fn(struct storage_op *op, volume_Answer *out, struct err *e);
 storage_call_fn protection_watch, protection_admit, protection_may_begin, protection_serve_standby;
+/* A Redis or Valkey with its default settings among the users of the volume, or NULL. */
+char *protection_rare_saver(struct storage *s, const volume_Volume *v);
 void protection_find_problems(struct storage *s, const struct volume_list *all,
 			      struct problem_list *l);
 

@@ -60,6 +60,7 @@ static void inherit_log(protect_Record *r, const void *yielding)
 	r->history = from->history;
 	r->based_history = from->based_history;
 	r->limits_slots = from->limits_slots;
+	r->marks_limit = from->marks_limit;
 }
 
 /* Follows the services' mounts. Returns whether the record has changed. */

@@ -34,6 +34,11 @@
 	"'replayed', pg_last_wal_replay_lsn() - '0/0'," \
 	"'commit', " US_OF("pg_last_xact_replay_timestamp()") "," \
 	"'loaded', " US_OF("pg_conf_load_time()") "," \
+	"'here', current_database()," \
+	"'free', (SELECT min(datname::text) FROM pg_database WHERE datname IN ('postgres', 'template1')" \
+	"         AND datallowconn AND datconnlimit <> -2 AND oid NOT IN (SELECT objid FROM pg_locks" \
+	"             WHERE classid = 'pg_database'::regclass AND locktype = 'object'" \
+	"             AND mode IN ('ShareLock', 'AccessExclusiveLock')))," \
 	"'waits', current_setting('synchronous_standby_names')," \
 	"'slots', (SELECT json_object_agg(slot_name, CASE WHEN wal_status = 'lost' THEN 0" \
 	"                                            ELSE coalesce(restart_lsn - '0/0', 0) END)" \
@@ -119,9 +124,21 @@ static int open_console(struct volume_job *j, struct pg_console *c, const volume
 	return pg_console_run(c, PG_QUICK_US, "%s", SESSION_SQL STATE_SQL);
 }
 
+/* To drop, rename or copy a database, PostgreSQL locks it and waits 5 s for its sessions to end. */
+static int give_way(struct volume_job *j, struct pg_console *c)
+{
+	const char *unlocked = json_str(c->state, "free", NULL);
+	if (cstr_eq(unlocked, json_str(c->state, "here", "")))
+		return 0;
+	if (!unlocked)
+		return err_set(&j->err, E_CLOSED, "the databases postgres and template1 are locked");
+	return pg_console_run(c, PG_QUICK_US, "\\connect %s\n%s",
+			      cstr_eq(unlocked, "postgres") ? "postgres" : "template1", SESSION_SQL STATE_SQL);
+}
+
 static int poll_state(struct volume_job *j, struct pg_console *c)
 {
-	if (pg_console_ask(c, j->arena, "EXECUTE state;", &c->state) != 0)
+	if (pg_console_ask(c, j->arena, "EXECUTE state;", &c->state) != 0 || give_way(j, c) != 0)
 		return j->err.code;
 	const int64_t loaded_us = json_int(c->state, "loaded", 0);
 	if ((!c->setup || loaded_us != c->setup_us) &&

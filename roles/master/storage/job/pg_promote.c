@@ -259,6 +259,11 @@ static int switch_locked(struct volume_job *j, struct volume_watch *w, struct pg
 {
 	const struct volume_list old = watch_only(w->primary);
 	struct pg_mirror mirror;
+	char *losses = NULL;
+	if (pg_find_losses(primary, &losses) != 0)
+		return j->err.code;
+	if (losses)
+		leader_say(j, "The switchover of %s loses %s", w->primary->name, losses);
 	if (pg_mirror_open(j, j->arena, w, &mirror) != 0 || pg_mirror_pass(&mirror, false) != 0 ||
 	    pg_mirror_pass(&mirror, false) != 0)
 		return j->err.code;

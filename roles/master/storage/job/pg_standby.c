@@ -74,13 +74,24 @@ int64_t pg_slot_limit_mb(const struct volume_watch *w, const struct pg_console *
 	return mb;
 }
 
-int pg_limit_slots(const struct volume_watch *w, struct pg_console *primary)
+static int64_t present_limit_mb(const struct pg_console *primary)
 {
-	const int64_t wanted_mb = pg_slot_limit_mb(w, primary);
 	int64_t mb = -1;
 	(void)str_i64(str_of(pg_setting(primary, "max_slot_wal_keep_size")), &mb);
+	return mb;
+}
+
+static bool is_own_limit(const protect_Record *r, int64_t mb)
+{
+	return r->limits_slots && (!r->marks_limit || (mb != 0 && (mb & (mb + 1)) == 0));
+}
+
+int pg_limit_slots(const struct volume_watch *w, struct pg_console *primary)
+{
+	const int64_t wanted_mb = pg_slot_limit_mb(w, primary) - w->record->marks_limit;
+	const int64_t mb = present_limit_mb(primary);
 	if (pg_obstacle(primary) || pg_setting_is_fixed(primary, "max_slot_wal_keep_size") ||
-	    (mb >= 0 && (!w->record->limits_slots || (mb <= wanted_mb && wanted_mb <= 2 * mb))))
+	    (mb >= 0 && (!is_own_limit(w->record, mb) || (mb <= wanted_mb && wanted_mb / 2 <= mb))))
 		return 0;
 	return pg_console_run(primary, PG_QUICK_US,
 			      "ALTER SYSTEM SET max_slot_wal_keep_size = %" PRId64 ";\n"
@@ -209,7 +220,7 @@ int pg_undo_log(const struct volume_watch *w, struct pg_console *primary)
 	if (pg_slot_drop(primary, POSTGRES_LOG_SLOT) != 0)
 		return primary->files.job->err.code;
 	return pg_console_run(primary, PG_QUICK_US, "%s\nSELECT pg_reload_conf();",
-			      w->record->limits_slots ? "ALTER SYSTEM RESET max_slot_wal_keep_size;"
+			      is_own_limit(w->record, present_limit_mb(primary)) ? "ALTER SYSTEM RESET max_slot_wal_keep_size;"
 						      : "");
 }
 
@@ -396,7 +407,7 @@ static int admit_standby(struct volume_job *j, const protect_Record *r, struct p
 {
 	char password[65];
 	if (primary->told == r->epoch)
-		return 0;
+		return edit_hba(primary, true); /* the user may have replaced the file */
 	if (password_of(j, r, password) != 0 || prepare_primary(primary) != 0 ||
 	    pg_console_run(primary, PG_QUICK_US,
 			   "SELECT 'CREATE ROLE " POSTGRES_STANDBY "' WHERE NOT EXISTS"
@@ -500,6 +511,8 @@ static int point_standby(struct volume_job *j, const protect_Record *r, struct p
 	    pg_slot_drop(standby, POSTGRES_STANDBY) != 0 || /* of its time as the primary */
 	    pg_console_run(
 		    standby, PG_QUICK_US,
+		    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+		    " WHERE slot_type = 'logical' AND NOT active;\n"
 		    "ALTER SYSTEM SET primary_conninfo = 'host=%s port=%u user=" POSTGRES_STANDBY
 		    " password=%s application_name=%s sslmode=require channel_binding=require"
 		    " connect_timeout=5';\nSELECT pg_reload_conf();",

@@ -389,6 +389,7 @@ static int record_protection(struct volume_job *j, struct protect_plan *p)
 			.method = protect_Record_Method_POSTGRES,
 			.trial_job = j->id,
 			.recovered_us = j->recovered_us,
+			.marks_limit = true,
 			.epoch = (uint64_t)(time_unix_us() /
 					    SEC), /* beyond those of earlier records */
 			.limits_slots =
@@ -432,6 +433,7 @@ static int find_database(struct volume_job *j, const struct volume_watch *w, str
 static void add_database(protect_Record *r, const void *plan)
 {
 	const struct protect_plan *p = plan;
+	r->marks_limit |= !r->database;
 	r->database = p->w.primary->id;
 	r->limits_slots |= cstr_eq(pg_setting(&p->database, "max_slot_wal_keep_size"), "-1");
 }
