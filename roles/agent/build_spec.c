@@ -78,6 +78,15 @@ static int64_t spare_memory_bytes(void)
 	return MAX(available / 3 * 2, MEMORY_BYTES_MIN);
 }
 
+void build_spec_give_way(dcos_ContainerSpec *s)
+{
+	if (!s->rights || !s->limits)
+		return; /* without isolation */
+	s->rights->has_oom_score_adj = s->limits->has_cpu_shares = true;
+	s->rights->oom_score_adj = OOM_FIRST;
+	s->limits->cpu_shares = LIMITS_SHARES_IDLE;
+}
+
 void build_spec_limit(struct container *c, dcos_ContainerSpec *s)
 {
 	const int64_t given = build_caches_amount(c, BUILD_LABEL_MEMORY);
@@ -88,10 +97,8 @@ void build_spec_limit(struct container *c, dcos_ContainerSpec *s)
 		     arena_printf(&c->spec_arena, "%lld", (long long)(s->mem_bytes / MIB)));
 	s->cfs = false;
 	s->rights->bounding &= ~CAPABILITY(NET_RAW);
-	s->rights->has_oom_score_adj = true;
-	s->rights->oom_score_adj = OOM_FIRST;
 	s->limits->has_no_swap = s->limits->no_swap = true;
-	s->limits->has_cpu_shares = s->limits->has_pids_max = true;
-	s->limits->cpu_shares = LIMITS_SHARES_IDLE;
+	s->limits->has_pids_max = true;
 	s->limits->pids_max = LIMIT_BUILD_PROCESSES;
+	build_spec_give_way(s);
 }

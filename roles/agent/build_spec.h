@@ -8,3 +8,5 @@
 int build_spec_equip(struct container *c, dcos_ContainerSpec *s, struct err *e);
 /* Makes the build give way to every other task. Call after runtime_build. */
 void build_spec_limit(struct container *c, dcos_ContainerSpec *s);
+/* Only its priority for CPU and memory, which the proof of a backup has too. */
+void build_spec_give_way(dcos_ContainerSpec *s);

@@ -367,8 +367,8 @@ void copiers_end_mirrors(struct agent *a, const volume_Ask *ask)
 {
 	map_each(&a->copiers, row) {
 		const struct copier_child *k = row->value;
-		if (k->work->verb == volume_Ask_Verb_MIRROR && cstr_eq(k->work->copy_id, ask->copy_id) &&
-		    !cstr_eq(k->work->job, ask->job))
+		if (k->work->verb == volume_Ask_Verb_MIRROR &&
+		    cstr_eq(k->work->copy_id, ask->copy_id) && !cstr_eq(k->work->job, ask->job))
 			copiers_close(a, NULL, row->key);
 	}
 }

@@ -21,6 +21,7 @@
 #include "roles/agent/pulls.h"
 #include "roles/agent/secret_words.h"
 #include "roles/mesos/build_task.h"
+#include "roles/mesos/proofs.h"
 #include "roles/mesos/task_cause.h"
 #include "roles/runtime/command.h"
 #include "roles/runtime/container/paths.h"
@@ -418,6 +419,8 @@ static int build_spec(struct container *c, struct err *e)
 		rc = runtime_build(&a->runtime, arena, c->info, image, &run, &tenancy, s, e);
 	if (rc == 0 && build_task_is(c->info))
 		build_spec_limit(c, s);
+	if (rc == 0 && cstr_starts(c->task_id, PROOFS_TASKS))
+		build_spec_give_way(s);
 	if (rc == 0 && !network_namespace(c))
 		withheld_deny(a, arena, s);
 	if (rc == 0)

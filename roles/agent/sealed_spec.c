@@ -2,6 +2,7 @@
 #include "roles/agent/sealed_spec.h"
 
 #include "net/protobuf/pb_util.h"
+#include "roles/agent/build_spec.h"
 #include "roles/agent/host/destroy.h"
 
 #define MEMORY_BYTES GIB
@@ -53,8 +54,11 @@ int sealed_spec_write(struct agent *a, struct arena *arena, volume_Ask *ask, str
 		.mounts = &(dcos_ContainerMount){ .source = ask->paths[0], .target = "/staged" },
 		.mounts_count = 1,
 	};
-	if (confine(a, arena, &image, &s, e) != 0 ||
-	    pb_write(dcos_ContainerSpec_fields, &s, &bytes, e) != 0)
+	if (confine(a, arena, &image, &s, e) != 0)
+		return e->code;
+	if (ask->background)
+		build_spec_give_way(&s);
+	if (pb_write(dcos_ContainerSpec_fields, &s, &bytes, e) != 0)
 		return e->code;
 	ask->spec = pb_bytes_put(arena, buf_view(&bytes));
 	return 0;

@@ -10,6 +10,7 @@
 #include "roles/builder/builder_int.h"
 #include "roles/roles.h"
 #include "roles/runtime/build/channel.h"
+#include "roles/mesos/background.h"
 #include "roles/runtime/build/context.h"
 
 #define DOCKERFILE BUILDER_PRIVATE "/Dockerfile"
@@ -199,13 +200,6 @@ static int serve(struct build_program *b, struct err *e)
 	return rc;
 }
 
-/* See ioprio_set(2). It has an effect where the disk's scheduler is bfq or mq-deadline. */
-static void yield_the_disk(void)
-{
-	enum { WHO_PROCESS = 1, CLASS_IDLE = 3 << 13 };
-	(void)syscall(SYS_ioprio_set, WHO_PROCESS, 0, CLASS_IDLE);
-}
-
 int builder_main(int argc, char **argv UNUSED)
 {
 	const char *sandbox = getenv("MESOS_SANDBOX"), *memory_mb = getenv(BUILD_ENV_MEMORY_MB);
@@ -220,7 +214,7 @@ int builder_main(int argc, char **argv UNUSED)
 	struct build_program b = { .loop = loop_new(), .arena = ARENA_INIT };
 	b.outbox = arena_printf(&b.arena, "%s/" BUILD_OUTBOX, sandbox);
 	(void)umask(022);
-	yield_the_disk();
+	background_yield_disk();
 	(void)fprintf(stderr, "The build may use %s MB of memory\n", memory_mb);
 	if (serve(&b, &e) != 0)
 		(void)channel_ask_text(STDOUT_FILENO, "error", str_of(e.text),

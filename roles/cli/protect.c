@@ -111,8 +111,8 @@ static const char *lag_of(struct arena *a, const protect_Replica *r)
 static void add_replica(struct table *t, struct arena *a, const volume_Volume *v,
 			const protect_Replica *r)
 {
-	static const char *const kinds[_protect_Replica_Kind_ARRAYSIZE] = { "standby", "log",
-"log", "files" };
+	static const char *const kinds[_protect_Replica_Kind_ARRAYSIZE] = { "standby", "log", "log",
+									    "files" };
 	static const char *const states[_protect_Replica_State_ARRAYSIZE] = {
 		[protect_Replica_State_STARTING] = "starting",
 		[protect_Replica_State_IN_SYNC] = "in sync",
@@ -141,7 +141,8 @@ static bool print_replicas(yyjson_val *volumes, const char *before)
 	size_t i, n;
 	yyjson_arr_foreach(volumes, i, n, json) {
 		volume_Volume v;
-		if ((cstr_eq(json_str(json, "protection", "NONE"), "NONE") && !json_at(json, "follows")) ||
+		if ((cstr_eq(json_str(json, "protection", "NONE"), "NONE") &&
+		     !json_at(json, "follows")) ||
 		    pb_json_read(&a, &volume_Volume_json, json, &v, &(struct err){ 0 }) != 0)
 			continue;
 		for (size_t k = 0; k < v.replicas_count; k++)
@@ -194,8 +195,8 @@ static bool lacks_protection(yyjson_val *v)
 	const char *kind = json_str(v, "kind", "NAMED");
 	return (cstr_eq(kind, "NAMED") || cstr_eq(kind, "APP")) && json_at(v, "users.0") &&
 	       cstr_eq(json_str(v, "state", ""), "READY") &&
-	       cstr_eq(json_str(v, "protection", "NONE"), "NONE") &&
-!json_at(v, "follows") && 	       !json_str(v, "standby_of", "")[0] && !volume_is_anchor(json_str(v, "name", ""));
+	       cstr_eq(json_str(v, "protection", "NONE"), "NONE") && !json_at(v, "follows") &&
+	       !json_str(v, "standby_of", "")[0] && !volume_is_anchor(json_str(v, "name", ""));
 }
 
 static void print_unprotected(yyjson_val *volumes)

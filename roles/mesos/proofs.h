@@ -5,9 +5,22 @@
 /* When the week began, in Unix seconds. Without this key, weekly proofs are off. */
 #define PROOFS_KEY_WEEKLY   "dcos/proofs/weekly"
 #define PROOFS_KEY_PROJECTS "dcos/proofs/projects" /* and a project's id: {verdict, backup, time} */
+#define PROOFS_KEY_TURN     "dcos/proofs/turn"     /* exists while a proof runs */
 #define PROOFS_FAILED       "failed"
 
 /* The copies are deployed with an administrator's rights, so they stay out of their owners' reach. */
 #define PROOFS_GROUP "/dcos-proofs"
+#define PROOFS_TASKS "dcos-proofs_" /* how the ids of their tasks begin */
 
 #define STORE_OFF_SITE "off-site" /* in place of a store: the schedule's restic repository */
+
+#define PROOFS_RELATIONS " FROM pg_class WHERE oid >= 16384 AND relpersistence = 'p' AND "
+/* Prints a volume.Database on one line, with at most so many tables. */
+#define PROOFS_CENSUS_SQL(most)                                                                    \
+	"SET search_path = pg_catalog; SET lock_timeout = '2s';"                                   \
+	"WITH t AS (SELECT oid::regclass::text AS name, pg_relation_size(oid) AS "                 \
+	"bytes" PROOFS_RELATIONS                                                                   \
+	"relkind = 'r') SELECT jsonb_build_object('name', current_database(),"                     \
+	" 'filled', (SELECT count(*) FROM t WHERE bytes > 0), 'tables', coalesce(jsonb_agg(l), "   \
+	"'[]'))"                                                                                   \
+	" FROM (SELECT * FROM t WHERE bytes > 0 ORDER BY bytes DESC, name LIMIT " #most ") l;"

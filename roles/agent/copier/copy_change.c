@@ -21,7 +21,8 @@ int copier_look(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	if (node_mkdirs(work->top, 0755, e) != 0 || (work->snapshots && btrfs_check(e) != 0))
 		return e->code;
 	AUTO_FD int top = open(work->top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (work->bytes > 0 && room_check(top, work->bytes, e) != 0)
+	if (work->bytes > 0 &&
+	    (work->background ? room_check_ample : room_check)(top, work->bytes, e) != 0)
 		return e->code;
 	const volume_Piece found = { .instant = copy_dir_head(&d),
 				     .serial = copy_dir_serial(&d),

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The copier's entry point; see copier.h. */
 #include <signal.h>
+#include <sys/resource.h>
 
 #include "roles/agent/copier/copier.h"
+#include "roles/mesos/background.h"
 #include "roles/roles.h"
 
 /* clang-format off */
@@ -48,6 +50,10 @@ static int serve(struct copier_channel *c, struct err *e)
 		return e->code;
 	if (work->verb >= ARRAY_LEN(verbs) || !verbs[work->verb])
 		return err_set(e, E_UNSUPPORTED, "this agent is older than the master; upgrade it");
+	if (work->background) {
+		background_yield_disk();
+		(void)setpriority(PRIO_PROCESS, 0, PRIO_MAX);
+	}
 	return verbs[work->verb](c, work, e);
 }
 

@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "roles/mesos/disk_space.h"
+
 uint64_t room_device(int fd)
 {
 	struct stat st;
@@ -23,4 +25,19 @@ int room_check(int fd, int64_t bytes, struct err *e)
 		       "its disk has %lld MB free, and the copy needs %lld MB and a reserve of "
 		       "%lld MB; free some space there",
 		       free_bytes / MIB, bytes / MIB + 1, reserve / MIB);
+}
+
+int room_check_ample(int fd, int64_t bytes, struct err *e)
+{
+	struct statvfs s;
+	if (fstatvfs(fd, &s) != 0 || s.f_blocks == 0)
+		return 0;
+	const long long free_bytes = (long long)s.f_bavail * (long long)s.f_frsize;
+	if (disk_space_of(free_bytes - bytes, (int64_t)(s.f_blocks * s.f_frsize)) ==
+	    DISK_SPACE_AMPLE)
+		return 0;
+	return err_set(e, E_NOSPACE,
+		       "its disk has %lld MB free, so a copy of %lld MB would leave production too "
+		       "little; free some space there",
+		       free_bytes / MIB, bytes / MIB + 1);
 }

@@ -6,5 +6,7 @@
 
 /* E_NOSPACE unless `bytes` fit and leave a twentieth of the disk, or 1 GB if that is less. */
 int room_check(int fd, int64_t bytes, struct err *e);
+/* For copies that can wait: E_NOSPACE if the disk would then count as filling. */
+int room_check_ample(int fd, int64_t bytes, struct err *e);
 /* Tells the disks of one machine apart; 0: unknown. */
 uint64_t room_device(int fd);

@@ -102,7 +102,8 @@ static int publish_mirror(struct arena *a, const volume_Ask *work, const char **
 	if (node_mkdirs(copy_dir_path(&d, COPY_PROMOTED, NULL), 0700, e) != 0)
 		return e->code;
 	if ((syscall(SYS_renameat2, AT_FDCWD, work->stage, AT_FDCWD, path, RENAME_EXCHANGE) != 0 &&
-	     rename(work->stage, path) != 0) || file_sync_parent(path) != 0)
+	     rename(work->stage, path) != 0) ||
+	    file_sync_parent(path) != 0)
 		return err_sys(e, "create '%s'", path);
 	*root = path;
 	return dir_tree_remove(work->stage, e);

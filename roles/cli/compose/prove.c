@@ -2,6 +2,7 @@
 /* `dcos backup prove`: a trial of a project on a backup, with the release of that time. */
 #include "net/base/time.h"
 #include "net/dom_json.h"
+#include "roles/cli/compose/proof_turn.h"
 #include "roles/cli/compose/trial_checks.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
@@ -12,26 +13,21 @@
 #define KEYS_PATH "/kv/v1/keys/"
 #define STEADY_US (5 * SEC)
 
-#define USERS_RELATIONS " FROM pg_class WHERE oid >= 16384 AND relpersistence = 'p' AND "
-#define COUNT_TABLES                                                                               \
-	"SELECT json_build_object('name', current_database(), 'filled', count(*))" USERS_RELATIONS \
-	"relkind = 'r' AND pg_relation_size(oid) > 0;"
-
-static const char count_script[] = "SET lock_timeout = '10s';" COUNT_TABLES;
+static const char count_script[] = PROOFS_CENSUS_SQL(20);
 /* Reads each value of each table, and checks the B-trees if the image has amcheck. */
 static const char check_script[] =
 	"SET statement_timeout = 0; SET client_min_messages = error;\n"
 	"SET default_transaction_read_only = off;\n"
 	"\\o /dev/null\n"
 	"SELECT format('SELECT sum(octet_length(ROW(t.*)::text)) FROM ONLY %s t', "
-	"oid::regclass)" USERS_RELATIONS "relkind = 'r' \\gexec\n"
+	"oid::regclass)" PROOFS_RELATIONS "relkind = 'r' \\gexec\n"
 	"SELECT 'CREATE EXTENSION IF NOT EXISTS amcheck SCHEMA pg_catalog' FROM "
 	"pg_available_extensions WHERE name = 'amcheck' AND NOT pg_is_in_recovery() \\gexec\n"
 	"SELECT format('SELECT %s.bt_index_check(%s)', extnamespace::regnamespace, indexrelid) "
 	"FROM pg_extension, pg_index WHERE extname = 'amcheck' AND indisvalid "
-	"AND indexrelid IN (SELECT oid" USERS_RELATIONS
+	"AND indexrelid IN (SELECT oid" PROOFS_RELATIONS
 	"relkind = 'i' AND relam = (SELECT oid FROM pg_am WHERE amname = 'btree')) \\gexec\n"
-	"\\o\n" COUNT_TABLES;
+	"\\o\n" PROOFS_CENSUS_SQL(200);
 
 static const char *const verdict_names[] = {
 	[TRIAL_PASSED] = "passed",
@@ -43,7 +39,8 @@ struct proved_backup {
 	const char *store; /* NULL: the schedule's */
 	const char *id;
 	char time[32];
-	const struct dom *volumes;
+	const struct dom *volumes, *previous; /* previous: those of the backup before, or NULL */
+	const char *lacking_image;
 	struct err trouble; /* why no backup could be chosen */
 };
 
@@ -65,12 +62,66 @@ static bool excuse_earlier_release(struct project_trial *t, const struct proved_
 			  t->reason);
 }
 
+static bool ask_nodes(struct project_trial *t, volume_Operation o)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct cli *c = t->copy.cli;
+	struct err e = { 0 };
+	o.type = volume_Operation_Type_BACKUP_PROVE;
+	c->flags.quiet = false;
+	const int rc = cli_volumes_run(c, &o, -1, &a, &e);
+	c->flags.quiet = true;
+	return rc == 0 ||
+	       trial_stop(t,
+			  json_bool(answer_json(&a), "damaged", false) ? TRIAL_FAILED
+								       : TRIAL_NOT_JUDGED,
+			  "%s", e.text);
+}
+
+static bool is_used(const struct project *p, const struct dom *volume)
+{
+	dom_each(dom_find(volume, "users"), app)
+		if (dom_find(p->names, app->text) &&
+		    !volume_is_anchor(dom_text(volume, "name", "")))
+			return true;
+	return false;
+}
+
+/* Only the schedule's newest backups have a log that reaches the present. */
+static bool check_room_and_logs(struct project_trial *t, const struct proved_backup *b)
+{
+	yyjson_val *volumes = t->original->to.volumes;
+	volume_Operation o = {
+		.store = (char *)b->store,
+		.latest = !t->flags.backup && (!b->store || cstr_eq(b->store, STORE_OFF_SITE)),
+		.sources = arena_array(t->arena, char *, yyjson_arr_size(volumes) + 1)
+	};
+	if (b->trouble.code != 0)
+		return trial_give_up(t, &b->trouble);
+	if (b->lacking_image)
+		return trial_stop(t, TRIAL_FAILED, "%s", b->lacking_image);
+	dom_each(dom_json_read(t->arena, volumes), volume)
+		if (is_used(t->original, volume))
+			o.sources[o.sources_count++] = (char *)dom_text(volume, "id", "");
+	return trial_check_memory(t) && ask_nodes(t, o);
+}
+
+static bool check_images(struct project_trial *t)
+{
+	yyjson_val *apps = t->copy.to.apps, *app;
+	volume_Operation o = { .targets =
+				       arena_array(t->arena, char *, yyjson_arr_size(apps) + 1) };
+	size_t i, n;
+	yyjson_arr_foreach(apps, i, n, app)
+		if (project_service_of(&t->copy, app))
+			o.targets[o.targets_count++] = (char *)json_str(app, "id", "");
+	return ask_nodes(t, o);
+}
+
 static bool start_on_backup(struct project_trial *t, const struct proved_backup *b)
 {
 	const int64_t number = release_of(t->original, b);
 	struct dom *order = trial_first_order(t);
-	if (b->trouble.code != 0)
-		return trial_give_up(t, &b->trouble);
 	if (number == 0)
 		return trial_stop(t, TRIAL_NOT_JUDGED,
 				  "no kept release of the project was at rest when the backup %s "
@@ -82,29 +133,109 @@ static bool start_on_backup(struct project_trial *t, const struct proved_backup 
 	dom_put_number(order, "fromRelease", (double)number);
 	dom_put_text(order, "fromBackup", b->id);
 	dom_put_text(order, "fromStore", b->store);
-	return trial_check_memory(t) && trial_release(t, order) &&
+	return trial_release(t, order) &&
 	       (trial_check_services(t, NULL) || excuse_earlier_release(t, b));
+}
+
+/* The project's databases as a backup has noted them, by SERVICE/NAME. */
+static struct dom *list_saved(struct project_trial *t, const struct dom *volumes)
+{
+	struct dom *all = dom_new(t->arena, DOM_MAP);
+	dom_each(volumes, volume)
+		dom_each(dom_find(volume, "databases"), database) {
+			const struct dom *service =
+				dom_find(t->original->names, dom_text(database, "app", ""));
+			if (service)
+				dom_put(all,
+					arena_printf(t->arena, "%s/%s", service->text,
+						     dom_text(database, "name", "")),
+					dom_copy(database));
+		}
+	return all;
+}
+
+static bool has_rows(const struct dom *database, const char *table)
+{
+	dom_each(dom_find(database, "tables"), row)
+		if (cstr_eq(dom_text(row, "name", ""), table))
+			return true;
+	return false;
+}
+
+/* The copy's services may empty a queue or a cache, so only the loss of most data counts. */
+static bool compare_tables(struct project_trial *t, const struct dom *restored,
+			   const struct dom *expected, const char *source)
+{
+	dom_each(expected, database) {
+		const struct dom *found = dom_find(restored, database->key);
+		const long long had = (long long)dom_number(database, "filled", 0);
+		const long long has = (long long)dom_number(found, "filled", 0);
+		const char *lost = NULL;
+		int64_t bytes = 0, kept_bytes = 0;
+		dom_each(dom_find(database, "tables"), table) {
+			const int64_t size = (int64_t)dom_number(table, "bytes", 0);
+			bytes += size;
+			if (has_rows(found, dom_text(table, "name", "")))
+				kept_bytes += size;
+			else if (!lost)
+				lost = dom_text(table, "name", "");
+		}
+		if (trial_rules_looks_emptied(has, had) ||
+		    trial_rules_looks_emptied(kept_bytes, bytes))
+			return trial_stop(t, TRIAL_FAILED,
+					  "the database %s lacks data%s%s (tables with rows: %lld, "
+					  "%s %lld); check "
+					  "production's rows and that its files are in a volume, "
+					  "then run `dcos backup create`",
+					  database->key, lost ? ", such as the table " : "",
+					  lost ? lost : "", has, source, had);
+		if (lost)
+			trial_say("  the table %s of %s has no rows, unlike %s", lost,
+				  database->key, source);
+	}
+	return true;
+}
+
+/* A database whose files are in no volume is in no backup, so only production knows its tables. */
+static bool compare_unsaved(struct project_trial *t, const struct dom *restored,
+			    const struct dom *saved)
+{
+	struct dom *live = dom_new(t->arena, DOM_MAP);
+	bool is_needed = false;
+	dom_each(restored, database)
+		is_needed |= !dom_find(saved, database->key);
+	if (is_needed && !trial_ask_databases(t, t->original, count_script, live))
+		return false;
+	dom_each(live, database)
+		if (dom_find(saved, database->key))
+			dom_remove(live, database);
+	return compare_tables(t, restored, live, "in production");
+}
+
+/* Users drop databases and tables, but rarely leave a database in place with most tables empty. */
+static struct dom *list_previous(struct project_trial *t, const struct proved_backup *b,
+				 const struct dom *restored)
+{
+	struct dom *all = list_saved(t, b->previous);
+	dom_each(all, database) {
+		if (!dom_find(restored, database->key))
+			dom_remove(all, database);
+		else if (dom_find(database, "tables"))
+			dom_remove(database, dom_find(database, "tables"));
+	}
+	return all;
 }
 
 static bool check_databases(struct project_trial *t, const struct proved_backup *b)
 {
-	struct dom *restored = dom_new(t->arena, DOM_MAP), *live = dom_new(t->arena, DOM_MAP);
+	struct dom *restored = dom_new(t->arena, DOM_MAP);
+	const struct dom *saved = list_saved(t, b->volumes);
 	if (!trial_ask_databases(t, &t->copy, check_script, restored) ||
-	    (restored->first && !trial_ask_databases(t, t->original, count_script, live)))
+	    !compare_tables(t, restored, saved, "when it was saved") ||
+	    !compare_tables(t, restored, list_previous(t, b, restored), "in the backup before"))
 		return false;
-	dom_each(live, database) {
-		const long long now = (long long)dom_number(database, "filled", 0);
-		const long long saved =
-			(long long)dom_number(dom_find(restored, database->key), "filled", 0);
-		if (!trial_rules_looks_emptied(saved, now))
-			continue;
-		(void)trial_stop(t, TRIAL_FAILED,
-				 "the database %s lacks data (tables with rows: %lld, in "
-				 "production %lld); check that its files are in a volume, "
-				 "and run `dcos backup create`",
-				 database->key, saved, now);
+	if (!compare_unsaved(t, restored, saved))
 		return excuse_earlier_release(t, b);
-	}
 	dom_each(restored, database)
 		trial_say("  the database %s is readable (tables with rows: %s)", database->key,
 			  dom_text(database, "filled", ""));
@@ -147,10 +278,8 @@ static int store_verdict(const struct project_trial *t, const struct proved_back
 static bool uses_any(struct project *p, const struct dom *volumes)
 {
 	dom_each(volumes, volume)
-		dom_each(dom_find(volume, "users"), app)
-			if (dom_find(p->names, app->text) &&
-			    !volume_is_anchor(dom_text(volume, "name", "")))
-				return true;
+		if (is_used(p, volume))
+			return true;
 	return false;
 }
 
@@ -170,11 +299,13 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	if (!uses_any(&p, b->volumes) && !uses_any(&p, dom_json_read(&p.facts, p.to.volumes)))
 		return 0;
 	const char *group = arena_printf(&p.facts, PROOFS_GROUP "%s", parent);
-	const bool has_started = trial_open(&t, &p, group) && start_on_backup(&t, b);
-	if (has_started && check_databases(&t, b) && test)
+	const bool may_start = trial_open(&t, &p, group) && check_room_and_logs(&t, b);
+	const bool has_started = may_start && start_on_backup(&t, b);
+	if (has_started && check_images(&t) && check_databases(&t, b) && test)
 		(void)trial_run_test(&t, test, NULL);
 	trial_close(&t);
-	if (!has_started && t.verdict == TRIAL_FAILED && fails_on_present_data(&p, group))
+	if (may_start && !has_started && t.verdict == TRIAL_FAILED &&
+	    fails_on_present_data(&p, group))
 		(void)trial_stop(&t, TRIAL_NOT_JUDGED,
 				 "a sealed copy does not start on today's data either: %s",
 				 t.reason);
@@ -218,14 +349,20 @@ static int choose_backup(struct cli *c, struct arena *a, struct proved_backup *o
 		if (json_bool(b, "base_only", false) ||
 		    (own && !cstr_eq(json_str(b, "cluster_id", ""), own)))
 			continue;
+		if (out->id[0]) {
+			out->previous = dom_json_read(a, json_at(b, "volumes"));
+			break;
+		}
 		*out = (struct proved_backup){ .store = list.store,
 					       .id = arena_strdup(a, json_str(b, "id", "")),
 					       .volumes = dom_json_read(a, json_at(b, "volumes")) };
 		time_iso(json_int(b, "unix_us", 0), out->time);
-		return 0;
+		if (json_bool(b, "lacks_image", false))
+			out->lacking_image = arena_strdup(a, json_str(b, "lacking.0", ""));
 	}
-	(void)err_set(&out->trouble, E_NOTFOUND,
-		      "there is no such backup; run `dcos backup create`");
+	if (!out->id[0])
+		(void)err_set(&out->trouble, E_NOTFOUND,
+			      "there is no such backup; run `dcos backup create`");
 	return 0;
 }
 
@@ -274,6 +411,7 @@ static int cmd_prove(struct cli *c, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_ANSWER struct answer projects = { 0 };
+	AUTO_TURN struct proof_turn turn = { 0 };
 	struct proved_backup backup = { .id = "" };
 	size_t counts[ARRAY_LEN(verdict_names)] = { 0 };
 	if (c->flags.value)
@@ -282,7 +420,7 @@ static int cmd_prove(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE,
 			       "--test names a service of one project; name that project");
 	c->flags.steady_us = STEADY_US;
-	if (choose_backup(c, &a, &backup, e) != 0 ||
+	if (proof_turn_take(&turn, c, e) != 0 || choose_backup(c, &a, &backup, e) != 0 ||
 	    client_get(c, COMPOSE_API "/projects?brief=true", &projects, e) != 0)
 		return e->code;
 	dom_each(dom_json_read(&a, json_at(answer_json(&projects), "projects")), listed) {

@@ -28,6 +28,7 @@ struct app_pull {
 	size_t count; /* those still to pull, from the last */
 	bool has_run; /* the agent has the image, and only its digest is wanted */
 	bool looks;   /* see pull_ahead_look */
+	bool asks_registry;
 	struct err err;
 	struct rpc_call call;
 	struct loop_timer timer;
@@ -158,13 +159,16 @@ static int add_image(struct app_pull *p, const struct spec *s)
 		.session = arena_printf(a, "%s %zu", p->key, p->count),
 		.image = arena_strdup(a, data_image_of(p->ma, a, s)),
 		.data = source ? pb_bytes_put(a, login) : NULL,
-		.refresh = !p->has_run && json_bool(app, "container.docker.forcePullImage", false),
+		.refresh =
+			p->looks ? p->asks_registry
+				 : !p->has_run &&
+					   json_bool(app, "container.docker.forcePullImage", false),
 		.only_look = p->looks,
 	};
 	return 0;
 }
 
-enum pull_purpose { FOR_LAUNCH, FOR_DIGEST, FOR_LOOK };
+enum pull_purpose { FOR_LAUNCH, FOR_DIGEST, FOR_LOOK, FOR_REGISTRY };
 
 static void start(struct marathon *ma, const struct app *app, const char *agent_id, const char *key,
 		  enum pull_purpose purpose)
@@ -174,7 +178,8 @@ static void start(struct marathon *ma, const struct app *app, const char *agent_
 	*p = (struct app_pull){ .ma = ma,
 				.arena = ARENA_INIT,
 				.has_run = purpose == FOR_DIGEST,
-				.looks = purpose == FOR_LOOK };
+				.looks = purpose >= FOR_LOOK,
+				.asks_registry = purpose == FOR_REGISTRY };
 	p->key = arena_strdup(&p->arena, key);
 	p->is = (struct pull_status){
 		.app_id = arena_strdup(&p->arena, app->id),
@@ -213,12 +218,13 @@ int pull_ahead(struct app *app, const char *agent_id, struct err *e)
 	return state == PULL_DONE ? 0 : PULL_GOES_ON;
 }
 
-int pull_ahead_look(const struct app *app, const char *agent_id, struct err *e)
+static int look(const struct app *app, const char *agent_id, enum pull_purpose purpose,
+		struct err *e)
 {
 	AUTO_FREE char *key = key_of(app, agent_id, true);
 	const struct app_pull *p = map_find_c(&app->ma->pulls, key);
 	if (!p)
-		start(app->ma, app, agent_id, key, FOR_LOOK);
+		start(app->ma, app, agent_id, key, purpose);
 	if (!p || p->is.state == PULL_RUNNING)
 		return PULL_GOES_ON;
 	int rc = p->is.state == PULL_FAILED ? err_set(e, E_IO, "%s", p->is.error) : 0;
@@ -270,4 +276,14 @@ void pull_ahead_clear(struct marathon *ma)
 	map_each(&ma->pulls, entry)
 		pull_free(entry->value);
 	map_fini(&ma->pulls);
+}
+
+int pull_ahead_look(const struct app *app, const char *agent_id, struct err *e)
+{
+	return look(app, agent_id, FOR_LOOK, e);
+}
+
+int pull_ahead_ask_registry(const struct app *app, const char *agent_id, struct err *e)
+{
+	return look(app, agent_id, FOR_REGISTRY, e);
 }

@@ -16,6 +16,8 @@ void pull_ahead_start(struct marathon *ma, const struct app *app, const char *ag
 int pull_ahead(struct app *app, const char *agent_id, struct err *e);
 /* Like pull_ahead, but the agent only finds out whether it could pull. Each result is returned once. */
 int pull_ahead_look(const struct app *app, const char *agent_id, struct err *e);
+/* The same, but it fails only if the registry says that it lacks the image, whatever the agent has. */
+int pull_ahead_ask_registry(const struct app *app, const char *agent_id, struct err *e);
 void pull_ahead_forget(const struct app *app, const char *agent_id);
 /* Forgets the app's failed pulls, so that they are tried again. Returns whether it had any. */
 bool pull_ahead_retry(const struct app *app);

@@ -60,6 +60,7 @@ static int call_end(struct storage_op *op, volume_Answer *out UNUSED, struct err
 		free(op->storage->images_error);
 		op->storage->images_error = op->call.text ? xstrdup(op->call.text) : NULL;
 	}
+	op->progress.damaged = op->call.any;
 	storage_op_end(op, op->call.text);
 	return LATER;
 }
@@ -99,7 +100,7 @@ static bool is_meant(const struct storage_op *other, const struct volume_list *n
 	bool of_backups = type >= volume_Operation_Type_BACKUP_CREATE &&
 			  type <= volume_Operation_Type_BACKUP_PAUSE;
 	if (!named)
-		return of_backups;
+		return of_backups || type == volume_Operation_Type_BACKUP_PROVE;
 	volume_each(named, v)
 		if (map_find_c(&other->storage->locks, select_key(v)) == other)
 			return !of_backups;
@@ -449,6 +450,18 @@ static int call_image(struct storage_op *op, volume_Answer *out, struct err *e)
 	return rc == PULL_GOES_ON ? 0 : rc;
 }
 
+static int call_find_image(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	const struct app *app =
+		op->call.text ? app_find(op->storage->master->marathon, op->call.text) : NULL;
+	if (!app || !app->spec || !volume_index_report(&op->storage->index, op->call.agent_id))
+		return err_set(e, E_CLOSED,
+			       "the service or its node has gone meanwhile; try again");
+	const int rc = pull_ahead_ask_registry(app, op->call.agent_id, e);
+	out->app = rc == PULL_GOES_ON ? app->id : NULL;
+	return MIN(rc, 0);
+}
+
 static int call_saves_rarely(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
 {
 	call_each(op, v)
@@ -500,6 +513,7 @@ static const struct {
 	[volume_Call_Verb_IMAGE]     = { call_image,     true },
 	[volume_Call_Verb_WRITERS]   = { call_writers,   true },
 	[volume_Call_Verb_SAVES_RARELY]  = { call_saves_rarely,        true },
+	[volume_Call_Verb_FIND_IMAGE]    = { call_find_image,          false },
 	[volume_Call_Verb_WATCH]         = { protection_watch,         false },
 	[volume_Call_Verb_ADMIT]         = { protection_admit,         false },
 	[volume_Call_Verb_SERVE_STANDBY] = { protection_serve_standby, false },

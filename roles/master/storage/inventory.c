@@ -261,7 +261,8 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 	for (const protect_Replica *r = p->replicas; r < p->replicas + ARRAY_LEN(p->replicas);
 	     r++) {
 		const bool is_standby = r->kind == protect_Replica_Kind_STANDBY;
-		if (r->state == protect_Replica_State_UNWANTED || p->record->ending || r->kind == protect_Replica_Kind_FOLLOWERS ||
+		if (r->state == protect_Replica_State_UNWANTED || p->record->ending ||
+		    r->kind == protect_Replica_Kind_FOLLOWERS ||
 		    (is_standby ? p->record->no_standby : !has_store))
 			continue;
 		protect_Replica *shown = &v->replicas[v->replicas_count++];
@@ -287,7 +288,8 @@ static void add_followers(struct volume_census *c, const volume_Volume *database
 	protect_Replica *shown = arena_new(c->arena, protect_Replica);
 	*shown = p->replicas[protect_Replica_Kind_FOLLOWERS];
 	if (shown->as_of_us != 0)
-		shown->behind_us = MAX(loop_unix_us(c->storage->master->node.loop) - shown->as_of_us, (int64_t)0);
+		shown->behind_us = MAX(
+			loop_unix_us(c->storage->master->node.loop) - shown->as_of_us, (int64_t)0);
 	volume_each(&c->list, v) {
 		if (!select_can_follow(v, database))
 			continue;

@@ -594,7 +594,8 @@ int protection_may_begin(struct storage_op *op, volume_Answer *out UNUSED, struc
 		return err_set(e, E_TOOBIG,
 			       "%d volumes are protected, which is the most; unprotect one",
 			       LIMIT_VOLUME_JOBS);
-	if (op->call.any && store_use_feature(op->storage->master->store, FOLLOWERS_LEVEL, "volumes that follow a standby", e) != 0)
+	if (op->call.any && store_use_feature(op->storage->master->store, FOLLOWERS_LEVEL,
+					      "volumes that follow a standby", e) != 0)
 		return e->code;
 	return store_use_feature(op->storage->master->store, PROTECTED_FEATURE_LEVEL,
 				 PROTECTED_FEATURE, e);

@@ -173,7 +173,9 @@ static void check_saving(struct storage *s, struct problem_list *l, const volume
 	if (!app)
 		return;
 	struct problem *p = problems_add(l, PROBLEM_TAKEOVER_LOSES, v->name,
-		"%s may save only once an hour, and a failover or restore loses what it has not saved", app);
+					 "%s may save only once an hour, and a failover or restore "
+					 "loses what it has not saved",
+					 app);
 	p->remedy = "send it CONFIG SET appendonly yes, then add --appendonly yes to its command";
 }
 

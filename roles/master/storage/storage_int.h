@@ -72,9 +72,9 @@ struct protected_volume {
 	const struct rpc_peer *watched, *admitted;
 	protect_Replica replicas[_protect_Replica_Kind_ARRAYSIZE]; /* their strings are owned */
 	struct first_copy firsts[_protect_Replica_Kind_ARRAYSIZE];
-	bool has_problem[_protect_Replica_Kind_ARRAYSIZE]; /* in the last list of problems */
+	bool has_problem[_protect_Replica_Kind_ARRAYSIZE];       /* in the last list of problems */
 	int64_t start_after_us[_protect_Replica_Kind_ARRAYSIZE]; /* loop times: of its keepers, */
-	int64_t base_after_us;                             /* and of a base backup */
+	int64_t base_after_us;                                   /* and of a base backup */
 	int64_t base_pause_us;
 	struct volume_lease lease;
 	struct map followers; /* the names of the volumes that follow it, as of the last watch */

@@ -105,6 +105,8 @@ static int look_for_image(struct arena *a, const dcos_ImageJob *job, struct err 
 	dcos_ImageJob local = *job;
 	struct image image;
 	const char *digest;
+	if (job->refresh)
+		return tag_digest(a, job, &digest, e) == E_NOTFOUND ? err_wrap(e, "image '%s' is missing", job->image) : 0;
 	local.pull = false;
 	if (image_prepare(a, &local, NULL, &image, &(struct err){ 0 }) == 0)
 		return 0;

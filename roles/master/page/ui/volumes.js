@@ -84,7 +84,12 @@ export const keepsUp = (copy) => ['IN_SYNC', 'FOLLOWING', 'IDLE'].includes(copy.
 export const isBeingSetUp = (copy) => Boolean(copy.first) && !keepsUp(copy);
 
 /** @type {Record<string, string>} */
-const LAGS = { FOLLOWERS: 'copy behind', STANDBY: 'copy behind', LOG: 'log not saved', OFF_SITE: 'log not off site' };
+const LAGS = {
+	FOLLOWERS: 'copy behind',
+	STANDBY: 'copy behind',
+	LOG: 'log not saved',
+	OFF_SITE: 'log not off site',
+};
 
 /** Why a restore would not find the last backup after the loss of the volume's server. @param {Volume} v */
 export function backupFlaw(v) {

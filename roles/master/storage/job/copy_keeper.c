@@ -14,7 +14,7 @@
 #define SERVING_US     MINUTE /* a restart waits this long for a deployment to end */
 #define PULL_ROUNDS    60
 #define COMPARE_US     (15 * SEC) /* users wait this long for a copy that may be ahead */
-#define SNAPSHOT_US (10 * SEC) /* between two that are kept */
+#define SNAPSHOT_US    (10 * SEC) /* between two that are kept */
 #define FROZEN_PART    20         /* of the time, at most */
 
 struct copy_backoff {
@@ -27,7 +27,8 @@ struct copy_keeper {
 	struct copy_backoff rounds, restarts;
 	int64_t due_us, present_us, settled_us; /* present: the copy's node */
 	struct err failure, restart_failure;
-	int64_t snapshot_slot, snapshots_us; /* the last that was ordered; how far they reach back */
+	int64_t snapshot_slot,
+		snapshots_us; /* the last that was ordered; how far they reach back */
 	bool ending;
 };
 

@@ -90,6 +90,7 @@ static int restore_pairs(struct volume_job *j)
 {
 	const volume_Operation *all = j->operation;
 	int rc = 0;
+	j->background = true;
 	for (size_t i = 0; rc == 0 && i < all->sources_count; i++) {
 		const volume_Volume *live =
 			select_matching(j->arena, &j->all, all->sources[i], select_is_live).rows;

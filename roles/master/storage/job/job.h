@@ -18,6 +18,7 @@ struct volume_job {
 	char *id, *cluster_id;
 	int64_t recovered_us;
 	uint16_t registry_port;
+	bool background;        /* its copiers give way to tasks */
 	struct volume_list all; /* as of the last leader_list */
 };
 
@@ -157,7 +158,7 @@ job_fn manage_create, manage_remove, manage_purge, manage_restore, manage_resize
 job_fn move_volume, move_evacuate;
 job_fn archive_export, archive_import, duplicate_volumes;
 job_fn save_backup, save_check_images;
-job_fn saved_list, saved_verify, saved_restore, saved_remove;
+job_fn saved_list, saved_verify, saved_restore, saved_remove, saved_prove;
 job_fn schedule_set, schedule_pause;
 job_fn protect_volume, protect_end, protect_take_over, protect_keep, pg_keep_standby, pg_keep_log;
 job_fn pg_keep_followers;

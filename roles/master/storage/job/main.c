@@ -25,6 +25,7 @@ static job_fn *const operations[] = {
 	[volume_Operation_Type_BACKUP_CANCEL]   = manage_cancel,
 	[volume_Operation_Type_CHECK_IMAGES]    = save_check_images,
 	[volume_Operation_Type_BACKUP_REMOVE]   = saved_remove,
+	[volume_Operation_Type_BACKUP_PROVE]    = saved_prove,
 	[volume_Operation_Type_PROTECT]         = protect_volume,
 	[volume_Operation_Type_UNPROTECT]       = protect_end,
 	[volume_Operation_Type_TAKEOVER]        = protect_take_over,
@@ -79,7 +80,9 @@ int master_job_main(int argc, char **argv)
 	int rc = leader_list(&j);
 	if (rc == 0)
 		rc = operations[j.operation->type](&j);
-	volume_Call end = { .verb = volume_Call_Verb_END, .text = rc != 0 ? j.err.text : NULL };
+	volume_Call end = { .verb = volume_Call_Verb_END,
+			    .text = rc != 0 ? j.err.text : NULL,
+			    .any = rc == E_CORRUPT };
 	(void)leader_call(&j, &end, &arena, &answer); /* it answers "ended" */
 	master_client_fini(&j.client);
 	return rc != 0;

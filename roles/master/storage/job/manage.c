@@ -104,7 +104,10 @@ static int check_removable(struct volume_job *j, const volume_Volume *v)
 static int remove_files(struct volume_job *j, volume_Volume *v)
 {
 	if (v->protection)
-		leader_say(j, "The protection of %s ends; a new volume needs `dcos volume protect` again", v->name);
+		leader_say(
+			j,
+			"The protection of %s ends; a new volume needs `dcos volume protect` again",
+			v->name);
 	if (v->state == volume_Volume_State_UNREACHABLE)
 		leader_say(j, "Gave up %s. Its files stay on %s; its users get an empty volume",
 			   v->name, v->node);

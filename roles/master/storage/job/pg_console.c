@@ -131,9 +131,11 @@ static int give_way(struct volume_job *j, struct pg_console *c)
 	if (cstr_eq(unlocked, json_str(c->state, "here", "")))
 		return 0;
 	if (!unlocked)
-		return err_set(&j->err, E_CLOSED, "the databases postgres and template1 are locked");
+		return err_set(&j->err, E_CLOSED,
+			       "the databases postgres and template1 are locked");
 	return pg_console_run(c, PG_QUICK_US, "\\connect %s\n%s",
-			      cstr_eq(unlocked, "postgres") ? "postgres" : "template1", SESSION_SQL STATE_SQL);
+			      cstr_eq(unlocked, "postgres") ? "postgres" : "template1",
+			      SESSION_SQL STATE_SQL);
 }
 
 static int poll_state(struct volume_job *j, struct pg_console *c)

@@ -13,8 +13,11 @@ int pg_mirror_open(struct volume_job *j, struct arena *a, const struct volume_wa
 {
 	const struct volume_list followers = select_followers(j->arena, &w->group, w->primary);
 	volume_Ask send = { .verb = volume_Ask_Verb_SEND, .sources_count = 1 };
-	volume_Ask mirror = { .verb = volume_Ask_Verb_MIRROR, .copy_id = w->record->id, .dirs_count = 1 };
-	*out = (struct pg_mirror){ .volumes = arena_array(a, struct mirrored_volume, followers.count + 1) };
+	volume_Ask mirror = { .verb = volume_Ask_Verb_MIRROR,
+			      .copy_id = w->record->id,
+			      .dirs_count = 1 };
+	*out = (struct pg_mirror){ .volumes = arena_array(a, struct mirrored_volume,
+							  followers.count + 1) };
 	volume_each(&followers, v) {
 		struct mirrored_volume *m = &out->volumes[out->count++];
 		send.sources = mirror.dirs = &v->dir;
@@ -67,7 +70,7 @@ int pg_followers_install(struct volume_job *j, const struct volume_watch *w)
 
 struct mirror_keeper {
 	struct volume_job *job;
-	struct arena arena; /* has the next two, and the report's place */
+	struct arena arena;  /* has the next two, and the report's place */
 	const char *subject; /* what is mirrored, and where to; NULL: nothing */
 	struct pg_mirror mirror;
 	protect_Replica report;
@@ -144,7 +147,9 @@ static int64_t keeper_round(void *keeper)
 
 int pg_keep_followers(struct volume_job *j)
 {
-	struct mirror_keeper k = { .job = j, .arena = ARENA_INIT, .report.kind = protect_Replica_Kind_FOLLOWERS };
+	struct mirror_keeper k = { .job = j,
+				   .arena = ARENA_INIT,
+				   .report.kind = protect_Replica_Kind_FOLLOWERS };
 	const int rc = watch_keep(j, keeper_round, &k);
 	arena_fini(&k.arena);
 	return rc;

@@ -131,7 +131,8 @@ static int check_successor(struct volume_job *j, const struct volume_watch *w, c
 }
 
 /* Installs the last of the volumes, and records the node for all of them at once. */
-static int put_in_place(struct volume_job *j, struct volume_list volumes, struct job_node node, char *source)
+static int put_in_place(struct volume_job *j, struct volume_list volumes, struct job_node node,
+			char *source)
 {
 	volume_Volume *v = &volumes.rows[volumes.count - 1];
 	const volume_Ask install = { .verb = volume_Ask_Verb_INSTALL,
@@ -174,13 +175,13 @@ static int install(struct volume_job *j, struct volume_watch *w, enum old_primar
 	if ((old == OLD_IS_KILLED && kill_primary(j, w) != 0) ||
 	    leader_await(j, volume_Call_Verb_STOP, &awaited) != 0 ||
 	    (is_left_with_commits(w) && leader_await_writers(j, &both) != 0) ||
-	    check_successor(j, w, source) != 0 ||
-	    pg_followers_install(j, w) != 0 || put_in_place(j, moving, job_node_of(w->standby), source) != 0)
+	    check_successor(j, w, source) != 0 || pg_followers_install(j, w) != 0 ||
+	    put_in_place(j, moving, job_node_of(w->standby), source) != 0)
 		return j->err.code;
 	/* Without that, a new standby is built. */
 	const bool follows =
-		old == OLD_FOLLOWS &&
-		put_in_place(j, watch_only(w->standby), job_node_of(w->primary), w->primary->dir) == 0;
+		old == OLD_FOLLOWS && put_in_place(j, watch_only(w->standby),
+						   job_node_of(w->primary), w->primary->dir) == 0;
 	if (pg_record_step(j, w, follows ? FAILOVER_BUILD : FAILOVER_FINISH, &none) != 0 ||
 	    (!follows && pg_standby_stop(j, w) != 0))
 		return j->err.code;
@@ -275,7 +276,8 @@ static int switch_locked(struct volume_job *j, struct volume_watch *w, struct pg
 		return j->err.code;
 	pg_console_close(primary);
 	if (leader_await(j, volume_Call_Verb_STOP, &old) != 0 || take_again(j, w) != 0 ||
-	    pg_mirror_pass(&mirror, true) != 0 || await_standby(j, w, standby) != 0 || promote(j, w, standby, reason) != 0)
+	    pg_mirror_pass(&mirror, true) != 0 || await_standby(j, w, standby) != 0 ||
+	    promote(j, w, standby, reason) != 0)
 		return j->err.code;
 	return install(j, w, OLD_FOLLOWS);
 }

@@ -28,10 +28,12 @@ const char *pg_standby_obstacle(struct volume_job *j, const struct volume_watch 
 	const char *names = pg_setting(primary, "synchronous_standby_names");
 	volume_each(&w->kin, v)
 		if (v != w->primary && cstr_eq(v->group, w->primary->group) &&
- (!select_can_follow(v, w->primary) || !(w->is.all_mirror || (w->record && w->record->has_standby))))
+		    (!select_can_follow(v, w->primary) ||
+		     !(w->is.all_mirror || (w->record && w->record->has_standby))))
 			return arena_printf(j->arena,
 					    "%s also needs the volume %s, which would stay behind; "
-					    "remove that mount, or make it a named volume of this service alone",
+					    "remove that mount, or make it a named volume of this "
+					    "service alone",
 					    w->is.app, v->name);
 	if (!json_bool(primary->setup, "hba_inside", false) &&
 	    !json_bool(primary->setup, "hba_ready", false))
@@ -220,8 +222,9 @@ int pg_undo_log(const struct volume_watch *w, struct pg_console *primary)
 	if (pg_slot_drop(primary, POSTGRES_LOG_SLOT) != 0)
 		return primary->files.job->err.code;
 	return pg_console_run(primary, PG_QUICK_US, "%s\nSELECT pg_reload_conf();",
-			      is_own_limit(w->record, present_limit_mb(primary)) ? "ALTER SYSTEM RESET max_slot_wal_keep_size;"
-						      : "");
+			      is_own_limit(w->record, present_limit_mb(primary))
+				      ? "ALTER SYSTEM RESET max_slot_wal_keep_size;"
+				      : "");
 }
 
 int pg_undo(const struct volume_watch *w, struct pg_console *primary)

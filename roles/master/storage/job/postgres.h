@@ -8,6 +8,7 @@
  *   pg_promote.c   makes the standby the volume
  *   pg_followers.c mirrors the service's other volumes to the standby's node
  *   pg_standby.c   sets up a primary and its standby
+ *   pg_census.c    notes in a backup which tables have rows
  *   pg_losses.c    what a standby cannot have
  *   pg_lockout.c   releases a primary that refuses the cluster's login
  *   pg_check.c     asks a restored database, before and after it replaces the volume
@@ -123,6 +124,10 @@ int pg_check_stage(struct volume_job *j, const volume_Volume *saved, struct job_
 		   char *stage);
 /* Waits until the service of a protected database accepts connections, unless it is stopped. */
 int pg_await_answer(struct volume_job *j, const volume_Volume *v);
+
+/* ---- pg_census.c ---- */
+/* Sets v->databases if a PostgreSQL runs on the volume and admits the cluster, protected or not. */
+void pg_census_take(struct volume_job *j, volume_Volume *v);
 
 /* ---- pg_losses.c ---- */
 /* What any takeover would lose now, with remedies: "A takeover loses " + *out. NULL: nothing. */

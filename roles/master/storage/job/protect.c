@@ -24,8 +24,8 @@ static int watch_named(struct volume_job *j, struct volume_watch *out)
 	if (found.rows->standby_of)
 		return err_set(&j->err, E_INVALID, "%s is the standby of %s; name that volume",
 			       found.rows->name, found.rows->standby_of);
-	if (found.rows->follows &&
-	    select_one(j->arena, &j->all, found.rows->follows, select_is_live, &found, &j->err) != 0)
+	if (found.rows->follows && select_one(j->arena, &j->all, found.rows->follows,
+					      select_is_live, &found, &j->err) != 0)
 		return j->err.code;
 	if (watch_take(j, found.rows->id, NULL, out) != 0)
 		return j->err.code;
@@ -60,7 +60,8 @@ struct protect_plan {
 
 static struct volume_list followers_of(struct volume_job *j, const struct protect_plan *p)
 {
-	return p->no_standby ? (struct volume_list){ 0 } : select_followers(j->arena, &p->w.group, p->w.primary);
+	return p->no_standby ? (struct volume_list){ 0 }
+			     : select_followers(j->arena, &p->w.group, p->w.primary);
 }
 
 static void say_row(struct volume_job *j, const char *title, const char *text)
@@ -191,14 +192,15 @@ static int check_new_standby(struct volume_job *j, struct protect_plan *p)
 {
 	struct volume_list copies = followers_of(j, p);
 	int64_t bytes = 0;
-	select_add(j->arena, &copies, p->w.primary)->used_bytes = MAX(p->w.primary->used_bytes, base_bytes(p));
+	select_add(j->arena, &copies, p->w.primary)->used_bytes =
+		MAX(p->w.primary->used_bytes, base_bytes(p));
 	volume_each(&copies, v) {
 		v->size_mb = 0; /* a standby counts with its files */
 		bytes += v->used_bytes;
 	}
 	const volume_Call quota = { .verb = volume_Call_Verb_MAY_COPY,
 				    .volumes = copies.rows,
-.volumes_count = copies.count,
+				    .volumes_count = copies.count,
 				    .standby_app = &(protect_StandbyApp){ .of_app = p->w.is.app } };
 	volume_Answer answer;
 	if (p->no_standby || p->w.standby)
@@ -302,7 +304,10 @@ static void say_plan(struct volume_job *j, const struct protect_plan *p)
 			: "with all servers: everything; see `dcos backup schedule --restic`");
 	const struct volume_list followers = followers_of(j, p);
 	volume_each(&followers, other) {
-		say_row(j, "follows", arena_printf(a, "%s (%s), as a copy of its changed files beside the standby", other->name, amounts_bytes(a, other->used_bytes)));
+		say_row(j, "follows",
+			arena_printf(a,
+				     "%s (%s), as a copy of its changed files beside the standby",
+				     other->name, amounts_bytes(a, other->used_bytes)));
 		say_row(j, "", "a failover loses its last minute or so; its old files are kept");
 	}
 	if (p->losses)
@@ -315,7 +320,8 @@ static void say_plan(struct volume_job *j, const struct protect_plan *p)
 static const char *const kind_words[] = { [protect_Replica_Kind_STANDBY] = "the standby",
 					  [protect_Replica_Kind_LOG] = "the log in the store",
 					  [protect_Replica_Kind_OFF_SITE] = "the log off site",
-[protect_Replica_Kind_FOLLOWERS] = "the copy of the other volumes" };
+					  [protect_Replica_Kind_FOLLOWERS] =
+						  "the copy of the other volumes" };
 
 static bool is_up(const protect_Replica *r)
 {
@@ -397,7 +403,8 @@ static int record_protection(struct volume_job *j, struct protect_plan *p)
 		};
 	}
 	p->w.record->no_standby = p->no_standby != NULL;
-	const volume_Call may = { .verb = volume_Call_Verb_MAY_PROTECT, .any = followers_of(j, p).count > 0 };
+	const volume_Call may = { .verb = volume_Call_Verb_MAY_PROTECT,
+				  .any = followers_of(j, p).count > 0 };
 	if (leader_call(j, &may, j->arena, &(volume_Answer){ 0 }) != 0)
 		return j->err.code;
 	return watch_store(j, v->id, &p->w);
@@ -490,13 +497,16 @@ static int protect_files(struct volume_job *j, struct volume_watch *w)
 static bool turn_to_database(struct volume_job *j, struct volume_watch *w)
 {
 	struct protect_plan p = { 0 };
-	const bool suits = !w->record && w->group.count > 1 && w->is.agents > 1 && !j->operation->no_standby &&
-			   find_database(j, w, &p) == 0 && p.w.primary && !p.no_log && !p.w.primary->copy_id &&
-			   !pg_standby_obstacle(j, &p.w, &p.database) && check_base_backup(j, &p) == 0;
+	const bool suits =
+		!w->record && w->group.count > 1 && w->is.agents > 1 && !j->operation->no_standby &&
+		find_database(j, w, &p) == 0 && p.w.primary && !p.no_log && !p.w.primary->copy_id &&
+		!pg_standby_obstacle(j, &p.w, &p.database) && check_base_backup(j, &p) == 0;
+	/* An asynchronous standby would not take over by itself. */
+	const bool turns = suits && !(j->operation->failover && pg_sync_obstacle(&p.w, &p.database));
 	pg_console_close(&p.database);
-	if (suits)
+	if (turns)
 		*w = p.w;
-	return suits;
+	return turns;
 }
 
 int protect_volume(struct volume_job *j)
@@ -615,7 +625,8 @@ static void say_loss(struct volume_job *j, const struct volume_watch *w,
 		   loses);
 	volume_each(&w->group, v)
 		if (v->follows)
-			leader_say(j, "%s loses its last changes; its files on %s are kept", v->name, v->node);
+			leader_say(j, "%s loses its last changes; its files on %s are kept",
+				   v->name, v->node);
 }
 
 static int take_standby(struct volume_job *j, struct volume_watch *w)

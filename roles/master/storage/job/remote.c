@@ -34,6 +34,7 @@ int remote_open(struct volume_job *j, struct job_node node, volume_Ask ask,
 	volume_Piece first;
 	ask.session = arena_alloc(j->arena, 37);
 	rnd_uuid4(ask.session);
+	ask.background = j->background;
 	const int rc = ask_node(j, node, &ask, j->arena, &first);
 	struct remote_copier c = {
 		.job = j, .node = node, .session = ask.session, .patience_us = ask.patience_us

@@ -78,6 +78,7 @@ static int produce_state(void *arg, remote_sink *sink, void *sink_arg)
 	backup_writer_open_sink(&writer, sink, sink_arg);
 	int rc = backup_take_write(&take, &writer, &j->err);
 	backup_writer_close(&writer);
+	s->backup.lacks_image = take.lacking.code != 0;
 	if (take.lacking.code != 0)
 		note_lacking(s, take.lacking.text);
 	return rc;
@@ -147,7 +148,7 @@ static void note_saved(struct saving *s, const volume_Volume *v)
 {
 	volume_Volume *entry = select_add(s->job->arena, &s->saved, v);
 	entry->replicas_count = entry->takeovers_count = 0;
-	entry->frozen_us = 0;
+	entry->frozen_us = entry->snapshots_us = 0;
 	entry->copy_id = entry->subvolume = NULL;
 }
 
@@ -169,6 +170,8 @@ static int save_together(struct saving *s, struct volume_list *volumes)
 {
 	struct volume_job *j = s->job;
 	struct remote_copier snapshot;
+	volume_each(volumes, v)
+		pg_census_take(j, v);
 	if (leader_order(j, volume_Call_Verb_LOCK, volumes, NULL) != 0 ||
 	    remote_snapshot(j, volumes, &snapshot) != 0)
 		return j->err.code;
@@ -201,6 +204,8 @@ static int save_base(struct saving *s, volume_Volume v)
 	struct volume_job *j = s->job;
 	const struct volume_list one = watch_only(&v);
 	struct pg_base base = { 0 };
+	if (!is_base_only(s))
+		pg_census_take(j, &v);
 	const bool failed = leader_order(j, volume_Call_Verb_LOCK, &one, NULL) ||
 			    open_base(j, &v, &base) || save_archive(s, &v, &base.archive);
 	if (!failed && pg_base_finish(j, &v, &base) != 0)

@@ -283,8 +283,8 @@ static void add_copy(struct arena *a, struct saved_copies *to, const volume_Volu
 	(void)select_add(a, &to->volumes, v);
 }
 
-static int open_archive(const struct shelf *shelf, const volume_Backup *b, const volume_Volume *copy,
-			struct remote_copier *out)
+static int open_archive(const struct shelf *shelf, const volume_Backup *b,
+			const volume_Volume *copy, struct remote_copier *out)
 {
 	if (!b->id) {
 		*out = container_of(b, struct recalled_volume, backup)->archive;
@@ -295,7 +295,8 @@ static int open_archive(const struct shelf *shelf, const volume_Backup *b, const
 	if (!shelf->off_site && !j->operation->force &&
 	    shelf_check(shelf, b->id, copy->file, copy->sha256) != 0)
 		return j->err.code;
-	return remote_open(j, shelf->node, shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file), out);
+	return remote_open(j, shelf->node, shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file),
+			   out);
 }
 
 static int saved_fill(struct volume_job *j, struct replacement *r)
@@ -707,7 +708,8 @@ static int plan_restore(struct volume_job *j, struct restore_plan *p, char *cons
 		if (rc != 0)
 			return rc;
 	}
-	if (plain_count == count && !p->all->snapshots && (j->operation->at_us != 0 || j->operation->latest))
+	if (plain_count == count && !p->all->snapshots &&
+	    (j->operation->at_us != 0 || j->operation->latest))
 		return err_set(&j->err, E_NOTFOUND,
 			       "none of these volumes has a saved log; leave out --at, and choose "
 			       "a backup with --backup");
@@ -732,7 +734,8 @@ static void say_spread(struct volume_job *j, const struct restore_plan *p)
 		return;
 	for (const struct saved_copies *from = p->copies; from < p->copies + p->count; from++) {
 		for (size_t i = 0; i < from->volumes.count; i++) {
-			const int64_t unix_us = i == 0 ? restored_us(from) : from->origins[i]->unix_us;
+			const int64_t unix_us =
+				i == 0 ? restored_us(from) : from->origins[i]->unix_us;
 			oldest_us = MIN(oldest_us, unix_us);
 			newest_us = MAX(newest_us, unix_us);
 		}
@@ -741,7 +744,8 @@ static void say_spread(struct volume_job *j, const struct restore_plan *p)
 		leader_say(j, "The volumes are less than a second apart");
 	else
 		leader_say(j, "The volumes are %s apart; the oldest is as of %s",
-			   amounts_age(j->arena, newest_us - oldest_us), pg_time(j->arena, oldest_us));
+			   amounts_age(j->arena, newest_us - oldest_us),
+			   pg_time(j->arena, oldest_us));
 }
 
 static int restore_words(struct volume_job *j, const struct saved_backups *all, char *const *words,
@@ -753,6 +757,10 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 	bool *served = arena_array(j->arena, bool, count);
 	if (plan_restore(j, &p, words, count) != 0 || place_parts(j, &p) != 0)
 		return j->err.code;
+	if (j->operation->dry_run) { /* of one volume */
+		p.parts->sources = arena_array(j->arena, char *, p.parts->volumes.count);
+		return saved_fill(j, p.parts);
+	}
 	if (j->operation->point)
 		return point_keep_all(j, p.parts, p.count);
 	for (size_t i = 0; i < p.count; i++)
@@ -872,12 +880,14 @@ static int expand_word(struct volume_job *j, const struct saved_backups *all, ch
 	volume_each(&project, v) {
 		const bool has_snapshot = recall_find(j, all->snapshots, v->id) != NULL;
 		/* The instances of an app share a name, and a new instance has a new id. */
-		char *own = v->kind == volume_Volume_Kind_APP && (has_snapshot || find_common(j, all, &v->id, 1))
+		char *own = v->kind == volume_Volume_Kind_APP &&
+					    (has_snapshot || find_common(j, all, &v->id, 1))
 				    ? v->id
 				    : v->name;
 		if (!j->operation->latest && check_named(j, own) != 0)
 			return j->err.code;
-		if (has_snapshot || find_common(j, all, &own, 1))
+		/* Files must not go back without their database, whose log then refuses the time. */
+		if (has_snapshot || (v->history && all->snapshots) || find_common(j, all, &own, 1))
 			add_word(j->arena, out, own);
 		else
 			leader_say(j, "%s stays as it is: it has no such backup", v->name);
@@ -891,7 +901,8 @@ static struct volume_list list_named(struct volume_job *j, char *const *words, s
 {
 	struct volume_list all = { 0 };
 	for (size_t i = 0; i < count; i++) {
-		struct volume_list named = select_matching(j->arena, &j->all, words[i], select_is_live);
+		struct volume_list named =
+			select_matching(j->arena, &j->all, words[i], select_is_live);
 		if (named.count == 0)
 			named = select_project(j->arena, &j->all, words[i]);
 		volume_each(&named, v)
@@ -918,14 +929,18 @@ static int read_sources(struct volume_job *j, char *const *words, size_t count,
 		else if (recall_volume(j, v, &out->snapshots) != 0)
 			return j->err.code;
 		needs_store |= !recall_find(j, out->snapshots, v->id);
-		missed = v->copy_id ? v : missed;
+		missed = v->copy_id || v->follows ? v : missed;
 	}
 	if (missed && !out->snapshots && !has_any_log)
-		return err_set(&j->err, E_NOTFOUND,
-			       "%s has no snapshot of that time; %sleave out --at, and choose a backup with --backup",
-			       missed->name,
-			       missed->snapshots_us == 0 ? "" : arena_printf(j->arena, "give a time from %s on, or ",
-						      pg_time(j->arena, missed->snapshots_us + SEC)));
+		return err_set(
+			&j->err, E_NOTFOUND,
+			"%s has no snapshot of that time; %sleave out --at, and choose a backup "
+			"with --backup",
+			missed->name,
+			missed->snapshots_us == 0
+				? ""
+				: arena_printf(j->arena, "give a time from %s on, or ",
+					       pg_time(j->arena, missed->snapshots_us + SEC)));
 	j->err = trouble;
 	return needs_store || !out->snapshots ? trouble.code : 0;
 }

@@ -6,9 +6,12 @@
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/shelf.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/proofs.h"
+#include "store/cluster_id.h"
 
 #define DEFAULT_CRON "0 3 * * *"
 #define DEFAULT_KEEP 7
+#define PROOFS_LEVEL 6
 
 int schedule_load(struct volume_job *j, const char *key, const pb_msgdesc_t *fields, void *out)
 {
@@ -22,17 +25,22 @@ int schedule_load(struct volume_job *j, const char *key, const pb_msgdesc_t *fie
 				 &j->err);
 }
 
+static int put_value(struct volume_job *j, const char *key, struct str value)
+{
+	keyval_Answer answer;
+	keyval_Op put = { .key = (char *)key, .value = pb_bytes_put(j->arena, value) };
+	keyval_Change change = { .ops = &put, .ops_count = 1 };
+	return master_client_kv(&j->client, &(keyval_Call){ .change = &change }, j->arena, &answer,
+				&j->err);
+}
+
 int schedule_store(struct volume_job *j, const char *key, const pb_msgdesc_t *fields,
 		   const void *msg)
 {
 	AUTO_BUF struct buf value = BUF_INIT;
-	keyval_Answer answer;
 	if (pb_write(fields, msg, &value, &j->err) != 0)
 		return j->err.code;
-	keyval_Op put = { .key = (char *)key, .value = pb_bytes_put(j->arena, buf_view(&value)) };
-	keyval_Change change = { .ops = &put, .ops_count = 1 };
-	return master_client_kv(&j->client, &(keyval_Call){ .change = &change }, j->arena, &answer,
-				&j->err);
+	return put_value(j, key, buf_view(&value));
 }
 
 static int derive_key(struct volume_job *j, uint8_t key[SEAL_KEY_BYTES])
@@ -177,6 +185,11 @@ int schedule_set(struct volume_job *j)
 		return j->err.code;
 	if (schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s) != 0)
 		return j->err.code;
+	/* A proof would keep an upgraded cluster from reverting, although no script has changed. */
+	if (!former.store && (o->weekly_proofs || cluster_id_level(j->cluster_id) >= PROOFS_LEVEL))
+		return put_value(
+			j, PROOFS_KEY_WEEKLY,
+			str_of(arena_printf(j->arena, "%lld", (long long)(s->since_us / SEC))));
 	return former.store && !shelf.scheduled ? note_new_store(&shelf, &former) : 0;
 }
 

@@ -159,8 +159,8 @@ void select_arrange(struct arena *a, struct volume_list *l)
 bool select_can_follow(const volume_Volume *v, const volume_Volume *database)
 {
 	size_t common = 0;
-	if (!select_is_live(v) || v->kind != volume_Volume_Kind_NAMED || v->own_disk || v->protection ||
-	    volume_is_anchor(v->name) || cstr_eq(v->id, database->id) ||
+	if (!select_is_live(v) || v->kind != volume_Volume_Kind_NAMED || v->own_disk ||
+	    v->protection || volume_is_anchor(v->name) || cstr_eq(v->id, database->id) ||
 	    !cstr_eq(v->agent_id, database->agent_id))
 		return false;
 	for (size_t i = 0; i < v->users_count; i++)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When and where backups are made, and those that there are. */
 import { html, useState, byText, bytes, count, when } from '../lib.js';
-import { get } from '../api.js';
+import { call, get } from '../api.js';
 import { rows, nodeName, placeName } from '../live.js';
 import {
 	Page,
@@ -85,6 +85,7 @@ function Settings({ schedule, servers, another, close }) {
 			keep: Number(typed.keep),
 			passphrase: typed.passphrase || undefined,
 			restic: typed.restic.trim(),
+			weekly_proofs: !schedule || undefined,
 			restic_env: parseEnv(typed.credentials).map((pair) => pair.join('=')),
 		});
 		try {
@@ -199,6 +200,38 @@ const VOLUME_COLUMNS = [
 	},
 ];
 
+const WEEKLY = 'dcos/proofs/weekly';
+/** @type {Record<string, string>} */
+const VERDICTS = { passed: 'good', failed: 'bad' };
+
+/** @returns {Promise<{ key: string, text: string }[]>} */
+const proofKeys = async () =>
+	(await get('/kv/v1/keys/?prefix=dcos/proofs/&recurse=true&values=true')).items ?? [];
+
+/** @param {{ key: string, text: string }} item */
+function verdictFact({ key, text }) {
+	const { verdict, time } = JSON.parse(text);
+	return [
+		key.replace('dcos/proofs/projects/', ''),
+		html`<${State} of=${[VERDICTS[verdict] ?? 'wait', verdict]} /> ${when(Date.parse(time))}`,
+	];
+}
+
+function Proofs() {
+	/** @type {{ value?: { key: string, text: string }[] }} */
+	const { value: items } = usePoll(proofKeys, POLL_MS);
+	if (!items) return null;
+	const isOn = items.some(({ key }) => key === WEEKLY);
+	const verdicts = items.filter(({ key }) => key.startsWith('dcos/proofs/projects/'));
+	const text = String(Math.floor(Date.now() / 1000));
+	const op = isOn ? { key: WEEKLY, kind: 'DELETE' } : { key: WEEKLY, text };
+	const turn = () => call('POST', '/kv/v1/call', { change: { ops: [op] } }).then(() => refresh());
+	return html`<${Section} title="Proofs"><div class="card pad"><p class="between">
+		<span class="quiet">${isOn ? 'Each week, a sealed copy of each project starts on the newest backup.' : 'Weekly proofs are off.'}</span>
+		<${Act} run=${turn}>${isOn ? 'Turn off' : 'Prove weekly'}<//></p>
+		${verdicts.length > 0 && html`<${Facts} facts=${verdicts.map(verdictFact)} />`}</div><//>`;
+}
+
 /** @param {Overview & { schedule: Plan }} props */
 function Scheduled({ schedule, status, next_us: next }) {
 	const list = useLoad(listBackups, [status.tried_us]);
@@ -210,7 +243,7 @@ function Scheduled({ schedule, status, next_us: next }) {
 	];
 	return html`<section class="card pad"><${Facts} facts=${facts} /></section>
 		<${Section} title="Kept backups"><${Loaded} from=${list}>
-			${() => html`<${Table} label="Backups" columns=${BACKUP_COLUMNS} rows=${list.value} none="No backup has been made yet." />`}<//><//>`;
+			${() => html`<${Table} label="Backups" columns=${BACKUP_COLUMNS} rows=${list.value} none="No backup has been made yet." />`}<//><//><${Proofs} />`;
 }
 
 export default function Backups() {

@@ -34,7 +34,12 @@ import { isProject, knownVolumes, projectInView, shownName, withNames } from '..
 /** @typedef {{ volume: Volume, close: () => void }} Props */
 
 /** @type {Record<string, string>} */
-const COPIES = { FOLLOWERS: 'Second copy', STANDBY: 'Second copy', LOG: 'Log of changes', OFF_SITE: 'Log off site' };
+const COPIES = {
+	FOLLOWERS: 'Second copy',
+	STANDBY: 'Second copy',
+	LOG: 'Log of changes',
+	OFF_SITE: 'Log off site',
+};
 /** @type {Record<string, string>} */
 const LOSSES = {
 	UNREACHABLE: 'If its server does not return',

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The checks of `dcos backup prove` that need the nodes. E_CORRUPT fails a proof. */
+#include "roles/master/storage/job/point.h"
+
+#define LOOK_US (200 * MSEC)
+
+static int blame_data(struct volume_job *j)
+{
+	const int rc = j->err.code;
+	if (rc != E_CLOSED && rc != E_BUSY && rc != E_TIMEOUT && rc != E_NOSPACE &&
+	    rc != E_UNSUPPORTED)
+		j->err.code = E_CORRUPT;
+	return j->err.code;
+}
+
+/* Each copy is made on the node of its volume. */
+static int check_room(struct volume_job *j, const struct volume_list *volumes)
+{
+	volume_each(volumes, v) {
+		int64_t bytes = 0;
+		v->used_bytes = 0;
+		if (point_measure(j, v, &v->used_bytes) != 0)
+			return j->err.code;
+		for (const volume_Volume *other = volumes->rows; other <= v; other++)
+			bytes += cstr_eq(other->agent_id, v->agent_id) ? other->used_bytes : 0;
+		if (point_check_room(j, job_node_of(v), bytes) != 0)
+			return j->err.code;
+	}
+	return 0;
+}
+
+/* The copy of the project gets no log, as later rows may not fit the release of its backup. */
+static int replay_log(struct volume_job *j, const volume_Volume *v)
+{
+	const volume_Operation *proof = j->operation;
+	const volume_Operation restore = { .type = volume_Operation_Type_BACKUP_RESTORE,
+					   .volume = v->id,
+					   .store = proof->store,
+					   .latest = true,
+					   .dry_run = true };
+	leader_say(j, "Replaying the saved log of %s to its end", v->name);
+	j->operation = &restore;
+	const int rc = saved_restore(j);
+	j->operation = proof;
+	leader_unlock(j); /* deletes the stage */
+	if (rc == 0)
+		return 0;
+	for (size_t i = 0; i < v->replicas_count; i++) /* a new log has no base backup yet */
+		if (v->replicas[i].kind != protect_Replica_Kind_STANDBY &&
+		    v->replicas[i].state == protect_Replica_State_STARTING)
+			j->err.code = E_BUSY;
+	return blame_data(j);
+}
+
+/* The copy starts on images that its nodes have, but a new server has none. */
+static int find_image(struct volume_job *j, char *app)
+{
+	struct job_node node = { 0 };
+	if (leader_next_node(j, &node) != 0)
+		return j->err.code;
+	const volume_Call call = { .verb = volume_Call_Verb_FIND_IMAGE,
+				   .text = app,
+				   .agent_id = node.agent_id };
+	for (volume_Answer answer; leader_call(j, &call, j->arena, &answer) == 0;
+	     master_client_pause(&j->client, LOOK_US))
+		if (!answer.app)
+			return 0;
+	if (blame_data(j) != E_CORRUPT)
+		return j->err.code;
+	return err_set(&j->err, E_CORRUPT,
+		       "%s; push it again, or deploy another image, and make a backup",
+		       arena_strdup(j->arena, j->err.text));
+}
+
+int saved_prove(struct volume_job *j)
+{
+	const volume_Operation *o = j->operation;
+	struct volume_list volumes = { 0 };
+	j->background = true;
+	for (size_t i = 0; i < o->sources_count; i++) {
+		const volume_Volume *v =
+			select_matching(j->arena, &j->all, o->sources[i], NULL).rows;
+		if (v && v->state == volume_Volume_State_READY)
+			(void)select_add(j->arena, &volumes, v);
+	}
+	if (check_room(j, &volumes) != 0)
+		return j->err.code;
+	volume_each(&volumes, v)
+		if (o->latest && v->history && replay_log(j, v) != 0)
+			return j->err.code;
+	for (size_t i = 0; i < o->targets_count; i++)
+		if (find_image(j, o->targets[i]) != 0)
+			return j->err.code;
+	return 0;
+}
