@@ -31,3 +31,11 @@ test-vm-nfs: all $(D)/.packages-test $(D)/.packages-vm
 	$(Q)bash -c '. tests/lib/bench.sh && peer nfs nfs-common nfs-kernel-server'
 	$(Q)tests/vm/run tests/vm/nfs.sh
 test-vm: $(if $(filter command line,$(origin E2E)),,test-vm-nfs)
+
+# Ten seeds each for Debian's PostgreSQL, and for versions 17 and 18.
+.PHONY: test-administrator
+test-administrator: all $(D)/.packages-test $(D)/programs/postgres17/.ready $(D)/programs/postgres18/.ready ## chores, faults and restores of a database by seed; SEEDS="1 2"
+	$(Q)first=1; for prefix in '' $(abspath $(D))/programs/postgres17 $(abspath $(D))/programs/postgres18; do \
+		POSTGRES_PREFIX=$$prefix SEEDS="$(or $(SEEDS),$$(seq $$first $$((first + 9))))" E2E_SECONDS=3000 \
+			tests/run tests/administrator/administrator.sh || exit; first=$$((first + 10)); done
+test-deep: test-administrator
