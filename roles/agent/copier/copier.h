@@ -21,7 +21,7 @@ copier_fn copier_base, copier_unblock;                                    /* pos
 copier_fn copier_recover;                                                 /* postgres_check.c */
 copier_fn copier_upgrade;                                                 /* postgres_upgrade.c */
 copier_fn copier_look, copier_convert, copier_promote, copier_demote;     /* copy_change.c */
-copier_fn copier_snapshot, copier_recall, copier_borrow; /* snapshots.c */
+copier_fn copier_snapshot, copier_recall, copier_borrow;                  /* snapshots.c */
 copier_fn copier_lead;                                                    /* copy_lead.c */
 copier_fn copier_follow;                                                  /* copy_follow.c */
 

@@ -195,8 +195,8 @@ int pool_prune(const char *top, const char *prefix, const char *kept, struct err
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *start = arena_printf(&a, "%s-", prefix);
 	for (char **name = pool_names(&a, top); *name; name++)
-		if (cstr_starts(*name, start) && !cstr_eq(*name, kept) && !cstr_starts(*name, POOL_KEPT) &&
-		    btrfs_delete(top, *name, e) != 0)
+		if (cstr_starts(*name, start) && !cstr_eq(*name, kept) &&
+		    !cstr_starts(*name, POOL_KEPT) && btrfs_delete(top, *name, e) != 0)
 			return e->code;
 	return 0;
 }

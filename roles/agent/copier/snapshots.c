@@ -102,7 +102,8 @@ static bool has_room(struct arena *a, const char *pool, const volume_Ask *work)
 	if (bytes > r.peak) {
 		r.peak = bytes;
 		(void)file_write(arena_printf(a, "%s/peak", pool), 0600,
-				 str_of(arena_printf(a, "%lld", (long long)bytes)), &(struct err){ 0 });
+				 str_of(arena_printf(a, "%lld", (long long)bytes)),
+				 &(struct err){ 0 });
 	}
 	return is_within_bound(r);
 }
@@ -174,7 +175,8 @@ static int take(struct arena *a, const struct pool_place *at, const volume_Ask *
 	return name_snapshot(a, path, s, e);
 }
 
-static int find_whole(struct arena *a, const volume_Ask *work, struct pool_place *out, struct err *e)
+static int find_whole(struct arena *a, const volume_Ask *work, struct pool_place *out,
+		      struct err *e)
 {
 	if (!pool_find_all(a, work, out) || pool_find_nested(a, work))
 		return err_set(e, E_UNSUPPORTED, "the volumes are not in one subvolume of btrfs");
@@ -187,14 +189,16 @@ int copier_snapshot(struct copier_channel *c, const volume_Ask *work, struct err
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct pool_place at;
 	const struct kept_snapshots l = list_first_source(&a, work);
-	const volume_Piece reach = { .unix_us = snapshot_rules_reach(l.rows, l.count, time_unix_us()) };
+	const volume_Piece reach = { .unix_us = snapshot_rules_reach(l.rows, l.count,
+								     time_unix_us()) };
 	if (channel_answer(c, &reach, e) != 0)
 		return e->code;
 	if (find_whole(&a, work, &at, e) != 0)
 		return 0; /* the keeper reports that */
 	AUTO_FD int turn = open(at.pool, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (flock(turn, LOCK_EX | LOCK_NB) == 0 && take(&a, &at, work, e) != 0)
-		LOG(WARN, "cannot keep a snapshot of volumes; trying again", "error=\"%s\"", e->text);
+		LOG(WARN, "cannot keep a snapshot of volumes; trying again", "error=\"%s\"",
+		    e->text);
 	return 0;
 }
 
@@ -209,7 +213,8 @@ int copier_recall(struct copier_channel *c, const volume_Ask *work, struct err *
 		const struct kept_snapshot *s = snapshot_rules_at(l.rows, l.count, work->until_us);
 		if (!s)
 			return err_set(e, E_NOTFOUND, "there is no snapshot of that time");
-		const struct pool_place at = { .top = (char *)s->top, .subvolume = (char *)s->name };
+		const struct pool_place at = { .top = (char *)s->top,
+					       .subvolume = (char *)s->name };
 		found.unix_us = MIN(s->until_us, work->until_us);
 		(void)pool_borrow(&a, &at, &path, &borrowed, e);
 	}
@@ -231,7 +236,9 @@ int copier_borrow(struct copier_channel *c, const volume_Ask *work, struct err *
 	if (find_whole(&a, work, &at, e) != 0 || pool_borrow(&a, &at, &path, &borrowed, e) != 0)
 		return e->code;
 	protect_Instant taken = { .name = strrchr(path, '/') + 1 };
-	if (channel_answer(c, &(volume_Piece){ .instant = &taken }, e) != 0 || channel_await(c, e) != 0)
+	if (channel_answer(c, &(volume_Piece){ .instant = &taken }, e) != 0 ||
+	    channel_await(c, e) != 0)
 		return e->code;
-	return btrfs_sync(at.top, e) != 0 ? e->code : channel_confirm(c, e); /* KEEP has renamed it */
+	return btrfs_sync(at.top, e) != 0 ? e->code
+					  : channel_confirm(c, e); /* KEEP has renamed it */
 }

@@ -25,7 +25,9 @@ int recall_volume(struct volume_job *j, const volume_Volume *v, struct recalled_
 	select_add(j->arena, &one, v)->used_bytes = best.bytes;
 	struct recalled_volume *r = arena_new(j->arena, struct recalled_volume);
 	*r = (struct recalled_volume){
-		.backup = { .unix_us = best.first.unix_us, .volumes = one.rows, .volumes_count = 1 },
+		.backup = { .unix_us = best.first.unix_us,
+			    .volumes = one.rows,
+			    .volumes_count = 1 },
 		.archive = best,
 		.next = *all,
 	};
