@@ -10,6 +10,7 @@
 #include "net/http/http.h"
 #include "net/json.h"
 #include "net/limits.h"
+#include "roles/log/metrics/recorder.h"
 #include "roles/log/metrics/tallies.h"
 #include "roles/log/root_jobs.h"
 #include "roles/log/logs/collector_watch.h"
@@ -160,6 +161,7 @@ static int start(struct logs *lg, struct err *e)
 	lg->journal = journal_new(lg);
 	lg->health = health_new(lg);
 	lg->bundles = bundles_new(lg);
+	lg->recorder = recorder_new(lg->node.loop);
 	lg->usage = usage_new(lg);
 	problem_report_start(&lg->problems, &lg->node, find_problems);
 	http_routes_add(&lg->routes, log_routes, lg);
@@ -223,6 +225,7 @@ int log_main(int argc, char **argv)
 		log_forward_stop(lg->forward);
 		node_statsd_free(lg->statsd);
 		usage_free(lg->usage);
+		recorder_free(lg->recorder);
 		families_fini(&lg->measured);
 		procstat_fini(&lg->procstat);
 		bundles_free(lg->bundles);

@@ -75,6 +75,7 @@ struct logs {
 	struct view_watch joined;
 	struct agent_router *router;
 	struct usage_sampler *usage;
+	struct recorder *recorder;
 	struct node_statsd *statsd;                  /* NULL: no listener */
 	char *work_dir, *agent_id;                   /* of this node's agent; NULL if unknown or none */
 	int searches;                                /* in progress */

@@ -10,6 +10,9 @@
 /* Without --json, this only calls the command. */
 int json_report_run(compose_command_fn *command, struct cli *c, struct err *e);
 
-/* Both copy what they need, and do nothing without --json. A new plan begins the report anew. */
+/*
+ * These functions copy their arguments into the report, and do nothing without --json. A new plan
+ * begins the report anew.
+ */
 void json_report_plan(const struct project *p, yyjson_val *plan);
 void json_report_release(yyjson_val *release); /* may be NULL */

@@ -5,6 +5,7 @@
 #include <limits.h>
 
 #include "net/base/time.h"
+#include "roles/log/metrics/recorder.h"
 
 #define POINTS_DEFAULT 360
 #define POINTS_MAX     1440
@@ -17,16 +18,13 @@ static char *replaced(char *text, char from, char to)
 	return text;
 }
 
-int tallies_add(const struct logs *lg, const char *app, const struct app_tally *t, struct err *e)
+void tallies_add(const struct logs *lg, const char *app, const struct app_tally *t)
 {
 	if (app[0] != '/' || !strchr(app + 1, '/') || strlen(app) > NAME_MAX)
-		return 0;
+		return;
 	AUTO_FREE char *name = replaced(xstrdup(app + 1), '/', '_');
-	AUTO_FREE char *dir = node_path(&lg->node, TALLIES_DIR);
-	AUTO_FREE char *path = xasprintf("%s/%s", dir, name);
-	if (tally_file_add(path, t, &(struct err){ 0 }) == 0)
-		return 0;
-	return node_mkdirs(dir, 0700, e) != 0 ? e->code : tally_file_add(path, t, e);
+	AUTO_FREE char *path = node_path(&lg->node, TALLIES_DIR "/%s", name);
+	recorder_add_tally(lg->recorder, path, t);
 }
 
 static void post_tallies(struct http_req *r)
@@ -38,9 +36,8 @@ static void post_tallies(struct http_req *r)
 	yyjson_arr_foreach(rows, i, n, row) {
 		struct app_tally t;
 		const char *app = tally_read(row, &t);
-		if (llabs(loop_unix_us(r->loop) / SEC - t.first_sec) <= LATE_SEC &&
-		    tallies_add(r->arg, app, &t, &e) != 0)
-			break;
+		if (llabs(loop_unix_us(r->loop) / SEC - t.first_sec) <= LATE_SEC)
+			tallies_add(r->arg, app, &t);
 	}
 	if (e.code != 0)
 		http_reply_err(r, &e);
@@ -50,7 +47,7 @@ static void post_tallies(struct http_req *r)
 
 /* ---- reading ---- */
 
-/* Both leave *value as it is if the parameter is absent. */
+/* These functions leave *value as it is if the parameter is absent. */
 static bool read_number(struct http_req *r, const char *name, int64_t *value)
 {
 	const struct str text = http_query(r, name);

@@ -12,7 +12,7 @@
 #define TALLIES_DIR "metrics/services"
 
 /* Ignores an app outside of any group, since only projects show a history. */
-int tallies_add(const struct logs *lg, const char *app, const struct app_tally *t, struct err *e);
+void tallies_add(const struct logs *lg, const char *app, const struct app_tally *t);
 /* Reads ?since= ?until= ?points= ?born=, as seen at now_sec. Returns false after answering r. */
 bool tallies_read_window(struct http_req *r, int64_t now_sec, struct tally_window *out);
 

@@ -43,10 +43,17 @@ static bool add(int fd, const struct tally_ring *r, const struct app_tally *t)
 	return pwrite(fd, &row, r->row_bytes, place(r, t->first_sec)) == (ssize_t)r->row_bytes;
 }
 
+/* With room for both rows, a full disk cannot leave a tally half counted. */
+static bool reserve(int fd, const struct tally_ring *r, int64_t at_sec)
+{
+	return fallocate(fd, 0, place(r, at_sec), (off_t)r->row_bytes) == 0 || errno == EOPNOTSUPP;
+}
+
 int tally_file_add(const char *path, const struct app_tally *t, struct err *e)
 {
 	AUTO_FD int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (fd < 0 || !add(fd, &minutes, t) || !add(fd, &hours, t))
+	if (fd < 0 || !reserve(fd, &minutes, t->first_sec) || !reserve(fd, &hours, t->first_sec) ||
+	    !add(fd, &minutes, t) || !add(fd, &hours, t))
 		return err_sys(e, "write '%s'", path);
 	return 0;
 }

@@ -14,7 +14,7 @@
 #include "net/linux/netlink.h"
 #include "roles/log/log_int.h"
 #include "roles/log/logs/log_times.h"
-#include "roles/log/metrics/series.h"
+#include "roles/log/metrics/recorder.h"
 #include "roles/log/metrics/shortage.h"
 #include "roles/log/metrics/tallies.h"
 #include "roles/mesos/group_network.h"
@@ -58,7 +58,6 @@ struct usage_sampler {
 	int64_t clock_us;                /* time of day minus loop time, at the last sample */
 	struct shortage disk_short, memory_short;
 	struct map containers;           /* id -> struct container_usage */
-	struct err failure;              /* write error in the last round of samples */
 	bool failed;                     /* a write error has been logged */
 	size_t lost;                     /* samples that were not written since then */
 	unsigned samples;
@@ -72,24 +71,10 @@ static char *path_of(const struct usage_sampler *u, const char *id)
 	return id ? node_path(&u->lg->node, "metrics/containers/%s", id) : node_path(&u->lg->node, "metrics/machine");
 }
 
-static void make_directory(struct usage_sampler *u)
-{
-	AUTO_FREE char *dir = node_path(&u->lg->node, "metrics/containers");
-	struct err e = { 0 };
-	if (node_mkdirs(dir, 0700, &e) != 0)
-		u->failure = e;
-}
-
 static void write_sample(struct usage_sampler *u, const char *id, const struct series_head *head, const struct series_sample *s)
 {
 	AUTO_FREE char *path = path_of(u, id);
-	struct err e = { 0 };
-	if (series_add(path, head, s, &e) == 0)
-		return;
-	u->failure = e;
-	u->lost++;
-	if (e.code == E_NOTFOUND)        /* the disk may have been full at the start */
-		make_directory(u);
+	recorder_add_sample(u->lg->recorder, path, head, s);
 }
 
 /*
@@ -97,15 +82,16 @@ static void write_sample(struct usage_sampler *u, const char *id, const struct s
  */
 static void report_failure(struct usage_sampler *u)
 {
-	bool failed = u->failure.code != 0;
+	const struct recorder_trouble trouble = recorder_take_trouble(u->lg->recorder);
+	bool failed = trouble.err.code != 0;
+	u->lost += trouble.lost;
 	if (failed && !u->failed)
-		LOG(WARN, "metrics are not kept until this works again", "reason=\"%s\"", u->failure.text);
+		LOG(WARN, "metrics are not kept until this works again", "reason=\"%s\"", trouble.err.text);
 	if (!failed && u->failed) {
 		LOG(INFO, "metrics are kept again", "lost_samples=%zu", u->lost);
 		u->lost = 0;
 	}
 	u->failed = failed;
-	u->failure = (struct err){ 0 };
 }
 
 /* Reports the time before this start for which there are no samples. */
@@ -128,10 +114,9 @@ static void prune(struct usage_sampler *u)
 	if (now_us < u->prune_us)
 		return;
 	AUTO_FREE char *services = node_path(&u->lg->node, TALLIES_DIR);
-	size_t removed = series_prune(dir, u->lg->config.metrics_bytes) + series_prune(services, TALLIES_BYTES_MAX);
+	recorder_prune(u->lg->recorder, dir, u->lg->config.metrics_bytes);
+	recorder_prune(u->lg->recorder, services, TALLIES_BYTES_MAX);
 	u->prune_us = now_us + HOUR;
-	if (removed > 0)
-		LOG(INFO, "metrics of old containers removed", "count=%zu", removed);
 }
 
 /* ---- the machine ---- */
@@ -282,7 +267,6 @@ static void tally_container(struct usage_sampler *u, struct container_usage *c, 
 		[FIGURE_MEMORY_PEAK] = (float)json_num(v, kills > 0 ? "mem_max_bytes" : "statistics.mem_rss_bytes", 0),
 		[FIGURE_MEMORY_LIMIT] = (double)c->head.memory < UNLIMITED_BYTES ? c->head.memory : 0,
 		[FIGURE_SERVER_DISK] = u->disk_share, [FIGURE_VOLUME_BYTES] = (float)json_num(v, "volume_bytes", 0) } };
-	struct err e = { 0 };
 	if (c->newest.at_sec == now_sec) {
 		t.figures.of[FIGURE_SAMPLES] = 1;
 		t.figures.of[FIGURE_CPUS] = c->newest.used[USED_CPUS];
@@ -292,8 +276,8 @@ static void tally_container(struct usage_sampler *u, struct container_usage *c, 
 							 MAX(json_num(s, "cpus_nr_periods", 0) - c->periods, 1));
 	}
 	c->is_new = false;
-	if (c->app && tallies_add(u->lg, c->app, &t, &e) != 0)
-		u->failure = e;
+	if (c->app)
+		tallies_add(u->lg, c->app, &t);
 }
 
 void usage_find_problems(const struct usage_sampler *u)
@@ -431,7 +415,6 @@ struct usage_sampler *usage_new(struct logs *lg)
 	u->lg = lg;
 	(void)nl_link_of_addr(lg->node.ip4, u->link, &mtu, &(struct err){ 0 });
 	u->clock_us = loop_unix_us(lg->node.loop) - loop_now_us(lg->node.loop);
-	make_directory(u);
 	report_gap(u);
 	loop_timer_start(lg->node.loop, &u->timer, SEC, on_sample);
 	return u;
