@@ -425,7 +425,9 @@ static int build_spec(struct container *c, struct err *e)
 		withheld_deny(a, arena, s);
 	if (rc == 0)
 		rc = fstab_check_volumes(s, e);
-	if (rc == 0 && info && info->type == mesos_v1_ContainerInfo_Type_DOCKER)
+	bool like_docker = info && info->type == mesos_v1_ContainerInfo_Type_DOCKER;
+	s->has_outlives_oom = s->outlives_oom = like_docker && !build_task_is(c->info);
+	if (rc == 0 && like_docker)
 		rc = volumes_make_missing(c, s, e);
 	if (rc == 0)
 		rc = log_rules_build(arena, a->config.log_bytes, a->config.log_files, s, e);

@@ -417,7 +417,7 @@ static int start(struct supervisor *x, const dcos_ContainerSpec *s, struct err *
 	x->data = data_watch_new(s->watched_paths, s->watched_paths_count);
 	if (rc == 0)
 		rc = container_run(&x->seed, buf_view(&bytes), e);
-	if (rc == 0)
+	if (rc == 0 && !s->outlives_oom)
 		watch_memory(x);
 	return rc;
 }

@@ -57,10 +57,9 @@ END
 	said '^1 +20.*Z +web '
 }
 
-# Whether the container outlives the kill depends on the version of cgroups.
-test_a_kill_for_memory_is_reported() {
-	visit 200 /cgi-bin/page/leak || true
-	eventually 20 web_has '.total.oomKills >= 1'
+test_a_child_is_killed_for_memory_alone_and_is_reported() {
+	for _ in 1 2 3; do visit 200 /cgi-bin/page/leak; done
+	eventually 20 web_has '.total | .oomKills >= 3 and .starts == 1'
 	eventually 20 lists_the_kill
 }
 
