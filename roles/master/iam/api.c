@@ -12,6 +12,7 @@
 #include "roles/master/iam/factor.h"
 #include "roles/master/iam/iam_int.h"
 #include "roles/master/iam/person.h"
+#include "roles/master/iam/unconfirmed.h"
 
 #define BODY_MAX ((size_t)(64 * KIB))
 #define ACS "dcos:adminrouter:acs"
@@ -176,12 +177,57 @@ static bool permits_password(struct http_req *r, const char *password)
 				      "the password is a $6$ hash");
 }
 
+/* In the request's arena. */
+struct password_change {
+	iam_User *user;
+	const char *password;
+};
+
+static void hash_new_password(struct http_req *r, void *arg)
+{
+	const struct password_change *c = arg;
+	login_hash(r, c->password, c->user, update_hashed);
+}
+
+static void reply_changed(struct http_req *r, void *arg)
+{
+	iam_done_changed(r, arg, &(struct err){ 0 });
+}
+
+static void on_password_reset(struct http_req *r, void *arg, const struct err *e)
+{
+	if (e->code != 0)
+		iam_reply_err(r, e);
+	else
+		unconfirmed_set(r, false, arg, reply_changed);
+}
+
+static void reset_hashed(struct http_req *r, iam_User *u)
+{
+	iam_change(r, &(iam_Change){ .has_kind = true, .kind = iam_Kind_USER_UPDATE, .user = u }, NULL, on_password_reset);
+}
+
+/* The note of unconfirmed.h is stored before the password, and only an administrator's reset ends it. */
+static void change_password(struct http_req *r, iam_User *u, const char *password, const char *current)
+{
+	struct password_change *c = arena_new(&r->arena, struct password_change);
+	*c = (struct password_change){ u, arena_strdup(&r->arena, password) };
+	if (current)
+		login_confirm(r, u->uid, current, c, hash_new_password);
+	else if (cstr_eq(r->uid, u->uid))
+		unconfirmed_set(r, true, c, hash_new_password);
+	else
+		login_hash(r, password, u, reset_hashed);
+}
+
 static void patch_user(struct http_req *r)
 {
 	struct user_fields w = { 0 };
 	struct err e = { 0 };
 	yyjson_val *body;
-	const struct body_member members[] = { { "description", &w.description }, { "password", &w.password } };
+	const char *current = NULL;
+	const struct body_member members[] = { { "description", &w.description }, { "password", &w.password },
+					       { "current_password", &current } };
 	if (!read_body(r, &body))
 		return;
 	int rc = read_members(body, members, ARRAY_LEN(members), &e);
@@ -198,10 +244,12 @@ static void patch_user(struct http_req *r)
 	iam_User *u = arena_new(&r->arena, iam_User);
 	*u = (iam_User){ .uid = param(r, 0), .description = arena_strdup(&r->arena, w.description) };
 	if (w.password)
-		login_hash(r, w.password, u, update_hashed);
+		change_password(r, u, w.password, current);
 	else
 		update_hashed(r, u);
 }
+
+static void unbind_deleted(struct http_req *r, void *arg UNUSED) { person_unbind(r); }
 
 /* A new user of that name must not belong to the same person. */
 static void on_user_deleted(struct http_req *r, void *arg UNUSED, const struct err *e)
@@ -209,7 +257,7 @@ static void on_user_deleted(struct http_req *r, void *arg UNUSED, const struct e
 	if (e->code != 0)
 		iam_reply_err(r, e);
 	else
-		person_unbind(r);
+		unconfirmed_set(r, false, NULL, unbind_deleted);
 }
 
 static void delete_user(struct http_req *r)

@@ -9,6 +9,7 @@
 #include "net/tls/totp.h"
 #include "roles/master/iam/factor_rules.h"
 #include "roles/master/iam/iam_int.h"
+#include "roles/master/iam/unconfirmed.h"
 
 #define RECOVERY_CODES 10
 #define RECOVERY_BYTES 10
@@ -213,7 +214,12 @@ static int read_secret(struct http_req *r, iam_Factor *out, struct err *e)
 
 static void request_on_confirmed(struct http_req *r, void *arg)
 {
-	store_with_recovery(r, arg, RECOVERY_CODES);
+	struct factor_request *q = arg;
+	struct err e = { 0 };
+	if (unconfirmed_check(r, &e) != 0)
+		iam_reply_err(r, &e);
+	else
+		store_with_recovery(r, q, RECOVERY_CODES);
 }
 
 void factor_enable(struct http_req *r)

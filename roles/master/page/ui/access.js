@@ -250,7 +250,7 @@ function OwnPassword({ uid, close }) {
 			const needsCode = known.status === 401 && (await known.json()).code === 'ERR_CODE_REQUIRED';
 			if (known.status === 401 && !needsCode) throw new Error('The current password is wrong.');
 			if (!known.ok && !needsCode) throw new Error('The current password cannot be checked now. Try again in a minute.');
-			await call('PATCH', '/acs/api/v1/users/' + encodeURIComponent(uid), { password });
+			await call('PATCH', '/acs/api/v1/users/' + encodeURIComponent(uid), { password, current_password: old });
 			if (needsCode) return location.reload();       /* which asks for the login */
 			await call('POST', '/acs/api/v1/auth/login', { uid, password });          /* the old login has ended */
 			toast('Password changed'); }}>
