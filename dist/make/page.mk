@@ -4,18 +4,19 @@
 
 PAGE = roles/master/page/ui
 PACKAGES_build += $(if $(shell command -v npm)$(wildcard sources),,npm)
-UNPACKED := $(filter-out %/uplot/.unpacked,$(UNPACKED)) # no object needs it
+UNPACKED := $(filter-out %/lean-qr/.unpacked %/uplot/.unpacked,$(UNPACKED)) # no object needs them
 
 PAGE_FILES = $(foreach f,$(wildcard $(PAGE)/*.* $(PAGE)/*/*.*),$(f:$(PAGE)/%=%)=$(f)) \
 	preact.js=$(call src,preact)/dist/preact.mjs \
 	hooks.js=$(call src,preact)/hooks/dist/hooks.mjs \
 	htm.js=$(call src,htm)/dist/htm.mjs \
+	lean-qr.js=$(call src,lean-qr)/index.mjs \
 	uplot.js=$(call src,uplot)/dist/uPlot.esm.js \
 	uplot.css=$(call src,uplot)/dist/uPlot.min.css \
 	xterm.js=$(call src,xterm)/lib/xterm.mjs \
 	xterm.css=$(call src,xterm)/css/xterm.css \
 	xterm-fit.js=$(call src,xterm-fit)/lib/addon-fit.mjs
-$(B)/gen/page.bundle: dist/scripts/page-bundle dist/make/page.mk $(patsubst %,$(D)/src/%/.unpacked,preact htm uplot xterm xterm-fit) $(PAGE) $(wildcard $(PAGE)/* $(PAGE)/*/*)
+$(B)/gen/page.bundle: dist/scripts/page-bundle dist/make/page.mk $(patsubst %,$(D)/src/%/.unpacked,preact htm lean-qr uplot xterm xterm-fit) $(PAGE) $(wildcard $(PAGE)/* $(PAGE)/*/*)
 	@$(call say,GEN,$@)
 	$(Q)mkdir -p $(@D) && dist/scripts/page-bundle $(PAGE_FILES) > $@
 EMBEDDED += page_bundle=$(B)/gen/page.bundle

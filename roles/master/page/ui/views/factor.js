@@ -4,6 +4,7 @@ import { html, useState } from '../lib.js';
 import { call, get } from '../api.js';
 import { Ask, Loaded, Snippet, Tell, toast, useLoad } from '../parts.js';
 import { Field, useFields } from '../form.js';
+import { generate } from '../lean-qr.js';
 
 /** @typedef {{ uid: string, close: () => void }} Props */
 
@@ -25,6 +26,15 @@ function newSecret() {
 	};
 }
 
+/** Black on white in both themes, as scanners expect. @param {{ text: string }} props */
+function QrCode({ text }) {
+	/** @param {HTMLCanvasElement | null} canvas */
+	function draw(canvas) {
+		if (canvas) generate(text).toCanvas(canvas);
+	}
+	return html`<canvas class="qr" ref=${draw} role="img" aria-label="The key as a QR code" />`;
+}
+
 /** @param {Props} props */
 function Enable({ uid, close }) {
 	const [{ secret, key }] = useState(newSecret);
@@ -34,9 +44,11 @@ function Enable({ uid, close }) {
 		return html`<${Tell} title="Logins now need a code" close=${close}>
 			<p>Keep these recovery codes safe. Each replaces the authenticator once, and they are not shown again.</p>
 			<${Snippet} text=${answer.recovery_codes.join('\n')} what="the recovery codes" /><//>`;
+	const link = `otpauth://totp/dcos:${encodeURIComponent(uid)}?secret=${key}&issuer=dcos`;
 	const run = () => call('PUT', `${pathOf(uid)}/totp`, { secret, ...typed }).then(setAnswer);
 	return html`<${Ask} title=${TITLE} yes="Turn on" close=${close} run=${run} fields stays>
-		<p>Add this key to your authenticator, or <a href="otpauth://totp/dcos:${encodeURIComponent(uid)}?secret=${key}&issuer=dcos">open the authenticator on this device</a>.</p>
+		<p>Scan this code with your authenticator, enter the key there, or <a href=${link}>open the authenticator on this device</a>.</p>
+		<${QrCode} text=${link} />
 		<${Snippet} text=${key} what="the key" />
 		<${Field} label="Your password" type="password" autocomplete="current-password" required autofocus ...${bind('password')} />
 		<${Field} label="Code" autocomplete="one-time-code" inputmode="numeric" required hint="The six digits that the authenticator shows." ...${bind('code')} /><//>`;
