@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reports names whose certificate is missing or about to expire. */
+/* Reports names that no edge serves, or whose certificate is missing or about to expire. */
 #include "roles/master/problems/problems.h"
 
 #include "roles/master/domains/domains_int.h"
+#include "roles/master/marathon/model.h"
+#include "roles/master/marathon/sites.h"
 
 #define WARN_BEFORE_US (14 * DAY)
 
@@ -30,9 +32,28 @@ static void judge(const struct domains *d, const struct domain *n, int64_t now_u
 			     "its certificate expires in %d days: %s", (int)(left_us / DAY), why);
 }
 
+/* A server has an edge of its own, and any report of traffic comes from an edge. */
+static void find_sites_without_edge(struct master *m, struct problem_list *l)
+{
+	bool lacks_edge = false; /* the search reads every definition, so it waits for a site */
+	if (m->config.edge_dir || map_count(&m->domains->traffic) > 0)
+		return;
+	map_each(&m->marathon->apps, entry) {
+		const struct app *app = entry->value;
+		if (!app->spec || app->spec->instances == 0 || !marathon_site_has_host(app->spec))
+			continue;
+		if (!lacks_edge && marathon_sites_have_any_edge(m->marathon))
+			return;
+		lacks_edge = true;
+		problems_add(l, PROBLEM_SITE_NO_EDGE, app->id,
+			     "no edge is installed, so no visitor reaches its domain");
+	}
+}
+
 void domains_find_problems(struct master *m, struct problem_list *l)
 {
 	map_each(&m->domains->names, entry)
 		judge(m->domains, entry->value, loop_unix_us(m->node.loop), l);
 	domain_traffic_find_problems(m->domains, l);
+	find_sites_without_edge(m, l);
 }

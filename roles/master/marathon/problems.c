@@ -7,6 +7,7 @@
 #include "roles/compose/translate/trial_label.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/service_names.h"
+#include "roles/master/marathon/sites.h"
 #include "roles/master/marathon/waiting.h"
 #include "roles/master/marathon/warnings.h"
 #include "roles/master/mesos/problems.h"
@@ -136,7 +137,7 @@ static struct problem *add_problem(struct problem_list *l, const struct app *app
 
 static bool is_stopped_site(const struct spec *s)
 {
-	return s->instances == 0 && s->edge_labels && strstr(s->json, "_VHOST\":");
+	return s->instances == 0 && marathon_site_has_host(s);
 }
 
 /* A change through Marathon would differ from the project's files, so these remedies name Compose. */

@@ -63,6 +63,21 @@ bool marathon_sites_have_edge(struct marathon *ma)
 	return groups.len > 0;
 }
 
+bool marathon_sites_have_any_edge(struct marathon *ma)
+{
+	map_each(&ma->apps, entry) {
+		const struct spec *s = ((const struct app *)entry->value)->spec;
+		if (s && (s->certified_groups || strstr(s->json, "marathon-lb")))
+			return true;
+	}
+	return false;
+}
+
+bool marathon_site_has_host(const struct spec *s)
+{
+	return s->edge_labels && strstr(s->json, "_VHOST\":");
+}
+
 static void each_site_of(struct marathon *ma, const char *groups, bool by_default,
 			 marathon_site_fn *fn, void *arg)
 {

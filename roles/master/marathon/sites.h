@@ -14,6 +14,9 @@ bool marathon_sites_need_new_edge(struct marathon *ma);
 bool marathon_site_has_new_label(const struct spec *s);
 /* Whether an app is an edge that takes the cluster's certificates. */
 bool marathon_sites_have_edge(struct marathon *ma);
+/* Whether any app looks like an edge. An edge that was started by hand is unknown here. */
+bool marathon_sites_have_any_edge(struct marathon *ma);
+bool marathon_site_has_host(const struct spec *s);
 
 enum site_certificate {
 	SITE_MANUAL,      /* the edge serves a certificate that somebody has given it */

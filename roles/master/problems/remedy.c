@@ -24,6 +24,7 @@ static const struct {
 	ROW(DEPLOYMENT_STUCK,  .summary = "undo the change",                   .steps = RUN("dcos marathon deployment rollback {}")),
 	ROW(SITE_ONE_NODE,     .summary = "spread the instances",              .steps = RUN("dcos node rebalance {}")),
 	ROW(SITE_STOPPED,      .summary = "start the [app|service]",                     .steps = RUN("dcos marathon app start {}")),
+	ROW(SITE_NO_EDGE,      .summary = "install an edge",                   .steps = RUN("dcos package install --yes marathon-lb")),
 	ROW(NO_CERTIFICATE,    .summary = "once the cause is mended, order the certificate", .steps = RUN("dcos domain renew {}")),
 	ROW(CERT_NOT_RENEWED,  .summary = "order a certificate",               .steps = RUN("dcos domain renew {}")),
 	ROW(CERT_EXPIRED,      .summary = "order a certificate",               .steps = RUN("dcos domain renew {}")),

@@ -36,6 +36,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(PREVIEW_BROKEN,    "preview-broken",     APP,     "running",  NOTICE,   5 * SEC,  "run `dcos explain {}`") \
 	X(SITE_CLOSED,       "site-closed",        APP,     "labels",   CRITICAL, 0,        "correct its labels; see `dcos-node help sites`") \
 	X(SITE_ONE_NODE,     "site-on-one-node",   APP,     "spread",   WARNING,  30 * SEC, "run `dcos node rebalance {}`") \
+	X(SITE_NO_EDGE,      "site-without-edge",  APP,     "edge",     NOTICE,   0,        "run `dcos package install marathon-lb`, unless you have started an edge by hand") \
 	X(SITE_STOPPED,      "site-stopped",       APP,     "labels",   NOTICE,   5 * SEC,  "run `dcos marathon app start {}`") \
 	X(IN_MAINTENANCE,    "in-maintenance",     APP,     "closed",   NOTICE,   0,        "when the work is done, run `dcos compose maintenance off`") \
 	X(SITE_ERRORS,       "site-errors",        APP,     "traffic",  WARNING,  MINUTE,   "run `dcos explain {}`, and read its log") \
