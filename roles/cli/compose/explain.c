@@ -197,7 +197,8 @@ static int by_text(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static void add_logged_events(struct project *p, struct period_events *all, int64_t from_sec,
+/* Backups, builds, runs and takeovers go to `major`, and all other events to `minor`. */
+static void add_logged_events(struct project *p, struct period_events *major, struct period_events *minor, int64_t from_sec,
 			      int64_t until_sec)
 {
 	struct node_round round;
@@ -210,7 +211,7 @@ static void add_logged_events(struct project *p, struct period_events *all, int6
 			(void)node_round_ask(
 				&round, node,
 				arena_printf(&p->facts,
-					     "%s/logs/v2/events?name=%s&since=%lld&until=%lld",
+					     "%s/logs/v2/events?name=%s&limit=1000&since=%lld&until=%lld",
 					     node->api, p->to.group, (long long)from_sec,
 					     (long long)until_sec));
 	node_round_wait(&round);
@@ -219,7 +220,7 @@ static void add_logged_events(struct project *p, struct period_events *all, int6
 		if (!q->doc)
 			printf("  the events of %s are missing: %s\n", q->node, q->stream.err.text);
 		yyjson_arr_foreach(json_at(yyjson_doc_get_root(q->doc), "lines"), i, n, line)
-			add_event(p, all, json_str(line, "time", ""), json_str(line, "event", ""));
+			add_event(p, json_at(line, "kind") ? major : minor, json_str(line, "time", ""), json_str(line, "event", ""));
 	}
 	node_round_fini(&round);
 }
@@ -241,22 +242,29 @@ static void add_release_events(struct project *p, struct period_events *all, int
 	}
 }
 
-/* Prints the first of the logged events, and all releases. */
+/* Adds the earliest events of `from`, while `all` has room. */
+static void add_earliest(struct project *p, struct period_events *all, struct period_events *from)
+{
+	if (from->count > 0)
+		qsort(from->lines, from->count, sizeof(*from->lines), by_text);
+	for (size_t i = 0; i < from->count && all->count < EVENTS_SHOWN; i++) {
+		ARRAY_GROW_IN(&p->facts, all->lines, all->count, all->cap, 32);
+		all->lines[all->count++] = from->lines[i];
+	}
+}
+
 static void print_events(struct project *p, int64_t from_sec, int64_t until_sec)
 {
-	struct period_events all = { 0 };
-	add_logged_events(p, &all, from_sec, until_sec);
-	const size_t logged = all.count;
-	if (logged > EVENTS_SHOWN) {
-		qsort(all.lines, all.count, sizeof(*all.lines), by_text);
-		all.count = EVENTS_SHOWN;
-	}
+	struct period_events all = { 0 }, major = { 0 }, minor = { 0 };
+	add_logged_events(p, &major, &minor, from_sec, until_sec);
+	add_earliest(p, &all, &major);
+	add_earliest(p, &all, &minor);
 	add_release_events(p, &all, from_sec, until_sec);
 	if (all.count > 0)
 		qsort(all.lines, all.count, sizeof(*all.lines), by_text);
 	for (size_t i = 0; i < all.count; i++)
 		printf("  %s\n", all.lines[i]);
-	if (logged > EVENTS_SHOWN)
+	if (major.count + minor.count > EVENTS_SHOWN)
 		printf("  more events: dcos explain %s --since %s --until %s\n", p->to.group,
 		       time_text(p, from_sec), time_text(p, until_sec));
 }

@@ -17,6 +17,7 @@ static const struct event_row {
 	{ LOGGED_AGENTS_SILENT,          "master",   "{silent} of {agents} agents do not answer: too many to treat any of them as lost" },
 	{ LOGGED_AGENT_REGISTERED,       "master",   "node {node} at {ip} registered, with {tasks} tasks" },
 	{ LOGGED_AGENT_BACK,             "master",   "node {node} at {ip} registered again, with {tasks} tasks" },
+	{ LOGGED_BACKUP_BEGINS,          "master",   "a backup of {volume} begins" },
 	{ LOGGED_BUILD_STATE,            "master",   "build {number} of {project}: {phase}" },
 	{ LOGGED_DEPLOYMENT_CANCELLED,   "master",   "deployment {id}[ of {of}] was cancelled" },
 	{ LOGGED_DEPLOYMENT_DONE,        "master",   "deployment {id}[ of {of}] is done" },
@@ -37,6 +38,7 @@ static const struct event_row {
 	{ LOGGED_RUN_BEGINS,             "master",   "run {run} of job {job} begins" },
 	{ LOGGED_RUN_MISSED,             "master",   "a run of job {job} did not take place: {reason}" },
 	{ LOGGED_RUN_ENDED,              "master",   "run {run} of job {job} ended: {outcome}[, {reason}]" },
+	{ LOGGED_TAKEOVER,               "master",   "{to} has taken over {volume} from {from}: {reason}" },
 	{ LOGGED_TASK_ENDED,             "master",   "{task} {lost}[: {message}]" },
 	{ LOGGED_TASK_CPU_FREE,          "log",      "{of} is no longer slowed down by its CPU limit" },
 	{ LOGGED_TASK_MEMORY_FREE,       "log",      "{of} has enough memory again" },
@@ -47,6 +49,16 @@ static const struct event_row {
 	{ LOGGED_RUN_LAUNCHED,           "master",   "{task} is launched on {host}" },
 	{ LOGGED_TASK_STATE,             "agent",    "{task} {state}[, {healthy}][: {message}]" },
 	{ LOGGED_VOLUME_STEP,            "master",   "{step}" },
+};
+
+/* The events that stand beside a project's figures. Clients rely on these names. */
+static const struct {
+	const char *message, *kind;
+} kinds[] = {
+	{ LOGGED_BACKUP_BEGINS, "backup" },
+	{ LOGGED_BUILD_STATE,   "build" },
+	{ LOGGED_RUN_BEGINS,    "run" },
+	{ LOGGED_TAKEOVER,      "takeover" },
 };
 
 /* Words for field values. A state that is not listed produces no event. */
@@ -189,6 +201,15 @@ bool event_read(struct str line, struct buf *out)
 	return false;
 }
 
+const char *event_kind(struct str line)
+{
+	const struct event_row *row = parse_line(line).row;
+	for (size_t i = 0; row && i < ARRAY_LEN(kinds); i++)
+		if (cstr_eq(kinds[i].message, row->message))
+			return kinds[i].kind;
+	return NULL;
+}
+
 struct event_owner event_owner_of(struct str line)
 {
 	struct event_line l = parse_line(line);
@@ -203,6 +224,8 @@ struct event_owner event_owner_of(struct str line)
 		owner.ids = value_of(l.fields, STR("of"));
 	else if (strstr(sentence, "{project}"))
 		owner.ids = value_of(l.fields, STR("project"));
+	else if (strstr(sentence, "{volume}"))
+		owner.ids = value_of(l.fields, STR("volume"));
 	return owner;
 }
 
@@ -256,14 +279,25 @@ static bool has_job_task(struct str line, struct str job)
 	return has_id(line, str_of(start), "_");
 }
 
+/* The jobs of the group team/shop have IDs such as team.shop.nightly. */
+static bool has_job_of_group(struct str line, struct str group)
+{
+	char start[512];
+	if (str_find(group, '/') < 0 || !str_put(start, sizeof(start), group))
+		return false;
+	for (char *c = start; *c; c++)
+		*c = *c == '/' ? '.' : *c;
+	return has_id(line, str_of(start), ".");
+}
+
 bool event_is_about(struct str line, struct str subjects)
 {
 	if (subjects.len == 0)
 		return true;
 	while (subjects.p) {
 		struct str one = str_cut(&subjects, ',');
-		if (has_app(line, one.len > 0 && one.p[0] == '/' ? str_from(one, 1) : one) ||
-		    has_job_task(line, one))
+		struct str path = one.len > 0 && one.p[0] == '/' ? str_from(one, 1) : one;
+		if (has_app(line, path) || has_job_of_group(line, path) || has_job_task(line, one))
 			return true;
 	}
 	return false;

@@ -10,6 +10,8 @@
 
 /* Appends the line's event as a sentence. Returns false and appends nothing if it has none. */
 bool event_read(struct str line, struct buf *out);
+/* Returns "backup", "build", "run" or "takeover", and NULL for any other line. */
+const char *event_kind(struct str line);
 /*
  * Whether a line is about one of the comma-separated subjects: an app, group, job, task, or a node
  * (by address or ID). An app also matches its tasks. An empty list matches every line.

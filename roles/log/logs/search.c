@@ -39,6 +39,7 @@ struct hit {
 	const struct log_source *source;
 	char *text;
 	bool cut, approximate;
+	const char *event_kind;          /* static, or NULL */
 };
 
 /* One worker's state; it reads one file at a time. */
@@ -66,6 +67,7 @@ struct log_search {
 	int64_t since_us, until_us;
 	size_t limit;
 	struct str only;                 /* filter on the task or component name; empty: all */
+	struct str event_kinds;          /* separated by commas; empty: all events */
 	struct app_sight sight;
 	atomic_bool stop;                /* the client disconnected */
 
@@ -125,14 +127,14 @@ static char *excerpt(struct str line, const struct log_query *q)
 	return text;
 }
 
-static void keep(struct search_reader *d, int64_t at_us, int64_t offset, struct str line)
+static void keep(struct search_reader *d, int64_t at_us, int64_t offset, struct str line, const char *kind)
 {
 	struct log_search *s = d->s;
 	char *text = excerpt(line, &s->query);
 	pthread_mutex_lock(&s->lock);
 	ARRAY_GROW(s->hits, s->count, s->cap, 256);
 	s->hits[s->count++] = (struct hit){ at_us, offset, d->source, text,
-					    line.len > MESSAGE_BYTES_MAX, d->approximate };
+					    line.len > MESSAGE_BYTES_MAX, d->approximate, kind };
 	if (s->count >= 2 * s->limit)
 		thin_out(s);
 	pthread_mutex_unlock(&s->lock);
@@ -238,6 +240,14 @@ static bool shows_request(const struct log_search *s, struct str line)
 	       (app.len == s->only.len || app.p[s->only.len] == '/') && app_sight_has(&s->sight, app);
 }
 
+static bool wants_kind(struct str wanted, const char *kind)
+{
+	bool found = wanted.len == 0;
+	while (kind && !found && wanted.p)
+		found = str_eq_c(str_cut(&wanted, ','), kind);
+	return found;
+}
+
 static bool on_line(void *arg, size_t offset, struct str line)
 {
 	struct search_reader *d = arg;
@@ -246,11 +256,14 @@ static bool on_line(void *arg, size_t offset, struct str line)
 	if (s->kind == EVENTS && !(event_is_about(line, s->only) && event_read(line, &sentence) &&
 				   shows_event(&s->sight, line)))
 		return true;
+	const char *kind = s->kind == EVENTS ? event_kind(line) : NULL;
+	if (s->kind == EVENTS && !wants_kind(s->event_kinds, kind))
+		return true;
 	if (s->kind == REQUESTS && !shows_request(s, line))
 		return true;
 	int64_t at = time_of(d, offset, line) / MSEC * MSEC;     /* clients see and query milliseconds */
 	if (at >= s->since_us && at <= s->until_us && at >= atomic_load(&s->oldest_us))
-		keep(d, at, d->piece_at + (int64_t)offset, s->kind == EVENTS ? buf_view(&sentence) : line);
+		keep(d, at, d->piece_at + (int64_t)offset, s->kind == EVENTS ? buf_view(&sentence) : line, kind);
 	return !atomic_load_explicit(&s->stop, memory_order_relaxed);
 }
 
@@ -319,6 +332,8 @@ static void write_hit(const struct log_search *s, struct jw *w, const struct hit
 	jw_time(w, "time", h->at_us);
 	if (s->kind == EVENTS) {
 		jw_str(w, "event", h->text);
+		if (h->event_kind)
+			jw_str(w, "kind", h->event_kind);
 		jw_end(w);
 		return;
 	}
@@ -492,6 +507,7 @@ static const char *read_query(struct log_search *s, struct http_req *r)
 	s->query.text = str_of(arena_str(&s->arena, http_query(r, "text")));
 	s->query.fold = scan_folds(s->query.text);
 	s->only = str_of(arena_str(&s->arena, http_query(r, "name")));
+	s->event_kinds = str_of(arena_str(&s->arena, http_query(r, "kind")));
 	s->query.severity = scan_severity_of(level);
 	if (s->kind == COMPONENTS)
 		s->only = role_named(&s->arena, s->only);
@@ -577,6 +593,6 @@ const struct route search_routes[] = {
 	{ GET, "/v2/search/components",     search_components, "logs:read",   0,   "Lines of this node's components" HELP },
 	{ GET, "/v2/search/tasks",          search_tasks,      "logs:tasks",  0,   "Lines of this node's tasks, including ended ones," HELP },
 	{ GET, "/v2/search/requests",       search_requests,   "logs:tasks",  0,   "Lines of this node's edges about apps" HELP },
-	{ GET, "/v2/events",                search_events,     "logs:events", 0,   "Events on this node ?name=APP,NODE,… ?since= ?until= ?limit=" },
+	{ GET, "/v2/events",                search_events,     "logs:events", 0,   "Events on this node ?name=APP,NODE,… ?kind= ?since= ?until= ?limit=" },
 	ROUTE_END,
 };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Serves the calls of jobs (volume.Call), one function for each verb. */
 #include "net/base/array.h"
+#include "net/base/log.h"
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/pull_ahead.h"
@@ -10,6 +11,7 @@
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/mesos/logged.h"
 #include "store/features.h"
 
 #define LATER 1 /* result of a verb that answers by itself */
@@ -275,6 +277,8 @@ static int call_lock(struct storage_op *op, volume_Answer *out UNUSED, struct er
 	}
 	call_each(op, v) {
 		(void)map_put_c(&op->storage->locks, select_key(v), op);
+		if (op->operation->type == volume_Operation_Type_BACKUP_CREATE)
+			LOG(INFO, LOGGED_BACKUP_BEGINS, "volume=%s", v->name);
 		if (v->state == volume_Volume_State_NEW) /* or a launch would create it, empty */
 			(void)map_put_c(&op->storage->index.holds, select_key(v), op);
 	}

@@ -13,6 +13,7 @@
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/mesos/logged.h"
 #include "store/features.h"
 
 #define LOOK_US    (250 * MSEC)
@@ -64,7 +65,7 @@ static void log_takeovers(const protect_Record *before, const protect_Record *r)
 		const protect_Takeover *t = &r->takeovers[i];
 		if (t->epoch >= before->epoch && t->epoch < r->epoch && t->reason && t->from &&
 		    t->to)
-			LOG(INFO, "volume taken over",
+			LOG(INFO, LOGGED_TAKEOVER,
 			    "volume=%s reason=%s epoch=%llu from=%s to=%s lsn=%s", r->name,
 			    t->reason, (unsigned long long)t->epoch, t->from, t->to,
 			    t->lsn ? t->lsn : "none");

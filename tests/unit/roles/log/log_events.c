@@ -94,3 +94,23 @@ TEST(log_events, a_shortage_is_reported_once_after_three_samples)
 	for (size_t i = 0; i < ARRAY_LEN(samples); i++)
 		EQ_INT(shortage_sample(&s, SHORT_OF_DISK, "/", samples[i].percent, NULL), samples[i].reports);
 }
+
+TEST(log_events, a_project_has_its_backups_builds_runs_and_takeovers)
+{
+	static const char *const rows[][3] = {
+		{ TIME "INFO  master: backup of a volume begins volume=/a/shop/db", "backup", "a backup of /a/shop/db begins" },
+		{ TIME "INFO  master: build changed its state project=/a/shop number=2 state=failed", "build", "build 2 of /a/shop: failed" },
+		{ TIME "INFO  master: run of a job begins job=a.shop.mail run=7 scheduled=yes", "run", "run 7 of job a.shop.mail begins" },
+		{ TIME "INFO  master: volume taken over volume=/a/shop/db reason=node-lost epoch=7 from=s3 to=s1 lsn=none", "takeover",
+		  "s1 has taken over /a/shop/db from s3: node-lost" },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const struct str line = str_of(rows[i][0]);
+		const struct event_owner owner = event_owner_of(line);
+		EQ_STR(event_kind(line), rows[i][1]);
+		EQ_STR(event_of(rows[i][0]), rows[i][2]);
+		EQ_INT(event_is_about(line, STR("/a/shop")), true);
+		EQ_INT(event_is_about(line, STR("/a/sho")), false);
+		EQ_INT(str_starts(owner.ids, STR("/a/shop")) || str_eq_c(owner.job, "a.shop.mail"), true);
+	}
+}

@@ -6,11 +6,19 @@ import { rows, nodeName } from '../live.js';
 import { Section, Loaded, useLoad } from '../parts.js';
 import { plainly } from './model.js';
 
-/** @typedef {{ time: string, event: string }} Line */
+/** @typedef {{ time: string, event: string, kind?: string }} Line */
 /** @typedef {{ lines: Line[], more: boolean, silent: string[] }} Found */
 
 const TIMEOUT_MS = 15000;
 const LINES = 200; /* of each server */
+const RUNS_MARKED = 50;
+/** @type {Record<string, { text: string, kind?: 'bad' }>} */
+const MARKS = {
+	backup: { text: 'backup' },
+	build: { text: 'build' },
+	run: { text: 'scheduled run' },
+	takeover: { text: 'takeover', kind: 'bad' },
+};
 
 /** A server that is both master and agent has one log. @returns {Map<string, { api: string, name: string }>} */
 const sources = () =>
@@ -40,6 +48,19 @@ async function search(query) {
 	await Promise.all(all.map(ask));
 	found.lines.sort((a, b) => byText(a.time, b.time));
 	return found;
+}
+
+/** Runs are asked for apart, and left out if they are so many that they would hide the chart. @type {(id: string, period: Record<string, string>) => import('../chart.js').Mark[]} */
+export function useEventMarks(id, period) {
+	const query = String(new URLSearchParams({ name: id, ...period }));
+	async function load() {
+		const rare = await search(`${query}&kind=backup,build,takeover&limit=${LINES}`);
+		const runs = await search(`${query}&kind=run&limit=${RUNS_MARKED}`);
+		return [...rare.lines, ...(runs.more ? [] : runs.lines)].flatMap(({ time, kind = '' }) =>
+			kind in MARKS ? [{ time: Date.parse(time) / 1000, ...MARKS[kind] }] : [],
+		);
+	}
+	return useLoad(load, [query, rows.nodes.size]).value ?? [];
 }
 
 /** @param {Found} found */

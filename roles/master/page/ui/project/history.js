@@ -81,13 +81,13 @@ function zoom({ id }, from, until) {
 	});
 }
 
-/** @param {{ project: Project, history: History, id: string, charts: Chart[] }} props */
-export function Charts({ project, history: { since, until, step, services }, id, charts }) {
+/** @param {{ project: Project, history: History, id: string, charts: Chart[], marks: Mark[] }} props */
+export function Charts({ project, history: { since, until, step, services }, id, charts, marks }) {
 	const { total, points } = services[id];
 	const shared = {
 		step,
 		range: [since, until],
-		events: marksOf(project, points),
+		events: [...marks, ...marksOf(project, points)],
 		onZoom: zoom.bind(null, project),
 	};
 	/** The last step may be incomplete. @param {Figures} point */

@@ -11,6 +11,7 @@ import { Problems, useProblems } from '../problems.js';
 import { lazy } from '../remedies.js';
 import { runNow } from '../views/jobs.js';
 import { Connections } from './connections.js';
+import { useEventMarks } from './events.js';
 import { Charts, Missing, TRAFFIC, latency, serviceName, useProjectHistory } from './history.js';
 import { Rollback } from './deploy.js';
 import {
@@ -109,6 +110,7 @@ function originOf({ git, cloneOf }) {
 /** The tab Usage says why a history cannot be read. @param {{ project: import('./model.js').Project }} props */
 function Traffic({ project }) {
 	const history = useProjectHistory(project, { since: '1day' });
+	const marks = useEventMarks(project.id, { since: '1day' });
 	if (!history || history instanceof Error) return null;
 	return Object.keys(history.services)
 		.sort()
@@ -117,7 +119,7 @@ function Traffic({ project }) {
 			if (!requests) return null;
 			const note = `Last day: ${count(requests, 'request')}, ${count(errors, 'error')}, median latency ${latency(p50)}`;
 			return html`<${Section} key=${id} title="Traffic of ${serviceName(project, id)}" note=${note}>
-			<${Missing} history=${history} /><${Charts} ...${{ project, history, id }} charts=${TRAFFIC} /><//>`;
+			<${Missing} history=${history} /><${Charts} ...${{ project, history, id, marks }} charts=${TRAFFIC} /><//>`;
 		});
 }
 

@@ -5,7 +5,7 @@ import { amend, projectLink } from '../router.js';
 import { Section, Empty, Act } from '../parts.js';
 import { Table } from '../table.js';
 import { SpanSwitch } from '../graph.js';
-import { Events } from './events.js';
+import { Events, useEventMarks } from './events.js';
 import {
 	Charts,
 	Missing,
@@ -32,19 +32,20 @@ const PATH_COLUMNS = [
 	{ name: 'Mean latency', kind: 'num', cell: (p) => latency(p.meanMilliseconds) },
 ];
 
-/** @param {{ project: Project, history: History, id: string }} props */
-function OfService({ project, history, id }) {
+/** @param {{ project: Project, history: History, id: string, marks: import('../chart.js').Mark[] }} props */
+function OfService({ project, history, id, marks }) {
 	const { total, paths } = history.services[id];
 	const name = serviceName(project, id);
 	const note = `starts: ${total.starts ?? 0}, kills for memory: ${total.oomKills ?? 0}`;
 	return html`<${Section} title=${name} note=${note}>
-		<${Charts} ...${{ project, history, id }} charts=${[...TRAFFIC, ...RESOURCES]} />
+		<${Charts} ...${{ project, history, id, marks }} charts=${[...TRAFFIC, ...RESOURCES]} />
 		${paths?.[0] && html`<${Table} label=${'Paths of ' + name} columns=${PATH_COLUMNS} rows=${paths.map((p) => ({ ...p, id: p.path }))} />`}<//>`;
 }
 
 /** Services with visitors come first. @param {{ project: Project, period: Record<string, string> }} props */
 function Services({ project, period }) {
 	const history = useProjectHistory(project, period);
+	const marks = useEventMarks(project.id, period);
 	if (history === null) return html`<p class="quiet">Loading…</p>`;
 	if (history instanceof Error)
 		return html`<${Empty} icon="metrics" title="The history cannot be read">${history.message}<//>`;
@@ -56,7 +57,7 @@ function Services({ project, period }) {
 		.sort((a, b) => rank(a) - rank(b));
 	return html`<${Missing} history=${history} />
 		${ids.length === 0 && html`<p class="quiet">Nothing was measured in that time.</p>`}
-		${ids.map((id) => html`<${OfService} key=${id} ...${{ project, history, id }} />`)}`;
+		${ids.map((id) => html`<${OfService} key=${id} ...${{ project, history, id, marks }} />`)}`;
 }
 
 /** @param {import('./model.js').TabProps} props */
@@ -64,7 +65,7 @@ export default function Usage({ project, query }) {
 	const period = { since: query.get('since') ?? '1day', until: query.get('until') ?? '' };
 	const isZoomed = Date.parse(period.since) < Date.parse(period.until);
 	return html`<div class="between">
-			${isZoomed ? html`<b>${when(period.since)} to ${when(period.until)}</b>` : html`<span class="quiet">Drag across a chart to zoom. Dashed lines mark releases, starts and kills.</span>`}
+			${isZoomed ? html`<b>${when(period.since)} to ${when(period.until)}</b>` : html`<span class="quiet">Drag across a chart to zoom. Point at a dashed line to see its event.</span>`}
 			<div class="actions"><${Act} to=${projectLink(project.id, 'logs', period)}>Logs of this period<//>
 				<${SpanSwitch} span=${period.since} set=${(since = '') => amend({ since, until: '' })} /></div></div>
 		${isZoomed && html`<${Events} id=${project.id} period=${period} />`}
