@@ -10,7 +10,7 @@
 #include "roles/compose/release/spans.h"
 #include "roles/terminal/amounts.h"
 
-#define POINTS         1440
+#define FINEST         "points=1440"
 #define PERIODS_SHOWN  10
 #define RELEASES_SHOWN 10
 #define PATHS_SHOWN    3
@@ -28,14 +28,14 @@ static const struct {
 	{ "serverDisk", 0.9, "the server's disk was", "full" },
 };
 
-static int ask_history(struct project *p, int64_t from_sec, int64_t until_sec, int points,
+static int ask_history(struct project *p, int64_t from_sec, int64_t until_sec, const char *options,
 		       yyjson_val **out, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_FREE char *path =
 		client_path(COMPOSE_API "/history", p->to.group,
-			    arena_printf(&p->facts, "?since=%lld&until=%lld&points=%d",
-					 (long long)from_sec, (long long)until_sec, points));
+			    arena_printf(&p->facts, "?since=%lld&until=%lld&%s",
+					 (long long)from_sec, (long long)until_sec, options));
 	if (client_get(p->cli, path, &a, e) != 0)
 		return e->code;
 	return json_parse_in(&p->facts, str_n(a.body, a.len), out, e);
@@ -164,7 +164,7 @@ static int print_releases(struct project *p, yyjson_val *history, int64_t step, 
 		const int64_t from = MAX(all.rows[i].began_us / SEC / step * step, since);
 		const int64_t to = MIN(all.rows[i].left_us / SEC / step * step, until);
 		yyjson_val *part = NULL;
-		if (from >= to || ask_history(p, from, to, POINTS, &part, e) != 0)
+		if (from >= to || ask_history(p, from, to, FINEST, &part, e) != 0)
 			continue;
 		rows += add_release(t, p, &all.rows[i], part);
 		asked++;
@@ -290,10 +290,30 @@ static void print_troubles(struct project *p, const struct period *period, yyjso
 	}
 }
 
+static void print_neighbours(yyjson_val *history)
+{
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(history, "neighbours"), i, n, row)
+		printf("  the busiest neighbour on %s was %s, with %.2f CPUs\n",
+		       json_str(row, "server", ""), json_str(row, "app", ""), json_num(row, "cpus", 0));
+}
+
+static void print_suspect_paths(struct project *p, const struct period *period, yyjson_val *paths)
+{
+	yyjson_val *path;
+	size_t i, n, shown = 0;
+	yyjson_arr_foreach(paths, i, n, path)
+		if (period_fits_path(period, path) && shown++ < PATHS_SHOWN)
+			printf("  in those hours, %s took %.0f ms, and %s of %s failed\n",
+			       json_str(path, "path", ""), json_num(path, "meanMilliseconds", 0),
+			       count_text(p, path, "errors"), count_text(p, path, "requests"));
+}
+
 static int print_period(struct project *p, const struct period *period, struct err *e)
 {
-	yyjson_val *history = NULL, *path;
-	if (ask_history(p, period->from_sec, period->until_sec, POINTS, &history, e) != 0)
+	yyjson_val *history = NULL;
+	if (ask_history(p, period->from_sec, period->until_sec, FINEST "&neighbours=true", &history, e) != 0)
 		return e->code;
 	yyjson_val *service = yyjson_obj_get(json_at(history, "services"), period->app);
 	const int64_t created_sec = json_int(history, "created", 0);
@@ -301,11 +321,9 @@ static int print_period(struct project *p, const struct period *period, struct e
 		   *until = time_text(p, period->until_sec);
 	printf("\n%s from %s to %s\n", service_name(p, period->app), from, until);
 	print_troubles(p, period, json_at(service, "total"));
-	for (size_t i = 0; i < PATHS_SHOWN && (path = yyjson_arr_get(json_at(service, "paths"), i));
-	     i++)
-		printf("  in those hours, %s took %.0f ms, and %s of %s failed\n",
-		       json_str(path, "path", ""), json_num(path, "meanMilliseconds", 0),
-		       count_text(p, path, "errors"), count_text(p, path, "requests"));
+	if (period->troubles & PERIOD_SLOW)
+		print_neighbours(history);
+	print_suspect_paths(p, period, json_at(service, "paths"));
 	print_events(p, MAX(period->from_sec - LEAD_SEC, created_sec), period->until_sec);
 	printf("  logs: %s logs --since %s --until %s\n", project_command(p), from, until);
 	return 0;
@@ -338,18 +356,26 @@ static void print_missing(yyjson_val *history)
 		       yyjson_get_str(server));
 }
 
-int project_print_traffic(struct project *p, struct err *e)
+/* Returns false after saying why there may be no requests. */
+static bool check_requests(yyjson_val *history)
 {
-	yyjson_val *history = NULL, *app, *service;
+	yyjson_val *app, *service;
 	size_t i, n;
-	if (ask_history(p, 0, time_unix_us() / SEC + 1, 1, &history, e) != 0)
-		return e->code;
-	print_missing(history);
 	yyjson_obj_foreach(json_at(history, "services"), i, n, app, service)
 		if (json_at(service, "total.requests"))
-			return print_releases(p, history, MINUTE / SEC, e);
-	puts("\nNo request for a domain of the project was measured in the last 30 days.");
-	return 0;
+			return true;
+	puts("\nNo request for a domain of the project was measured. The edge cannot see requests\n"
+	     "to a published port, or to a service that ends TLS itself.");
+	return false;
+}
+
+int project_print_traffic(struct project *p, struct err *e)
+{
+	yyjson_val *history = NULL;
+	if (ask_history(p, 0, time_unix_us() / SEC + 1, "points=1", &history, e) != 0)
+		return e->code;
+	print_missing(history);
+	return check_requests(history) ? print_releases(p, history, MINUTE / SEC, e) : 0;
 }
 
 static int read_times(const struct cli_flags *f, int64_t *from_us, int64_t *until_us, struct err *e)
@@ -373,7 +399,7 @@ int compose_cmd_explain(struct cli *c, struct err *e)
 	int64_t from_us, until_us;
 	if (read_times(&c->flags, &from_us, &until_us, e) != 0 ||
 	    project_open_stored(&p, c, false, e) != 0 || project_fetch(&p, e) != 0 ||
-	    ask_history(&p, MAX(from_us / SEC, (int64_t)0), until_us / SEC + 1, POINTS, &history,
+	    ask_history(&p, MAX(from_us / SEC, (int64_t)0), until_us / SEC + 1, FINEST, &history,
 			e) != 0)
 		return e->code;
 	if (c->flags.json) {
@@ -389,7 +415,8 @@ int compose_cmd_explain(struct cli *c, struct err *e)
 		return 0;
 	}
 	print_services(&p, history);
-	print_paths(&p, history);
+	if (check_requests(history))
+		print_paths(&p, history);
 	const int64_t step = MAX(json_int(history, "step", 0), (int64_t)1);
 	return print_releases(&p, history, step, e) != 0 ? e->code : print_periods(&p, history, e);
 }

@@ -7,7 +7,7 @@
 #define SLOW_FACTOR    3
 #define NEVER_SLOW_MS  200
 #define ALWAYS_SLOW_MS 1000
-#define PAUSE_STEPS    3 /* a period goes on after so many good steps */
+#define PAUSE_STEPS    3 /* the same trouble goes on after so many good steps */
 
 static int ascending(const void *a, const void *b)
 {
@@ -25,6 +25,13 @@ static double usual_latency_ms(struct arena *a, yyjson_val *points)
 			all[count++] = json_num(point, "p95", 0);
 	qsort(all, count, sizeof(*all), ascending);
 	return count > 0 ? all[(count - 1) / 2] : 0;
+}
+
+bool period_fits_path(const struct period *p, yyjson_val *path)
+{
+	if (p->troubles & (PERIOD_FAILING | PERIOD_OOM) && json_num(path, "errors", 0) > 0)
+		return true;
+	return p->troubles & PERIOD_SLOW && json_num(path, "meanMilliseconds", 0) > NEVER_SLOW_MS;
 }
 
 static unsigned troubles_of(yyjson_val *point, double usual_ms)
@@ -45,6 +52,7 @@ static void add_service(struct periods *all, struct arena *a, const char *app, y
 {
 	const double usual_ms = usual_latency_ms(a, points);
 	struct period *last = NULL;
+	unsigned last_troubles = 0;
 	yyjson_val *point;
 	size_t i, n;
 	yyjson_arr_foreach(points, i, n, point) {
@@ -52,7 +60,8 @@ static void add_service(struct periods *all, struct arena *a, const char *app, y
 		const int64_t at_sec = json_int(point, "time", 0);
 		if (troubles == 0)
 			continue;
-		if (!last || at_sec > last->until_sec + PAUSE_STEPS * step_sec) {
+		const int64_t pause_sec = last && last_troubles == troubles ? PAUSE_STEPS * step_sec : 0;
+		if (!last || at_sec > last->until_sec + pause_sec) {
 			ARRAY_GROW_IN(a, all->rows, all->count, all->cap, 16);
 			last = &all->rows[all->count++];
 			*last = (struct period){ .app = app,
@@ -61,6 +70,7 @@ static void add_service(struct periods *all, struct arena *a, const char *app, y
 		}
 		last->until_sec = at_sec + step_sec;
 		last->troubles |= troubles;
+		last_troubles = troubles;
 	}
 }
 

@@ -23,6 +23,8 @@ struct project_history {
 	struct history_node {
 		const char *ip;
 		bool has_answered;
+		const char *neighbour; /* the busiest app of others, or NULL */
+		double neighbour_cpus;
 	} * nodes; /* fan.count of them */
 	size_t node_cap;
 	struct map services; /* app id -> struct service_history */
@@ -67,8 +69,30 @@ static void history_on_answer(struct fan_out *f, size_t node, int status, struct
 	yyjson_val *rows = NULL, *row;
 	size_t i, n;
 	h->nodes[node].has_answered = status == 200 && json_parse_in(&a, body, &rows, NULL) == 0;
-	yyjson_arr_foreach(rows, i, n, row)
-		add_row(h, row);
+	yyjson_arr_foreach(rows, i, n, row) {
+		const char *neighbour = json_str(row, "neighbour", NULL);
+		if (neighbour) {
+			h->nodes[node].neighbour = arena_strdup(&h->r->arena, neighbour);
+			h->nodes[node].neighbour_cpus = json_num(row, "cpus", 0);
+		} else {
+			add_row(h, row);
+		}
+	}
+}
+
+static void write_neighbours(struct jw *w, const struct project_history *h)
+{
+	jw_arr(w, "neighbours");
+	for (size_t i = 0; i < h->fan.count; i++) {
+		if (!h->nodes[i].neighbour)
+			continue;
+		jw_obj(w, NULL);
+		jw_str(w, "server", h->nodes[i].ip);
+		jw_str(w, "app", h->nodes[i].neighbour);
+		jw_num(w, "cpus", h->nodes[i].neighbour_cpus);
+		jw_end(w);
+	}
+	jw_end(w);
 }
 
 static void write_service(struct jw *w, const struct project_history *h, const char *app,
@@ -108,6 +132,7 @@ static void history_on_done(struct fan_out *f)
 		if (!h->nodes[i].has_answered)
 			jw_str(&w, NULL, h->nodes[i].ip);
 	jw_end(&w);
+	write_neighbours(&w, h);
 	jw_obj(&w, "services");
 	map_each(&h->services, entry)
 		write_service(&w, h, entry->key, entry->value);

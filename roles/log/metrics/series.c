@@ -14,6 +14,7 @@
 #define VERSION 1
 #define HEAD_BYTES 1024
 #define ROW sizeof(struct series_sample)
+#define PIECE_ROWS 160                   /* read at once */
 #define PER_COARSE (SERIES_COARSE_SEC / SERIES_FINE_SEC)
 static_assert(SERIES_FINE_ROWS % PER_COARSE == 0, "the rows of one average must be contiguous");
 static_assert(sizeof(struct series_head) <= HEAD_BYTES, "the head fits");
@@ -130,13 +131,18 @@ static void finish_average(struct series_reading *r)
 /* Adds one ring's samples in [from, until) to the reading. */
 static void read_ring(struct series_reading *r, const struct ring *ring, int64_t from, int64_t until)
 {
-	size_t bytes = (size_t)ring->rows * ROW;
-	AUTO_FREE struct series_sample *all = from < until ? xcalloc(1, bytes) : NULL;
-	if (!all || pread(r->fd, all, bytes, ring->offset) < 0)
-		return;
+	struct series_sample piece[PIECE_ROWS];
+	int64_t loaded = -1;                     /* the number of the piece's first row */
 	from = MAX(from, until - ring->rows * ring->sec);
 	for (int64_t t = from - from % ring->sec; t < until; t += ring->sec) {
-		const struct series_sample *s = &all[t / ring->sec % ring->rows];
+		int64_t row = t / ring->sec % ring->rows;
+		if (loaded != row - row % PIECE_ROWS) {
+			loaded = row - row % PIECE_ROWS;
+			memset(piece, 0, sizeof(piece));         /* the file may end earlier */
+			if (pread(r->fd, piece, sizeof(piece), ring->offset + loaded * (off_t)ROW) < 0)
+				return;
+		}
+		const struct series_sample *s = &piece[row - loaded];
 		int64_t at = s->at_sec, bucket = at - at % r->step_sec;
 		if (at < MAX(from, t) || at >= until || at >= t + ring->sec)
 			continue;                /* from an earlier pass of the ring */

@@ -5,6 +5,7 @@
 #include <limits.h>
 
 #include "net/base/time.h"
+#include "roles/log/metrics/neighbours.h"
 #include "roles/log/metrics/recorder.h"
 
 #define POINTS_DEFAULT 360
@@ -86,6 +87,8 @@ struct tally_reading {
 	struct work work;
 	struct http_req *r; /* NULL: the client has left */
 	char *dir, *prefix; /* "shop_" */
+	char *containers_dir; /* NULL: no neighbour is wanted */
+	int64_t now_sec;
 	struct tally_window window;
 	struct buf answer;
 };
@@ -105,6 +108,8 @@ static void reading_run(struct work *work)
 		AUTO_FREE char *app = replaced(xasprintf("/%s", entry->d_name), '_', '/');
 		tally_file_read(path, app, &t->window, &w);
 	}
+	if (t->containers_dir)
+		neighbours_write_busiest(&w, t->containers_dir, t->prefix, &t->window, t->now_sec);
 	jw_end(&w);
 	if (d)
 		(void)closedir(d);
@@ -120,6 +125,7 @@ static void reading_on_done(struct work *work)
 	buf_fini(&t->answer);
 	free(t->dir);
 	free(t->prefix);
+	free(t->containers_dir);
 	free(t);
 }
 
@@ -149,9 +155,12 @@ static void get_tallies(struct http_req *r)
 		.r = r,
 		.dir = node_path(&lg->node, TALLIES_DIR),
 		.prefix = replaced(xasprintf(STR_FMT "/", STR_ARG(group)), '/', '_'),
+		.now_sec = now_sec,
 		.window = window,
 		.answer = BUF_INIT,
 	};
+	if (http_query_bool(r, "neighbours", false))
+		t->containers_dir = node_path(&lg->node, "metrics/containers");
 	r->user = t;
 	r->gone = reading_on_gone;
 	work_submit(r->loop, &t->work, reading_run, reading_on_done);

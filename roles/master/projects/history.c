@@ -21,6 +21,13 @@ static bool may_read_logs(const struct access_door *door, struct http_req *r, co
 	       policy_allows_app(access_policy(door->access), &r->arena, r->uid, files, id, NULL);
 }
 
+static bool may_read_all_metrics(const struct access_door *door, const struct http_req *r)
+{
+	const struct permission *p = permission_find("metrics:read");
+	return !access_is_closed(door) ||
+	       policy_allows(access_policy(door->access), r->uid, p->rid, p->action, NULL);
+}
+
 void project_history_serve(const struct access_door *door, struct http_req *r, const char *id,
 			   const struct project_record *record)
 {
@@ -36,6 +43,8 @@ void project_history_serve(const struct access_door *door, struct http_req *r, c
 	}
 	buf_printf(&path, TALLY_PROJECTS_PATH "?group=%s&born=%lld&paths=%s", id + 1,
 		   project_history_born_sec(record), may_read_logs(door, r, id) ? "true" : "false");
+	if (http_query_bool(r, "neighbours", false) && may_read_all_metrics(door, r))
+		buf_puts(&path, "&neighbours=true");
 	for (size_t i = 0; i < ARRAY_LEN(passed); i++) {
 		buf_printf(&path, "&%s=", passed[i]);
 		url_encode(&path, http_query(r, passed[i]));

@@ -119,21 +119,23 @@ TEST(tallies, a_row_that_an_earlier_project_has_touched_is_left_out)
 	EQ_STR(t.paths[1].name, "");
 }
 
-TEST(tallies, troubles_that_are_close_make_one_period)
+TEST(tallies, a_period_goes_on_after_a_pause_only_with_the_same_trouble)
 {
 	static const char text[] = "{\"step\":60,\"services\":{\"/shop/web\":{\"points\":["
 				   "{\"time\":0,\"requests\":100,\"errors\":1,\"p95\":20},"
 				   "{\"time\":60,\"requests\":100,\"p95\":400},"
 				   "{\"time\":120,\"requests\":100,\"p95\":20},"
-				   "{\"time\":180,\"requests\":100,\"errors\":9,\"p95\":20},"
-				   "{\"time\":240,\"requests\":100,\"p95\":150},"
+				   "{\"time\":180,\"requests\":100,\"p95\":400},"
+				   "{\"time\":240,\"requests\":100,\"errors\":9,\"p95\":20},"
+				   "{\"time\":300,\"requests\":100,\"p95\":150},"
+				   "{\"time\":360,\"oomKills\":1},"
 				   "{\"time\":900,\"oomKills\":1}]}}}";
 	yyjson_val *history;
 	EQ_INT(json_parse_in(&arena, str_of(text), &history, NULL), 0);
 	const struct periods all = periods_find(&arena, history);
-	EQ_INT(all.count, 2);
+	EQ_INT(all.count, 3);
 	EQ_INT(all.rows[0].from_sec, 60);
-	EQ_INT(all.rows[0].until_sec, 240);
+	EQ_INT(all.rows[0].until_sec, 300);
 	EQ_INT(all.rows[0].troubles, PERIOD_SLOW | PERIOD_FAILING);
 	EQ_INT(all.rows[1].troubles, PERIOD_OOM);
 }

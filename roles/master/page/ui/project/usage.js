@@ -44,7 +44,7 @@ function OfService({ project, history, id, marks }) {
 
 /** Services with visitors come first. @param {{ project: Project, period: Record<string, string> }} props */
 function Services({ project, period }) {
-	const history = useProjectHistory(project, period);
+	const history = useProjectHistory(project, { ...period, neighbours: String(!!period.until) });
 	const marks = useEventMarks(project.id, period);
 	if (history === null) return html`<p class="quiet">Loading…</p>`;
 	if (history instanceof Error)
@@ -56,6 +56,7 @@ function Services({ project, period }) {
 		.sort()
 		.sort((a, b) => rank(a) - rank(b));
 	return html`<${Missing} history=${history} />
+		${history.neighbours?.map((n) => html`<p class="hint">The busiest neighbour on ${n.server} was <b>${n.app.replace(/^\//, '')}</b>, with ${n.cpus} CPUs.</p>`)}
 		${ids.length === 0 && html`<p class="quiet">Nothing was measured in that time.</p>`}
 		${ids.map((id) => html`<${OfService} key=${id} ...${{ project, history, id, marks }} />`)}`;
 }
