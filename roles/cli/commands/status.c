@@ -83,10 +83,11 @@ static int cmd_status(struct cli *c, struct err *e)
 		return print_if_lost(c, e);
 	AUTO_ANSWER struct answer a = { 0 };
 	const bool for_scripts = c->flags.json || names_are_ids();
-	int rc = client_get(c, for_scripts ? PROBLEMS_PATH : PROBLEMS_PATH "?words=compose", &a, e);
-	if (rc == E_NOTFOUND)
+	int rc = client_call(c, GET, for_scripts ? PROBLEMS_PATH : PROBLEMS_PATH "?words=compose",
+			     NULL, (const int[]){ 404, 0 }, &a, e);
+	if (rc == 0 && a.status == 404)
 		return err_set(
-			e, rc,
+			e, E_NOTFOUND,
 			"the cluster is too old to list its problems; run `dcos node doctor`");
 	if (rc != 0)
 		return rc;

@@ -314,8 +314,10 @@ int project_open_running(struct project *p, struct cli *c, enum project_needs ne
 static int check_cluster(struct project *p, struct err *e)
 {
 	AUTO_ANSWER struct answer limits = { 0 };
-	int rc = p->is_stored ? 0 : client_get(p->cli, COMPOSE_API, &limits, e);
-	if (rc == E_NOTFOUND)
+	int rc = p->is_stored ? 0
+			      : client_call(p->cli, GET, COMPOSE_API, NULL, (const int[]){ 404, 0 },
+					    &limits, e);
+	if (rc == 0 && limits.status == 404)
 		return err_set(e, E_UNSUPPORTED,
 			       "the cluster is too old for Compose projects; see `dcos-node help "
 			       "upgrades`");
