@@ -151,6 +151,9 @@ static int show_plan(struct release_watch *w, yyjson_val *plan, struct err *e)
 	yyjson_arr_foreach(json_at(plan, "restarts"), i, n, service)
 		printf(p->cli->flags.dry_run ? "%s would be restarted\n" : "Restarting %s\n",
 		       json_str(service, "", ""));
+	yyjson_arr_foreach(p->prints_ids ? NULL : json_at(plan, "pauses"), i, n, service)
+		printf("%s stops first, and is unavailable until it has started again\n",
+		       cli_reword(p->cli, json_str(service, "", "")));
 	(void)fflush(stdout);
 	return 0;
 }

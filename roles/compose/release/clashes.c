@@ -46,6 +46,29 @@ bool plan_claims_sites(struct release_plan *p)
 	return false;
 }
 
+/* Returns the first of the app's host names that `others` lacks, or NULL. */
+static const char *host_only_in(const struct dom *sites, const struct dom *others, const char *id)
+{
+	dom_each(sites, site)
+		if (cstr_eq(site->text, id) && !strpbrk(site->key, "/*") &&
+		    !dom_find(others, site->key))
+			return site->key;
+	return NULL;
+}
+
+static void warn_of_rename(struct release_plan *p, const char *id)
+{
+	const struct dom *running = sites_of_running(p, compose_find_app(&p->to, id));
+	const char *before = host_only_in(running, p->sites, id);
+	const char *after = host_only_in(p->sites, running, id);
+	if (before && after)
+		compose_warn(
+			&p->compose, NULL,
+			"%s will no longer answer. To redirect its visitors, keep it as a second "
+			"domain, and add 'edge: {CANONICAL_HOST: %s}' to the service's x-dcos",
+			before, after);
+}
+
 static const char *name_of(struct release_plan *p, yyjson_val *app)
 {
 	const char *id = json_str(app, "id", "");
@@ -70,6 +93,8 @@ void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
 {
 	yyjson_val *app;
 	size_t i, n;
+	dom_each(p->in->kind == RELEASE_ROLLBACK || p->to.clone ? NULL : p->apps, planned)
+		warn_of_rename(p, dom_text(planned, "id", ""));
 	yyjson_arr_foreach(json_at(exposed, "apps"), i, n, app) {
 		if (members_service(p->in->group, p->in->name, app) ||
 		    json_at(app, "labels.HAPROXY_0_CANARY"))
