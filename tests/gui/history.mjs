@@ -85,6 +85,32 @@ task(
 	},
 );
 
+task('a backup is marked in the charts', 'projects/shop', async ({ page, see }) => {
+	const url = new URL('/system/v1/master/192.168.65.90/logs/v2/events?kind=backup', page.url());
+	const { lines } = await (await page.request.get(url.href)).json();
+	const json = stagedDay(Math.floor(Date.parse(lines[0].time) / 1000) + 86400 / 4);
+	await page.route('**/compose/history/shop?*', (route) => route.fulfill({ json }));
+	await show(page, 'projects/shop/usage');
+	await page.locator('.u-over').nth(5).waitFor();
+	await pointAt(page, 0.75);
+	await see(/^at .*: backup/);
+});
+
+task('the editor knows YAML, and a laptop gets its commands', 'projects/shop', async (hands) => {
+	const { page, choose, see, look, confirm, field } = hands;
+	await choose('Actions for db', 'Connect or import…');
+	await see('dcos compose -p shop exec -T db');
+	await look('connect');
+	await confirm('Done');
+	await show(page, 'projects/shop/files');
+	await page.locator('.sheet .key', { hasText: 'depends_on' }).waitFor();
+	await look('editor');
+	await field('compose.yaml').fill('services:');
+	await page.keyboard.press('Enter');
+	assert.equal(await field('compose.yaml').inputValue(), 'services:\n  ');
+	await hands.press('Discard');
+});
+
 task('servers tell of their disks and of their loss', 'servers', async (hands) => {
 	const { page, press, choose, see, confirm } = hands;
 	async function check(name) {
@@ -105,6 +131,7 @@ task('the second factor needs the password, and is turned off again', 'projects'
 	const shown = () => page.getByRole('dialog').locator('pre').innerText();
 	await press('Second factor');
 	const key = await shown();
+	await page.getByRole('img', { name: 'The key as a QR code' }).waitFor();
 	const code = () => execFileSync('oathtool', ['--totp', '-b', key], { encoding: 'utf8' }).trim();
 	await page.route(
 		'**/totp',

@@ -25,6 +25,8 @@ END
 	up
 	sed -i 's/version 1/version 2/; s/hush 1/hush 2/' compose.yaml
 	up
+	echo 'a long passphrase' >"$WORK/pass"
+	dcos backup create --store "a1:$WORK/backups" --passphrase-file "$WORK/pass"
 }
 
 test_case 'a project with two releases and a visitor' '

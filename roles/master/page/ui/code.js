@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A text area for JSON. Colours come from a copy of the text that lies behind it, so typing, undo, selection and screen readers are the
+ * A text area for JSON or YAML. Colours come from a copy of the text that lies behind it, so typing, undo, selection and screen readers are the
  * browser's own. Enter keeps the indentation, Tab indents; Escape, then Tab leaves it.
  */
 import { html, useRef, useMemo } from './lib.js';
 
 const token = /("(?:[^"\\]|\\.)*")(\s*:)?|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/g;
-export function coloured(text) {
+/* The same groups: a key or a string, and a key's colon. Comments and variables have neither. */
+const yamlToken = /((?<![^\s{,])[\w./<-]+(?=:(?:\s|$))|"(?:[^"\\\n]|\\.)*"|'[^'\n]*')(:(?=\s|$))?|(?<!\S)#.*|\$\{[^}\n]*\}/g;
+export function coloured(text, tokens = token) {
 	const out = [];
 	let at = 0;
-	for (const m of text.matchAll(token)) {
-		out.push(text.slice(at, m.index), html`<span class=${m[2] ? 'key' : m[1] ? 'string' : 'value'}>${m[1] || m[0]}</span>`, m[2] || '');
+	for (const m of text.matchAll(tokens)) {
+		out.push(text.slice(at, m.index), html`<span class=${m[2] ? 'key' : m[1] ? 'string' : m[0][0] === '#' ? 'quiet' : 'value'}>${m[1] || m[0]}</span>`, m[2] || '');
 		at = m.index + m[0].length;
 	}
 	return [...out, text.slice(at), '\n'];
@@ -27,9 +29,9 @@ export function parse(text) {
 	}
 }
 
-export function Code({ value, onInput, label, wrong }) {
+export function Code({ value, onInput, label, wrong, yaml }) {
 	const behind = useRef(), left = useRef(false);
-	const colours = useMemo(() => value.length < 100000 ? coloured(value) : value, [value]);
+	const colours = useMemo(() => value.length < 100000 ? coloured(value, yaml && yamlToken) : value, [value]);
 	const insert = text => document.execCommand('insertText', false, text);       /* keeps the undo history */
 	const load = async ({ target }) => {
 		if (target.files[0]) onInput(await target.files[0].text());
@@ -42,19 +44,19 @@ export function Code({ value, onInput, label, wrong }) {
 		else if (e.key === 'Enter' && !e.ctrlKey) {
 			const line = area.value.slice(0, area.selectionStart).split('\n').at(-1);
 			e.preventDefault();
-			insert('\n' + /^\s*/.exec(line)[0] + (/[{[]\s*$/.test(line) ? '  ' : ''));
+			insert('\n' + /^\s*/.exec(line)[0] + ((yaml ? /[:{[|]\s*$/ : /[{[]\s*$/).test(line) ? '  ' : ''));
 		} else if (e.key !== 'Tab') left.current = false;
 	};
 	const lines = value.split('\n').length;
 	return html`
 		<div class="editor">
-			<div class="sheet" style=${{ minHeight: Math.min(Math.max(lines, 14), 36) * 1.45 + 1.5 + 'em' }}>
-				<pre ref=${behind} aria-hidden="true">${colours}</pre>
+			<div class="sheet ${yaml ? 'numbered' : ''}" style=${{ minHeight: Math.min(Math.max(lines, 14), 36) * 1.45 + 1.5 + 'em' }}>
+				<pre ref=${behind} aria-hidden="true" data-lines=${yaml && Array.from({ length: lines }, (_, i) => i + 1).join('\n')}>${colours}</pre>
 				<textarea aria-label=${label} aria-invalid=${wrong ? 'true' : null} aria-describedby="editor-keys" spellcheck=${false} autocapitalize="off" value=${value}
 					onInput=${e => onInput(e.target.value)} onKeyDown=${keys}
 					onScroll=${e => behind.current?.scrollTo(e.target.scrollLeft, e.target.scrollTop)}></textarea>
 			</div>
 			<div class="between"><small id="editor-keys" class="quiet">Tab indents. To leave the editor, press Escape, then Tab.</small>
-				<label class="upload">Open a file…<input class="sr" type="file" accept=".json,application/json" onChange=${load} /></label></div>
+				<label class="upload">Open a file…<input class="sr" type="file" accept=${yaml ? '.yaml,.yml' : '.json,application/json'} onChange=${load} /></label></div>
 		</div>`;
 }

@@ -9,6 +9,8 @@ const COMPLAINT_CHARS = 1000;
 const BATCH = 128; /* pieces that become one Blob, which the browser may move to its disk */
 const POSTGRES = 'pg_dumpall -U "${POSTGRES_USER:-postgres}"';
 
+export const isPostgres = (image = '') => /(^|\/)(postgres|postgis|pgvector)([:@]|$)/.test(image);
+
 class Output {
 	saved = new Blob([], { type: 'application/octet-stream' });
 	/** @type {BlobPart[]} */
@@ -30,10 +32,9 @@ class Output {
 
 /** @param {{ service: import('./model.js').Service, task: object, close: () => void }} props */
 export function Dump({ service: { project, service, image = '' }, task, close }) {
-	const isPostgres = /(^|\/)(postgres|postgis|pgvector)([:@]|$)/.test(image);
 	const [{ command, file }, bind] = useFields({
-		command: isPostgres ? POSTGRES : '',
-		file: `${project}-${service}.${isPostgres ? 'sql' : 'dump'}`,
+		command: isPostgres(image) ? POSTGRES : '',
+		file: `${project}-${service}.${isPostgres(image) ? 'sql' : 'dump'}`,
 	});
 	const [size, setSize] = useState(0);
 	const session = useRef();

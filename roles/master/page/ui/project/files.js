@@ -4,6 +4,7 @@ import { html, useState } from '../lib.js';
 import { get, secretPath } from '../api.js';
 import { go, projectLink } from '../router.js';
 import { Section, Act, Loaded, useLoad } from '../parts.js';
+import { Code } from '../code.js';
 import { Choice, FileField } from '../form.js';
 import { ReleaseForm, contentOf, dryRun, useUnsent } from './deploy.js';
 import { Edits, OWN_COPY, Source, isFromGit } from './source.js';
@@ -55,14 +56,17 @@ function Editor({ project, source: { files, composeFiles }, number }) {
 		before: files[name] ?? '',
 		after: edit[name],
 	}));
+	const value = String(edits[path]?.after ?? files[path] ?? '').replaceAll('\r\n', '\n');
+	const field = /\.ya?ml$/.test(path)
+		? html`${paths.length === 1 && html`<p class="mono">${path}</p>`}<${Code} key=${path} yaml label=${path} ...${{ value, onInput }} />`
+		: html`<${FileField} key=${path} label=${path} at="text" errors=${[]} height="20rem" ...${{ value, onInput }} />`;
 	return html`<${Section} title="Files of release ${number}" note=${!source && OWN_COPY} actions=${actions}>${source}
 		<${ReleaseForm} plan=${() => dryRun({ ...addressOf(project), edit, basedOn: number, removeOrphans: true })} done=${done}
 			unchanged=${changed.length === 0} buttons=${changed.length > 0 && html`<${Act} run=${() => setEdits({})}>Discard<//>`}
 			shown=${html`${source}<${Edits} edits=${shown} />`}>
 			${overtaken.length > 0 && html`<p class="problem" role="alert">Another release has changed ${overtaken.join(', ')} while you were editing. Your text would undo that change; the review shows how.</p>`}
 			${paths.length > 1 && html`<${Choice} label="File" at="path" value=${path} onInput=${choose} options=${paths.map((name) => [name])} />`}
-			<${FileField} key=${path} label=${path} at="text" errors=${[]} height="20rem" onInput=${onInput}
-				value=${String(edits[path]?.after ?? files[path] ?? '').replaceAll('\r\n', '\n')} />
+			${field}
 		<//><//>`;
 }
 

@@ -48,6 +48,12 @@ export function containerActions(s) {
 			why,
 			run: lazy('./project/dump.js', 'Dump', { service: s, task }),
 		},
+		{
+			name: 'Connect or import…',
+			also: 'laptop tunnel port-forward',
+			why,
+			run: lazy('./project/connect.js', 'Connect', { service: s }),
+		},
 	];
 }
 
