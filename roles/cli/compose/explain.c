@@ -13,9 +13,9 @@
 #define FINEST         "points=1440"
 #define PERIODS_SHOWN  10
 #define RELEASES_SHOWN 10
-#define PATHS_SHOWN    3
+#define BY_MINUTE_SEC  (47 * HOUR / SEC) /* older figures may be kept only by the hour */
 #define EVENTS_SHOWN   12
-#define LEAD_SEC       120 /* events so long before a period are shown with it */
+#define LEAD_SEC       120 /* major events so long before a period are shown with it */
 
 /* Shares that are worth a line from `least` on. */
 static const struct {
@@ -25,7 +25,8 @@ static const struct {
 } shortages[] = {
 	{ "throttled", 0.1, "the CPU limit slowed the service", "of the time" },
 	{ "serverCpu", 0.8, "the server's CPUs were", "busy" },
-	{ "serverDisk", 0.9, "the server's disk was", "full" },
+	{ "serverDisk", 0.9, "the server's disk was",
+	  "full; `dcos node disk NODE` shows its parts" },
 };
 
 static int ask_history(struct project *p, int64_t from_sec, int64_t until_sec, const char *options,
@@ -131,49 +132,52 @@ static void print_paths(struct project *p, yyjson_val *history)
 }
 
 /* Returns the number of rows added: one for each service that had requests. */
-static size_t add_release(struct table *t, struct project *p, const struct release_span *release,
-			  yyjson_val *history)
+static size_t add_release(struct table *t, struct project *p, const char *name, int64_t from_sec,
+			  int64_t until_sec, struct err *e)
 {
-	yyjson_val *app, *service;
+	yyjson_val *history = NULL, *app, *service;
 	size_t i, n, rows = 0;
+	if (from_sec >= until_sec || e->code != 0 ||
+	    ask_history(p, from_sec, until_sec, FINEST, &history, e) != 0)
+		return 0;
 	yyjson_obj_foreach(json_at(history, "services"), i, n, app, service) {
 		yyjson_val *f = json_at(service, "total");
 		if (!json_at(f, "requests"))
 			continue;
-		table_add(t, (const char *[]){
-				     arena_printf(&p->facts, "%lld", (long long)release->number),
-				     release->began_us > 0 ? time_text(p, release->began_us / SEC)
-							   : "",
-				     service_name(p, yyjson_get_str(app)),
-				     count_text(p, f, "requests"), count_text(p, f, "errors"),
-				     latency_text(p, json_num(f, "p95", 0)) });
+		table_add(t, (const char *[]){ name, time_text(p, from_sec),
+					       service_name(p, yyjson_get_str(app)),
+					       count_text(p, f, "requests"),
+					       count_text(p, f, "errors"),
+					       latency_text(p, json_num(f, "p95", 0)) });
 		rows++;
 	}
 	return rows;
 }
 
-/* The step in which a release begins counts for that release. */
-static int print_releases(struct project *p, yyjson_val *history, int64_t step, struct err *e)
+/* The step in which a release begins has its own row, or a correction would inherit the errors. */
+static int print_releases(struct project *p, yyjson_val *history, struct err *e)
 {
 	const struct release_spans all =
 		spans_read(&p->facts, json_at(answer_json(&p->stored), "releases"));
 	const int64_t since = json_int(history, "since", 0), until = json_int(history, "until", 0);
-	struct table *t = table_new("<RELEASE|<BEGAN|<SERVICE|REQUESTS|ERRORS|P95");
+	struct table *t = table_new("<RELEASE|<FROM|<SERVICE|REQUESTS|ERRORS|P95");
 	size_t rows = 0;
-	for (size_t i = all.count, asked = 0; i-- > 0 && asked < RELEASES_SHOWN && e->code == 0;) {
-		const int64_t from = MAX(all.rows[i].began_us / SEC / step * step, since);
+	for (size_t i = all.count, shown = 0; i-- > 0 && shown < RELEASES_SHOWN;) {
+		const long long number = all.rows[i].number;
+		const int64_t began = all.rows[i].began_us / SEC;
+		const bool is_old = MAX(began, since) < time_unix_us() / SEC - BY_MINUTE_SEC;
+		const int64_t step = (is_old ? HOUR : MINUTE) / SEC, first = began - began % step;
+		const int64_t alone = number > 1 ? first + step : first;
 		const int64_t to = MIN(all.rows[i].left_us / SEC / step * step, until);
-		yyjson_val *part = NULL;
-		if (from >= to || ask_history(p, from, to, FINEST, &part, e) != 0)
-			continue;
-		rows += add_release(t, p, &all.rows[i], part);
-		asked++;
+		rows += add_release(t, p, arena_printf(&p->facts, "%lld", number),
+				    MAX(alone, since), to, e);
+		rows += add_release(t, p, arena_printf(&p->facts, "change to %lld", number),
+				    MAX(first, since), MIN(alone, to), e);
+		shown += MAX(first, since) < to;
 	}
 	end_table(t, rows);
-	if (rows > 0 && all.count > 1)
-		printf("At most %d releases are shown. The minute or hour in which a release began "
-		       "counts for\nthat release, and may include errors of the release before.\n",
-		       RELEASES_SHOWN);
+	if (rows > 0 && all.count > RELEASES_SHOWN)
+		printf("At most %d releases are shown.\n", RELEASES_SHOWN);
 	return e->code;
 }
 
@@ -189,7 +193,8 @@ static void add_event(struct project *p, struct period_events *all, const char *
 		      const char *text)
 {
 	ARRAY_GROW_IN(&p->facts, all->lines, all->count, all->cap, 32);
-	all->lines[all->count++] = arena_printf(&p->facts, "%s  %s", time, text);
+	all->lines[all->count++] =
+		arena_printf(&p->facts, "%s  %s", time, cli_reword(p->cli, text));
 }
 
 static int by_text(const void *a, const void *b)
@@ -197,9 +202,21 @@ static int by_text(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Backups, builds, runs and takeovers go to `major`, and all other events to `minor`. */
-static void add_logged_events(struct project *p, struct period_events *major, struct period_events *minor, int64_t from_sec,
-			      int64_t until_sec)
+/* Backups, builds, runs and takeovers are major. Other events count only from the period's start. */
+static void sort_event(struct project *p, struct period_events *major, struct period_events *minor,
+		       yyjson_val *line, int64_t start_sec)
+{
+	const char *time = json_str(line, "time", "");
+	int64_t at_us;
+	if (json_at(line, "kind"))
+		add_event(p, major, time, json_str(line, "event", ""));
+	else if (time_parse_iso(str_of(time), &at_us) && at_us >= start_sec * SEC)
+		add_event(p, minor, time, json_str(line, "event", ""));
+}
+
+static void add_logged_events(struct project *p, struct period_events *major,
+			      struct period_events *minor, int64_t from_sec,
+			      const struct period *period)
 {
 	struct node_round round;
 	yyjson_val *line;
@@ -211,16 +228,17 @@ static void add_logged_events(struct project *p, struct period_events *major, st
 			(void)node_round_ask(
 				&round, node,
 				arena_printf(&p->facts,
-					     "%s/logs/v2/events?name=%s&limit=1000&since=%lld&until=%lld",
+					     "%s/logs/v2/"
+					     "events?name=%s&limit=1000&since=%lld&until=%lld",
 					     node->api, p->to.group, (long long)from_sec,
-					     (long long)until_sec));
+					     (long long)period->until_sec));
 	node_round_wait(&round);
 	for (size_t k = 0; k < round.question_count; k++) {
 		const struct round_question *q = round.questions[k];
 		if (!q->doc)
 			printf("  the events of %s are missing: %s\n", q->node, q->stream.err.text);
 		yyjson_arr_foreach(json_at(yyjson_doc_get_root(q->doc), "lines"), i, n, line)
-			add_event(p, json_at(line, "kind") ? major : minor, json_str(line, "time", ""), json_str(line, "event", ""));
+			sort_event(p, major, minor, line, period->from_sec);
 	}
 	node_round_fini(&round);
 }
@@ -253,10 +271,11 @@ static void add_earliest(struct project *p, struct period_events *all, struct pe
 	}
 }
 
-static void print_events(struct project *p, int64_t from_sec, int64_t until_sec)
+static void print_events(struct project *p, int64_t from_sec, const struct period *period)
 {
+	const int64_t until_sec = period->until_sec;
 	struct period_events all = { 0 }, major = { 0 }, minor = { 0 };
-	add_logged_events(p, &major, &minor, from_sec, until_sec);
+	add_logged_events(p, &major, &minor, from_sec, period);
 	add_earliest(p, &all, &major);
 	add_earliest(p, &all, &minor);
 	add_release_events(p, &all, from_sec, until_sec);
@@ -296,24 +315,15 @@ static void print_neighbours(yyjson_val *history)
 	size_t i, n;
 	yyjson_arr_foreach(json_at(history, "neighbours"), i, n, row)
 		printf("  the busiest neighbour on %s was %s, with %.2f CPUs\n",
-		       json_str(row, "server", ""), json_str(row, "app", ""), json_num(row, "cpus", 0));
-}
-
-static void print_suspect_paths(struct project *p, const struct period *period, yyjson_val *paths)
-{
-	yyjson_val *path;
-	size_t i, n, shown = 0;
-	yyjson_arr_foreach(paths, i, n, path)
-		if (period_fits_path(period, path) && shown++ < PATHS_SHOWN)
-			printf("  in those hours, %s took %.0f ms, and %s of %s failed\n",
-			       json_str(path, "path", ""), json_num(path, "meanMilliseconds", 0),
-			       count_text(p, path, "errors"), count_text(p, path, "requests"));
+		       json_str(row, "server", ""), json_str(row, "app", ""),
+		       json_num(row, "cpus", 0));
 }
 
 static int print_period(struct project *p, const struct period *period, struct err *e)
 {
 	yyjson_val *history = NULL;
-	if (ask_history(p, period->from_sec, period->until_sec, FINEST "&neighbours=true", &history, e) != 0)
+	if (ask_history(p, period->from_sec, period->until_sec, FINEST "&neighbours=true", &history,
+			e) != 0)
 		return e->code;
 	yyjson_val *service = yyjson_obj_get(json_at(history, "services"), period->app);
 	const int64_t created_sec = json_int(history, "created", 0);
@@ -323,8 +333,10 @@ static int print_period(struct project *p, const struct period *period, struct e
 	print_troubles(p, period, json_at(service, "total"));
 	if (period->troubles & PERIOD_SLOW)
 		print_neighbours(history);
-	print_suspect_paths(p, period, json_at(service, "paths"));
-	print_events(p, MAX(period->from_sec - LEAD_SEC, created_sec), period->until_sec);
+	const char *path = json_str(service, "worstPath", json_str(service, "paths.0.path", NULL));
+	if (path)
+		printf("  the slowest or most failing path was %s\n", path);
+	print_events(p, MAX(period->from_sec - LEAD_SEC, created_sec), period);
 	printf("  logs: %s logs --since %s --until %s\n", project_command(p), from, until);
 	return 0;
 }
@@ -375,7 +387,7 @@ int project_print_traffic(struct project *p, struct err *e)
 	if (ask_history(p, 0, time_unix_us() / SEC + 1, "points=1", &history, e) != 0)
 		return e->code;
 	print_missing(history);
-	return check_requests(history) ? print_releases(p, history, MINUTE / SEC, e) : 0;
+	return check_requests(history) ? print_releases(p, history, e) : 0;
 }
 
 static int read_times(const struct cli_flags *f, int64_t *from_us, int64_t *until_us, struct err *e)
@@ -417,6 +429,5 @@ int compose_cmd_explain(struct cli *c, struct err *e)
 	print_services(&p, history);
 	if (check_requests(history))
 		print_paths(&p, history);
-	const int64_t step = MAX(json_int(history, "step", 0), (int64_t)1);
-	return print_releases(&p, history, step, e) != 0 ? e->code : print_periods(&p, history, e);
+	return print_releases(&p, history, e) != 0 ? e->code : print_periods(&p, history, e);
 }

@@ -27,13 +27,6 @@ static double usual_latency_ms(struct arena *a, yyjson_val *points)
 	return count > 0 ? all[(count - 1) / 2] : 0;
 }
 
-bool period_fits_path(const struct period *p, yyjson_val *path)
-{
-	if (p->troubles & (PERIOD_FAILING | PERIOD_OOM) && json_num(path, "errors", 0) > 0)
-		return true;
-	return p->troubles & PERIOD_SLOW && json_num(path, "meanMilliseconds", 0) > NEVER_SLOW_MS;
-}
-
 static unsigned troubles_of(yyjson_val *point, double usual_ms)
 {
 	const double ms = json_num(point, "p95", 0);
@@ -60,7 +53,8 @@ static void add_service(struct periods *all, struct arena *a, const char *app, y
 		const int64_t at_sec = json_int(point, "time", 0);
 		if (troubles == 0)
 			continue;
-		const int64_t pause_sec = last && last_troubles == troubles ? PAUSE_STEPS * step_sec : 0;
+		const int64_t pause_sec =
+			last && last_troubles == troubles ? PAUSE_STEPS * step_sec : 0;
 		if (!last || at_sec > last->until_sec + pause_sec) {
 			ARRAY_GROW_IN(a, all->rows, all->count, all->cap, 16);
 			last = &all->rows[all->count++];

@@ -20,5 +20,3 @@ struct periods {
 
 /* `history` is the answer of /dcos/v1/compose/history/ID. */
 struct periods periods_find(struct arena *a, yyjson_val *history);
-/* Whether a row of `paths` shows the same trouble as the period. */
-bool period_fits_path(const struct period *p, yyjson_val *path);

@@ -20,19 +20,23 @@ struct neighbour {
 static double mean_cpus(const char *path, const struct tally_window *win, int64_t now_sec,
 			struct series_head *out_head)
 {
-	const int64_t fine_from_sec = now_sec - (int64_t)SERIES_FINE_ROWS * SERIES_FINE_SEC + HOUR / SEC;
-	const int64_t step_sec = win->from_sec > fine_from_sec ? SERIES_FINE_SEC : SERIES_COARSE_SEC;
+	const int64_t fine_from_sec =
+		now_sec - (int64_t)SERIES_FINE_ROWS * SERIES_FINE_SEC + HOUR / SEC;
+	const int64_t step_sec =
+		win->from_sec > fine_from_sec ? SERIES_FINE_SEC : SERIES_COARSE_SEC;
 	AUTO_FREE struct series_sample *rows = NULL;
 	size_t count = 0;
 	double sum = 0;
 	struct stat st;
 	if (stat(path, &st) != 0 || st.st_mtim.tv_sec < win->from_sec ||
 	    series_read(path, win->from_sec, win->until_sec, step_sec, now_sec, out_head, &rows,
-			&count, &(struct err){ 0 }) != 0 || count == 0)
+			&count, &(struct err){ 0 }) != 0 ||
+	    count == 0)
 		return NAN;
 	for (size_t i = 0; i < count; i++)
 		sum += (double)rows[i].used[USED_CPUS];
-	return sum / fmax((double)count, (double)(win->until_sec - win->from_sec) / (double)step_sec);
+	return sum /
+	       fmax((double)count, (double)(win->until_sec - win->from_sec) / (double)step_sec);
 }
 
 static struct neighbour *neighbour_of(struct map *all, struct arena *a, const char *executor)

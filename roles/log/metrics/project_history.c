@@ -10,7 +10,8 @@
 #define NODE_TIMEOUT_US (10 * SEC)
 
 struct service_history {
-	struct app_tally total;
+	struct app_tally total;       /* with the worst path of each minute */
+	struct app_tally hours;       /* only paths */
 	struct tally_figures **steps; /* NULL where nothing was measured */
 };
 
@@ -53,7 +54,7 @@ static void add_row(struct project_history *h, yyjson_val *row)
 		s->steps = arena_array(a, struct tally_figures *, h->step_count);
 		(void)map_put_c(&h->services, app, s);
 	}
-	tally_merge(&s->total, &t);
+	tally_merge(t.first_sec != 0 ? &s->total : &s->hours, &t);
 	const size_t step = (size_t)((t.first_sec - h->window.from_sec) / h->window.step_sec);
 	if (t.first_sec < h->window.from_sec || step >= h->step_count)
 		return; /* only paths */
@@ -95,6 +96,15 @@ static void write_neighbours(struct jw *w, const struct project_history *h)
 	jw_end(w);
 }
 
+static void write_paths(struct jw *w, const struct service_history *s)
+{
+	struct app_tally sorted = s->total;
+	tally_sort_paths(&sorted);
+	if (sorted.paths[0].requests > 0)
+		jw_str(w, "worstPath", sorted.paths[0].name);
+	tally_show_paths(w, &s->hours);
+}
+
 static void write_service(struct jw *w, const struct project_history *h, const char *app,
 			  const struct service_history *s)
 {
@@ -103,7 +113,7 @@ static void write_service(struct jw *w, const struct project_history *h, const c
 	tally_show_figures(w, &s->total.figures);
 	jw_end(w);
 	if (http_query_bool(h->r, "paths", false))
-		tally_show_paths(w, &s->total);
+		write_paths(w, s);
 	jw_arr(w, "points");
 	for (size_t i = 0; i < h->step_count; i++) {
 		if (!s->steps[i])

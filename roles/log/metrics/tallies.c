@@ -85,8 +85,8 @@ bool tallies_read_window(struct http_req *r, int64_t now_sec, struct tally_windo
 /* Owned by the worker, and freed by reading_on_done. */
 struct tally_reading {
 	struct work work;
-	struct http_req *r; /* NULL: the client has left */
-	char *dir, *prefix; /* "shop_" */
+	struct http_req *r;   /* NULL: the client has left */
+	char *dir, *prefix;   /* "shop_" */
 	char *containers_dir; /* NULL: no neighbour is wanted */
 	int64_t now_sec;
 	struct tally_window window;

@@ -7,8 +7,8 @@
 
 #define MINUTE_ROWS  2880
 #define HOUR_ROWS    744
-#define MINUTE_BYTES offsetof(struct app_tally, paths)
-static_assert(sizeof(struct app_tally) == 1236, "the files have this layout");
+#define MINUTE_BYTES offsetof(struct app_tally, paths[1]) /* with the worst path */
+static_assert(sizeof(struct app_tally) == 1084, "the files have this layout");
 
 static const struct tally_ring {
 	int64_t sec, rows;
@@ -39,6 +39,7 @@ static bool add(int fd, const struct tally_ring *r, const struct app_tally *t)
 {
 	struct app_tally row = get(fd, r, t->first_sec);
 	tally_merge(&row, t);
+	tally_sort_paths(&row);
 	errno = ENOSPC; /* for a short write */
 	return pwrite(fd, &row, r->row_bytes, place(r, t->first_sec)) == (ssize_t)r->row_bytes;
 }
@@ -95,7 +96,8 @@ void tally_file_read(const char *path, const char *app, const struct tally_windo
 	for (int64_t at = win->from_sec; at < win->until_sec; at += win->step_sec) {
 		t = sum(fd, by_hours ? &hours : &minutes, at,
 			MIN(at + win->step_sec, win->until_sec), win->born_sec);
-		memset(t.paths, 0, sizeof(t.paths));
+		if (by_hours)
+			memset(t.paths, 0, sizeof(t.paths));
 		if (t.first_sec != 0)
 			tally_write(w, app, &t);
 	}

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Stores one service's tallies in a sparse file of at most 1.9 MB: its figures by the minute for
- * two days, and its figures and paths by the hour for 31 days. As in series.h, a row's offset
- * follows from its time, so a crash needs no recovery.
+ * Stores one service's tallies in a sparse file of at most 2 MB: its figures and its worst path by
+ * the minute for two days, and with all paths by the hour for 31 days. As in series.h, a row's
+ * offset follows from its time, so a crash needs no recovery.
  */
 #pragma once
 
@@ -20,8 +20,8 @@ struct tally_window tally_file_window(int64_t from_sec, int64_t until_sec, int64
 /* Merges t into the rows of t->first_sec, creating the file if needed. */
 int tally_file_add(const char *path, const struct app_tally *t, struct err *e);
 /*
- * Writes with tally_write the figures of each step that has any, and then one tally with the paths
- * of all hours that the window touches. A missing file has nothing.
+ * Writes with tally_write each step that has figures, with its minutes' worst paths. Then one tally
+ * without a time has the paths of all hours that the window touches. A missing file has nothing.
  */
 void tally_file_read(const char *path, const char *app, const struct tally_window *win,
 		     struct jw *w);

@@ -26,7 +26,7 @@
 #define STATE_EVERY 30                   /* samples between refreshes of the agent ID */
 #define POINTS_DEFAULT 360               /* per graph */
 #define POINTS_MAX 20000
-#define TALLIES_BYTES_MAX (500 * MIB)    /* a full month of 280 services */
+#define TALLIES_BYTES_MAX (500 * MIB)    /* a full month of 260 services */
 #define OOM_PROBLEM_US (30 * MINUTE)
 #define UNLIMITED_BYTES 0x1p49           /* a container without a limit reports a petabyte */
 

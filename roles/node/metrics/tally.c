@@ -131,14 +131,18 @@ static int worst_first(const void *a, const void *b)
 	return (badness(a) < badness(b)) - (badness(a) > badness(b));
 }
 
+void tally_sort_paths(struct app_tally *t)
+{
+	qsort(t->paths, TALLY_PATHS, sizeof(*t->paths), worst_first);
+}
+
 void tally_show_paths(struct jw *w, const struct app_tally *t)
 {
-	struct tally_path sorted[TALLY_PATHS];
-	memcpy(sorted, t->paths, sizeof(sorted));
-	qsort(sorted, TALLY_PATHS, sizeof(*sorted), worst_first);
+	struct app_tally sorted = *t;
+	tally_sort_paths(&sorted);
 	jw_arr(w, "paths");
-	for (const struct tally_path *p = sorted; p < sorted + TALLY_PATHS && p->requests > 0;
-	     p++) {
+	for (const struct tally_path *p = sorted.paths;
+	     p < sorted.paths + TALLY_PATHS && p->requests > 0; p++) {
 		jw_obj(w, NULL);
 		jw_strn(w, "path", str_n(p->name, strnlen(p->name, sizeof(p->name))));
 		jw_num(w, "requests", (double)p->requests);

@@ -35,7 +35,7 @@ enum tally_figure { TALLY_FIGURES(TALLY_ENUM) FIGURE_COUNT };
 
 #define TALLY_SLOTS   16
 #define TALLY_BUCKETS 64 /* four for each doubling, from 1 ms to a minute */
-#define TALLY_PATHS   12
+#define TALLY_PATHS   10
 
 struct tally_figures {
 	float of[TALLY_SLOTS];
@@ -60,6 +60,7 @@ void tally_count_request(struct app_tally *t, struct str method, struct str targ
 			 int64_t wait_us);
 void tally_merge(struct app_tally *into, const struct app_tally *t);
 void tally_merge_figures(struct tally_figures *into, const struct tally_figures *f);
+void tally_sort_paths(struct app_tally *t); /* the worst first */
 /* The latency that this share of the requests stayed below, within 10 %. 0 without requests. */
 double tally_percentile_ms(const struct tally_figures *f, double share);
 

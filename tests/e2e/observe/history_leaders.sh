@@ -71,8 +71,8 @@ test_the_next_leader_has_the_same_history() {
 	eventually 20 cluster ".leader != \"\" and .leader != \"$old\""
 	eventually 20 history_has ".[\"/shop/web\"].total | .errors >= $errors and .volumeBytes == null"
 	dcos compose releases --traffic | tee "$WORK/said"
-	said '^3 +20.*Z +web +[1-9][0-9]* +[1-9][0-9]* +[0-9.]+ m?s'
-	said 'may include errors of the release before'
+	said '^(change to )?3 +20.*Z +web +[1-9][0-9]* +[1-9][0-9]* +[0-9.]+ m?s'
+	not said '^4 +20.*Z +web +[0-9]+ +[1-9]'
 	dcos compose explain --since 12h | tee "$WORK/said"
 	said 'failing: [0-9]+ of'
 	said '^db .* 8(\.[0-9])? MB'

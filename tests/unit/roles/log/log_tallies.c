@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "net/base/time.h"
 #include "roles/cli/compose/periods.h"
+#include "roles/log/metrics/recorder.h"
 #include "roles/log/metrics/tally_file.h"
 #include "tests/lib/test.h"
 
@@ -105,7 +107,7 @@ TEST(tallies, a_file_of_bounded_size_keeps_the_last_month_with_its_peak)
 	EQ_INT(day.figures.of[FIGURE_REQUESTS], 24);
 	EQ_INT(day.figures.of[FIGURE_MEMORY_PEAK], 90);
 	EQ_INT(stat(file(), &st), 0);
-	TRUE(st.st_size < 1900000);
+	TRUE(st.st_size < 2000000);
 }
 
 TEST(tallies, a_row_that_an_earlier_project_has_touched_is_left_out)
@@ -138,4 +140,39 @@ TEST(tallies, a_period_goes_on_after_a_pause_only_with_the_same_trouble)
 	EQ_INT(all.rows[0].until_sec, 300);
 	EQ_INT(all.rows[0].troubles, PERIOD_SLOW | PERIOD_FAILING);
 	EQ_INT(all.rows[1].troubles, PERIOD_OOM);
+}
+
+static struct work *submitted;
+
+static void note_work(struct loop_virtual *v UNUSED, struct work *w)
+{
+	submitted = w;
+}
+
+static void record_request(struct loop *l, struct recorder *r)
+{
+	const struct app_tally t = request(NOW - 10, "/", MSEC);
+	recorder_add_tally(r, file(), &t);
+	loop_virtual_turn(l);
+	loop_virtual_work_run(submitted);
+	loop_virtual_work_done(MOVE(submitted));
+	EQ_INT(submitted == NULL, true);
+}
+
+TEST(tallies, what_cannot_be_written_is_counted_once_when_the_disk_works_again)
+{
+	struct loop_virtual v = { .unix_us = NOW * SEC, .work = note_work };
+	struct loop *l = loop_new_virtual(&v, 1);
+	struct recorder *r = recorder_new(l);
+	EQ_INT(mkdir(file(), 0700), 0); /* so the file cannot be opened */
+	record_request(l, r);
+	record_request(l, r);
+	EQ_INT(recorder_take_trouble(r).err.code != 0, true);
+	EQ_INT(rmdir(file()), 0);
+	record_request(l, r);
+	record_request(l, r);
+	EQ_INT(recorder_take_trouble(r).err.code, 0);
+	EQ_INT(stored(NOW - HOUR_SEC, 0).figures.of[FIGURE_REQUESTS], 4);
+	recorder_free(r);
+	loop_free(l);
 }

@@ -7,7 +7,7 @@ import { COMPOSE, getIfAny } from './model.js';
 
 /** @typedef {Record<string, number>} Figures Zeros are left out. */
 /** @typedef {{ path: string, requests: number, errors: number, meanMilliseconds: number }} Path */
-/** @typedef {{ total: Figures, points: Figures[], paths?: Path[] }} Measured */
+/** @typedef {{ total: Figures, points: Figures[], paths?: Path[], worstPath?: string }} Measured */
 /** @typedef {{ since: number, until: number, step: number, missing: string[], neighbours?: { server: string, app: string, cpus: number }[], services: Record<string, Measured> }} History */
 /** @typedef {import('./model.js').Project} Project */
 /** @typedef {import('../chart.js').Mark} Mark */

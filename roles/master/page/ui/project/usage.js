@@ -34,11 +34,12 @@ const PATH_COLUMNS = [
 
 /** @param {{ project: Project, history: History, id: string, marks: import('../chart.js').Mark[] }} props */
 function OfService({ project, history, id, marks }) {
-	const { total, paths } = history.services[id];
+	const { total, paths, worstPath } = history.services[id];
 	const name = serviceName(project, id);
 	const note = `starts: ${total.starts ?? 0}, kills for memory: ${total.oomKills ?? 0}`;
 	return html`<${Section} title=${name} note=${note}>
 		<${Charts} ...${{ project, history, id, marks }} charts=${[...TRAFFIC, ...RESOURCES]} />
+		${worstPath && html`<p class="hint">The slowest or most failing path in this period was <code>${worstPath}</code>. The table counts whole hours.</p>`}
 		${paths?.[0] && html`<${Table} label=${'Paths of ' + name} columns=${PATH_COLUMNS} rows=${paths.map((p) => ({ ...p, id: p.path }))} />`}<//>`;
 }
 
