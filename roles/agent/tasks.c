@@ -360,6 +360,8 @@ static void keep_latest(struct task *t)
 	(void)pb_write(rec_TaskPast_fields, &past, &t->history, &e);     /* on failure the history starts over */
 }
 
+#define SAME_KILL_US (5 * MINUTE)        /* health checks may take this long to end a task after a kill */
+
 /* The log role samples only running containers, so it would miss the kill that ends one. */
 static void tally_oom_kill(const struct task *t, const mesos_v1_TaskResourceLimitation *used)
 {
@@ -368,7 +370,8 @@ static void tally_oom_kill(const struct task *t, const mesos_v1_TaskResourceLimi
 	struct app_tally kill = { .first_sec = (uint32_t)(loop_unix_us(t->agent->node.loop) / SEC), .figures.of[FIGURE_OOM_KILLS] = 1 };
 	if (used && used->resources_count > 0 && used->resources[0].scalar)
 		kill.figures.of[FIGURE_MEMORY_PEAK] = (float)(used->resources[0].scalar->value * MIB);
-	bool was_sampled = t->container && t->container->sample.oom_kills > 0;
+	bool was_sampled = t->container && t->container->sample.oom_kills > 0 &&
+			   loop_now_us(t->agent->node.loop) - t->container->sample.oom_us < SAME_KILL_US;
 	if (app && !was_sampled && cstr_eq(t->framework->name, "marathon"))
 		tally_send(&t->agent->node, app, &kill);
 }

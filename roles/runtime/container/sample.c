@@ -19,7 +19,10 @@ void sample_refresh(struct container_sample *s, const struct cgroup_host *h, con
 	s->pulse = pulse;
 	s->read_us = now_us;
 	cgroup_read_rest(h, cgroup, &pulse, &s->usage);
-	s->oom_kills = cgroup_oom_kills(h, cgroup);
+	const int64_t kills = cgroup_oom_kills(h, cgroup);
+	if (kills > s->oom_kills)
+		s->oom_us = now_us;
+	s->oom_kills = kills;
 	pressure_read(h, cgroup, &s->pressure);
 	if (moved || s->pressure.cpu_secs > before.cpu_secs ||
 	    s->pressure.memory_secs > before.memory_secs || s->pressure.io_secs > before.io_secs)

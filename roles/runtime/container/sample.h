@@ -17,7 +17,7 @@ struct container_sample {
 	struct cgroup_pulse pulse;
 	struct cgroup_usage usage;
 	struct pressure pressure;
-	int64_t oom_kills;
+	int64_t oom_kills, oom_us;   /* oom_us: the reading that found the last kill */
 	int64_t read_us, changed_us; /* the last full reading, and the last that found a change */
 };
 

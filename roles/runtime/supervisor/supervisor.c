@@ -57,6 +57,7 @@
 #define MOVE_DELAY_US (100 * MSEC)
 #define LOOK_MAX_US (500 * MSEC)
 #define EMPTY_DEADLINE_US (60 * SEC)         /* Mesos' cgroups_destroy_timeout */
+#define OOM_BLAME_US (10 * SEC)          /* `pg_dump | gzip` exits with 0 right after pg_dump is killed */
 #define SIGNALLED 128                        /* our init exits with 128 + the signal that killed the program */
 
 enum supervisor_state { EX_IDLE, EX_STARTING, EX_RUNNING, EX_TERM, EX_KILL, EX_EMPTYING, EX_DONE };
@@ -96,6 +97,8 @@ struct supervisor {
 	pid_t pid;                                   /* 0: not started, or exited */
 	struct loop_fd *report_watch, *oom_watch;
 	int oom_fd;
+	bool outlives_oom;
+	int64_t oom_kills, oom_us;       /* with outlives_oom: the count, and when it last rose */
 	struct buf report;                           /* why it could not start */
 
 	/* facts recorded by callbacks and acted on by step */
@@ -266,7 +269,12 @@ static void on_oom(struct loop_fd *w, int events UNUSED)
 	struct supervisor *x = loop_fd_arg(w);
 	uint8_t drop[512];
 	(void)!read(x->oom_fd, drop, sizeof(drop));    /* only drains the descriptor */
-	if (cgroup_oom_kills(&x->cgroups, x->cgroup) == 0)
+	int64_t kills = cgroup_oom_kills(&x->cgroups, x->cgroup);
+	/* cgroup v1 signals a kill before it counts it, and v2 signals other events too. */
+	if (kills > x->oom_kills || x->cgroups.v1[CGROUP_MEMORY][0])
+		x->oom_us = loop_now_us(x->loop);
+	x->oom_kills = kills;
+	if (kills == 0 || x->outlives_oom)
 		return;
 	x->out_of_memory = true;
 	step(x);
@@ -342,6 +350,7 @@ static void keep_of_spec(struct supervisor *x, const dcos_ContainerSpec *s)
 	x->max_run_us = s->has_max_run_us ? s->max_run_us : -1;
 	x->tells_killing = s->tells_killing;
 	x->shares_limits = s->shares_limits;
+	x->outlives_oom = s->outlives_oom;
 	x->terminal = s->tty != NULL;
 	switchboard_configure(&x->board, s);
 	x->stop_signal = s->has_stop_signal ? s->stop_signal : SIGTERM;
@@ -417,7 +426,7 @@ static int start(struct supervisor *x, const dcos_ContainerSpec *s, struct err *
 	x->data = data_watch_new(s->watched_paths, s->watched_paths_count);
 	if (rc == 0)
 		rc = container_run(&x->seed, buf_view(&bytes), e);
-	if (rc == 0 && !s->outlives_oom)
+	if (rc == 0)
 		watch_memory(x);
 	return rc;
 }
@@ -547,6 +556,18 @@ static void begin_kill(struct supervisor *x)
 	kill_all(x);
 }
 
+/* A container that has outlived a kill for memory may later end, or be stopped, for its own reasons. */
+static bool ended_for_memory(const struct supervisor *x)
+{
+	if (x->out_of_memory)
+		return true;
+	if ((x->kill_wanted && !x->unhealthy) || cgroup_oom_kills(&x->cgroups, x->cgroup) == 0)
+		return false;
+	bool is_recent = x->oom_us == 0 || loop_now_us(x->loop) - x->oom_us < OOM_BLAME_US;
+	bool was_killed = WIFSIGNALED(x->wait_status) && WTERMSIG(x->wait_status) == SIGKILL;
+	return !x->outlives_oom || x->unhealthy || is_recent || was_killed;
+}
+
 /* Determines the outcome. Must run before the cgroup is removed. */
 static void judge(struct supervisor *x)
 {
@@ -561,8 +582,7 @@ static void judge(struct supervisor *x)
 	};
 	AUTO_BUF struct buf stat = BUF_INIT;
 	struct cgroup_usage u = { 0 };
-	/* A container that outlived a kill for memory, and is later stopped while healthy, has not failed. */
-	if (x->cgroup && !f.start_error && (x->out_of_memory || ((!x->kill_wanted || x->unhealthy) && cgroup_oom_kills(&x->cgroups, x->cgroup) > 0))) {
+	if (x->cgroup && !f.start_error && ended_for_memory(x)) {
 		AUTO_FREE char *limited = x->shares_limits ? container_around(x->cgroup) : xstrdup(x->cgroup);
 		cgroup_read_usage(&x->cgroups, limited, &u);
 		f.mem_bytes = MAX(f.mem_bytes, u.mem_limit_bytes);       /* raised for later tasks, see executors.c */

@@ -85,4 +85,17 @@ test_up_announces_a_pause_and_offers_a_redirect() {
 	eventually 20 eval 'curl -sI -H "Host: shop.test" http://192.168.65.60/ | grep -i "^location: .*//new.test/"'
 }
 
+test_only_an_exit_soon_after_a_kill_fails_for_memory() {
+	project step <<'END'
+services:
+  migrate:
+    image: $BOX
+    mem_limit: 32m
+    command: sh -c 'busybox dd if=/dev/zero of=/dev/null bs=150M count=1; test $$? = 137 && sleep $WORKS_ON'
+  web: {image: $BOX, init: true, depends_on: {migrate: {condition: service_completed_successfully}}}
+END
+	WORKS_ON=20 up
+	WORKS_ON=0 refused memory up
+}
+
 run_tests
