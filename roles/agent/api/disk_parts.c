@@ -22,7 +22,7 @@ static const struct {
 } kinds[] = {
 	{ "removed volumes",  IN_WORK_DIR,  "/volumes/" VOLUME_DIR_TRASH, "deleted after a week; see `dcos volume list`" },
 	{ "volumes",          IN_WORK_DIR,  "/volumes",          "your data; see `dcos volume list`" },
-	{ "unpacked images",  IN_STORE_DIR, "",                  "run `dcos-node image prune` on the node" },
+	{ "unpacked images",  IN_STORE_DIR, "",                  "on the node, see `dcos-node image ls`, and `rm` what you can pull again" },
 	{ "build caches",     IN_WORK_DIR,  "/build-caches",     "lower `cache` of `dcos compose builds settings`" },
 	{ "container layers", IN_WORK_DIR,  "/provisioner",      "written outside volumes; deleted with their container" },
 	{ "sandboxes",        IN_WORK_DIR,  "/slaves",           "lower agent.gc-delay" },

@@ -333,9 +333,11 @@ static int print_period(struct project *p, const struct period *period, struct e
 	print_troubles(p, period, json_at(service, "total"));
 	if (period->troubles & PERIOD_SLOW)
 		print_neighbours(history);
-	const char *path = json_str(service, "worstPath", json_str(service, "paths.0.path", NULL));
-	if (path)
-		printf("  the slowest or most failing path was %s\n", path);
+	const char *exact = json_str(service, "worstPath", NULL);
+	const char *path = exact ? exact : json_str(service, "paths.0.path", NULL);
+	if (path && period->troubles != PERIOD_OOM)
+		printf("  the slowest or most failing path%s was %s\n",
+		       exact ? "" : " of those hours", path);
 	print_events(p, MAX(period->from_sec - LEAD_SEC, created_sec), period);
 	printf("  logs: %s logs --since %s --until %s\n", project_command(p), from, until);
 	return 0;

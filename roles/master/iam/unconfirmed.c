@@ -67,9 +67,10 @@ int unconfirmed_check(struct http_req *r, struct err *e)
 	if (str_i64(pb_bytes_view(item.value), &set_us) &&
 	    set_us <= loop_unix_us(r->loop) - UNCONFIRMED_DAYS * DAY)
 		return 0;
-	return err_set(e, E_CONFLICT,
-		       "ERR_UNCONFIRMED_PASSWORD: the password was changed without the old one in the "
-		       "last %d days; wait, or let root on a master or another administrator run "
-		       "`dcos security org users update " STR_FMT "`",
-		       UNCONFIRMED_DAYS, STR_ARG(r->params[0]));
+	return err_set(
+		e, E_CONFLICT,
+		"ERR_UNCONFIRMED_PASSWORD: the password was changed without the old one in the "
+		"last %d days; wait, or let root on a master or another administrator run "
+		"`dcos security org users update " STR_FMT "`",
+		UNCONFIRMED_DAYS, STR_ARG(r->params[0]));
 }
