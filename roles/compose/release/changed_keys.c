@@ -8,6 +8,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/wording.h"
 #include "roles/compose/translate/translate.h"
+#include "roles/runtime/container/tools.h"
 
 struct described_app {
 	struct arena *arena;
@@ -99,8 +100,13 @@ static void describe_check(struct described_app *d)
 	const struct dom *check = dom_first(dom_find(d->app, "healthChecks"));
 	if (!check)
 		dom_put_bool(d->keys, "healthcheck.disable", true);
-	if (check && check->next)
-		dom_put_bool(d->keys, "healthcheck of the domain's port", true);
+	for (const struct dom *added = check ? check->next : NULL; added; added = added->next) {
+		const char *program = dom_text(dom_first(dom_at(added, "command.argv")), "", "");
+		dom_put_bool(d->keys,
+			     cstr_eq(program, TOOLS_PROGRAM) ? "strict check of GET /"
+							     : "healthcheck of the domain's port",
+			     true);
+	}
 	if (!check || cstr_eq(dom_text(check, "command.image", ""), "all"))
 		return;
 	const double interval = dom_number(check, "intervalSeconds", 0);

@@ -12,6 +12,7 @@
 #include "roles/compose/release/members.h"
 #include "roles/compose/release/old_outcome.h"
 #include "roles/compose/release/points.h"
+#include "roles/compose/release/site_check.h"
 #include "roles/compose/release/verdict.h"
 #include "roles/compose/release/wording.h"
 
@@ -53,8 +54,10 @@ static const struct dom *names_of(const struct rollout *r)
 /* For Marathon's refusals and the progress of operations on volumes. */
 static const char *with_names(struct rollout *r, const char *text)
 {
-	yyjson_val *apps = r->plan && r->phase == COPY ? r->plan->to.apps : NULL;
-	return wording_names(&r->latest, wording_unambiguous(&r->latest, names_of(r), apps), text);
+	const struct dom *names = names_of(r);
+	if (r->phase == COPY)
+		names = wording_unambiguous(&r->latest, names, r->plan ? r->plan->to.apps : NULL);
+	return wording_names(&r->latest, names, text);
 }
 
 static int enter(struct rollout *r, int phase)
@@ -259,6 +262,8 @@ static int in_dry_run(struct rollout *r)
 	if (r->status == 403 &&
 	    internal_ports_choose(r->plan, json_at(r->answer, "allMissing"), r->internal))
 		return enter(r, START);
+	if (is_ok(r) && site_check_spare(r->plan, r->answer))
+		return enter(r, DRY_RUN);
 	r->dry_run = r->answer;
 	return is_ok(r) ? enter(r, SITES) : refuse(r);
 }
@@ -288,8 +293,8 @@ static const char *find_idle(struct rollout *r)
 	if (p->steps->count != 1 || dom_find(p->steps->first, "path") || r->is_blocked)
 		return NULL;
 	struct verdict_question q = { .apps = p->to.apps,
-					    .expected = expect(r, p->to.apps),
-					    .is_strict = steady_us(r) > 0 };
+				      .expected = expect(r, p->to.apps),
+				      .is_strict = steady_us(r) > 0 };
 	const struct release_verdict v = verdict_on_apps(&r->arena, &q);
 	r->idle_with_ids = v.runs;
 	q.names = names_of(r);
@@ -442,7 +447,9 @@ static int in_copy(struct rollout *r)
 						 dom_text(steps->first, "failure", ""),
 						 json_str(r->answer, "error", "")));
 	if (!json_bool(r->answer, "done", false))
-		return look_again(r, with_names(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")), "", "copying the data")));
+		return look_again(
+			r, with_names(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")),
+						  "", "copying the data")));
 	dom_put_text(r->state, "leaves", dom_text(steps->first, "leaves", NULL));
 	dom_put_bool(r->state, "copied", dom_find(r->state, "leaves"));
 	dom_remove(steps, steps->first);
@@ -555,13 +562,15 @@ static int in_await(struct rollout *r)
 		return observe(r, OBSERVE_DEPLOYMENTS, COMPOSE_MARATHON "/v2/deployments");
 	if (!awaited_deployment(r))
 		return enter(r, OUTCOME);
-	const struct release_verdict v = verdict_on_deployment(&r->latest, awaited_deployment(r), names_of(r));
+	const struct release_verdict v =
+		verdict_on_deployment(&r->latest, awaited_deployment(r), names_of(r));
 	r->backs_off |= v.backs_off;
 	note_failed_task(r, v.task);
 	const struct release_step step = decide(r, STAGE_DEPLOYING, &v);
 	if (step.action != RELEASE_ENDS)
 		return look_again(r, v.awaits);
-	set_outcome(r, step.state, v.failure, verdict_on_deployment(&r->latest, awaited_deployment(r), NULL).failure);
+	set_outcome(r, step.state, v.failure,
+		    verdict_on_deployment(&r->latest, awaited_deployment(r), NULL).failure);
 	return enter(r, ENDED);
 }
 
@@ -632,7 +641,8 @@ static void note_withheld(struct rollout *r)
 	r->withheld = dom_new(&r->arena, DOM_LIST);
 	yyjson_arr_foreach(json_at(r->answer, "apps"), i, n, app)
 		if (members_is_withheld(app))
-			dom_put_text(r->withheld, NULL, arena_strdup(&r->arena, json_str(app, "id", "")));
+			dom_put_text(r->withheld, NULL,
+				     arena_strdup(&r->arena, json_str(app, "id", "")));
 }
 
 static int in_judge(struct rollout *r)

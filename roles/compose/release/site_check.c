@@ -18,9 +18,9 @@ bool site_check_address(const struct dom *app, const char **out_port, const char
 	       dom_at(dom_first(dom_find(app, "healthChecks")), "command.image");
 }
 
-static bool has_check(yyjson_val *app)
+static bool ends_in_check(yyjson_val *checks)
 {
-	yyjson_val *last = yyjson_arr_get_last(json_at(app, "healthChecks"));
+	yyjson_val *last = yyjson_arr_get_last(checks);
 	return cstr_eq(json_str(last, "command.argv.0", ""), TOOLS_PROGRAM);
 }
 
@@ -47,8 +47,49 @@ void site_check_add(struct release_plan *p)
 	dom_each(p->apps, app) {
 		const char *service = plan_service_in(app), *port, *host;
 		yyjson_val *answers = yyjson_obj_get(json_at(p->in->order, "answering"), service);
-		if (json_bool(answers, "", has_check(plan_app_of(p, service))) &&
+		if (json_bool(answers, "",
+			      ends_in_check(json_at(plan_app_of(p, service), "healthChecks"))) &&
 		    site_check_address(app, &port, &host))
 			add_check(app, port, host);
 	}
+}
+
+static bool only_adds_check(yyjson_val *field)
+{
+	yyjson_val *before = json_at(field, "before"), *after = json_at(field, "after"), *check;
+	size_t i, n;
+	if (!cstr_eq(json_str(field, "field", ""), "healthChecks"))
+		return false;
+	yyjson_arr_foreach(before, i, n, check)
+		if (!yyjson_equals(check, yyjson_arr_get(after, i)))
+			return false;
+	return yyjson_arr_size(after) == n + 1 && ends_in_check(after);
+}
+
+static bool restarts_for_check(yyjson_val *change)
+{
+	bool adds = false;
+	yyjson_val *field;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(change, "fields"), i, n, field) {
+		if (only_adds_check(field))
+			adds = true;
+		else if (!cstr_eq(json_str(field, "field", ""), "instances"))
+			return false;
+	}
+	return adds;
+}
+
+bool site_check_spare(struct release_plan *p, yyjson_val *dry_run)
+{
+	bool has_spared = false;
+	dom_each(p->apps, app) {
+		struct dom *checks = dom_find(app, "healthChecks");
+		if (!checks || !restarts_for_check(plan_change_of(json_at(dry_run, "changes"),
+								  dom_text(app, "id", ""))))
+			continue;
+		dom_remove(checks, checks->last);
+		has_spared = true;
+	}
+	return has_spared;
 }

@@ -14,3 +14,5 @@
 bool site_check_address(const struct dom *app, const char **out_port, const char **out_host);
 /* Amends the plan's apps. */
 void site_check_add(struct release_plan *p);
+/* Takes the check from the apps that nothing else restarts. True: the dry run must be repeated. */
+bool site_check_spare(struct release_plan *p, yyjson_val *dry_run);

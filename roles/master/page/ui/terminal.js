@@ -89,11 +89,19 @@ export class Session {
 		await this.run(`exec </dev/null; ${line}`);
 		return this.status;
 	}
-	async run(line, container, environment) {
+	/* Likewise a tool of roles/runtime/container/tools.h, which needs no shell. */
+	async runTool(...words) {
+		await this.launch({ value: 'dcos-builtin-tool', arguments: ['dcos-builtin-tool', ...words] });
+		return this.status;
+	}
+	run(line, container, environment) {
+		return this.launch({ value: '/bin/sh', arguments: ['sh', '-c', line], environment }, container);
+	}
+	async launch(command, container) {
 		const parent = await containerOf(this.t);
 		this.id = { value: random(), parent };
 		let answer = await this.open({ type: 'LAUNCH_NESTED_CONTAINER_SESSION', launch_nested_container_session: {
-			container_id: this.id, container, command: { shell: false, value: '/bin/sh', arguments: ['sh', '-c', line], environment } } });
+			container_id: this.id, container, command: { shell: false, ...command } } });
 		this.resumable = answer.headers.has('Dcos-Session');
 		while (!await this.show(answer) && !this.closed)
 			answer = await this.reopen();

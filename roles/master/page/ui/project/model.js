@@ -33,7 +33,7 @@ import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../v
  */
 /** @typedef {{ id: string, service: string, sites?: string[], published?: string[], [more: string]: any }} Service a row of live.js */
 /** @typedef {{ id: string, name: string }} Named `id` is the project's group */
-/** @typedef {Named & { services: Service[], releases: Release[], current?: Release, cloneOf?: string, maintenance?: boolean, saveData?: boolean, git?: import('./git.js').Git }} Project */
+/** @typedef {Named & { services: Service[], releases: Release[], current?: Release, cloneOf?: string, maintenance?: boolean, strict?: boolean, saveData?: boolean, git?: import('./git.js').Git }} Project */
 /** @typedef {{ project: Project, members: Service[], item?: string, query: URLSearchParams }} TabProps */
 /** @typedef {{ project: Project, close: () => void }} DialogProps */
 /**
@@ -112,6 +112,7 @@ export function projectOf(id, [stored, git]) {
 		git,
 		cloneOf: stored?.clone?.of,
 		maintenance: stored?.maintenance,
+		strict: stored?.strict,
 		saveData: stored?.saveData,
 	};
 }

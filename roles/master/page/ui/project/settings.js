@@ -14,6 +14,7 @@ import { COMPOSE, addressOf, mayNotChange } from './model.js';
 /** As `dcos compose down`, with or without --purge. @param {import('./model.js').DialogProps} props */
 export function Down({ project: { id, name, services, releases, git }, close }) {
 	const [{ purge }, bind] = useFields({ purge: false });
+	const staying = services.filter((s) => !s.project);
 	const query = new URLSearchParams({
 		partialUpdate: 'true',
 		prune: 'true',
@@ -30,7 +31,9 @@ export function Down({ project: { id, name, services, releases, git }, close }) 
 		if (wanted()) go('projects');
 	}
 	return html`<${Ask} title="Take ${name} down?" yes="Take down" danger close=${close} run=${run}
-			text="This removes ${count(services.length, 'service')}. The volumes are kept.">
+			text="This removes ${count(services.length - staying.length, 'service')}. The volumes are kept.">
+		${staying.length > 0 && html`<p class="hint">These are not in the Compose file, and keep running: ${staying.map((s) => s.id.slice(id.length + 1)).join(', ')}.</p>`}
+		${purge && html`<p class="hint">Its deploy tokens end too.</p>`}
 		<${Check} label="Also delete its releases, variables, previews and settings for good" ...${bind('purge')} />
 		${git?.repository && !purge && html`<p class="hint">The next commit in the repository starts the project again.</p>`}<//>`;
 }
@@ -51,13 +54,26 @@ function Maintenance({ project }) {
 		actions=${html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Ask, question)}>${verb}…<//>`} />`;
 }
 
+/** @param {{ project: import('./model.js').Project }} props */
+function Strict({ project }) {
+	const strict = !project.strict;
+	const verb = strict ? 'Turn on' : 'Turn off';
+	const question = {
+		title: `${verb} strict releases of ${project.name}?`,
+		yes: verb,
+		run: () => call('POST', `${COMPOSE}/settings`, { ...addressOf(project), strict }),
+	};
+	return html`<${Section} title="Strict releases" note="Refuses pushes that undo a colleague's work, and versions whose front page answers only with errors."
+		actions=${html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Ask, question)}>${verb}…<//>`} />`;
+}
+
 /** @param {import('./model.js').TabProps} props */
 export default function Settings({ project }) {
 	const colleague = addColleague(project.id);
 	return html`<${Repository} project=${project} /><${Tokens} project=${project} />
 		<${Section} title="Colleagues" note="Let somebody see this project, or deploy it too."
 			actions=${html`<${Act} ...${colleague}>${colleague.name}<//>`} />
-		<${Maintenance} project=${project} />
+		<${Strict} project=${project} /><${Maintenance} project=${project} />
 		<${Section} title="Take down" note="Stops and removes the services. The data is kept."
 			actions=${html`<${Act} danger why=${mayNot('delete', 'service', project.id)} run=${() => openDialog(Down, { project })}>Take down…<//>`} />`;
 }
