@@ -23,6 +23,8 @@ static bool is_in(const struct dom *row, const char *state)
 
 static int advise(struct err *e, const char *deed, const char *remedy)
 {
+	if (e->code == E_BUSY) /* a rate limit, against which no permission helps */
+		return err_wrap(e, "%s", deed);
 	const struct err cause = *e;
 	return err_set(e, cause.code, "cannot %s (%.300s); %s", deed, cause.text, remedy);
 }
@@ -186,7 +188,7 @@ static void report_outcomes(struct git_job *j)
 		    (!is_in(row, GIT_SUCCEEDED) && !is_in(row, GIT_FAILED)))
 			continue;
 		const int rc = send_outcome(j, row, &e);
-		dom_put_number(row, "reported", rc == 0 ? STATUS_TRIES : tries + 1);
+		dom_put_number(row, "reported", rc == 0 ? STATUS_TRIES : tries + (rc != E_BUSY));
 		dom_remove(row, dom_find(row, "warning"));
 		if (rc != 0 && advise(&e, "set the commit's status",
 				      "let the access token write statuses") != 0)

@@ -21,6 +21,8 @@
 #define PIECE_BYTES      ((size_t)(16 * KIB))
 #define LAST_WORDS_BYTES (sizeof(((struct err *)NULL)->text) - 1)
 #define GRACE_MS         10000 /* for the client to cancel its build */
+#define REST_SECONDS     300   /* after a rate limit without Retry-After */
+#define REST_SECONDS_MAX 3600
 #define REQUEST_SECONDS  30L
 
 struct git_program {
@@ -288,8 +290,10 @@ int git_run_client(struct git_job *j, const struct dom *words, const struct dom 
 	dom_put_text(p.variables, "DCOS_COMPOSE_HIDE", "DCOS_ACS_TOKEN");
 	const int rc = run(j, &p, e);
 	yyjson_val *outcome;
-	if (report.len > 0 && json_parse_in(&j->arena, buf_view(&report), &outcome, NULL) == 0 && git_agenda_row(j->record, j->id))
-		dom_put_text(git_agenda_row(j->record, j->id), "missingPermission", json_str(outcome, "missingPermission", NULL));
+	if (report.len > 0 && json_parse_in(&j->arena, buf_view(&report), &outcome, NULL) == 0 &&
+	    git_agenda_row(j->record, j->id))
+		dom_put_text(git_agenda_row(j->record, j->id), "missingPermission",
+			     json_str(outcome, "missingPermission", NULL));
 	return rc;
 }
 
@@ -309,12 +313,44 @@ static const char *authorities_of(const struct git_job *j, struct buf *pem)
 	return buf_cstr(pem);
 }
 
+/* GitHub sends no Retry-After when the hourly allowance is used up. */
+static size_t request_on_header(char *data, size_t size, size_t count, void *is_used_up)
+{
+	if (str_ieq(str_n(data, size * count), STR("x-ratelimit-remaining: 0\r\n")))
+		*(bool *)is_used_up = true;
+	return size * count;
+}
+
+static double forge_rest_seconds(const struct git_job *j)
+{
+	return dom_number(j->record, "state.limitedUntil", 0) - (double)time_unix_us() / SEC;
+}
+
+static int refuse_limited(const struct git_job *j, struct err *e)
+{
+	return err_set(e, E_BUSY, "the forge's rate limit is reached; wait %.0f s",
+		       forge_rest_seconds(j));
+}
+
+static int note_limit(struct git_job *j, curl_off_t retry_seconds, struct err *e)
+{
+	const int64_t until = time_unix_us() / SEC +
+			      (retry_seconds > 0 ? MIN(retry_seconds, (curl_off_t)REST_SECONDS_MAX)
+						 : REST_SECONDS);
+	dom_put_number(dom_open(j->record, "state", DOM_MAP), "limitedUntil", (double)until);
+	return refuse_limited(j, e);
+}
+
 int git_run_request(struct git_job *j, const struct git_request *r, yyjson_val **out, struct err *e)
 {
+	if (!r->is_own && forge_rest_seconds(j) > 0)
+		return refuse_limited(j, e);
 	AUTO_BUF struct buf pem = BUF_INIT, answer = { .max = LIMIT_GIT_LISTING_BYTES };
 	struct curl_slist *headers = curl_slist_append(NULL, "Content-Type: application/json");
 	struct transfer t;
 	long status = 0;
+	curl_off_t retry_seconds = 0;
+	bool is_used_up = false;
 	if (r->token)
 		headers = curl_slist_append(
 			headers, arena_printf(&j->arena, "Authorization: Bearer %s", r->token));
@@ -324,16 +360,21 @@ int git_run_request(struct git_job *j, const struct git_request *r, yyjson_val *
 	curl_easy_setopt(t.curl, CURLOPT_TIMEOUT, REQUEST_SECONDS);
 	curl_easy_setopt(t.curl, CURLOPT_WRITEFUNCTION, request_on_data);
 	curl_easy_setopt(t.curl, CURLOPT_WRITEDATA, &answer);
+	curl_easy_setopt(t.curl, CURLOPT_HEADERFUNCTION, request_on_header);
+	curl_easy_setopt(t.curl, CURLOPT_HEADERDATA, &is_used_up);
 	if (r->is_own)
 		curl_easy_setopt(t.curl, CURLOPT_PROXY, "");
 	if (r->body)
 		curl_easy_setopt(t.curl, CURLOPT_POSTFIELDS, dom_json_text(&j->arena, r->body));
 	const int rc = transfer_run(&t, e);
 	curl_easy_getinfo(t.curl, CURLINFO_RESPONSE_CODE, &status);
+	curl_easy_getinfo(t.curl, CURLINFO_RETRY_AFTER, &retry_seconds);
 	transfer_fini(&t);
 	curl_slist_free_all(headers);
 	if (rc != 0)
 		return rc;
+	if (!r->is_own && (status == 429 || (status == 403 && (retry_seconds > 0 || is_used_up))))
+		return note_limit(j, retry_seconds, e);
 	if (status / 100 != 2 && r->is_own &&
 	    json_parse_in(&j->arena, buf_view(&answer), out, NULL) == 0)
 		return err_set(e, status == 403 ? E_DENIED : E_BADGATEWAY, "%s",
