@@ -139,6 +139,9 @@ static int add_dockerfile(struct order_draft *d, struct err *e)
 	const struct dockerfile_reading found = bases_find(d->arena, str_of(text), d->arguments);
 	dom_put_text(d->order->members, "dockerfile", found.text);
 	d->bases = found.images;
+	if (found.pitfall)
+		(void)fprintf(stderr, "Warning: in the Dockerfile of %s, buildah 1.43 %s\n",
+			      d->service->key, found.pitfall);
 	if (found.mounts_stage) {
 		(void)fprintf(stderr,
 			      "%s mounts a stage, whose changes buildah's cache would miss, so "

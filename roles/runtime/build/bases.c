@@ -12,7 +12,9 @@
 struct base_search {
 	const struct dom *arguments;
 	struct dom *defaults, *stages, *found;
-	struct dom *untyped; /* the options of mounts without a type */
+	struct dom *untyped;      /* the options of mounts without a type */
+	const char *document_end; /* within an unquoted here-document of COPY; else NULL */
+	const char *pitfall;
 	bool in_stage, mounts_stage;
 };
 
@@ -107,6 +109,31 @@ static const char *with_types(const struct base_search *s, const char *rest)
 	return arena_printf(s->found->arena, "%s%s", buf_cstr(&out), rest);
 }
 
+static void find_pitfall(struct base_search *s, struct str rest)
+{
+	bool excludes = false, has_source = false;
+	if (s->document_end) {
+		if (memmem(rest.p, rest.len, "\\$", 2))
+			s->pitfall = "keeps the backslash of \\$ in a here-document of COPY; quote "
+				     "its delimiter, and write a plain $";
+		if (str_eq_c(str_trim(rest), s->document_end))
+			s->document_end = NULL;
+		return;
+	}
+	if (!str_ieq(next_word(&rest), STR("COPY")))
+		return;
+	for (struct str word; (word = next_word(&rest)).len > 0;) {
+		excludes |= str_starts(word, STR("--exclude="));
+		has_source |= str_starts(word, STR("--from="));
+		if (str_starts(word, STR("<<")) && isalnum((unsigned char)word.p[word.len - 1]))
+			s->document_end = arena_str(s->found->arena,
+						    str_from(word, word.p[2] == '-' ? 3 : 2));
+	}
+	if (excludes && has_source)
+		s->pitfall = "may ignore --exclude in COPY --from; delete those files in the "
+			     "earlier stage";
+}
+
 static void read_instruction(struct base_search *s, struct str rest)
 {
 	struct arena *a = s->found->arena;
@@ -147,9 +174,10 @@ struct dockerfile_reading bases_find(struct arena *a, struct str dockerfile,
 		buf_putc(&instruction, ' ');
 		if (continues)
 			continue;
+		find_pitfall(&s, buf_view(&instruction));
 		read_instruction(&s, buf_view(&instruction));
 		buf_reset(&instruction);
 	}
 	return (struct dockerfile_reading){ s.found, with_types(&s, arena_str(a, dockerfile)),
-					    s.mounts_stage };
+					    s.mounts_stage, s.pitfall };
 }

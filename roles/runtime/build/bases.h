@@ -13,6 +13,8 @@ struct dockerfile_reading {
 	/* buildah 1.43 takes a step from its cache although the files that it mounts have changed, */
 	const char *text;  /* unless the mount states its type, as all do in this copy; */
 	bool mounts_stage; /* and even then, if they are another stage's (buildah's issue 6609) */
+	const char *
+		pitfall; /* a form that it builds differently from Docker, without an error; or NULL */
 };
 
 /* `arguments` maps the names of build arguments to their values. */
