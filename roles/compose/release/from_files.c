@@ -107,6 +107,32 @@ static void check_lost_env_file(struct release_plan *p)
 			buf_cstr(&lost), count > VARIABLES_SAID ? ", and more" : "", p->in->name);
 }
 
+/* Adds to `lost` the standing variables of this origin for which a file now has another value. */
+static void find_replaced(struct release_plan *p, const char *origin, bool with_dropped, struct dom *lost)
+{
+	const struct compose *c = &p->compose;
+	dom_each(dom_json_read(lost->arena, json_at(p->in->standing.variables, origin)), earlier) {
+		const struct dom *now = dom_find(c->variables, earlier->key);
+		if (plan_can_store(earlier->key) && !dom_find(c->stored, earlier->key) && lost->count < VARIABLES_SAID &&
+		    (now ? now->file && !cstr_eq(now->text, earlier->text) : with_dropped && earlier->text[0]))
+			dom_put_bool(lost, earlier->key, true);
+	}
+}
+
+/* A plain `up` takes the committed .env, which may have only defaults. */
+static void check_defaults(struct release_plan *p)
+{
+	struct dom *lost = dom_new(&p->compose.arena, DOM_MAP);
+	if (p->in->kind != RELEASE_FILES || p->in->is_edit)
+		return;
+	if (json_at(p->in->standing.variables, "namedFiles") && !dom_find(p->variables, "namedFiles"))
+		find_replaced(p, "files", true, lost);
+	find_replaced(p, "shell", false, lost);
+	if (lost->first)
+		plan_take_away(p, "this release replaces what the last `up` took from its --env-file or its shell: %s. To keep "
+			"those values, store them with `dcos compose -p %s env set`", plan_list_keys(p, lost), p->in->name);
+}
+
 void plan_load_files(struct release_plan *p)
 {
 	struct compose *c = &p->compose;
@@ -117,7 +143,13 @@ void plan_load_files(struct release_plan *p)
 	dom_each(c->variables, variable)
 		if (variable->file)
 			dom_put_text(of_files, variable->key, variable->text);
-	if (!plan_check_inherited_inputs(p) && !of_files->first)
+	if (json_at(p->in->source, "envFiles.0") || dom_at(p->variables, "shell.COMPOSE_ENV_FILES"))
+		dom_put_bool(p->variables, "namedFiles", true);
+	if (plan_check_inherited_inputs(p))
+		return;
+	if (of_files->first)
+		check_defaults(p);
+	else
 		check_lost_env_file(p);
 }
 

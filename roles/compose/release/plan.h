@@ -46,7 +46,7 @@ struct release_plan {
 	struct compose_target to;
 	const struct release_input *in;
 
-	struct dom *variables;   /* {stored, shell, files, logins}, each a map */
+	struct dom *variables;   /* {stored, shell, files, logins}, each a map; namedFiles */
 	struct dom *differences; /* app id -> the fields that were changed outside of releases */
 	bool adopts;          /* what runs is no release, and would be lost unless it became one */
 	struct dom *apps;     /* the definitions to deploy */
