@@ -57,6 +57,8 @@ void lineage_compare(struct project *p, const char *commit, struct dom *order)
 	const bool is_behind = differs && lacks(p, running);
 	if (is_behind && questions_are_known(p))
 		dom_put_text(order, "lacksCommit", arena_strdup(order->arena, running));
+	if (commit && running && questions_are_known(p))
+		dom_put_text(order, "comparedCommit", arena_strdup(order->arena, running));
 	dom_each(p->services, service) {
 		if (!keeps_image(p, service))
 			continue;

@@ -98,8 +98,9 @@ static const struct dom *updated_apps(struct update_trial *u)
 
 static bool update_copy(struct update_trial *u)
 {
-	static const char *const of_original[] = { "domains", "inherited", "lacksCommit",
-						   "message", "saveData",  "basedOn" };
+	static const char *const of_original[] = { "domains",        "inherited", "lacksCommit",
+						   "comparedCommit", "message",   "saveData",
+						   "basedOn" };
 	struct project_trial *t = &u->trial;
 	struct project *p = t->original;
 	struct dom *order = dom_copy(u->order);

@@ -52,6 +52,12 @@ static void check_commit(struct release_plan *p)
 			"its changes, pull that commit first",
 			(long long)json_int(head, "number", 0), author ? " by " : "",
 			author ? author : "", lacking);
+
+	/* The client has compared before its build, and before its wait in the queue. */
+	const char *running = json_str(head, "commit", NULL), *compared = json_str(p->in->order, "comparedCommit", running);
+	if (running && !cstr_eq(running, compared) && !cstr_eq(running, json_str(p->in->order, "commit", "")))
+		plan_take_away(p, "release %lld%s%s has deployed the commit %.8s meanwhile; to keep its changes, pull that commit, and deploy again",
+			(long long)json_int(head, "number", 0), author ? " by " : "", author ? author : "", running);
 }
 
 static void note_image_commit(struct release_plan *p, struct dom *row)

@@ -62,7 +62,7 @@ static const struct order_member of_release[] = {
 	SWITCH("saveData"), SWITCH("restoreData"), COUNT("before"), SWITCH("upgradePostgres"), SWITCH("stopFirst"), SWITCH("onlyImages"),
 	TEXT("commit", LIMIT_RELEASE_TEXT_BYTES), TEXT("author", LIMIT_RELEASE_TEXT_BYTES), TEXT("message", LIMIT_RELEASE_TEXT_BYTES),
 	SWITCH("force"), SWITCH("noDeps"), SWITCH("recreate"), SWITCH("noRecreate"), SWITCH("removeOrphans"),
-	SWITCH("anyNode"), SWITCH("acceptLosses"), TEXT("lacksCommit", LIMIT_RELEASE_TEXT_BYTES),
+	SWITCH("anyNode"), SWITCH("acceptLosses"), TEXT("lacksCommit", LIMIT_RELEASE_TEXT_BYTES), TEXT("comparedCommit", LIMIT_RELEASE_TEXT_BYTES),
 	{ "answering",     MAP,    is_switch,       LIMIT_COMPOSE_SERVICES, 0,                  "a map from services to true or false" },
 	{ "unbuilt",       LIST,   is_text,         LIMIT_COMPOSE_SERVICES, LIMIT_APP_ID_BYTES, "a list of services" },
 	{ .name = NULL },
