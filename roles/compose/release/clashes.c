@@ -81,10 +81,30 @@ static void check_orphaned_domains(struct release_plan *p)
 {
 	dom_each(json_at(p->in->order, "domains") ? NULL : p->removed, id) {
 		yyjson_val *app = compose_find_app(&p->to, id->text);
-		dom_each(json_at(app, "labels." COMPOSE_DOMAINS_LABEL) ? sites_of_running(p, app) : NULL, site)
+		dom_each(json_at(app, "labels." COMPOSE_DOMAINS_LABEL) ? sites_of_running(p, app)
+								       : NULL,
+			 site)
 			if (!dom_find(p->sites, site->key))
-				plan_take_away(p, "the domain %s ends with the service %s; to keep the domain, run `up` with --domain SERVICE=%s",
+				plan_take_away(p,
+					       "the domain %s ends with the service %s; to keep "
+					       "the domain, run `up` with --domain SERVICE=%s",
 					       site->key, plan_service_of(p, app), site->key);
+	}
+}
+
+/* Those that plan_keep_domains has not kept. */
+static void check_undone_domains(struct release_plan *p)
+{
+	dom_each(p->apps, restored) {
+		yyjson_val *app = plan_app_of(p, plan_service_in(restored));
+		dom_each(json_at(app, "labels." COMPOSE_DOMAINS_LABEL) ? sites_of_running(p, app)
+								       : NULL,
+			 site)
+			if (!dom_find(p->sites, site->key))
+				plan_take_away(p,
+					       "this rollback takes the domain %s from %s; add the "
+					       "domain again afterwards",
+					       site->key, plan_service_in(restored));
 	}
 }
 
@@ -110,6 +130,8 @@ void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
 	}
 	if (!json_at(p->in->order, "inherited")) /* pushed.c has refused that */
 		check_orphaned_domains(p);
+	if (p->in->kind == RELEASE_ROLLBACK && plan_returns_code(p))
+		check_undone_domains(p);
 }
 
 /*

@@ -3,10 +3,13 @@
  * A rollback that keeps some of today's variables: all of them on request, and otherwise the passwords
  * of databases, which do not return with the code. The earlier files are translated with the earlier
  * variables and with the kept ones, and only the difference is applied to the restored definitions.
+ * Today's domains stay in the same way.
  */
+#include "net/base/parse.h"
 #include "net/dom_json.h"
 #include "roles/compose/release/passwords.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/translate/rules.h"
 #include "roles/compose/translate/translate.h"
 
 static const char *const origins[] = { "files", "stored", "shell" }; /* the last wins */
@@ -92,7 +95,8 @@ struct retranslation {
 	struct dom *services, *apps;
 };
 
-static struct retranslation translate_with(struct release_plan *p, const struct dom *kept)
+static struct retranslation translate_onto(struct release_plan *p, const struct dom *kept,
+					   yyjson_val *running)
 {
 	AUTO_COMPOSE struct compose c;
 	struct compose_source source;
@@ -106,6 +110,7 @@ static struct retranslation translate_with(struct release_plan *p, const struct 
 		dom_put_text(names, NULL, image ? service->key : NULL);
 		dom_put_text(images, compose_image_name(&c, service), image);
 	}
+	to.apps = running;
 	to.services = names;
 	to.images = images;
 	to.pasted = compose_source_is_pasted(&source);
@@ -114,6 +119,11 @@ static struct retranslation translate_with(struct release_plan *p, const struct 
 		return (struct retranslation){ 0 };
 	return (struct retranslation){ copy_for(p, dom_find(c.model, "services")),
 				       copy_for(p, apps) };
+}
+
+static struct retranslation translate_with(struct release_plan *p, const struct dom *kept)
+{
+	return translate_onto(p, kept, p->to.apps);
 }
 
 /* ---- which variables stay ---- */
@@ -256,4 +266,56 @@ void plan_keep_variables(struct release_plan *p)
 			     "the cluster has no files of that release that work with today's %s; "
 			     "check the old code out, and run `dcos compose up`",
 			     plan_list_keys(p, kept));
+}
+
+/* ---- domains ---- */
+
+#define DOMAINS "labels." COMPOSE_DOMAINS_LABEL
+
+/* The running apps with their earlier domains. NULL if none differs, or if a site does not run. */
+static yyjson_val *with_earlier_domains(struct release_plan *p)
+{
+	AUTO_ARENA struct arena scratch = ARENA_INIT;
+	bool differs = false;
+	dom_each(p->apps, app) {
+		yyjson_val *running = plan_app_of(p, plan_service_in(app));
+		if (!running && dom_at(app, DOMAINS))
+			return NULL;
+		differs |= !cstr_eq(json_str(running, DOMAINS, ""), dom_text(app, DOMAINS, ""));
+	}
+	if (!differs)
+		return NULL;
+	struct dom *apps = dom_json_read(&scratch, p->to.apps);
+	dom_each(apps, app)
+		dom_put_text(dom_open(app, "labels", DOM_MAP), COMPOSE_DOMAINS_LABEL,
+			     dom_text(plan_definition(p, dom_text(app, "id", "")), DOMAINS, ""));
+	return dom_json_value(&p->compose.arena, apps);
+}
+
+static void describe_domains(struct release_plan *p, const struct dom *app)
+{
+	struct dom *row = dom_find(p->services, plan_service_in(app));
+	dom_remove(row, dom_find(row, "sites"));
+	dom_remove(row, dom_find(row, "domains"));
+	for (struct str rest = str_of(dom_text(app, DOMAINS, "")), domain;
+	     parse_item(&rest, &domain);)
+		dom_put_text(dom_open(row, "domains", DOM_LIST), NULL,
+			     arena_str(row->arena, domain));
+	dom_each(plan_sites_of(p->apps), site)
+		if (cstr_eq(site->text, dom_text(app, "id", "")))
+			dom_put_text(dom_open(row, "sites", DOM_LIST), NULL, site->key);
+}
+
+void plan_keep_domains(struct release_plan *p)
+{
+	if (!compose_rule_holds(p->to.began, COMPOSE_RULE_LASTING_DOMAINS) || !undoes_more(p))
+		return;
+	yyjson_val *earlier = with_earlier_domains(p);
+	const struct dom *before = earlier ? translate_onto(p, NULL, earlier).apps : NULL;
+	const struct dom *after = before ? translate_with(p, NULL).apps : NULL;
+	dom_each(after ? p->apps : NULL, app) {
+		apply_difference(app, plan_find_service(before, plan_service_in(app)),
+				 plan_find_service(after, plan_service_in(app)));
+		describe_domains(p, app);
+	}
 }

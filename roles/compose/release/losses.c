@@ -126,7 +126,10 @@ void plan_check_losses(struct release_plan *p)
 		else if (dom_find(row, "edited"))
 			dom_put_bool(row, "editAtRisk", true);
 	}
-	dom_each(p->in->kind == RELEASE_ROLLBACK ? NULL : p->names, service)
+	/* To undo only the last release is the purpose of a plain rollback. */
+	const int64_t named = json_int(p->in->order, "restore", 0);
+	const bool undoes_last = p->in->kind == RELEASE_ROLLBACK && (named == 0 || named + 1 >= p->in->last_good);
+	dom_each(undoes_last ? NULL : p->names, service)
 		if (!builds_on_stored_files(p) ||
 		    json_at(standing_row(p, service->text), "editAtRisk"))
 			check_edits(p, service);

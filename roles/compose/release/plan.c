@@ -149,6 +149,7 @@ void release_plan_define(struct release_plan *p, yyjson_val *compared)
 	case RELEASE_ROLLBACK:
 		plan_define_restored(p);
 		plan_keep_variables(p);
+		plan_keep_domains(p);
 		break;
 	case RELEASE_ADOPTED:
 		break;

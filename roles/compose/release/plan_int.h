@@ -53,6 +53,7 @@ bool plan_returns_code(const struct release_plan *p);
 bool plan_stays_skipped(struct release_plan *p, const struct dom *app);
 
 /* kept_variables.c */
+void plan_keep_domains(struct release_plan *p);
 void plan_keep_variables(struct release_plan *p);
 
 /* differences.c */

@@ -24,6 +24,7 @@
 	X(PREVIEW_INPUTS,   6) /* previews take production's files, and build without their variables */ \
 	X(QUIET_PREVIEWS,   6) /* a broken preview is only a notice */ \
 	X(PRIVATE_LOGINS,   6) /* only a service that names the stored registry logins gets them */ \
+	X(LASTING_DOMAINS,  6) /* a rollback of code keeps today's --domain */ \
 	X(SHARED_BUILDS,    6) /* a service counts as built if another one builds its image */
 /* clang-format on */
 
