@@ -88,7 +88,8 @@ static bool is_old_step(struct release_plan *p, const struct dom *app, yyjson_va
 	if (p->in->kind == RELEASE_VARIABLES)
 		return cstr_eq(compose_image_name(&p->compose, model), json_str(row, "name", ""));
 	return cstr_eq(dom_text(app, "container.docker.image", ""), old) &&
-	       !cstr_eq(json_str(plan_app_of(p, service), "container.docker.image", ""), old) &&
+	       (members_is_withheld(plan_app_of(p, service)) ||
+		!cstr_eq(json_str(plan_app_of(p, service), "container.docker.image", ""), old)) &&
 	       !dom_first(dom_find(app, "files")) && !plan_asks(p, "recreate") &&
 	       !plan_asks(p, "withData") &&
 	       !dom_lists(dom_json_read(app->arena, json_at(p->in->order, "services")), service);

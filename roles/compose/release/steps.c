@@ -36,6 +36,7 @@ static bool needs_restart(struct release_plan *p, const char *service)
 	bool is_named = yyjson_arr_size(named) == 0 ||
 			dom_lists(dom_json_read(&p->compose.arena, named), service);
 	return (json_at(app, "ended") && !members_is_done(app)) ||
+	       (yyjson_arr_size(named) > 0 && is_named && members_is_withheld(app)) ||
 	       (app && is_named && plan_asks(p, "recreate"));
 }
 
