@@ -272,7 +272,7 @@ task(
 		inWeb('echo kept >/uploads/photo');
 		await press('Protect…');
 		await see('down until “Switch to the copy…”');
-		await see('with the box below');
+		await see('with --failover');
 		await confirm('Protect');
 		await see('You switch to the copy');
 		await look('data-files');

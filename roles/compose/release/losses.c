@@ -54,10 +54,15 @@ static void check_commit(struct release_plan *p)
 			author ? author : "", lacking);
 
 	/* The client has compared before its build, and before its wait in the queue. */
-	const char *running = json_str(head, "commit", NULL), *compared = json_str(p->in->order, "comparedCommit", running);
-	if (running && !cstr_eq(running, compared) && !cstr_eq(running, json_str(p->in->order, "commit", "")))
-		plan_take_away(p, "release %lld%s%s has deployed the commit %.8s meanwhile; to keep its changes, pull that commit, and deploy again",
-			(long long)json_int(head, "number", 0), author ? " by " : "", author ? author : "", running);
+	const char *running = json_str(head, "commit", NULL),
+		   *compared = json_str(p->in->order, "comparedCommit", running);
+	if (running && !cstr_eq(running, compared) &&
+	    !cstr_eq(running, json_str(p->in->order, "commit", "")))
+		plan_take_away(p,
+			       "release %lld%s%s has deployed the commit %.8s meanwhile; to keep "
+			       "its changes, pull that commit, and deploy again",
+			       (long long)json_int(head, "number", 0), author ? " by " : "",
+			       author ? author : "", running);
 }
 
 static void note_image_commit(struct release_plan *p, struct dom *row)
@@ -109,7 +114,12 @@ static void check_edits(struct release_plan *p, const struct dom *service)
 			     true);
 		dom_put_bool(users, field->text[0] ? field->text : "somebody", true);
 	}
-	if (keys->first)
+	if (keys->first &&
+	    json_bool(p->in->order, "inherited.followed", false)) /* the page has said so */
+		compose_warn(&p->compose, NULL,
+			     "this commit replaces the edit of %s by %s in the web page: %s",
+			     service->text, plan_list_keys(p, users), plan_list_keys(p, keys));
+	else if (keys->first)
 		plan_take_away(
 			p,
 			"%s edited %s in the web page, and this release replaces that: %s. To "
@@ -128,7 +138,8 @@ void plan_check_losses(struct release_plan *p)
 	}
 	/* To undo only the last release is the purpose of a plain rollback. */
 	const int64_t named = json_int(p->in->order, "restore", 0);
-	const bool undoes_last = p->in->kind == RELEASE_ROLLBACK && (named == 0 || named + 1 >= p->in->last_good);
+	const bool undoes_last =
+		p->in->kind == RELEASE_ROLLBACK && (named == 0 || named + 1 >= p->in->last_good);
 	dom_each(undoes_last ? NULL : p->names, service)
 		if (!builds_on_stored_files(p) ||
 		    json_at(standing_row(p, service->text), "editAtRisk"))
@@ -138,5 +149,8 @@ void plan_check_losses(struct release_plan *p)
 	    !plan_asks(p, "force") && !plan_asks(p, "acceptLosses"))
 		compose_fail(&p->compose, NULL,
 			     "the project is strict, and this release would take away what the "
-			     "warnings name; to go on, add --yes, or push with -o force");
+			     "warnings name; to go on, %s",
+			     json_bool(p->in->order, "inherited.followed", false)
+				     ? "run `dcos compose follow --force`"
+				     : "add --yes, or push with -o force");
 }

@@ -105,6 +105,18 @@ function Allow({ project: { id, git }, right }) {
 	return html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(Ask, question)}>${name}…<//>`;
 }
 
+/** As `dcos compose follow --force`. @param {Props} props */
+function Force({ project }) {
+	const question = {
+		title: 'Deploy the commit anyway?',
+		text: 'The commit then takes away whatever its refusal names, such as variables, domains or data.',
+		yes: 'Deploy anyway',
+		danger: true,
+		run: () => call('POST', `${GIT}/checks${project.id}?force=true`).then(refresh),
+	};
+	return html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Ask, question)}>Deploy anyway…<//>`;
+}
+
 /** How a change reaches a project that follows a repository. @param {import('./model.js').DialogProps} props */
 export const DeployCommit = ({ project: { id, git }, close }) => html`
 	<${Ask} title="Deploy a change" yes="Check now" close=${close} run=${() => checkNow(id, false)}
@@ -147,7 +159,7 @@ export function GitNews({ project, recalls }) {
 			last.missingPermission?.startsWith('dcos:host:')
 				? refusalOfCommit(last.missingPermission)
 				: last.reason,
-			html`<${Allow} project=${project} right=${last.missingPermission ?? ''} />${logs}`,
+			html`<${Allow} project=${project} right=${last.missingPermission ?? ''} />${git?.repository && !made && !last.missingPermission && html`<${Force} project=${project} />`}${logs}`,
 		);
 	if (last ? last.state !== 'deploying' : !git?.checking) return null;
 	return html`<div class="card pad deployment" role="status">
