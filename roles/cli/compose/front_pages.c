@@ -73,23 +73,19 @@ static int ask_patiently(struct project *p, const struct service_instance *one)
 
 void front_pages_after(struct project *p, const struct dom *before, yyjson_val *plan)
 {
-	const struct compose_target changes = { .apps = json_at(plan, "changes") };
-	if (!dom_first(before) || is_strict(p))
+	if (!dom_first(before) || !json_at(plan, "changes.0"))
 		return;
 	for (const struct service_instance *one = instances_running(p); one && !p->cli->interrupted;
 	     one = one->next) {
 		const struct dom *earlier = dom_find(before, one->service);
-		if (!earlier || one->number > 1 ||
-		    !compose_find_app(&changes, json_str(one->app, "id", "")))
+		if (!earlier || one->number > 1)
 			continue;
 		const int status = ask_patiently(p, one);
 		if (status >= 500)
 			compose_warn(&p->compose, NULL,
 				     "%s answers GET / with %d, and answered %s before this "
-				     "release. To undo the release, run `%s rollback`; "
-				     "after `%s strict on`, such a version gets no visitors",
-				     one->service, status, earlier->text, project_command(p),
-				     project_command(p));
+				     "release; to undo the release, run `%s rollback`",
+				     one->service, status, earlier->text, project_command(p));
 	}
 	(void)project_report(p, &(struct err){ 0 }); /* it has only warnings */
 }

@@ -9,5 +9,5 @@
  * request gets them as its member `answering` (release/site_check.h).
  */
 const struct dom *front_pages_before(struct project *p, struct dom *order);
-/* Warns of those sites that the plan has changed, if they now answer only with 5xx. */
+/* Warns of those sites that now answer only with 5xx. The cause may be a service behind them. */
 void front_pages_after(struct project *p, const struct dom *before, yyjson_val *plan);

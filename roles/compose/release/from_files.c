@@ -108,13 +108,16 @@ static void check_lost_env_file(struct release_plan *p)
 }
 
 /* Adds to `lost` the standing variables of this origin for which a file now has another value. */
-static void find_replaced(struct release_plan *p, const char *origin, bool with_dropped, struct dom *lost)
+static void find_replaced(struct release_plan *p, const char *origin, bool with_dropped,
+			  struct dom *lost)
 {
 	const struct compose *c = &p->compose;
 	dom_each(dom_json_read(lost->arena, json_at(p->in->standing.variables, origin)), earlier) {
 		const struct dom *now = dom_find(c->variables, earlier->key);
-		if (plan_can_store(earlier->key) && !dom_find(c->stored, earlier->key) && lost->count < VARIABLES_SAID &&
-		    (now ? now->file && !cstr_eq(now->text, earlier->text) : with_dropped && earlier->text[0]))
+		if (plan_can_store(earlier->key) && !dom_find(c->stored, earlier->key) &&
+		    lost->count < VARIABLES_SAID &&
+		    (now ? now->file && !cstr_eq(now->text, earlier->text)
+			 : with_dropped && earlier->text[0]))
 			dom_put_bool(lost, earlier->key, true);
 	}
 }
@@ -125,12 +128,16 @@ static void check_defaults(struct release_plan *p)
 	struct dom *lost = dom_new(&p->compose.arena, DOM_MAP);
 	if (p->in->kind != RELEASE_FILES || p->in->is_edit)
 		return;
-	if (json_at(p->in->standing.variables, "namedFiles") && !dom_find(p->variables, "namedFiles"))
+	if (json_at(p->in->standing.variables, "namedFiles") &&
+	    !dom_find(p->variables, "namedFiles"))
 		find_replaced(p, "files", true, lost);
 	find_replaced(p, "shell", false, lost);
 	if (lost->first)
-		plan_take_away(p, "this release replaces what the last `up` took from its --env-file or its shell: %s. To keep "
-			"those values, store them with `dcos compose -p %s env set`", plan_list_keys(p, lost), p->in->name);
+		plan_take_away(p,
+			       "this release replaces what the last `up` took from its --env-file "
+			       "or its shell: %s. To keep "
+			       "those values, store them with `dcos compose -p %s env set`",
+			       plan_list_keys(p, lost), p->in->name);
 }
 
 void plan_load_files(struct release_plan *p)
@@ -414,8 +421,9 @@ static void define_affected(struct release_plan *p)
 		if (earlier &&
 		    !plan_is_same(dom_find(service, "build"), dom_find(earlier, "build")))
 			compose_warn(c, NULL,
-				     "%s keeps its image until `dcos compose up --build`, although "
-				     "its build uses the variable",
+				     "%s keeps its image, although its build uses the variable; "
+				     "run `dcos compose up --build`, or in a project from git push "
+				     "a commit (`git commit --allow-empty`)",
 				     service->key);
 	}
 }

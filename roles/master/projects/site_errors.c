@@ -5,30 +5,19 @@
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/projects/projects.h"
 
-/* The last release that has replaced the app's containers for good, or NULL. */
-static const struct release *release_of(const struct project_record *record, const char *app)
-{
-	const struct release *last = NULL;
-	release_each(record, release)
-		if (release->ended && !release->withdrawn &&
-		    release->state != RELEASE_ROLLED_BACK && dom_lists(release->replaced, app))
-			last = release;
-	return last;
-}
-
 static void name_release(struct master *m, struct arena *a, struct problem *p)
 {
 	AUTO_ARENA struct arena scratch = ARENA_INIT;
 	const char *project = path_parent(a, p->object), *parent = path_parent(a, project);
 	const struct project_record *record = projects_record(m->projects, project, &scratch);
-	const struct release *release = release_of(record, p->object);
-	if (!release)
+	const struct release *release = project_record_standing(record);
+	if (!release || !release->ended)
 		return;
-	p->cause = arena_printf(a, "%s; it runs release %lld, of %.10s %.5s UTC", p->cause,
+	p->cause = arena_printf(a, "%s; its project runs release %lld, of %.10s %.5s UTC", p->cause,
 				(long long)release->number, release->ended,
 				release->ended + strlen("YYYY-MM-DDT"));
 	const struct release *previous = project_record_previous(record);
-	if (release == project_record_standing(record) && previous)
+	if (previous)
 		p->remedy = arena_printf(a,
 					 "%s; if that release is the cause, run `dcos compose -p "
 					 "%s%s%s rollback %lld`",
