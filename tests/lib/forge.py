@@ -7,6 +7,7 @@
     team/shop.git           the repository, served by git http-backend
     pulls                   a line "BRANCH ID" for each open pull request; ID 1 is no fork
     checks                  a line "COMMIT NAME RESULT" for each job of CI
+    limited                 if it exists, the next request to the API meets a rate limit
     statuses                gets a line "COMMIT CONTEXT STATE [URL]" for each status
 
 Like the real ones, it refuses the other forge's words.
@@ -48,6 +49,8 @@ class Forge(BaseHTTPRequestHandler):
     def answer(self, status: int, body: object = None) -> None:
         text = json.dumps(body).encode()
         self.send_response(status)
+        if status == 403:
+            self.send_header("Retry-After", "20")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text)
@@ -113,6 +116,9 @@ class Forge(BaseHTTPRequestHandler):
             self.answer(401)
         elif self.path.startswith("/team/shop.git/"):
             self.serve_git(body)
+        elif os.path.exists("limited"):
+            os.remove("limited")
+            self.answer(403)
         elif self.command == "POST":
             self.take_status(json.loads(body))
         elif "/commits/" in self.path:

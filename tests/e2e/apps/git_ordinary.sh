@@ -51,7 +51,9 @@ test_a_followed_commit_waits_for_its_checks() {
 		grep "waits: the check 'tests' has not passed (failure)"
 	refused 'has no releases' dcos compose releases
 	echo "$(git rev-parse HEAD) tests success" >../checks
-	dcos compose follow --retry
+	touch ../limited
+	refused 'rate limit is reached' dcos compose follow --retry
+	eventually 20 dcos compose follow --retry
 	revise two
 	push ../team/shop.git main
 	dcos compose follow --forge gitlab | grep 'not reported'
