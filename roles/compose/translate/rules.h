@@ -17,6 +17,7 @@
 	X(EDGE_HAS_HTTPS,   5) /* a site's port 443 is the edge's business */ \
 	X(STRICT_HOSTS,     5) /* an invalid host in a rule of Traefik is refused */ \
 	X(EXPOSED_PORT,     5) /* a site without a port takes the Dockerfile's EXPOSE, not 80 */ \
+	X(AWAITED_PORT,     5) /* an update fails unless it listens where the old version did */ \
 	X(BUILT_ROLLS_BACK, 5) /* a built service is rolled back although it has written data */ \
 	X(PERIODIC_PULLS,   5) /* `pull_policy: daily` pulls before the project's first `pull` too */ \
 	X(KEPT_IMAGES,      5) /* `image remove` refuses the images of earlier releases */ \

@@ -34,6 +34,8 @@ void health_explain(struct causes *out, const struct instance *i)
 			continue;
 		if (c->cause)
 			check_cause_say(&output, c->cause, i->app->spec);
+		else if (!c->has_healthy && i->awaited_port != 0)
+			buf_printf(&output, "no check has succeeded yet; the instance before listened on port %u", i->awaited_port);
 		else
 			buf_puts(&output, c->has_healthy ? "the last check failed" : "no check has succeeded yet");
 		/* compose/translate/life.c gives a service with a domain a second check */

@@ -9,6 +9,7 @@
  *     closed/ID           exists during maintenance
  *     images/ID           the record's digests in plain text, for Marathon (data_image.h)
  *     clones/ID           exists for a clone, likewise (api/clones.h)
+ *     began/ID            the version with which it began, likewise (project_rules.h)
  *
  * Earlier releases replicate and back up these keys without reading them, so storing a release is no
  * new feature. A record is written before its parts, so that no crash leaves a part without an owner.
@@ -20,6 +21,7 @@
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/api/clones.h"
 #include "roles/master/marathon/data_image.h"
+#include "roles/master/marathon/project_rules.h"
 #include "roles/master/projects/projects_int.h"
 
 #define RECORD_KEYS "dcos/projects/records"
@@ -256,6 +258,7 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c,
 		      const struct project_record *record, struct err *e)
 {
 	AUTO_BUF struct buf json = BUF_INIT, sealed = BUF_INIT, digests = BUF_INIT;
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *id = record->id;
 	project_record_write(record, &json);
 	dom_each(record->digests, digest)
@@ -268,6 +271,9 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c,
 		return e->code;
 	change(c, xasprintf(RECORD_KEYS "%s", id), buf_view(&sealed));
 	change(c, xasprintf(PROJECT_IMAGE_KEYS "%s", id), buf_view(&digests));
+	change(c, xasprintf(PROJECT_BEGAN_KEYS "%s", id),
+	       str_of(arena_printf(&a, "%u",
+				   compose_began_in(dom_json_value(&a, record->settings)))));
 	change(c, xasprintf(BUSY_KEYS "%s", id),
 	       project_record_is_busy(record) ? STR("") : str_n(NULL, 0));
 	change(c, xasprintf(PROJECT_CLONE_KEYS "%s", id),
@@ -281,8 +287,10 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c,
 
 void stored_delete_record(struct stored_changes *c, const struct project_record *record)
 {
-	static const char *const prefixes[] = { RECORD_KEYS,        BRIEF_KEYS, PROJECT_IMAGE_KEYS,
-						PROJECT_CLONE_KEYS, BUSY_KEYS,  CLOSED_KEYS };
+	static const char *const prefixes[] = { RECORD_KEYS,        BRIEF_KEYS,
+						PROJECT_IMAGE_KEYS, PROJECT_CLONE_KEYS,
+						BUSY_KEYS,          CLOSED_KEYS,
+						PROJECT_BEGAN_KEYS };
 	const char *id = record->id;
 	stored_delete_parts(c, id, record->parts);
 	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)

@@ -86,4 +86,16 @@ test_a_project_keeps_the_rules_of_the_release_after_down() {
 	dcos marathon app show /fresh/web | jq -e '.labels.HAPROXY_0_DEFAULTS == "caddy"'
 }
 
+move_port() { # PROJECT SECONDS
+	echo 'services: {web: {command: "httpd -f -p $PORT", expose: [80], healthcheck: !reset null,
+	  x-dcos: {app: {upgradeStrategy: {readySeconds: '"$2"'}}}}}' | tr -d '\t' >compose.override.yaml
+	PORT=80 up -p "$1" && PORT=8080 up -p "$1"
+}
+
+test_only_an_older_project_may_leave_the_port_of_its_predecessor() {
+	cd "$WORK/shipped"
+	move_port shipped 100
+	refused 'listened on port 80' move_port fresh 10
+}
+
 run_tests

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rules of a service's project, for Marathon, which cannot open the project's sealed record. */
+#pragma once
+
+#include "roles/compose/translate/rules.h"
+#include "roles/master/marathon/model.h"
+
+#define PROJECT_BEGAN_KEYS "dcos/projects/began" /* and the group; a version, as in rules.h */
+
+/* Every rule holds for an app outside a project. */
+bool project_rule_holds(const struct app *app, enum compose_rule rule);
