@@ -254,8 +254,14 @@ static void on_progress(struct instance *i, mesos_v1_TaskState state, const stru
 	if (moved)
 		event_instance(i, state);
 	bool decided = health_take(i, m, s);
-	if (instance_ready(i))
-		i->app->open_port = update_label_port(s->labels, LABEL_OPEN_PORT);
+	if (instance_ready(i)) {
+		const uint16_t port = update_label_port(s->labels, LABEL_OPEN_PORT);
+		if (port != 0 || app_replaced_version(i->app))
+			i->app->closed_port = 0;
+		else if (i->app->open_port != 0)
+			i->app->closed_port = i->app->open_port;
+		i->app->open_port = port;
+	}
 	app_note_check(i->app, i, now);
 	app_touch(i->app);
 	if (state == mesos_v1_TaskState_TASK_STARTING || (!moved && !decided && !(m && task_ended(m->state)))) {

@@ -409,6 +409,8 @@ static int call_serving(struct storage_op *op, volume_Answer *out, struct err *e
 					      app->instance_count == 0 && app_fails(app);
 			if ((app && !app->done) || (op->call.any && has_died))
 				out->app = app->id;
+			if (app && app->instance_count > 0 && app->closed_port != 0)
+				out->port = app->closed_port;
 		}
 	}
 	return 0;

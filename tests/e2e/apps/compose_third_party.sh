@@ -121,4 +121,17 @@ test_a_start_by_the_user_is_not_retried() {
 	eventually 10 has_ended
 }
 
+test_a_restore_waits_for_a_database_that_listens_late() {
+	project late <<'END'
+services:
+  app: {image: $BOX, init: true, command: sh -c 'sleep 8; exec httpd -f -h /etc', expose: [80], volumes: [data:/data]}
+volumes: {data: }
+END
+	up
+	eventually 10 sh -c 'curl -fsS http://192.168.65.90/mesos/tasks | grep -q open-port'
+	dcos backup schedule --store "a1:$WORK/backups" --passphrase-file "$WORK/pass" --now
+	dcos backup restore --yes /late
+	inside app wget -qO- http://127.0.0.1/hosts
+}
+
 run_tests

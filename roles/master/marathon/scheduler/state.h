@@ -70,6 +70,7 @@ struct app {
 	bool has_run;                           /* this leader has seen its configuration run */
 	int64_t writers;                        /* those runs, less the ones that provably left its volumes unchanged */
 	uint16_t open_port;                     /* on which its last ready instance listened, without a check of its own; 0: none */
+	uint16_t closed_port;                   /* was open before a restart, and is not open again yet; 0: none */
 	int64_t check_failed_us;                /* wall clock; since then its check is no verdict on an update (app_note_check); 0: it is */
 	bool released;                          /* from its deployment's order, before its step (order.h) */
 	rec_Ends ends;                          /* owned strings; config NULL: none (ends.h) */

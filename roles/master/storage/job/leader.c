@@ -196,9 +196,18 @@ int leader_await_serving(struct volume_job *j, const struct volume_list *volumes
 		volume_Answer answer;
 		if (leader_call(j, &call, j->arena, &answer) != 0)
 			return j->err.code;
-		if (!answer.app)
+		/* Without a health check, a database counts as ready while it still recovers. */
+		if (!answer.app && (answer.port == 0 || most_us == 0))
 			return 0;
-		if (time_now_us() >= end_us)
+		const bool is_late = time_now_us() >= end_us;
+		if (is_late && !answer.app) {
+			leader_say(j,
+				   "Warning: the service of %s does not listen on port %u yet; see "
+				   "its log",
+				   volumes->rows->name, answer.port);
+			return 0;
+		}
+		if (is_late)
 			return err_set(&j->err, E_TIMEOUT,
 				       "%s does not serve yet; see `dcos explain %s`", answer.app,
 				       answer.app);
