@@ -221,7 +221,8 @@ static void take_status(struct builds *bs, struct cluster_build *b, const mesos_
 		   container) {
 		build_set(bs, b, "container", container->value);
 		build_enter(bs, b, BUILD_RUNNING, "started");
-	} else if (build_is(b, BUILD_STARTING) && s->message) {
+	} else if (build_is(b, BUILD_STARTING) && s->message &&
+		   s->reason != mesos_v1_TaskStatus_Reason_REASON_RECONCILIATION) {
 		(void)str_put(b->progress, sizeof(b->progress), str_of(s->message));
 	}
 }
