@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schedules image removal (see gc.h), which a child process carries out (prune.c). The child
- * detects mounted images itself and is given the names of those that tasks are about to use. It
- * also syncs unpacked layers to disk.
+ * detects mounted images itself and is given the names of those that tasks are about to use, and the
+ * digests that the leader has pinned. It also syncs unpacked layers to disk.
  */
 #include "roles/agent/image_gc.h"
 
@@ -17,12 +17,15 @@
 #define EVERY_DEFAULT_US (5 * MINUTE)
 #define EVERY_MIN_US SEC
 #define PRUNE_US HOUR
+#define ASK_US (10 * SEC)
 #define OUTPUT_MAX (64 * KIB)
 
 struct image_gc {
 	struct agent *agent;
 	struct image_gc_config config;
 	struct loop_timer timer;
+	struct rpc_call ask;
+	char *pins;                           /* the leader's last answer, owned; NULL: none yet */
 	struct host_job *job;                 /* the periodic job; NULL: not running */
 };
 
@@ -122,15 +125,34 @@ static void on_done(void *arg, struct str out, const struct err *e)
 	loop_timer_start_lazy(g->agent->node.loop, &g->timer, g->config.every_us, on_timer);
 }
 
-static void on_timer(struct loop_timer *t)
+static void start_periodic(struct image_gc *g)
 {
-	struct image_gc *g = container_of(t, struct image_gc, timer);
-	dcos_ImagePruneJob what = { .has_headroom = true, .headroom = g->config.headroom };
+	dcos_ImagePruneJob what = { .has_headroom = true, .headroom = g->config.headroom, .pins = g->pins };
 	AUTO_BUF struct buf keep = BUF_INIT;
 	struct err e = { 0 };
 	g->job = start(g, &what, &keep, on_done, g, &e);
 	if (!g->job)
 		on_done(g, STR(""), &e);
+}
+
+static void on_pins(struct rpc_call *c, struct str reply, const struct err *e)
+{
+	struct image_gc *g = container_of(c, struct image_gc, ask);
+	if (e->code == 0) {
+		free(g->pins);
+		g->pins = xasprintf(STR_FMT, STR_ARG(reply));
+	}
+	start_periodic(g);
+}
+
+static void on_timer(struct loop_timer *t)
+{
+	struct image_gc *g = container_of(t, struct image_gc, timer);
+	struct rpc_peer *leader = g->agent->registered ? leader_peer(g->agent->leader) : NULL;
+	if (leader)
+		rpc_call_start(leader, &g->ask, dcos_Method_PINNED_IMAGES, STR(""), ASK_US, on_pins);
+	else
+		start_periodic(g);
 }
 
 struct image_gc *image_gc_start(struct agent *a)
@@ -150,7 +172,9 @@ void image_gc_stop(struct image_gc *g)
 	if (!g)
 		return;
 	loop_timer_stop(&g->timer);
+	rpc_call_cancel(&g->ask);
 	job_cancel(g->job);
+	free(g->pins);
 	free(g);
 }
 

@@ -30,6 +30,7 @@
 #include "roles/master/kv/keyval.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/marathon.h"
+#include "roles/master/marathon/pins.h"
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/page/page.h"
@@ -211,6 +212,7 @@ static const struct rpc_method master_methods[] = {
 	{ dcos_Method_VOLUME_REPORT,     "volume-report",     storage_serve_report, "rpc:report" },
 	{ dcos_Method_VOLUME_CALL,       "volume-call",       storage_serve_call, "rpc:state-write" },
 	{ dcos_Method_SECRETS_ASK,       "secrets-ask",       on_secrets_ask,    "rpc:secrets" },
+	{ dcos_Method_PINNED_IMAGES,     "pinned-images",     pins_serve,        "rpc:report" },
 };
 
 static void on_rpc_opened(struct rpc_peer *p)

@@ -7,8 +7,7 @@
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
 
-#define RECORD_KEYS VOLUME_KEYS "images/" /* a hash follows; the value is "IMAGE OWNER" */
-#define UNUSED_KEPT 64                    /* for each first digit of the hash */
+#define UNUSED_KEPT 64 /* for each first digit of the hash */
 
 /* An app whose volumes are all external has one record of its own. */
 static size_t record_count(const struct spec *s)
@@ -32,7 +31,7 @@ static char *record_key(struct arena *a, const struct spec *s, size_t index)
 	char hex[65];
 	sha256(pair, strlen(pair), sum);
 	hex_encode(sum, sizeof(sum), hex);
-	return arena_printf(a, RECORD_KEYS "%s", hex);
+	return arena_printf(a, DATA_IMAGE_KEYS "%s", hex);
 }
 
 /* NULL if there is none, or if it is of another tag or digest than the spec names. */
@@ -144,7 +143,7 @@ static char *displaced_by(struct marathon *ma, struct arena *a, const char *key)
 	struct err e = { 0 };
 	struct unused_records u = { .ma = ma,
 				    .arena = a,
-				    .prefix = str_n(key, strlen(RECORD_KEYS) + 1) };
+				    .prefix = str_n(key, strlen(DATA_IMAGE_KEYS) + 1) };
 	if (!ma->master->volumes->loaded || store_read(ma->store, &txn, &e) != 0 ||
 	    kv_each(txn, &keyval_rows, u.prefix, count_unused, &u, &e) != 0)
 		return NULL;

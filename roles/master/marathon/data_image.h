@@ -15,6 +15,7 @@
 
 #include "roles/master/marathon/model.h"
 
+#define DATA_IMAGE_KEYS    VOLUME_KEYS "images/"  /* a hash follows; the value is "IMAGE OWNER" */
 #define PROJECT_IMAGE_KEYS "dcos/projects/images" /* and the group; lines of NAME@DIGEST */
 
 /* The image for a task of this spec; s->image unless its data or its project knows better. */

@@ -10,6 +10,7 @@
  *     images/ID           the record's digests in plain text, for Marathon (data_image.h)
  *     clones/ID           exists for a clone, likewise (api/clones.h)
  *     began/ID            the version with which it began, likewise (project_rules.h)
+ *     pins/ID             the digests that agents keep, likewise (pins.h)
  *
  * Earlier releases replicate and back up these keys without reading them, so storing a release is no
  * new feature. A record is written before its parts, so that no crash leaves a part without an owner.
@@ -21,6 +22,7 @@
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/api/clones.h"
 #include "roles/master/marathon/data_image.h"
+#include "roles/master/marathon/pins.h"
 #include "roles/master/marathon/project_rules.h"
 #include "roles/master/projects/projects_int.h"
 
@@ -254,6 +256,18 @@ static int put_brief(const struct projects *ps, struct stored_changes *c,
 	return 0;
 }
 
+/* Older releases pin nothing, or a new tag for each commit would fill the disks. */
+static void put_pins(struct stored_changes *c, const struct project_record *record)
+{
+	AUTO_BUF struct buf lines = BUF_INIT;
+	const struct release *const kept[] = { project_record_standing(record),
+					       project_record_previous(record), record->newest };
+	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
+		dom_each(kept[i] ? kept[i]->services : NULL, service)
+			buf_printf(&lines, "@%s\n", dom_text(service, "digest", ""));
+	change(c, xasprintf(PROJECT_PIN_KEYS "%s", record->id), buf_view(&lines));
+}
+
 int stored_put_record(const struct projects *ps, struct stored_changes *c,
 		      const struct project_record *record, struct err *e)
 {
@@ -282,6 +296,7 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c,
 		       : str_n(NULL, 0));
 	change(c, xasprintf(CLOSED_KEYS "%s", id),
 	       dom_true(record->settings, "maintenance") ? STR("") : str_n(NULL, 0));
+	put_pins(c, record);
 	return put_brief(ps, c, record, e);
 }
 
@@ -290,7 +305,7 @@ void stored_delete_record(struct stored_changes *c, const struct project_record 
 	static const char *const prefixes[] = { RECORD_KEYS,        BRIEF_KEYS,
 						PROJECT_IMAGE_KEYS, PROJECT_CLONE_KEYS,
 						BUSY_KEYS,          CLOSED_KEYS,
-						PROJECT_BEGAN_KEYS };
+						PROJECT_BEGAN_KEYS, PROJECT_PIN_KEYS };
 	const char *id = record->id;
 	stored_delete_parts(c, id, record->parts);
 	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)

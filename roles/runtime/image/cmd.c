@@ -199,7 +199,7 @@ static bool agrees(const struct image_cmd *c)
 	if (c->config->force || !isatty(STDIN_FILENO))
 		return true;
 	printf("This removes %s. Continue? [y/N] ", c->config->all
-							 ? "all images that no container uses"
+							 ? "all images that no container uses, also the loaded images of stopped services"
 							 : "all image data that no name refers to");
 	(void)fflush(stdout);
 	int answer = getchar();

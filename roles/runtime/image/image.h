@@ -158,6 +158,7 @@ struct image_prune {
 	const char *keep;                /* images to keep, one per line; may be NULL */
 	bool all;                        /* remove all unused images, not only unnamed data */
 	double headroom;                 /* evict LRU images until this fraction of the disk is free; 0: none */
+	const char *pins;                /* digests that headroom spares, one per line; NULL: unknown */
 	void (*removed)(const char *ref);    /* may be NULL */
 	int64_t bytes;                   /* result: bytes freed */
 };

@@ -135,7 +135,8 @@ int agent_prune_main(int argc UNUSED, char **argv UNUSED)
 		rc = err_set(&e, E_USAGE,
 			     "internal command of the agent: expected a job on standard input; use "
 			     "`dcos-node image prune`");
-	struct image_prune what = { .store = job.store, .keep = job.keep, .all = job.all, .headroom = job.headroom, .removed = print_removed };
+	struct image_prune what = { .store = job.store, .keep = job.keep, .all = job.all, .headroom = job.headroom,
+				    .pins = job.pins, .removed = print_removed };
 	if (rc == 0)
 		rc = image_store_prune(&what, &e);
 	if (rc != 0)

@@ -264,6 +264,12 @@ static bool is_superseded(const struct image_entry *image, const struct image_en
 	       (newer >= RELEASES_KEPT || time_unix_us() - image->used_unix_s * SEC > RELEASE_UNUSED_US);
 }
 
+/* Without the leader's list, every recent image that the masters may know by its digest counts. */
+static bool is_pinned(const char *pins, const struct image_entry *image, bool is_old)
+{
+	return pins ? is_kept(pins, image->source) : !is_old && (image->is_pinned || strchr(image->ref, '@'));
+}
+
 static int prune(struct image_prune *p, const struct mounted *m, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -274,8 +280,8 @@ static int prune(struct image_prune *p, const struct mounted *m, struct err *e)
 	if (count > 0)
 		qsort(all, count, sizeof(*all), longest_unused_first);
 	for (size_t i = 0; i < count && rc == 0; i++) {
-		const bool is_due = p->all || is_short(p->store, p->headroom) ||
-				    (p->headroom > 0 && is_superseded(&all[i], all + i + 1, count - i - 1));
+		const bool is_old = p->headroom > 0 && is_superseded(&all[i], all + i + 1, count - i - 1);
+		const bool is_due = p->all || ((is_old || is_short(p->store, p->headroom)) && !is_pinned(p->pins, &all[i], is_old));
 		if (!is_due || is_kept(p->keep, all[i].ref) || is_used(m, &all[i].image))
 			continue;
 		rc = forget(p->store, all[i].ref, e);

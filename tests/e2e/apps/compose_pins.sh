@@ -16,8 +16,8 @@ front=$!
 e2e_before_end() { kill -9 $registry $front; }
 start_cluster --agents 2 --public-agents 0 >/dev/null
 
-load() { # EDITION: on the first agent only
-	"$E2E_TOP/tests/lib/mkimage.py" docker "$WORK/image.tar" $LOADED:latest "$1"
+load() { # EDITION [TAG]: on the first agent only
+	"$E2E_TOP/tests/lib/mkimage.py" docker "$WORK/image.tar" "$LOADED:${2:-latest}" "$1"
 	dcos-node image load --store-dir "$WORK/state/a1/slave/store" <"$WORK/image.tar"
 }
 runs() { [ "$(inside "$1" cat /count)" = "$2" ]; } # SERVICE EDITION
@@ -89,6 +89,30 @@ test_a_private_image_is_lent_only_with_its_login() {
 	up
 	dcos compose ps web | grep -F $SECOND
 	runs web 4
+}
+
+stored() { grep -rx "$1" "$WORK/state/a1/slave/store/refs"; } # DIGEST or NAME
+
+test_a_full_disk_evicts_only_images_that_no_project_pins() {
+	local first
+	cd "$WORK/shop"
+	first=$(dcos compose releases --json | jq -er '.[0].services.db.digest')
+	stored "$first"
+	dcos compose down
+	project tags <<<"services: {web: $(service "$LOADED:\$TAG" $FIRST)}"
+	for tag in 5 6 7; do load $tag $tag && TAG=$tag up; done
+	dcos compose -p tags down
+	stop_cluster
+	start_cluster --agents 2 --public-agents 0 \
+		--role-flag 'agent.image-gc-config={"image_disk_headroom": 0.99, "image_disk_watch_interval": {"nanoseconds": 1000000000}}'
+	eventually 20 not stored "$first"
+	eventually 20 not stored $LOADED:5
+	stored $LOADED:6
+	TAG=7 up
+	runs web 7
+	cd "$WORK/shop"
+	up db
+	runs db 2
 }
 
 run_tests
