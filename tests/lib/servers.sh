@@ -10,11 +10,10 @@
 #   on NAME COMMAND...     run a command as its root, in /root
 #   put NAME FILE...       copy files or directories to its /root
 #   server_reboot NAME     `systemctl reboot`, and wait; a server that reboots by itself comes back too
-#   server_cut NAME        cut its power; the disk stays
+#   server_cut NAME        cut its power; the disk stays, without the writes that were not synced
 #   server_copy FROM TO    copy a disk's files, as a provider's snapshot does; each is $SERVERS/NAME or another directory
 #   server_readdress NAME public|private ADDRESS     from its next boot on
 # With SERVERS_PUBLIC_ONLY=1, new servers have no private address. With SERVERS_HAVE_LOOPS=1 exported, they can mount files.
-# With SERVERS_LOSE_WRITES=1, server_cut also drops the writes that were not synced, as a real power cut does.
 export SERVER_ROOT=$E2E_TOP/build/deps/servers/root SERVERS=$WORK/servers INTERNET=203.0.113.1
 
 server_ip() { if [ -e "$SERVERS/$1.$2" ]; then echo "$(<"$SERVERS/$1.$2")"; else echo "$3${1#s}"; fi; } # NAME NETWORK PREFIX
@@ -44,7 +43,7 @@ servers_end() {
 		host=$(basename "$image" .disk)
 		mkdir -p "$WORK/logs/$host"
 		on "$host" journalctl --no-pager -o short-precise >"$WORK/logs/$host/journal" 2>&1 || true
-		SERVERS_LOSE_WRITES='' server_cut "$host"
+		server_kill "$host"
 		server_crashes "$host" >>"$WORK/crashes"
 		cp "$SERVERS/$host"/var/lib/dcos/*.log "$WORK/logs/$host" 2>/dev/null || true
 		umount "$SERVERS/$host"
@@ -122,6 +121,7 @@ server_has_booted() {
 
 # Does not wait, as for a server whose roles cannot become ready.
 server_switch_on() { # NAME
+	sync -f "$SERVERS/$1" # what the test has put on the disk
 	touch "$SERVERS/$1.on"
 	server_run "$1" >>"$WORK/$1.console" 2>&1 </dev/null &
 	disown
@@ -133,7 +133,7 @@ server() { # NAME
 	[ -z "$new" ] || server_make_disk "$1"
 	server_switch_on "$1"
 	eventually 50 server_has_booted "$1"
-	[ -z "$new" ] || on "$1" sh -c 'ufw allow ssh && ufw --force enable' >/dev/null
+	[ -z "$new" ] || on "$1" sh -c 'ufw allow ssh && ufw --force enable && sync -f /var' >/dev/null
 }
 
 on() ( # NAME COMMAND...
@@ -149,7 +149,7 @@ on() ( # NAME COMMAND...
 		setpriv --bounding-set -sys_time,-sys_module,-sys_rawio,-syslog sh -lc 'exec "$@"' - "${@:2}"
 )
 
-put() { cp -r "${@:2}" "/proc/$(<"$SERVERS/$1.init")/root/root/"; }
+put() { cp -r "${@:2}" "/proc/$(<"$SERVERS/$1.init")/root/root/" && sync -f "$SERVERS/$1"; }
 
 server_reboot() { # NAME
 	local init
@@ -178,14 +178,19 @@ server_remount() { # NAME
 	mount -o loop,noinit_itable "$disk.disk" "$disk"
 }
 
-server_cut() { # NAME
+server_kill() { # NAME [LAST-ACT]
 	[ -e "$SERVERS/$1.on" ] || return 0
 	eventually 10 test -s "$SERVERS/$1.init"
 	# A machine without power does not close its connections.
 	ip link set "$1-public" nomaster
 	ip link set "$1-private" nomaster
-	[ -z "${SERVERS_LOSE_WRITES:-}" ] || server_drop_writes "$1"
+	"${2:-:}" "$1"
 	kill -KILL "$(<"$SERVERS/$1.init")"
 	eventually 20 test ! -e "$SERVERS/$1.on"
-	[ -z "${SERVERS_LOSE_WRITES:-}" ] || server_remount "$1"
+}
+
+server_cut() { # NAME
+	[ -e "$SERVERS/$1.on" ] || return 0
+	server_kill "$1" server_drop_writes
+	server_remount "$1"
 }

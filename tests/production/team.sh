@@ -17,7 +17,7 @@ leave() { # SERVER: go on in a terminal on another one
 	local next
 	[ "$(<"$WORK/terminal")" = "$1" ] || return 0
 	next=$(others "$1" | sed -n 1p)
-	on "$1" tar -c shop | on "$next" tar -x
+	on "$1" tar -c shop | on "$next" sh -c 'tar -x && sync -f .'
 	echo "$next" >"$WORK/terminal"
 }
 
