@@ -7,6 +7,7 @@ APP_SOURCES = tests/applications/images
 APP_PROGRAMS = $(D)/applications
 APP_IMAGES = $(patsubst $(APP_SOURCES)/%.json,$(D)/servers/%/index.json,$(wildcard $(APP_SOURCES)/*.json))
 
+caddy_IMAGE = caddy
 django_IMAGE = python3-django python3-celery python3-redis python3-psycopg2 gunicorn bash
 gitea_IMAGE = git bash
 jupyterhub_IMAGE = node-configurable-http-proxy

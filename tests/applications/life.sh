@@ -9,6 +9,7 @@
 #   SERVICE         the service that has the variable TZ
 #   WITHOUT         the stages that do not apply to it
 #   OWN_STAGES      further stages on one server, as functions stage_NAME
+#   CALLS_OUT       set if the set-up makes it call the listener of stages.sh
 #   app_start       the first `up`
 #   app_set_up      what its manual says to do next
 #   app_write WORD  log in, and store the word in a record and in an upload
@@ -16,7 +17,7 @@
 #   app_dump        print its records by its makers' command for dumps
 # shellcheck disable=SC1090
 export APP=${APP:-wordpress}
-export E2E_NAME=application-$APP SERVERS_HAVE_LOOPS=1 SERVERS_LOSE_WRITES=1
+export E2E_NAME=application-$APP SERVERS_HAVE_LOOPS=1
 . tests/lib/e2e.sh
 . tests/lib/servers.sh
 . tests/production/outside.sh

@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034  # life.sh reads the lists
 # The stages of life.sh. Each application is the project `shop`, which is where team.sh types.
 ONE_SERVER='variable new_image rollback dump restore proof clone reboot'
-THREE_SERVERS='grow protect power_cut power_returns blackout'
+THREE_SERVERS=${THREE_SERVERS-grow protect power_cut power_returns blackout}
 
 rent() { # SERVER
 	server "$1"
@@ -31,10 +31,17 @@ application_works() { # WORD
 
 variables() { dcos compose exec -T "$SERVICE" env; }
 
+# An application with CALLS_OUT asks $LISTENER for the path that is its own app's id.
+LISTENER=http://$INTERNET:8099
+only_production_has_called() {
+	[ -z "${CALLS_OUT:-}" ] || [ "$(grep -oP '"GET \K\S+' "$WORK/listener.err" | sort -u)" = "/shop/$SERVICE" ]
+}
+
 stage_install() {
 	local image
 	start_internet
 	start_empty_mirror
+	daemon listener python3 -m http.server --bind "$INTERNET" --directory "$WORK/none" "${LISTENER##*:}"
 	for image in $IMAGES; do publish "$image"; done
 	rent s1
 	echo s1 >"$WORK/terminal"
@@ -84,16 +91,19 @@ stage_restore() {
 }
 
 stage_proof() {
-	dcos backup prove /shop
+	dcos backup prove /shop 2>&1 | tee "$WORK/report"
+	grep 'Proof of /shop passed' "$WORK/report"
+	only_production_has_called
 }
 
 stage_clone() {
 	local clone=staging.example.com
 	SITE="$SITE $clone" site_points_to s1
-	dcos compose clone shop staging --with-data --domain $clone
+	dcos compose clone shop staging --with-data --sealed --domain $clone
 	SITE=$clone eventually 40 has_all_words
 	SITE=$clone app_write only_in_the_clone
 	dcos compose -p staging down -v
+	only_production_has_called
 }
 
 stage_reboot() {

@@ -4,6 +4,7 @@
 # Django, Celery, Redis and PostgreSQL behind their own Traefik, in the shape of cookiecutter-django: no `restart`,
 # no health check, and a second volume for dumps.
 IMAGES='django postgres redis traefik' SERVICE=django
+OWN_STAGES='caddy build'
 WITHOUT=clone # Traefik's file knows only production's name
 
 post() { browse "$1" -e "https://$SITE/" -H "X-CSRFToken: $(awk '$6 == "csrftoken" { print $7 }' "$WORK/cookies")" "${@:2}"; }
@@ -31,3 +32,19 @@ app_write() {
 
 app_read() { log_in && browse /notes; }
 app_dump() { dcos compose exec -T postgres sh -c 'pg_dump -U notes >/backups/dump && cat /backups/dump'; }
+
+# The edge passes TLS through, and `browse` trusts only the authority.
+stage_caddy() {
+	publish caddy
+	dcos compose -f compose.yaml -f caddy.yaml up -d
+	eventually 30 browse / -I | grep -i '^server: Caddy'
+	dcos domain list | grep "the service's own"
+}
+
+# From here on, the cluster builds every image but Redis', and Traefik is back.
+stage_build() {
+	. tests/production/push_step.sh
+	use_mirrored_builder
+	COMMAND_SECONDS=1200 dcos compose -f compose.yaml -f built.yaml up -d --build --builder cluster
+	eventually 30 browse / | grep -x 'Built notes'
+}

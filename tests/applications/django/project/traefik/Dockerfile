@@ -1,0 +1,2 @@
+FROM traefik:1
+COPY traefik.yml pebble.pem /etc/traefik/
