@@ -23,11 +23,16 @@ $(D)/servers/guests: | $(D)/.packages-servers
 	@$(call say,FETCH,Podman and libvirt)
 	$(Q)dist/scripts/debian-unpack $@ trixie podman runc aardvark-dns libvirt-daemon libvirt-daemon-config-network libvirt-clients
 
-# The seeds of test-long: three servers, and one.
-WEATHER_RUNS = $(B)/weather/8.sh $(B)/weather/21.sh
-$(WEATHER_RUNS): $(B)/weather/%.sh: dist/make/production.mk
-	$(Q)mkdir -p $(@D) && echo 'SEED=$* E2E_NAME=weather-$* E2E_CPU_SHARES=3000 exec bash tests/weather/weather.sh' > $@
+# The runs of test-long on servers. In the protected weather, a standby and a second copy take over.
+RUN_weather-12 = PROTECT=yes SEED=12 bash tests/weather/weather.sh
+RUN_weather-21 = SEED=21 bash tests/weather/weather.sh
+RUN_wordpress = APP=wordpress THREE_SERVERS= bash tests/applications/life.sh
+RUN_take-over = ONLY="is_protected|takes_over" bash tests/faults/postgres_two_servers.sh
+SERVER_RUNS = $(patsubst %,$(B)/runs/%.sh,weather-12 weather-21 wordpress take-over)
+$(SERVER_RUNS): $(B)/runs/%.sh: dist/make/production.mk
+	$(Q)mkdir -p $(@D) && echo 'exec env E2E_NAME=$* E2E_CPU_SHARES=$(if $(filter weather-%,$*),3000,1024) $(RUN_$*)' > $@
 
+prepare-tests test-long: $(D)/servers/wordpress/index.json $(D)/servers/mariadb/index.json
 test-long: $(SERVER_ROOT) $(SERVER_IMAGES)
 test-faults: $(SERVER_ROOT) $(SERVER_IMAGES) $(D)/servers/postfix/index.json $(D)/servers/guests
 bench bench-published_port bench-stepping_aside: $(SERVER_IMAGES)

@@ -8,7 +8,8 @@ E2E_OTHERS := $(shell grep -l '^. needs:' tests/e2e/*/*.sh)      # programs that
 E2E = $(filter-out $(E2E_OTHERS),$(wildcard tests/e2e/*/*.sh))
 E2E_DEEP := $(shell grep -l '^. deep:' tests/e2e/*/*.sh)         # slow, and they repeat what other files check
 # More of DC/OS' interfaces, and comparisons with peers. On a slow processor they do not fit into CI's hour.
-E2E_DEEP += $(patsubst %,tests/e2e/%.sh,access/adminrouter_alone \
+E2E_DEEP += $(patsubst %,tests/e2e/%.sh,$(addprefix access/,adminrouter adminrouter_alone) observe/log_faults \
+	$(addprefix apps/,app_contents cli_complete cli_follow marathon_apply marathon_strategies resident) $(addprefix containers/,fetch registry_hosted shared_layers) \
 	$(addprefix apps/,demo many_instances marathon_clients marathon_deploy marathon_rules pods_api task_ids) \
 	$(addprefix containers/,docker_clients peers_containers) $(addprefix edge/,edge_crowd edge_package edge_peers edge_templates) \
 	install/install_ssh $(addprefix masters/,exhibitor zookeeper) $(addprefix mesos/,agent_steps executor) \
@@ -26,8 +27,8 @@ prepare-tests: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE) $
 ##@ Test
 test: all $(B)/musl/unit $(B)/musl/sim $(if $(ROOT),$(E2E_DEPS) $(D)/.packages-quick) ## unit tests, the simulator and, as root, one journey per subject
 	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(JOURNEYS)
-test-long: $(E2E_ALL_DEPS) $(WEATHER_RUNS) ## the other end-to-end tests, the kills during a move, and some weather
-	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(WEATHER_RUNS) tests/durability/move_kills.sh \
+test-long: $(E2E_ALL_DEPS) $(SERVER_RUNS) ## the other end-to-end tests, the kills during a move, some weather, and WordPress
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(SERVER_RUNS) tests/durability/move_kills.sh \
 		$(filter $(E2E_LONGEST),$(E2E)) $(filter-out $(E2E_LONGEST) $(JOURNEYS) $(E2E_DEEP),$(E2E))
 test-slow: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar ## the end-to-end files with a line `# deep: why`
 	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(E2E_DEEP)
