@@ -73,6 +73,8 @@ static bool substitute(struct interpolation *x, struct str inner, int depth)
 		buf_puts(&x->out, value);
 		x->value->marks |= value[0] ? COMPOSE_HIDDEN : 0;
 	} else if (sign == '-') {
+		if (str_eq_c(rest, "localhost")) /* a default for developers */
+			note_unset(x->compose, name, false);
 		return expand(x, rest, depth + 1);
 	} else if (sign == '?') {
 		note_unset(x->compose, name, true);

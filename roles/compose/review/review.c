@@ -164,11 +164,13 @@ static unsigned rank_as_site(const struct review *r, const struct dom *service)
 	return dom_find(service, "expose") || exposed_port_of(r, service) != 0;
 }
 
-/* Whether it is the repository's own code, and Docker would open its port to all. */
-static bool is_public(const struct dom *service)
+/* Whether it is the repository's own code, and its port is as open as that of `site`. */
+static bool is_public(const struct dom *service, const struct dom *site)
 {
 	const struct dom *port = dom_first(dom_find(service, "ports"));
-	return dom_find(service, "build") && port && !dom_find(port, "host_ip");
+	return dom_find(service, "build") && port &&
+	       (!dom_find(port, "host_ip") ||
+		dom_find(dom_first(dom_find(site, "ports")), "host_ip"));
 }
 
 static bool has_own_site(const struct review *r, const struct dom *service)
@@ -181,6 +183,12 @@ static void add_domain(const struct review *r, struct buf *flags, const struct d
 		       const char *host)
 {
 	const char *port = dom_text(dom_first(dom_find(service, "ports")), "target", "");
+	dom_each(dom_find(service, "ports"), other)
+		port = cstr_eq(dom_text(other, "target", ""), "443") ? "443" : port;
+	if (cstr_eq(port, "443")) /* it has certificates of its own */
+		review_add_flag(r, flags, "--set",
+				arena_printf(r->arena, "%s.x-dcos.edge.TLS_PASSTHROUGH=true",
+					     service->key));
 	review_add_flag(
 		r, flags, "--domain",
 		arena_printf(r->arena, "%s=%s%s%s", service->key, host, port[0] ? ":" : "", port));
@@ -213,7 +221,7 @@ static void check_domain(const struct review *r, const struct dom *needless)
 		return;
 	add_domain(r, &flags, site, r->domains);
 	dom_each(services_of(r), other)
-		if (other != site && is_public(other) && !dom_lists(needless, other->key))
+		if (other != site && is_public(other, site) && !dom_lists(needless, other->key))
 			add_domain(r, &flags, other,
 				   arena_printf(r->arena, "%s.%s", other->key, r->domains));
 	compose_warn(

@@ -164,21 +164,33 @@ static void check_dot_env(const struct review *r, const struct dom *service)
 		     service->key, r->command, buf_cstr(&flags));
 }
 
-static void check_built_addresses(const struct review *r, const struct dom *service)
+static void advise_variable(const struct review *r, const struct dom *service, const char *section,
+			    const struct dom *value, const char *finding)
 {
-	dom_each(dom_at(service, "build.args"), arg) {
-		AUTO_BUF struct buf name = BUF_INIT, flags = BUF_INIT;
-		if (!review_mentions(arg, "http://localhost http://127.0.0.1"))
-			continue;
-		review_add_flag(r, &name, "", arg->key);
-		review_add_flag(r, &flags, "--set",
-				arena_printf(r->arena, "%s.build.args.%s=$%s", service->key,
-					     arg->key, arg->key));
-		compose_warn(r->compose, arg,
-			     "%s is built with an address that visitors cannot reach. Export the "
-			     "public one, and run `%s env set%s` and `%s remote%s`",
-			     service->key, r->command, buf_cstr(&name), r->command,
-			     buf_cstr(&flags));
+	AUTO_BUF struct buf name = BUF_INIT, flags = BUF_INIT;
+	if (value->marks & COMPOSE_HIDDEN)
+		return;
+	review_add_flag(r, &name, "", value->key);
+	review_add_flag(r, &flags, "--set",
+			arena_printf(r->arena, "%s.%s.%s=$%s", service->key, section, value->key,
+				     value->key));
+	compose_warn(
+		r->compose, value,
+		"%s has %s. Export production's value, and run `%s env set%s` and `%s remote%s`",
+		service->key, finding, r->command, buf_cstr(&name), r->command, buf_cstr(&flags));
+}
+
+static void check_fixed_values(const struct review *r, const struct dom *service)
+{
+	dom_each(dom_at(service, "build.args"), arg)
+		if (review_mentions(arg, "http://localhost http://127.0.0.1"))
+			advise_variable(r, service, "build.args", arg,
+					"an address that visitors cannot reach");
+	dom_each(dom_find(service, "environment"), value) {
+		const struct dom *name = dom_from(value, DOM_TEXT, value->key);
+		if (dom_text(value, "", "")[0] && review_mentions(name, "secret") &&
+		    !review_mentions(name, "file"))
+			advise_variable(r, service, "environment", value, "a committed secret");
 	}
 }
 
@@ -238,7 +250,7 @@ struct dom *review_services(const struct review *r)
 		if (r->is_first) {
 			check_server_paths(r, service);
 			check_dot_env(r, service);
-			check_built_addresses(r, service);
+			check_fixed_values(r, service);
 		}
 	}
 	if (r->is_first) {

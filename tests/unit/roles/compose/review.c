@@ -17,6 +17,8 @@ static const struct repository {
 	{ "db: {image: mysql, volumes: ['/srv/db:/db']}",     "README",            "", "'db.volumes./db=/db'", "db.volumes./db=/db" },
 	{ "a: {image: adminer}, b: {build: ., depends_on: [a]}", "Dockerfile",     "", "--set a=`", "a=" },
 	{ "web: {image: shop}, db: {image: postgres}",        "Dockerfile",        "", "--set web.build=.`", "web.build=." },
+	{ "web: {build: ., environment: {SECRET_KEY: x}}",    "Dockerfile",        "", "'web.environment.SECRET_KEY=$SECRET_KEY'", NULL },
+	{ "web: {build: ., hostname: '${HOST:-localhost}'}",  "Dockerfile",        "", "env set HOST`", NULL },
 	{ "db: {image: postgres}",                            "Dockerfile",        "", "--dockerfile Dockerfile`", NULL },
 	{ "web: {build: ., profiles: [site]}",                "Dockerfile",        "", "--profile site`", NULL },
 	{ "web: {image: '${A:?}', user: '${B:?}', build: .}", "Dockerfile",        "", "env set A B`", NULL },
