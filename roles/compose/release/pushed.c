@@ -12,6 +12,7 @@
  *     lacking    path -> "file" or "directory": used by that release, and not in the commit
  */
 #include "net/dom_json.h"
+#include "roles/compose/load/changes.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
 
@@ -111,8 +112,23 @@ static void check_files(struct release_plan *p)
 	}
 }
 
+/* The files do not show what `remote --set` has changed. */
+static void check_changes(struct release_plan *p)
+{
+	if (!json_at(p->in->standing.variables, "shell." COMPOSE_CHANGES_VARIABLE) ||
+	    json_at(p->in->order, "inherited") || json_at(p->in->order, "cloneOf"))
+		return;
+	if (p->in->is_edit)
+		compose_warn(&p->compose, NULL,
+			     "the settings of `remote --set` still win over the edited files");
+	else if (!dom_find(p->compose.variables, COMPOSE_CHANGES_VARIABLE))
+		plan_take_away(p, "this release drops the settings of `remote --set`, which only "
+				  "pushes get; to keep them, deploy with `git push`");
+}
+
 bool plan_check_inherited_inputs(struct release_plan *p)
 {
+	check_changes(p);
 	if (!json_at(p->in->order, "inherited.envFiles") || plan_asks(p, "force"))
 		return false;
 	check_env_files(p);
@@ -186,19 +202,53 @@ static bool is_served(struct release_plan *p, const char *domain)
 				     domain, domain + strcspn(domain, "/")));
 }
 
+/* The service that is most like a renamed site: it is new, and has a port. */
+static const char *successor_of_site(struct release_plan *p)
+{
+	const char *found = "SERVICE";
+	int best = -1;
+	dom_each(dom_find(p->compose.model, "services"), service) {
+		const int rank = 2 * !plan_app_of(p, service->key) +
+				 (dom_find(service, "ports") || dom_find(service, "expose"));
+		found = rank > best ? service->key : rank == best ? "SERVICE" : found;
+		best = MAX(best, rank);
+	}
+	return found;
+}
+
+/* host -> service: the inherited domains, or those of `remote` that no push has applied yet. */
+static struct dom *wanted_domains(struct release_plan *p)
+{
+	struct arena *a = &p->compose.arena;
+	struct dom *domains = inherited(p, "domains");
+	dom_each(dom_json_read(a, json_at(p->in->order, "domains")), line) {
+		struct str host = str_of(line->text), service = str_cut(&host, '=');
+		if (host.len > 0 && dom_is(domains, DOM_MAP))
+			dom_put_text(domains, host.p, arena_str(a, service));
+	}
+	return domains;
+}
+
+/* `remote` replaces all domains, so its command names those that stay too. */
 void plan_check_inherited_domains(struct release_plan *p)
 {
+	AUTO_BUF struct buf flags = BUF_INIT;
 	struct compose *c = &p->compose;
-	const struct dom *services = dom_find(c->model, "services");
-	dom_each(plan_asks(p, "force") || c->failed ? NULL : inherited(p, "domains"), host)
-		if (host->key && host->text && !dom_find(services, host->text) &&
-		    !dom_find(c->inactive, host->text) && !is_served(p, host->key))
-			compose_obstruct(
-				c, NULL,
-				"%s leads to the service %s, which this commit lacks. Move "
-				"the domain with "
-				"`%s remote --domain %s=%s`, or drop it with --domain ''",
-				host->key, host->text, command_of(p),
-				services && services->count == 1 ? services->first->key : "SERVICE",
-				host->key);
+	const struct dom *services = dom_find(c->model, "services"), *orphan = NULL;
+	if (!json_at(p->in->order, "inherited") || plan_asks(p, "force") || c->failed)
+		return;
+	dom_each(wanted_domains(p), host) {
+		const bool stays = dom_find(services, host->text);
+		if (!host->key || !host->text || dom_find(c->inactive, host->text) ||
+		    (!stays && is_served(p, host->key)))
+			continue;
+		buf_printf(&flags, " --domain %s=%s", stays ? host->text : successor_of_site(p),
+			   host->key);
+		orphan = stays ? orphan : host;
+	}
+	if (orphan)
+		compose_obstruct(c, NULL,
+				 "%s leads to the service %s, which this commit lacks. Move the "
+				 "domain with `%s remote%s`, or drop it with --domain ''",
+				 orphan->key, orphan->text, command_of(p), buf_cstr(&flags));
 }
