@@ -168,7 +168,7 @@ objects = $(patsubst %.c,$(B)/$(1)/obj/%.o,$(2))
 parts = $(filter-out %/obj/main.o,$(call ours,$(1)))        # all but main: what tests link with
 $(foreach f,musl san,$(eval $(call program,$(f),dcos-node,$(call ours,$(f)))))
 $(foreach f,musl san,$(eval $(call program,$(f),unit,$(call parts,$(f)) $(call objects,$(f),$(TESTS)),$(D)/$(f)/lib/libcmocka.a)))
-SIMULATION = $(wildcard tests/sim/mesos*.c) tests/sim/disk.c tests/sim/sim.c tests/sim/load.c tests/sim/zookeeper.c tests/sim/chaos.c tests/sim/planned.c tests/sim/projects.c tests/sim/failover.c tests/sim/seeds_main.c tests/lib/linear.c
+SIMULATION = $(wildcard tests/sim/mesos*.c tests/sim/team*.c) tests/sim/disk.c tests/sim/sim.c tests/sim/load.c tests/sim/zookeeper.c tests/sim/chaos.c tests/sim/planned.c tests/sim/projects.c tests/sim/failover.c tests/sim/seeds_main.c tests/lib/linear.c
 $(foreach f,musl san,$(eval $(call program,$(f),sim,$(call parts,$(f)) $(call objects,$(f),$(SIMULATION)))))
 E2E_DEPS = $(E2E_PROGRAMS:%=$(B)/musl/e2e/%) $(B)/musl/linear $(B)/musl/bench/quorum_load $(B)/musl/bench/agents $(B)/musl/steps $(B)/musl/clock
 E2E_NPM = $(addprefix $(B)/npm/node_modules/,mesos-framework node-zookeeper-client playwright-core axe-core)

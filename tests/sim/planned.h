@@ -6,3 +6,4 @@
 
 void planned_run(uint64_t seed, struct chaos_figures *out);  /* of one app */
 void projects_run(uint64_t seed, struct chaos_figures *out); /* of whole projects */
+void team_run(uint64_t seed, struct chaos_figures *out);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sim [-v] [store | zookeeper | mesos | lost | jobs | planned | projects | failover] [FROM-TO]:
+ * sim [-v] [store | zookeeper | mesos | lost | jobs | planned | projects | team | failover] [FROM-TO]:
  * runs of simulated clusters (tests/sim/sim.h, mesos.h), one process a seed, two
  * at a time. Prints the stories of those that fail, then how much happened in all. $SIM_SEEDS, else 1-600 for the store, 1-100 for ZooKeeper,
  * 1-200 for Mesos, 1-60 for machines that stop answering (mesos_lost.c), 1-6 for scheduled jobs (mesos_jobs.c),
  * and 1-300 for drains and releases of one app (planned.c) and of whole projects (projects.c),
- * and 1-600 for a database with a standby (failover.c).
+ * 1-100 for several people who change a project (team.c), and 1-600 for a database with a standby (failover.c).
  */
 #include <signal.h>
 #include <stdio.h>
@@ -40,6 +40,7 @@ static const struct suite suites[] = {
 	{ "jobs", "due times", "terms", 6, 50, jobs_run },
 	{ "planned", "tasks", "leaders", 300, 0, planned_run },
 	{ "projects", "tasks", "leaders", 300, 0, projects_run },
+	{ "team", "releases", "leaders", 100, 0, team_run },
 	{ "failover", "commits", "leaders", 600, 0, failover_run },
 };
 
@@ -145,7 +146,7 @@ int main(int argc, char **argv)
 		else if (strcmp(argv[i], "-v") != 0)
 			only = argv[i];
 	if (seeds && seeds[0] && (sscanf(seeds, "%llu-%llu", &from, &to) != 2 || from == 0 || from > to)) {
-		fprintf(stderr, "usage: sim [-v] [store | zookeeper | mesos | lost | jobs | planned | projects | failover] [FROM-TO]\n");
+		fprintf(stderr, "usage: sim [-v] [store | zookeeper | mesos | lost | jobs | planned | projects | team | failover] [FROM-TO]\n");
 		return 2;
 	}
 	figures = mmap(NULL, sizeof(*figures) * WORKERS, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
