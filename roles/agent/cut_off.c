@@ -206,6 +206,14 @@ static struct known_masters masters_in_view(struct view *view, struct arena *a)
 	return all;
 }
 
+/* After a failure, the edge passes no visitor on. */
+static void note_apps_if_alone(const struct cut_off *c, const standing_Question *q)
+{
+	const int64_t now_us = loop_now_us(c->agent->node.loop);
+	if (c->is_server && now_us - MAX(c->standing.touch_us, c->standing.asked_us) >= STANDING_LEASE_US)
+		(void)edge_aside_note_apps(EDGE_DIR, now_us + ANSWER_US, NULL, q->apps, q->apps_count, &(struct err){ 0 });
+}
+
 static void ask_masters(struct cut_off *c)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -213,6 +221,7 @@ static void ask_masters(struct cut_off *c)
 	const struct node *n = &c->agent->node;
 	const standing_Question q = question_of(c, &a);
 	c->had_volumes |= q.dirs_count > 0;
+	note_apps_if_alone(c, &q);
 	if ((!c->is_server && !c->had_volumes) ||
 	    pb_write(standing_Question_fields, &q, &body, NULL) != 0)
 		return;

@@ -21,3 +21,12 @@ int edge_aside_offer_detour(const char *dir, int64_t until_us, const struct sock
 			    struct err *e);
 /* That server's address, or "". */
 void edge_aside_detour(const char *dir, int64_t now_us, char out[SOCK_ADDR_TEXT]);
+
+/*
+ * Without a leader, no instance is marked as lost. So the master notes the apps of each server that
+ * asks, and an agent that has long heard no leader notes its own, with `server` NULL. E_IO.
+ */
+int edge_aside_note_apps(const char *dir, int64_t until_us, const struct sock_addr *server,
+			 char *const *apps, size_t count, struct err *e);
+/* Finds another server that runs the app, if this server hears no leader and does not run it. */
+bool edge_aside_find_app(const char *dir, int64_t now_us, const char *app, char out[SOCK_ADDR_TEXT]);

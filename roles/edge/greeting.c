@@ -11,6 +11,7 @@
 
 #include "net/base/log.h"
 #include "net/sock_pass.h"
+#include "roles/discovery/edge_aside.h"
 #include "roles/edge/detour.h"
 #include "roles/edge/hello.h"
 
@@ -207,35 +208,29 @@ static struct edge_svc *passthrough_for(const struct edge *e, struct str name)
 	return r && r->service->rules.passes_tls ? edge_svc_of(r) : NULL;
 }
 
-/* Without a leader no instance is marked as lost, so the edge's own attempts must tell. */
-static bool all_servers_fail(const struct edge_svc *s)
-{
-	for (size_t i = 0; i < s->server_count; i++)
-		if (s->servers[i]->up &&
-		    s->servers[i]->slot->ejected_until_us <= loop_now_us(s->edge->loop))
-			return false;
-	return true;
-}
-
 static bool can_serve(const struct edge_route *r, struct str path UNUSED)
 {
 	const struct edge_svc *s = edge_svc_of(r);
 	for (const struct edge_backend *b = r->service->backends; b; b = b->next)
 		if (b->up && !b->draining && !b->lost)
-			return !all_servers_fail(s);
+			return true;
 	return loop_now_us(s->edge->loop) < s->replaced_until_us;
 }
 
-static bool needs_detour(const struct edge *e, struct str name, struct str target)
+/* TLS hides the path, so without a leader the app at / stands for the whole site. */
+static bool find_detour(const struct edge *e, struct str name, struct str target, char server[SOCK_ADDR_TEXT])
 {
 	char text[256];
 	struct str host;
-	return e->detour[0] && e->bundle.ticket_secret && !edge_is_ready_path(target) &&
-	       edge_host(name, text, sizeof(text), &host) &&
-	       !edge_table_find(&e->table, host, can_serve);
+	if (!e->detour[0] || !e->bundle.ticket_secret || edge_is_ready_path(target) || !edge_host(name, text, sizeof(text), &host))
+		return false;
+	const struct edge_route *root = edge_table_route(&e->table, host, STR("/"));
+	if (root && edge_aside_find_app(e->master_dir, loop_now_us(e->loop), root->service->app, server))
+		return true;
+	return !edge_table_find(&e->table, host, can_serve) && str_put(server, SOCK_ADDR_TEXT, str_of(e->detour));
 }
 
-static void take_detour(struct greeting *g)
+static void take_detour(struct greeting *g, const char *server)
 {
 	AUTO_BUF struct buf line = BUF_INIT;
 	const struct edge *e = g->front->edge;
@@ -243,7 +238,7 @@ static void take_detour(struct greeting *g)
 	stop_watching(g);
 	note_destination(g->front, g->fd, &g->client);
 	edge_detour_write(e->ticket_secret, loop_unix_us(e->loop), &g->client, &line);
-	if (sock_addr_parse(&to, e->detour, g->front->port, NULL) == 0)
+	if (sock_addr_parse(&to, server, g->front->port, NULL) == 0)
 		edge_relay_detour(g->front, MOVE_FD(g->fd), &to, buf_view(&line));
 	greeting_free(g);
 }
@@ -264,6 +259,7 @@ static bool read_detour(struct greeting *g, uint8_t *bytes, size_t len)
 
 static bool read_name(struct greeting *g, struct str bytes)
 {
+	char server[SOCK_ADDR_TEXT];
 	struct str name, target = STR("");
 	const enum edge_hello hello = g->front->tls ? edge_hello_tls(bytes, &name)
 						    : edge_hello_http(bytes, &name, &target);
@@ -273,8 +269,8 @@ static bool read_name(struct greeting *g, struct str bytes)
 	const bool may_leave = hello == EDGE_HELLO_READ && !g->detoured;
 	if (may_leave && is_for_router(g->front->edge, name, target))
 		pass(g);
-	else if (may_leave && needs_detour(g->front->edge, name, target))
-		take_detour(g);
+	else if (may_leave && find_detour(g->front->edge, name, target, server))
+		take_detour(g, server);
 	else
 		greeting_serve(g, hello == EDGE_HELLO_READ && g->front->tls
 					  ? passthrough_for(g->front->edge, name)

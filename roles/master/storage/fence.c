@@ -201,8 +201,9 @@ static void offer_detour(const struct master *m, const struct http_req *r,
 	if (!m->config.edge_dir || !is_member(m, &f->signer) || at_leader_was_forwarded(r) ||
 	    q->aside || q->blind_us > 0 || q->apps_count == 0)
 		return;
-	if (edge_aside_offer_detour(m->config.edge_dir, loop_now_us(m->node.loop) + DETOUR_US,
-				    &r->peer, &e) != 0)
+	const int64_t until_us = loop_now_us(m->node.loop) + DETOUR_US;
+	if (edge_aside_offer_detour(m->config.edge_dir, until_us, &r->peer, &e) != 0 ||
+	    edge_aside_note_apps(m->config.edge_dir, until_us, &r->peer, q->apps, q->apps_count, &e) != 0)
 		LOG(ERROR, "cannot tell the edge about a cut-off server", "reason=\"%s\"", e.text);
 }
 
