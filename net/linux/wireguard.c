@@ -49,7 +49,7 @@ static void put_peer(struct nl_msg *m, const struct wg_key *key, const struct wg
 	struct nlattr *peers = nl_nest(m, WGDEVICE_A_PEERS | NLA_F_NESTED);
 	struct nlattr *peer = nl_nest(m, NLA_F_NESTED);
 	(void)nl_put(m, WGPEER_A_PUBLIC_KEY, key, sizeof(*key));
-	nl_put_u32(m, WGPEER_A_FLAGS, p ? WGPEER_F_REPLACE_ALLOWEDIPS : WGPEER_F_REMOVE_ME);
+	nl_put_u32(m, WGPEER_A_FLAGS, !p ? WGPEER_F_REMOVE_ME : p->adds ? 0 : WGPEER_F_REPLACE_ALLOWEDIPS);
 	if (p) {
 		(void)nl_put(m, WGPEER_A_ENDPOINT, &p->endpoint, sizeof(p->endpoint));
 		struct nlattr *allowed = nl_nest(m, WGPEER_A_ALLOWEDIPS | NLA_F_NESTED);

@@ -29,6 +29,7 @@ struct wg_peer {
 	/* Packets to these networks go to the peer, and it may send from no others. */
 	struct wg_network allowed[WG_ALLOWED_MAX];
 	size_t allowed_count;
+	bool adds;                       /* the peer keeps its networks, and takes these from other peers */
 };
 
 struct wg_device {

@@ -6,8 +6,8 @@
  * A machine that is not a cluster node, such as the host of a local cluster, has no tunnel. It
  * routes packets for containers directly to their node, which works if the two share a network.
  *
- * While the link to a node is broken, its neighbour entry has the leader's MAC address instead. The
- * leader's kernel then routes the packets on.
+ * While the link to a node is broken, its neighbour entry has the leader's MAC address instead, or
+ * WireGuard sends its subnets to the leader. The leader's kernel then routes the packets on.
  *
  * With encryption, each other node is a WireGuard peer instead (tunnel_wg.h), and a machine that is
  * not a node gets no routes.
@@ -88,7 +88,7 @@ struct tunnel {
 	struct tunnel_state announced;       /* while `announce` runs */
 	struct tunnel_announce *announce;    /* owned; NULL: nothing to announce */
 	bool stale_peers;                    /* the kernel may have peers or routes of removed nodes */
-	uint32_t relay;                      /* the number of the node that carries the detours */
+	struct tunnel_peer relay;            /* a copy of the peer that carries the detours */
 	struct map peers;                    /* address -> struct tunnel_peer; excludes this node */
 	struct loop_timer more, retry, look;
 };
@@ -299,8 +299,6 @@ static int make_end(struct tunnel *t, struct err *e)
 	const struct tunnel_wg_config c = wg_config(t);
 	if (rc == 0)
 		rc = tunnel_set_addresses(&c, OVERLAY_DEVICE, e);
-	/* A master without containers does not forward yet. Only detours need this. */
-	(void)sysctl_link(4, OVERLAY_DEVICE, "forwarding", 1, &(struct err){ 0 });
 	return rc == 0 ? nl_link_up(OVERLAY_DEVICE, e) : rc;
 }
 
@@ -354,7 +352,7 @@ static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct 
 	uint8_t mac[6], next_hop[6];
 	int rc = 0;
 	overlay_tunnel_mac(p->number, mac);
-	overlay_tunnel_mac(p->has_detour ? t->relay : p->number, next_hop);
+	overlay_tunnel_mac(p->has_detour ? t->relay.number : p->number, next_hop);
 	if (!p->gone)
 		rc = nl_tunnel_peer(OVERLAY_DEVICE, true, inside, mac, p->ip4, e);
 	if (rc == 0 && !p->gone && p->has_detour)
@@ -368,6 +366,14 @@ static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct 
 	return rc == 0 && p->gone ? nl_tunnel_peer(OVERLAY_DEVICE, false, inside, mac, p->ip4, e) : rc;
 }
 
+static int add_encrypted_detour(const struct tunnel *t, const struct tunnel_peer *p, struct err *e)
+{
+	const struct tunnel_wg_config c = wg_config(t);
+	struct wg_peer relay = tunnel_wg_peer(&c, p->number, t->relay.ip4, &t->relay.key);
+	relay.adds = true;
+	return wg_peer_set(&t->wg.device, &relay, e);
+}
+
 static int set_encrypted_peer(const struct tunnel *t, const struct tunnel_peer *p, struct err *e)
 {
 	const struct tunnel_peer direct = { .number = p->number, .gone = true };
@@ -377,6 +383,8 @@ static int set_encrypted_peer(const struct tunnel *t, const struct tunnel_peer *
 	const struct tunnel_wg_config c = wg_config(t);
 	const struct wg_peer peer = tunnel_wg_peer(&c, p->number, p->ip4, &p->key);
 	int rc = wg_peer_set(&t->wg.device, &peer, e);
+	if (rc == 0 && p->has_detour && t->relay.has_key)
+		rc = add_encrypted_detour(t, p, e);
 	if (rc == 0)
 		rc = set_visitor_route(t, p, OVERLAY_WG_DEVICE, e);
 	return rc == 0 ? tunnel_ports_set_peer(&t->ports, p->ip4, true, e) : rc;
@@ -427,6 +435,16 @@ static void remove_stale_routes(struct tunnel *t)
 	map_fini(&c.peers);
 }
 
+/* Setting the relay's WireGuard peer replaces its networks, so the detours must be added again. */
+static void renew_detours(struct tunnel *t, const struct tunnel_peer *relay)
+{
+	t->relay = *relay;
+	map_each(&t->peers, entry) {
+		struct tunnel_peer *p = entry->value;
+		p->due |= p->has_detour;
+	}
+}
+
 /* Apply at most `left` pending removals, or other changes. Returns the unused part of `left`. */
 static int set_peers(struct tunnel *t, bool gone, int left)
 {
@@ -443,6 +461,8 @@ static int set_peers(struct tunnel *t, bool gone, int left)
 			(void)set_route(t, p, p->ip4, NULL, &e);       /* best effort */
 		else if ((t->encrypted ? set_encrypted_peer : set_peer)(t, p, &e) != 0)
 			LOG(WARN, "containers of a node cannot be reached", "node=%s error=\"%s\"", entry->key, e.text);
+		if (p->ip4 == t->relay.ip4)
+			renew_detours(t, p);
 		p->due = false;
 		if (p->gone) {
 			(void)map_remove_c(&t->peers, entry->key);
@@ -648,6 +668,8 @@ static void open_device(struct tunnel *t)
 	t->error6 = (struct err){ 0 };
 	t->failed = (t->encrypted ? open_encrypted : open_plain)(t, &e) != 0;
 	t->error = t->failed ? e : (struct err){ 0 };
+	/* A master without containers does not forward yet. Only detours need this. */
+	(void)sysctl_link(4, t->encrypted ? OVERLAY_WG_DEVICE : OVERLAY_DEVICE, "forwarding", 1, &e);
 	const struct tunnel_wg_config c = wg_config(t);
 	tunnel_ports_open(&t->ports, t->encrypted && !t->failed ? &c : NULL);
 	if (t->failed)
@@ -726,14 +748,14 @@ static void follow_detours(struct tunnel *t)
 	map_each(&t->peers, entry) {
 		struct tunnel_peer *p = entry->value;
 		const bool wanted = relay && p != relay && has_line(listed, entry->key);
-		if (wanted == p->has_detour && (!wanted || t->relay == relay->number))
+		if (wanted == p->has_detour && (!wanted || t->relay.ip4 == relay->ip4))
 			continue;
 		LOG(INFO, "the way to a node's containers changes", "node=%s through=%s", entry->key, wanted ? leader.ip : "none");
 		p->has_detour = wanted;
 		p->due = true;
 		loop_timer_start(t->node->loop, &t->more, 0, on_more);
 	}
-	t->relay = relay ? relay->number : 0;
+	t->relay = relay ? *relay : (struct tunnel_peer){ 0 };
 }
 
 static void on_look(struct loop_timer *timer)
@@ -743,7 +765,7 @@ static void on_look(struct loop_timer *timer)
 	if (t->isolated && t->network_count > 1)
 		isolate(t);
 	keep_visitor_rule(t);
-	if (t->ready && !t->failed && !t->encrypted)
+	if (t->ready && !t->failed)
 		follow_detours(t);
 	if (has_lost_routes(t)) {
 		LOG(WARN, "restoring the routes of the overlay", "nodes=%zu", map_count(&t->peers));

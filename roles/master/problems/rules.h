@@ -58,7 +58,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(NODE_AVOIDED,      "node-avoided",       NODE,    "launches", WARNING,  5 * SEC,  "run `dcos-node doctor` on it; once it is mended, `dcos node reactivate {}`") \
 	X(NODE_OLD,          "node-old",           NODE,    "release",  NOTICE,   0,        "upgrade it: `dcos-node help upgrades`") \
 	X(NODE_LACKS_TLS,    "node-lacks-tls",     NODE,    "release",  WARNING,  0,        "upgrade it: `dcos-node help upgrades`") \
-	X(LINK_BROKEN,       "link-broken",        NODE,    "links",    WARNING,  0,        "containers take a detour, but copies of volumes and images cannot; check their firewalls and routes: `dcos-node help firewall`") \
+	X(LINK_BROKEN,       "link-broken",        NODE,    "links",    WARNING,  0,        "containers take a detour, but host ports and copies of volumes cannot; check their firewalls and routes: `dcos-node help firewall`") \
 	X(TUNNEL_FAILED,     "tunnel-failed",      NODE,    "tunnel",   WARNING,  30 * SEC, "run `dcos-node netcheck` on it") \
 	X(PORT_TAKEN,        "port-not-published", NODE,    "ports",    WARNING,  0,        "stop the program that `ss -lntup` shows there, or publish another port") \
 	X(COMPONENT_DOWN,    "component-down",     NODE,    "roles",    CRITICAL, 45 * SEC, "run `dcos-node doctor` on it") \

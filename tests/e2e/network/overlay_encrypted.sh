@@ -85,6 +85,15 @@ if unshare --net ip link add try0 type wireguard 2>/dev/null; then
 		says a1 encryption "ok: in effect: WireGuard"
 		state "all(.agents[].overlays[].state; .status == \"STATUS_OK\")"
 	'
+	test_case 'with encryption containers take a detour around a broken link' '
+		pair="{ dcos0-a1, dcos0-a2 }"
+		nft "table bridge pair { chain frames { type filter hook forward priority 0; iifname $pair oifname $pair drop; }; }"
+		eventually 20 reaches $two
+		nft delete table bridge pair
+		eventually 20 grep through=none "$WORK/state/a1/lb.log"
+		eventually 20 grep through=none "$WORK/state/a2/lb.log"
+		everything
+	'
 	vip_app() {                          # NAME HOST PORT FIELDS
 		jq -n --arg cmd "exec busybox httpd -f -vv -p $3 -h $WORK/www" "{VIP_0: \"/$1:80\"} as \$vip |
 			{id: \"/$1\", cpus: 0.1, mem: 32, cmd: \$cmd, constraints: [[\"hostname\", \"CLUSTER\", \"$2\"]]} + $4" | dcos marathon app add
