@@ -143,7 +143,7 @@ strike_disk_full() {
 }
 
 reset_machine() {
-	SERVERS_LOSE_WRITES=1 server_cut "$1"
+	server_cut "$1"
 	server "$1"
 }
 
