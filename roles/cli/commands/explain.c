@@ -4,6 +4,7 @@
  * --since, shows past events from the logs of all nodes.
  */
 #include <stdio.h>
+#include <unistd.h>
 
 #include "roles/cli/cli.h"
 #include "roles/cli/commands/node_find.h"
@@ -248,6 +249,8 @@ static int explain_events(struct cli *c, struct err *e)
 static int cmd_explain(struct cli *c, struct err *e)
 {
 	struct err of_node = { 0 };
+	if (c->flags.since && c->argc > 0 && !c->flags.json && isatty(STDERR_FILENO))
+		(void)fputs("For a project's slow and failing periods, run `dcos compose explain`\n", stderr);
 	if (c->flags.since || c->flags.until)
 		return explain_events(c, e);
 	if (c->argc == 0)

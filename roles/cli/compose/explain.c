@@ -15,6 +15,7 @@
 #define RELEASES_SHOWN 10
 #define BY_MINUTE_SEC  (47 * HOUR / SEC) /* older figures may be kept only by the hour */
 #define EVENTS_SHOWN   12
+#define FULL_SHARE     0.9
 #define LEAD_SEC       120 /* major events so long before a period are shown with it */
 
 /* Shares that are worth a line from `least` on. */
@@ -25,7 +26,7 @@ static const struct {
 } shortages[] = {
 	{ "throttled", 0.1, "the CPU limit slowed the service", "of the time" },
 	{ "serverCpu", 0.8, "the server's CPUs were", "busy" },
-	{ "serverDisk", 0.9, "the server's disk was",
+	{ "serverDisk", FULL_SHARE, "the server's disk was",
 	  "full; `dcos node disk NODE` shows its parts" },
 };
 
@@ -92,8 +93,8 @@ static void end_table(struct table *t, size_t rows)
 
 static void print_services(struct project *p, yyjson_val *history)
 {
-	struct table *t = table_new(
-		"<SERVICE|REQUESTS|ERRORS|MEDIAN|P95|CPUS|MEMORY PEAK|STARTS|OOM KILLS|VOLUMES");
+	struct table *t = table_new("<SERVICE|REQUESTS|ERRORS|MEDIAN|P95|CPUS|MEMORY "
+				    "PEAK|STARTS|OOM KILLS|VOLUMES PEAK");
 	yyjson_val *app, *service;
 	size_t i, n;
 	yyjson_obj_foreach(json_at(history, "services"), i, n, app, service) {
@@ -114,8 +115,7 @@ static void print_services(struct project *p, yyjson_val *history)
 
 static void print_paths(struct project *p, yyjson_val *history)
 {
-	struct table *t =
-		table_new("<SERVICE|~SLOWEST AND MOST FAILING PATHS|REQUESTS|ERRORS|MEAN");
+	struct table *t = table_new("<SERVICE|~WORST PATHS, BY WHOLE HOURS|REQUESTS|ERRORS|MEAN");
 	yyjson_val *app, *service, *path;
 	size_t i, n, rows = 0;
 	yyjson_obj_foreach(json_at(history, "services"), i, n, app, service)
@@ -309,6 +309,13 @@ static void print_troubles(struct project *p, const struct period *period, yyjso
 	}
 }
 
+static void print_volumes(struct project *p, yyjson_val *f)
+{
+	const int64_t stored = (int64_t)json_num(f, "volumeBytes", 0);
+	if (stored > 0 && json_num(f, "serverDisk", 0) >= FULL_SHARE)
+		printf("  the service's own volumes held %s\n", amounts_bytes(&p->facts, stored));
+}
+
 static void print_neighbours(yyjson_val *history)
 {
 	yyjson_val *row;
@@ -331,6 +338,7 @@ static int print_period(struct project *p, const struct period *period, struct e
 		   *until = time_text(p, period->until_sec);
 	printf("\n%s from %s to %s\n", service_name(p, period->app), from, until);
 	print_troubles(p, period, json_at(service, "total"));
+	print_volumes(p, json_at(service, "total"));
 	if (period->troubles & PERIOD_SLOW)
 		print_neighbours(history);
 	const char *exact = json_str(service, "worstPath", NULL);
@@ -413,8 +421,8 @@ int compose_cmd_explain(struct cli *c, struct err *e)
 	int64_t from_us, until_us;
 	if (read_times(&c->flags, &from_us, &until_us, e) != 0 ||
 	    project_open_stored(&p, c, false, e) != 0 || project_fetch(&p, e) != 0 ||
-	    ask_history(&p, MAX(from_us / SEC, (int64_t)0), until_us / SEC + 1, FINEST, &history,
-			e) != 0)
+	    ask_history(&p, MAX(from_us / SEC, (int64_t)0), (until_us + SEC - 1) / SEC, FINEST,
+			&history, e) != 0)
 		return e->code;
 	if (c->flags.json) {
 		print_json(history);

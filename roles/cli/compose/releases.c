@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `dcos compose releases`, `rollback` and `env`. They need only the project's name. */
 #include <stdio.h>
+#include <unistd.h>
 
 #include "net/base/time.h"
 #include "roles/cli/compose/explain.h"
@@ -112,6 +113,8 @@ int compose_cmd_releases(struct cli *c, struct err *e)
 	if (c->flags.long_form && project_print_traffic(&p, e) != 0)
 		return e->code;
 	(void)fflush(stdout);
+	if (!c->flags.long_form && isatty(STDERR_FILENO))
+		(void)fputs("--traffic adds each release's errors and latency\n", stderr);
 	(void)fprintf(stderr, "`%s logs --release N` shows what a release has logged\n",
 		      project_command(&p));
 	return 0;
