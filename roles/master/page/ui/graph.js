@@ -14,8 +14,14 @@ function Plot({ label, drawing }) {
 	const box = useRef(), chart = useRef(), newest = useRef(), [failed, fail] = useState(false);
 	newest.current = drawing;
 	useEffect(() => {
-		import('./chart.js').then(m => { if (box.current) chart.current = m.draw(box.current, () => newest.current); }, fail);
-		return () => chart.current?.remove();
+		/* A project has dozens of charts, so each is drawn when it comes near the screen. */
+		const near = new IntersectionObserver(entries => {
+			if (!entries.some(e => e.isIntersecting)) return;
+			near.disconnect();
+			import('./chart.js').then(m => { if (box.current) chart.current = m.draw(box.current, () => newest.current); }, fail);
+		}, { rootMargin: '50%' });
+		near.observe(box.current);
+		return () => { near.disconnect(); chart.current?.remove(); };
 	}, []);
 	useEffect(() => { chart.current?.update(); }, [JSON.stringify(drawing)]);
 	return html`<div class="plot" ref=${box} role="img" aria-label=${label}>${failed && 'The chart could not be loaded. Reload the page.'}</div>`;
@@ -39,7 +45,7 @@ export function Graph({ title, points, limit = 0, step = 0, text, marked, share,
 			<figcaption><span>${title}</span><b class="num">${text(shown[1])}</b>${whole && html`<span class="quiet">${whole}</span>`}</figcaption>
 			<${Plot} label="${title}: ${text(last[1])}${whole} ${range ? 'at ' + clock(last[0]) : 'now'}, at most ${text(highest)} since ${clock(points[0][0])}"
 				drawing=${{ points, step, text, top, range: [from, until], level: marked?.[0], events: marks, onPoint, ...more }} />
-			<div class="reading">${at !== null ? `at ${clock(shown[0])}${near && ': ' + near}` : marked ? html`<span class="dashed">${marked[1]}</span>` : `highest ${text(highest)}`}</div>
+			<div class="reading">${at !== null ? `at ${clock(shown[0])}${near && ': ' + near}` : marked ? html`<span class="dashed">${marked[1]}</span>` : `highest ${text(highest)}${until - last[0] > 3 * Math.max(step, 60) ? `; last measured at ${clock(last[0])}` : ''}`}</div>
 		</figure>`;
 }
 

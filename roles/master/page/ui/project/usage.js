@@ -67,7 +67,7 @@ export default function Usage({ project, query }) {
 	const period = { since: query.get('since') ?? '1day', until: query.get('until') ?? '' };
 	const isZoomed = Date.parse(period.since) < Date.parse(period.until);
 	return html`<div class="between">
-			${isZoomed ? html`<b>${when(period.since)} to ${when(period.until)}</b>` : html`<span class="quiet">Drag across a chart to zoom. Point at a dashed line to see its event.</span>`}
+			${isZoomed ? html`<b>${when(period.since)} to ${when(period.until)}</b>` : html`<span class="quiet">Drag across a spike to see what happened then. Point at a dashed line to see its event.</span>`}
 			<div class="actions"><${Act} to=${projectLink(project.id, 'logs', period)}>Logs of this period<//>
 				<${SpanSwitch} span=${period.since} set=${(since = '') => amend({ since, until: '' })} /></div></div>
 		${isZoomed && html`<${Events} id=${project.id} period=${period} />`}
