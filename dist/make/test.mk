@@ -98,7 +98,7 @@ test-faults: all $(B)/musl/clock $(D)/.packages-test
 	$(Q)E2E_SECONDS=1500 tests/run tests/faults/*.sh
 test-bare: $(D)/.packages-servers
 	$(Q)tests/bare/run bookworm && tests/bare/run trixie
-BENCH_DEPS = $(SERVER_ROOT) $(BENCH:%=$(B)/musl/bench/%) $(addprefix $(B)/musl/e2e/,drain_server drain_client keepalive_client)
+BENCH_DEPS = $(SERVER_ROOT) $(B)/musl/clock $(BENCH:%=$(B)/musl/bench/%) $(addprefix $(B)/musl/e2e/,drain_server drain_client keepalive_client)
 bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; also in build/bench.json
 	$(Q)tests/bench/run
 bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks

@@ -9,6 +9,7 @@
  *           shows for a tab; resident size of the renderer, which includes the code that all of Chromium's processes share
  *   size    KiB of the page's own files that the first view needs, as they come over the wire
  *   home    milliseconds until the home lists its projects; until a filter's result shows; then as for scroll
+ *   month   milliseconds from a click on "Month" until the charts of the project shop are drawn, median of 7
  *   scroll  milliseconds of a frame in that list: 95th percentile while it scrolls as by a wheel; longest while it is dragged to its end
  */
 import fs from 'node:fs';
@@ -106,7 +107,24 @@ async function home(page) {
 	return [...times, ...await scroll(page, 'projects')];
 }
 
+async function month(page) {
+	await show(page, 'projects/shop/usage');
+	await page.locator('.u-over').first().waitFor();
+	const press = name => page.evaluate(async name => {
+		const chart = () => document.querySelector('.u-over'), old = chart(), begin = performance.now();
+		[...document.querySelectorAll('.switch button')].find(b => b.textContent === name).click();
+		while (!chart() || chart() === old) await new Promise(requestAnimationFrame);
+		return performance.now() - begin;
+	}, name);
+	const all = [];
+	while (all.length < 7) {
+		await press('Hour');
+		all.push(await press('Month'));
+	}
+	return median(all);
+}
+
 const browser = await launch(), page = await (await browser.newContext({ viewport: { width: 1280, height: 850 } })).newPage();
 page.setDefaultTimeout(120000);
-console.log([await { paint, change, memory, scroll, size, home }[process.argv[3]](page)].flat().map(n => n.toFixed(1)).join(' '));
+console.log([await { paint, change, memory, scroll, size, home, month }[process.argv[3]](page)].flat().map(n => n.toFixed(1)).join(' '));
 await browser.close();
