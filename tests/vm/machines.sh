@@ -64,7 +64,7 @@ start_make() {                               # what the kernel needs to reach th
 		busybox=/bin/busybox
 		$busybox mount -t devtmpfs dev /dev
 		for module in $($busybox cat /modules/order); do
-			$busybox insmod /modules/$module.ko
+			[ ! -e /modules/$module.ko ] || $busybox insmod /modules/$module.ko
 		done
 		$busybox mount -t ext4 /dev/vda /new && $busybox mount --move /dev /new/dev
 		exec $busybox switch_root /new /sbin/init
