@@ -54,12 +54,16 @@ test_a_followed_commit_waits_for_its_checks() {
 	touch ../limited
 	refused 'rate limit is reached' dcos compose follow --retry
 	eventually 20 dcos compose follow --retry
+	dcos compose strict on # which lets the next commit replace an edit in the page
+	expect 201 POST /dcos/v1/compose/releases "$(sed 's/init: true/&\n    mem_limit: 64m/' compose.yaml |
+		jq -Rs '{name: "shop", edit: {"compose.yaml": .}}')"
+	eventually 20 eval 'dcos compose releases --json | jq -e "all(.ended)"'
 	revise two
 	push ../team/shop.git main
 	dcos compose follow --forge gitlab | grep 'not reported'
 	shows shop one
 	echo "$(git rev-parse HEAD) tests success" >../checks
-	dcos compose follow --retry
+	dcos compose follow --retry 2>&1 | grep 'this commit replaces the edit of web'
 	shows shop two
 	git_state '.deployments | map(.state) == ["succeeded"]'
 	dcos compose down --purge
