@@ -76,14 +76,20 @@ bool trial_check_memory(struct project_trial *t)
 
 /* ---- services and their sites ---- */
 
-static int ask_site(struct project_trial *t, const struct dom *site, int *out_status, struct err *e)
+/* A service may restart until the copy's database has recovered. */
+static bool has_ended(const struct project_trial *t, int rc_of_tool)
+{
+	return (rc_of_tool == E_NOTFOUND || rc_of_tool == E_CLOSED) && !t->copy.cli->interrupted;
+}
+
+static int ask_site(struct project_trial *t, struct project *p, const struct dom *site, int *out_status, struct err *e)
 {
 	struct service_instance *one = NULL;
 	const char *status = "";
 	*out_status = 0;
-	if (project_fetch(&t->copy, e) != 0)
+	if (project_fetch(p, e) != 0)
 		return e->code;
-	if (instances_of(&t->copy, dom_text(site, "service", ""), &one, &(struct err){ 0 }) != 0)
+	if (instances_of(p, dom_text(site, "service", ""), &one, &(struct err){ 0 }) != 0)
 		return 0;
 	const char *address = arena_printf(
 		t->arena, "%s:%s", json_str(one->task, "ipAddresses.0.ipAddress", "127.0.0.1"),
@@ -91,9 +97,17 @@ static int ask_site(struct project_trial *t, const struct dom *site, int *out_st
 	const struct tool_call get = { .words = { "get", address, dom_text(site, "host", ""),
 						  dom_text(site, "path", "") },
 				       .as_service = true };
-	const int rc = instances_run_tool(&t->copy, one, &get, &status, e);
+	const int rc = instances_run_tool(p, one, &get, &status, e);
 	*out_status = (int)strtol(status, NULL, 10);
-	return rc;
+	return has_ended(t, rc) ? 0 : rc;
+}
+
+void trial_learn_statuses(struct project_trial *t)
+{
+	int status;
+	dom_each(trial_rules_sites(t->arena, original_apps(t)), site)
+		if (ask_site(t, t->original, site, &status, &(struct err){ 0 }) == 0 && trial_rules_site_works(0, status))
+			dom_put_number(t->statuses, site->key, status);
 }
 
 static bool check_site(struct project_trial *t, const struct dom *site)
@@ -103,7 +117,7 @@ static bool check_site(struct project_trial *t, const struct dom *site)
 	const int before = (int)dom_number(dom_find(t->statuses, site->key), "", 0);
 	const int64_t start_us = loop_now_us(c->loop);
 	struct err e = { 0 };
-	for (int status; ask_site(t, site, &status, &e) == 0; client_pause(c, ASK_EVERY_US)) {
+	for (int status; ask_site(t, &t->copy, site, &status, &e) == 0; client_pause(c, ASK_EVERY_US)) {
 		yyjson_val *app = project_app(&t->copy, service);
 		if (trial_rules_site_works(before, status)) {
 			dom_put_number(t->statuses, site->key, before != 0 ? before : status);

@@ -6,6 +6,8 @@
 
 /* Whether the original's servers have memory for its services once more, if the user may see that. */
 bool trial_check_memory(struct project_trial *t);
+/* Asks production's sites, since a program that is still starting may answer 404. */
+void trial_learn_statuses(struct project_trial *t);
 /* Asks the sites of these definitions, or with NULL the original's. Then all services must run. */
 bool trial_check_services(struct project_trial *t, const struct dom *apps);
 /*

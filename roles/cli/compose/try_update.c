@@ -21,7 +21,7 @@ static const char collation_script[] =
 struct update_trial {
 	struct project_trial trial;
 	const struct dom *order;
-	bool has_disk;          /* the files are on this machine */
+	bool has_disk;          /* with the files. If not, the leader has checked the memory */
 	yyjson_val *running;    /* the original's release */
 	struct dom *collations; /* of the copy's databases before the update */
 	struct dom *pins;       /* the images that have been tried */
@@ -68,8 +68,10 @@ static bool start_running_release(struct update_trial *u)
 {
 	struct project_trial *t = &u->trial;
 	trial_say("Starting release %lld on a sealed copy of the data", running_number(u));
-	if (pin_images(t, u->running, NULL, dom_new(t->arena, DOM_MAP)) && trial_check_memory(t) &&
-	    trial_release(t, trial_first_order(t)) && trial_check_services(t, NULL) &&
+	trial_learn_statuses(t);
+	if (pin_images(t, u->running, NULL, dom_new(t->arena, DOM_MAP)) &&
+	    (!u->has_disk || trial_check_memory(t)) && trial_release(t, trial_first_order(t)) &&
+	    trial_check_services(t, NULL) &&
 	    trial_ask_databases(t, &t->copy, collation_script, u->collations))
 		return true;
 	if (t->verdict == TRIAL_FAILED)

@@ -61,7 +61,7 @@ bool trial_rules_site_works(int before, int now)
 
 int64_t trial_rules_patience_us(int status)
 {
-	return status == 0 || status > 500 ? 3 * MINUTE : 10 * SEC;
+	return status == 0 || status > 500 ? 3 * MINUTE : status == 404 ? MINUTE : 10 * SEC;
 }
 
 bool trial_rules_app_works(yyjson_val *app)
