@@ -23,7 +23,12 @@ static int cancel_releases(struct project *p, long long *out_count, struct err *
 	size_t i, n;
 	yyjson_arr_foreach(releases_of(p), i, n, release)
 		if (json_bool(release, "replacesData", false) && !json_at(release, "ended"))
-			return err_set(e, E_CONFLICT, POINTS_MUST_FINISH,
+			return err_set(e, E_CONFLICT,
+				       json_bool(release, "current", false)
+					       ? "release %lld has replaced the data, and the "
+						 "project would stay down without it; wait for its "
+						 "services, or run `%s up -d --force`"
+					       : POINTS_MUST_FINISH,
 				       (long long)json_int(release, "number", 0),
 				       project_command(p));
 	if (client_call(p->cli, DELETE, path, NULL, NULL, &a, e) != 0)

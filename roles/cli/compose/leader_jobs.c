@@ -12,6 +12,7 @@
 #include "roles/cli/compose/deployed.h"
 #include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/schemas.h"
+#include "roles/cli/compose/trial_checks.h"
 #include "roles/cli/compose/try_update.h"
 #include "roles/compose/release/trial_rules.h"
 
@@ -53,6 +54,15 @@ static int job_discard(struct project *p, struct dom *input UNUSED, struct dom *
 }
 
 /* ---- trials ---- */
+
+static int job_memory(struct project *p, struct dom *input UNUSED, struct dom *result UNUSED,
+		      struct err *e)
+{
+	struct project_trial t = { .original = p, .copy.cli = p->cli, .arena = &p->facts };
+	if (project_fetch(p, e) != 0)
+		return e->code;
+	return trial_check_memory(&t) ? 0 : err_set(e, E_NOSPACE, "%s", t.reason);
+}
 
 /* An update of images keeps the commit and the numbers of instances. */
 static int complete_update(struct project *p, struct dom *order, struct err *e)
@@ -136,13 +146,16 @@ static const struct leader_job {
 	int (*run)(struct project *p, struct dom *input, struct dom *result, struct err *e);
 	bool needs_root; /* for the agent's mirrors; each request to a registry gives root up */
 } jobs[] = {
-	{ "check", job_check, true },      { "discard", job_discard, false },
-	{ "schemas", job_schemas, false }, { "try", job_try, false },
-	{ "unblock", job_unblock, false }, { "update", job_update, false },
+	{ "check", job_check, true },    { "discard", job_discard, false },
+	{ "memory", job_memory, false }, { "schemas", job_schemas, false },
+	{ "try", job_try, false },       { "unblock", job_unblock, false },
+	{ "update", job_update, false },
 };
 
 static int confine(const struct leader_job *job, struct err *e)
 {
+	AUTO_FD int score_fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+	(void)file_write_all(score_fd, STR("500")); /* in place of the master's own */
 	if (setrlimit(RLIMIT_FSIZE, &(struct rlimit){ OUTPUT_BYTES, OUTPUT_BYTES }) != 0 ||
 	    chdir("/") != 0 ||
 	    (geteuid() == 0 && !job->needs_root && !leave_root(COMPOSE_CHECKOUT_UID, 0)))

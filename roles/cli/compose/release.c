@@ -234,7 +234,7 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 	if (project_fetch(p, &(struct err){ 0 }) == 0)
 		relay_warnings(p, w->plan);
 	if (json_at(release, "point.error"))
-		(void)fprintf(stderr, "Warning: this release has no restore point, as %s\n",
+		(void)fprintf(stderr, "Warning: the restore point lacks files, as %s\n",
 			      json_str(release, "point.error", ""));
 	if (state == RELEASE_SUCCEEDED) {
 		dom_each(w->variables, variable)

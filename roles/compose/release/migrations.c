@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/migrations.h"
 
+#include "net/base/time.h"
 #include "net/dom_json.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/points.h"
 
 #define IMAGE               "container.docker.image"
+#define POINT_LIFE_US       (7 * DAY) /* in the trash */
 #define STOPPED_FIRST_LABEL "DCOS_COMPOSE_STOPPED_FIRST"
 
 enum database_kind migrations_database_of(const struct dom *app)
@@ -146,8 +148,12 @@ static bool resolves(const struct release *later, const struct release *failed)
 	dom_each(later->replaced, app)
 		if (dom_lists(failed->replaced, app->text))
 			return true;
-	return (later->changed || dom_first(later->replaced)) && !later->is_partial &&
-	       (later->kind == RELEASE_FILES || later->kind == RELEASE_ROLLBACK);
+	if (later->kind == RELEASE_ROLLBACK)
+		return later->changed;
+	dom_each(later->services, service)
+		if (dom_lists(failed->replaced, dom_text(service, "app", "")))
+			return false;
+	return later->kind == RELEASE_FILES && (later->changed || dom_first(later->replaced));
 }
 
 const struct release *migrations_unresolved(const struct project_record *record)
@@ -161,17 +167,52 @@ const struct release *migrations_unresolved(const struct project_record *record)
 	return found;
 }
 
-struct migration_advice migrations_advise(struct arena *a, const struct project_record *record,
+struct release *migrations_uncompared(const struct project_record *record)
+{
+	release_each(project_record_first_pending(record) ? NULL : record, release)
+		if (dom_first(release->schemas))
+			return release;
+	return NULL;
+}
+
+bool migrations_point_covers(const struct dom *point, const struct release *failed)
+{
+	const char *database = dom_text(dom_find(failed->services, failed->migrated), "app", "");
+	dom_each(dom_find(point, "volumes"), name)
+		if (dom_lists(dom_find(dom_find(point, "users"), name->text), database))
+			return true;
+	return false;
+}
+
+const struct release *migrations_saved_by(const struct project_record *record,
 					  const struct release *failed)
 {
-	const char *command = project_record_command(a, record);
-	struct migration_advice advice = { 0 };
-	long long good = 0, saved = 0;
+	const struct release *found = NULL;
 	for (const struct release *r = record->oldest; r != failed->next; r = r->next)
 		if (r->state == RELEASE_SUCCEEDED)
-			good = r->number;
-		else if (dom_find(r->point, "of"))
-			saved = r->number;
+			found = NULL;
+		else if (migrations_point_covers(r->point, failed))
+			found = r;
+	return found;
+}
+
+static bool is_recent(const struct dom *point, int64_t unix_us)
+{
+	int64_t saved_us = 0;
+	return time_parse_iso(str_of(dom_text(point, "time", "")), &saved_us) &&
+	       unix_us - saved_us < POINT_LIFE_US;
+}
+
+struct migration_advice migrations_advise(struct arena *a, const struct project_record *record,
+					  const struct release *failed, int64_t unix_us)
+{
+	const char *command = project_record_command(a, record);
+	const struct release *saved = migrations_saved_by(record, failed);
+	struct migration_advice advice = { 0 };
+	long long good = 0;
+	release_each(record, release)
+		if (release->state == RELEASE_SUCCEEDED && release->number < failed->number)
+			good = release->number;
 	advice.cause = arena_printf(a,
 				    "the failed release %lld has changed the schema of the "
 				    "database %s, so the earlier version may not start again",
@@ -179,9 +220,9 @@ struct migration_advice migrations_advise(struct arena *a, const struct project_
 	advice.remedy = "correct the release and deploy again";
 	if (good == 0)
 		return advice;
-	if (saved > good)
+	if (saved && is_recent(saved->point, unix_us))
 		advice.undo = arena_printf(a, "%s rollback --with-data %lld --before %lld", command,
-					   good, saved);
+					   good, (long long)saved->number);
 	const char *back = advice.undo ? arena_printf(a, "code and data with `%s`", advice.undo)
 				       : arena_printf(a,
 						      "to a backup with `%s stop`, `dcos backup "

@@ -22,9 +22,17 @@ const char *migrations_find_changed(const struct dom *before, const struct dom *
 /* The first failed release that has changed a schema, unless code has started on that since. */
 const struct release *migrations_unresolved(const struct project_record *record);
 
+/* A cancelled release whose schemas are yet to be compared, if no release is pending; or NULL. */
+struct release *migrations_uncompared(const struct project_record *record);
+/* Whether the point has the database that `failed` has migrated. */
+bool migrations_point_covers(const struct dom *point, const struct release *failed);
+/* The release with the newest such point between the last good release and that migration; or NULL. */
+const struct release *migrations_saved_by(const struct project_record *record,
+					  const struct release *failed);
+
 struct migration_advice {
 	const char *cause, *remedy;
 	const char *undo; /* the command that returns code and data; NULL without a restore point */
 };
 struct migration_advice migrations_advise(struct arena *a, const struct project_record *record,
-					  const struct release *failed);
+					  const struct release *failed, int64_t unix_us);

@@ -43,10 +43,17 @@ void points_read(struct arena *a, const struct project_record *record, const str
 		 const char *unused_id, struct release_input *in)
 {
 	struct dom *points = dom_new(a, DOM_LIST), *point = copy_into(a, own ? own->point : NULL);
-	release_each(record, release)
-		if (release->point && release != own)
-			dom_put_number(dom_put(points, NULL, copy_into(a, release->point)),
-				       "before", (double)release->number);
+	const struct release *failed = migrations_unresolved(record);
+	release_each(record, release) {
+		if (!release->point || release == own)
+			continue;
+		struct dom *row = dom_put(points, NULL, copy_into(a, release->point));
+		dom_put_number(row, "before", (double)release->number);
+		dom_put_bool(row, "isNeeded",
+			     failed && release == migrations_saved_by(record, failed));
+		if (failed && !migrations_point_covers(release->point, failed))
+			dom_put_text(row, "lacks", arena_strdup(a, failed->migrated));
+	}
 	if (!dom_find(point, "id"))
 		dom_put_text(point, "id", arena_strdup(a, unused_id));
 	in->points = points;
@@ -63,6 +70,17 @@ void points_record(struct project_record *record, struct release *release,
 	release_each(record, earlier)
 		if (earlier->number < release->number && earlier->state == RELEASE_SUCCEEDED)
 			dom_put_number(release->point, "of", (double)earlier->number);
+}
+
+void points_drop_copies(struct release *release, const char *error)
+{
+	struct dom *point = release->point, *volumes = dom_find(point, "volumes");
+	dom_put_text(point, "error", error);
+	dom_each(volumes, name)
+		if (!dom_lists(dom_find(point, "logged"), name->text))
+			dom_remove(volumes, name);
+	if (!dom_first(volumes))
+		dom_remove(point, dom_find(point, "of"));
 }
 
 bool points_need_level(const struct release_plan *plan)
@@ -209,8 +227,11 @@ static struct dom *new_point(struct release_plan *p, bool copies)
 		if (!holds_project_data(p, v) || !cstr_eq(json_str(v, "kind", "NAMED"), "NAMED") ||
 		    foreign_user(p, v))
 			continue;
-		if (copies || has_log || json_at(v, "subvolume"))
-			dom_put_text(dom_open(point, "volumes", DOM_LIST), NULL, name);
+		if (!copies && !has_log && !json_at(v, "subvolume"))
+			continue;
+		dom_put_text(dom_open(point, "volumes", DOM_LIST), NULL, name);
+		dom_put(dom_open(point, "users", DOM_MAP), name,
+			dom_json_read(point->arena, json_at(v, "users")));
 		if (!copies && has_log)
 			dom_put_text(dom_open(point, "logged", DOM_LIST), NULL, name);
 	}
@@ -247,6 +268,19 @@ static const struct dom *point_to_keep(const struct release_plan *p)
 	return kept;
 }
 
+/* Their ids, separated by commas. An automatic point displaces none that a user has asked for. */
+static const char *points_to_keep(struct release_plan *p)
+{
+	AUTO_BUF struct buf ids = BUF_INIT;
+	const struct dom *newest = point_to_keep(p);
+	dom_each(p->in->points, point)
+		if (has_all_copies(p, point) &&
+		    (point == newest || dom_true(point, "isNeeded") ||
+		     (dom_true(p->point, "automatic") && !dom_true(point, "automatic"))))
+			buf_printf(&ids, "%s%s", ids.len > 0 ? "," : "", dom_text(point, "id", ""));
+	return ids.len > 0 ? arena_str(&p->compose.arena, buf_view(&ids)) : NULL;
+}
+
 struct dom *plan_save_point(struct release_plan *p)
 {
 	struct dom *sources = dom_new(&p->compose.arena, DOM_LIST);
@@ -258,8 +292,7 @@ struct dom *plan_save_point(struct release_plan *p)
 		return NULL;
 	struct dom *step = add_step_for_point(p, "POINT_SAVE", p->point, "the data was not saved");
 	dom_put(dom_find(step, "operation"), "sources", sources);
-	dom_put_text(dom_find(step, "operation"), "kept_point",
-		     dom_text(point_to_keep(p), "id", NULL));
+	dom_put_text(dom_find(step, "operation"), "kept_point", points_to_keep(p));
 	dom_put_bool(step, "onlyWarns", dom_true(p->point, "automatic"));
 	dom_put_text(step, "advice",
 		     "Nothing was deployed; `up --no-save-data` deploys without a copy");
@@ -272,6 +305,11 @@ static void check_restorable(struct release_plan *p, const struct dom *point)
 {
 	yyjson_val *v;
 	size_t i, n;
+	if (dom_find(point, "lacks"))
+		compose_fail(&p->compose, NULL,
+			     "the restore point lacks the database %s, whose schema has changed; "
+			     "deploy a correction, or see `dcos-node help backups`",
+			     dom_text(point, "lacks", ""));
 	yyjson_arr_foreach(p->to.volumes, i, n, v) {
 		const char *name = json_str(v, "name", "");
 		if (dom_lists(dom_find(point, "volumes"), name) && foreign_user(p, v))
@@ -368,7 +406,7 @@ static void mention_point(struct release_plan *p)
 {
 	dom_each(p->in->points, point)
 		if (number_at(point, "of") == json_int(p->in->restored.head, "number", -1) &&
-		    has_all_copies(p, point)) {
+		    !dom_find(point, "lacks") && has_all_copies(p, point)) {
 			compose_warn(&p->compose, NULL,
 				     "if release %lld has migrated data, the earlier code may not "
 				     "start; `%s` returns the data too",

@@ -4,13 +4,14 @@
  *
  *     id        of its copies in the trash (roles/master/storage/job/point.h)
  *     volumes   their names
+ *     users     volume -> the apps that use it
  *     automatic nobody has asked for it, so it has only volumes that need no pause
  *     logged    those volumes of which nothing was copied: databases whose saved WAL reaches `time`
  *     converts  the volume whose PostgreSQL the release upgrades, if any
  *     time      no write from before this time is missing
  *     of        the last good release at that time, whose code fits the data
  *
- * An automatic point that could not be saved has only `error`.
+ * An automatic point whose snapshots have failed keeps only its logged volumes, and has `error`.
  *
  * After a failed release, several points are of the same release. The first is the good one, as
  * the failed release may have migrated the data in the others.
@@ -32,12 +33,15 @@ static inline bool points_are_asked_for(const struct release_input *in)
 	return json_bool(in->order, "saveData", json_bool(in->record, "saveData", false));
 }
 
-/* Sets in->points, each with the number of its release as `before`, and in->point. own: or NULL. */
+/* Sets in->points, each with the number of its release as `before`, and in->point. own: or NULL.
+ * The point before a failed migration gets `isNeeded`, and one without its database `lacks`. */
 void points_read(struct arena *a, const struct project_record *record, const struct release *own,
 		 const char *unused_id, struct release_input *in);
 /* Records the plan's point, unless an earlier plan of this release has recorded one. */
 void points_record(struct project_record *record, struct release *release,
 		   const struct release_plan *plan, const char *now);
+/* The copies of the release's automatic point were not made. Borrows `error`. */
+void points_drop_copies(struct release *release, const char *error);
 /* Whether the plan does what a master of version 0.4.0 would leave out. */
 bool points_need_level(const struct release_plan *plan);
 /* Whether the plan may lack copies because a server has not reported them, as after an election. */

@@ -334,9 +334,9 @@ static void put_reason_with_ids(struct release_driver *d)
 
 static bool spares_code(const struct deployment_cause *cause)
 {
+	const enum task_cause_kind kind = task_cause_of(cause->output).kind;
 	return cause->code == BLAME_PULL || cause->code == BLAME_DISK_FULL ||
-	       cause->code == BLAME_INSTANCE_LOST ||
-	       (cause->output && task_cause_of(cause->output).kind == CAUSE_LAUNCH);
+	       cause->code == BLAME_INSTANCE_LOST || kind == CAUSE_LAUNCH || kind == CAUSE_MEMORY;
 }
 
 static const char *advice_on_data(struct release_driver *d)
@@ -344,8 +344,8 @@ static const char *advice_on_data(struct release_driver *d)
 	const struct release *failed = migrations_unresolved(d->slot->record);
 	if (!failed || d->release->replaces_data)
 		return points_advice(&d->arena, &d->in, d->release);
-	const struct migration_advice advice =
-		migrations_advise(&d->arena, d->slot->record, failed);
+	const struct migration_advice advice = migrations_advise(
+		&d->arena, d->slot->record, failed, loop_unix_us(d->projects->master->node.loop));
 	return arena_printf(&d->arena, ". Warning: %s. Either %s", advice.cause, advice.remedy);
 }
 
@@ -898,11 +898,8 @@ static void driver_on_rested(struct loop_timer *t)
 static void save_state(struct release_driver *d)
 {
 	d->release->rollout = copy_to(d->slot, d->rollout->state);
-	if (dom_find(d->release->rollout, "unsaved")) {
-		d->release->point = dom_new(&d->slot->arena, DOM_MAP);
-		dom_put_text(d->release->point, "error",
-			     dom_text(d->release->rollout, "unsaved", ""));
-	}
+	if (d->release->point && dom_find(d->release->rollout, "unsaved"))
+		points_drop_copies(d->release, dom_text(d->release->rollout, "unsaved", ""));
 	if (d->outputs[NEW_RESULT].id[0])
 		slot_attach(d->slot, d->release, PART_RESULT, &d->outputs[NEW_RESULT]);
 	stored_part_fini(&d->outputs[NEW_RESULT]);

@@ -34,7 +34,8 @@ static void offer(struct problem_list *l, struct problem *p, const struct projec
 static void add_migration(struct problem_list *l, const struct project_record *record,
 			  const struct release *failed)
 {
-	const struct migration_advice advice = migrations_advise(&l->arena, record, failed);
+	const struct migration_advice advice =
+		migrations_advise(&l->arena, record, failed, l->unix_us);
 	struct problem *p = problems_add(l, PROBLEM_SCHEMA_CHANGED, record->id, "%s", advice.cause);
 	p->remedy = advice.remedy;
 	if (advice.undo)
@@ -63,9 +64,8 @@ static void add_run(struct problem_list *l, const struct project_record *record,
 	} else if (cstr_eq(verdict, VERDICT_FAILED)) {
 		struct problem *p =
 			problems_add(l, PROBLEM_UPDATE_FAILED, record->id,
-				     "the update of %s has failed, and is not tried again: %s",
-				     buf_cstr(&images), reason);
-		offer(l, p, record, "unless you update by hand, wait for the next image",
+				     "the update of %s has failed: %s", buf_cstr(&images), reason);
+		offer(l, p, record, "unless you update by hand, wait for the next window",
 		      "auto-update on");
 	} else {
 		struct problem *p = problems_add(l, PROBLEM_UPDATE_FAILED, record->id,

@@ -195,11 +195,17 @@ struct dom *update_rules_open(struct project_record *record, int64_t now_s)
 	struct arena *a = record->arena;
 	struct dom *state = state_of(record), *order = dom_new(a, DOM_MAP);
 	struct dom *images = dom_open(order, "images", DOM_MAP);
+	bool has_suspect = false;
 	assert(update_rules_next(record).action == UPDATE_OPEN);
 	dom_each(update_rules_images(a, record, now_s), row) {
 		const char *name = dom_text(row, "Image", "");
 		if (!cstr_eq(dom_text(row, "Update", ""), "due"))
 			continue;
+		const bool is_suspect =
+			dom_lists(dom_find(state, "suspects"), dom_text(row, "Available", ""));
+		if (images->first && !dom_find(images, name) && (is_suspect || has_suspect))
+			continue;
+		has_suspect |= is_suspect;
 		dom_put_text(images, name,
 			     arena_printf(a, "%s@%s", name, dom_text(row, "Available", "")));
 		dom_put_text(dom_open(order, "services", DOM_LIST), NULL,
@@ -224,9 +230,12 @@ struct dom *update_rules_open(struct project_record *record, int64_t now_s)
 	return order;
 }
 
-static void reject(struct dom *state, const struct dom *images)
+static void reject(struct dom *state, const struct dom *run)
 {
-	struct dom *rejected = dom_open(state, "rejected", DOM_LIST);
+	const struct dom *images = dom_find(run, "images");
+	const bool is_unclear =
+		images->count > 1 && cstr_eq(dom_text(run, "verdict", ""), VERDICT_FAILED);
+	struct dom *rejected = dom_open(state, is_unclear ? "suspects" : "rejected", DOM_LIST);
 	dom_each(images, image)
 		dom_put_text(rejected, NULL, image->text + strlen(image->key) + strlen("@"));
 	while (rejected->count > LIMIT_COMPOSE_SERVICES)
@@ -256,7 +265,7 @@ void update_rules_conclude(struct project_record *record, int64_t now_s)
 		return;
 	}
 	if (!cstr_eq(dom_text(run, "verdict", ""), VERDICT_NOT_JUDGED))
-		reject(state, dom_find(run, "images"));
+		reject(state, run);
 	dom_put_number(run, "after", (double)record->last);
 	dom_put_bool(run, "ended", true);
 	close_window(state, now_s);

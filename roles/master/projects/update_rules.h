@@ -8,6 +8,7 @@
  *     checked, error    the last check, and why some of it could not run
  *     images            that check's rows (cli/compose/outdated.h), with Since: the first sighting
  *     rejected          digests that have had their attempt
+ *     suspects          digests that have failed together; each gets a window of its own
  *     run               the last window's attempt: {time, after, images, verdict, reason, log, ended}
  *     trial             the last trial for the page: {time, verdict, reason, log}
  *

@@ -2,12 +2,14 @@
 #include "roles/master/projects/updates.h"
 
 #include "net/base/log.h"
+#include "roles/compose/release/migrations.h"
 #include "roles/compose/release/order.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/projects/job.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/update_problems.h"
 #include "roles/master/projects/update_rules.h"
+#include "roles/master/quorum/own_client.h"
 #include "roles/node/access/access.h"
 #include "store/features.h"
 
@@ -18,7 +20,7 @@
 #define TRIAL_US      (4 * HOUR)
 #define JOBS_MAX      8
 
-enum update_job { JOB_CHECK, JOB_WINDOW, JOB_TRIAL, JOB_DISCARD };
+enum update_job { JOB_CHECK, JOB_WINDOW, JOB_TRIAL, JOB_DISCARD, JOB_SCHEMAS };
 
 /* What the leader remembers of a record, so that it reads only those with work or problems. */
 struct update_watch {
@@ -26,10 +28,15 @@ struct update_watch {
 	char *id;
 	struct update_step next;
 	bool has_problems;
+	int64_t compare_us;   /* when the services of a cancelled release have settled; or 0 */
 	int64_t lease_end_us; /* 0 unless the project is a trial's copy */
 	bool is_left;         /* the copy's removal has failed */
 	struct project_job *job;
 	enum update_job kind;
+	struct { /* the trial that follows the check of memory */
+		const char *verb;
+		char *token, *input; /* heap */
+	} trial;
 };
 
 struct project_updates {
@@ -71,6 +78,16 @@ static void note_verdict(struct dom *run, const struct dom *result)
 	dom_put_text(run, "log", arena_strdup(run->arena, dom_text(result, "log", "")));
 }
 
+static void note_schemas(struct update_watch *w, struct project_record *record,
+			 const struct dom *result)
+{
+	struct release *cancelled = migrations_uncompared(record);
+	w->compare_us = 0;
+	if (cancelled)
+		cancelled->migrated = migrations_find_changed(MOVE(cancelled->schemas),
+							      dom_find(result, "schemas"));
+}
+
 static void watch_on_result(void *arg, const struct dom *result)
 {
 	struct update_watch *w = arg;
@@ -86,7 +103,9 @@ static void watch_on_result(void *arg, const struct dom *result)
 	}
 	if (slot_open(w->updates->projects, w->id, NULL, &s, &(struct err){ 0 }) != 0)
 		return;
-	if (w->kind == JOB_CHECK)
+	if (w->kind == JOB_SCHEMAS)
+		note_schemas(w, s->record, result);
+	else if (w->kind == JOB_CHECK)
 		update_rules_note_check(s->record, result, unix_s(w->updates));
 	else
 		note_verdict(dom_open(state_in(s), w->kind == JOB_TRIAL ? "trial" : "run", DOM_MAP),
@@ -98,10 +117,49 @@ static void start_job(struct update_watch *w, enum update_job kind, struct proje
 {
 	assert(!w->job);
 	order.timeout_us = kind == JOB_WINDOW || kind == JOB_TRIAL ? TRIAL_US : SHORT_JOB_US;
-	order.done = watch_on_result;
+	order.done = order.done ? order.done : watch_on_result;
 	order.arg = w;
 	w->kind = kind;
 	w->job = project_job_start(w->updates->projects->master, &order);
+}
+
+static void forget_trial(struct update_watch *w)
+{
+	free(MOVE(w->trial.token));
+	free(MOVE(w->trial.input));
+}
+
+static void watch_on_memory(void *arg, const struct dom *result)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct update_watch *w = arg;
+	const struct project_job_order order = { .record = projects_record(w->updates->projects,
+									   w->id, &a),
+						 .verb = w->trial.verb,
+						 .token = w->trial.token,
+						 .input = w->trial.input };
+	w->job = NULL;
+	if (dom_find(result, "error") || !order.record)
+		watch_on_result(w, result);
+	else
+		start_job(w, w->kind, order);
+	forget_trial(w);
+}
+
+/* A deploy token cannot see the servers' memory, so root looks first. */
+static void start_trial(struct update_watch *w, enum update_job kind,
+			struct project_job_order order)
+{
+	AUTO_FREE char *token = own_client_root_token(w->updates->projects->master);
+	forget_trial(w);
+	w->trial.verb = order.verb;
+	w->trial.token = order.token ? xstrdup(order.token) : NULL;
+	w->trial.input = xstrdup(order.input);
+	start_job(w, kind,
+		  (struct project_job_order){ .record = order.record,
+					      .verb = "memory",
+					      .token = token,
+					      .done = watch_on_memory });
 }
 
 static void start_check(struct update_watch *w, const struct project_record *record,
@@ -131,6 +189,19 @@ static void discard_copy(struct update_watch *w)
 	start_job(w, JOB_DISCARD, order);
 }
 
+/* The release's login has gone with its request. The job only reads. */
+static void compare_schemas(struct update_watch *w)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *token = own_client_root_token(w->updates->projects->master);
+	const struct project_job_order order = { .record = projects_record(w->updates->projects,
+									   w->id, &a),
+						 .verb = "schemas",
+						 .token = token };
+	if (order.record)
+		start_job(w, JOB_SCHEMAS, order);
+}
+
 static void take_step(struct update_watch *w)
 {
 	const int64_t now_s = unix_s(w->updates);
@@ -153,7 +224,7 @@ static void take_step(struct update_watch *w)
 		order.input = dom_json_text(&s->arena, update_rules_open(s->record, now_s));
 	slot_save(s);
 	if (order.input)
-		start_job(w, JOB_WINDOW, order);
+		start_trial(w, JOB_WINDOW, order);
 }
 
 static size_t count_jobs(struct project_updates *u, enum update_job kind)
@@ -177,7 +248,7 @@ static bool has_turn(const struct update_watch *w)
 
 static bool awaits_time(const struct update_watch *w)
 {
-	return w->lease_end_us != 0 || w->next.action != UPDATE_NOTHING;
+	return w->lease_end_us != 0 || w->compare_us != 0 || w->next.action != UPDATE_NOTHING;
 }
 
 static void updates_on_look(struct loop_timer *t)
@@ -189,6 +260,8 @@ static void updates_on_look(struct loop_timer *t)
 		any_awaits |= awaits_time(w);
 		if (!w->job && w->lease_end_us != 0 && w->lease_end_us <= loop_now_us(loop_of(u)))
 			discard_copy(w);
+		else if (!w->job && w->compare_us != 0 && w->compare_us <= loop_now_us(loop_of(u)))
+			compare_schemas(w);
 		else if (!w->job && has_turn(w))
 			take_step(w);
 	}
@@ -213,6 +286,7 @@ static void watch_free(struct update_watch *w)
 {
 	(void)map_remove_c(&w->updates->watches, w->id);
 	project_job_cancel(w->job);
+	forget_trial(w);
 	free(w->id);
 	free(w);
 }
@@ -225,6 +299,7 @@ void updates_note(struct project_updates *u, const char *id, const struct projec
 		return;
 	}
 	w->next = update_rules_next(record);
+	w->compare_us = migrations_uncompared(record) ? loop_now_us(loop_of(u)) + LOOK_EVERY_US : 0;
 	w->has_problems = update_problems_exist(record, unix_s(u));
 	if (!dom_true(record->settings, "clone.trial"))
 		w->lease_end_us = 0;
@@ -407,7 +482,7 @@ void updates_try(struct project_slot *s, struct http_req *r, yyjson_val *body)
 	dom_put_number(dom_put(state_in(s), "trial", dom_new(&s->arena, DOM_MAP)), "time",
 		       (double)unix_s(w->updates));
 	slot_save(s);
-	start_job(
+	start_trial(
 		w, JOB_TRIAL,
 		(struct project_job_order){
 			.record = s->record, .verb = verb, .token = token_in(r), .input = input });

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The leader's jobs between releases: automatic updates (update_rules.h), checks and trials for the
- * page, and the removal of a trial's copy whose client has died. That removal has the client's own
+ * page, the schemas after a cancelled release,
+ * and the removal of a trial's copy whose client has died. That removal has the client's own
  * login, which the copy's record keeps as `trialToken`. A project has one job at a time.
  */
 #pragma once

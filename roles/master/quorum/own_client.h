@@ -6,6 +6,9 @@
 
 struct master;
 
+/* The login of root on this master; NULL in an open cluster. The caller frees it. */
+char *own_client_root_token(struct master *m);
+
 /* `spec` has the arguments and descriptors. `token` is NULL in an open cluster. */
 int own_client_start(struct master *m, const char *token, struct child_spec spec, struct child *c,
 		     void (*exited)(struct child *c, int wait_status), struct err *e);

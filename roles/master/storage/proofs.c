@@ -3,7 +3,6 @@
 
 #include <signal.h>
 
-#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/dom_json.h"
 #include "net/protobuf/pb_util.h"
@@ -12,7 +11,6 @@
 #include "roles/master/master.h"
 #include "roles/master/quorum/own_client.h"
 #include "roles/mesos/proofs.h"
-#include "roles/node/access/access.h"
 
 #define PROOFS_EVERY_US (7 * DAY)
 #define RETRY_US        (6 * HOUR) /* of a command that has not come to its end */
@@ -41,10 +39,7 @@ static void proofs_on_exit(struct child *c, int wait_status)
 /* The command has the login of root on this master; an open cluster needs none. */
 static int start_command(struct weekly_proofs *w, struct master *m, struct err *e)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_FREE char *token = NULL;
-	(void)file_read(arena_printf(&a, LOCAL_TOKENS "/%s", store_cluster_id(m->store)), &token,
-			&(struct err){ 0 });
+	AUTO_FREE char *token = own_client_root_token(m);
 	char *argv[] = { "dcos", "backup", "prove", NULL };
 	struct child_spec spec = CHILD_SPEC_INIT;
 	spec.argv = argv;

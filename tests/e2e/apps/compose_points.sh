@@ -74,7 +74,7 @@ test_retries_keep_the_good_point_and_a_failure_names_it() {
 	holds 2 'a c'
 }
 
-test_an_undo_outlasts_its_leader() {
+test_an_undo_outlasts_a_cancel_and_its_leader() {
 	is_half_done() { ! dcos marathon app show /wiki/web; }
 	cd "$WORK/wiki"
 	VERSION=9 up --no-save-data
@@ -85,6 +85,7 @@ test_an_undo_outlasts_its_leader() {
 	kill -INT $!
 	not wait $!
 	said 'continues, and replaces data'
+	refused 'would stay down' dcos compose cancel
 	kill -KILL "$(pid_of m1 master)"
 	eventually 20 newest .ended
 	newest '., .state == "succeeded"'

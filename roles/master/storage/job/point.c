@@ -113,11 +113,19 @@ static int keep_snapshots(struct volume_job *j, struct volume_list *volumes)
 	return 0;
 }
 
+static bool is_kept(const struct volume_job *j, const char *point)
+{
+	for (struct str rest = str_of(j->operation->kept_point); rest.p;)
+		if (str_eq_c(str_cut(&rest, ','), point))
+			return true;
+	return false;
+}
+
 /* This also deletes what an interrupted attempt has saved, which is of another moment. */
 static int delete_earlier_points(struct volume_job *j, const struct volume_list *volumes)
 {
 	volume_each(&j->all, v) {
-		if (!v->point || cstr_eq(v->point, j->operation->kept_point) ||
+		if (!v->point || is_kept(j, v->point) ||
 		    select_matching(j->arena, volumes, v->name, NULL).count == 0)
 			continue;
 		char *source = select_source(j->arena, v);

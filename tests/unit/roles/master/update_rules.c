@@ -108,3 +108,39 @@ TEST(update_rules, a_failed_migration_stops_updates_until_code_has_started_on_it
 	project_record_add(r, RELEASE_FILES, RELEASE_SUCCEEDED)->changed = true;
 	EQ_INT(project_record_number(migrations_unresolved(r)), 0);
 }
+
+TEST(update_rules, images_that_have_failed_together_are_tried_singly)
+{
+	static const char both[] =
+		"{'images':[{'Service':'web','Image':'w:1','Tag':'moved','Available':'a'},{'"
+		"Service':'db','Image':'d:1','Tag':'moved','Available':'b'}]}";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct project_record *r = project_in(&a);
+	dom_put_text(dom_open(r->newest->services, "db", DOM_MAP), "name", "d:1");
+	note(r, both, 1);
+	for (int week = 0; week < 3; week++) {
+		EQ_INT(tries(r, both, WINDOW_S + 7 * DAY_S * week), true);
+		EQ_INT(dom_at(r->settings, "updates.run.images")->count, week == 0 ? 2 : 1);
+		dom_put_text(dom_at(r->settings, "updates.run"), "verdict", VERDICT_FAILED);
+		update_rules_conclude(r, WINDOW_S + 7 * DAY_S * week);
+	}
+	EQ_INT(tries(r, both, WINDOW_S + 21 * DAY_S), false);
+}
+
+TEST(update_rules, an_undo_is_offered_only_while_a_point_has_the_migrated_database)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct project_record *r = project_in(&a);
+	struct release *failed = project_record_add(r, RELEASE_FILES, RELEASE_ROLLED_BACK);
+	failed->migrated = "db";
+	failed->services = dom_json_read(&a, parse(&a, "{'db':{'app':'/p/db'}}"));
+	failed->point = dom_json_read(
+		&a,
+		parse(&a,
+		      "{'time':'1970-01-02T00:00:00Z','volumes':['v'],'users':{'v':['/p/db']}}"));
+	EQ_STR(migrations_advise(&a, r, failed, DAY).undo,
+	       "dcos compose -p p rollback --with-data 1 --before 2");
+	EQ_INT(migrations_advise(&a, r, failed, 9 * DAY).undo == NULL, true);
+	dom_at(failed->point, "users.v")->first->text = "/p/web";
+	EQ_INT(migrations_advise(&a, r, failed, DAY).undo == NULL, true);
+}

@@ -131,3 +131,11 @@ TEST(points, the_user_chooses_between_points_that_are_far_apart)
 	EQ_INT(p->compose.failed, true);
 	compose_fini(&p->compose);
 }
+
+TEST(points, an_automatic_point_displaces_none_that_was_asked_for)
+{
+	struct point_case c;
+	struct release_plan *p = plan_with(&c, "{}", "postgres:15.1", "/p/db");
+	EQ_STR(dom_text(plan_save_point(p), "operation.kept_point", ""), "b,c");
+	compose_fini(&p->compose);
+}
