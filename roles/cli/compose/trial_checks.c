@@ -82,7 +82,8 @@ static bool has_ended(const struct project_trial *t, int rc_of_tool)
 	return (rc_of_tool == E_NOTFOUND || rc_of_tool == E_CLOSED) && !t->copy.cli->interrupted;
 }
 
-static int ask_site(struct project_trial *t, struct project *p, const struct dom *site, int *out_status, struct err *e)
+static int ask_site(struct project_trial *t, struct project *p, const struct dom *site,
+		    int *out_status, struct err *e)
 {
 	struct service_instance *one = NULL;
 	const char *status = "";
@@ -106,7 +107,8 @@ void trial_learn_statuses(struct project_trial *t)
 {
 	int status;
 	dom_each(trial_rules_sites(t->arena, original_apps(t)), site)
-		if (ask_site(t, t->original, site, &status, &(struct err){ 0 }) == 0 && trial_rules_site_works(0, status))
+		if (ask_site(t, t->original, site, &status, &(struct err){ 0 }) == 0 &&
+		    trial_rules_site_works(0, status))
 			dom_put_number(t->statuses, site->key, status);
 }
 
@@ -117,7 +119,8 @@ static bool check_site(struct project_trial *t, const struct dom *site)
 	const int before = (int)dom_number(dom_find(t->statuses, site->key), "", 0);
 	const int64_t start_us = loop_now_us(c->loop);
 	struct err e = { 0 };
-	for (int status; ask_site(t, &t->copy, site, &status, &e) == 0; client_pause(c, ASK_EVERY_US)) {
+	for (int status; ask_site(t, &t->copy, site, &status, &e) == 0;
+	     client_pause(c, ASK_EVERY_US)) {
 		yyjson_val *app = project_app(&t->copy, service);
 		if (trial_rules_site_works(before, status)) {
 			dom_put_number(t->statuses, site->key, before != 0 ? before : status);

@@ -149,7 +149,7 @@ static bool resolves(const struct release *later, const struct release *failed)
 		if (dom_lists(failed->replaced, app->text))
 			return true;
 	if (later->kind == RELEASE_ROLLBACK)
-		return later->changed;
+		return later->changed || dom_first(later->replaced);
 	dom_each(later->services, service)
 		if (dom_lists(failed->replaced, dom_text(service, "app", "")))
 			return false;

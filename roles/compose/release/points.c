@@ -293,6 +293,7 @@ struct dom *plan_save_point(struct release_plan *p)
 	struct dom *step = add_step_for_point(p, "POINT_SAVE", p->point, "the data was not saved");
 	dom_put(dom_find(step, "operation"), "sources", sources);
 	dom_put_text(dom_find(step, "operation"), "kept_point", points_to_keep(p));
+	dom_put_bool(dom_find(step, "operation"), "no_pause", dom_true(p->point, "automatic"));
 	dom_put_bool(step, "onlyWarns", dom_true(p->point, "automatic"));
 	dom_put_text(step, "advice",
 		     "Nothing was deployed; `up --no-save-data` deploys without a copy");
