@@ -193,6 +193,7 @@ END
 	dcos compose -p diary releases --json | jq -e 'map(.kind) == ["variables"]'
 	push dcos main
 	dcos compose -p diary env set KEY=next
+	refused docker.sock dcos compose up --dry-run | grep 'drops the settings of `remote --set`'
 	dcos compose clone diary diary-copy
 	dcos compose -p diary-copy exec web sh -c 'echo $KEY $WORD $(cat /app/*)' | grep -x 'next word code'
 	dcos compose -p diary-copy down
