@@ -253,13 +253,12 @@ static void copier_on_place(struct rpc_call *call, struct str place, const struc
 static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err *e)
 {
 	ask->top = volume_files_top(f->agent, f->arena, NULL);
-	const bool names_none = ask->sources_count == 0 && ask->verb != volume_Ask_Verb_MIRROR;
-	if (ask->copy_id && names_none)
+	if (ask->copy_id && ask->sources_count == 0)
 		return 0;
 	if (ask->verb == volume_Ask_Verb_FIND_RESTIC || ask->verb == volume_Ask_Verb_LIST_OFF_SITE)
 		return 0;
 	const bool fetches = ask->verb == volume_Ask_Verb_FILES && ask->tag;
-	if (ask->verb >= volume_Ask_Verb_PUT && names_none && !fetches)
+	if (ask->verb >= volume_Ask_Verb_PUT && ask->sources_count == 0 && !fetches)
 		return ask->path && ask->path[0] == '/'
 			       ? 0
 			       : err_set(e, E_INVALID, "a backup store needs an absolute path");

@@ -47,8 +47,10 @@ test_a_move_loses_no_file() {
 test_a_failover_takes_the_last_copy_and_keeps_the_old_files() {
 	in_shop
 	old=$(node_of /shop/rows) next=$(standby_node) files=$(files_of /shop/dumps)
-	echo two >"$files/last"
-	copy_catches_up /shop/dumps
+	for word in three four two; do # each of the two trees gets a pass
+		echo $word >"$files/last"
+		copy_catches_up /shop/dumps
+	done
 	cut_off "$old"
 	echo late >"$files/last"
 	serves_on "$next" two

@@ -11,7 +11,7 @@
 #define COPIER_FREEZE_MAX_S 120 /* then SIGALRM ends the copier, and the agent thaws the tasks */
 
 typedef int copier_fn(struct copier_channel *c, const volume_Ask *work, struct err *e);
-copier_fn copier_send, copier_receive, copier_unpack;                     /* transfer.c */
+copier_fn copier_send, copier_receive, copier_mirror, copier_unpack;      /* transfer.c */
 copier_fn copier_pack;                                                    /* snapshot.c */
 copier_fn copier_put, copier_get, copier_sum, copier_list, copier_delete; /* backups.c */
 copier_fn copier_upload, copier_find_restic, copier_list_off_site;        /* restic.c */

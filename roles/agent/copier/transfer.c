@@ -92,41 +92,49 @@ int transfer_receive_pass(struct copier_channel *c, struct tree_writer *w, struc
 	return 0;
 }
 
-/* The stage replaces an earlier mirror in one step, and then outlasts the session. */
-static int publish_mirror(struct arena *a, const volume_Ask *work, const char **root, struct err *e)
+static int receive_passes(struct copier_channel *c, const volume_Ask *work, const char *root,
+			  const char *whole, struct err *e)
 {
-	if (!copy_dir_is_name(work->copy_id) || work->dirs_count != 1)
-		return err_set(e, E_MALFORMED, "a mirror needs the id of a copy, and one volume");
-	const struct copy_dir d = copy_dir_at(a, work->top, work->copy_id);
-	const char *path = copy_dir_path(&d, COPY_PROMOTED, pool_entry(a, work->dirs[0]));
-	if (node_mkdirs(copy_dir_path(&d, COPY_PROMOTED, NULL), 0700, e) != 0)
-		return e->code;
-	if ((syscall(SYS_renameat2, AT_FDCWD, work->stage, AT_FDCWD, path, RENAME_EXCHANGE) != 0 &&
-	     rename(work->stage, path) != 0) ||
-	    file_sync_parent(path) != 0)
-		return err_sys(e, "create '%s'", path);
-	*root = path;
-	return dir_tree_remove(work->stage, e);
+	struct tree_writer w;
+	struct tree_scan check = { .root = root, .own = true };
+	int rc = tree_writer_open(&w, root, work->bytes, e);
+	while (rc == 0 && channel_confirm(c, e) == 0) {
+		rc = transfer_receive_pass(c, &w, &check, e);
+		if (rc != 0 || !whole || work->last != c->ask.last)
+			continue;
+		if ((syscall(SYS_renameat2, AT_FDCWD, root, AT_FDCWD, whole, RENAME_EXCHANGE) !=
+			     0 &&
+		     rename(root, whole) != 0) ||
+		    file_sync_parent(whole) != 0)
+			rc = err_sys(e, "create '%s'", whole);
+	}
+	tree_scan_fini(&check);
+	tree_writer_close(&w);
+	return e->code;
 }
 
 int copier_receive(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
+	return receive_passes(c, work, work->stage, NULL, e);
+}
+
+/*
+ * A pass writes the spare tree, and then exchanges it with the whole one, which ADOPT takes. So two
+ * sessions must take the passes in turn, unless one is opened with `last`, and exchanges only then.
+ */
+int copier_mirror(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct tree_writer w;
-	struct tree_scan check = { .root = work->stage, .own = true };
-	int rc = tree_writer_open(&w, work->stage, work->bytes, e);
-	if (rc == 0)
-		rc = channel_confirm(c, e);
-	while (rc == 0) {
-		rc = transfer_receive_pass(c, &w, &check, e);
-		if (rc == 0 && work->verb == volume_Ask_Verb_MIRROR && check.root == work->stage)
-			rc = publish_mirror(&a, work, &check.root, e);
-		if (rc == 0)
-			rc = channel_confirm(c, e);
-	}
-	tree_scan_fini(&check);
-	tree_writer_close(&w);
-	return rc;
+	if (!copy_dir_is_name(work->copy_id) || work->dirs_count != 1)
+		return err_set(e, E_MALFORMED, "a mirror needs the id of a copy, and one volume");
+	const struct copy_dir d = copy_dir_at(&a, work->top, work->copy_id);
+	const char *entry = pool_entry(&a, work->dirs[0]);
+	const char *spare = copy_dir_path(&d, COPY_HOLDERS, entry);
+	if (node_mkdirs(copy_dir_path(&d, COPY_PROMOTED, NULL), 0700, e) != 0 ||
+	    node_mkdirs(copy_dir_path(&d, COPY_HOLDERS, NULL), 0700, e) != 0 ||
+	    dir_tree_remove(spare, e) != 0)
+		return e->code;
+	return receive_passes(c, work, spare, copy_dir_path(&d, COPY_PROMOTED, entry), e);
 }
 
 static int unpack(struct copier_channel *c, struct tree_writer *w, bool own, struct err *e)

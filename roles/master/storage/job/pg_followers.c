@@ -9,11 +9,12 @@
 #define REST_FACTOR 10 /* with very many files, the passes take this part of the time */
 
 int pg_mirror_open(struct volume_job *j, struct arena *a, const struct volume_watch *w,
-		   struct pg_mirror *out)
+		   bool for_switch, struct pg_mirror *out)
 {
 	const struct volume_list followers = select_followers(j->arena, &w->group, w->primary);
 	volume_Ask send = { .verb = volume_Ask_Verb_SEND, .sources_count = 1 };
 	volume_Ask mirror = { .verb = volume_Ask_Verb_MIRROR,
+			      .last = for_switch,
 			      .copy_id = w->record->id,
 			      .dirs_count = 1 };
 	*out = (struct pg_mirror){ .volumes = arena_array(a, struct mirrored_volume,
@@ -70,9 +71,10 @@ int pg_followers_install(struct volume_job *j, const struct volume_watch *w)
 
 struct mirror_keeper {
 	struct volume_job *job;
-	struct arena arena;  /* has the next two, and the report's place */
-	const char *subject; /* what is mirrored, and where to; NULL: nothing */
-	struct pg_mirror mirror;
+	struct arena arena;          /* has the next two, and the report's place */
+	const char *subject;         /* what is mirrored, and where to; NULL: nothing */
+	struct pg_mirror mirrors[2]; /* they take the passes in turn */
+	size_t passes;
 	protect_Replica report;
 	struct err failure;
 	int64_t due_us;
@@ -83,6 +85,7 @@ static void close_mirror(struct mirror_keeper *k)
 	if (k->subject)
 		leader_unlock(k->job); /* ends its sessions */
 	k->subject = NULL;
+	k->passes = 0;
 }
 
 /* NULL while there is no standby, or the primary's files may not count. */
@@ -106,9 +109,11 @@ static void take_pass(struct mirror_keeper *k, const struct volume_watch *w, con
 		arena_reset(&k->arena);
 		k->subject = arena_strdup(&k->arena, subject);
 		k->report.place = arena_strdup(&k->arena, w->standby->node);
-		rc = pg_mirror_open(k->job, &k->arena, w, &k->mirror);
 	}
-	if (rc == 0 && pg_mirror_pass(&k->mirror, false) == 0) {
+	struct pg_mirror *m = &k->mirrors[k->passes % ARRAY_LEN(k->mirrors)];
+	if (k->passes++ < ARRAY_LEN(k->mirrors))
+		rc = pg_mirror_open(k->job, &k->arena, w, false, m);
+	if (rc == 0 && pg_mirror_pass(m, false) == 0) {
 		k->report.state = protect_Replica_State_FOLLOWING;
 		k->report.as_of_us = unix_us;
 		k->report.why = NULL;
@@ -139,7 +144,8 @@ static int64_t keeper_round(void *keeper)
 		k->report.state = protect_Replica_State_STARTING;
 		k->report.why = NULL;
 		k->due_us = 0;
-	} else if (time_now_us() >= k->due_us && (k->subject || !w.is.locked)) {
+	} else if (time_now_us() >= k->due_us &&
+		   (k->passes >= ARRAY_LEN(k->mirrors) || !w.is.locked)) {
 		take_pass(k, &w, subject); /* a job with the lock may have a mirror of its own */
 	}
 	return LOOK_US;

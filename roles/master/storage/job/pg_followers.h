@@ -17,7 +17,7 @@ struct pg_mirror {
 
 /* *out lasts as long as `a`. This ends the mirror of any other job. */
 int pg_mirror_open(struct volume_job *j, struct arena *a, const struct volume_watch *w,
-		   struct pg_mirror *out);
+		   bool for_switch, struct pg_mirror *out);
 /* `last`: the service is stopped, and the two trees are compared. */
 int pg_mirror_pass(struct pg_mirror *m, bool last);
 /* Puts the mirrors in the volumes' place on the standby's node. Can be repeated. */

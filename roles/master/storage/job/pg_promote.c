@@ -202,21 +202,36 @@ static int unlock(struct volume_job *j, int rc)
 	return rc != 0 ? j->err.code : 0;
 }
 
+/* The size of its dumps must not keep the database down. */
+static int lock_for_failover(struct volume_job *j, struct volume_watch *w)
+{
+	bool has_sizes = false;
+	const int rc = lock(j, w);
+	volume_each(&w->group, v) {
+		if (rc != E_NOSPACE || v->size_mb == 0 || !select_can_follow(v, w->primary))
+			continue;
+		leader_say(j, "%s goes on without a size: %s", v->name, j->err.text);
+		v->size_mb = 0;
+		has_sizes = true;
+	}
+	return has_sizes ? lock(j, w) : rc;
+}
+
 int pg_take_over(struct volume_job *j, struct volume_watch *w, struct pg_console *standby,
 		 enum takeover_reason reason)
 {
 	/* The new log may lack commits, so it must not answer for the time before the takeover. */
 	if (!w->record->in_sync || w->record->standby_run != standby->run)
 		w->record->history = NULL;
-	return unlock(j,
-		      lock(j, w) || promote(j, w, standby, reason) || install(j, w, OLD_IS_KILLED));
+	return unlock(j, lock_for_failover(j, w) || promote(j, w, standby, reason) ||
+				 install(j, w, OLD_IS_KILLED));
 }
 
 int pg_resume_take_over(struct volume_job *j, struct volume_watch *w)
 {
 	/* After an election, an absent agent may be about to register. */
 	const enum old_primary old = w->is.primary->connected ? OLD_IS_KILLED : OLD_IS_AWAY;
-	return unlock(j, lock(j, w) || install(j, w, old));
+	return unlock(j, lock_for_failover(j, w) || install(j, w, old));
 }
 
 /* ---- planned ---- */
@@ -265,8 +280,8 @@ static int switch_locked(struct volume_job *j, struct volume_watch *w, struct pg
 		return j->err.code;
 	if (losses)
 		leader_say(j, "The switchover of %s loses %s", w->primary->name, losses);
-	if (pg_mirror_open(j, j->arena, w, &mirror) != 0 || pg_mirror_pass(&mirror, false) != 0 ||
-	    pg_mirror_pass(&mirror, false) != 0)
+	if (pg_mirror_open(j, j->arena, w, true, &mirror) != 0 ||
+	    pg_mirror_pass(&mirror, false) != 0 || pg_mirror_pass(&mirror, false) != 0)
 		return j->err.code;
 	/* The checkpoints shorten the two shutdowns, for which clients wait. */
 	if (leader_await_images(j, &old, job_node_of(w->standby)) != 0 ||

@@ -196,7 +196,7 @@ static int check_new_standby(struct volume_job *j, struct protect_plan *p)
 		MAX(p->w.primary->used_bytes, base_bytes(p));
 	volume_each(&copies, v) {
 		v->size_mb = 0; /* a standby counts with its files */
-		bytes += v->used_bytes;
+		bytes += v->used_bytes * (cstr_eq(v->id, p->w.primary->id) ? 1 : 2); /* two trees */
 	}
 	const volume_Call quota = { .verb = volume_Call_Verb_MAY_COPY,
 				    .volumes = copies.rows,
@@ -216,13 +216,13 @@ static int check_new_standby(struct volume_job *j, struct protect_plan *p)
 
 static int place_standby(struct volume_job *j, struct protect_plan *p)
 {
-	const struct volume_list primary = watch_only(p->w.primary);
+
 	p->no_standby = j->operation->no_standby ? "you gave --no-standby"
 						 : pg_standby_obstacle(j, &p->w, &p->database);
 	if (p->w.standby && !p->no_standby)
 		p->node = job_node_of(p->w.standby);
 	else if (!p->no_standby && p->w.is.agents > 1 &&
-		 leader_choose(j, &primary, NULL, false, &p->node) != 0)
+		 leader_choose(j, &p->w.group, NULL, false, &p->node) != 0)
 		return err_wrap(&j->err,
 				"no server can take a standby (--no-standby does without)");
 	if (p->node.agent_id || p->schedule.store)
@@ -305,10 +305,12 @@ static void say_plan(struct volume_job *j, const struct protect_plan *p)
 	const struct volume_list followers = followers_of(j, p);
 	volume_each(&followers, other) {
 		say_row(j, "follows",
-			arena_printf(a,
-				     "%s (%s), as a copy of its changed files beside the standby",
-				     other->name, amounts_bytes(a, other->used_bytes)));
-		say_row(j, "", "a failover loses its last minute or so; its old files are kept");
+			arena_printf(
+				a, "%s, copied file by file, not as of one instant; takes twice %s",
+				other->name, amounts_bytes(a, other->used_bytes)));
+		say_row(j, "",
+			"a failover loses what is not copied yet, usually a minute; the old files "
+			"are kept");
 	}
 	if (p->losses)
 		say_row(j, "warning",
@@ -497,12 +499,14 @@ static int protect_files(struct volume_job *j, struct volume_watch *w)
 static bool turn_to_database(struct volume_job *j, struct volume_watch *w)
 {
 	struct protect_plan p = { 0 };
-	const bool suits =
-		!w->record && w->group.count > 1 && w->is.agents > 1 && !j->operation->no_standby &&
-		find_database(j, w, &p) == 0 && p.w.primary && !p.no_log && !p.w.primary->copy_id &&
-		!pg_standby_obstacle(j, &p.w, &p.database) && check_base_backup(j, &p) == 0;
+	const bool suits = !w->record && w->group.count > 1 && w->is.agents > 1 &&
+			   !j->operation->no_standby && find_database(j, w, &p) == 0 &&
+			   p.w.primary && !p.no_log && !p.w.primary->copy_id &&
+			   !pg_standby_obstacle(j, &p.w, &p.database) &&
+			   check_base_backup(j, &p) == 0 && check_program(j, &p, "postgres") == 0;
 	/* An asynchronous standby would not take over by itself. */
-	const bool turns = suits && !(j->operation->failover && pg_sync_obstacle(&p.w, &p.database));
+	const bool turns =
+		suits && !(j->operation->failover && pg_sync_obstacle(&p.w, &p.database));
 	pg_console_close(&p.database);
 	if (turns)
 		*w = p.w;

@@ -86,14 +86,17 @@ int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
 	volume_Ask pack = { .verb = volume_Ask_Verb_PACK,
 			    .sources = arena_array(j->arena, char *, volumes->count) };
 	volume_Piece done;
-	volume_each(volumes, v)
+	bool freezes = false; /* a protected database does not pause for its dumps */
+	volume_each(volumes, v) {
 		pack.sources[pack.sources_count++] = select_source(j->arena, v);
+		freezes |= !v->follows;
+	}
 	if (remote_open(j, job_node_of(volumes->rows), pack, out) != 0)
 		return j->err.code;
 	if (select_is_live(volumes->rows) && leader_await(j, volume_Call_Verb_HOLD, volumes) != 0)
 		return j->err.code;
 	const int64_t begun_us = time_now_us();
-	if (exchange(out, (volume_Ask){ .last = true }, j->arena, &done) != 0)
+	if (exchange(out, (volume_Ask){ .last = freezes }, j->arena, &done) != 0)
 		return j->err.code;
 	out->frozen_us = time_now_us() - begun_us;
 	return leader_order(j, volume_Call_Verb_RESUME, NULL, NULL);
