@@ -98,8 +98,7 @@ static bool check_room_and_logs(struct project_trial *t, const struct proved_bac
 	};
 	if (b->trouble.code != 0)
 		return trial_give_up(t, &b->trouble);
-	if (b->lacking_image)
-		return trial_stop(t, TRIAL_FAILED, "%s", b->lacking_image);
+
 	dom_each(dom_json_read(t->arena, volumes), volume)
 		if (is_used(t->original, volume))
 			o.sources[o.sources_count++] = (char *)dom_text(volume, "id", "");
@@ -303,6 +302,8 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	const bool has_started = may_start && start_on_backup(&t, b);
 	if (has_started && check_images(&t) && check_databases(&t, b) && test)
 		(void)trial_run_test(&t, test, NULL);
+	if (t.verdict == TRIAL_PASSED && b->lacking_image) /* it may be another project's */
+		(void)trial_stop(&t, TRIAL_NOT_JUDGED, "%s", b->lacking_image);
 	trial_close(&t);
 	if (may_start && !has_started && t.verdict == TRIAL_FAILED &&
 	    fails_on_present_data(&p, group))

@@ -33,6 +33,9 @@ int pg_check_stage(struct volume_job *j, const volume_Volume *saved, struct job_
 	const int rc = has_image ? remote_open(j, node, open, &check) : E_UNSUPPORTED;
 	/* The files hold no database, or another attempt could check them. */
 	const bool refuses = rc == E_NOTFOUND || rc == E_BUSY || rc == E_NOSPACE || rc == E_CLOSED;
+	if (rc != 0 && !refuses && j->operation->dry_run)
+		return err_set(&j->err, E_UNSUPPORTED, "the log of %s cannot be replayed: %s",
+			       saved->name, arena_strdup(j->arena, j->err.text));
 	if (rc != 0 && !refuses) {
 		leader_say(j, "The database in %s is not checked: %s", saved->name, j->err.text);
 		return 0;
@@ -42,7 +45,7 @@ int pg_check_stage(struct volume_job *j, const volume_Volume *saved, struct job_
 		if (cause.code == E_CLOSED)
 			return cause.code;
 		return err_set(
-			&j->err, cause.code,
+			&j->err, cause.code == E_IO ? E_CORRUPT : cause.code,
 			"the backup of %s fails its check, so nothing was replaced: %s; choose "
 			"another time or backup, or add --force to get the files anyway",
 			saved->name, cause.text);

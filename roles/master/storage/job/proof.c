@@ -4,15 +4,6 @@
 
 #define LOOK_US (200 * MSEC)
 
-static int blame_data(struct volume_job *j)
-{
-	const int rc = j->err.code;
-	if (rc != E_CLOSED && rc != E_BUSY && rc != E_TIMEOUT && rc != E_NOSPACE &&
-	    rc != E_UNSUPPORTED)
-		j->err.code = E_CORRUPT;
-	return j->err.code;
-}
-
 /* Each copy is made on the node of its volume. */
 static int check_room(struct volume_job *j, const struct volume_list *volumes)
 {
@@ -49,7 +40,9 @@ static int replay_log(struct volume_job *j, const volume_Volume *v)
 		if (v->replicas[i].kind != protect_Replica_Kind_STANDBY &&
 		    v->replicas[i].state == protect_Replica_State_STARTING)
 			j->err.code = E_BUSY;
-	return blame_data(j);
+	if (j->err.code == E_NOTFOUND)
+		j->err.code = E_CORRUPT;
+	return j->err.code;
 }
 
 /* The copy starts on images that its nodes have, but a new server has none. */
@@ -65,7 +58,7 @@ static int find_image(struct volume_job *j, char *app)
 	     master_client_pause(&j->client, LOOK_US))
 		if (!answer.app)
 			return 0;
-	if (blame_data(j) != E_CORRUPT)
+	if (j->err.code != E_IO)
 		return j->err.code;
 	return err_set(&j->err, E_CORRUPT,
 		       "%s; push it again, or deploy another image, and make a backup",
