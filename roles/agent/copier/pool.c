@@ -15,7 +15,6 @@
 #include "roles/agent/copier/btrfs.h"
 #include "roles/node/node.h"
 
-#define LIVE   "live"
 #define BACKUP "backup"
 
 /* ---- names ---- */
@@ -65,7 +64,7 @@ char *pool_entry(struct arena *a, const char *dir)
 
 void pool_name_subvolume(struct arena *a, struct pool_place *at)
 {
-	at->subvolume = pool_unique(a, LIVE);
+	at->subvolume = pool_unique(a, POOL_LIVE);
 }
 
 struct dir_tree_usage pool_measure(const char *path)
@@ -109,7 +108,7 @@ static char *read_link(struct arena *a, const char *link, struct pool_place *out
 		return NULL;
 	char *path = arena_str(a, str_n(text, (size_t)len));
 	char *entry = cut_last(path), *subvolume = cut_last(path);
-	if (!cstr_eq(cut_last(path), "top") || !cstr_starts(subvolume, LIVE "-"))
+	if (!cstr_eq(cut_last(path), "top") || !cstr_starts(subvolume, POOL_LIVE "-"))
 		return NULL;
 	*out = (struct pool_place){ path, join(a, path, "top"), subvolume };
 	return entry;
@@ -278,7 +277,7 @@ int pool_tidy(const char *pool, struct err *e)
 		return 0;
 	int rc = 0;
 	for (char **name = pool_names(&a, top); *name; name++)
-		if (cstr_starts(*name, LIVE "-") &&
+		if (cstr_starts(*name, POOL_LIVE "-") &&
 		    sweep_subvolume(&a, &(struct pool_place){ (char *)pool, top, *name }, e) != 0)
 			rc = e->code;
 	AUTO_FD int fd = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -16,6 +16,7 @@
 #include "proto/volume.pb.h"
 #include "roles/runtime/host/dir_tree.h"
 
+#define POOL_LIVE "live"
 #define POOL_KEPT "backup-at-" /* see snapshots.h */
 
 struct pool_place {

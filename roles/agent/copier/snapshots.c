@@ -16,6 +16,7 @@
 #include "roles/agent/copier/snapshot_rules.h"
 #include "roles/agent/copier/tar.h"
 #include "roles/mesos/disk_space.h"
+#include "roles/mesos/volume_names.h"
 
 #define DROPPED_PART 4 /* of the snapshots, in each round that finds them too large */
 
@@ -68,7 +69,7 @@ static struct kept_snapshots list_first_source(struct arena *a, const volume_Ask
 
 struct snapshot_room {
 	int64_t used, peak, disk_free;
-	bool disk_fills;
+	bool is_short; /* the pool would grow on a disk that is filling */
 };
 
 static struct snapshot_room measure(struct arena *a, const char *pool)
@@ -80,8 +81,9 @@ static struct snapshot_room measure(struct arena *a, const char *pool)
 		return r;
 	r.used = (int64_t)((own.f_blocks - own.f_bfree) * own.f_frsize);
 	r.disk_free = (int64_t)(disk.f_bavail * disk.f_frsize);
-	r.disk_fills = disk_space_of(r.disk_free, (int64_t)(disk.f_blocks * disk.f_frsize)) !=
-		       DISK_SPACE_AMPLE;
+	r.is_short = disk_space_of(r.disk_free, (int64_t)(disk.f_blocks * disk.f_frsize)) !=
+			     DISK_SPACE_AMPLE &&
+		     volume_pool_bytes(r.used) > (int64_t)(own.f_blocks * own.f_frsize);
 	if (file_read(arena_printf(a, "%s/peak", pool), &peak, NULL) == 0)
 		(void)str_i64(str_of(peak), &r.peak); /* else it is measured again */
 	return r;
@@ -96,9 +98,12 @@ static bool is_within_bound(struct snapshot_room r)
 static bool has_room(struct arena *a, const char *pool, const volume_Ask *work)
 {
 	struct snapshot_room r = measure(a, pool);
-	if (r.disk_fills || (r.peak > 0 && is_within_bound(r)))
-		return !r.disk_fills;
-	const int64_t bytes = pool_measure_all(work) + 1;
+	if (r.is_short || (r.peak > 0 && is_within_bound(r)))
+		return !r.is_short;
+	int64_t copies = 0; /* each restore point may take as much as the volumes */
+	for (char **name = pool_names(a, arena_printf(a, "%s/top", pool)); *name; name++)
+		copies += cstr_starts(*name, POOL_LIVE "-");
+	const int64_t bytes = MIN(copies * pool_measure_all(work) + 1, r.used);
 	if (bytes > r.peak) {
 		r.peak = bytes;
 		(void)file_write(arena_printf(a, "%s/peak", pool), 0600,
@@ -122,8 +127,11 @@ static int drop_oldest(const struct kept_snapshots *l, size_t count, struct err 
 	for (size_t i = 0; i < count; i++)
 		if (btrfs_delete(l->rows[i].top, l->rows[i].name, e) != 0)
 			return e->code;
-	if (count > 0)
-		btrfs_reclaim(l->rows->top);
+	if (count == 0)
+		return 0;
+	LOG(INFO, "snapshots deleted for lack of room", "pool=\"%s\" count=%zu", l->rows->top,
+	    count);
+	btrfs_reclaim(l->rows->top);
 	return 0;
 }
 
@@ -133,7 +141,7 @@ int snapshots_thin(const char *pool, struct err *e)
 	struct kept_snapshots l = { 0 };
 	const struct kept_snapshot *older = NULL;
 	add_pool(&a, &l, pool, NULL);
-	if (l.count > 0 && measure(&a, pool).disk_fills)
+	if (l.count > 0 && measure(&a, pool).is_short)
 		return drop_oldest(&l, l.count, e);
 	for (size_t i = 0; i < l.count; i++) {
 		const struct kept_snapshot *s = &l.rows[i];

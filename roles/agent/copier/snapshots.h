@@ -12,7 +12,7 @@
 
 #include "net/base/err.h"
 
-/* Deletes those that are no longer due, and all of them while the pool's disk is filling. */
+/* Deletes those that are no longer due, and all of them before the pool grows on a filling disk. */
 int snapshots_thin(const char *pool, struct err *e);
 /* An estimate of the room that they take. */
 int64_t snapshots_bytes(const char *pool);

@@ -10,9 +10,12 @@
 #include "roles/mesos/anchor_volume.h"
 #include "roles/terminal/amounts.h"
 #include "roles/master/problems/remedy.h"
+#include "roles/mesos/proofs.h"
+#include "store/cluster_id.h"
 
 #define OFF_SITE_NEWEST 5 /* a restore looks into older ones only if it is given their id */
 
+#define SNAPSHOTS_LEVEL   6
 #define DATABASE_START_US (30 * SEC)
 
 struct saved_backups {
@@ -748,6 +751,36 @@ static void say_spread(struct volume_job *j, const struct restore_plan *p)
 			   pg_time(j->arena, oldest_us));
 }
 
+/* Scripts of older clusters rely on the last backup, so those are only told. */
+static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
+{
+	const volume_Operation *o = j->operation;
+	if (o->backup || o->store || o->point || time_unix_us() - o->at_us > DAY)
+		return 0;
+	volume_each(&p->taken, saved) {
+		const volume_Volume *v = select_matching(j->arena, &j->all, saved->id, NULL).rows;
+		const volume_Backup *b = find_common(j, p->all, &saved->id, 1);
+		if (!v || !b || v->state != volume_Volume_State_READY ||
+		    v->protection != protect_Record_Method_SNAPSHOTS || has_log(j, p->all, v->id) ||
+		    recall_find(j, p->all->snapshots, v->id))
+			continue;
+		const char *fact = arena_printf(
+			j->arena, "%s has no snapshot of that time, and its backup is %s older",
+			v->name, amounts_age(j->arena, o->at_us - b->unix_us));
+		if (cluster_id_level(j->cluster_id) >= SNAPSHOTS_LEVEL &&
+		    o->at_us - b->unix_us > HOUR)
+			return err_set(&j->err, E_NOTFOUND,
+				       "%s; name only the other volumes, or accept that backup "
+				       "with `--store %s`",
+				       fact,
+				       p->all->shelf.off_site
+					       ? STORE_OFF_SITE
+					       : remedy_word(j->arena, shelf_name(&p->all->shelf)));
+		leader_say(j, "%s", fact);
+	}
+	return 0;
+}
+
 static int restore_words(struct volume_job *j, const struct saved_backups *all, char *const *words,
 			 size_t count)
 {
@@ -755,7 +788,8 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 				  .copies = arena_array(j->arena, struct saved_copies, count),
 				  .parts = arena_array(j->arena, struct replacement, count) };
 	bool *served = arena_array(j->arena, bool, count);
-	if (plan_restore(j, &p, words, count) != 0 || place_parts(j, &p) != 0)
+	if (plan_restore(j, &p, words, count) != 0 || check_fallbacks(j, &p) != 0 ||
+	    place_parts(j, &p) != 0)
 		return j->err.code;
 	if (j->operation->dry_run) { /* of one volume */
 		p.parts->sources = arena_array(j->arena, char *, p.parts->volumes.count);
