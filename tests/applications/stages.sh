@@ -118,7 +118,7 @@ stage_grow() {
 stage_protect() {
 	local host
 	for host in $(servers); do # they have no mirror of Debian
-		tar -chC / usr/bin/btrfs usr/sbin/mkfs.btrfs usr/lib/x86_64-linux-gnu/liblzo2.so.2 | on "$host" tar -xC /
+		install_btrfs "$host"
 	done
 	dcos backup schedule --store s3:/var/backups/dcos --passphrase-file ../passphrase --now
 	dcos compose protect --failover --yes

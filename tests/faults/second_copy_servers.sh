@@ -10,9 +10,6 @@
 export SERVERS_HAVE_LOOPS=1
 e2e_before_end() { outside_end; }
 
-install_btrfs() { # SERVER: it has no mirror, so it gets this machine's programs
-	tar -chC / usr/bin/btrfs usr/sbin/mkfs.btrfs usr/lib/x86_64-linux-gnu/liblzo2.so.2 | on "$1" tar -xC /
-}
 has_three_voters() { [ "$(type_in dcos-node master members | grep -cE 'voter +(leader|follower)')" = 3 ]; }
 inside() { COMMAND_SECONDS=20 dcos compose exec -T "$@" </dev/null; }
 has_rows_beyond() { [ "$(inside db python3 /ledger.py check /rows/db)" -gt "$1" ]; }

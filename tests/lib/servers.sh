@@ -151,6 +151,11 @@ on() ( # NAME COMMAND...
 
 put() { cp -r "${@:2}" "/proc/$(<"$SERVERS/$1.init")/root/root/" && sync -f "$SERVERS/$1"; }
 
+install_btrfs() { # NAME: a server has no mirror, so it gets this machine's programs
+	tar -chC / usr/bin/btrfs usr/sbin/mkfs.btrfs usr/lib/x86_64-linux-gnu/liblzo2.so.2 | on "$1" tar -xC /
+	sync -f "$SERVERS/$1"
+}
+
 server_reboot() { # NAME
 	local init
 	read -r init <"$SERVERS/$1.init"

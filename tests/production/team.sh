@@ -34,6 +34,7 @@ follow_tutorial() { # SECTION...
 		[ -s "$WORK/commands" ]
 		type_in timeout "${COMMAND_SECONDS:-400}" bash -euxo pipefail -c "$(<"$WORK/commands")"
 	done
+	type_in sync -f .
 }
 
 serves_the_site() { curl -sSf -m 5 --cacert "$WORK/authority.pem" --resolve "$SITE:443:$(public_ip "$1")" "https://$SITE/"; }

@@ -32,7 +32,7 @@ target_terminal() { cat "$WORK/terminal"; }
 rent_for_weather() { # MACHINE
 	rent "$1"
 	tar -c -C tests/weather chat compose.override.yaml uploads uploads.yaml -C "$WORK" .env | on "$1" tar -x -C shop
-	tar -chC / usr/bin/btrfs usr/sbin/mkfs.btrfs usr/lib/x86_64-linux-gnu/liblzo2.so.2 | on "$1" tar -xC /
+	install_btrfs "$1"
 }
 
 join_cluster() { # MACHINE server|agent FLAG...
