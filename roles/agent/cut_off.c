@@ -210,8 +210,10 @@ static struct known_masters masters_in_view(struct view *view, struct arena *a)
 static void note_apps_if_alone(const struct cut_off *c, const standing_Question *q)
 {
 	const int64_t now_us = loop_now_us(c->agent->node.loop);
-	if (c->is_server && now_us - MAX(c->standing.touch_us, c->standing.asked_us) >= STANDING_LEASE_US)
-		(void)edge_aside_note_apps(EDGE_DIR, now_us + ANSWER_US, NULL, q->apps, q->apps_count, &(struct err){ 0 });
+	if (c->is_server &&
+	    now_us - MAX(c->standing.touch_us, c->standing.asked_us) >= STANDING_LEASE_US)
+		(void)edge_aside_note_apps(EDGE_DIR, now_us + ANSWER_US, NULL, q->apps,
+					   q->apps_count, &(struct err){ 0 });
 }
 
 static void ask_masters(struct cut_off *c)

@@ -118,7 +118,8 @@ static bool find_tunnel_end(struct view *view, const char *ip, struct sock_addr 
 	    view_get(txn, dcos_ViewTable_VIEW_OVERLAY, str_of(ip), &value, NULL) != 0 ||
 	    pb_read(&arena, dcos_ViewOverlay_fields, value, &row, NULL) != 0)
 		return false;
-	to->in.sin_port = htons(OVERLAY_PORT); /* a firewall may block the agent's on all interfaces */
+	to->in.sin_port =
+		htons(OVERLAY_PORT); /* a firewall may block the agent's on all interfaces */
 	to->in.sin_addr.s_addr = htonl(overlay_tunnel_ip(row.number));
 	return true;
 }
@@ -142,7 +143,9 @@ static void probe_step(const struct agent *a, struct link_probe *p, struct buf *
 	if (p->needs_detour)
 		buf_printf(detours, "%s\n", peer.ip);
 	else if (find_tunnel_end(a->node.view, peer.ip, &to))
-		attempt_begin(&p->in_overlay, a->node.loop, &to, if_nametoindex(OVERLAY_WG_DEVICE) ? OVERLAY_WG_DEVICE : OVERLAY_DEVICE);
+		attempt_begin(&p->in_overlay, a->node.loop, &to,
+			      if_nametoindex(OVERLAY_WG_DEVICE) ? OVERLAY_WG_DEVICE
+								: OVERLAY_DEVICE);
 }
 
 /* ---- all peers in turn ---- */

@@ -8,12 +8,12 @@
 #include "net/base/buf.h"
 #include "net/base/file.h"
 
-#define ASIDE_FILE  "aside"
-#define DETOUR_FILE "detour"
-#define LEADER_FILE "leader"
+#define ASIDE_FILE    "aside"
+#define DETOUR_FILE   "detour"
+#define LEADER_FILE   "leader"
 #define OWN_APPS_FILE "apps"
-#define APPS_PREFIX "apps-" /* and the address of a server */
-#define AHEAD_US    MINUTE /* a later time is from another boot */
+#define APPS_PREFIX   "apps-" /* and the address of a server */
+#define AHEAD_US      MINUTE  /* a later time is from another boot */
 
 static int write_order(const char *dir, const char *name, int64_t until_us, const char *content,
 		       struct err *e)
@@ -36,7 +36,7 @@ static char *order_content(const char *dir, const char *name, int64_t now_us)
 		return NULL;
 	struct str rest = str_of(text);
 	const bool is_in_force = str_i64(str_cut(&rest, ' '), &until_us) && until_us > now_us &&
-	       until_us < now_us + AHEAD_US;
+				 until_us < now_us + AHEAD_US;
 	return is_in_force && rest.p ? str_dup(rest) : NULL;
 }
 
@@ -108,7 +108,8 @@ bool edge_aside_find_app(const char *dir, int64_t now_us, const char *app, char 
 	for (size_t i = 0; i < files.gl_pathc && !found; i++) {
 		const char *name = strrchr(files.gl_pathv[i], '/') + 1;
 		AUTO_FREE char *theirs = order_content(dir, name, now_us);
-		found = theirs && strstr(theirs, line) && str_put(out, SOCK_ADDR_TEXT, str_of(name + strlen(APPS_PREFIX)));
+		found = theirs && strstr(theirs, line) &&
+			str_put(out, SOCK_ADDR_TEXT, str_of(name + strlen(APPS_PREFIX)));
 	}
 	globfree(&files);
 	return found;

@@ -29,4 +29,5 @@ void edge_aside_detour(const char *dir, int64_t now_us, char out[SOCK_ADDR_TEXT]
 int edge_aside_note_apps(const char *dir, int64_t until_us, const struct sock_addr *server,
 			 char *const *apps, size_t count, struct err *e);
 /* Finds another server that runs the app, if this server hears no leader and does not run it. */
-bool edge_aside_find_app(const char *dir, int64_t now_us, const char *app, char out[SOCK_ADDR_TEXT]);
+bool edge_aside_find_app(const char *dir, int64_t now_us, const char *app,
+			 char out[SOCK_ADDR_TEXT]);

@@ -218,16 +218,20 @@ static bool can_serve(const struct edge_route *r, struct str path UNUSED)
 }
 
 /* TLS hides the path, so without a leader the app at / stands for the whole site. */
-static bool find_detour(const struct edge *e, struct str name, struct str target, char server[SOCK_ADDR_TEXT])
+static bool find_detour(const struct edge *e, struct str name, struct str target,
+			char server[SOCK_ADDR_TEXT])
 {
 	char text[256];
 	struct str host;
-	if (!e->detour[0] || !e->bundle.ticket_secret || edge_is_ready_path(target) || !edge_host(name, text, sizeof(text), &host))
+	if (!e->detour[0] || !e->bundle.ticket_secret || edge_is_ready_path(target) ||
+	    !edge_host(name, text, sizeof(text), &host))
 		return false;
 	const struct edge_route *root = edge_table_route(&e->table, host, STR("/"));
-	if (root && edge_aside_find_app(e->master_dir, loop_now_us(e->loop), root->service->app, server))
+	if (root &&
+	    edge_aside_find_app(e->master_dir, loop_now_us(e->loop), root->service->app, server))
 		return true;
-	return !edge_table_find(&e->table, host, can_serve) && str_put(server, SOCK_ADDR_TEXT, str_of(e->detour));
+	return !edge_table_find(&e->table, host, can_serve) &&
+	       str_put(server, SOCK_ADDR_TEXT, str_of(e->detour));
 }
 
 static void take_detour(struct greeting *g, const char *server)

@@ -16,6 +16,7 @@
 #include "roles/log/logs/log_reader.h"
 #include "roles/node/bundle_parts.h"
 #include "roles/node/machine/program_output.h"
+#include "roles/node/masters/known_leader.h"
 
 #define PATH "/system/health/v1/logs"
 #define TEXT_BYTES_MAX (32 * MIB)                /* per fact; larger documents are omitted */
@@ -43,25 +44,11 @@ static void list_log(struct logs *lg UNUSED, const char *file, void *arg)
 	list_fact(arg, PART_LOG, unit_of_role(role));
 }
 
-struct leader_search { const char *own_ip; bool elsewhere; };
-
-static bool on_master(void *arg, struct str key UNUSED, struct str value)
-{
-	struct leader_search *s = arg;
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	dcos_ViewMaster m;
-	if (pb_read(&a, dcos_ViewMaster_fields, value, &m, NULL) == 0 && m.leader)
-		s->elsewhere = !cstr_eq(m.ip, s->own_ip);
-	return true;
-}
-
 static bool other_master_leads(struct logs *lg)
 {
-	AUTO_TXN struct kv_txn *txn = NULL;
-	struct leader_search s = { .own_ip = lg->node.ip };
-	if (view_begin(lg->node.view, &txn, NULL) == 0)
-		(void)view_each(txn, dcos_ViewTable_VIEW_MASTER, on_master, &s, NULL);
-	return s.elsewhere;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ViewMaster leader;
+	return known_leader(lg->node.view, &a, &leader) && !cstr_eq(leader.ip, lg->node.ip);
 }
 
 /* Only the leader has these documents; the other masters redirect or forward to it. */

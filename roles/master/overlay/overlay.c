@@ -546,7 +546,8 @@ void overlay_find_problems(struct master *m, struct problem_list *l)
 		const struct node_error *error = entry->value;
 		const bool matters = wants_encryption(o) ? !error->only_ipv6 : overlay_cuts_off(m, entry->key);
 		if (matters && roster_find(node_peers_roster(&m->node), m->node.view, entry->key))
-			(void)problems_add(l, PROBLEM_TUNNEL_FAILED, entry->key, "traffic to its [tasks|containers] is cut off or not encrypted: %s", error->text);
+			(void)problems_add(l, PROBLEM_TUNNEL_FAILED, entry->key,
+					   "traffic to its [tasks|containers] is cut off or not encrypted: %s", error->text);
 	}
 }
 

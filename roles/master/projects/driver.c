@@ -339,41 +339,12 @@ static bool spares_code(const struct deployment_cause *cause)
 	       cause->code == BLAME_INSTANCE_LOST || kind == CAUSE_LAUNCH || kind == CAUSE_MEMORY;
 }
 
-static const char *advice_on_data(struct release_driver *d)
-{
-	const struct release *failed = migrations_unresolved(d->slot->record);
-	if (!failed || d->release->replaces_data)
-		return points_advice(&d->arena, &d->in, d->release);
-	const struct migration_advice advice = migrations_advise(
-		&d->arena, d->slot->record, failed, loop_unix_us(d->projects->master->node.loop));
-	return arena_printf(&d->arena, ". Warning: %s. Either %s", advice.cause, advice.remedy);
-}
-
-/* Nothing rolls a new service back, so a renamed one that fails leaves its predecessor removed. */
-static const char *advice_for_removed(struct release_driver *d)
-{
-	const struct release *good = project_record_find(d->slot->record, d->in.last_good);
-	const int parent = (int)(strrchr(d->in.group, '/') - d->in.group);
-	if (!good || d->in.kind != RELEASE_FILES || d->rollout->outcome != RELEASE_FAILED ||
-	    !d->release->parts[PART_RESULT])
-		return "";
-	dom_each(good->services, service)
-		if (!dom_find(d->release->services, service->key))
-			return arena_printf(&d->arena,
-					    ". %s was removed; `dcos compose -p %s rollback%s%.*s "
-					    "%lld` brings it back",
-					    service->key, d->in.name, parent > 0 ? " --group " : "",
-					    parent, d->in.group, (long long)good->number);
-	return "";
-}
-
 static void finish(struct release_driver *d)
 {
 	struct rollout *r = d->rollout;
 	if (r->outcome != RELEASE_SUCCEEDED) {
-		const char *advice = advice_on_data(d);
+		const char *advice = driver_advice(d);
 		d->release->is_blameless = r->ended && spares_code(&r->ended->cause);
-		advice = advice[0] ? advice : advice_for_removed(d);
 		r->reason = arena_printf(&d->arena, "%s%s", r->reason, advice);
 		r->reason_with_ids = arena_printf(&d->arena, "%s%s", r->reason_with_ids, advice);
 	}

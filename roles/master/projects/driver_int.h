@@ -62,3 +62,5 @@ struct release_driver {
 
 /* Steps the rollout. Sets `need` and `outputs`, or `failure`. */
 void driver_work(struct work *w);
+/* The end of a failed release's reason, in the arena; "" if there is nothing to advise. */
+const char *driver_advice(struct release_driver *d);

@@ -203,7 +203,8 @@ static void offer_detour(const struct master *m, const struct http_req *r,
 		return;
 	const int64_t until_us = loop_now_us(m->node.loop) + DETOUR_US;
 	if (edge_aside_offer_detour(m->config.edge_dir, until_us, &r->peer, &e) != 0 ||
-	    edge_aside_note_apps(m->config.edge_dir, until_us, &r->peer, q->apps, q->apps_count, &e) != 0)
+	    edge_aside_note_apps(m->config.edge_dir, until_us, &r->peer, q->apps, q->apps_count,
+				 &e) != 0)
 		LOG(ERROR, "cannot tell the edge about a cut-off server", "reason=\"%s\"", e.text);
 }
 

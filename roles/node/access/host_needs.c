@@ -357,7 +357,8 @@ static struct host_need **add_published(struct arena *a, const mesos_v1_Labels *
 			continue;
 		*end = arena_new(a, struct host_need);
 		(*end)->rid = arena_printf(a, PERMISSION_HOST ":port:%u", p.port);
-		(*end)->reason = arena_printf(a, "[publish|'ports'] takes port %u on all [nodes|servers]; a site needs only a domain[, and in Compose `expose`|]", p.port);
+		(*end)->reason = arena_printf(a, "[publish|'ports'] takes port %u on all [nodes|servers]; "
+						 "a site needs only a domain[, and in Compose `expose`|]", p.port);
 		end = &(*end)->next;
 	}
 	return end;

@@ -1,0 +1,759 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Restores volumes from backups, snapshots and the WAL. */
+#include "net/base/array.h"
+#include "net/base/time.h"
+#include "roles/master/storage/job/fallbacks.h"
+#include "roles/master/storage/job/point.h"
+#include "roles/master/storage/job/postgres.h"
+#include "roles/master/storage/job/saved.h"
+#include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/anchor_volume.h"
+#include "roles/terminal/amounts.h"
+#include "roles/master/problems/remedy.h"
+#include "roles/mesos/proofs.h"
+#include "store/cluster_id.h"
+
+#define SNAPSHOTS_LEVEL   6
+#define DATABASE_START_US (30 * SEC)
+
+struct saved_copies {
+	const struct shelf *shelf;
+	const volume_Backup *backup;
+	struct volume_list volumes;
+	const volume_Backup **origins; /* of each volume that add_copy has added */
+	size_t origins_cap;
+	struct pg_replay replay; /* of the volume that was asked for, if `base` is set */
+	bool is_restored;
+};
+
+static void add_copy(struct arena *a, struct saved_copies *to, const volume_Volume *v,
+		     const volume_Backup *origin)
+{
+	ARRAY_GROW_IN(a, to->origins, to->volumes.count, to->origins_cap, 4);
+	to->origins[to->volumes.count] = origin;
+	(void)select_add(a, &to->volumes, v);
+}
+
+static int open_archive(const struct shelf *shelf, const volume_Backup *b,
+			const volume_Volume *copy, struct remote_copier *out)
+{
+	if (!b->id) {
+		*out = container_of(b, struct recalled_volume, backup)->archive;
+		return 0;
+	}
+	struct volume_job *j = shelf->job;
+	/* restic checks what it delivers, so a file off site is not fetched twice. */
+	if (!shelf->off_site && !j->operation->force &&
+	    shelf_check(shelf, b->id, copy->file, copy->sha256) != 0)
+		return j->err.code;
+	return remote_open(j, shelf->node, shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file),
+			   out);
+}
+
+static int saved_fill(struct volume_job *j, struct replacement *r)
+{
+	struct saved_copies *from = r->arg;
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		const volume_Volume *copy = &from->volumes.rows[i];
+		volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
+				      .dirs = &r->volumes.rows[i].dir,
+				      .dirs_count = 1,
+				      .bytes = copy->used_bytes,
+				      .own_archive = true };
+		struct remote_copier archive, stage;
+		if (replace_repeats(r, i))
+			continue;
+		if (open_archive(from->shelf, from->origins[i], copy, &archive) != 0 ||
+		    remote_open(j, r->to, unpack, &stage) != 0 ||
+		    remote_relay(&archive, &stage) != 0)
+			return j->err.code;
+		r->sources[i] = remote_stage(&stage);
+		if (from->replay.base && cstr_eq(from->replay.base->id, copy->id) &&
+		    pg_replay_apply(j, &from->replay, r->to, r->sources[i]) != 0)
+			return j->err.code;
+		if (j->operation->force)
+			leader_say(j, "%s is not checked, as you gave --force", copy->name);
+		else if (select_is_database(copy) &&
+			 pg_check_stage(j, copy, r->to, r->sources[i]) != 0)
+			return j->err.code;
+	}
+	return 0;
+}
+
+/* A backup of another cluster must be asked for by id. */
+static bool is_usable(const struct volume_job *j, const volume_Backup *b)
+{
+	return j->operation->backup || cstr_eq(b->cluster_id, j->cluster_id);
+}
+
+/* NULL if the backup lacks the volume. */
+static const volume_Volume *find_saved(struct volume_job *j, const volume_Backup *b,
+				       const char *word)
+{
+	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+	return is_usable(j, b) ? select_matching(j->arena, &saved, word, NULL).rows : NULL;
+}
+
+/* Takes the newest backup that has the volume. */
+static int find_copies(struct volume_job *j, const struct saved_backups *all, const char *word,
+		       struct saved_copies *out)
+{
+	const volume_Operation *o = j->operation;
+	const volume_Volume *newer = NULL;
+	bool is_saved = false;
+	for (const volume_Backup *b = all->rows; b && b < all->rows + all->count; b++) {
+		struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+		const volume_Volume *v = find_saved(j, b, word);
+		*out = (struct saved_copies){ .shelf = &all->shelf,
+					      .backup = b,
+					      .replay.newer = newer };
+		if (!v)
+			continue;
+		if (o->at_us == 0 ? !o->latest || v->log_us != 0
+				  : v->log_us != 0 && v->log_us <= o->at_us)
+			return select_one(j->arena, &saved, word, NULL, &out->volumes, &j->err);
+		newer = v->log_us != 0 ? v : newer;
+		is_saved = true;
+	}
+	if (newer)
+		return err_set(&j->err, E_NOTFOUND, "the saved log of %s begins at %s; %s",
+			       newer->name, pg_time(j->arena, newer->log_us + SEC),
+			       saved_advise_store(&all->shelf, "give a later time"));
+	if (is_saved)
+		return err_set(
+			&j->err, E_NOTFOUND,
+			"no log of '%s' is saved, as that needs `dcos volume protect`; leave out "
+			"--at, and choose a backup with --backup",
+			word);
+	return err_set(&j->err, E_NOTFOUND,
+		       "no backup of this cluster in %s has the volume '%s'; %s",
+		       shelf_name(&all->shelf), word,
+		       saved_advise_store(&all->shelf, "see `dcos backup list`"));
+}
+
+static bool is_lost(const volume_Volume *v)
+{
+	return v->state == volume_Volume_State_UNREACHABLE ||
+	       v->state == volume_Volume_State_MISSING;
+}
+
+/* A restore would discard a copy that has what the volume has lost. */
+static int check_no_newer_copy(struct volume_job *j, const volume_Volume *v)
+{
+	const bool is_undecided =
+		v->replicas_count > 0 && v->replicas->state == protect_Replica_State_UNDECIDED;
+	if (!(is_lost(v) || is_undecided) || !fallback_has_copy(&j->all, v))
+		return 0;
+	return err_set(&j->err, E_CONFLICT,
+		       "%s has a %s, which a restore would discard; run `dcos volume takeover %s`, "
+		       "or name the volume and choose a backup with --backup",
+		       v->name, v->copy_id ? "second copy" : "standby", v->name);
+}
+
+/* Volumes that were lost together return together: from one instant, and to one node. */
+static void add_lost_siblings(struct volume_job *j, const struct saved_backups *all,
+			      const struct volume_list *taken, struct saved_copies *from)
+{
+	const volume_Backup *b = from->backup;
+	if (!b->id)
+		return;
+	/* A base backup has only its database. */
+	while (b->base_only || !cstr_eq(b->cluster_id, from->backup->cluster_id))
+		if (++b == all->rows + all->count)
+			return;
+	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+	volume_each(&saved, v)
+		if (cstr_eq(v->group, from->volumes.rows->group) && !volume_is_anchor(v->name) &&
+		    select_matching(j->arena, &from->volumes, v->id, NULL).count == 0 &&
+		    select_matching(j->arena, taken, v->id, NULL).count == 0 &&
+		    select_matching(j->arena, &j->all, v->id, is_lost).count > 0)
+			add_copy(j->arena, from, v, b);
+}
+
+/* A lost volume comes back with all of its log, unless the user has chosen a backup. */
+static int open_log(struct volume_job *j, struct saved_copies *from)
+{
+	const volume_Operation *o = j->operation;
+	const volume_Volume *copy = from->volumes.rows;
+	const bool is_asked = o->at_us != 0 || o->latest;
+	const struct volume_list lost = select_matching(j->arena, &j->all, copy->id, is_lost);
+	const bool wants_newest = lost.count > 0 && !o->backup && !o->to;
+	const bool is_implied = wants_newest && copy->log_us != 0;
+	if (wants_newest && !is_asked && !is_implied && lost.rows->protection && lost.rows->history)
+		return err_set(&j->err, E_CONFLICT,
+			       "the saved log of %s cannot be replayed on its newest backup; add "
+			       "`--at latest` to use the log, or `--backup %s` to use that backup",
+			       lost.rows->name, from->backup->id);
+	if (!is_asked && !is_implied)
+		return 0;
+	from->replay.base = copy;
+	from->replay.until_us = o->at_us != 0 ? o->at_us : INT64_MAX;
+	if (pg_replay_open(from->shelf, from->backup->cluster_id, &from->replay) == 0)
+		return 0;
+	from->replay.base = NULL;
+	if (is_asked)
+		return j->err.code;
+	leader_say(j, "Only the backup is restored: %s", j->err.text);
+	return 0;
+}
+
+static int64_t restored_us(const struct saved_copies *from)
+{
+	const struct pg_replay *log = &from->replay;
+	return log->base ? MIN(log->until_us, MAX(log->head.unix_us, log->base->log_us))
+			 : from->backup->unix_us;
+}
+
+static void say_restored(struct volume_job *j, const struct saved_copies *from,
+			 const struct replacement *r, size_t index)
+{
+	const volume_Volume *v = &r->volumes.rows[index];
+	const struct pg_replay *log = &from->replay;
+	struct arena *a = j->arena;
+	if (log->base && cstr_eq(log->base->id, from->volumes.rows[index].id))
+		leader_say(j, "Restored %s on %s as of %s, from the backup %s and its log%s%s",
+			   v->name, r->to.name, pg_time(a, restored_us(from)), from->backup->id,
+			   log->commit_us != 0 ? "; the last commit was at " : "",
+			   log->commit_us != 0 ? pg_time(a, log->commit_us) : "");
+	else if (!from->origins[index]->id)
+		leader_say(j, "Restored %s on %s as of %s, from a snapshot", v->name, r->to.name,
+			   pg_time(a, from->origins[index]->unix_us));
+	else
+		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
+			   r->to.name, from->origins[index]->id,
+			   amounts_age(a, time_unix_us() - from->origins[index]->unix_us));
+	replace_say_sequel(j, v);
+}
+
+static void saved_on_commit(struct volume_job *j, const struct replacement *r)
+{
+	struct saved_copies *from = r->arg;
+	from->is_restored = true;
+	for (size_t i = 0; i < r->volumes.count; i++)
+		say_restored(j, from, r, i);
+}
+
+/* The command takes the same backup or time, so that the volumes still fit the restored ones. */
+static void say_unrestored(struct volume_job *j, const struct saved_copies *from)
+{
+	const volume_Operation *o = j->operation;
+	const char *backup = from->replay.base ? o->backup : from->backup->id;
+	AUTO_BUF struct buf names = BUF_INIT, words = BUF_INIT;
+	volume_each(&from->volumes, v) {
+		buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", v->name);
+		buf_printf(&words, " %s", v->kind == volume_Volume_Kind_APP ? v->id : v->name);
+	}
+	if (from->replay.base && o->latest)
+		buf_printf(&words, " --at latest");
+	else if ((from->replay.base || !backup) && o->at_us != 0)
+		buf_printf(&words, " --at %.19s.%06dZ", pg_time(j->arena, o->at_us),
+			   (int)(o->at_us % SEC));
+	if (backup)
+		buf_printf(&words, " --backup %s", backup);
+	if (o->store)
+		buf_printf(&words, " --store %s", remedy_word(j->arena, o->store));
+	if (o->force)
+		buf_printf(&words, " --force");
+	if (o->node)
+		buf_printf(&words, " --node %s", o->node);
+	leader_say(j, "Not restored: %s; run `dcos backup restore%s`", buf_cstr(&names),
+		   buf_cstr(&words));
+}
+
+/* Only the volume that leads a restore gets its log, so in a lost group that is the database. */
+static const char *leading_word(struct volume_job *j, const char *word)
+{
+	const volume_Operation *o = j->operation;
+	const struct volume_list lost = select_matching(j->arena, &j->all, word, is_lost);
+	if (o->to || o->backup || o->at_us != 0 || lost.count != 1 || lost.rows->history ||
+	    lost.rows->backup_us == 0)
+		return word;
+	volume_each(&j->all, v)
+		if (is_lost(v) && v->history && cstr_eq(v->group, lost.rows->group))
+			return v->id;
+	return word;
+}
+
+/* One restore. Each of its parts goes to one node, and replays at most one log. */
+struct restore_plan {
+	const struct saved_backups *all;
+	struct saved_copies *copies;
+	struct replacement *parts;
+	size_t count;
+	struct volume_list taken; /* the saved volumes of all parts */
+};
+
+/* Two instances need two reservations, and volumes that have parted since keep their nodes. */
+static bool belong_together(struct volume_job *j, const volume_Volume *a, const volume_Volume *b)
+{
+	if (a->kind == volume_Volume_Kind_APP && b->kind == volume_Volume_Kind_APP)
+		return cstr_eq(select_key(a), select_key(b));
+	if (!cstr_eq(a->group, b->group))
+		return false;
+	const volume_Volume *a_now =
+		select_matching(j->arena, &j->all, a->name, select_is_live).rows;
+	const volume_Volume *b_now =
+		select_matching(j->arena, &j->all, b->name, select_is_live).rows;
+	return !a_now || !b_now || cstr_eq(a_now->agent_id, b_now->agent_id);
+}
+
+static struct saved_copies *find_part(struct volume_job *j, const struct restore_plan *p,
+				      const volume_Volume *v)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		bool suits = true;
+		volume_each(&p->copies[i].volumes, member)
+			suits = suits && belong_together(j, member, v);
+		if (suits)
+			return &p->copies[i];
+	}
+	return NULL;
+}
+
+/* Leaves out what an earlier part restores. Volumes without a log join the part of their group. */
+static int add_part(struct volume_job *j, struct restore_plan *p, struct saved_copies found,
+		    bool with_log)
+{
+	struct saved_copies *from = &p->copies[p->count];
+	*from = found;
+	from->volumes = (struct volume_list){ 0 };
+	volume_each(&found.volumes, v)
+		if (select_matching(j->arena, &p->taken, v->id, NULL).count == 0)
+			add_copy(j->arena, from, v, found.backup);
+	if (from->volumes.count == 0)
+		return 0;
+	if (with_log && open_log(j, from) != 0)
+		return j->err.code;
+	if (!j->operation->to)
+		add_lost_siblings(j, p->all, &p->taken, from);
+	volume_each(&from->volumes, v)
+		(void)select_add(j->arena, &p->taken, v);
+	struct saved_copies *group = from->replay.base ? NULL : find_part(j, p, from->volumes.rows);
+	for (size_t i = 0; group && i < from->volumes.count; i++)
+		add_copy(j->arena, group, &from->volumes.rows[i], from->origins[i]);
+	p->count += group == NULL;
+	return 0;
+}
+
+static int place_parts(struct volume_job *j, struct restore_plan *p)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		struct saved_copies *from = &p->copies[i];
+		struct replacement *r = &p->parts[i];
+		const size_t last = from->volumes.count - 1;
+		*r = (struct replacement){ .fill = saved_fill,
+					   .committed = saved_on_commit,
+					   .arg = from };
+		r->as_of_us = last > 0 ? from->origins[last]->unix_us : restored_us(from);
+		volume_each(&from->volumes, v)
+			r->bytes += v->used_bytes;
+		if (replace_find_targets(j, &from->volumes, r) != 0 || replace_choose(j, r) != 0)
+			return j->err.code;
+		replace_spread(j, p->parts, i);
+	}
+	return 0;
+}
+
+static int plan_alone(struct volume_job *j, struct restore_plan *p, const char *word)
+{
+	struct saved_copies from;
+	const char *leading = leading_word(j, word);
+	if (find_copies(j, p->all, leading, &from) != 0 || add_part(j, p, from, true) != 0)
+		return j->err.code;
+	if (leading != word && select_matching(j->arena, &p->taken, word, NULL).count == 0)
+		return err_set(&j->err, E_NOTFOUND,
+			       "the last backup of %s lacks %s; restore that database first, then "
+			       "run this command again",
+			       from.volumes.rows->name, word);
+	return 0;
+}
+
+static bool has_log(struct volume_job *j, const struct saved_backups *all, const char *word)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		const volume_Volume *v = find_saved(j, &all->rows[i], word);
+		if (v && v->log_us != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Whether a saved log decides which backup the volume needs. */
+static bool follows_log(struct volume_job *j, const struct saved_backups *all, const char *word)
+{
+	const volume_Operation *o = j->operation;
+	word = leading_word(j, word);
+	return (o->at_us != 0 || o->latest ||
+		select_matching(j->arena, &j->all, word, is_lost).count > 0) &&
+	       has_log(j, all, word);
+}
+
+static const volume_Backup *find_common(struct volume_job *j, const struct saved_backups *all,
+					char *const *words, size_t count)
+{
+	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
+		bool suits = j->operation->at_us == 0 || b->unix_us <= j->operation->at_us;
+		for (size_t i = 0; suits && i < count; i++)
+			suits = find_saved(j, b, words[i]) != NULL;
+		if (suits)
+			return b;
+	}
+	return NULL;
+}
+
+/* From one backup, so that the volumes fit together. */
+static int plan_together(struct volume_job *j, struct restore_plan *p, char *const *words,
+			 size_t count)
+{
+	const volume_Backup *b = find_common(j, p->all, words, count);
+	for (size_t i = 0; !b && i < count; i++)
+		if (!find_common(j, p->all, &words[i], 1))
+			return err_set(
+				&j->err, E_NOTFOUND, "no backup%s in %s has the volume '%s'; %s",
+				j->operation->at_us != 0 ? " from before that time" : "",
+				shelf_name(&p->all->shelf), words[i],
+				saved_advise_store(&p->all->shelf, "see `dcos backup list`"));
+	if (!b)
+		return err_set(&j->err, E_NOTFOUND,
+			       "no backup has all of these volumes; restore them one by one");
+	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+	for (size_t i = 0; i < count; i++) {
+		struct saved_copies from = { .shelf = &p->all->shelf, .backup = b };
+		if (select_one(j->arena, &saved, words[i], NULL, &from.volumes, &j->err) != 0 ||
+		    add_part(j, p, from, false) != 0)
+			return j->err.code;
+	}
+	return 0;
+}
+
+/* NULL unless a snapshot is closer to the wanted time than any backup. */
+static const volume_Backup *find_snapshot(struct volume_job *j, const struct saved_backups *all,
+					  char *word)
+{
+	const struct recalled_volume *r = recall_find(j, all->snapshots, word);
+	const volume_Backup *b = r ? find_common(j, all, &word, 1) : NULL;
+	return r && (!b || b->unix_us < r->backup.unix_us) ? &r->backup : NULL;
+}
+
+static int plan_snapshot(struct volume_job *j, struct restore_plan *p, const volume_Backup *b)
+{
+	const struct saved_copies from = { .shelf = &p->all->shelf,
+					   .backup = b,
+					   .volumes = watch_only(b->volumes) };
+	return add_part(j, p, from, false);
+}
+
+static int plan_restore(struct volume_job *j, struct restore_plan *p, char *const *words,
+			size_t count)
+{
+	char **plain = arena_array(j->arena, char *, count);
+	size_t plain_count = 0;
+	for (size_t i = 0; i < count; i++) {
+		const volume_Backup *snapshot = find_snapshot(j, p->all, words[i]);
+		int rc = 0;
+		if (follows_log(j, p->all, words[i]) || (count == 1 && !p->all->snapshots))
+			rc = plan_alone(j, p, words[i]);
+		else if (snapshot)
+			rc = plan_snapshot(j, p, snapshot);
+		else
+			plain[plain_count++] = words[i];
+		if (rc != 0)
+			return rc;
+	}
+	if (plain_count == count && !p->all->snapshots &&
+	    (j->operation->at_us != 0 || j->operation->latest))
+		return err_set(&j->err, E_NOTFOUND,
+			       "none of these volumes has a saved log; leave out --at, and choose "
+			       "a backup with --backup");
+	return plain_count > 0 ? plan_together(j, p, plain, plain_count) : 0;
+}
+
+/* A service that was down before may lack more than these volumes, so it gets little time. */
+static int await_users(struct volume_job *j, const struct volume_list *volumes, bool served)
+{
+	const int64_t start_us = select_is_database(volumes->rows) ? DATABASE_START_US : 0;
+	int rc = leader_await_serving(j, volumes, served ? JOB_SERVING_US : start_us);
+	volume_each(volumes, v)
+		if (rc == 0 && select_is_database(v))
+			rc = pg_await_answer(j, v);
+	return rc;
+}
+
+static void say_spread(struct volume_job *j, const struct restore_plan *p)
+{
+	int64_t oldest_us = INT64_MAX, newest_us = 0;
+	if (j->operation->at_us == 0 || p->taken.count < 2)
+		return;
+	for (const struct saved_copies *from = p->copies; from < p->copies + p->count; from++) {
+		for (size_t i = 0; i < from->volumes.count; i++) {
+			const int64_t unix_us =
+				i == 0 ? restored_us(from) : from->origins[i]->unix_us;
+			oldest_us = MIN(oldest_us, unix_us);
+			newest_us = MAX(newest_us, unix_us);
+		}
+	}
+	if (newest_us - oldest_us < SEC)
+		leader_say(j, "The volumes are less than a second apart");
+	else
+		leader_say(j, "The volumes are %s apart; the oldest is as of %s",
+			   amounts_age(j->arena, newest_us - oldest_us),
+			   pg_time(j->arena, oldest_us));
+}
+
+/* Scripts of older clusters rely on the last backup, so those are only told. */
+static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
+{
+	const volume_Operation *o = j->operation;
+	if (o->backup || o->store || o->point || time_unix_us() - o->at_us > DAY)
+		return 0;
+	volume_each(&p->taken, saved) {
+		const volume_Volume *v = select_matching(j->arena, &j->all, saved->id, NULL).rows;
+		const volume_Backup *b = find_common(j, p->all, &saved->id, 1);
+		if (!v || !b || v->state != volume_Volume_State_READY ||
+		    v->protection != protect_Record_Method_SNAPSHOTS || has_log(j, p->all, v->id) ||
+		    recall_find(j, p->all->snapshots, v->id))
+			continue;
+		const char *fact = arena_printf(
+			j->arena, "%s has no snapshot of that time, and its backup is %s older",
+			v->name, amounts_age(j->arena, o->at_us - b->unix_us));
+		if (cluster_id_level(j->cluster_id) >= SNAPSHOTS_LEVEL &&
+		    o->at_us - b->unix_us > HOUR)
+			return err_set(&j->err, E_NOTFOUND,
+				       "%s; name only the other volumes, or accept that backup "
+				       "with `--store %s`",
+				       fact,
+				       p->all->shelf.off_site
+					       ? STORE_OFF_SITE
+					       : remedy_word(j->arena, shelf_name(&p->all->shelf)));
+		leader_say(j, "%s", fact);
+	}
+	return 0;
+}
+
+static int restore_words(struct volume_job *j, const struct saved_backups *all, char *const *words,
+			 size_t count)
+{
+	struct restore_plan p = { .all = all,
+				  .copies = arena_array(j->arena, struct saved_copies, count),
+				  .parts = arena_array(j->arena, struct replacement, count) };
+	bool *served = arena_array(j->arena, bool, count);
+	if (plan_restore(j, &p, words, count) != 0 || check_fallbacks(j, &p) != 0 ||
+	    place_parts(j, &p) != 0)
+		return j->err.code;
+	if (j->operation->dry_run) { /* of one volume */
+		p.parts->sources = arena_array(j->arena, char *, p.parts->volumes.count);
+		return saved_fill(j, p.parts);
+	}
+	if (j->operation->point)
+		return point_keep_all(j, p.parts, p.count);
+	for (size_t i = 0; i < p.count; i++)
+		served[i] = leader_await_serving(j, &p.parts[i].volumes, 0) == 0;
+	if (replace_run_all(j, p.parts, p.count) != 0) {
+		for (size_t i = 1; p.copies->is_restored && i < p.count; i++)
+			if (!p.copies[i].is_restored)
+				say_unrestored(j, &p.copies[i]);
+		return j->err.code;
+	}
+	say_spread(j, &p);
+	for (size_t i = 0; i < p.count; i++)
+		if (await_users(j, &p.parts[i].volumes, served[i]) != 0)
+			leader_say(j, "%s", j->err.text);
+	return leader_list(j);
+}
+
+static int restore_lost(struct volume_job *j, const struct saved_backups *all)
+{
+	struct volume_list before = j->all;
+	size_t lost = 0, failed = 0;
+	volume_each(&before, v) {
+		if (!is_lost(v) || v->standby_of ||
+		    select_matching(j->arena, &j->all, v->id, is_lost).count == 0)
+			continue;
+		lost++;
+		if (check_no_newer_copy(j, v) != 0) {
+			leader_say(j, "Not restored: %s", j->err.text);
+			failed++;
+		} else if (volume_is_anchor(v->name)) {
+			leader_say(j,
+				   "Not restored: %s stands for a hostPath, which no backup holds; "
+				   "copy those files to a node, then run `dcos backup restore %s "
+				   "--node NODE`",
+				   v->name, v->name);
+			failed++;
+		} else if (restore_words(j, all, &v->id, 1) != 0) {
+			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
+			failed++;
+		}
+	}
+	if (lost == 0)
+		leader_say(j, "No volume is lost. To take one back in time, name it");
+	return failed > 0 ? err_set(&j->err, E_IO, "%zu of the lost volumes could not be restored",
+				    failed)
+			  : 0;
+}
+
+static int check_named(struct volume_job *j, const char *word)
+{
+	const volume_Operation *o = j->operation;
+	if (o->backup || o->to || o->at_us != 0)
+		return 0;
+	const struct volume_list named = select_matching(j->arena, &j->all, word, select_is_live);
+	volume_each(&named, v)
+		if (check_no_newer_copy(j, v) != 0)
+			return j->err.code;
+	return 0;
+}
+
+struct restore_names {
+	char **words;
+	size_t count, cap;
+};
+
+static void add_word(struct arena *a, struct restore_names *n, char *word)
+{
+	ARRAY_GROW_IN(a, n->words, n->count, n->cap, 4);
+	n->words[n->count++] = word;
+}
+
+/*
+ * The project's volumes in use, and the removed ones of its last backup before the operation's time.
+ * One that only older backups have is left out, as it would take all the others back with it.
+ */
+static struct volume_list find_project(struct volume_job *j, const struct saved_backups *all,
+				       const char *word)
+{
+	const int64_t until_us = j->operation->at_us != 0 ? j->operation->at_us : INT64_MAX;
+	struct volume_list found = select_project(j->arena, &j->all, word);
+	struct volume_list last = { 0 }, older = { 0 };
+	bool has_last = false;
+	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
+		const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+		const struct volume_list own = select_project(j->arena, &saved, word);
+		if (b->base_only || !is_usable(j, b) || own.count == 0)
+			continue;
+		last = has_last ? last : own;
+		has_last |= b->unix_us <= until_us;
+		volume_each(&own, v)
+			if (has_last && select_matching(j->arena, &older, v->name, NULL).count == 0)
+				(void)select_add(j->arena, &older, v);
+	}
+	volume_each(&last, v)
+		if (select_matching(j->arena, &j->all, v->name, select_is_live).count == 0)
+			(void)select_add(j->arena, &found, v);
+	volume_each(&older, v)
+		if (select_matching(j->arena, &found, v->name, NULL).count == 0)
+			leader_say(j,
+				   "%s stays removed: only older backups have it; name it to "
+				   "restore it",
+				   v->name);
+	return found;
+}
+
+/* A word means a project only if it means no volume, in the cluster or in a backup. */
+static int expand_word(struct volume_job *j, const struct saved_backups *all, char *word,
+		       struct restore_names *out)
+{
+	const size_t before = out->count;
+	bool is_volume =
+		j->operation->to || select_matching(j->arena, &j->all, word, NULL).count > 0;
+	for (size_t i = 0; i < all->count; i++)
+		is_volume |= find_saved(j, &all->rows[i], word) != NULL;
+	const struct volume_list project =
+		is_volume ? (struct volume_list){ 0 } : find_project(j, all, word);
+	volume_each(&project, v) {
+		const bool has_snapshot = recall_find(j, all->snapshots, v->id) != NULL;
+		/* The instances of an app share a name, and a new instance has a new id. */
+		char *own = v->kind == volume_Volume_Kind_APP &&
+					    (has_snapshot || find_common(j, all, &v->id, 1))
+				    ? v->id
+				    : v->name;
+		if (!j->operation->latest && check_named(j, own) != 0)
+			return j->err.code;
+		/* Files must not go back without their database, whose log then refuses the time. */
+		if (has_snapshot || (v->history && all->snapshots) || find_common(j, all, &own, 1))
+			add_word(j->arena, out, own);
+		else
+			leader_say(j, "%s stays as it is: it has no such backup", v->name);
+	}
+	if (out->count == before)
+		add_word(j->arena, out, word);
+	return 0;
+}
+
+static struct volume_list list_named(struct volume_job *j, char *const *words, size_t count)
+{
+	struct volume_list all = { 0 };
+	for (size_t i = 0; i < count; i++) {
+		struct volume_list named =
+			select_matching(j->arena, &j->all, words[i], select_is_live);
+		if (named.count == 0)
+			named = select_project(j->arena, &j->all, words[i]);
+		volume_each(&named, v)
+			(void)select_add(j->arena, &all, v);
+	}
+	return all;
+}
+
+/* Volumes that all have a snapshot of the wanted time need no store. */
+static int read_sources(struct volume_job *j, char *const *words, size_t count,
+			struct saved_backups *out)
+{
+	const volume_Operation *o = j->operation;
+	const struct err trouble = saved_need(j, out) != 0 ? j->err : (struct err){ 0 };
+	if (o->at_us == 0 || o->backup || o->store)
+		return trouble.code;
+	const struct volume_list named = list_named(j, words, count);
+	const volume_Volume *missed = NULL;
+	bool needs_store = false, has_any_log = false;
+	out->rows = out->rows ? out->rows : arena_new(j->arena, volume_Backup);
+	volume_each(&named, v) {
+		if (v->history || has_log(j, out, v->name))
+			has_any_log = true;
+		else if (recall_volume(j, v, &out->snapshots) != 0)
+			return j->err.code;
+		needs_store |= !recall_find(j, out->snapshots, v->id);
+		missed = v->copy_id || v->follows ? v : missed;
+	}
+	if (missed && !out->snapshots && !has_any_log)
+		return err_set(
+			&j->err, E_NOTFOUND,
+			"%s has no snapshot of that time; %sleave out --at, and choose a backup "
+			"with --backup",
+			missed->name,
+			missed->snapshots_us == 0
+				? ""
+				: arena_printf(j->arena, "give a time from %s on, or ",
+					       pg_time(j->arena, missed->snapshots_us + SEC)));
+	j->err = trouble;
+	return needs_store || !out->snapshots ? trouble.code : 0;
+}
+
+int saved_restore(struct volume_job *j)
+{
+	const volume_Operation *o = j->operation;
+	char *const *words = o->sources_count > 0 ? o->sources : &o->volume;
+	const size_t count = o->sources_count > 0 ? o->sources_count : o->volume != NULL;
+	struct saved_backups all;
+	if (o->to && count != 1)
+		return err_set(&j->err, E_USAGE, "--to needs the name of %s volume to restore",
+			       count == 0 ? "a" : "only one");
+	if ((o->at_us != 0 || o->latest) && count == 0)
+		return err_set(&j->err, E_USAGE, "--at needs the name of a volume to restore");
+	if (o->at_us > time_unix_us())
+		return err_set(&j->err, E_USAGE, "%s is in the future; check the time's zone",
+			       pg_time(j->arena, o->at_us));
+	for (size_t i = 0; !o->latest && i < count; i++)
+		if (check_named(j, words[i]) != 0)
+			return j->err.code;
+	if (read_sources(j, words, count, &all) != 0)
+		return j->err.code;
+	struct restore_names names = { 0 };
+	for (size_t i = 0; i < count; i++)
+		if (expand_word(j, &all, words[i], &names) != 0)
+			return j->err.code;
+	/* Only a log makes `--at latest` as new as a copy. */
+	for (size_t i = 0; o->latest && i < names.count; i++)
+		if (!has_log(j, &all, names.words[i]) && check_named(j, names.words[i]) != 0)
+			return j->err.code;
+	return count > 0 ? restore_words(j, &all, names.words, names.count) : restore_lost(j, &all);
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The backups of a store, as saved.c reads them for itself and for restore.c. */
+#pragma once
+
+#include "roles/master/storage/job/recall.h"
+#include "roles/master/storage/job/shelf.h"
+
+struct saved_backups {
+	struct shelf shelf;
+	volume_Backup *rows; /* newest first */
+	size_t count, damaged;
+	struct recalled_volume *snapshots; /* for a restore to a time */
+};
+
+/* Reads the backup that the operation names, or all finished ones. Fails if there is none. */
+int saved_need(struct volume_job *j, struct saved_backups *out);
+/* What to do if the store lacks a backup: `usual`, unless the schedule has had another store. */
+const char *saved_advise_store(const struct shelf *shelf, const char *usual);
