@@ -103,7 +103,7 @@ static void check_disk(const struct node *n, struct finding *f)
 	double part = (double)s.f_bavail / (double)s.f_blocks, inodes = s.f_files ? (double)s.f_favail / (double)s.f_files : 1;
 	double free_gb = (double)s.f_bavail * (double)s.f_frsize / 1e9;
 	found(f, (part < 0.02 && free_gb < 1) || inodes < 0.02 ? CHECK_FAIL : part < 0.1 || inodes < 0.1 ? CHECK_WARN : CHECK_OK,
-	      "remove files; `dcos-node image prune` removes unused images",
+	      "remove files; see `dcos-node help recovery-disk`",
 	      "%.1f GB free at '%s' (%.0f %%), %.0f %% of the inodes", free_gb, dir, part * 100, inodes * 100);
 }
 
