@@ -177,7 +177,9 @@ static int print_releases(struct project *p, yyjson_val *history, struct err *e)
 	}
 	end_table(t, rows);
 	if (rows > 0 && all.count > RELEASES_SHOWN)
-		printf("At most %d releases are shown.\n", RELEASES_SHOWN);
+		printf("At most %d releases are shown; for earlier ones, run `%s explain --until "
+		       "TIME`.\n",
+		       RELEASES_SHOWN, project_command(p));
 	return e->code;
 }
 

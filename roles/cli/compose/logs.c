@@ -326,7 +326,8 @@ static int print_all(struct project_logs *l, int64_t lines, struct err *e)
 {
 	struct project *p = l->project;
 	const struct cli_flags *f = &p->cli->flags;
-	const bool by_time = f->since || f->until || f->compose.timestamps;
+	const bool by_time =
+		f->since || f->until || f->compose.timestamps || (f->json && !f->follow);
 	l->requests.of = p->named->count == 1
 				 ? compose_id(&p->compose, p->to.group, p->named->first->text)
 				 : p->to.group;

@@ -52,7 +52,7 @@ END
 	visit 500 /cgi-bin/page/broken
 	eventually 20 web_has '.total.samples > 0 and any(.paths[]; .path == "GET /cgi-bin/page/broken" and .errors == 1)
 		and any(.paths[]; .path == "GET /cgi-bin/page/slow/:id" and .meanMilliseconds >= 2000)'
-	dcos compose logs --json | jq -se 'any(.service == "web" and .message == "ready" and .task)'
+	dcos compose logs --json | jq -se 'any(.service == "web" and .message == "ready" and .task and .time)'
 	explain
 	said '^1 +20.*Z +web '
 }
