@@ -67,6 +67,7 @@ test_the_standby_replaces_a_hung_database() {
 	hang_database
 	eventually 20 runs_on $A2
 	no_order_is_lost
+	eventually 10 eval 'dcos explain /shop --since 1h | grep "taken over"'
 	last_takeover_is database-hung
 }
 

@@ -36,9 +36,11 @@ test_the_password_alone_opens_nothing() {
 	refused 'does not fit' as_dev dcos auth totp enable dev <<<12345
 	enable_totp
 	gives ERR_CODE_REQUIRED 0 ''
-	refused 'has a second factor' as_dev dcos marathon app list
-	curl -sS -o /dev/null -w '%{http_code}' --cacert "$WORK/ca.crt" -u 'dev:a password' \
-		"https://${MASTERS[0]}/acs/api/v1/users/dev" | grep -x 401
+	refused 'has a second factor' as_dev dcos marathon app list # by SCRAM
+	for door in /acs/api/v1/users/dev :5000/v2/ '/git/shop.git/info/refs?service=git-receive-pack'; do
+		curl -sS -o /dev/null -w '%{http_code}' --cacert "$WORK/ca.crt" -u 'dev:a password' \
+			"https://${MASTERS[0]}$door" | grep -x 401
+	done
 	gives ERR_INVALID_CREDENTIALS 0 "$(recovery 1)" 'another password'
 }
 

@@ -100,7 +100,10 @@ test_a_full_disk_evicts_only_images_that_no_project_pins() {
 	stored "$first"
 	dcos compose down
 	project tags <<<"services: {web: $(service "$LOADED:\$TAG" $FIRST)}"
-	for tag in 5 6 7; do load $tag $tag && TAG=$tag up; done
+	for tag in 5 6 7; do
+		load $tag $tag
+		TAG=$tag up
+	done
 	dcos compose -p tags down
 	stop_cluster
 	start_cluster --agents 2 --public-agents 0 \
