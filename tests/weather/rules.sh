@@ -89,6 +89,14 @@ comes_true() { # MACHINE OBJECT EFFECT: a row of `dcos status --if-lost` for the
 	esac || { echo "the loss of $1 was to have the effect $3 on $2"; return 1; }
 }
 
+# A remedy keeps a returned server's writes in a volume without protection. The team has read them by now.
+remove_returned_volumes() {
+	local name
+	for name in $(dcos volume list --json | jq -r '.[] | select(.state == "READY").name | select(startswith("/shop/returned-"))'); do
+		dcos volume remove --yes "$name"
+	done
+}
+
 predict_loss() { # MACHINE
 	dcos status --if-lost --json | jq -r --arg ip "$(node_ip "$1")" '.[] | select(.node == $ip) | "\(.object) \(.effect)"' | tee "$WORK/predicted"
 	dcos marathon task list --json | jq -r --arg ip "$(node_ip "$1")" '.[] | select(.host == $ip).appId' >"$WORK/affected"
@@ -108,6 +116,7 @@ prediction_holds() { # MACHINE
 one_more_cut() {
 	local host start
 	host=$(if has_failover; then servers; else others "$(target_database)"; fi | pick)
+	! has_failover || remove_returned_volumes
 	! has_failover || must '"No problems" is true' eventually 10 predict_loss "$host"
 	fault_prepare power-cut "$host"
 	fault_strike power-cut "$host" soon
