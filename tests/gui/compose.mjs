@@ -147,7 +147,10 @@ journey('the tutorial is done in forms, from a folder', async (page) => {
 		.waitFor();
 	await picture('failed');
 
-	await page.getByRole('link', { name: 'web', exact: true }).click();
+	await page
+		.getByRole('table', { name: 'Services' })
+		.getByRole('link', { name: 'web', exact: true })
+		.click();
 	await page.getByRole('link', { name: 'chosen.example' }).waitFor();
 	await page.getByText('web:80', { exact: true }).waitFor();
 	await page.getByText('WORD=…', { exact: true }).waitFor();
