@@ -173,7 +173,8 @@ static void write_field(struct jw *w, const struct release *release, const struc
 			jw_int(w, f->key, *(const int64_t *)member);
 		break;
 	case AS_SWITCH:
-		if (*(const bool *)member || f->view != RELEASE_AS_STORED)
+		if (*(const bool *)member ||
+		    member == &release->changed) /* 0.4.0 shows false too */
 			jw_bool(w, f->key, *(const bool *)member);
 		break;
 	case AS_DOCUMENT:
