@@ -52,7 +52,7 @@ test_a_group_keeps_what_it_runs_and_the_doctor_says_how_to_confine_it() {
 	echo '{"labels": {"DCOS_TENANT_LIMITS": "true"}}' | dcos marathon app update /bank/inner
 	dcos marathon app update --wait /bank/db instances=1
 	dcos marathon app show /bank/db | jq -e '.networks == [{mode: "host"}]'
-	dcos status --json | jq '.[] | select(.object == "/bank/db") | {networks: (.remedy | sub(".* to "; "") | fromjson)}' |
+	dcos status --json | jq '.[] | select(.object == "/bank/db" and .code == "app-unconfined") | {networks: (.remedy | sub(".* to "; "") | fromjson)}' |
 		dcos marathon app update --wait /bank/db
 	eventually 5 notices_are '[]'
 }
