@@ -17,7 +17,7 @@ override() { echo "services: {$1}" >compose.override.yaml; }
 
 # Commands, the codes of problems and the registry have fixed names.
 only_words_of_compose() {
-	sed -E 's/dcos[ -]node|(app|node)-[a-z-]+ for|master\.mesos//g' screen >words
+	sed -E 's/dcos[ -]node|(app|node)-[a-z-]+ for|install (--yes )?marathon-lb|master\.mesos//g' screen >words
 	rm screen
 	not grep -iE '\b(apps?|tasks?|agents?|nodes?|offers?|marathon|mesos|check [0-9]|options)\b|my-db' words
 }
