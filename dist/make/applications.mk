@@ -46,3 +46,4 @@ test-applications: all $(APP_IMAGES) $(D)/servers/root $(D)/servers/postgres/ind
 	$(Q)for app in $(APPS); do APP=$$app E2E_SECONDS=$${E2E_SECONDS:-2400} tests/run tests/applications/life.sh || exit; done
 test-deep: test-applications
 .PHONY: test-applications
+bench bench-applications: $(APP_IMAGES) $(D)/servers/postgres/index.json
