@@ -36,9 +36,6 @@ stage_failed_trial() {
 
 # Version 3 leaves transactions open, which block the migration. The user adds the line that `up` advises.
 stage_crash_after_migration() {
-	local advice
-	advice=$(dcos compose up --dry-run --save-data 2>&1 | grep -oP "write '\Kdeploy[^']*")
-	type_in sed -i "/^  hub:/a\\    $advice" compose.yaml
 	fails_without_proxy 'rollback --with-data' --save-data
 	dcos compose rollback --with-data --yes
 	eventually 30 has_version 3
