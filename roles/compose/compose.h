@@ -70,7 +70,7 @@ void compose_fini(struct compose *c);
 void compose_fail(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 /*
  * A fault that leaves the model usable. It is compose_fail, unless c->collects: then it sets only
- * is_obstructed, so that later stages add their faults, and whoever has set `collects` must refuse.
+ * is_obstructed, so that later stages add their faults. The code that set `collects` must refuse.
  */
 void compose_obstruct(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 void compose_warn(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);

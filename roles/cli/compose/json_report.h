@@ -12,7 +12,7 @@ int json_report_run(compose_command_fn *command, struct cli *c, struct err *e);
 
 /*
  * These functions copy their arguments into the report, and do nothing without --json. A new plan
- * begins the report anew.
+ * clears the report.
  */
 void json_report_plan(const struct project *p, yyjson_val *plan);
 void json_report_release(yyjson_val *release); /* may be NULL */

@@ -130,7 +130,7 @@ static void check_secrets(const struct review *r)
 			review_add_flag(r, &names, "", variable->key);
 	if (names.len > 0)
 		compose_warn(c, NULL,
-			     "whoever reads the repository knows the secrets in its .env; export "
+			     "all readers of the repository know the secrets in its .env; export "
 			     "your own, and run `%s env set%s`",
 			     r->command, buf_cstr(&names));
 	if (template && !c->stored->first && !c->env_files->first && !c->is_obstructed)

@@ -99,7 +99,7 @@ void update_rules_turn_off(struct project_record *record)
 
 /* ---- images ---- */
 
-/* A registry's outage does not begin the wait anew. */
+/* A registry's outage does not restart the waiting period. */
 static void inherit_sighting(struct dom *row, const struct dom *earlier, int64_t now_s)
 {
 	dom_put_number(row, "Since", (double)now_s);
