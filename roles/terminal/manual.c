@@ -38,8 +38,28 @@ bool manual_next(struct str *rest, struct manual_page *out)
 	return true;
 }
 
+/* Topics of published versions whose text is now part of another page. */
+static const struct {
+	const char *topic, *page;
+} merged[] = {
+	{ "backups-rehearsal",     "backups-proofs" },
+	{ "install-config",        "install-ssh" },
+	{ "jobs-fields",           "jobs" },
+	{ "networks-overlay",      "networks" },
+	{ "recovery-address",      "recovery-machines" },
+	{ "recovery-addresses",    "recovery-machines" },
+	{ "recovery-certificates", "recovery-machines" },
+	{ "recovery-clock",        "recovery-machines" },
+	{ "recovery-names",        "recovery-machines" },
+	{ "recovery-power",        "recovery-machines" },
+	{ "releases-canary",       "releases" },
+};
+
 bool manual_find(struct buf *pages, struct str topic, struct manual_page *out)
 {
+	for (size_t i = 0; i < ARRAY_GROW(merged); i++)
+		if (str_ieq(topic, str_of(merged[i].topic)))
+			topic = str_of(merged[i].page);
 	struct str rest = manual_read(pages);
 	while (manual_next(&rest, out))
 		if (str_ieq(out->topic, topic))
