@@ -57,7 +57,7 @@ static const struct {
 
 bool manual_find(struct buf *pages, struct str topic, struct manual_page *out)
 {
-	for (size_t i = 0; i < ARRAY_GROW(merged); i++)
+	for (size_t i = 0; i < ARRAY_LEN(merged); i++)
 		if (str_ieq(topic, str_of(merged[i].topic)))
 			topic = str_of(merged[i].page);
 	struct str rest = manual_read(pages);
