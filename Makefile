@@ -7,7 +7,7 @@ VERSION = 0.5.0
 
 # Debian packages: to build, to test, to analyse (make lint, san, fuzz-*).
 PACKAGES_build += gcc libc6-dev clang bpftool libbpf-dev linux-libc-dev protobuf-compiler python3-protobuf \
-	python3 gperf patch bzip2 xz-utils autoconf automake libtool libltdl-dev pkgconf
+	python3 perl patch bzip2 xz-utils
 PACKAGES_quick += busybox-static curl jq iproute2 bind9-dnsutils procps util-linux openssl nftables ca-certificates netbase
 PACKAGES_test += $(PACKAGES_quick) chromium zsh fish \
 	default-jre-headless libzookeeper-java libslf4j-java zookeeper-bin python3-kazoo \
@@ -32,7 +32,7 @@ MAKEFLAGS += --no-builtin-rules --jobs=$(shell nproc)
 .SUFFIXES:
 .DELETE_ON_ERROR:
 Q = $(if $(V),,@)
-say = $(if $(V),:,echo "$(1) $(2)")
+say = $(if $(V),:,echo "$(1) $(2)$(progress)")
 PREFIX = /usr/local
 PATH := $(PATH):/usr/sbin:/sbin
 export PATH
@@ -58,6 +58,12 @@ CC_san  = clang
 CC_fuzz = clang
 SANITIZE = -fsanitize=address,undefined -fno-sanitize-recover=undefined
 FLAGS_musl = $(FLAGS) $(call musl,$(D),.) $(NO_PADDING)
+# This code mostly waits for people, the network or other programs. With -O1 it compiles in three quarters of the time.
+COLD = -O1
+COLD_SRC = tests/unit/% $(patsubst %,roles/%/%,builder cli compose doctor install terminal $(addprefix master/,alerts backup builds cosmos \
+	domains exhibitor git metronome projects reboot secrets status storage tenants upgrade visitors))
+PRECOMPILED = $(B)/musl/precompiled.h
+FILE_FLAGS_musl = $(if $(filter $(COLD_SRC),$<),$(COLD)) $(if $(filter roles/% tests/%,$<),-include $(PRECOMPILED))
 # Optimising doubles the time to compile with sanitizers. It pays only where the hot loops are: net/, store/, ZooKeeper and the libraries.
 FLAGS_san  = $(FLAGS) $(if $(filter-out roles/master/zookeeper/%,$(filter roles/% tests/%,$<)),-O0,-O1) $(SANITIZE)
 FLAGS_fuzz = $(FLAGS) -O1 $(SANITIZE) -fsanitize=fuzzer-no-link
@@ -142,7 +148,7 @@ $(B)/$(1)/.flags: $(UNPACKED) $(FORTIFY) $$(if $$(filter-out $$(file <$(B)/$(1)/
 	$$(Q)mkdir -p $$(@D) && echo "$$(subst ",\",$$(CC_$(1)) $$(FLAGS_$(1)) $$(WARN))" > $$@
 $(B)/$(1)/obj/%.o: %.c $(B)/$(1)/.flags | $$(GEN_H) $$(call theirs,$(1)) $(D)/$(DEPS_$(1))/lib/libcmocka.a
 	@$$(call say,CC,$$<)
-	$$(compile) $$< $$(WARN) $$(if $$(filter net/% store/%,$$<),$$(WARN_STRICT)) $$(aside)
+	$$(compile) $$< $$(FILE_FLAGS_$(1)) $$(WARN) $$(if $$(filter net/% store/%,$$<),$$(WARN_STRICT)) $$(aside)
 $(B)/$(1)/obj/gen/%.o: $(B)/gen/%.c $(B)/$(1)/.flags | $$(GEN_H) $(LIBC_musl)
 	@$$(call say,CC,$$<)
 	$$(compile) $$< -w $$(aside)
@@ -155,6 +161,13 @@ endef
 compile = $(Q)mkdir -p $(@D) && $(CC_$(flavour)) $(FLAGS_$(flavour)) $(INCLUDES_$(flavour)) -MMD -MP -MT $@ -MF $(@:.o=.d) -c
 aside = -o $@.$$$$ 2>$(@:.o=.warnings); status=$$?; cat $(@:.o=.warnings) >&2; [ $$status = 0 ] && mv $@.$$$$ $@
 $(foreach f,musl san fuzz,$(eval $(call flavour,$(f))))
+$(patsubst %.c,$(O)/%.o,$(filter roles/%,$(CSRC)) $(shell find tests -name '*.c')): $(PRECOMPILED).gch
+$(PRECOMPILED).gch: dist/precompiled.h $(B)/musl/.flags | $(GEN_H) $(D)/musl/lib/libyyjson.a
+	$(Q)cp $< $(PRECOMPILED) && $(CC_musl) $(FLAGS_musl) $(INCLUDES_musl) -MMD -MP -MT $@ -MF $(@:.gch=.d) $< -o $@.$$$$ && mv $@.$$$$ $@
+
+# A first build counts the libraries and objects that are still missing.
+MISSING := $(filter-out $(wildcard $(call theirs,musl) $(call ours,musl)),$(call theirs,musl) $(call ours,musl))
+progress = $(if $(filter $@,$(MISSING)),$(eval BEGUN += .) ($(words $(BEGUN)) of $(words $(MISSING))))
 
 link = $(Q)mkdir -p $(@D) && $(CC_$(1)) $(LDFLAGS_$(1)) $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group \
 	-lpthread -lm -o $@.$$$$ && mv $@.$$$$ $@
@@ -167,7 +180,7 @@ endef
 objects = $(patsubst %.c,$(B)/$(1)/obj/%.o,$(2))
 parts = $(filter-out %/obj/main.o,$(call ours,$(1)))        # all but main: what tests link with
 $(foreach f,musl san,$(eval $(call program,$(f),dcos-node,$(call ours,$(f)))))
-$(foreach f,musl san,$(eval $(call program,$(f),unit,$(call parts,$(f)) $(call objects,$(f),$(TESTS)),$(D)/$(f)/lib/libcmocka.a)))
+$(foreach f,musl san,$(eval $(call program,$(f),unit,$(call parts,$(f)) $(call objects,$(f),$(TESTS)),$(TEST_LIBS:%=$(D)/$(f)/lib/lib%.a))))
 SIMULATION = $(wildcard tests/sim/mesos*.c tests/sim/team*.c) tests/sim/disk.c tests/sim/sim.c tests/sim/load.c tests/sim/zookeeper.c tests/sim/chaos.c tests/sim/planned.c tests/sim/projects.c tests/sim/failover.c tests/sim/seeds_main.c tests/lib/linear.c
 $(foreach f,musl san,$(eval $(call program,$(f),sim,$(call parts,$(f)) $(call objects,$(f),$(SIMULATION)))))
 E2E_DEPS = $(E2E_PROGRAMS:%=$(B)/musl/e2e/%) $(B)/musl/linear $(B)/musl/bench/quorum_load $(B)/musl/bench/agents $(B)/musl/steps $(B)/musl/clock

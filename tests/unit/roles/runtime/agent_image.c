@@ -165,7 +165,7 @@ static void write_tar(const char *path, const char *filter, const struct file *f
 	struct archive *a = archive_write_new();
 	EQ_INT(archive_write_set_format_pax_restricted(a), ARCHIVE_OK);
 	if (filter)
-		EQ_INT(archive_write_add_filter_by_name(a, filter), ARCHIVE_OK);
+		EQ_INT(strcmp(filter, "zstd") ? archive_write_add_filter_gzip(a) : archive_write_add_filter_zstd(a), ARCHIVE_OK);
 	EQ_INT(archive_write_open_filename(a, path), ARCHIVE_OK);
 	for (size_t i = 0; i < count; i++) {
 		struct archive_entry *entry = archive_entry_new();
