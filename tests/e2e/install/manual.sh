@@ -123,6 +123,22 @@ test_case 'every page is shown in 100 columns, and by man' '
 	dcos-node help --man fields | grep -x "default: 128"
 '
 
+test_case 'the topics of version 0.4.0 lead to the pages that they were merged into' '
+	for topic in recovery-{address,addresses,certificates,clock,names,power}; do
+		cmp <(dcos-node help "$topic") <(dcos-node help recovery-machines)
+	done
+	dcos-node help backups-rehearsal | grep -e --rehearse
+	dcos-node help install-config | grep ssh_parallelism
+	dcos-node help jobs-fields | grep concurrencyPolicy
+	dcos-node help networks-overlay | grep -e --overlay-networks
+	dcos help releases-canary | grep canaryInstances
+'
+
+test_case 'no table has more rows than a terminal shows' '
+	most=$(grep -oP "define ROWS_MAX \K\d+" roles/terminal/markdown.c)
+	awk -v most="$most" "!/^[|]/ { rows = 0 } /^[|] / && ++rows > most { print FILENAME, FNR; exit 1 }" dist/docs/*.md
+'
+
 test_case 'the reference is made of the tables of commands and keys' '
 	dcos help commands >"$WORK/shown"
 	grep -F "dcos compose rollback [flags]" "$WORK/shown"
