@@ -29,6 +29,7 @@
 #define OUTPUT_BYTES_MAX (64 * MIB)
 /* restic retries for a quarter of an hour, also if a bucket does not exist. */
 #define ANSWER_MS        (45 * 1000)
+#define FORGET_MAX       20 /* snapshots at a time; more than are added between two times */
 #define NO_LIMIT         (-1)
 
 static int explain_failure(const char *verb, int log_fd, struct err *e)
@@ -158,6 +159,25 @@ int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *
 	return channel_answer(c, &done, e);
 }
 
+/*
+ * The next pruning of the backups frees the room. An append-only repository refuses, so without a
+ * limit each attempt would ask it to delete every snapshot since the first day.
+ */
+static int forget_oldest(const char *tag, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *all;
+	if (ask_restic(&a, 4 * ANSWER_MS,
+		       CACHED_WORDS("snapshots", "--json", "--no-lock", "--tag", tag), &all,
+		       e) != 0)
+		return e->code;
+	const size_t count = yyjson_arr_size(all);
+	const char *keep =
+		arena_printf(&a, "--keep-last=%zu", count > FORGET_MAX ? count - FORGET_MAX : 1);
+	return run_restic(CACHED_WORDS("forget", "--tag", tag, "--group-by=tags", keep), NULL, NULL,
+			  e);
+}
+
 /* A history's snapshots have its id as their tag, and each holds all of it that the store has. */
 int copier_upload_history(const char *store, const volume_Ask *ask, struct err *e)
 {
@@ -165,17 +185,16 @@ int copier_upload_history(const char *store, const volume_Ask *ask, struct err *
 	if (chdir(store) != 0)
 		return err_sys(e, "open '%s'", store);
 	AUTO_FD int lock = lock_store(LOCK_SH);
-	if (run_restic_within(UPLOAD_MS,
-			      CACHED_WORDS("backup", "--tag", ask->tag, "--exclude",
-					   POSTGRES_HEAD_FILE, "--exclude=*.next", ask->path),
-			      NULL, NULL, e) != 0)
-		return e->code;
-	/* The next pruning of the backups frees the room. An append-only repository refuses. */
-	if (ask->keep > 0 && flock(lock, LOCK_EX | LOCK_NB) == 0)
-		(void)run_restic(CACHED_WORDS("forget", "--tag", ask->tag, "--group-by=tags",
-					      "--keep-last=1"),
-				 NULL, NULL, e);
-	return 0;
+	const char *const *backup = CACHED_WORDS("backup", "--tag", ask->tag, "--exclude",
+						 POSTGRES_HEAD_FILE, "--exclude=*.next", ask->path);
+	int rc = run_restic_within(UPLOAD_MS, backup, NULL, NULL, e);
+	/* A restic that was killed leaves its lock. `unlock` removes only such locks. */
+	if (rc != 0 && strstr(e->text, "already locked") &&
+	    run_restic_within(ANSWER_MS, WORDS("unlock"), NULL, NULL, e) == 0)
+		rc = run_restic_within(UPLOAD_MS, backup, NULL, NULL, e);
+	if (rc == 0 && ask->keep > 0 && flock(lock, LOCK_EX | LOCK_NB) == 0)
+		(void)forget_oldest(ask->tag, e); /* a refusal is reported for the backups */
+	return rc;
 }
 
 int copier_forget_history(const char *store, const volume_Ask *ask, struct err *e)
