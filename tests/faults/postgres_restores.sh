@@ -6,6 +6,7 @@ needs_static=1
 . tests/lib/compose.sh
 . tests/lib/volumes.sh
 . tests/lib/postgres.sh
+. tests/lib/replace.sh
 exec </dev/null
 e2e_cluster=1
 
@@ -34,12 +35,12 @@ test_a_dropped_database_returns() {
 }
 
 test_a_damaged_database_replaces_nothing_unless_forced() {
-	map=$(data)/base/1/pg_filenode.map
+	map=$(data)/base/$(sql "SELECT oid FROM pg_database WHERE datname LIKE '-odd%'")/pg_filenode.map
 	mv "$map" "$WORK/map"
 	dcos backup create
 	mv "$WORK/map" "$map"
 	started=$(sql 'SELECT pg_postmaster_start_time()')
-	refused "the database 'template1' does not answer" restore
+	refused "the database '-odd näme' does not answer" restore
 	sql_is 'SELECT pg_postmaster_start_time()' "$started"
 	restore --force --to /shop/damaged
 	said 'not checked'
@@ -94,6 +95,42 @@ test_uploads_of_the_log_keep_the_index_of_the_repository() {
 	eventually 30 compgen -G "$WORK/backups/.restic-cache/*/index/*/*"
 	eventually 30 copy_is OFF_SITE FOLLOWING
 	dcos backup verify
+}
+
+test_the_lock_of_a_killed_restic_does_not_stop_the_uploads() {
+	is_off_site() { dcos volume show --json /shop/rows | jq -e "any(.[].replicas[]?; .kind == \"OFF_SITE\" and .as_of_us > $1)"; }
+	mkfifo "$WORK/never"
+	nsenter --uts --target "$(role_pid a1 agent)" restic -r "$WORK/repository" -p "$WORK/pass" key passwd --new-password-file "$WORK/never" &
+	timeout 120 sh -c "exec 3>'$WORK/never'; kill -KILL $!" # restic has its lock when it opens that file
+	not wait $!
+	compgen -G "$WORK/repository/locks/*"
+	sql 'INSERT INTO orders VALUES (5)'
+	eventually 30 is_off_site "${EPOCHREALTIME/./}"
+}
+
+test_a_backup_outlasts_a_stall_of_its_process() {
+	has_ended() { expect 200 GET "/dcos/v1/volumes/operations/$id" && json .done; }
+	has_begun() { expect 200 GET "/dcos/v1/volumes/operations/$id" && json '.lines | length > 0'; }
+	expect 202 POST /dcos/v1/volumes/operations '{"type": "BACKUP_CREATE"}'
+	id=$(jq -r .id "$WORK/body")
+	eventually 20 has_begun
+	job=$(pgrep -f "master-job .* $id")
+	kill -STOP "$job"
+	sleep 25
+	kill -CONT "$job"
+	eventually 30 has_ended
+	json '.error == null'
+}
+
+test_a_changed_byte_of_an_archive_replaces_nothing() {
+	mapfile -t ids < <(bases)
+	archive=$(echo "$WORK/backups/${ids[0]}"/shop-rows.*.tar)
+	started=$(sql 'SELECT pg_postmaster_start_time()')
+	for offset in $(($(stat -c %s "$archive") - 1000000)) 0; do # in the data, and in a header
+		printf '?' | dd of="$archive" bs=1 seek=$offset conv=notrunc
+		refused 'is damaged; use another backup' restore
+	done
+	sql_is 'SELECT pg_postmaster_start_time()' "$started"
 }
 
 run_tests

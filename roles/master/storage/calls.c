@@ -545,8 +545,7 @@ static int serve(struct storage_op *op, struct str payload, volume_Answer *out, 
 		     : err_set(e, E_MALFORMED, "the job's call is invalid");
 }
 
-static struct storage_op *find_operation(struct storage *s, const struct rpc_peer *p,
-					 struct str payload)
+static struct storage_op *find_operation(struct storage *s, struct rpc_peer *p, struct str payload)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	volume_Call first;
@@ -560,6 +559,8 @@ static struct storage_op *find_operation(struct storage *s, const struct rpc_pee
 	if (!op || op->peer || op->progress.done)
 		return NULL;
 	op->peer = p;
+	/* The kernel reports the end of either process, so silence means only a busy machine. */
+	rpc_peer_set_beat(p, MINUTE);
 	return op;
 }
 

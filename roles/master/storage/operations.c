@@ -6,6 +6,7 @@
  *   process started --BEGIN--> connected --END, exit or lost connection--> done --> freed
  */
 #include <signal.h>
+#include <sys/wait.h>
 
 #include "net/base/array.h"
 #include "net/base/log.h"
@@ -178,10 +179,13 @@ void storage_op_free(struct storage_op *op)
 	free(op);
 }
 
-static void storage_op_on_exit(struct child *c, int wait_status UNUSED)
+static void storage_op_on_exit(struct child *c, int wait_status)
 {
 	struct storage_op *op = container_of(c, struct storage_op, child);
 	op->running = false;
+	if (WIFSIGNALED(wait_status))
+		LOG(WARN, "the process of a volume operation was killed", "id=%s signal=%d",
+		    op->progress.id, WTERMSIG(wait_status));
 	storage_op_end(op, "its process on the master has ended early; try again");
 }
 

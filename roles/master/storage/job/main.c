@@ -57,6 +57,7 @@ static int begin(struct volume_job *j, struct node *n, char *id)
 	    leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_BEGIN, .text = id }, j->arena,
 			&answer) != 0)
 		return j->err.code;
+	rpc_peer_set_beat(j->client.peer, MINUTE); /* as the leader does; see ../calls.c */
 	j->id = id;
 	j->operation = answer.operation;
 	j->cluster_id = answer.cluster_id;
