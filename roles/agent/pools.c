@@ -2,8 +2,10 @@
 #include "roles/agent/pools.h"
 
 #include "net/base/log.h"
+#include "net/base/time.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/snapshots.h"
+#include "roles/agent/copier/tree_snapshots.h"
 #include "roles/agent/volume_report.h"
 
 #define TEND_US  SEC
@@ -30,7 +32,7 @@ struct pool_tender {
 	struct sized_volume *sized;
 	size_t sized_count;
 	/* Set by the worker: */
-	bool has_pools;
+	bool has_work;
 	struct err failure;
 };
 
@@ -80,10 +82,12 @@ static void tender_work(struct work *w)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct pool_tender *t = container_of(w, struct pool_tender, work);
 	char **pool = pool_list(&a, t->top);
-	t->has_pools = *pool != NULL;
+	t->has_work = *pool != NULL;
 	t->failure.code = 0;
 	for (; *pool; pool++)
 		(void)t->chore(t, *pool, &t->failure);
+	if (t->chore == tidy)
+		t->has_work |= tree_snapshots_thin(t->top, time_unix_us(), &t->failure);
 }
 
 static void tender_on_done(struct work *w)
@@ -93,7 +97,7 @@ static void tender_on_done(struct work *w)
 		LOG(WARN, "cannot resize or clean a pool of volumes; trying again", "error=\"%s\"",
 		    t->failure.text);
 	t->logged = t->failure.code;
-	t->awake = t->has_pools || t->woken;
+	t->awake = t->has_work || t->woken;
 	if (t->awake)
 		loop_timer_start_lazy(t->agent->node.loop, &t->timer, TEND_US, tender_on_due);
 }
@@ -175,4 +179,6 @@ void pools_start(struct agent *a)
 		mount_pool(a, *pool);
 		pools_wake(a);
 	}
+	if (access(snapshots_of_trees(&arena, a->pools->top, ""), F_OK) == 0)
+		pools_wake(a);
 }

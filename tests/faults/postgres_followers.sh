@@ -59,9 +59,31 @@ test_a_failover_takes_the_last_copy_and_keeps_the_old_files() {
 	copy_catches_up /shop/dumps
 }
 
-test_unprotect_removes_the_copies() {
+test_the_project_returns_to_a_time_and_the_dumps_to_a_later_one() {
 	in_shop
 	stop_buyer
+	eventually 30 copy_is STANDBY IN_SYNC
+	dcos backup schedule --store "$(door):$WORK/backups" --passphrase-file "$WORK/pass"
+	eventually 30 copy_is LOG FOLLOWING
+	for number in 1 2; do
+		sql "INSERT INTO orders VALUES (-$number)"
+		echo $number >"$(files_of /shop/dumps)/last"
+		copy_catches_up /shop/dumps
+		date -u +%FT%T.%6NZ >"$WORK/time$number"
+	done
+	dcos backup list | grep '^/shop/dumps can return to its snapshots since'
+	dcos backup restore --yes /shop --at "$(<"$WORK/time1")" | tee "$WORK/said"
+	said 'Restored /shop/dumps .* from a snapshot'
+	said 'The volumes are .* apart'
+	inside db cat /dumps/last | grep -x 1
+	eventually 10 sql_is 'SELECT min(id) FROM orders' -1
+	eventually 30 copy_is STANDBY IN_SYNC
+	dcos backup restore --yes /shop/dumps --at "$(<"$WORK/time2")"
+	inside db cat /dumps/last | grep -x 2
+}
+
+test_unprotect_removes_the_copies() {
+	in_shop
 	dcos compose unprotect --yes
 	eventually 20 has_nothing_in copies
 }

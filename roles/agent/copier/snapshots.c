@@ -22,11 +22,6 @@
 
 /* ---- lists ---- */
 
-struct kept_snapshots {
-	struct kept_snapshot *rows; /* oldest first */
-	size_t count, cap;
-};
-
 static int by_time(const void *a, const void *b)
 {
 	const struct kept_snapshot *x = a, *y = b;
@@ -41,9 +36,8 @@ static bool parse_name(struct kept_snapshot *s)
 	return str_i64(str_cut(&times, '-'), &s->from_us) && str_i64(times, &s->until_us);
 }
 
-static void add_pool(struct arena *a, struct kept_snapshots *l, const char *pool, const char *entry)
+void snapshots_list(struct arena *a, struct kept_snapshots *l, const char *top, const char *entry)
 {
-	const char *top = arena_printf(a, "%s/top", pool);
 	for (char **name = pool_names(a, top); *name; name++) {
 		struct kept_snapshot s = { .top = top, .name = *name };
 		if (!parse_name(&s) ||
@@ -56,12 +50,26 @@ static void add_pool(struct arena *a, struct kept_snapshots *l, const char *pool
 		qsort(l->rows, l->count, sizeof(*l->rows), by_time);
 }
 
+static void add_pool(struct arena *a, struct kept_snapshots *l, const char *pool, const char *entry)
+{
+	snapshots_list(a, l, arena_printf(a, "%s/top", pool), entry);
+}
+
+char *snapshots_of_trees(struct arena *a, const char *volumes, const char *entry)
+{
+	return arena_printf(a, "%s/earlier/%s", volumes, entry);
+}
+
 /* A restore puts a volume into a new pool, and the earlier snapshots stay in the old one. */
 static struct kept_snapshots list_first_source(struct arena *a, const volume_Ask *work)
 {
 	struct kept_snapshots l = { 0 };
-	for (char **pool = pool_list(a, work->top); *pool && work->sources_count > 0; pool++)
-		add_pool(a, &l, *pool, pool_entry(a, work->sources[0]));
+	if (work->sources_count == 0)
+		return l;
+	const char *entry = pool_entry(a, work->sources[0]);
+	for (char **pool = pool_list(a, work->top); *pool; pool++)
+		add_pool(a, &l, *pool, entry);
+	snapshots_list(a, &l, snapshots_of_trees(a, work->top, entry), entry);
 	return l;
 }
 
@@ -156,7 +164,7 @@ int snapshots_thin(const char *pool, struct err *e)
 
 /* ---- the verbs ---- */
 
-static int name_snapshot(struct arena *a, const char *path, struct kept_snapshot s, struct err *e)
+int snapshots_name(struct arena *a, const char *path, struct kept_snapshot s, struct err *e)
 {
 	const char *named = arena_printf(a, "%s/" POOL_KEPT "%lld-%lld", s.top,
 					 (long long)s.from_us, (long long)s.until_us);
@@ -175,12 +183,12 @@ static int take(struct arena *a, const struct pool_place *at, const volume_Ask *
 	const struct kept_snapshot *last = snapshot_rules_at(l.rows, l.count, s.until_us);
 	if (last && btrfs_is_unchanged(at->top, at->subvolume, last->name)) {
 		s.from_us = last->from_us;
-		return name_snapshot(a, arena_printf(a, "%s/%s", at->top, last->name), s, e);
+		return snapshots_name(a, arena_printf(a, "%s/%s", at->top, last->name), s, e);
 	}
 	if (pool_borrow(a, at, &path, &borrowed, e) != 0)
 		return e->code;
 	s.from_us = s.until_us = time_unix_us(); /* afterwards, so that it has no later write */
-	return name_snapshot(a, path, s, e);
+	return snapshots_name(a, path, s, e);
 }
 
 static int find_whole(struct arena *a, const volume_Ask *work, struct pool_place *out,
@@ -210,12 +218,25 @@ int copier_snapshot(struct copier_channel *c, const volume_Ask *work, struct err
 	return 0;
 }
 
+/* A file counts in full, although other snapshots link to it. */
+static int add_bytes(void *sum, struct walk_entry *entry, struct err *e UNUSED)
+{
+	*(int64_t *)sum += entry->record.hardlink ? 0 : entry->st.st_blocks * 512;
+	return 0;
+}
+
 int copier_recall(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_FD int borrowed = -1;
 	volume_Piece found = { 0 };
 	char *path = NULL;
+	if (work->sources_count != 1)
+		return err_set(e, E_MALFORMED, "a copier recalls one volume");
+	const char *entry = pool_entry(&a, work->sources[0]);
+	const char *trees = snapshots_of_trees(&a, work->top, entry);
+	AUTO_FD int lock = open(trees, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	(void)flock(lock, LOCK_SH);                        /* most volumes have no such directory */
 	for (int tries = 0; !path && tries < 2; tries++) { /* it may be renamed meanwhile */
 		const struct kept_snapshots l = list_first_source(&a, work);
 		const struct kept_snapshot *s = snapshot_rules_at(l.rows, l.count, work->until_us);
@@ -224,13 +245,16 @@ int copier_recall(struct copier_channel *c, const volume_Ask *work, struct err *
 		const struct pool_place at = { .top = (char *)s->top,
 					       .subvolume = (char *)s->name };
 		found.unix_us = MIN(s->until_us, work->until_us);
-		(void)pool_borrow(&a, &at, &path, &borrowed, e);
+		if (cstr_eq(s->top, trees))
+			path = arena_printf(&a, "%s/%s", s->top, s->name);
+		else
+			(void)pool_borrow(&a, &at, &path, &borrowed, e);
 	}
 	if (!path)
 		return e->code;
-	path = arena_printf(&a, "%s/%s", path, pool_entry(&a, work->sources[0]));
-	found.bytes = dir_tree_bytes(path);
-	if (channel_answer(c, &found, e) != 0 || tar_pack(path, channel_write, c, e) != 0)
+	path = arena_printf(&a, "%s/%s", path, entry);
+	if (walk_tree(path, NULL, add_bytes, &found.bytes, e) != 0 ||
+	    channel_answer(c, &found, e) != 0 || tar_pack(path, channel_write, c, e) != 0)
 		return e->code;
 	return channel_end(c, e);
 }

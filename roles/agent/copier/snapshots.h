@@ -10,7 +10,21 @@
  */
 #pragma once
 
+#include "net/base/arena.h"
 #include "net/base/err.h"
+#include "roles/agent/copier/snapshot_rules.h"
+
+struct kept_snapshots {
+	struct kept_snapshot *rows; /* oldest first */
+	size_t count, cap;
+};
+
+/* Adds the snapshots in `top` that have `entry`, or with NULL all. */
+void snapshots_list(struct arena *a, struct kept_snapshots *l, const char *top, const char *entry);
+/* Renames `path` to the name for the times of `s`. */
+int snapshots_name(struct arena *a, const char *path, struct kept_snapshot s, struct err *e);
+/* The directory of a volume's snapshots outside a pool; see tree_snapshots.h. */
+char *snapshots_of_trees(struct arena *a, const char *volumes, const char *entry);
 
 /* Deletes those that are no longer due, and all of them before the pool grows on a filling disk. */
 int snapshots_thin(const char *pool, struct err *e);

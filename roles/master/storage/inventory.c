@@ -294,6 +294,7 @@ static void add_followers(struct volume_census *c, const volume_Volume *database
 		if (!select_can_follow(v, database))
 			continue;
 		v->follows = database->name;
+		v->snapshots_us = shown->snapshots_us;
 		v->counts_twice = true;
 		v->replicas = shown;
 		v->replicas_count = 1;

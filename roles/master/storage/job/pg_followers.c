@@ -86,6 +86,7 @@ static void close_mirror(struct mirror_keeper *k)
 		leader_unlock(k->job); /* ends its sessions */
 	k->subject = NULL;
 	k->passes = 0;
+	k->report.snapshots_us = 0;
 }
 
 /* NULL while there is no standby, or the primary's files may not count. */
@@ -99,6 +100,26 @@ static const char *subject_of(struct arena *a, const struct volume_watch *w,
 	volume_each(followers, v)
 		text = arena_printf(a, "%s %s", text, v->id);
 	return text;
+}
+
+/* The oldest time for which the standby's node has snapshots of all followers, or 0. */
+static int64_t find_reach(struct volume_job *j, const struct volume_watch *w)
+{
+	const struct volume_list followers = select_followers(j->arena, &w->group, w->primary);
+	int64_t reach_us = 0;
+	volume_each(&followers, v) {
+		const volume_Ask ask = { .verb = volume_Ask_Verb_SNAPSHOT,
+					 .copy_id = w->record->id,
+					 .sources = &v->dir,
+					 .sources_count = 1,
+					 .patience_us = PASS_US };
+		struct remote_copier found;
+		if (remote_open(j, job_node_of(w->standby), ask, &found) != 0 ||
+		    found.first.unix_us == 0)
+			return 0;
+		reach_us = MAX(reach_us, found.first.unix_us);
+	}
+	return reach_us;
 }
 
 static void take_pass(struct mirror_keeper *k, const struct volume_watch *w, const char *subject)
@@ -116,6 +137,7 @@ static void take_pass(struct mirror_keeper *k, const struct volume_watch *w, con
 	if (rc == 0 && pg_mirror_pass(m, false) == 0) {
 		k->report.state = protect_Replica_State_FOLLOWING;
 		k->report.as_of_us = unix_us;
+		k->report.snapshots_us = find_reach(k->job, w);
 		k->report.why = NULL;
 	} else {
 		k->failure = k->job->err;

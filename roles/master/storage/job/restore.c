@@ -34,20 +34,28 @@ static void add_copy(struct arena *a, struct saved_copies *to, const volume_Volu
 	(void)select_add(a, &to->volumes, v);
 }
 
-static int open_archive(const struct shelf *shelf, const volume_Backup *b,
-			const volume_Volume *copy, struct remote_copier *out)
+/* The store's node computes the checksum meanwhile. Nothing uses the stage until that is right. */
+static int send_archive(const struct shelf *shelf, const volume_Backup *b,
+			const volume_Volume *copy, struct remote_copier *stage)
 {
-	if (!b->id) {
-		*out = container_of(b, struct recalled_volume, backup)->archive;
-		return 0;
-	}
+	if (!b->id)
+		return remote_relay(&container_of(b, struct recalled_volume, backup)->archive,
+				    stage);
 	struct volume_job *j = shelf->job;
 	/* restic checks what it delivers, so a file off site is not fetched twice. */
-	if (!shelf->off_site && !j->operation->force &&
-	    shelf_check(shelf, b->id, copy->file, copy->sha256) != 0)
+	const bool checks = !shelf->off_site && !j->operation->force;
+	struct remote_copier archive, sum;
+	if (remote_open(j, shelf->node, shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file),
+			&archive) != 0 ||
+	    (checks &&
+	     remote_open(j, shelf->node, shelf_ask(shelf, volume_Ask_Verb_SUM, b->id, copy->file),
+			 &sum) != 0))
 		return j->err.code;
-	return remote_open(j, shelf->node, shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file),
-			   out);
+	const int rc = remote_relay(&archive, stage);
+	if (checks && rc != E_CLOSED &&
+	    shelf_check_sum(shelf, &sum, shelf_path(shelf, b->id, copy->file), copy->sha256) != 0)
+		return j->err.code;
+	return rc;
 }
 
 static int saved_fill(struct volume_job *j, struct replacement *r)
@@ -60,12 +68,11 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 				      .dirs_count = 1,
 				      .bytes = copy->used_bytes,
 				      .own_archive = true };
-		struct remote_copier archive, stage;
+		struct remote_copier stage;
 		if (replace_repeats(r, i))
 			continue;
-		if (open_archive(from->shelf, from->origins[i], copy, &archive) != 0 ||
-		    remote_open(j, r->to, unpack, &stage) != 0 ||
-		    remote_relay(&archive, &stage) != 0)
+		if (remote_open(j, r->to, unpack, &stage) != 0 ||
+		    send_archive(from->shelf, from->origins[i], copy, &stage) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&stage);
 		if (from->replay.base && cstr_eq(from->replay.base->id, copy->id) &&
@@ -510,8 +517,8 @@ static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
 		const volume_Volume *v = select_matching(j->arena, &j->all, saved->id, NULL).rows;
 		const volume_Backup *b = find_common(j, p->all, &saved->id, 1);
 		if (!v || !b || v->state != volume_Volume_State_READY ||
-		    v->protection != protect_Record_Method_SNAPSHOTS || has_log(j, p->all, v->id) ||
-		    recall_find(j, p->all->snapshots, v->id))
+		    (v->protection != protect_Record_Method_SNAPSHOTS && !v->follows) ||
+		    has_log(j, p->all, v->id) || recall_find(j, p->all->snapshots, v->id))
 			continue;
 		const char *fact = arena_printf(
 			j->arena, "%s has no snapshot of that time, and its backup is %s older",

@@ -188,11 +188,11 @@ int shelf_read(const struct shelf *s, const char *id, volume_Backup *out)
 	return 0;
 }
 
-int shelf_check(const struct shelf *s, const char *backup, const char *file, const char *sha256)
+int shelf_check_sum(const struct shelf *s, struct remote_copier *summing, const char *path,
+		    const char *sha256)
 {
 	AUTO_BUF struct buf sum = BUF_INIT;
-	char *path = shelf_path(s, backup, file);
-	if (fetch(s, shelf_ask(s, volume_Ask_Verb_SUM, backup, file), &sum) != 0)
+	if (remote_read(summing, collect, &sum) != 0)
 		return s->job->err.code;
 	if (!cstr_eq(buf_cstr(&sum), sha256))
 		return err_set(&s->job->err, E_CORRUPT,
@@ -200,6 +200,14 @@ int shelf_check(const struct shelf *s, const char *backup, const char *file, con
 			       path, s->off_site ? "in" : "on",
 			       s->off_site ? shelf_name(s) : s->node.name);
 	return 0;
+}
+
+int shelf_check(const struct shelf *s, const char *backup, const char *file, const char *sha256)
+{
+	struct remote_copier summing;
+	const int rc = remote_open(s->job, s->node, shelf_ask(s, volume_Ask_Verb_SUM, backup, file),
+				   &summing);
+	return rc != 0 ? rc : shelf_check_sum(s, &summing, shelf_path(s, backup, file), sha256);
 }
 
 int shelf_delete(const struct shelf *s, const char *backup)

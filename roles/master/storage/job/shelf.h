@@ -49,6 +49,9 @@ int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device)
 int shelf_read(const struct shelf *s, const char *id, volume_Backup *out);
 /* Reads a file back from its disk. E_CORRUPT. */
 int shelf_check(const struct shelf *s, const char *backup, const char *file, const char *sha256);
+/* The second half of that, for a session of SUM that the caller has opened. */
+int shelf_check_sum(const struct shelf *s, struct remote_copier *summing, const char *path,
+		    const char *sha256);
 int shelf_delete(const struct shelf *s, const char *backup);
 /* Stores what `produce` passes to the sink, and checks the file. Adds to b->bytes. */
 typedef int shelf_producer(void *arg, remote_sink *sink, void *sink_arg);
