@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # From a one-line change until visitors see it: `git push`, beside Docker's cached build and Compose's start.
 . tests/lib/bench.sh
-[ -n "${E2E_INSIDE:-}" ] || conda_peer docker-compose || exit
+[ -n "${E2E_INSIDE:-}" ] || { conda_peer docker-compose && conda_peer buildah; } || exit
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
 . tests/lib/builder.sh
@@ -26,8 +26,24 @@ ms_until_live() { # DEPLOY WHERE HOST
 	wait $! || exit
 }
 
+# This build starts buildah 20 times. Debian's spends 40 ms of each start on a table of go-runewidth 0.0.26 and later,
+# which buildah 1.43 does not ship. So the builder gets conda-forge's program, unless BUILDAH=debian.
+replace_buildah() ( # ARCHIVE
+	set -e
+	mkdir -p "$WORK/builder/root"
+	cd "$WORK/builder"
+	tar -xf "$1"
+	tar -xf layer.tar -C root --exclude ./lib64 --exclude ./usr/lib
+	cp "$PEERS/buildah/bin/buildah" root/usr/bin
+	ldd root/usr/bin/buildah | grep -o '/[^ ]*' | xargs cp -L --parents -t root
+	tar -cf layer.tar -C root .
+	sed -i "s/sha256:[0-9a-f]*/sha256:$(sha256sum layer.tar | cut -c-64)/" config.json
+	tar -cf "$1" manifest.json config.json layer.tar
+)
+
 e2e_cluster=1
 builder_image "$WORK/images"
+[ "${BUILDAH:-}" = debian ] || replace_buildah "$WORK/images/builder.tar"
 start_cluster --agents 1 --public-agents 0 --image-dir "$WORK/images" >/dev/null
 curl -fsS -o "$GIT_SSL_CAINFO" http://192.168.65.90/ca/dcos-ca.crt
 agent=$(dcos node list --json | jq -r 'map(select(.type == "agent"))[0].hostname')
@@ -46,7 +62,7 @@ END
 git init -q -b main
 git config http.version HTTP/1.1
 git remote add dcos "$(dcos compose remote)"
-for _ in warm-up 1 2 3; do
+for _ in warm-up {1..9}; do
 	ms_until_live by_push env "$agent" >>"$WORK/ours"
 	ms_until_live by_docker at_engine 127.0.0.1 >>"$WORK/theirs"
 done
