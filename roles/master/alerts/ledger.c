@@ -91,7 +91,7 @@ static void begin(struct alert_ledger *l, const struct problem *p)
 	struct alert *a = map_find_c(&l->alerts, p->key);
 	if (!a)
 		a = alert_add(l, p->key, p->object, p->since_us);
-	a->milder = a->ended ? NULL : a->rule;
+	a->milder = a->ended || receiver_is_report(a->rule) ? NULL : a->rule;
 	a->rule = p->rule;
 	a->ended = false;
 	a->pending = l->changed = true;
@@ -122,7 +122,14 @@ static void follow(struct alert_ledger *l, const struct problem_list *problems)
 	map_each(&l->alerts, entry) {
 		struct alert *a = entry->value;
 		const struct problem *p = map_find_c(&problems->by_key, entry->key);
-		if (p && p->rule->severity > SEVERITY_NOTICE && !a->ended) {
+		if (receiver_is_report(a->rule)) {
+			if (p && p->rule == a->rule) {
+				describe(a, p);
+			} else if (!a->pending && problems->unix_us >= l->no_ends_until_us) {
+				alert_free(map_remove_c(&l->alerts, entry->key));
+				l->changed = true;
+			}
+		} else if (p && p->rule->severity > SEVERITY_NOTICE && !a->ended) {
 			a->absent_us = 0;
 			describe(a, p);
 			if (!a->pending && p->rule->severity < a->rule->severity &&

@@ -185,8 +185,15 @@ void receiver_write(struct jw *w, const struct alert_receiver *r)
 	jw_str(w, "severity", severity_name(r->least));
 }
 
+bool receiver_is_report(const struct problem_rule *rule)
+{
+	return rule == &problem_rules[PROBLEM_UPDATE_DEPLOYED];
+}
+
 bool receiver_wants(const struct alert_receiver *r, const struct problem *p)
 {
-	return r->format != ALERT_HEARTBEAT && p->rule->severity >= r->least &&
+	const enum severity severity =
+		receiver_is_report(p->rule) ? SEVERITY_WARNING : p->rule->severity;
+	return r->format != ALERT_HEARTBEAT && severity >= r->least &&
 	       (!r->group || problem_is_in_group(p, r->group));
 }

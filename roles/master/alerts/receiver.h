@@ -33,4 +33,6 @@ struct alert_receiver {
 int receiver_read(struct arena *a, struct str json, struct alert_receiver *out, struct err *e);
 /* Writes the members that are no secrets. */
 void receiver_write(struct jw *w, const struct alert_receiver *r);
+/* The one kind of notice that is sent: once, to those who take warnings, and without an end. */
+bool receiver_is_report(const struct problem_rule *rule);
 bool receiver_wants(const struct alert_receiver *r, const struct problem *p);

@@ -13,7 +13,13 @@ e2e_cluster=1
 start_cluster --agents 1 --public-agents 0 >/dev/null
 BOX=master.mesos:5000/shop/box:1
 push_box >/dev/null 2>&1
+mkdir "$WORK/got"
+openssl req -x509 -newkey ed25519 -nodes -subj /CN=receivers -keyout "$WORK/got/key.pem" -out "$WORK/got/cert.pem" 2>/dev/null
+/usr/bin/python3 tests/lib/alert_receivers.py 192.168.65.1 "$WORK/got" 2>"$WORK/receivers.log" &
+receivers=$!
+e2e_before_end() { kill $receivers; }
 
+told() { [ "$(jq -r ".alerts[] | select(.code == \"$1\").status" "$WORK/got/shop" | xargs)" = "$2" ]; } # CODE STATES
 publish() { dcos-node image build -t $BOX -e "STEP=$1" --push --own-registry 192.168.65.90:5000 "$WORK/box"; }
 auto() { dcos compose -p shop auto-update "$@" 2>&1 | tee "$WORK/said"; }
 state() { dcos compose -p shop auto-update --json | jq -e "$1"; }
@@ -49,6 +55,7 @@ volumes: {data: }
 END
 	up
 	inside web sh -c 'echo paid >/data/rows'
+	dcos alert add http://192.168.65.1:8900/shop --group /shop
 	refused 'are off' auto now
 	refused 'at most one time a day' auto on --cron '* * * * *'
 	publish 'echo second >>/data/rows'
@@ -68,6 +75,7 @@ test_the_window_tries_saves_and_deploys() {
 	said 'deployed: release 2'
 	rows_are 'paid second'
 	eventually 10 problem update-deployed
+	eventually 20 told update-deployed firing
 	dcos compose token list --json | jq -e 'length == 1'
 	up
 	said 'Nothing to change'
@@ -81,6 +89,8 @@ test_a_digest_that_fails_its_trial_is_reported_and_not_tried_again() {
 	publish 'test ! -e /data/rows'
 	refused 'Trial failed' auto now
 	eventually 10 problem update-failed
+	eventually 20 told update-failed firing
+	told update-deployed firing
 	run_remedy update-failed
 	eventually 10 not problem update-failed
 	auto now

@@ -75,7 +75,7 @@ function WindowForm({ project, known, close }) {
 	const [{ cron, wait }, bind] = useFields(first);
 	const waits = new Set([...[0, 1, 3, 7, 14].map((days) => days * DAY_SECONDS), first.wait]);
 	return html`<${Ask} title="Update ${project.name} automatically?" yes="Save" fields close=${close} run=${() => setWindow(project, { cron, waitSeconds: Number(wait) })}
-			text="The cluster tries each moved tag on a copy of the data. After a pass, it saves the data and deploys. A failure raises an alert.">
+			text="The cluster tries each moved tag on a copy of the data. After a pass, it saves the data and deploys. An alert tells the outcome.">
 		<div class="pair"><${Field} label="Window" required hint="As in cron: 0 3 * * 2 is Tuesday at 03:00 UTC." ...${bind('cron')} />
 			<${Choice} label="A new image waits" ...${bind('wait')} options=${[...waits].map((s) => [s, ageOf(s)])} /></div><//>`;
 }

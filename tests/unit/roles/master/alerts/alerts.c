@@ -110,6 +110,41 @@ TEST(alerts, an_outage_is_one_message_within_20_seconds_and_one_at_its_end)
 	EQ_STR(last, "resolved: /shop/web app-down\n");
 }
 
+static void update_deployed(void)
+{
+	problems_add(&list, PROBLEM_UPDATE_DEPLOYED, "/shop", "it runs");
+	problems_add(&list, PROBLEM_IN_MAINTENANCE, "/blog", "another notice");
+}
+
+static void update_failed(void)
+{
+	problems_add(&list, PROBLEM_UPDATE_FAILED, "/shop", "status 1");
+}
+
+TEST(alerts, each_automatic_update_is_told_once_and_a_success_has_no_end)
+{
+	for (int i = 1; i <= 3; i++) {
+		pass(600, update_deployed);
+		pass(60, NULL);
+		EQ_INT(messages, i);
+		TRUE(cstr_starts(last, "notice: /shop update-deployed\nit runs\n"));
+		TRUE(!strstr(last, "/blog"));
+	}
+	pass(60, update_failed);
+	pass(60, update_deployed);
+	EQ_INT(messages, 6); /* the failure, its end, the success */
+	HAS(last, "update-deployed");
+	pass(60, update_failed);
+	HAS(last, "warning: /shop update-failed");
+}
+
+TEST(alerts, a_receiver_of_critical_problems_hears_of_no_update)
+{
+	receive_at("{\"url\": \"https://ntfy.example/topic\", \"severity\": \"critical\"}");
+	pass(60, update_deployed);
+	EQ_INT(messages, 0);
+}
+
 TEST(alerts, flapping_sends_nothing)
 {
 	for (int i = 0; i < 20; i++) {
