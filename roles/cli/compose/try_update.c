@@ -168,6 +168,11 @@ static struct dom *rollback_order(struct project_trial *t)
 static void report_way_back(struct update_trial *u)
 {
 	struct project_trial *t = &u->trial;
+	if (dom_true(u->order, "upgradePostgres")) {
+		trial_say("  the old version cannot read the converted data, so a rollback will "
+			  "need --with-data");
+		return;
+	}
 	trial_say("Returning the copy to release %lld", running_number(u));
 	if (trial_release(t, rollback_order(t)) && trial_check_services(t, NULL))
 		trial_say("  the old version still works on the updated data");
