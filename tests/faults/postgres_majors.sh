@@ -1,14 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A protected PostgreSQL returns to the moment of a release, and changes its major version.
-# $NEWER_POSTGRES names an installation of version 18 or later, such as conda-forge's.
+# A protected PostgreSQL returns to the moment of a release, and goes from version 15 to 17 to 18.
 needs_static=1
 . tests/lib/e2e.sh
+. tests/lib/app_fields.sh
 . tests/lib/compose.sh
-. tests/lib/volumes.sh
 . tests/lib/postgres.sh
 exec </dev/null
 e2e_cluster=1
+e2e_before_end() { stop_buyer; }
 
 undo() { dcos compose rollback --with-data --yes "$@" 2>&1 | tee "$WORK/said"; }
 orders_are() { eventually 10 sql_is "SELECT string_agg(id::text, ' ' ORDER BY id) FROM orders" "$1"; }
@@ -17,11 +17,11 @@ is_protected() {
 	eventually 30 copy_is STANDBY FOLLOWING
 	eventually 30 log_is_after "${EPOCHREALTIME/./}"
 }
-use_newer() {
-	old_major=$POSTGRES_MAJOR old_mount=$POSTGRES_MOUNT POSTGRES_PREFIX=$NEWER_POSTGRES
-	. tests/lib/postgres.sh
-	in_shop
+has_all_else() { # NEXT-NUMBER
+	sql_is "SELECT nextval('n')" "$1"
+	PGUSER=clerk PGPASSWORD=pen PGDATABASE='odd näme=1' sql_is 'SHOW work_mem' 7MB
 }
+newest() { dcos compose releases --json | jq -er "last | $1"; }
 
 test_a_protected_database_has_a_point_without_a_flag() {
 	start_cluster --agents 2 --public-agents 0
@@ -42,16 +42,12 @@ END
 	is_protected
 }
 
-test_a_half_edited_file_is_refused_before_anything_stops() {
-	use_newer
-	rm -r "$WORK/postgres-image"
-	copy_postgres "$POSTGRES_PREFIX"/bin/{pg_dump,pg_dumpall}
-	ln -s busybox "$WORK/postgres-image/bin/cp"
-	build_postgres
+test_files_that_would_be_lost_are_refused_before_anything_stops() {
+	in_shop
+	push_upgrade 17
 	started=$(sql 'SELECT pg_postmaster_start_time()')
 	up --dry-run
 	said 'up -d --upgrade-postgres'
-	POSTGRES_MOUNT=$old_mount refused 'mount the volume at /var/lib/postgresql' up --upgrade-postgres
 	truncate -s 1M "$(files_of /shop/rows)/dump.sql"
 	refused 'files of your own' up --upgrade-postgres
 	rm "$(files_of /shop/rows)/dump.sql"
@@ -59,34 +55,75 @@ test_a_half_edited_file_is_refused_before_anything_stops() {
 }
 
 test_a_failed_conversion_reopens_the_old_database() {
-	use_newer
+	in_shop
+	use_postgres 17
 	sql 'CREATE VIEW gone AS SELECT checkpoints_timed FROM pg_stat_bgwriter'
 	refused 'checkpoints_timed' up --upgrade-postgres
-	runs_major "$old_major"
+	runs_major 15
 	sql 'DROP VIEW gone'
 }
 
-test_an_upgrade_keeps_rows_roles_settings_and_protection_and_can_be_undone() {
-	use_newer
+test_a_tried_upgrade_to_17_keeps_every_commit_and_roles_settings_and_protection() {
+	in_shop
+	use_postgres 17
 	sql "INSERT INTO orders VALUES (2); CREATE ROLE clerk LOGIN PASSWORD 'pen'; CREATE SEQUENCE n; SELECT setval('n', 41)"
 	sql 'CREATE DATABASE "odd näme=1"'
 	sql "ALTER SYSTEM SET work_mem = '7MB'"
 	dcos volume create /shop/uploads
+	node_of /shop/rows >"$WORK/door"
+	start_buyer
+	buyer_buys
+	up --upgrade-postgres --try
+	said 'rollback will need --with-data'
+	runs_major 17
+	no_order_is_lost
+	stop_buyer
+	wait
+	sql 'DELETE FROM orders WHERE id > 2'
+	has_all_else 42
+	is_protected
+}
+
+test_an_upgrade_to_18_needs_the_new_mount_and_can_be_undone() {
+	in_shop
+	push_upgrade 18
+	started=$(sql 'SELECT pg_postmaster_start_time()')
+	POSTGRES_MOUNT=/var/lib/postgresql/data refused 'mount the volume at /var/lib/postgresql' up --upgrade-postgres
+	sql_is 'SELECT pg_postmaster_start_time()' "$started"
 	up --upgrade-postgres
-	runs_major "$POSTGRES_MAJOR"
+	runs_major 18
 	orders_are '1 2'
-	sql_is "SELECT nextval('n')" 42
-	PGUSER=clerk PGPASSWORD=pen PGDATABASE='odd näme=1' sql_is 'SHOW work_mem' 7MB
+	has_all_else 43
 	is_protected
 	sql 'INSERT INTO orders VALUES (3)'
 	refused 'converted to a newer PostgreSQL' dcos compose rollback --force
 	undo
-	runs_major "$old_major"
+	runs_major 17
 	orders_are '1 2'
 }
 
-if [ -z "${NEWER_POSTGRES:-}" ]; then
-	echo "skip postgres_majors: the upgrades need NEWER_POSTGRES"
-	ONLY=without_a_flag
-fi
+test_an_upgrade_outlasts_its_leader_in_each_phase() {
+	in_shop
+	use_postgres 18
+	: >"$WORK/acknowledged"
+	: >phases
+	start_buyer
+	dcos compose up -d --upgrade-postgres --wait-timeout 600s &
+	while kill -0 $! 2>/dev/null; do
+		if newest 'select(.ended | not).progress | gsub("[0-9]"; "")' >phase 2>/dev/null && ! grep -qxFf phase phases; then
+			tee -a phases <phase
+			restart_role m1 master
+		fi
+		sleep 0.1
+	done
+	wait $!
+	grep Converting phases
+	runs_major 18
+	no_order_is_lost
+	stop_buyer
+	is_protected
+	undo
+	runs_major 17
+}
+
 run_tests

@@ -5,7 +5,7 @@
 # compose.sh and volumes.sh. $POSTGRES_PREFIX names an installation other than this machine's, such as conda-forge's.
 POSTGRES_PREFIX=${POSTGRES_PREFIX:-$(echo /usr/lib/postgresql/* | tr ' ' '\n' | tail -1)}
 POSTGRES_MAJOR=$("$POSTGRES_PREFIX/bin/postgres" --version | grep -oE '[0-9]+' | head -1)
-POSTGRES_ENTRY=$PWD/tests/production/postgres
+POSTGRES_ENTRY=$E2E_TOP/tests/production/postgres
 export POSTGRES_IMAGE=master.mesos:5000/postgres:$POSTGRES_MAJOR PGUSER=shop PGPASSWORD=secret PGCONNECT_TIMEOUT=10
 export PATH=$PATH:$POSTGRES_PREFIX/bin
 if [ "$POSTGRES_MAJOR" -lt 18 ]; then
@@ -37,6 +37,18 @@ push_postgres() { # [FURTHER-PROGRAM...]
 build_postgres() { # [FLAG...]
 	dcos-node image build -t "$POSTGRES_IMAGE" -e "PATH=/usr/local/bin:$POSTGRES_PREFIX/bin:/usr/sbin:/bin" -e "PGDATA=$POSTGRES_DATA" "$@" \
 		--entrypoint '["docker-entrypoint.sh"]' --cmd '["postgres"]' --push --own-registry 192.168.65.90:5000 "$WORK/postgres-image"
+}
+
+use_postgres() { # MAJOR: conda-forge's, from here on
+	POSTGRES_PREFIX=$E2E_TOP/build/deps/programs/postgres$1
+	. "$E2E_TOP/tests/lib/postgres.sh"
+}
+push_upgrade() { # MAJOR: an image that can convert a database
+	use_postgres "$1"
+	rm -rf "$WORK/postgres-image"
+	copy_postgres "$POSTGRES_PREFIX"/bin/{pg_dump,pg_dumpall}
+	ln -s busybox "$WORK/postgres-image/bin/cp"
+	build_postgres
 }
 
 start_shop() {

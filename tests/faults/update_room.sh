@@ -1,0 +1,52 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Points, trials and major upgrades find too little room or memory before anything stops.
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/app_fields.sh
+. tests/lib/compose.sh
+. tests/lib/postgres.sh
+exec </dev/null
+DISK=$WORK/state/a1/slave/volumes
+e2e_before_end() {
+	stop_cluster >&2
+	eventually 10 umount "$DISK"
+}
+
+never_stopped() { sql_is 'SELECT pg_postmaster_start_time()' "$(<"$WORK/started")"; }
+
+test_a_database_has_a_point() {
+	start_cluster --agents 1 --public-agents 0
+	mount --mkdir -t tmpfs -o size=8G tmpfs "$DISK"
+	push_postgres
+	start_shop
+	CONNECTIONS=20 up --save-data
+	eventually 10 sql 'SELECT pg_postmaster_start_time()' >"$WORK/started"
+}
+
+test_a_trial_without_memory_is_not_judged() {
+	in_shop
+	sed -E 's/^(MemFree|MemAvailable|Buffers|Cached):.*/\1: 100 kB/' /proc/meminfo >"$WORK/meminfo"
+	mount --bind "$WORK/meminfo" /proc/meminfo
+	trap 'umount -l /proc/meminfo' EXIT
+	refused 'Trial not judged' up --try
+	said 'copy needs .* of memory'
+	never_stopped
+}
+
+test_without_room_nothing_stops() {
+	in_shop
+	mount -o "remount,size=$(($(du -sm "$DISK" | cut -f1) + 20))M" "$DISK"
+	refused 'the data was not saved' up --save-data
+	said free
+	refused 'Trial not judged' up --try
+	said free
+	refused 'No data was replaced' dcos compose rollback --with-data --yes 1
+	push_upgrade 17
+	refused 'the database was not converted' up --upgrade-postgres
+	said free
+	sql 'INSERT INTO orders VALUES (1)'
+	never_stopped
+}
+
+run_tests
