@@ -204,10 +204,16 @@ int copier_recover(struct copier_channel *c, const volume_Ask *work, struct err 
 	    channel_confirm(c, e) != 0 || channel_await(c, e) != 0)
 		return e->code;
 
-	if (recover(&d, &facts, e) != 0 || connect_to_each(&d, json_at(facts, "names"), e) != 0)
+	const int rc = recover(&d, &facts, e);
+	/* The service, which preloads the extension, resumes the recovery as after a crash. */
+	const bool needs_extension = rc != 0 && strstr(e->text, "FATAL:  resource manager with ID");
+	if (!needs_extension && (rc != 0 || connect_to_each(&d, json_at(facts, "names"), e) != 0))
 		return e->code;
 	if (syncfs(dir) != 0)
 		return err_sys(e, "write the recovered database");
+	if (needs_extension)
+		return err_set(e, E_UNSUPPORTED,
+			       "its WAL has records of an extension that only the service loads");
 	const volume_Piece done = { .warning = (char *)json_str(facts, "dropped", NULL) };
 	return channel_answer(c, &done, e);
 }

@@ -21,6 +21,16 @@ static int fetch_image(struct volume_job *j, volume_Volume saved, struct job_nod
 	}
 }
 
+/* The job's error says why. A proof has nothing to show without the check. */
+static int skip_check(struct volume_job *j, const volume_Volume *saved)
+{
+	if (j->operation->dry_run)
+		return err_set(&j->err, E_UNSUPPORTED, "the log of %s cannot be replayed: %s",
+			       saved->name, arena_strdup(j->arena, j->err.text));
+	leader_say(j, "The database in %s is not checked: %s", saved->name, j->err.text);
+	return 0;
+}
+
 int pg_check_stage(struct volume_job *j, const volume_Volume *saved, struct job_node node,
 		   char *stage)
 {
@@ -33,15 +43,12 @@ int pg_check_stage(struct volume_job *j, const volume_Volume *saved, struct job_
 	const int rc = has_image ? remote_open(j, node, open, &check) : E_UNSUPPORTED;
 	/* The files hold no database, or another attempt could check them. */
 	const bool refuses = rc == E_NOTFOUND || rc == E_BUSY || rc == E_NOSPACE || rc == E_CLOSED;
-	if (rc != 0 && !refuses && j->operation->dry_run)
-		return err_set(&j->err, E_UNSUPPORTED, "the log of %s cannot be replayed: %s",
-			       saved->name, arena_strdup(j->arena, j->err.text));
-	if (rc != 0 && !refuses) {
-		leader_say(j, "The database in %s is not checked: %s", saved->name, j->err.text);
-		return 0;
-	}
+	if (rc != 0 && !refuses)
+		return skip_check(j, saved);
 	if (refuses || remote_step(&check, (volume_Ask){ 0 }, j->arena, &result) != 0) {
 		const struct err cause = j->err;
+		if (cause.code == E_UNSUPPORTED)
+			return skip_check(j, saved);
 		if (cause.code == E_CLOSED)
 			return cause.code;
 		return err_set(
