@@ -215,6 +215,9 @@ static int build(struct standby_keeper *k)
 	if (w->standby || time_now_us() < k->build_after_us ||
 	    cstr_eq(pg_setting(&k->primary, "max_slot_wal_keep_size"), "-1"))
 		return 0;
+	/* If this round has removed a returned primary, that has ended the console's session. */
+	if (!pg_console_keep(j, &k->primary, w->primary, w->is.primary->task))
+		return 0;
 	k->build_after_us = time_now_us() + NO_NODE_US;
 	int rc = leader_choose(j, &primary, NULL, false, &node);
 	if (rc == 0) {
