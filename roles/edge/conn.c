@@ -87,6 +87,9 @@ static void request_reset(struct edge_conn *c)
 	c->body_bytes = 0;
 	if (c->visit.head_us > 0 && c->edge->log)
 		edge_log_request(c->edge->log, c);
+	/* A site that hangs gives no answers, so the history also counts how long visitors waited in vain. */
+	if (c->svc && c->visit.head_us > 0 && c->visit.status == 0 && c->body_done)
+		edge_app_log_answer(c, false, loop_now_us(c->edge->loop) - c->visit.head_us);
 	edge_app_log_request(c);
 	c->visit = (struct edge_visit){ .given_before = c->given_bytes };
 	edge_conn_release(c, false);

@@ -26,6 +26,7 @@ static const struct {
 } shortages[] = {
 	{ "throttled", 0.1, "the CPU limit slowed the service", "of the time" },
 	{ "serverCpu", 0.8, "the server's CPUs were", "busy" },
+	{ "serverMemory", FULL_SHARE, "the server's memory was up to", "used" },
 	{ "serverDisk", FULL_SHARE, "the server's disk was",
 	  "full; `dcos node disk NODE` shows its parts" },
 };
@@ -355,14 +356,15 @@ static int print_period(struct project *p, const struct period *period, struct e
 
 static int print_periods(struct project *p, yyjson_val *history, struct err *e)
 {
-	const struct periods all = periods_find(&p->facts, history);
-	const size_t first = all.count > PERIODS_SHOWN ? all.count - PERIODS_SHOWN : 0;
+	struct periods all = periods_find(&p->facts, history);
 	if (all.count == 0)
 		puts("\nNo slow or failing period was measured, and no kill for memory.");
-	if (first > 0)
-		printf("\nFor the %zu earlier periods, add --until %s\n", first,
-		       time_text(p, all.rows[first - 1].until_sec));
-	for (size_t i = first; i < all.count && !p->cli->interrupted; i++)
+	if (all.count > PERIODS_SHOWN)
+		printf("\nThese are the %d worst of %zu periods. For the others, narrow --since "
+		       "and --until.\n",
+		       PERIODS_SHOWN, all.count);
+	periods_keep_worst(&all, PERIODS_SHOWN);
+	for (size_t i = 0; i < all.count && !p->cli->interrupted; i++)
 		if (print_period(p, &all.rows[i], e) != 0)
 			return e->code;
 	return 0;

@@ -7,6 +7,8 @@
 #define SLOW_FACTOR    3
 #define NEVER_SLOW_MS  200
 #define ALWAYS_SLOW_MS 1000
+#define SLOW_SHARE     0.05 /* of the requests are beyond the 95th percentile */
+#define KILL_HARM      100
 #define PAUSE_STEPS    3 /* the same trouble goes on after so many good steps */
 
 static int ascending(const void *a, const void *b)
@@ -40,6 +42,13 @@ static unsigned troubles_of(yyjson_val *point, double usual_ms)
 	return troubles;
 }
 
+static double harm_of(yyjson_val *point, unsigned troubles)
+{
+	const double slow = 1 + SLOW_SHARE * json_num(point, "requests", 0);
+	return json_num(point, "errors", 0) + KILL_HARM * json_num(point, "oomKills", 0) +
+	       (troubles & PERIOD_SLOW ? slow : 0);
+}
+
 static void add_service(struct periods *all, struct arena *a, const char *app, yyjson_val *points,
 			int64_t step_sec)
 {
@@ -64,6 +73,7 @@ static void add_service(struct periods *all, struct arena *a, const char *app, y
 		}
 		last->until_sec = at_sec + step_sec;
 		last->troubles |= troubles;
+		last->harm += harm_of(point, troubles);
 		last_troubles = troubles;
 	}
 }
@@ -74,6 +84,22 @@ static int oldest_first(const void *a, const void *b)
 	return x->from_sec == y->from_sec  ? strcmp(x->app, y->app)
 	       : x->from_sec < y->from_sec ? -1
 					   : 1;
+}
+
+static int worst_first(const void *a, const void *b)
+{
+	const struct period *x = a, *y = b;
+	const int order = ascending(&y->harm, &x->harm);
+	return order != 0 ? order : -oldest_first(a, b);
+}
+
+void periods_keep_worst(struct periods *all, size_t most)
+{
+	if (all->count <= most)
+		return;
+	qsort(all->rows, all->count, sizeof(*all->rows), worst_first);
+	all->count = most;
+	qsort(all->rows, all->count, sizeof(*all->rows), oldest_first);
 }
 
 struct periods periods_find(struct arena *a, yyjson_val *history)

@@ -11,6 +11,7 @@ struct period {
 	int64_t from_sec, until_sec;
 	unsigned troubles;
 	double usual_ms; /* the median of the service's 95th percentiles */
+	double harm;     /* its failed and slow requests, roughly */
 };
 
 struct periods {
@@ -20,3 +21,5 @@ struct periods {
 
 /* `history` is the answer of /dcos/v1/compose/history/ID. */
 struct periods periods_find(struct arena *a, yyjson_val *history);
+/* Keeps the `most` periods that did the most harm. */
+void periods_keep_worst(struct periods *all, size_t most);

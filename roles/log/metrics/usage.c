@@ -53,7 +53,7 @@ struct usage_sampler {
 	char link[16];                   /* the interface with the node's address; "": unknown */
 	double rx_bytes, tx_bytes;       /* of the machine; at measured_sec */
 	int64_t measured_sec;
-	float cpu_share, disk_share;     /* of the machine */
+	float cpu_share, memory_share, disk_share;     /* of the machine */
 	int64_t prune_us;                /* loop time of the next pruning */
 	int64_t clock_us;                /* time of day minus loop time, at the last sample */
 	struct shortage disk_short, memory_short;
@@ -189,6 +189,7 @@ static void sample_machine(struct usage_sampler *u, int64_t now_sec)
 	}
 	(void)shortage_sample(&u->memory_short, SHORT_OF_MEMORY, u->lg->node.hostname, 100 * (memory - unused) / memory, NULL);
 	u->cpu_share = (float)(sum_of(&m, "cpu.total") / 100);
+	u->memory_share = (float)((memory - unused) / MAX(memory, 1));
 	u->rx_bytes = rx;
 	u->tx_bytes = tx;
 	u->measured_sec = now_sec;
@@ -266,7 +267,8 @@ static void tally_container(struct usage_sampler *u, struct container_usage *c, 
 		/* The kernel's own peak includes the page cache, so it only means something at a kill. */
 		[FIGURE_MEMORY_PEAK] = (float)json_num(v, kills > 0 ? "mem_max_bytes" : "statistics.mem_rss_bytes", 0),
 		[FIGURE_MEMORY_LIMIT] = (double)c->head.memory < UNLIMITED_BYTES ? c->head.memory : 0,
-		[FIGURE_SERVER_DISK] = u->disk_share, [FIGURE_VOLUME_BYTES] = (float)json_num(v, "volume_bytes", 0) } };
+		[FIGURE_SERVER_DISK] = u->disk_share, [FIGURE_SERVER_MEMORY] = u->memory_share,
+		[FIGURE_VOLUME_BYTES] = (float)json_num(v, "volume_bytes", 0) } };
 	if (c->newest.at_sec == now_sec) {
 		t.figures.of[FIGURE_SAMPLES] = 1;
 		t.figures.of[FIGURE_CPUS] = c->newest.used[USED_CPUS];

@@ -174,6 +174,18 @@ static void advise_for_project(struct problem_list *l, struct problem *p, const 
 				 .steps = { { .run = run } } });
 }
 
+void marathon_advise_on_reports(struct master *m, struct problem_list *l)
+{
+	map_each(&l->by_key, entry) {
+		struct problem *p = entry->value;
+		if (p->rule != &problem_rules[PROBLEM_APP_OUT_OF_MEMORY])
+			continue;
+		const struct app *app = app_find(m->marathon, p->object);
+		if (app && app->spec)
+			advise_for_project(l, p, app);
+	}
+}
+
 void marathon_find_problems(struct master *m, struct problem_list *l)
 {
 	struct map absent_volumes = { 0 };

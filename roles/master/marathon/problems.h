@@ -6,5 +6,7 @@
 #include "roles/master/problems/problems.h"
 
 void marathon_find_problems(struct master *m, struct problem_list *l);
+/* Gives the problems that nodes have reported about a project's services the remedies for Compose. */
+void marathon_advise_on_reports(struct master *m, struct problem_list *l);
 /* Reports the series that each of them has. */
 void marathon_each_series(void *master, metric_fn *fn, void *fn_arg);

@@ -51,6 +51,7 @@ static void look(struct cluster_status *s)
 	s->problems.leader = s->master->node.ip;
 	finders_run(s->master, &s->problems);
 	reported_find_problems(&s->reported, loop_now_us(loop), &s->problems);
+	marathon_advise_on_reports(s->master, &s->problems);
 	spare_nodes_find_problems(&s->spare_nodes, &s->problems);
 	alerts_find_problems(s->alerts, &s->problems);
 	visitors_find_problems(&s->visitors, &s->problems);

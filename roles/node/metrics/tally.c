@@ -29,7 +29,8 @@ static bool is_id(struct str segment)
 		digits += isdigit(c) != 0;
 		capitals += isupper(c) != 0;
 	}
-	return segment.len >= 20 || capitals >= 3 || digits >= 2 ||
+	const size_t ending = str_ends(segment, STR(".php")) ? strlen(".php") : 0;
+	return segment.len - ending >= 20 || capitals >= 3 || digits >= 2 ||
 	       (digits == 1 && (segment.len == 1 || segment.len >= 8));
 }
 
@@ -52,9 +53,13 @@ static void name_path(struct tally_path *p, struct str method, struct str target
 	}
 }
 
+/* On a path that takes a second or more, each second of waiting weighs as much as an error. */
 static float badness(const struct tally_path *p)
 {
-	return p->requests > 0 ? p->wait_ms / p->requests + p->errors * ERROR_WEIGHT_MS : -1;
+	if (p->requests <= 0)
+		return -1;
+	const float mean_ms = p->wait_ms / p->requests;
+	return (mean_ms < ERROR_WEIGHT_MS ? mean_ms : p->wait_ms) + p->errors * ERROR_WEIGHT_MS;
 }
 
 static void add_path(struct app_tally *t, const struct tally_path *p)

@@ -28,7 +28,8 @@
 	X(MEMORY_LIMIT, "memoryLimit", PEAK) \
 	X(SERVER_CPU,   "serverCpu",   MEAN) /* busy share of the container's machine */ \
 	X(SERVER_DISK,  "serverDisk",  PEAK) /* used share */ \
-	X(VOLUME_BYTES, "volumeBytes", PEAK) /* in all volumes of one container */
+	X(VOLUME_BYTES, "volumeBytes", PEAK) /* in all volumes of one container */ \
+	X(SERVER_MEMORY, "serverMemory", PEAK) /* used share */
 #define TALLY_ENUM(name, ...) FIGURE_##name,
 enum tally_figure { TALLY_FIGURES(TALLY_ENUM) FIGURE_COUNT };
 /* clang-format on */

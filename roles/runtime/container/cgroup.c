@@ -732,7 +732,11 @@ static void usage_memory(const struct cgroup_host *h, const char *path, struct b
 {
 	bool v1 = h->v1[CGROUP_MEMORY][0] != '\0';
 	const char *mount = memory_mount(h);
-	u->mem_max_bytes = read_number(mount, path, v1 ? "memory.max_usage_in_bytes" : "memory.peak", u->mem_bytes);
+	u->mem_max_bytes = read_number(mount, path, v1 ? "memory.max_usage_in_bytes" : "memory.peak", -1);
+	if (u->mem_max_bytes < 0) {              /* before Linux 5.19; a group that ran out of memory has reached its limit */
+		bool ran_out = read_keyed(mount, path, "memory.events", "oom", 0) > 0;
+		u->mem_max_bytes = ran_out ? read_number(mount, path, "memory.max", u->mem_bytes) : u->mem_bytes;
+	}
 	struct str stat = load(mount, path, "memory.stat", text);
 	u->rss_bytes = find_number(stat, v1 ? "total_rss" : "anon", 0);
 	u->cache_bytes = find_number(stat, v1 ? "total_cache" : "file", 0);

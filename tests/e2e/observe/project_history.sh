@@ -19,7 +19,7 @@ as_reader() {
 	DCOS_URL=https://192.168.65.90 DCOS_SSL_VERIFY=$WORK/ca.crt DCOS_DIR=$WORK/reader \
 		DCOS_USERNAME=reader DCOS_PASSWORD='a password' "$@"
 }
-lists_the_kill() { { dcos status --json || true; } | grep app-out-of-memory; }
+lists_the_kill() { { dcos status --json || true; } | jq -e 'any(.code == "app-out-of-memory" and (.remedy | test("mem_limit")))'; }
 
 test_slow_and_failing_paths_are_recorded_without_ids_and_queries() {
 	project shop <<'END'
@@ -39,6 +39,7 @@ configs:
       #!/bin/sh
       case $$PATH_INFO in
       /slow/*) sleep 2 ;;
+      /hangs) sleep 600 ;;
       /broken) exec busybox printf 'Status: 500 Broken\r\n\r\n' ;;
       /leak) busybox dd if=/dev/zero of=/dev/null bs=150M count=1 ;;
       esac
@@ -49,8 +50,10 @@ END
 	up
 	eventually 20 visit 200 /cgi-bin/page
 	visit 200 '/cgi-bin/page/slow/4711?key=secret'
+	refused 'timed out' curl -sS -m 3 -H 'Host: shop.test' http://192.168.65.60/cgi-bin/page/hangs
 	visit 500 /cgi-bin/page/broken
 	eventually 20 web_has '.total.samples > 0 and any(.paths[]; .path == "GET /cgi-bin/page/broken" and .errors == 1)
+		and any(.paths[]; .path == "GET /cgi-bin/page/hangs" and .meanMilliseconds >= 1000) and .total.serverMemory > 0
 		and any(.paths[]; .path == "GET /cgi-bin/page/slow/:id" and .meanMilliseconds >= 2000)'
 	dcos compose logs --json | jq -se 'any(.service == "web" and .message == "ready" and .task and .time)'
 	explain

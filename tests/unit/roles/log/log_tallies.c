@@ -59,6 +59,7 @@ TEST(tallies, paths_lose_queries_ids_and_tokens)
 		{ "/api/v2/orders/7/?key=secret", "GET /api/v2/orders/:id/" },
 		{ "/oauth2/getUser", "GET /oauth2/getUser" },
 		{ "/u/0b1c9a52-5d0e-4c59-8e0f-6f1f3c7a9d11", "GET /u/:id" },
+		{ "/wp-comments-post.php", "GET /wp-comments-post.php" },
 		{ "/reset/xKqPzuRa", "GET /reset/:id" },
 		{ "/to/a@example.com/x;sid=abc/\033[2J", "GET /to/:id/:id/:id" },
 	};
@@ -134,12 +135,18 @@ TEST(tallies, a_period_goes_on_after_a_pause_only_with_the_same_trouble)
 				   "{\"time\":900,\"oomKills\":1}]}}}";
 	yyjson_val *history;
 	EQ_INT(json_parse_in(&arena, str_of(text), &history, NULL), 0);
-	const struct periods all = periods_find(&arena, history);
+	struct periods all = periods_find(&arena, history);
 	EQ_INT(all.count, 3);
 	EQ_INT(all.rows[0].from_sec, 60);
 	EQ_INT(all.rows[0].until_sec, 300);
 	EQ_INT(all.rows[0].troubles, PERIOD_SLOW | PERIOD_FAILING);
 	EQ_INT(all.rows[1].troubles, PERIOD_OOM);
+
+	all.rows[0].harm *= 10; /* 21 requests weigh less than a kill, and 210 more */
+	periods_keep_worst(&all, 2);
+	EQ_INT(all.count, 2);
+	EQ_INT(all.rows[0].from_sec, 60);
+	EQ_INT(all.rows[1].from_sec, 900);
 }
 
 static struct work *submitted;

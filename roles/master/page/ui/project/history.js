@@ -48,6 +48,7 @@ export const RESOURCES = [
 	{ title: 'Size of the volumes',     figure: 'volumeBytes', needs: 'volumeBytes', ...BYTES, onlyWith: 'volumeBytes' },
 	{ title: "The server's disk",       figure: 'serverDisk',  needs: 'serverDisk',  ...SHARE, onlyWith: 'volumeBytes' },
 	{ title: "The server's CPUs",       figure: 'serverCpu',   needs: 'samples',     ...SHARE },
+	{ title: "The server's memory",     figure: 'serverMemory', needs: 'serverMemory', ...SHARE, onlyWith: 'serverMemory' },
 ];
 
 /** null while loading, and false for a project without releases. @type {(project: Project, period: Record<string, string>) => History | Error | false | null} */
