@@ -156,7 +156,8 @@ static int merge_entry(struct merge *m, const dcos_FileEntry *entry, struct err 
 	if (old && str_eq(now, pb_bytes_view(old->data)) &&
 	    !(S_ISDIR(st.st_mode) && is_in_use(m, path, old, &st)))
 		return replace(m, path, *entry, old, &st, e);
-	if (old)
+	/* Once the user has copied the new file in, a return to the old one is an edit too. */
+	if (old && !(entry->data && str_eq(now, wanted)))
 		*noted = *old;
 	else if (!str_eq(wanted, DIRECTORY))
 		noted->data = pb_bytes_put(m->arena, THEIRS);

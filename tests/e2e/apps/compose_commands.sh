@@ -200,6 +200,12 @@ END
 	said 'Warning: web has changed /app/note itself.*cp -a ./app/note web:/app/note'
 	[ "$(inside web stat -c %u /app)" = 0 ]
 	[ "$(inside web cat /app/{code,note} | xargs)" = 'true mine' ]
+
+	dcos compose cp -a ./app/note web:/app/note
+	dcos compose restart web
+	echo 'exit 0' >app/note
+	up
+	said 'Warning: web has changed /app/note itself'
 }
 
 test_a_service_may_crash_while_its_database_starts() {
