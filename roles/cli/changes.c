@@ -14,7 +14,7 @@ static void print_value(const char *field, yyjson_val *v)
 	if ((cstr_starts(field, "secrets") || cstr_starts(field, "environment")) &&
 	    strstr(buf_cstr(&text), "\"sealed:"))
 		(void)fputs("(hidden)", stdout);
-	else if (cstr_starts(field, "files") && text.len > SHOWN_BYTES)
+	else if (cstr_starts(field, "file") && text.len > SHOWN_BYTES)
 		printf("(%zu characters)", text.len);
 	else
 		(void)fputs(buf_cstr(&text), stdout);
@@ -109,7 +109,8 @@ static void print_field(yyjson_val *row)
 		return;
 	if (print_list_change(field, before, after))
 		return;
-	if (cstr_starts(field, "files") && str_ends(str_of(field), STR(".text")) &&
+	if (cstr_starts(field, "file") &&
+	    str_ends(str_of(json_str(row, "field", "")), STR(".text")) &&
 	    yyjson_is_str(before) && yyjson_is_str(after)) {
 		print_text_change(field, str_of(yyjson_get_str(before)),
 				  str_of(yyjson_get_str(after)));

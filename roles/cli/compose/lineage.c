@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/cli/compose/lineage.h"
 
+#include "net/dom_json.h"
+#include "net/tls/tls.h"
 #include "roles/cli/compose/questions.h"
+#include "roles/compose/release/uncommitted.h"
 #include "roles/node/machine/program_output.h"
+#include "roles/runtime/host/read.h"
 
-#define GIT_US (10 * SEC)
+#define GIT_US       (10 * SEC)
+#define SUMMED_BYTES ((size_t)(64 * MIB))
 
 static const char *running_commit(const struct project *p)
 {
@@ -70,4 +75,93 @@ void lineage_compare(struct project *p, const char *commit, struct dom *order)
 				     "changed, add --build",
 				     service->key);
 	}
+}
+
+/* ---- changes that no commit has ---- */
+
+static bool is_below(const char *path, const char *top)
+{
+	return top && cstr_starts(path, top) && strchr("/", path[strlen(top)]);
+}
+
+/* The plan compares variables by itself, and stored ones may replace their file. */
+static bool is_deployed(struct project *p, const char *path)
+{
+	if (cstr_eq(path, compose_path(&p->compose, p->compose.directory, ".env")))
+		return false;
+	dom_each(p->compose.variables, variable)
+		if (variable->file && cstr_eq(variable->file, path))
+			return false;
+	dom_each(p->capture.trees, tree)
+		if (is_below(path, tree->key))
+			return true;
+	dom_each(p->services, service)
+		if (is_below(path, dom_text(service, "build.context", NULL)))
+			return true;
+	return dom_find(p->capture.files, path);
+}
+
+/* Returns the file's name in the order, or NULL. A file that is gone counts as empty. */
+static const char *add_sum(struct project *p, const char *path, struct dom *order)
+{
+	AUTO_BUF struct buf content = BUF_INIT;
+	uint8_t sum[32];
+	const char *name = compose_relative(&p->compose, p->compose.directory, path);
+	if (!is_deployed(p, path) || !str_is_text(str_of(name)) ||
+	    strlen(name) > LIMIT_RELEASE_TEXT_BYTES)
+		return NULL;
+	char *hex = arena_alloc(order->arena, 2 * sizeof(sum) + 1);
+	(void)read_path(path, SUMMED_BYTES, &content, &(struct err){ 0 });
+	sha256(buf_cstr(&content), content.len, sum);
+	hex_encode(sum, sizeof(sum), hex);
+	dom_put_text(dom_open(order, "fileSums", DOM_MAP), name, hex);
+	return name;
+}
+
+/* `git status` would run them, and no program that a checkout names may run here. */
+static bool may_have_own_filters(const char *at)
+{
+	AUTO_BUF struct buf said = BUF_INIT;
+	const int status = run_git((const char *[]){ "git", "-C", at, "config", "--show-scope",
+						     "--get-regexp", "^filter[.]", NULL },
+				   &said);
+	return (status != 0 && status != 1) || strstr(buf_cstr(&said), "local\t") ||
+	       strstr(buf_cstr(&said), "worktree\t");
+}
+
+static void add_changed_files(struct project *p, struct dom *order)
+{
+	AUTO_BUF struct buf lines = BUF_INIT, way_up = BUF_INIT;
+	struct compose *c = &p->compose;
+	const char *at = c->directory;
+	if (may_have_own_filters(at) ||
+	    run_git((const char *[]){ "git", "-C", at, "-c",
+				      "core.fsmonitor=", "--no-optional-locks", "status", "-z",
+				      "-uno", "--no-renames", "--ignore-submodules", NULL },
+		    &lines) != 0 ||
+	    lines.len == 0 ||
+	    run_git((const char *[]){ "git", "-C", at, "rev-parse", "--show-cdup", NULL },
+		    &way_up) != 0)
+		return;
+	struct str said = buf_view(&way_up);
+	const char *top = compose_path(c, at, arena_str(&p->facts, str_cut(&said, '\n')));
+	struct dom *changed = dom_open(order, "uncommitted", DOM_LIST);
+	for (struct str rest = buf_view(&lines);
+	     rest.len > 0 && changed->count < UNCOMMITTED_FILES_MAX;) {
+		const struct str line = str_cut(&rest, '\0'); /* "XY PATH" */
+		const char *name =
+			arena_str(&p->facts, str_from(line, MIN(line.len, strlen("XY "))));
+		dom_put_text(changed, NULL, add_sum(p, compose_path(c, top, name), order));
+	}
+}
+
+void lineage_add_uncommitted(struct project *p, struct dom *order)
+{
+	if (!questions_are_known(p))
+		return;
+	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "uncommitted")), name)
+		(void)add_sum(p, compose_path(&p->compose, p->compose.directory, name->text),
+			      order);
+	if (!getenv("DCOS_COMMIT") && project_commit(p))
+		add_changed_files(p, order);
 }

@@ -22,6 +22,7 @@
 
 #define LOOK_FIRST_US (10 * MSEC) /* the pauses then grow with the wait */
 #define LOOK_EVERY_US (200 * MSEC)
+#define DIGEST_SHOWN  20 /* "@sha256:" and twelve digits, as in Docker */
 
 struct release_watch {
 	struct project *project;
@@ -99,13 +100,36 @@ static yyjson_val *changes_of_apps(struct arena *a, yyjson_val *plan)
 	return dom_json_value(a, changes);
 }
 
+static const char *short_image(struct arena *a, const char *image)
+{
+	const char *name = wording_image(image), *digest = name ? strstr(name, "@sha256:") : NULL;
+	return digest ? arena_printf(a, "%.*s", (int)(digest - name + DIGEST_SHOWN), name) : name;
+}
+
+/* "files[/app].entries[web.py].text" is "file /app/web.py". Other keys stay. */
+static const char *name_file(struct arena *a, const char *key)
+{
+	static const char top[] = "files[", below[] = "].entries[";
+	const char *end = strrchr(key, ']'), *inner = strstr(key, below);
+	if (!cstr_starts(key, "files[/") || !end || end == inner)
+		return key;
+	const char *path = key + strlen(top), *name = inner ? inner + strlen(below) : end;
+	const bool is_content = !end[1] || cstr_eq(end, "].text") || cstr_eq(end, "].base64");
+	return arena_printf(a, "file %.*s%s%.*s%s%s", (int)((inner ? inner : end) - path), path,
+			    inner ? "/" : "", (int)(end - name), name, is_content ? "" : ", ",
+			    is_content ? "" : end + strlen("]."));
+}
+
 static yyjson_val *changes_of_services(struct arena *a, yyjson_val *plan)
 {
 	struct dom *changes = dom_json_read(a, json_at(plan, "changes"));
 	dom_each(changes, change)
-		dom_each(dom_find(change, "fields"), row)
-			dom_each(cstr_eq(dom_text(row, "key", ""), "image") ? row : NULL, side)
-				side->text = wording_image(side->text);
+		dom_each(dom_find(change, "fields"), row) {
+			const char *key = dom_text(row, "key", NULL);
+			dom_put_text(row, "key", key ? name_file(a, key) : NULL);
+			dom_each(cstr_eq(key, "image") ? row : NULL, side)
+				side->text = short_image(a, side->text);
+		}
 	return dom_json_value(a, changes);
 }
 

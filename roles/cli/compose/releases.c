@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "net/base/time.h"
+#include "net/dom_json.h"
 #include "roles/cli/compose/explain.h"
 #include "roles/cli/compose/points.h"
 #include "roles/cli/compose/project_int.h"
@@ -22,6 +23,8 @@ static const char *what_of(struct arena *a, yyjson_val *release)
 	if (cstr_eq(kind, "rollback"))
 		return arena_printf(a, "rollback to %lld",
 				    (long long)json_int(release, "restores", 0));
+	if (json_bool(release, "pushed", false))
+		return "push";
 	return cstr_eq(kind, "files") ? "up" : cstr_eq(kind, "variables") ? "env" : kind;
 }
 
@@ -43,6 +46,9 @@ static const char *note_on_images(struct arena *a, yyjson_val *releases, size_t 
 {
 	yyjson_val *release = yyjson_arr_get(releases, at);
 	const char *commit = json_str(release, "commit", NULL);
+	dom_each(dom_json_read(a, json_at(release, "services")), service)
+		if (dom_true(service, "uncommitted"))
+			return "with uncommitted changes";
 	for (size_t i = 0; commit && i < at; i++) {
 		yyjson_val *first = yyjson_arr_get(releases, i);
 		if (!has_same_images(release, first))

@@ -132,6 +132,7 @@ int project_up(struct project *p, struct err *e)
 	if (project_report(p, e) != 0)
 		return e->code;
 	put_source(p, dom_open(order, "source", DOM_MAP));
+	lineage_add_uncommitted(p, order);
 	if (stand_ins_remove(p, e) != 0)
 		return e->code;
 	put_services(p, order);

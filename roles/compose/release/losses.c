@@ -12,6 +12,7 @@
 #include "net/dom_json.h"
 #include "net/limits.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/release/uncommitted.h"
 #include "roles/compose/release/wording.h"
 
 #define EDITS_KEPT  32        /* fields of one service */
@@ -145,6 +146,10 @@ void plan_check_losses(struct release_plan *p)
 		    json_at(standing_row(p, service->text), "editAtRisk"))
 			check_edits(p, service);
 	check_commit(p);
+	if (builds_on_stored_files(p))
+		uncommitted_keep(p);
+	else if (p->in->kind == RELEASE_FILES)
+		uncommitted_check(p);
 	if (p->losses->first && json_bool(p->in->record, "strict", false) &&
 	    !plan_asks(p, "force") && !plan_asks(p, "acceptLosses"))
 		compose_fail(&p->compose, NULL,

@@ -48,6 +48,7 @@ struct release {
 	const char *reason, *reason_with_ids;
 	int64_t restores;              /* the release to which a rollback returns; else 0 */
 	bool changed;                  /* a definition */
+	bool is_pushed;                /* to the cluster, or to a followed repository */
 	const char *parts[PART_ROLES]; /* ids */
 	struct dom *services;          /* plan.h */
 	struct dom *replaced;          /* the apps whose containers it replaces */

@@ -20,6 +20,7 @@ static const struct release_field {
 	{ "author",        AS_TEXT,     AT(author),          RELEASE_IN_BRIEF },
 	{ "commit",        AS_TEXT,     AT(commit),          RELEASE_IN_BRIEF },
 	{ "message",       AS_TEXT,     AT(message),         RELEASE_IN_BRIEF },
+	{ "pushed",        AS_SWITCH,   AT(is_pushed),       RELEASE_AS_SHOWN },
 	{ "began",         AS_TEXT,     AT(began),           RELEASE_AS_SHOWN },
 	{ "ended",         AS_TEXT,     AT(ended),           RELEASE_AS_SHOWN },
 	{ "withdrawn",     AS_TEXT,     AT(withdrawn),       RELEASE_AS_SHOWN },

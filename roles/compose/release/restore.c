@@ -142,6 +142,16 @@ static void keep_running(struct dom *app, yyjson_val *running)
 		dom_put_number(app, "instances", json_num(running, "instances", 1));
 }
 
+/* Whether the volume is filled with files of the project, which do return. */
+static bool has_project_files(const struct dom *app, const struct dom *volume)
+{
+	dom_each(dom_find(app, "files"), row)
+		if (cstr_eq(dom_text(row, "containerPath", ""),
+			    dom_text(volume, "containerPath", "")))
+			return !dom_find(row, "entries") || dom_first(dom_find(row, "entries"));
+	return false;
+}
+
 static void note_data(struct release_plan *p, const struct dom *app, yyjson_val *running)
 {
 	const char *image = dom_text(app, "container.docker.image", "");
@@ -152,7 +162,13 @@ static void note_data(struct release_plan *p, const struct dom *app, yyjson_val 
 		const char *place = dom_text(row, "external.name", dom_text(row, "hostPath", NULL));
 		if (!place || !cstr_eq(dom_text(row, "mode", ""), "RW"))
 			continue;
-		compose_warn(&p->compose, NULL, "the data in %s is not rolled back", place);
+		if (has_project_files(app, row))
+			compose_warn(&p->compose, NULL,
+				     "the project's files at %s return, but what %s has written "
+				     "there stays",
+				     dom_text(row, "containerPath", ""), plan_service_in(app));
+		else
+			compose_warn(&p->compose, NULL, "the data in %s is not rolled back", place);
 		if (may_be_converted)
 			compose_warn(
 				&p->compose, NULL,

@@ -144,10 +144,9 @@ static void add_anchor(struct compose_service *s, const struct dom *mount, const
 	if (s->to->several_nodes && !compose_has_volume(s->to, name))
 		compose_obstruct(
 			c, mount,
-			"%s mounts %s, which differs from server to server; name the server with "
-			"this "
-			"project's "
-			"paths once, by `dcos volume create %s --node NODE`, or use a named volume",
+			"%s mounts %s, which is a path of one server; name the server with this "
+			"project's paths once, by `dcos volume create %s --node NODE`, or use a "
+			"named volume",
 			s->name, path, name);
 	add_external(s, anchor, "dcos", name, true);
 }

@@ -673,6 +673,7 @@ static struct release *add_release(struct release_driver *d, struct project_slot
 	release->created = time_now(s);
 	release->user = keep(s, d->req->uid);
 	release->via = via_of(yyjson_doc_get_root(d->body));
+	release->is_pushed = json_at(d->in.order, "inherited");
 	release->commit =
 		keep(s, json_str(d->in.order, "commit",
 				 like && d->in.kind != RELEASE_FILES ? like->commit : NULL));

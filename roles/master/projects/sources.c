@@ -32,6 +32,10 @@ void sources_write_variables(struct jw *w, yyjson_val *variables)
 		jw_end(w);
 	}
 	jw_end(w);
+	jw_arr(w, "uncommitted");
+	yyjson_obj_foreach(json_at(variables, "uncommitted.files"), i, n, name, value)
+		jw_str(w, NULL, yyjson_get_str(name));
+	jw_end(w);
 }
 
 static void write_whole(struct jw *w, yyjson_val *source)

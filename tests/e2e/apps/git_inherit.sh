@@ -61,6 +61,57 @@ test_a_committed_value_replaces_only_a_committed_one() {
 	inside web env | grep -x KEY=next
 }
 
+test_a_push_names_the_uncommitted_changes_that_it_replaces() {
+	project hotfix <<<"services: {web: {$QUICK, environment: [KEY], volumes: ['./page:/page']}}"
+	echo one | tee page README
+	echo KEY=example >.env
+	connect
+	ship
+	dcos compose strict on
+	echo fixed | tee page README
+	echo KEY=live >.env
+	up
+	dcos compose releases | grep -E '^1 +push '
+	dcos compose releases | grep -E '^2 .* up .*with uncommitted changes'
+	dcos compose env set KEY=new
+	refused 'web with uncommitted changes, and this release replaces them: page. To' push dcos main
+	echo better >page
+	up
+	git checkout README .env
+	sed -i 's/KEY/KEY, MORE=1/' compose.yaml
+	ship
+	not said uncommitted
+	dcos compose rollback --code-only 1 2>&1 | tee "$WORK/said"
+	said "the project's files at /page return"
+	inside web cat /page | grep -x one
+}
+
+test_a_push_names_files_from_outside_of_git() {
+	mkdir -p "$WORK/copy/hotfix"
+	cd "$WORK/copy/hotfix"
+	cp ../../hotfix/{compose.yaml,.env} .
+	echo copied >page
+	echo 'gitdir: none' >.git # hides the checkout in which this test runs
+	up
+	cd "$WORK/hotfix"
+	refused 'files outside of git' ship
+	push -o force dcos main
+	revise last
+	push dcos main
+	said '~ file /page, from line 1'
+}
+
+test_up_runs_no_program_that_a_checkout_names() {
+	cd "$WORK/hotfix"
+	echo lost >page
+	git config core.fsmonitor 'touch ran'
+	up --dry-run
+	echo 'page filter=own' >.gitattributes
+	git config filter.own.clean 'touch ran'
+	up --dry-run
+	[ ! -e ran ]
+}
+
 has_domain() { dcos marathon app show "/site/$1" | jq -e '.labels.HAPROXY_0_VHOST == "site.example.com"'; }
 test_a_domain_outlasts_down_and_a_new_name_of_its_service() {
 	project site <<<"services: {web: {$QUICK, command: httpd -f, expose: [80]}}"

@@ -35,13 +35,14 @@ static yyjson_val *release_in_effect(yyjson_val *project)
 	return found;
 }
 
-/* "" if a service still has the image of another commit, or was edited in the page. */
+/* "" if a service still has the image of another commit, or changes that no commit has. */
 static const char *commit_in_effect(yyjson_val *project)
 {
 	yyjson_val *release = release_in_effect(project), *name, *service;
 	size_t i, n;
 	yyjson_obj_foreach(json_at(release, "services"), i, n, name, service)
-		if (json_at(service, "imageCommit") || json_at(service, "edited"))
+		if (json_at(service, "imageCommit") || json_at(service, "edited") ||
+		    json_at(service, "uncommitted"))
 			return "";
 	return json_str(release, "commit", "");
 }

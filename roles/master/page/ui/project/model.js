@@ -29,7 +29,7 @@ import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../v
  * @property {boolean} [current]
  * @property {boolean} [restorable]
  * @property {{ of?: number, error?: string, time: string, volumes: string[] }} [point]
- * @property {Record<string, { image?: string, digest?: string, imageCommit?: string, domains?: string[], sites?: string[] }>} [services]
+ * @property {Record<string, { image?: string, digest?: string, imageCommit?: string, uncommitted?: boolean, domains?: string[], sites?: string[] }>} [services]
  */
 /** @typedef {{ id: string, service: string, sites?: string[], published?: string[], [more: string]: any }} Service a row of live.js */
 /** @typedef {{ id: string, name: string }} Named `id` is the project's group */
@@ -207,6 +207,7 @@ export const signatureOf = ({ author, user, commit, services = {} }) =>
 	[
 		commit?.slice(0, 8),
 		Object.values(services).some((s) => s.imageCommit) && 'with older images',
+		Object.values(services).some((s) => s.uncommitted) && 'with uncommitted changes',
 		author || user,
 	]
 		.map((part) => (part ? ` · ${part}` : ''))
