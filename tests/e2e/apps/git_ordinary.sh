@@ -207,7 +207,8 @@ END
 
 preview_is_a_notice() {
 	{ dcos status --json || true; } |
-		jq -e '[.[] | select(.object == "/site-previews/topic/web") | .code + " " + .severity] == ["preview-broken notice"]'
+		jq -e '[.[] | select(.object == "/site-previews/topic/web") | .code + " " + .severity] | sort ==
+			["preview-broken notice", "site-without-edge notice"]'
 }
 test_a_preview_has_productions_files_and_its_own_URL_and_wakes_nobody() {
 	project site <<<"services: {web: {image: '$BOX', command: httpd -f, stop_signal: SIGKILL, healthcheck: {test: 'test ! -e /tmp/ill', interval: 1s, start_period: 2m}}}"
