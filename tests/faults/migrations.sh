@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Migrations of a real PostgreSQL that fail, or that wait for the old version's locks.
+# Migrations of a real PostgreSQL and MariaDB that fail, or that wait for the old version's locks.
 # shellcheck disable=SC2016
 needs_static=1
 . tests/lib/e2e.sh
@@ -50,7 +50,7 @@ test_without_a_point_the_way_back_is_a_backup() {
 	said 'changed the schema of the database db.*deploy again, or return to a backup'
 	eventually 10 has_problem
 	has_problem | jq -r .remedy | grep -oP '`\Kdcos[^`]*' | sed 's/restore/& --yes/' | sh -ex
-	refused 'does not exist' sql 'SELECT lost FROM orders'
+	eventually 10 refused 'does not exist' sql 'SELECT lost FROM orders'
 	eventually 10 not has_problem
 }
 
@@ -62,7 +62,7 @@ test_a_cancelled_migration_is_noticed_and_undone() {
 	not wait $!
 	eventually 20 has_problem
 	sh -c "$(has_problem | jq -r '.remedies[0].steps[0].run')"
-	refused 'does not exist' sql 'SELECT half FROM orders'
+	eventually 10 refused 'does not exist' sql 'SELECT half FROM orders'
 }
 
 test_a_step_gets_past_the_lock_of_the_old_version() {
@@ -96,6 +96,40 @@ test_another_collation_version_fails_the_trial() {
 	up
 	while read -r line; do PGDATABASE=words eventually 10 sql "$line"; done <remedy
 	sql_is "SELECT datcollversion FROM pg_database WHERE datname = 'words'" 9.99
+}
+
+test_a_changed_schema_of_mariadb_is_noticed_and_undone() {
+	maria() { inside db mariadb -NB -uwiki -psecret wiki -e "$1"; }
+	skopeo --insecure-policy copy -q --dest-tls-verify=false oci:build/deps/servers/mariadb:1 docker://192.168.65.90:5000/mariadb:1
+	COMPOSE_FILE=compose.yaml
+	project wiki <<'END'
+services:
+  db:
+    image: master.mesos:5000/mariadb:1
+    environment: {MYSQL_ROOT_PASSWORD: first, MYSQL_USER: wiki, MYSQL_PASSWORD: secret, MYSQL_DATABASE: wiki}
+    volumes: [data:/var/lib/mysql]
+    healthcheck: {test: mariadb-admin ping, start_period: 5m}
+  step:
+    image: master.mesos:5000/mariadb:1
+    command: mariadb -hdb -uwiki -psecret wiki -e "$STEP"
+    depends_on: {db: {condition: service_healthy}}
+  web: {image: "$APP:1", command: sleep 10000, init: true, depends_on: {step: {condition: service_completed_successfully}}}
+volumes: {data: }
+END
+	STEP='CREATE TABLE IF NOT EXISTS pages (id int PRIMARY KEY AUTO_INCREMENT, size int)' up
+	STEP='INSERT INTO pages VALUES (1, 7); wrong' not up
+	not said schema
+	for change in 'ADD half int' 'ADD INDEX half (id, size)'; do
+		STEP="ALTER TABLE pages $change; wrong" not up --save-data
+		said 'changed the schema of the database db'
+		eventually 10 has_problem
+		sh -c "$(has_problem | jq -r '.remedies[0].steps[0].run')"
+		maria 'SHOW CREATE TABLE pages' | not grep half
+		[ "$(maria 'SELECT size FROM pages')" = 7 ]
+		eventually 10 not has_problem
+		# The second round has only the application's login.
+		[[ $change = *INDEX* ]] || inside db mariadb -pfirst -e "SET PASSWORD = PASSWORD('unknown')"
+	done
 }
 
 run_tests

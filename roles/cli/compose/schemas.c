@@ -32,8 +32,10 @@ static const struct {
 		"}\n"
 		"ask root \"${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}\" \"${MARIADB_ROOT_PASSWORD_FILE:-$MYSQL_ROOT_PASSWORD_FILE}\" ||\n"
 		"ask \"${MARIADB_USER:-$MYSQL_USER}\" \"${MARIADB_PASSWORD:-$MYSQL_PASSWORD}\" \"${MARIADB_PASSWORD_FILE:-$MYSQL_PASSWORD_FILE}\"\n",
-		"SELECT count(*), sum(crc32(concat_ws(' ', table_schema, table_name, column_name, column_type, is_nullable, column_key))) "
-		"FROM information_schema.columns WHERE table_schema NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys')",
+		"SELECT count(*), sum(crc32(concat_ws(' ', table_schema, table_name, column_name, column_type, is_nullable))) "
+		"FROM information_schema.columns WHERE table_schema NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys');"
+		"SELECT count(*), sum(crc32(concat_ws(' ', table_schema, table_name, index_name, seq_in_index, column_name, non_unique))) "
+		"FROM information_schema.statistics WHERE table_schema NOT IN ('mysql', 'performance_schema', 'sys')",
 	},
 };
 
