@@ -74,8 +74,12 @@ void public_edges_update(struct public_edges *all, struct master *m)
 	all->has_read_own = true;
 	all->lacks_agent = false;
 	/* The leader asks only the agents, so that two sources cannot disagree. */
-	for (size_t i = 0; i < count; i++)
-		(void)note_node(all, masters[i].host, m->leads ? "" : masters[i].public_ip);
+	for (size_t i = 0; i < count; i++) {
+		struct public_edge *edge =
+			note_node(all, masters[i].host, m->leads ? "" : masters[i].public_ip);
+		if (edge)
+			edge->is_master = true;
+	}
 	mesos_each_standing(m->mesos, note_agent, all);
 	drop_unmarked(all);
 }
@@ -112,12 +116,22 @@ static void ask(struct edge_question *q, struct loop *loop, const char *ip)
 	q->call = http_call_start(loop, &spec, &events, q);
 }
 
-void public_edges_probe(struct public_edges *all, struct master *m)
+bool public_edge_is_server(const struct public_edge *edge)
+{
+	return edge->is_master && edge->host[0];
+}
+
+void public_edges_probe(struct public_edges *all, struct master *m, bool only_servers)
 {
 	struct edge_readiness *round[LIMIT_HOOK_EDGES];
 	size_t count = 0;
+	if (only_servers != all->only_servers)
+		public_edges_stop(all);
+	all->only_servers = only_servers;
 	map_each(&all->by_ip, entry) {
 		struct public_edge *edge = entry->value;
+		if (only_servers && !public_edge_is_server(edge))
+			continue;
 		if (edge->at_public.call || edge->at_private.call)
 			return;
 		edge->is.is_leader = cstr_eq(entry->key, m->node.ip);
@@ -130,6 +144,8 @@ void public_edges_probe(struct public_edges *all, struct master *m)
 	all->in_round = true;
 	map_each(&all->by_ip, entry) {
 		struct public_edge *edge = entry->value;
+		if (only_servers && !public_edge_is_server(edge))
+			continue;
 		ask(&edge->at_public, m->node.loop, edge->public_ip);
 		ask(&edge->at_private, m->node.loop, entry->key);
 	}

@@ -5,6 +5,8 @@
 #include "roles/master/visitors/hooks.h"
 
 #define AGENTS_RETURN_US (20 * SEC) /* after an election */
+#define ROUTINE_US       (10 * SEC)
+#define ROUTINE_SERVERS  3 /* with fewer, nobody can tell whose public link is broken */
 
 static bool is_watched(const struct visitors *v, const struct public_edge *edge,
 		       struct problem_list *l)
@@ -22,18 +24,22 @@ void visitors_step(struct visitors *v, struct problem_list *problems)
 	(void)address_hooks_load(&v->hooks, m,
 				 &(struct err){ 0 }); /* else they stay as they were */
 
-	const bool has_hooks = map_count(&v->hooks) > 0;
-	bool any_watched = has_hooks, any_dead = false;
+	bool any_watched = map_count(&v->hooks) > 0, any_dead = false;
+	size_t servers = 0;
 	map_each(&v->edges.by_ip, entry) {
 		const struct public_edge *edge = entry->value;
 		any_watched |= is_watched(v, edge, problems);
 		any_dead |= readiness_is_dead(&edge->is);
+		servers += public_edge_is_server(edge);
 	}
-	if (!any_watched) {
+	if (!any_watched && servers < ROUTINE_SERVERS) {
 		visitors_stop(v);
 		return;
 	}
-	public_edges_probe(&v->edges, m);
+	if (any_watched || loop_now_us(m->node.loop) >= v->routine_due_us) {
+		v->routine_due_us = loop_now_us(m->node.loop) + ROUTINE_US;
+		public_edges_probe(&v->edges, m, !any_watched);
+	}
 	if (any_dead)
 		site_records_step(&v->records, m);
 	else
@@ -44,7 +50,7 @@ void visitors_step(struct visitors *v, struct problem_list *problems)
 	map_each(&v->hooks, entry) {
 		address_hook_step(entry->value, &v->edges);
 	}
-	if (has_hooks && readiness_blames_leader(&v->edges.readiness))
+	if (readiness_blames_leader(&v->edges.readiness))
 		quorum_hand_over(m->quorum, "it has lost the public network");
 }
 
@@ -64,7 +70,8 @@ void visitors_find_problems(const struct visitors *v, struct problem_list *l)
 	map_each(&v->edges.by_ip, entry) {
 		const struct public_edge *edge = entry->value;
 		AUTO_BUF struct buf names = BUF_INIT;
-		if (is_dead_address(v, edge->public_ip) && is_watched(v, edge, l))
+		if (is_dead_address(v, edge->public_ip) &&
+		    (public_edge_is_server(edge) || is_watched(v, edge, l)))
 			site_records_names_of(&v->records, edge->public_ip, &names);
 		if (names.len > 0)
 			(void)problems_add(l, PROBLEM_ADDRESS_DEAD, edge->public_ip,

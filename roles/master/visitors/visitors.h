@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Leads visitors away from dead servers: calls the administrator's hooks with the addresses of the
- * ready edges, and names a dead address that DNS still has. A cluster without a hook sends no
- * probe and no query until a node is lost.
+ * ready edges, and names a dead address that DNS still has. Without a hook or a lost node, only
+ * servers are probed, and less often. DNS is asked only while an edge is dead.
  */
 #pragma once
 
@@ -15,6 +15,7 @@ struct visitors {
 	struct master *master; /* borrowed */
 	struct public_edges edges;
 	struct site_records records;
+	int64_t routine_due_us;
 	struct map hooks; /* see hooks.h; empty unless this master leads */
 };
 
