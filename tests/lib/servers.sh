@@ -81,7 +81,7 @@ server_readdress() { # NAME public|private ADDRESS
 # TO keeps its network settings. Files of a running server may vanish meanwhile, which is rsync's status 24.
 server_copy() { # FROM TO
 	mkdir -p "$2/upper/etc/systemd"
-	rsync -aHAX --modify-window=-1 --delete --exclude /upper/etc/systemd/network "$1"/{upper,var} "$2" || [ $? = 24 ]
+	rsync -aHAXS --modify-window=-1 --delete --exclude /upper/etc/systemd/network "$1"/{upper,var} "$2" || [ $? = 24 ]
 }
 
 server_remove_cgroups() { # NAME

@@ -76,7 +76,7 @@ lay_out() {
 	fi
 	eventually 30 shop /
 	touch "$WORK/open"
-	eventually 30 promises_hold
+	eventually 30 slowly promises_hold
 }
 
 is_laid_out() { [ -e "$WORK/laid-out" ]; }

@@ -131,7 +131,7 @@ try_remedy() { # PROBLEM REMEDY
 	[[ $summary != *reactivate* ]] || touch "$WORK/moment/undone"
 	if [ -n "$loses" ]; then
 		database_was_restored
-		eventually 30 verdict some_serve "$EPOCHREALTIME" || broken 'remedies work' 'the shop takes no orders after its restore'
+		eventually 30 slowly verdict some_serve "$EPOCHREALTIME" || broken 'remedies work' 'the shop takes no orders after its restore'
 	else
 		echo "$EPOCHSECONDS $1" >>"$WORK/awaited"
 	fi

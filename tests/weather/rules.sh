@@ -16,7 +16,10 @@ broken() { # RULE DETAILS: ends the round
 	exit 1
 }
 
-verdict() { python3 -B tests/weather/verdicts.py "$@"; } # NAME SINCE
+verdict() { python3 -BS tests/weather/verdicts.py "$@"; } # NAME SINCE
+
+# For `eventually`: the observers have news only every two seconds, and each try is costly.
+slowly() { "$@" || { sleep 2; return 1; }; }
 
 must() { # RULE COMMAND...
 	"${@:2}" >"$WORK/said" 2>&1 || broken "$1" "$(<"$WORK/said")"
@@ -61,10 +64,15 @@ stored_orders_are_true() {
 # It needs the private network, and room; status must have warned of the lack of room.
 needs_no_operator() { # FAULT MOMENT
 	if [ "$1" = private-down ]; then
-		must 'somebody is told' eventually 15 pager_has no-majority
+		must 'somebody is told' eventually 15 slowly pager_has no-majority
 	elif [[ $2 =~ ^(idle|release|backup)$ && ! -e $WORK/fault/warned ]]; then
-		must 'nobody types a command' eventually 10 verdict some_serve "$EPOCHREALTIME"
+		must 'nobody types a command' eventually 10 slowly verdict some_serve "$EPOCHREALTIME"
 	fi
+	[[ $1 != public-cut || $(<"$WORK/fault/machine") = s4 ]] || must 'a dead address is named' eventually 30 slowly names_dead_address
+}
+
+names_dead_address() {
+	look && jq -se --arg ip "$(struck_address)" '.[0] | any(.code == "address-dead" and .object == $ip)' "$WORK/look"
 }
 
 judge() { # SINCE
@@ -106,18 +114,20 @@ predict_loss() { # MACHINE
 prediction_holds() { # MACHINE
 	local object effect
 	while read -r -u 3 object effect; do
-		must '--if-lost is true' eventually 20 comes_true "$1" "$object" "$effect"
+		must '--if-lost is true' eventually 20 slowly comes_true "$1" "$object" "$effect"
 	done 3<"$WORK/predicted"
 	remark "as predicted for $1: $(paste -sd, "$WORK/predicted")"
 	grep -q backups-stop "$WORK/predicted" || must '--if-lost is true' dcos backup create
 }
 
+machines_of_tasks() { dcos marathon task list --json | jq -r 'sort_by(.appId, .host)[] | "s\(.host[-1:])"'; }
+
 # Three servers survive the loss of any one, and two that of the second. The machine of a database without a standby is spared.
 one_more_cut() {
 	local host start
-	host=$(if has_failover; then servers; else others "$(target_database)"; fi | pick)
+	host=$(if has_failover; then machines_of_tasks; else others "$(target_database)"; fi | pick)
 	! has_failover || remove_returned_volumes
-	! has_failover || must '"No problems" is true' eventually 10 predict_loss "$host"
+	! has_failover || must '"No problems" is true' eventually 10 slowly predict_loss "$host"
 	fault_prepare power-cut "$host"
 	fault_strike power-cut "$host" soon
 	start=$EPOCHSECONDS
@@ -139,5 +149,5 @@ finale() {
 	effects_last $(ls "$WORK/effects")
 	must 'one truth' stored_orders_are_true
 	must 'nobody waits for the dead' verdict nobody_waits "$since"
-	must 'it heals' eventually 70 verdict alerts_have_ended 0
+	must 'it heals' eventually 70 slowly verdict alerts_have_ended 0
 }
