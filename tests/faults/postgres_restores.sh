@@ -47,6 +47,18 @@ test_a_damaged_database_replaces_nothing_unless_forced() {
 	dcos volume remove --yes /shop/damaged
 }
 
+test_a_slow_base_backup_keeps_its_slot_and_occupies_no_database() {
+	sql "ALTER SYSTEM SET idle_session_timeout = '5s'"
+	sql 'SELECT pg_reload_conf()'
+	dcos volume export /shop/rows - | {
+		head -c 1
+		sql 'CREATE DATABASE other TEMPLATE postgres'
+		sleep 6
+		sql_is 'SELECT count(*) FROM pg_replication_slots WHERE temporary' 1
+		wc -c
+	}
+}
+
 test_a_failed_base_backup_is_a_problem_and_the_last_base_stays() {
 	dcos backup create
 	kept=$(bases)
@@ -128,7 +140,7 @@ test_a_changed_byte_of_an_archive_replaces_nothing() {
 	started=$(sql 'SELECT pg_postmaster_start_time()')
 	for offset in $(($(stat -c %s "$archive") - 1000000)) 0; do # in the data, and in a header
 		printf '?' | dd of="$archive" bs=1 seek=$offset conv=notrunc
-		refused 'is damaged; use another backup' restore
+		refused 'is damaged; use another backup' restore --backup "${ids[0]}"
 	done
 	sql_is 'SELECT pg_postmaster_start_time()' "$started"
 }

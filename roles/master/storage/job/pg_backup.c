@@ -11,6 +11,7 @@
 
 #define HEAD_BYTES_MAX 256
 #define CATCH_UP_US    (15 * SEC) /* for the log to reach a time that has only just passed */
+#define AMPLE_SENDERS  10         /* the default of max_wal_senders */
 #define LOOK_US        (500 * MSEC)
 
 char *pg_history_path(struct arena *a, const char *cluster_id, const char *history,
@@ -57,6 +58,26 @@ volume_Volume *pg_base_in(const volume_Backup *b, const char *volume_id)
 
 /* ---- making ---- */
 
+/*
+ * pg_basebackup fetches the log at its end, and a temporary slot keeps it until then. A session in
+ * the database postgres would keep that from being copied or dropped for as long, so the console
+ * becomes a replication connection, which is in no database and takes no more SQL.
+ */
+static int hold_log(struct pg_console *c)
+{
+	int64_t senders;
+	if (!str_i64(str_of(pg_setting(c, "max_wal_senders")), &senders) || senders < AMPLE_SENDERS)
+		return pg_console_run(c, PG_QUICK_US,
+				      "SELECT pg_create_physical_replication_slot('dcos_base_' || "
+				      "pg_backend_pid(), true, true);");
+	const bool has_timeout = pg_setting(c, "idle_session_timeout")[0]; /* since version 14 */
+	return pg_console_run(
+		c, PG_QUICK_US,
+		"\\connect -reuse-previous=on \"replication=true%s\"\n"
+		"CREATE_REPLICATION_SLOT dcos_base_%.8s TEMPORARY PHYSICAL RESERVE_WAL;",
+		has_timeout ? " options=--idle_session_timeout=0" : "", c->files.session);
+}
+
 int pg_base_open(struct volume_job *j, volume_Volume *v, struct pg_base *base)
 {
 	struct volume_watch w;
@@ -74,17 +95,16 @@ int pg_base_open(struct volume_job *j, volume_Volume *v, struct pg_base *base)
 				 .sources = &v->dir,
 				 .sources_count = 1,
 				 .task = w.is.primary->task };
-	/* pg_basebackup fetches the log at its end; this slot keeps it until then. */
-	if (pg_console_run(&base->console, PG_QUICK_US,
-			   "SELECT pg_create_physical_replication_slot('dcos_base_' || "
-			   "pg_backend_pid(), true, true);") != 0)
+	if (hold_log(&base->console) != 0)
 		return j->err.code;
 	return remote_open(j, job_node_of(v), ask, &base->archive);
 }
 
 int pg_base_finish(struct volume_job *j, volume_Volume *v, struct pg_base *base)
 {
-	if (pg_console_poll(j, &base->console, v, base->console.task) != 0)
+	const char *task = arena_strdup(j->arena, base->console.task);
+	pg_console_close(&base->console);
+	if (pg_console_poll(j, &base->console, v, task) != 0)
 		return j->err.code;
 	v->log_to = base->console.end.lsn;
 	v->log_us = v->history ? json_int(base->console.state, "now", 0) : 0;

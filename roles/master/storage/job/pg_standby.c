@@ -318,6 +318,7 @@ int pg_standby_build(struct volume_job *j, struct volume_watch *w, struct pg_con
 	if (name_standby(j, w) != 0 || raise_limits(j, w, primary) != 0 ||
 	    leader_await_images(j, &primaries, node) != 0 || prepare_primary(primary) != 0)
 		return j->err.code;
+	pg_console_close(primary); /* during the copy it could not give way to an administrator */
 	volume_Volume standby = { .name = w->record->standby_volume,
 				  .dir = volume_dir_of_name(j->arena, w->record->standby_volume) };
 	struct replacement r = {
