@@ -73,14 +73,14 @@ test_the_plan_finds_a_missing_program() {
 test_the_plan_finds_a_full_store() {
 	mount -o remount,size=20M "$WORK/backups"
 	trap 'mount -o remount,size=1G "$WORK/backups"' EXIT
-	plan_refuses 'cannot take /shop/rows: node 192.168.65.112: its disk has 20 MB free' /shop/rows
+	plan_refuses 'cannot take /shop/rows: server 192.168.65.112: its disk has 20 MB free' /shop/rows
 }
 
 test_the_plan_finds_a_full_disk_of_the_standby() {
 	disk=$WORK/state/a2/slave/volumes
 	mount --mkdir -t tmpfs -o size=20M small "$disk"
 	trap 'umount --lazy "$disk"' EXIT
-	plan_refuses 'does without): node 192.168.65.112: its disk has 20 MB free' /shop/rows
+	plan_refuses 'does without): server 192.168.65.112: its disk has 20 MB free' /shop/rows
 }
 
 test_the_plan_adds_up_a_store_and_a_standby_on_one_disk() {

@@ -86,7 +86,7 @@ test_an_import_without_room_for_its_protection_stops_nothing() {
 	fallocate -l "$(($(df --output=avail -m "$DISK" | tail -1) - 800))M" "$DISK/filler"
 	trap 'rm "$DISK/filler"' EXIT
 	dcos volume export /shop/files "$WORK/files.tar"
-	refused 'nothing was stopped: node 192.168.65.111: its disk has' dcos volume import --yes /shop/files "$WORK/files.tar"
+	refused 'nothing was stopped: server 192.168.65.111: its disk has' dcos volume import --yes /shop/files "$WORK/files.tar"
 	[ "$(writers)" = "$writer" ]
 	is_on_btrfs /shop/files
 }

@@ -107,7 +107,7 @@ test_a_proof_gives_the_copy_only_what_the_original_ran_with() {
 	up
 	not prove_edit 'cap_add: [SYS_RESOURCE]'
 	said 'not judged: .*cap-add'
-	eventually 20 dcos marathon app show /dcos-proofs/notes/app >"$WORK/copy" &
+	eventually 20 sh -c 'dcos marathon app show /dcos-proofs/notes/app >"$WORK/copy"' &
 	prove_edit "volumes: ['/usr/share/zoneinfo:/zones']"
 	wait $!
 	jq -e '.labels.DCOS_TENANT_LIMITS == "true" and (.resourceLimits.mem // .mem) == 64 and
