@@ -166,13 +166,45 @@ static int unpack(struct copier_channel *c, struct tree_writer *w, bool own, str
 	return tree_writer_sync(w, e) != 0 ? e->code : channel_confirm(c, e);
 }
 
+struct stored_archive {
+	const char *path;
+	int fd;
+	char *chunk;
+};
+
+static int stored_on_read(void *archive, struct str *out, struct err *e)
+{
+	const struct stored_archive *s = archive;
+	const ssize_t n = read(s->fd, s->chunk, LIMIT_VOLUME_PIECE_BYTES);
+	if (n < 0)
+		return err_sys(e, "read '%s'", s->path);
+	*out = str_n(s->chunk, (size_t)n);
+	return 0;
+}
+
+/* For an archive on this node. `end` tells the job to send nothing; older agents ignore the path. */
+static int unpack_stored(struct copier_channel *c, struct tree_writer *w, const volume_Ask *work,
+			 struct err *e)
+{
+	AUTO_FREE char *chunk = xmalloc(LIMIT_VOLUME_PIECE_BYTES);
+	AUTO_FD int fd = open(work->path, O_RDONLY | O_CLOEXEC);
+	struct stored_archive archive = { work->path, fd, chunk };
+	if (fd < 0)
+		return err_sys(e, "open '%s'", work->path);
+	if (channel_end(c, e) != 0 || channel_await(c, e) != 0 ||
+	    tar_unpack(w, work->own_archive, stored_on_read, &archive, e) != 0)
+		return e->code;
+	return tree_writer_sync(w, e) != 0 ? e->code : channel_confirm(c, e);
+}
+
 int copier_unpack(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	struct tree_writer w;
 	int rc = tree_writer_open(&w, work->stage, work->bytes, e);
 	w.limit_bytes = work->limit_bytes;
 	if (rc == 0)
-		rc = unpack(c, &w, work->own_archive, e);
+		rc = work->path ? unpack_stored(c, &w, work, e)
+				: unpack(c, &w, work->own_archive, e);
 	tree_writer_close(&w);
 	return rc != 0 ? rc : channel_await(c, e); /* the stage lasts as long as this process */
 }

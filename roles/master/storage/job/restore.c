@@ -44,16 +44,15 @@ static int send_archive(const struct shelf *shelf, const volume_Backup *b,
 	struct volume_job *j = shelf->job;
 	/* restic checks what it delivers, so a file off site is not fetched twice. */
 	const bool checks = !shelf->off_site && !j->operation->force;
+	const bool relays = !stage->first.end;
+	const volume_Ask get = shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file);
+	const volume_Ask add_up = shelf_ask(shelf, volume_Ask_Verb_SUM, b->id, copy->file);
 	struct remote_copier archive, sum;
-	if (remote_open(j, shelf->node, shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file),
-			&archive) != 0 ||
-	    (checks &&
-	     remote_open(j, shelf->node, shelf_ask(shelf, volume_Ask_Verb_SUM, b->id, copy->file),
-			 &sum) != 0))
+	if ((relays && remote_open(j, shelf->node, get, &archive) != 0) ||
+	    (checks && remote_open(j, shelf->node, add_up, &sum) != 0))
 		return j->err.code;
-	const int rc = remote_relay(&archive, stage);
-	if (checks && rc != E_CLOSED &&
-	    shelf_check_sum(shelf, &sum, shelf_path(shelf, b->id, copy->file), copy->sha256) != 0)
+	const int rc = relays ? remote_relay(&archive, stage) : remote_end(stage);
+	if (checks && rc != E_CLOSED && shelf_check_sum(shelf, &sum, get.path, copy->sha256) != 0)
 		return j->err.code;
 	return rc;
 }
@@ -71,6 +70,9 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 		struct remote_copier stage;
 		if (replace_repeats(r, i))
 			continue;
+		if (from->origins[i]->id && !from->shelf->off_site &&
+		    cstr_eq(from->shelf->node.agent_id, r->to.agent_id))
+			unpack.path = shelf_path(from->shelf, from->origins[i]->id, copy->file);
 		if (remote_open(j, r->to, unpack, &stage) != 0 ||
 		    send_archive(from->shelf, from->origins[i], copy, &stage) != 0)
 			return j->err.code;
