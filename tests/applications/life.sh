@@ -7,8 +7,8 @@
 #
 #   IMAGES          its stand-in images (dist/make/applications.mk). The first is that of SERVICE, and gets updated
 #   SERVICE         the service that has the variable TZ
-#   WITHOUT         the stages that do not apply to it
 #   OWN_STAGES      further stages on one server, as functions stage_NAME
+#   CLONE_FLAGS     an array of further flags for its clone
 #   CALLS_OUT       set if the set-up makes it call the listener of stages.sh
 #   app_start       the first `up`
 #   app_set_up      what its manual says to do next
@@ -40,5 +40,5 @@ run_stage() { # NAME [CHECK]
 run_stage install
 run_stage https
 for stage in set_up ${STAGES:-$ONE_SERVER ${OWN_STAGES:-} $THREE_SERVERS}; do
-	[[ " ${WITHOUT:-} " = *" $stage "* ]] || run_stage "$stage" "application_works $stage"
+	run_stage "$stage" "application_works $stage"
 done

@@ -99,7 +99,7 @@ stage_proof() {
 stage_clone() {
 	local clone=staging.example.com
 	SITE="$SITE $clone" site_points_to s1
-	dcos compose clone shop staging --with-data --sealed --domain $clone
+	dcos compose clone shop staging --with-data --sealed --domain $clone "${CLONE_FLAGS[@]}"
 	SITE=$clone eventually 40 has_all_words
 	SITE=$clone app_write only_in_the_clone
 	dcos compose -p staging down -v

@@ -5,7 +5,7 @@
 # no health check, and a second volume for dumps.
 IMAGES='django postgres redis traefik' SERVICE=django
 OWN_STAGES='caddy build'
-WITHOUT=clone # Traefik's file knows only production's name
+CLONE_FLAGS=(--override staging.yaml)
 
 post() { browse "$1" -e "https://$SITE/" -H "X-CSRFToken: $(awk '$6 == "csrftoken" { print $7 }' "$WORK/cookies")" "${@:2}"; }
 log_in() { browse /admin/login/ -o /dev/null && post /admin/login/ -o /dev/null -d username=admin -d password=secret; }

@@ -4,7 +4,7 @@
 import os
 
 SECRET_KEY = os.environ["DJANGO_SECRET_KEY"]
-ALLOWED_HOSTS = ["shop.example.com"]
+ALLOWED_HOSTS = [os.environ.get("DJANGO_ALLOWED_HOSTS", "shop.example.com")]
 SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
 ROOT_URLCONF = "urls"
 STATIC_URL = "/static/"
