@@ -105,9 +105,10 @@ remove_returned_volumes() {
 	done
 }
 
+# A standby has no row, as its loss stops nothing. The buyers check that.
 predict_loss() { # MACHINE
 	dcos status --if-lost --json | jq -r --arg ip "$(node_ip "$1")" '.[] | select(.node == $ip) | "\(.object) \(.effect)"' | tee "$WORK/predicted"
-	dcos marathon task list --json | jq -r --arg ip "$(node_ip "$1")" '.[] | select(.host == $ip).appId' >"$WORK/affected"
+	dcos marathon task list --json | jq -r --arg ip "$(node_ip "$1")" '.[] | select(.host == $ip and .appId != "/shop/db-standby").appId' >"$WORK/affected"
 	not grep -vxFf <(cut -d' ' -f1 "$WORK/predicted") "$WORK/affected" && not grep needs- "$WORK/predicted"
 }
 
