@@ -39,6 +39,15 @@ END
 	not sql 'TABLE orders'
 	undo 1
 	orders_are 1
+}
+
+test_a_release_right_after_a_restore_has_a_point_too() {
+	in_shop
+	sql 'INSERT INTO orders VALUES (7)'
+	not up -f compose.yaml -f migration.yaml
+	undo
+	orders_are '1 7'
+	sql 'DELETE FROM orders WHERE id = 7'
 	is_protected
 }
 

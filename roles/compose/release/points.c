@@ -212,6 +212,25 @@ static void warn_of_left_out(struct release_plan *p, const struct dom *point)
 
 /* ---- saving ---- */
 
+/* The state of the volume's saved WAL, or NULL if none is saved. */
+static const char *log_state(yyjson_val *volume)
+{
+	yyjson_val *replica;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(volume, "replicas"), i, n, replica)
+		if (cstr_eq(json_str(replica, "kind", ""), "LOG"))
+			return json_str(replica, "state", "STARTING");
+	return NULL;
+}
+
+/* After a restore, the WAL leads nowhere until it has a new base backup. A copy serves meanwhile. */
+static bool log_reaches_now(yyjson_val *volume)
+{
+	const char *state = log_state(volume);
+	return json_at(volume, "history") &&
+	       (cstr_eq(state, "FOLLOWING") || cstr_eq(state, "IDLE"));
+}
+
 static struct dom *new_point(struct release_plan *p, bool copies)
 {
 	struct dom *point = copy_into(&p->compose.arena, p->in->point);
@@ -223,16 +242,15 @@ static struct dom *new_point(struct release_plan *p, bool copies)
 	dom_put_text(point, "converts", p->upgrades ? p->upgrades->first->key : NULL);
 	yyjson_arr_foreach(p->to.volumes, i, n, v) {
 		const char *name = json_str(v, "name", "");
-		const bool has_log = json_at(v, "history");
 		if (!holds_project_data(p, v) || !cstr_eq(json_str(v, "kind", "NAMED"), "NAMED") ||
 		    foreign_user(p, v))
 			continue;
-		if (!copies && !has_log && !json_at(v, "subvolume"))
+		if (!copies && !log_state(v) && !json_at(v, "subvolume"))
 			continue;
 		dom_put_text(dom_open(point, "volumes", DOM_LIST), NULL, name);
 		dom_put(dom_open(point, "users", DOM_MAP), name,
 			dom_json_read(point->arena, json_at(v, "users")));
-		if (!copies && has_log)
+		if (!copies && log_reaches_now(v))
 			dom_put_text(dom_open(point, "logged", DOM_LIST), NULL, name);
 	}
 	return dom_find(point, "volumes") ? point : NULL;

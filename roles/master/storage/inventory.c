@@ -267,6 +267,10 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 			continue;
 		protect_Replica *shown = &v->replicas[v->replicas_count++];
 		*shown = *r;
+		if (r->kind == protect_Replica_Kind_LOG &&
+		    r->state == protect_Replica_State_FOLLOWING &&
+		    !cstr_eq(p->record->history, p->record->based_history))
+			shown->state = protect_Replica_State_STARTING; /* an outdated report */
 		shown->first = p->firsts[r->kind].moved_us != 0 && !p->has_problem[r->kind] &&
 			       r->state != protect_Replica_State_UNDECIDED;
 		if (r->as_of_us != 0)

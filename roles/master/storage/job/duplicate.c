@@ -48,7 +48,9 @@ static int copy_together(struct volume_job *j, struct duplication *d, duplicate_
 	int rc = leader_order(j, volume_Call_Verb_LOCK, &d->sources, NULL);
 	if (rc == 0 &&
 	    (!goes_alone(d->sources.rows) || pg_base_open(j, d->sources.rows, &d->base) != 0))
-		rc = remote_snapshot(j, &d->sources, &d->base.archive);
+		rc = j->operation->point && j->operation->no_pause
+			     ? j->err.code
+			     : remote_snapshot(j, &d->sources, &d->base.archive);
 	if (rc == 0)
 		rc = deliver(j, &d->targets);
 	pg_console_close(&d->base.console);

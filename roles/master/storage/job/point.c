@@ -105,7 +105,9 @@ static int keep_snapshots(struct volume_job *j, struct volume_list *volumes)
 		if (!together.rows || !cstr_eq(together.rows->id, first->id))
 			continue;
 		const int rc = keep_snapshot(j, &together);
-		if (rc != 0 && (rc != E_UNSUPPORTED || j->operation->no_pause))
+		const bool may_copy = !j->operation->no_pause ||
+				      first->protection == protect_Record_Method_POSTGRES;
+		if (rc != 0 && (rc != E_UNSUPPORTED || !may_copy))
 			return rc;
 		for (size_t i = 0; rc != 0 && i < together.count; i++)
 			(void)select_add(j->arena, volumes, &together.rows[i]);

@@ -4,7 +4,9 @@
 #include "tests/lib/test.h"
 
 #define VOLUMES                                                                                    \
-	"[{'name':'/p/db','state':'READY','history':'h'},{'name':'/p/"                             \
+	"[{'name':'/p/"                                                                            \
+	"db','state':'READY','history':'h','replicas':[{'kind':'LOG','state':'FOLLOWING'}]},"      \
+	"{'name':'/p/"                                                                             \
 	"files','state':'READY'},{'name':'/p/safe','state':'READY','subvolume':'s'},"              \
 	"{'name':'/p/shared','state':'READY','users':['/q/web']},{'name':'/p/sub/"                 \
 	"x','state':'READY'},"                                                                     \
@@ -64,6 +66,19 @@ TEST(points, an_automatic_point_takes_only_the_log_and_snapshots)
 	EQ_STR(dom_json_text(&p->compose.arena, dom_at(plan_save_point(p), "operation.sources")),
 	       "[\"/p/safe\"]");
 	EQ_INT(p->compose.notes->count, 0);
+	compose_fini(&p->compose);
+}
+
+TEST(points, a_database_is_copied_while_its_log_has_no_base_backup)
+{
+	struct point_case c;
+	struct release_plan *p = plan_with(&c, "{}", "postgres:15.1", "/p/db");
+	struct arena *a = &p->compose.arena;
+	p->to.volumes = parse(
+		a, "[{'name':'/p/db','state':'READY','history':'h','replicas':[{'kind':'LOG'}]}]");
+	plan_choose_point(p);
+	TRUE(!dom_find(p->point, "logged"));
+	EQ_STR(dom_json_text(a, dom_at(plan_save_point(p), "operation.sources")), "[\"/p/db\"]");
 	compose_fini(&p->compose);
 }
 
