@@ -15,6 +15,7 @@ authorization=…" lines. MODE, joined by '+':
   realm=HOST  with token: the address under which clients reach this port
   moody     with token: the token server answers 503, then redirects; "mistyped" in a path is out of every scope
   limited   answers 429 and that one may come again in 8 seconds, then all is well; with "hour" in the path, in an hour
+  spent     answers each HEAD with 429 and that one may come again in an hour
   unlucky   answers the first request with "unlucky" in its path with 404
   shaky     closes the connection at the first request for each path
   mute      the first blob over 4 KB gets its headers and then nothing
@@ -105,6 +106,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.note()
         if "token" in self.server.mode and not self.allowed():
             return self.refuse()
+        if "spent" in self.server.mode:
+            return self.answer(429, [("Retry-After", "3600")])
         up = http.client.HTTPConnection(upstream)
         up.request("HEAD", self.path, headers={"Accept": self.headers.get("Accept", "*/*")})
         reply = up.getresponse()

@@ -32,6 +32,28 @@ test_moved_and_higher_tags_are_shown_and_a_trial_takes_the_moved_one() {
 	dcos compose outdated --json | jq -se 'map(.Tag) == ["current", "current"]'
 }
 
+test_a_check_fetches_no_manifest_and_respects_a_limit() {
+	local image=127.0.0.1:5001/other:1.2 log=$WORK/front.log
+	start_front() {
+		python3 "$E2E_TOP/tests/lib/registry_front.py" 127.0.0.1:5000 "$log" "5001:$1" &
+		eventually 10 curl -fs http://127.0.0.1:5001/v2/
+	}
+	trap 'kill $!' EXIT
+	start_front plain
+	project twins <<<"services: {a: {image: '$image', init: true}, b: {image: '$image', init: true}}"
+	up
+	: >"$log"
+	dcos compose outdated
+	[ "$(grep -v /tags/list "$log" | cut -d' ' -f2)" = HEAD ]
+	grep 'GET .*/tags/list' "$log"
+	kill $!
+	not wait $!
+	start_front spent
+	: >"$log"
+	refused '429 Too Many Requests' dcos compose outdated
+	[ "$(grep -c /other/ "$log")" = 1 ]
+}
+
 test_a_check_that_cannot_run_is_reported() {
 	rm -r "$WORK/registry/docker"
 	refused "The check of $OTHER:1.2 has failed" outdated
