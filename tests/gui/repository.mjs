@@ -48,6 +48,7 @@ task(
 		await released('blog');
 		assert.equal(served(), 'one hush');
 		await see('blog.example.test');
+		await follow(/^Releases$/);
 		await follow(/^Builds$/);
 		await see('COPY page');
 		await look('builds');
@@ -126,6 +127,7 @@ task(
 		await choose('Actions for nightly', 'Run now');
 		await choose('Actions for nightly', 'Logs');
 		await see('page one');
+		await follow(/^Configuration$/);
 		await follow(/^Files$/);
 		await see('An edit here lasts only until the next commit.');
 		await look('files-git');
