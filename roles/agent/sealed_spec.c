@@ -31,8 +31,8 @@ int sealed_spec_write(struct agent *a, struct arena *arena, volume_Ask *ask, str
 	AUTO_FREE char *cgroup = container_cgroup(a, ask->session);
 	struct image image;
 	char *ref;
-	if (ask->paths_count != 1 || !ask->image)
-		return err_set(e, E_MALFORMED, "one volume and an image must be named");
+	if (ask->paths_count == 0 || !ask->image)
+		return err_set(e, E_MALFORMED, "a volume and an image must be named");
 	if (!cgroup)
 		return err_set(e, E_UNSUPPORTED, "an agent without isolation runs no images");
 	if (image_ref_normalize(arena, str_of(ask->image), &ref, e) != 0)

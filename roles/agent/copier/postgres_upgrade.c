@@ -1,20 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Converts a staged copy of a database to another major version. The old image serves the copy, and
- * the new image dumps it into a new data directory, which then replaces the old one in the copy.
+ * Copies the volume sources[0] into the empty stage sources[1], and converts the database in that
+ * copy to another major version. The old image serves the copy, and the new image dumps it into a
+ * new data directory, which then replaces the old one in the copy.
  * Both containers are without a network, and share only a directory with their sockets. Their entry
  * points do not run, so neither do init scripts.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 
 #include "net/base/file.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/agent/copier/inside.h"
+#include "roles/agent/copier/writer.h"
 #include "roles/mesos/postgres.h"
 #include "roles/mesos/volume_names.h"
+#include "roles/mesos/wal.h"
 #include "roles/node/node.h"
 #include "roles/runtime/container/paths.h"
 #include "roles/runtime/host/dir_tree.h"
@@ -35,7 +40,7 @@ static const char prelude[] =
 	"serve() {\n"
 	"  IFS= read -r PGUSER </shared/user\n"
 	"  export PGUSER PGPORT=$2\n"
-	"  postgres -D \"$1\" --config_file=/shared/conf 2>/shared/$2.log &\n"
+	"  postgres -D \"$1\" --config_file=/shared/conf $3 2>/shared/$2.log &\n"
 	"  until sql -c '' 2>/shared/refusal; do\n"
 	"    kill -0 $! 2>/dev/null || fail \"$(cat /shared/$2.log)\"\n"
 	"    ! pg_isready -q || sql -c ''\n"
@@ -91,24 +96,28 @@ static const char new_script[] =
 	"initdb -D /new -U \"$PGUSER\" -A trust --no-sync -E \"$(old 'pg_encoding_to_char(encoding)')\" \\\n"
 	"  --lc-collate=\"$(old datcollate)\" --lc-ctype=\"$(old datctype)\" ${sums:+-k} \\\n"
 	"  ${icu:+--locale-provider=$provider --$provider-locale=$icu} >/dev/null\n"
-	"serve /new 2\n"
+	"serve /new 2 '--wal_level=minimal --max_wal_senders=0 --max_wal_size=128MB'\n"
+	"server=$!\n"
 	"exists=$(sql -c \"SELECT format('CREATE ROLE %I;', session_user)\")\n"
 	"{ pg_dumpall -p 1 2>/shared/complaint && : >/shared/dumped; } | {\n"
-	"  while IFS= read -r line && [ \"$line\" != \"$exists\" ]; do printf '%s\\n' \"$line\"; done\n"
-	"  cat 2>/dev/null\n"
-	"} | sql >/dev/null\n"
+	"  while IFS= read -r line && [ \"$line\" != \"$exists\" ]; do\n"
+	"    printf '%s\\n' \"$line\"\n"
+	"  done >/shared/head\n"
+	"  sql -f /shared/head -f - >/dev/null\n"
+	"}\n"
 	"[ -e /shared/dumped ] || fail \"$(cat /shared/complaint)\"\n"
 	"sql -p 1 -c 'SELECT datname FROM pg_database WHERE datallowconn' >/shared/databases\n"
 	"while IFS= read -r PGDATABASE; do\n"
-	"  sql -p 1 -f /inventory.sql -c '\\echo end' >/shared/before\n"
+	"  sql -p 1 -f /inventory.sql -c '\\echo end' >/shared/before &\n"
 	"  sql -c ANALYZE -f /inventory.sql -c '\\echo end' >/shared/after\n"
+	"  wait $!\n"
 	"  while read -r before; do\n"
 	"    read -r after <&4\n"
 	"    [ \"$before\" = \"$after\" ] || fail \"$PGDATABASE had '$before', and would have '$after'\"\n"
 	"  done </shared/before 4</shared/after\n"
 	"done </shared/databases\n"
-	"kill -INT $!\n"
-	"wait $!\n"
+	"kill -INT $server\n"
+	"wait $server\n"
 	"while IFS= read -r file; do\n"
 	"  case $file in */) mkdir -p \"/new/$file\" ;; *) cp \"$OLD/$file\" \"/new/$file\" ;; esac\n"
 	"done <&3\n"
@@ -155,6 +164,7 @@ static int start(struct major_upgrade *v, const dcos_ContainerSpec *image, const
 		{ .target = arena_printf(a, "%s/" POSTGRES_OWN_CONF, old),
 		  .secret = pb_bytes_put(a, STR("\n")) },
 	};
+	mounts[0].source = v->work->paths[v->work->paths_count - 1];
 	s.mounts = mounts;
 	s.mounts_count = ARRAY_LEN(mounts) - (image != &v->old_spec);
 	s.argv = argv;
@@ -229,6 +239,66 @@ static int prepare(struct major_upgrade *v, struct err *e)
 
 /* ---- afterwards ---- */
 
+/* Keeps holes, and shares blocks where the file system can. */
+static int copy_range(int from, int to, off_t *at)
+{
+	const off_t end = lseek(from, *at, SEEK_HOLE);
+	if (end < 0 || lseek(to, *at, SEEK_SET) < 0)
+		return -1;
+	const size_t bytes = (size_t)(end - *at);
+	if (copy_file_range(from, at, to, NULL, bytes, 0) > 0)
+		return 0;
+	return sendfile(to, from, at, bytes) > 0 ? 0 : -1; /* between two file systems */
+}
+
+struct stage_fill {
+	struct tree_writer writer;
+	const char *wal; /* the start of the segments' paths */
+};
+
+/* PostgreSQL renames old segments for later use, and knows them by the address in their first page. */
+static bool is_spare_segment(const struct walk_entry *entry, const char *wal)
+{
+	const off_t size = entry->st.st_size;
+	uint64_t named, page[2];
+	uint32_t timeline;
+	return cstr_starts(entry->record.path, wal) && entry->st.st_nlink == 1 &&
+	       wal_is_segment_size((uint64_t)size) &&
+	       wal_segment_parse(str_of(entry->record.path + strlen(wal)), (uint32_t)size,
+				 &timeline, &named) &&
+	       pread(entry->fd, page, sizeof(page), 0) == sizeof(page) && page[1] < named;
+}
+
+static int stage_entry(void *arg, struct walk_entry *entry, struct err *e)
+{
+	struct stage_fill *fill = arg;
+	struct tree_writer *w = &fill->writer;
+	if (is_spare_segment(entry, fill->wal))
+		return 0;
+	if (tree_writer_apply(w, &entry->record, e) != 0)
+		return e->code;
+	if (w->file < 0)
+		return 0;
+	for (off_t at = 0; (at = lseek(entry->fd, at, SEEK_DATA)) >= 0;)
+		if (copy_range(entry->fd, w->file, &at) != 0)
+			return err_sys(e, "copy '%s'", entry->record.path);
+	return errno == ENXIO ? 0 : err_sys(e, "read '%s'", entry->record.path);
+}
+
+/* Nothing is synced yet, as most of the copy is deleted after the dump. */
+static int fill_stage(const struct major_upgrade *v, struct err *e)
+{
+	const char *volume = v->work->paths[0], *stage = v->work->paths[1];
+	struct stage_fill fill = { .wal = arena_printf(v->arena, ".%s/pg_wal/", v->old_path) };
+	if (rmdir(stage) != 0)
+		return err_sys(e, "replace '%s'", stage);
+	const bool failed = tree_writer_open(&fill.writer, stage, 0, e) ||
+			    walk_tree(volume, NULL, stage_entry, &fill, e) ||
+			    tree_writer_finish(&fill.writer, e);
+	tree_writer_close(&fill.writer);
+	return failed ? e->code : 0;
+}
+
 static int dump_and_restore(struct major_upgrade *v, struct err *e)
 {
 	AUTO_INSIDE struct inside_program old = { 0 }, new = { 0 };
@@ -246,7 +316,7 @@ static int dump_and_restore(struct major_upgrade *v, struct err *e)
 /* Either directory may be the volume itself, so the walk begins above it. It follows no symlink. */
 static int exchange_directories(struct major_upgrade *v, struct err *e)
 {
-	const char *volume = v->work->paths[0], *name = strrchr(volume, '/') + 1;
+	const char *volume = v->work->paths[1], *name = strrchr(volume, '/') + 1;
 	AUTO_FD int dir = open(arena_printf(v->arena, "%s/..", volume), O_RDONLY | O_CLOEXEC);
 	if (dir_tree_remove(arena_printf(v->arena, "%s%s", volume, v->old_path), e) != 0)
 		return e->code;
@@ -280,9 +350,10 @@ int copier_upgrade(struct copier_channel *c, const volume_Ask *work, struct err 
 	if (prepare(&v, e) != 0 || channel_confirm(c, e) != 0 || channel_await(c, e) != 0)
 		return e->code;
 
-	if (!cstr_starts(work->sources[0], VOLUME_DIR_INCOMING))
+	if (work->sources_count != 2 || !cstr_starts(work->sources[1], VOLUME_DIR_INCOMING))
 		return err_set(e, E_MALFORMED, "only a staged copy is converted");
-	if (dump_and_restore(&v, e) != 0 || exchange_directories(&v, e) != 0)
+	if (fill_stage(&v, e) != 0 || dump_and_restore(&v, e) != 0 ||
+	    exchange_directories(&v, e) != 0)
 		return e->code;
 	return channel_confirm(c, e);
 }

@@ -22,13 +22,14 @@ static int pull(struct volume_job *j, struct job_node node, char *image)
 	}
 }
 
-static int open_upgrade(struct volume_job *j, volume_Volume *v, char *source,
+/* Without a stage, the copier can only check. */
+static int open_upgrade(struct volume_job *j, volume_Volume *v, char *stage,
 			struct remote_copier *out)
 {
 	const volume_Ask ask = { .verb = volume_Ask_Verb_UPGRADE,
 				 .upgrade = j->operation->upgrade,
-				 .sources = &source,
-				 .sources_count = 1,
+				 .sources = (char *[]){ v->dir, stage },
+				 .sources_count = stage ? 2 : 1,
 				 .dirs = &v->dir,
 				 .dirs_count = 1 };
 	return remote_open(j, job_node_of(v), ask, out);
@@ -37,13 +38,17 @@ static int open_upgrade(struct volume_job *j, volume_Volume *v, char *source,
 static int upgrade_fill(struct volume_job *j, struct replacement *r)
 {
 	volume_Volume *v = r->volumes.rows;
-	struct remote_copier upgrade;
-	r->sources[0] = v->dir;
+	const volume_Ask empty = { .verb = volume_Ask_Verb_RECEIVE,
+				   .dirs = &v->dir,
+				   .dirs_count = 1 };
+	struct remote_copier stage, upgrade;
 	leader_say(j, "Converting %s to PostgreSQL %u", v->name, j->operation->upgrade->major);
 	if (leader_await(j, volume_Call_Verb_STOP, &r->volumes) != 0 ||
-	    manage_send_copy(j, v, r, 0) != 0 || open_upgrade(j, v, r->sources[0], &upgrade) != 0)
+	    remote_open(j, r->to, empty, &stage) != 0)
 		return j->err.code;
-	return remote_end(&upgrade);
+	r->sources[0] = remote_stage(&stage);
+	return open_upgrade(j, v, r->sources[0], &upgrade) != 0 ? j->err.code
+								: remote_end(&upgrade);
 }
 
 /* `sources` are the other volumes of the point, which are saved while the database is down. */
@@ -82,7 +87,7 @@ int pg_upgrade_volume(struct volume_job *j)
 	r.to = job_node_of(&v);
 	leader_say(j, "Checking the images and the room for %s", v.name);
 	if (pull(j, r.to, o->upgrade->old_image) != 0 || pull(j, r.to, o->upgrade->image) != 0 ||
-	    open_upgrade(j, &v, v.dir, &check) != 0)
+	    open_upgrade(j, &v, NULL, &check) != 0)
 		return j->err.code;
 	remote_close(&check);
 	if (check.first.end) /* under an earlier leader */
