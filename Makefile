@@ -87,7 +87,7 @@ E2E_PROGRAMS = $(patsubst tests/programs/%.c,%,$(wildcard tests/programs/*.c))
 GEN_H = $(PROTO:%.proto=$(B)/gen/%.pb.h) $(PROTO:%.proto=$(B)/gen/%.pb.c) $(BPF:%.bpf.c=$(B)/gen/%.skel.h) $(B)/gen/version.h
 GEN_C += $(PROTO:%.proto=gen/%.pb.c) gen/embedded.c nanopb/pb_common.c nanopb/pb_encode.c nanopb/pb_decode.c
 ours   = $(patsubst %.c,$(B)/$(1)/obj/%.o,$(CSRC) $(GEN_C))
-theirs = $(LIBS:%=$(D)/$(DEPS_$(1))/lib/lib%.a)
+theirs = $(patsubst %,$(D)/$(DEPS_$(1))/lib/lib%.a,$(LIBS) $(LIBS_$(DEPS_$(1))))
 
 ##@ Build
 all: dist/dcos-node                          ## build dist/dcos-node (the default)

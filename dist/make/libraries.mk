@@ -162,6 +162,9 @@ archives = $(foreach f,musl san,$(1:%=$(D)/$(f)/lib/lib%.a))
 # ---- What single libraries need besides ----
 $(foreach f,musl san fuzz,$(B)/$(f)/obj/roles/runtime/image/gunzip.o): $(call src,libisal)/.unpacked
 $(foreach f,musl san fuzz,$(B)/$(f)/obj/roles/runtime/image/pack.o): $(call src,libdeflate)/.unpacked
+# AddressSanitizer keeps an unused table that names every format.
+$(D)/san/lib/libarchive.a: archive_SRC = libarchive/*.c
+LIBS_san = zstd_packer
 $(call archives,raft): $(call src,raft)/include/raft.h
 $(call src,raft)/include/raft.h: $(call src,raft)/.unpacked
 	$(Q)sed 's/@enable_v0@/no/' $@.in > $@
