@@ -50,12 +50,22 @@ static int write_rows(struct kv_txn *txn, void *arg, struct err *e)
 	return 0;
 }
 
+/* A power cut may undo the last commit. It ends the tasks anyway, but the agent must keep its id and reservations. */
+static bool must_outlast_power(struct checkpoint *c)
+{
+	list_each(&c->writing, it)
+		if (list_entry(it, struct checkpoint_op, link)->table != &checkpoint_task_table)
+			return true;
+	return false;
+}
+
 /* Runs on a worker thread; the loop does not touch `writing` meanwhile. */
 static void commit_on_worker(struct work *w)
 {
 	struct checkpoint *c = container_of(w, struct checkpoint, work);
 	c->err = (struct err){ 0 };
-	(void)kv_update(c->kv, write_rows, c, &c->err);
+	if (kv_update(c->kv, write_rows, c, &c->err) == 0 && must_outlast_power(c))
+		(void)kv_sync(c->kv, &c->err);
 }
 
 static void op_free(struct checkpoint_op *op)
