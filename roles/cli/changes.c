@@ -110,8 +110,8 @@ static void print_field(yyjson_val *row)
 	if (print_list_change(field, before, after))
 		return;
 	if (cstr_starts(field, "file") &&
-	    str_ends(str_of(json_str(row, "field", "")), STR(".text")) &&
-	    yyjson_is_str(before) && yyjson_is_str(after)) {
+	    str_ends(str_of(json_str(row, "field", "")), STR(".text")) && yyjson_is_str(before) &&
+	    yyjson_is_str(after)) {
 		print_text_change(field, str_of(yyjson_get_str(before)),
 				  str_of(yyjson_get_str(after)));
 		return;
