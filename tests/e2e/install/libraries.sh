@@ -134,7 +134,7 @@ test_the_executable_has_a_random_address_and_constant_tables() {
 test_the_compiler_keeps_the_barriers_against_speculation() {
 	local file
 	for file in aes bignum cipher gcm psa_crypto_ecp; do
-		objdump -d "build/deps/musl/obj/mbedtls/$file.o" | grep -c lfence
+		objdump -d "build/deps/musl/obj/mbedtls/library_$file.o" | grep -c lfence
 	done
 }
 
