@@ -9,7 +9,11 @@ needs_static=1
 exec </dev/null
 e2e_cluster=1
 
-primaries() { pgrep -f '^postgres -c max_connections'; } # the test has a pid namespace of its own
+# The test has a pid namespace of its own. A new child of a primary has its parent's command line at first.
+primaries() {
+	ps -eo pid,ppid,args | awk '$3 == "postgres" && $5 ~ /^max_connections/ { parent[$1] = $2 }
+		END { for (pid in parent) if (!(parent[pid] in parent)) print pid }' | grep .
+}
 has_permit() { compgen -G "$WORK/state/*/slave/permits/*"; }
 master_down() { dcos-node down --state-dir "$WORK/state" --node m1; }
 master_up() { dcos-node up --detach --state-dir "$WORK/state" --node m1; }
