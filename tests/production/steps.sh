@@ -150,8 +150,14 @@ all_run() { # EXECUTABLE
 	for host in $(servers); do on "$host" cmp - /opt/mesosphere/bin/dcos-node <"$1"; done
 }
 
+requests_until() { dcos compose explain --since 3h --until "$1" --json | jq -e '.services["/shop/web"].total.requests | floor'; }
+history_has() { [ "$(requests_until "$1")" -ge "$2" ]; } # TIME REQUESTS
+
 step_upgrade() {
-	local before
+	local before began requests
+	began=$(date -u +%FT%TZ)
+	if_alone eventually 20 history_has "$began" 1
+	requests=$(if_alone requests_until "$began")
 	before=$(web_tasks)
 	cat "$E2E_BIN" - <<<next >"$WORK/next"
 	chmod +x "$WORK/next"
@@ -160,6 +166,7 @@ step_upgrade() {
 	all_run "$WORK/next"
 	type_in dcos-node upgrade --all --revert
 	all_run "$E2E_BIN"
+	if_alone eventually 10 history_has "$began" "$requests"
 	if_alone [ "$(web_tasks)" = "$before" ]
 	nothing_failed
 	pager_is_silent
