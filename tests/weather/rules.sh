@@ -121,10 +121,12 @@ prediction_holds() { # MACHINE
 	grep -q backups-stop "$WORK/predicted" || must '--if-lost is true' dcos backup create
 }
 
+machines_of_tasks() { dcos marathon task list --json | jq -r 'sort_by(.appId, .host)[] | "s\(.host[-1:])"'; }
+
 # Three servers survive the loss of any one, and two that of the second. The machine of a database without a standby is spared.
 one_more_cut() {
 	local host start
-	host=$(if has_failover; then servers; else others "$(target_database)"; fi | pick)
+	host=$(if has_failover; then machines_of_tasks; else others "$(target_database)"; fi | pick)
 	! has_failover || remove_returned_volumes
 	! has_failover || must '"No problems" is true' eventually 10 slowly predict_loss "$host"
 	fault_prepare power-cut "$host"
