@@ -340,7 +340,8 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 		return e->code;
 	}
 	(void)map_put_c(&a->copiers, ask->session, k);
-	if (ask->snapshots || ask->verb == volume_Ask_Verb_MIRROR)
+	if (ask->snapshots || ask->verb == volume_Ask_Verb_MIRROR ||
+	    ask->verb == volume_Ask_Verb_FOLLOW)
 		pools_wake(a);
 	if (ask->verb == volume_Ask_Verb_CONSOLE || ask->verb > volume_Ask_Verb_LOOK)
 		disk_pulse_wake(a);

@@ -15,6 +15,7 @@
 #include "net/base/log.h"
 #include "net/base/read_whole.h"
 #include "roles/agent/copier/copy_dir.h"
+#include "roles/agent/copier/snapshots.h"
 #include "roles/agent/gc.h"
 
 /* ---- paths ---- */
@@ -362,7 +363,8 @@ void volume_files_sweep(const struct volume_files *f)
 	for (char **top = all_tops(f); *top; top++)
 		for (char **stage = entries_of(f, *top, VOLUME_DIR_INCOMING, SIZE_MAX); *stage;
 		     stage++)
-			gc_now(f->agent->gc, join(f, *top, *stage));
+			if (!cstr_eq(*stage, SNAPSHOTS_OF_TREES))
+				gc_now(f->agent->gc, join(f, *top, *stage));
 }
 
 /* ---- second copies ---- */

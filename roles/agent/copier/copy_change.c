@@ -12,7 +12,17 @@
 #include "roles/agent/copier/copy_dir.h"
 #include "roles/agent/copier/room.h"
 #include "roles/agent/copier/staging.h"
+#include "roles/agent/copier/tree_snapshots.h"
 #include "roles/node/node.h"
+
+static int check_room(const volume_Ask *work, int top, struct err *e)
+{
+	if (work->background)
+		return room_check_ample(top, work->bytes, e);
+	if (work->copy_id && !work->snapshots)
+		return tree_snapshots_check_room(work, top, work->bytes, e);
+	return room_check(top, work->bytes, e);
+}
 
 int copier_look(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
@@ -21,8 +31,7 @@ int copier_look(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	if (node_mkdirs(work->top, 0755, e) != 0 || (work->snapshots && btrfs_check(e) != 0))
 		return e->code;
 	AUTO_FD int top = open(work->top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (work->bytes > 0 &&
-	    (work->background ? room_check_ample : room_check)(top, work->bytes, e) != 0)
+	if (work->bytes > 0 && check_room(work, top, e) != 0)
 		return e->code;
 	const volume_Piece found = { .instant = copy_dir_head(&d),
 				     .serial = copy_dir_serial(&d),
@@ -93,28 +102,15 @@ int copier_convert(struct copier_channel *c, const volume_Ask *work, struct err 
 
 /* ---- from a copy to volumes, and back ---- */
 
-/* Another node has sent them, and a symlink would be followed. */
-static int check_entries(struct arena *a, const char *tree, const protect_Instant *head,
-			 struct err *e)
-{
-	struct stat st;
-	for (size_t i = 0; i < head->dirs_count; i++)
-		if (lstat(arena_printf(a, "%s/%s", tree, pool_entry(a, head->dirs[i])), &st) != 0 ||
-		    !S_ISDIR(st.st_mode))
-			return err_set(e, E_CORRUPT,
-				       "the copy lacks '%s'; run `dcos backup restore`",
-				       head->dirs[i]);
-	return 0;
-}
-
 static int promote(const struct copy_dir *d, const protect_Instant *head, struct err *e)
 {
 	const char *staged = copy_dir_path(d, COPY_HOLDERS, head->holder);
 	struct pool_place at;
 	const bool is_pooled = pool_find(d->arena, staged, NULL, &at);
-	if (check_entries(d->arena,
-			  is_pooled ? arena_printf(d->arena, "%s/%s", at.top, head->name) : staged,
-			  head, e) != 0)
+	if (copy_dir_check_entries(d->arena,
+				   is_pooled ? arena_printf(d->arena, "%s/%s", at.top, head->name)
+					     : staged,
+				   head, e) != 0)
 		return e->code;
 	if (is_pooled) {
 		pool_name_subvolume(d->arena, &at);

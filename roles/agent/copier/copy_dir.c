@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
@@ -99,6 +100,19 @@ int copy_dir_set_serial(const struct copy_dir *d, uint64_t serial, struct err *e
 	if (fd < 0)
 		return file_write(path, 0600, bytes, e);
 	return file_write_all(fd, bytes) != 0 ? err_sys(e, "write '%s'", path) : 0;
+}
+
+int copy_dir_check_entries(struct arena *a, const char *tree, const protect_Instant *head,
+			   struct err *e)
+{
+	struct stat st;
+	for (size_t i = 0; i < head->dirs_count; i++)
+		if (lstat(arena_printf(a, "%s/%s", tree, pool_entry(a, head->dirs[i])), &st) != 0 ||
+		    !S_ISDIR(st.st_mode))
+			return err_set(e, E_CORRUPT,
+				       "the copy lacks '%s'; run `dcos backup restore`",
+				       head->dirs[i]);
+	return 0;
 }
 
 int copy_dir_clear(const struct copy_dir *d, const char *part, const char *kept, struct err *e)

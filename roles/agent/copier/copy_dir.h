@@ -37,6 +37,9 @@ int copy_dir_set_head(const struct copy_dir *d, const protect_Instant *head, str
 uint64_t copy_dir_serial(const struct copy_dir *d);
 int copy_dir_set_serial(const struct copy_dir *d, uint64_t serial, struct err *e);
 bool copy_dir_is_promoted(const struct copy_dir *d);
+/* Each volume must be a directory: another node has sent it, and a symlink would be followed. */
+int copy_dir_check_entries(struct arena *a, const char *tree, const protect_Instant *head,
+			   struct err *e);
 
 /* Empties a part, but for the entry `kept`, which may be NULL. */
 int copy_dir_clear(const struct copy_dir *d, const char *part, const char *kept, struct err *e);

@@ -2,12 +2,14 @@
 /*
  * Receives the instants of copy_lead.c: in each round an ask with the instant, then its stream. The
  * files of the head are never written to, so the copy is whole whenever the sender is lost.
+ * Without btrfs, an ask with `until_us` also orders snapshots of the instant, under that time.
  */
 #include "roles/agent/copier/btrfs.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/copy_dir.h"
 #include "roles/agent/copier/tool.h"
 #include "roles/agent/copier/transfer.h"
+#include "roles/agent/copier/tree_snapshots.h"
 
 /* Without btrfs, two of these take the instants in turn. */
 struct copy_tree {
@@ -64,7 +66,7 @@ static int receive_tree(struct copier_channel *c, const struct copy_dir *d, cons
 			return e->code;
 		t->path = xstrdup(copy_dir_path(d, COPY_HOLDERS, next->name));
 		t->check = (struct tree_scan){ .root = t->path, .own = true };
-		if (tree_writer_open(&t->writer, t->path, next->bytes, e) != 0)
+		if (tree_snapshots_open_writer(work, &t->writer, t->path, next->bytes, e) != 0)
 			return e->code;
 	}
 	next->holder = strrchr(t->path, '/') + 1;
@@ -72,8 +74,23 @@ static int receive_tree(struct copier_channel *c, const struct copy_dir *d, cons
 					  : transfer_receive_pass(c, &t->writer, &t->check, e);
 }
 
+static int keep_snapshots(const struct copy_dir *d, const volume_Ask *work,
+			  const protect_Instant *head, struct tree_moment moment, struct err *e)
+{
+	const char *tree = copy_dir_path(d, COPY_HOLDERS, head->holder);
+	if (copy_dir_check_entries(d->arena, tree, head, e) != 0)
+		return e->code;
+	for (size_t i = 0; i < head->dirs_count; i++) {
+		const char *entry = pool_entry(d->arena, head->dirs[i]);
+		tree_snapshots_take(work->top, arena_printf(d->arena, "%s/%s", tree, entry),
+				    moment);
+	}
+	return 0;
+}
+
+/* *since_us is the time of this session's first snapshots, or 0. */
 static int receive(struct copier_channel *c, const volume_Ask *work, struct copy_tree *t,
-		   struct err *e)
+		   int64_t *since_us, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct copy_dir d = copy_dir_at(&a, work->top, work->copy_id);
@@ -84,12 +101,17 @@ static int receive(struct copier_channel *c, const volume_Ask *work, struct copy
 	protect_Instant *next = PB_DUP(&a, protect_Instant, c->ask.instant, e);
 	if (!next)
 		return e->code;
+	*since_us = *since_us != 0 ? *since_us : c->ask.until_us;
+	const struct tree_moment moment = { t->check.digest, c->ask.until_us, *since_us };
 	const int rc = work->snapshots ? receive_snapshot(c, &d, work, next, e)
 				       : receive_tree(c, &d, work, t, next, e);
 	if (rc != 0 || copy_dir_set_head(&d, next, e) != 0 ||
-	    (work->snapshots && tidy(&d, work, e) != 0))
+	    (work->snapshots && tidy(&d, work, e) != 0) || channel_confirm(c, e) != 0)
 		return e->code;
-	return channel_confirm(c, e);
+	if (work->snapshots || moment.unix_us == 0)
+		return 0;
+	/* After the answer, as a keeper that waits cannot begin a takeover. */
+	return keep_snapshots(&d, work, next, moment, e);
 }
 
 int copier_follow(struct copier_channel *c, const volume_Ask *work, struct err *e)
@@ -97,12 +119,13 @@ int copier_follow(struct copier_channel *c, const volume_Ask *work, struct err *
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct copy_tree trees[2] = { 0 };
 	struct copy_dir d;
+	int64_t since_us = 0;
 	if (copy_dir_open(&a, work, &d, e) != 0 ||
 	    (copy_dir_is_promoted(&d) ? copy_dir_reset(&d, e) : tidy(&d, work, e)) != 0)
 		return e->code;
 	int rc = channel_confirm(c, e);
 	for (size_t turn = 0; rc == 0; turn = !turn)
-		rc = receive(c, work, &trees[turn], e);
+		rc = receive(c, work, &trees[turn], &since_us, e);
 	for (struct copy_tree *t = trees; t < trees + ARRAY_LEN(trees) && t->path; t++) {
 		tree_scan_fini(&t->check);
 		tree_writer_close(&t->writer);

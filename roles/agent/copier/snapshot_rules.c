@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/copier/snapshot_rules.h"
 
+#include "roles/mesos/snapshot_room.h"
+
 #define GAP_US HOUR /* longer than thinning leaves, so the volumes were elsewhere */
 
 /* Each step is a multiple of the one before. All pools so keep snapshots of the same times. */
@@ -20,8 +22,7 @@ bool snapshot_rules_keep(const struct kept_snapshot *older, const struct kept_sn
 
 int64_t snapshot_rules_room(int64_t peak_bytes, int64_t disk_free_bytes)
 {
-	const int64_t wanted = MAX(peak_bytes / 2, (int64_t)GIB);
-	return MIN(wanted, disk_free_bytes / 4);
+	return MIN(snapshot_room_for_changes(peak_bytes), disk_free_bytes / 4);
 }
 
 const struct kept_snapshot *snapshot_rules_at(const struct kept_snapshot *all, size_t count,

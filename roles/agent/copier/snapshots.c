@@ -57,20 +57,32 @@ static void add_pool(struct arena *a, struct kept_snapshots *l, const char *pool
 
 char *snapshots_of_trees(struct arena *a, const char *volumes, const char *entry)
 {
-	return arena_printf(a, "%s/earlier/%s", volumes, entry);
+	return arena_printf(a, "%s/" SNAPSHOTS_OF_TREES "/%s", volumes, entry);
 }
 
 /* A restore puts a volume into a new pool, and the earlier snapshots stay in the old one. */
-static struct kept_snapshots list_first_source(struct arena *a, const volume_Ask *work)
+static struct kept_snapshots list_volume(struct arena *a, const volume_Ask *work, const char *entry)
 {
 	struct kept_snapshots l = { 0 };
-	if (work->sources_count == 0)
-		return l;
-	const char *entry = pool_entry(a, work->sources[0]);
 	for (char **pool = pool_list(a, work->top); *pool; pool++)
 		add_pool(a, &l, *pool, entry);
 	snapshots_list(a, &l, snapshots_of_trees(a, work->top, entry), entry);
 	return l;
+}
+
+/* The oldest time to which all sources can return, or 0. */
+static int64_t find_reach(struct arena *a, const volume_Ask *work)
+{
+	int64_t reach_us = 0;
+	for (size_t i = 0; i < work->sources_count; i++) {
+		const struct kept_snapshots l =
+			list_volume(a, work, pool_entry(a, work->sources[i]));
+		const int64_t own_us = snapshot_rules_reach(l.rows, l.count, time_unix_us());
+		if (own_us == 0)
+			return 0;
+		reach_us = MAX(reach_us, own_us);
+	}
+	return reach_us;
 }
 
 /* ---- room ---- */
@@ -204,11 +216,11 @@ int copier_snapshot(struct copier_channel *c, const volume_Ask *work, struct err
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct pool_place at;
-	const struct kept_snapshots l = list_first_source(&a, work);
-	const volume_Piece reach = { .unix_us = snapshot_rules_reach(l.rows, l.count,
-								     time_unix_us()) };
+	const volume_Piece reach = { .unix_us = find_reach(&a, work) };
 	if (channel_answer(c, &reach, e) != 0)
 		return e->code;
+	if (!work->snapshots)
+		return 0; /* the rounds of the copy take them */
 	if (find_whole(&a, work, &at, e) != 0)
 		return 0; /* the keeper reports that */
 	AUTO_FD int turn = open(at.pool, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -238,7 +250,7 @@ int copier_recall(struct copier_channel *c, const volume_Ask *work, struct err *
 	AUTO_FD int lock = open(trees, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	(void)flock(lock, LOCK_SH);                        /* most volumes have no such directory */
 	for (int tries = 0; !path && tries < 2; tries++) { /* it may be renamed meanwhile */
-		const struct kept_snapshots l = list_first_source(&a, work);
+		const struct kept_snapshots l = list_volume(&a, work, entry);
 		const struct kept_snapshot *s = snapshot_rules_at(l.rows, l.count, work->until_us);
 		if (!s)
 			return err_set(e, E_NOTFOUND, "there is no snapshot of that time");

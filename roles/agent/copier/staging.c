@@ -10,6 +10,7 @@
 
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/pool.h"
+#include "roles/agent/copier/tree_snapshots.h"
 #include "roles/runtime/container/freezer.h"
 
 /* Apps that share a Docker volume name the same source. */
@@ -42,7 +43,7 @@ int staging_open(struct staging *s, const volume_Ask *work, const char *into, st
 		v->scan = (struct tree_scan){ .root = work->paths[i], .emit = apply, .arg = v };
 		v->check = (struct tree_scan){ .root = v->path, .own = true };
 		s->bytes += pool_measure(work->paths[i]).bytes;
-		if (tree_writer_open(&v->writer, v->path, s->bytes, e) != 0)
+		if (tree_snapshots_open_writer(work, &v->writer, v->path, s->bytes, e) != 0)
 			return e->code;
 	}
 	return 0;

@@ -12,7 +12,6 @@
 #include <sys/syscall.h>
 
 #include "net/base/file.h"
-#include "net/base/log.h"
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
@@ -95,24 +94,13 @@ int transfer_receive_pass(struct copier_channel *c, struct tree_writer *w, struc
 	return 0;
 }
 
-/* The mirror matters more than its snapshots, and a filling disk is reported anyway. */
-static void keep_snapshot(const volume_Ask *work, const char *mirror, const struct tree_scan *scan,
-			  int64_t since_us)
-{
-	struct err e = { 0 };
-	if (tree_snapshots_take(work->top, mirror, scan->digest, since_us, &e) != 0 &&
-	    e.code != E_NOSPACE)
-		LOG(WARN, "cannot keep a snapshot of volumes; trying again", "error=\"%s\"",
-		    e.text);
-}
-
 static int receive_passes(struct copier_channel *c, const volume_Ask *work, const char *root,
 			  const char *whole, struct err *e)
 {
 	struct tree_writer w;
 	struct tree_scan check = { .root = root, .own = true };
 	const int64_t since_us = time_unix_us();
-	int rc = tree_writer_open(&w, root, work->bytes, e);
+	int rc = tree_snapshots_open_writer(work, &w, root, work->bytes, e);
 	while (rc == 0 && channel_confirm(c, e) == 0) {
 		rc = transfer_receive_pass(c, &w, &check, e);
 		if (rc != 0 || !whole || work->last != c->ask.last)
@@ -123,7 +111,9 @@ static int receive_passes(struct copier_channel *c, const volume_Ask *work, cons
 		    file_sync_parent(whole) != 0)
 			rc = err_sys(e, "create '%s'", whole);
 		else if (!work->last)
-			keep_snapshot(work, whole, &check, since_us);
+			tree_snapshots_take(
+				work->top, whole,
+				(struct tree_moment){ check.digest, time_unix_us(), since_us });
 	}
 	tree_scan_fini(&check);
 	tree_writer_close(&w);
@@ -200,7 +190,7 @@ static int unpack_stored(struct copier_channel *c, struct tree_writer *w, const 
 int copier_unpack(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	struct tree_writer w;
-	int rc = tree_writer_open(&w, work->stage, work->bytes, e);
+	int rc = tree_snapshots_open_writer(work, &w, work->stage, work->bytes, e);
 	w.limit_bytes = work->limit_bytes;
 	if (rc == 0)
 		rc = work->path ? unpack_stored(c, &w, work, e)

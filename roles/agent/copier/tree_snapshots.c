@@ -8,17 +8,21 @@
 #include <sys/statvfs.h>
 
 #include "net/base/file.h"
+#include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/room.h"
 #include "roles/agent/copier/scan.h"
 #include "roles/agent/copier/snapshots.h"
-#include "roles/agent/copier/writer.h"
 #include "roles/node/node.h"
+
+#define LOCK_PAUSE_US (100 * MSEC)
+#define LOCK_TRIES    50
 
 struct snapshot_about {
 	uint8_t digest[32];
 	int64_t bytes;
+	int64_t copied_us; /* by this node's clock, like the times of its files */
 };
 
 static char *path_of(struct arena *a, const struct kept_snapshot *s)
@@ -38,6 +42,17 @@ static struct snapshot_about read_about(struct arena *a, const struct kept_snaps
 	struct snapshot_about about;
 	return read(fd, &about, sizeof(about)) == sizeof(about) ? about
 								: (struct snapshot_about){ 0 };
+}
+
+/* Thinning holds the lock briefly, but a restore for as long as it reads. */
+static bool lock_within(int dir, int tries)
+{
+	while (flock(dir, LOCK_EX | LOCK_NB) != 0) {
+		if (--tries == 0)
+			return false;
+		(void)usleep(LOCK_PAUSE_US);
+	}
+	return true;
 }
 
 /* ---- copying ---- */
@@ -135,7 +150,7 @@ static int copy_tree(struct arena *a, const char *mirror, const struct kept_snap
 				   .other_block = arena_alloc(a, SCAN_BLOCK_BYTES) };
 	if (previous) {
 		c.previous = arena_printf(a, "%s%s", path_of(a, previous), entry);
-		c.previous_us = previous->until_us;
+		c.previous_us = read_about(a, previous).copied_us;
 		(void)walk_tree(c.previous, NULL, note_reusable, &c, e); /* else more is copied */
 	}
 	const bool failed =
@@ -205,32 +220,70 @@ bool tree_snapshots_thin(const char *volumes, int64_t unix_us, struct err *e)
 	return *entries != NULL;
 }
 
+int tree_snapshots_check_room(const volume_Ask *work, int fd, int64_t bytes, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (room_check(fd, bytes, NULL) == 0)
+		return 0;
+	const char *all = snapshots_of_trees(&a, work->top, "");
+	AUTO_FD int dir = open(all, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const bool would_fit = !work->background && room_device(dir) == room_device(fd) &&
+			       room_check(fd, bytes - dir_tree_bytes(all), NULL) == 0;
+	return would_fit ? 0 : room_check(fd, bytes, e);
+}
+
+static int make_room(const volume_Ask *work, int fd, int64_t bytes, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct kept_snapshots l = { 0 };
+	if (tree_snapshots_check_room(work, fd, bytes, e) != 0)
+		return e->code;
+	for (char **entry = pool_names(&a, snapshots_of_trees(&a, work->top, "")); *entry; entry++)
+		snapshots_list(&a, &l, snapshots_of_trees(&a, work->top, *entry), NULL);
+	for (size_t i = 0; i < l.count && room_check(fd, bytes, NULL) != 0; i++) {
+		AUTO_FD int dir = open(l.rows[i].top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		if (lock_within(dir, 2))
+			(void)drop(&a, &l.rows[i], &(struct err){ 0 }); /* it may be gone */
+	}
+	return room_check(fd, bytes, e);
+}
+
+int tree_snapshots_open_writer(const volume_Ask *work, struct tree_writer *w, const char *root,
+			       int64_t bytes, struct err *e)
+{
+	const int rc = tree_writer_open(w, root, bytes, e);
+	if (rc != E_NOSPACE || w->root < 0)
+		return rc;
+	*e = (struct err){ 0 };
+	return make_room(work, w->root, bytes, e);
+}
+
 /* ---- taking ---- */
 
-int tree_snapshots_take(const char *volumes, const char *mirror, const uint8_t digest[32],
-			int64_t since_us, struct err *e)
+static int take(const char *volumes, const char *mirror, struct tree_moment moment, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *top = snapshots_of_trees(&a, volumes, strrchr(mirror, '/') + 1);
-	struct kept_snapshot s = { .top = top, .until_us = time_unix_us() };
+	struct kept_snapshot s = { .top = top, .until_us = moment.unix_us };
 	struct kept_snapshots l = { 0 };
 	if (node_mkdirs(top, 0700, e) != 0)
 		return e->code;
 	AUTO_FD int dir = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (flock(dir, LOCK_EX | LOCK_NB) != 0)
+	if (!lock_within(dir, LOCK_TRIES))
 		return 0;
 	snapshots_list(&a, &l, top, NULL);
 	const struct kept_snapshot *last = l.count > 0 ? &l.rows[l.count - 1] : NULL;
 	struct snapshot_about about = last ? read_about(&a, last) : (struct snapshot_about){ 0 };
-	if (last && last->until_us >= since_us &&
-	    memcmp(about.digest, digest, sizeof(about.digest)) == 0) {
+	if (last && last->until_us >= moment.since_us &&
+	    memcmp(about.digest, moment.digest, sizeof(about.digest)) == 0) {
 		s.from_us = last->from_us;
 		return snapshots_name(&a, path_of(&a, last), s, e);
 	}
 
 	const char *partial = partial_in(&a, top);
-	memcpy(about.digest, digest, sizeof(about.digest));
+	memcpy(about.digest, moment.digest, sizeof(about.digest));
 	about.bytes = dir_tree_bytes(mirror);
+	about.copied_us = time_unix_us();
 	s.from_us = s.until_us;
 	if (room_check_ample(dir, last ? 0 : about.bytes, e) != 0 ||
 	    dir_tree_remove(partial, e) != 0 || node_mkdirs(partial, 0700, e) != 0 ||
@@ -239,4 +292,12 @@ int tree_snapshots_take(const char *volumes, const char *mirror, const uint8_t d
 	    copy_tree(&a, mirror, last, partial, e) != 0 || snapshots_name(&a, partial, s, e) != 0)
 		return e->code;
 	return keep_bound(&a, top, e);
+}
+
+void tree_snapshots_take(const char *volumes, const char *mirror, struct tree_moment moment)
+{
+	struct err e = { 0 };
+	if (take(volumes, mirror, moment, &e) != 0 && e.code != E_NOSPACE)
+		LOG(WARN, "cannot keep a snapshot of volumes; trying again", "error=\"%s\"",
+		    e.text);
 }

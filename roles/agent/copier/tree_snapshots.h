@@ -1,22 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Snapshots without btrfs, of the volumes that follow a database. The standby's node takes them from
- * its mirror. Snapshots share their unchanged files as hard links, and are never written to.
+ * Snapshots without btrfs. The node that has a volume's second copy takes them from that copy, after
+ * each round. Snapshots share their unchanged files as hard links, and are never written to.
  *
- *   volumes/earlier/ENTRY/backup-at-FROM-UNTIL/ENTRY   the files
- *                                             /about   their digest and size
+ *   SNAPSHOTS_OF_TREES/ENTRY/backup-at-FROM-UNTIL/ENTRY   the files
+ *                                                /about   their digest and size
  *
- * Whoever uses volumes/earlier/ENTRY locks it. Both functions block, but skip a locked directory.
+ * Whoever uses SNAPSHOTS_OF_TREES/ENTRY locks it. All functions block, but skip a locked directory.
  */
 #pragma once
 
-#include "net/base/err.h"
+#include "roles/agent/copier/writer.h"
 
-/*
- * `mirror` is a path that ends in ENTRY, and `digest` is that of its tree_scan. A snapshot from before
- * since_us is not prolonged, as the files may have changed and changed back while nobody looked.
- */
-int tree_snapshots_take(const char *volumes, const char *mirror, const uint8_t digest[32],
-			int64_t since_us, struct err *e);
+/* Volumes that are given the same moments keep snapshots of the same times. */
+struct tree_moment {
+	const uint8_t *digest; /* of a tree_scan that includes the files */
+	int64_t unix_us;       /* they have no later write */
+	/* No earlier snapshot is prolonged, as the files may have changed and changed back unseen. */
+	int64_t since_us;
+};
+
+/* `mirror` is a path that ends in ENTRY. A failure is only logged, as the mirror matters more. */
+void tree_snapshots_take(const char *volumes, const char *mirror, struct tree_moment moment);
+/* Like room_check, but the room of snapshots counts as free, unless the work is in the background. */
+int tree_snapshots_check_room(const volume_Ask *work, int fd, int64_t bytes, struct err *e);
+/* Like tree_writer_open. If only that check passes, it deletes the oldest snapshots to make the room. */
+int tree_snapshots_open_writer(const volume_Ask *work, struct tree_writer *w, const char *root,
+			       int64_t bytes, struct err *e);
 /* Deletes those that are no longer due, and all on a filling disk. Returns whether it found any. */
 bool tree_snapshots_thin(const char *volumes, int64_t unix_us, struct err *e);

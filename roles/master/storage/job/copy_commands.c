@@ -2,6 +2,7 @@
 /* `protect`, `unprotect`, `takeover` and `move` of a group with a second copy. */
 #include "net/base/time.h"
 #include "roles/master/storage/job/second_copy.h"
+#include "roles/mesos/snapshot_room.h"
 #include "roles/terminal/amounts.h"
 
 #define STUCK_US     (2 * MINUTE) /* the age of a failing copy that is not expected to catch up */
@@ -200,6 +201,15 @@ static int make_plan(struct volume_job *j, struct copy_plan *p)
 	return rc;
 }
 
+/* Each volume has a bound of its own. Their sizes may be older than the measure of the group. */
+static int64_t room_of_snapshots(const struct copy_plan *p)
+{
+	int64_t changes = 0;
+	volume_each(&p->w->group, v)
+		changes += snapshot_room_for_changes(v->used_bytes);
+	return MAX(p->bytes + changes, snapshot_room_for_trees(p->bytes));
+}
+
 static void say_costs(struct volume_job *j, const struct copy_plan *p)
 {
 	struct arena *a = j->arena;
@@ -214,6 +224,9 @@ static void say_costs(struct volume_job *j, const struct copy_plan *p)
 	if (p->node.agent_id)
 		leader_say(j, "           %s on %s", amounts_bytes(a, copy_room_bytes(r, p->bytes)),
 			   p->node.name);
+	if (!snapshots)
+		leader_say(j, "           up to %s more there for snapshots, if the disk has room",
+			   amounts_bytes(a, room_of_snapshots(p)));
 	volume_each(&p->w->group, v)
 		if (snapshots && v->size_mb * MIB > p->own_bytes)
 			leader_say(j, "           up to %s on %s, the size of %s",

@@ -264,7 +264,7 @@ static int send_round(struct volume_job *j, struct copy_link *l, struct volume_w
 {
 	if (!l->head || l->head->serial % PULL_ROUNDS == 0)
 		(void)leader_order(j, volume_Call_Verb_PULL, &w->group, w->record->copy_agent);
-	return copy_link_round(j, l, w, false);
+	return copy_link_round(j, l, w, COPY_ROUND_USUAL);
 }
 
 static int find_refusal(struct volume_job *j, struct copy_link *l UNUSED,
@@ -330,19 +330,26 @@ static int64_t take_step(struct copy_keeper *k, struct volume_watch *w, const st
 	return failed ? RETRY_US : AT_ONCE_US;
 }
 
-/* By the wall clock, so that all groups have snapshots of the same moments. */
+/*
+ * By the wall clock, so that all groups have snapshots of the same moments. Without btrfs, the copy's
+ * node has them, and only answers how far they reach.
+ */
 static void order_snapshot(struct copy_keeper *k, const struct volume_watch *w,
 			   const struct copy_facts *f)
 {
 	const int64_t slot = time_unix_us() / SNAPSHOT_US;
 	struct remote_copier taken;
+	const bool has_btrfs = copy_has_snapshots(w->record);
+	if (!has_btrfs && !f->copy.connected)
+		k->snapshots_us = 0;
 	if (slot == k->snapshot_slot || !f->volumes.ready || f->claimed || f->copy.ahead ||
-	    f->ending || f->held || !copy_is_pooled(&w->group))
+	    f->ending || f->held || !(has_btrfs ? copy_is_pooled(&w->group) : f->copy.connected))
 		return;
 	volume_Ask ask = copy_ask(k->job->arena, volume_Ask_Verb_SNAPSHOT, w->record, &w->group);
 	ask.patience_us = RETRY_US;
 	k->snapshot_slot = slot;
-	if (remote_open(k->job, job_node_of(w->group.rows), ask, &taken) == 0)
+	const struct job_node node = has_btrfs ? job_node_of(w->group.rows) : copy_node(w);
+	if (remote_open(k->job, node, ask, &taken) == 0)
 		k->snapshots_us = taken.first.unix_us;
 }
 

@@ -249,7 +249,7 @@ static int take_instant(struct volume_job *j, struct copy_link *l, const struct 
 }
 
 static int send_instant(struct volume_job *j, struct copy_link *l, const struct volume_watch *w,
-			bool stopped)
+			enum copy_round kind)
 {
 	const volume_Ask all = copy_ask(j->arena, volume_Ask_Verb_LEAD, w->record, &w->group);
 	protect_Instant next = {
@@ -262,12 +262,15 @@ static int send_instant(struct volume_job *j, struct copy_link *l, const struct 
 	struct volume_watch now;
 	volume_Piece ready;
 	l->failures %= FAILURES_MAX;
-	if (take_instant(j, l, w, !stopped && !all.snapshots, &next) != 0 ||
-	    watch_take(j, w->record->id, NULL, &now) != 0)
+	if (take_instant(j, l, w, kind != COPY_ROUND_STOPPED && !all.snapshots, &next) != 0)
+		return j->err.code;
+	const volume_Ask receive = { .instant = &next,
+				     .until_us = kind == COPY_ROUND_USUAL ? time_unix_us() : 0 };
+	if (watch_take(j, w->record->id, NULL, &now) != 0)
 		return j->err.code;
 	if (!now.record || now.record->epoch != l->epoch)
 		return err_set(&j->err, E_CONFLICT, "the files are being replaced");
-	if (remote_step(&l->to, (volume_Ask){ .instant = &next }, j->arena, &ready) != 0)
+	if (remote_step(&l->to, receive, j->arena, &ready) != 0)
 		return j->err.code;
 	if (remote_relay(&l->from, &l->to) != 0) {
 		l->failures += j->err.code == E_IO && !strstr(j->err.text, strerror(ENOSPC));
@@ -282,9 +285,9 @@ static int send_instant(struct volume_job *j, struct copy_link *l, const struct 
 }
 
 int copy_link_round(struct volume_job *j, struct copy_link *l, const struct volume_watch *w,
-		    bool stopped)
+		    enum copy_round kind)
 {
-	if ((l->sessions || link_open(j, l, w) == 0) && send_instant(j, l, w, stopped) == 0)
+	if ((l->sessions || link_open(j, l, w) == 0) && send_instant(j, l, w, kind) == 0)
 		return 0;
 	copy_link_close(l);
 	return j->err.code;

@@ -200,9 +200,9 @@ int copy_finish(struct volume_job *j, struct copy_link *l, struct volume_watch *
 	return take_over(j, l, w, r);
 }
 
-static int send_all(struct volume_job *j, const struct copy_takeover *t, bool stopped)
+static int send_all(struct volume_job *j, const struct copy_takeover *t, enum copy_round kind)
 {
-	if (copy_link_round(j, t->link, t->watch, stopped) != 0)
+	if (copy_link_round(j, t->link, t->watch, kind) != 0)
 		return j->err.code;
 	j->err = t->link->omission;
 	return j->err.code != 0 ? err_wrap(&j->err, "the copy cannot take over") : 0;
@@ -214,14 +214,14 @@ static int switch_fill(struct volume_job *j, struct replacement *r)
 	const struct copy_takeover *t = r->arg;
 	int rc = leader_await_images(j, &r->volumes, r->to);
 	for (int round = 0; rc == 0 && round < 2; round++)
-		rc = send_all(j, t, false);
+		rc = send_all(j, t, COPY_ROUND_HURRIED);
 	return rc != 0 ? rc : takeover_check(j, r);
 }
 
 static int switch_finish(struct volume_job *j, struct replacement *r)
 {
 	struct copy_takeover *t = r->arg;
-	if (send_all(j, t, true) != 0 || copy_claim(j, t->link, t->watch) != 0)
+	if (send_all(j, t, COPY_ROUND_STOPPED) != 0 || copy_claim(j, t->link, t->watch) != 0)
 		return j->err.code;
 	volume_Ask demote =
 		copy_ask(j->arena, volume_Ask_Verb_DEMOTE, t->watch->record, &r->volumes);

@@ -2,6 +2,7 @@
 #include "roles/master/storage/job/pg_followers.h"
 
 #include "net/base/time.h"
+#include "roles/master/storage/job/second_copy.h"
 
 #define LOOK_US     SEC
 #define PASS_US     (10 * SEC)
@@ -106,20 +107,17 @@ static const char *subject_of(struct arena *a, const struct volume_watch *w,
 static int64_t find_reach(struct volume_job *j, const struct volume_watch *w)
 {
 	const struct volume_list followers = select_followers(j->arena, &w->group, w->primary);
-	int64_t reach_us = 0;
-	volume_each(&followers, v) {
-		const volume_Ask ask = { .verb = volume_Ask_Verb_SNAPSHOT,
-					 .copy_id = w->record->id,
-					 .sources = &v->dir,
-					 .sources_count = 1,
-					 .patience_us = PASS_US };
-		struct remote_copier found;
-		if (remote_open(j, job_node_of(w->standby), ask, &found) != 0 ||
-		    found.first.unix_us == 0)
-			return 0;
-		reach_us = MAX(reach_us, found.first.unix_us);
-	}
-	return reach_us;
+	volume_Ask ask = copy_ask(j->arena, volume_Ask_Verb_SNAPSHOT, w->record, &followers);
+	struct remote_copier found;
+	ask.patience_us = PASS_US;
+	return remote_open(j, job_node_of(w->standby), ask, &found) == 0 ? found.first.unix_us : 0;
+}
+
+/* A takeover has used the mirror up, or the standby has left it behind. */
+static bool has_lost_mirror(const struct mirror_keeper *k, const struct volume_watch *w)
+{
+	return k->report.place && !w->record->promoted &&
+	       (!w->standby || !cstr_eq(k->report.place, w->standby->node));
 }
 
 static void take_pass(struct mirror_keeper *k, const struct volume_watch *w, const char *subject)
@@ -161,10 +159,16 @@ static int64_t keeper_round(void *keeper)
 	const char *subject = subject_of(j->arena, &w, &followers);
 	if (!followers.rows || !followers.rows->follows)
 		return 0;
-	if (!subject || (k->subject && !cstr_eq(subject, k->subject))) {
+	if (has_lost_mirror(k, &w)) {
 		close_mirror(k);
+		k->report = (protect_Replica){ .kind = protect_Replica_Kind_FOLLOWERS };
+		k->report.why = "a failover now may start this volume empty";
+		k->due_us = 0;
+	} else if (!subject || (k->subject && !cstr_eq(subject, k->subject))) {
+		close_mirror(k);
+		if (k->report.state != protect_Replica_State_STARTING)
+			k->report.why = NULL;
 		k->report.state = protect_Replica_State_STARTING;
-		k->report.why = NULL;
 		k->due_us = 0;
 	} else if (time_now_us() >= k->due_us &&
 		   (k->passes >= ARRAY_LEN(k->mirrors) || !w.is.locked)) {

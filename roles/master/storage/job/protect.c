@@ -9,6 +9,7 @@
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/second_copy.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/snapshot_room.h"
 #include "roles/terminal/amounts.h"
 
 #define LOOK_US    (200 * MSEC)
@@ -308,6 +309,10 @@ static void say_plan(struct volume_job *j, const struct protect_plan *p)
 			arena_printf(
 				a, "%s, copied file by file, not as of one instant; takes twice %s",
 				other->name, amounts_bytes(a, other->used_bytes)));
+		say_row(j, "",
+			arena_printf(a,
+				     "and up to %s for snapshots, if the standby's disk has room",
+				     amounts_bytes(a, snapshot_room_for_trees(other->used_bytes))));
 		say_row(j, "",
 			"a failover loses what is not copied yet, usually a minute; the old files "
 			"are kept");

@@ -9,7 +9,7 @@ int recall_volume(struct volume_job *j, const volume_Volume *v, struct recalled_
 				 .sources_count = 1,
 				 .until_us = j->operation->at_us };
 	struct remote_copier best = { 0 }, found;
-	if (v->protection != protect_Record_Method_SNAPSHOTS && !v->follows)
+	if (!v->copy_id && !v->follows)
 		return 0;
 	for (struct job_node node = { 0 }; leader_next_node(j, &node) == 0;) {
 		const int rc = remote_open(j, node, ask, &found);

@@ -225,8 +225,11 @@ static void say_restored(struct volume_job *j, const struct saved_copies *from,
 			   log->commit_us != 0 ? "; the last commit was at " : "",
 			   log->commit_us != 0 ? pg_time(a, log->commit_us) : "");
 	else if (!from->origins[index]->id)
-		leader_say(j, "Restored %s on %s as of %s, from a snapshot", v->name, r->to.name,
-			   pg_time(a, from->origins[index]->unix_us));
+		leader_say(j, "Restored %s on %s as of %s, from a snapshot%s", v->name, r->to.name,
+			   pg_time(a, from->origins[index]->unix_us),
+			   from->volumes.rows[index].follows
+				   ? " that was copied file by file, not at one instant"
+				   : "");
 	else
 		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
 			   r->to.name, from->origins[index]->id,
@@ -519,8 +522,8 @@ static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
 		const volume_Volume *v = select_matching(j->arena, &j->all, saved->id, NULL).rows;
 		const volume_Backup *b = find_common(j, p->all, &saved->id, 1);
 		if (!v || !b || v->state != volume_Volume_State_READY ||
-		    (v->protection != protect_Record_Method_SNAPSHOTS && !v->follows) ||
-		    has_log(j, p->all, v->id) || recall_find(j, p->all->snapshots, v->id))
+		    (!v->copy_id && !v->follows) || has_log(j, p->all, v->id) ||
+		    recall_find(j, p->all->snapshots, v->id))
 			continue;
 		const char *fact = arena_printf(
 			j->arena, "%s has no snapshot of that time, and its backup is %s older",

@@ -56,9 +56,14 @@ int copy_check_room(struct volume_job *j, const struct replacement *r, const vol
 
 /* Sets `head` and `ahead` from the two disks. */
 int copy_link_look(struct volume_job *j, struct copy_link *l, const struct volume_watch *w);
-/* Brings the copy up to now. `stopped`: this job holds the users back. A failure closes the link. */
+enum copy_round {
+	COPY_ROUND_USUAL,
+	COPY_ROUND_HURRIED, /* it keeps no snapshot, for which the next round would wait */
+	COPY_ROUND_STOPPED, /* likewise, and this job holds the users back */
+};
+/* Brings the copy up to now. A failure closes the link. */
 int copy_link_round(struct volume_job *j, struct copy_link *l, const struct volume_watch *w,
-		    bool stopped);
+		    enum copy_round kind);
 void copy_link_close(struct copy_link *l); /* keeps the head */
 void copy_link_fini(struct copy_link *l);
 
