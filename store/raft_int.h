@@ -76,7 +76,7 @@ struct peer {
 
 struct member_change {
 	struct list link;
-	bool remove, promote;
+	bool remove, promote, demote;
 	uint64_t id;
 	char address[80];
 	struct log_command *command;         /* owned; its proposer waits for the result */

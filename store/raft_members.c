@@ -165,6 +165,15 @@ static void promotion_step(struct raft_io *io, struct member_change *ch)
 					     "when `dcos-node master members` shows no lag");
 }
 
+static void demotion_step(struct raft_io *io, struct member_change *ch)
+{
+	const struct raft_server *server = members_find(&io->raft.configuration, ch->id);
+	if (server && server->role == RAFT_VOTER)
+		(void)submit_member(io, ch->id, server->address, RAFT_STANDBY);
+	else
+		change_answer(ch, 0, "");
+}
+
 /* Do one step of the oldest change. Called again until the change is answered. */
 static void change_step(struct raft_io *io, struct member_change *ch)
 {
@@ -173,6 +182,8 @@ static void change_step(struct raft_io *io, struct member_change *ch)
 	const char *no = why_not(io, ch);
 	if (ch->promote) {
 		promotion_step(io, ch);
+	} else if (ch->demote) {
+		demotion_step(io, ch);
 	} else if (no) {
 		change_answer(ch, E_INVALID, no);
 	} else if (!ch->remove == (server != NULL)) {
@@ -360,6 +371,17 @@ void store_member_promote(struct store *s, uint64_t id, int64_t timeout_us, stru
 {
 	struct member_change *ch = xcalloc(1, sizeof(*ch));
 	ch->promote = true;
+	ch->id = id;
+	ch->command = waiting(s, timeout_us, p, done);
+	change(s, ch);
+}
+
+void store_member_demote(struct store *s, uint64_t id, int64_t timeout_us, struct propose *p,
+			 void (*done)(struct propose *p, struct str reply, const struct err *e))
+{
+	assert(id != s->member_id);
+	struct member_change *ch = xcalloc(1, sizeof(*ch));
+	ch->demote = true;
 	ch->id = id;
 	ch->command = waiting(s, timeout_us, p, done);
 	change(s, ch);

@@ -213,6 +213,13 @@ static bool is_only_voter(const struct store_member *m, const struct store_membe
 	return true;
 }
 
+/* A dead master is to be replaced, and `dcos status` warns of the two voters until then. */
+static bool retires_server(struct quorum *q, const struct store_member *m)
+{
+	const bool is_server = q->m->config.edge_dir != NULL;
+	return is_server && m && links_find(q, m->address) && loop_now_us(q->m->node.loop) - m->heard_us < ALIVE_US;
+}
+
 static int begin_removal(struct quorum *q, struct rpc_req *req, const struct master_row *t, struct err *e)
 {
 	struct store_member all[STORE_MEMBERS_MAX];
@@ -232,7 +239,7 @@ static int begin_removal(struct quorum *q, struct rpc_req *req, const struct mas
 		rc = check_majority(q, m->id, e);
 	if (rc != 0)
 		return rc;
-	q->removal = (struct removal){ .req = req, .id = t->member_id };
+	q->removal = (struct removal){ .req = req, .id = t->member_id, .retires_server = retires_server(q, m) };
 	(void)str_put(q->removal.fingerprint, sizeof(q->removal.fingerprint), str_of(t->fingerprint));
 	quorum_step(q);
 	return 0;

@@ -19,6 +19,7 @@
 #include "roles/node/known_masters.h"
 #include "roles/master/quorum/leadership.h"
 #include "store/disk.h"
+#include "store/promote.h"
 
 #define CHANGE_TIMEOUT_US (10 * SEC)
 #define RETRY_US (300 * MSEC)
@@ -79,6 +80,11 @@ static bool step_removal(struct quorum *q, const struct book *b, const struct st
 		links_drop(q, row->fingerprint);
 		book_write_removed(row->fingerprint, &out);
 		change_book(q, &out);
+	} else if (q->removal.retires_server && count == 2 && all[0].voter && all[1].voter) {
+		const struct store_member *other = all[0].self ? &all[1] : &all[0];
+		LOG(INFO, "voter becomes learner", "member=%016llx", (unsigned long long)other->id);
+		q->changing = true;
+		store_member_demote(q->m->store, other->id, CHANGE_TIMEOUT_US, &q->change, on_changed);
 	} else {
 		struct err none = { 0 };
 		api_removed(q, &none);

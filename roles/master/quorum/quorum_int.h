@@ -189,6 +189,7 @@ struct removal {
 	struct rpc_req *req;         /* NULL: no removal in progress */
 	char fingerprint[RPC_FINGERPRINT];   /* "": a member without a row */
 	uint64_t id;                 /* 0: admitted, but not a member yet */
+	bool retires_server;         /* so of two that remain, only the leader keeps its vote */
 };
 
 #define COMPLAINTS 32
