@@ -29,7 +29,7 @@ test_each_step_of_protection_changes_the_prediction() {
 test_an_app_that_takes_the_room_raises_a_warning() {
 	mem=$(dcos node list --json | jq -e ".[] | select(.hostname == \"$A2\").resources.mem")
 	add_app /large "{cmd: \"exec sleep 9999\", mem: ($mem - 64), constraints: [[\"hostname\", \"IS\", \"$A2\"]]}"
-	eventually 15 listed failover-lacks-room /notes/files
+	listed failover-lacks-room /notes/files
 	refused "/notes/web does not fit on $A2" dcos status --if-lost
 	predicts $A2 /large no-room
 	dcos marathon app stop /large
@@ -39,7 +39,7 @@ test_an_app_that_takes_the_room_raises_a_warning() {
 test_two_voters_raise_a_warning() {
 	dcos-node down --state-dir "$WORK/state" --node m3
 	eventually 10 dcos-node master remove --state-dir "$WORK/state/m1" --yes m3
-	eventually 15 listed failover-lacks-voter masters
+	listed failover-lacks-voter masters
 	predicts 192.168.65.90 /notes/files lease-ends
 }
 

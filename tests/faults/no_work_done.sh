@@ -23,11 +23,6 @@ in_sync() { eventually 30 copy_is STANDBY IN_SYNC; }
 last_takeover_is() { # REASON [VOLUME]
 	dcos volume show "${2:-/shop/rows}" | tail -1 | grep -F " $1 "
 }
-hang_database() { # the test has a pid namespace of its own
-	local postmaster
-	postmaster=$(pgrep -f '^postgres -c max_connections')
-	{ echo "$postmaster" && pgrep -P "$postmaster"; } | xargs kill -STOP || : # a backend may have ended
-}
 
 test_a_database_is_protected() {
 	truncate -s 20G "$WORK/disk"
@@ -66,6 +61,9 @@ test_the_standby_replaces_a_hung_database() {
 	buyer_buys
 	hang_database
 	eventually 20 runs_on $A2
+	eventually 20 sql 'SELECT 1'
+	eventually 30 dcos status
+	copy_is STANDBY IN_SYNC # as soon as status is clean
 	no_order_is_lost
 	eventually 10 eval 'dcos explain /shop --since 1h | grep "taken over"'
 	last_takeover_is database-hung

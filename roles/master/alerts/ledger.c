@@ -79,6 +79,8 @@ static bool is_excused(const struct problem *p, const struct alert_silence *sile
 static int64_t news_since_us(const struct alert_ledger *l, const struct problem *p)
 {
 	const struct alert *known = map_find_c(&l->alerts, p->key);
+	if (p->listed_us == 0)
+		return INT64_MAX;
 	if (!known)
 		return map_count(&l->alerts) < ALERTS_MAX ? p->listed_us : INT64_MAX;
 	if (known->ended)

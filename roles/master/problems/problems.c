@@ -134,6 +134,7 @@ static void inherit(struct problem *p, const struct problem *before)
 {
 	p->since_us = MIN(p->since_us, before->since_us);
 	p->listed_us = before->listed_us;
+	p->breaks_promise |= before->breaks_promise;
 	p->planned_us = before->planned_us;
 	if (p->rule == before->rule)
 		p->rule_since_us = MIN(p->rule_since_us, before->rule_since_us);
@@ -175,7 +176,7 @@ void problems_settle(struct problem_list *l, const struct problem_list *previous
 			p->planned_us = l->unix_us;
 		if (p->listed_us == 0 && l->unix_us - p->rule_since_us >= patience_us(p))
 			p->listed_us = l->unix_us;
-		if (p->listed_us != 0)
+		if (p->listed_us != 0 || p->breaks_promise)
 			l->listed[l->count++] = p;
 	}
 	qsort(l->listed, l->count, sizeof(struct problem *), worst_first);

@@ -21,6 +21,7 @@ struct problem {
 	struct remedy *remedies; /* what `remedy` says, as data; NULL if no command ends it */
 	const char *node;        /* the machine whose absence is the cause, or NULL */
 	bool lacks_room;         /* any drained node may be the cause */
+	bool breaks_promise;     /* of `protect`: listed at once; only alerts have patience */
 	int64_t since_us;        /* now, unless the finder knows better */
 
 	/* Set by problems_settle: */

@@ -128,14 +128,17 @@ void if_lost_find_problems(struct master *m, struct problem_list *l)
 		const struct loss_outcome *o = &all.rows[i];
 		if (!o->breaks_promise)
 			continue;
-		if (o->effect == IF_LOST_COPY_NO_ROOM)
-			problems_add(l, PROBLEM_FAILOVER_NO_ROOM, o->object, "if %s is lost, %s",
-				     o->node, next_loss_words(&a, o))
-				->lacks_room = true;
-		else if (!problems_find(l, PROBLEM_FAILOVER_VOTERS, "masters"))
-			(void)problems_add(l, PROBLEM_FAILOVER_VOTERS, "masters",
-					   "only two masters vote, so the loss of %s would stop "
-					   "the services of %s",
-					   o->node, o->object);
+		if (o->effect == IF_LOST_COPY_NO_ROOM) {
+			struct problem *p =
+				problems_add(l, PROBLEM_FAILOVER_NO_ROOM, o->object,
+					     "if %s is lost, %s", o->node, next_loss_words(&a, o));
+			p->lacks_room = p->breaks_promise = true;
+		} else if (!problems_find(l, PROBLEM_FAILOVER_VOTERS, "masters")) {
+			problems_add(l, PROBLEM_FAILOVER_VOTERS, "masters",
+				     "only two masters vote, so the loss of %s would stop "
+				     "the services of %s",
+				     o->node, o->object)
+				->breaks_promise = true;
+		}
 	}
 }

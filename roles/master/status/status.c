@@ -96,7 +96,8 @@ static void each_total(void *arg, metric_fn *fn, void *fn_arg)
 	const struct cluster_status *s = arg;
 	size_t totals[SEVERITY_COUNT] = { 0 };
 	for (size_t i = 0; i < s->problems.count; i++)
-		totals[s->problems.listed[i]->rule->severity]++;
+		if (s->problems.listed[i]->listed_us != 0) /* metrics raise alerts */
+			totals[s->problems.listed[i]->rule->severity]++;
 	for (enum severity k = 0; k < SEVERITY_COUNT; k++) {
 		AUTO_FREE char *name = xasprintf("problems/%s", severity_name(k));
 		AUTO_FREE char *labels = xasprintf("severity=\"%s\"", severity_name(k));
@@ -110,6 +111,8 @@ static void each_problem(void *arg, metric_fn *fn, void *fn_arg)
 	const struct cluster_status *s = arg;
 	for (size_t i = 0; i < s->problems.count; i++) {
 		const struct problem *p = s->problems.listed[i];
+		if (p->listed_us == 0)
+			continue;
 		AUTO_BUF struct buf labels = BUF_INIT;
 		metric_label(&labels, "code", str_of(p->rule->code));
 		metric_label(&labels, "object", str_of(p->object));

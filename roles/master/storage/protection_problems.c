@@ -61,11 +61,31 @@ static struct remedy reactivation(struct problem_list *l, const char *node)
 	};
 }
 
-static void check_replica(struct mesos *mesos, struct problem_list *l, const volume_Volume *v,
+static bool is_following(const protect_Replica *r)
+{
+	return r->state == protect_Replica_State_IN_SYNC ||
+	       r->state == protect_Replica_State_FOLLOWING;
+}
+
+static bool has_lasted(struct problem_list *l, const volume_Volume *v, const protect_Replica *r)
+{
+	const char *key = problem_key(&l->arena, &problem_rules[kinds[r->kind].code], v->name);
+	const struct problem *before = l->previous ? map_find_c(&l->previous->by_key, key) : NULL;
+	return before && before->listed_us != 0;
+}
+
+/* A new leader knows that a copy exists before the keeper has said how it is. */
+static bool awaits_report(const struct storage *s, const volume_Volume *v, const protect_Replica *r)
+{
+	return r->kind == protect_Replica_Kind_STANDBY &&
+	       r->state == protect_Replica_State_STARTING && !r->place && !r->why &&
+	       map_find_c(&s->index.copied, select_key(v));
+}
+
+static void check_replica(struct storage *s, struct problem_list *l, const volume_Volume *v,
 			  const protect_Replica *r, const volume_Volume *standby)
 {
-	const bool follows = r->state == protect_Replica_State_IN_SYNC ||
-			     r->state == protect_Replica_State_FOLLOWING;
+	const bool follows = is_following(r);
 	if (r->losses)
 		problems_add(l, PROBLEM_TAKEOVER_LOSES, v->name, "each takeover loses %s",
 			     r->losses);
@@ -79,14 +99,16 @@ static void check_replica(struct mesos *mesos, struct problem_list *l, const vol
 	struct problem *p =
 		problems_add(l, kinds[r->kind].code, v->name, "%s %s%s%s", subject, lag_of(l, r),
 			     explains ? ": " : "", explains ? r->why : "");
+	p->breaks_promise =
+		kinds[r->kind].code == PROBLEM_STANDBY_BEHIND && !awaits_report(s, v, r);
 	if (r->kind != protect_Replica_Kind_STANDBY || !standby)
 		return;
 	p->node = arena_strdup(&l->arena, standby->node);
 	struct agent_standing node;
-	if (mesos_standing(mesos, standby->agent_id, &node) && node.drained)
+	if (mesos_standing(s->master->mesos, standby->agent_id, &node) && node.drained)
 		problems_offer(l, p, reactivation(l, standby->node));
 	if (r->state == protect_Replica_State_TROUBLED && v->state == volume_Volume_State_READY &&
-	    !r->primary_silent)
+	    !r->primary_silent && has_lasted(l, v, r))
 		problems_offer(
 			l, p,
 			takeover(l, v, v->node, "build a new standby now", "the present standby"));
@@ -109,8 +131,8 @@ static void offer_copies(struct problem_list *l, const volume_Volume *v, const p
 }
 
 /* The volumes of a group share one copy, and so one problem. */
-static void check_copy(struct problem_list *l, const struct volume_list *all,
-		       const volume_Volume *v)
+static void check_copy(const struct storage *s, struct problem_list *l,
+		       const struct volume_list *all, const volume_Volume *v)
 {
 	const protect_Replica *r = v->replicas;
 	const int64_t usual_us =
@@ -122,20 +144,36 @@ static void check_copy(struct problem_list *l, const struct volume_list *all,
 		offer_copies(l, v, r);
 	else if (r->state != protect_Replica_State_FOLLOWING || r->behind_us > usual_us)
 		problems_add(l, PROBLEM_STANDBY_BEHIND, v->name, "the copy %s%s%s", lag_of(l, r),
-			     r->why ? ": " : "", r->why ? r->why : "");
+			     r->why ? ": " : "", r->why ? r->why : "")
+			->breaks_promise = !awaits_report(s, v, r);
+}
+
+/* After a takeover, a database's other volumes are copied anew, and may take longer than its standby. */
+static bool is_copied_anew(const struct volume_list *all, const volume_Volume *follower,
+			   int64_t unix_us)
+{
+	volume_each(all, v) {
+		if (!cstr_eq(v->name, follower->follows) || v->replicas_count == 0 ||
+		    !is_following(v->replicas))
+			continue;
+		for (size_t i = 0; i < v->takeovers_count; i++)
+			if (unix_us - v->takeovers[i].unix_us <
+			    kinds[protect_Replica_Kind_FOLLOWERS].behind_us)
+				return true;
+	}
+	return false;
 }
 
 /* A problem that is listed stays until the copy works, or each new attempt would end its alert. */
 static bool is_excused(struct storage *s, struct problem_list *l, const struct volume_list *all,
 		       const volume_Volume *v, const protect_Replica *r)
 {
-	const char *key = problem_key(&l->arena, &problem_rules[kinds[r->kind].code], v->name);
-	const struct problem *before = l->previous ? map_find_c(&l->previous->by_key, key) : NULL;
 	struct protected_volume *p = inventory_protected(s, v->id);
 	int64_t bytes = 0;
 	if (!p) /* it follows a database, whose standby has a problem of its own */
-		return r->state == protect_Replica_State_STARTING;
-	p->has_problem[r->kind] = before && before->listed_us != 0;
+		return r->state == protect_Replica_State_STARTING &&
+		       !is_copied_anew(all, v, l->unix_us);
+	p->has_problem[r->kind] = has_lasted(l, v, r);
 	if (p->has_problem[r->kind])
 		return false;
 	volume_each(all, other)
@@ -190,12 +228,12 @@ void protection_find_problems(struct storage *s, const struct volume_list *all,
 		const bool has_copy =
 			v->copy_id && v->replicas->kind == protect_Replica_Kind_STANDBY;
 		if (has_copy && !is_excused(s, l, all, v, v->replicas))
-			check_copy(l, all, v);
+			check_copy(s, l, all, v);
 		volume_each(all, other)
 			if (select_is_live(other) && cstr_eq(other->standby_of, v->name))
 				standby = other;
 		for (size_t i = has_copy; i < v->replicas_count; i++)
 			if (!is_excused(s, l, all, v, &v->replicas[i]))
-				check_replica(s->master->mesos, l, v, &v->replicas[i], standby);
+				check_replica(s, l, v, &v->replicas[i], standby);
 	}
 }

@@ -76,6 +76,21 @@ static void node_reboots(void)
 	problems_excuse_node(&list, "n1");
 }
 
+static void standby_missing(void)
+{
+	problems_add(&list, PROBLEM_STANDBY_BEHIND, "/shop/data", "none")->breaks_promise = true;
+}
+
+TEST(alerts, a_broken_promise_is_listed_at_once_but_sent_only_if_it_lasts)
+{
+	pass(2, standby_missing);
+	EQ_INT(list.count, 1);
+	pass(36, standby_missing);
+	EQ_INT(messages, 0);
+	pass(6, standby_missing);
+	EQ_INT(messages, 1);
+}
+
 TEST(alerts, an_app_has_the_problem_that_describes_it_best)
 {
 	static const struct {
