@@ -3,11 +3,13 @@
 #include "net/base/log.h"
 #include "roles/discovery/edge_aside.h"
 #include "roles/edge/edge_int.h"
+#include "roles/edge/stall.h"
 
 #define LOOK_US (500 * MSEC)
 
 static void aside_on_look(struct loop_timer *t)
 {
+	edge_stall_note_progress();
 	edge_aside_follow(container_of(t, struct edge, aside_look));
 }
 

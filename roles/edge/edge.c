@@ -25,6 +25,7 @@
 #include "roles/edge/args.h"
 #include "roles/edge/edge_int.h"
 #include "roles/edge/templates.h"
+#include "roles/edge/stall.h"
 #include "roles/edge/workers.h"
 #include "roles/node/node.h"
 #include "roles/node/machine/versions.h"
@@ -237,8 +238,10 @@ static int start(struct edge_role *r, struct err *err)
 	if (rc != 0)
 		return rc;
 	e->master_dir = c->master_dir;
-	if (e->master_dir)
+	if (e->master_dir) {
 		edge_aside_follow(e);
+		edge_stall_watch(e->http_port, e->https_port);
+	}
 	edge_table_init(&empty, &none);
 	edge_table_finish(&empty);
 	edge_services_apply(e, &empty);

@@ -66,6 +66,15 @@ static bool is_full(struct edge *e)
 	return count >= e->max_connections || (e->short_of_memory && count > CONNECTIONS_ANYWAY);
 }
 
+/* See stall.h. */
+static void reopen(struct edge_front *f)
+{
+	if (listen(f->fd, BACKLOG) == 0)
+		LOG(WARN, "a port was closed while this worker was blocked, as by a hung disk", "port=%u", f->port);
+	else
+		edge_accept_off(f->edge);
+}
+
 /*
  * Room is made only for the first client of a turn. No other is known to wait, and the connections
  * just accepted look idle until they have been read.
@@ -93,6 +102,9 @@ static void front_on_accept(struct loop_fd *w, int events UNUSED)
 			if (i == 0)
 				(void)make_room(e);
 			edge_accept_off(e);
+			return;
+		} else if (errno == EINVAL) {
+			reopen(f);
 			return;
 		} else if (errno == EAGAIN) {
 			return;
