@@ -105,3 +105,9 @@ no_order_is_lost() {
 	[ -z "$(comm -23 "$WORK/expected" "$WORK/found")" ]
 	pg_amcheck --heapallindexed -h "$(door)" shop
 }
+
+hang_database() { # the test has a pid namespace of its own
+	local postmaster
+	postmaster=$(pgrep -f '^postgres -c max_connections')
+	{ echo "$postmaster" && pgrep -P "$postmaster"; } | xargs kill -STOP || : # a backend may have ended
+}

@@ -263,12 +263,47 @@ static int check_standby(const struct storage_op *op, const volume_Volume *v, st
 		       v->name, primary, primary);
 }
 
+static bool is_for_takeover(const struct storage_op *op, const volume_Volume *v)
+{
+	const volume_Operation_Type type = op->operation->type;
+	return (type == volume_Operation_Type_KEEP_STANDBY ||
+		type == volume_Operation_Type_TAKEOVER) &&
+	       (op->call.at_once || v->state == volume_Volume_State_UNREACHABLE);
+}
+
+/* Such a job may wait for hours, for a database that hangs or for a slow store. */
+static bool only_reads(const struct storage_op *op, const volume_Volume *v)
+{
+	switch (op->operation->type) {
+	case volume_Operation_Type_BACKUP_CREATE:
+	case volume_Operation_Type_EXPORT:
+	case volume_Operation_Type_DUPLICATE:
+	case volume_Operation_Type_POINT_SAVE:
+	case volume_Operation_Type_MOVE:
+	case volume_Operation_Type_EVACUATE:
+		return map_find_c(&op->storage->index.holds, select_key(v)) != op;
+	default:
+		return false;
+	}
+}
+
+static void make_way_for_takeover(struct storage_op *op, const volume_Volume *v)
+{
+	struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
+	if (owner && is_for_takeover(op, v) && only_reads(owner, v))
+		storage_op_kill(owner, arena_printf(&op->call_arena,
+						    "the copy of %s had to take over meanwhile; "
+						    "see `dcos status`, then try again",
+						    v->name));
+}
+
 static int call_lock(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
 	call_each(op, v) {
-		const struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
 		if (check_agent(op, v, e) != 0 || check_standby(op, v, e) != 0)
 			return e->code;
+		make_way_for_takeover(op, v);
+		const struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
 		if (owner && owner != op)
 			return err_set(e, E_BUSY,
 				       "another operation (%s) is working on %s; try again when it "

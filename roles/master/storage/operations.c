@@ -160,18 +160,23 @@ void storage_op_end(struct storage_op *op, const char *error)
 	storage_op_unlock(op);
 }
 
+void storage_op_kill(struct storage_op *op, const char *error)
+{
+	storage_op_end(op, error);
+	if (op->running)
+		(void)kill(op->child.pid, SIGKILL);
+}
+
 void storage_op_free(struct storage_op *op)
 {
 	for (size_t i = 0; i < ARRAY_LEN(op->proposals); i++)
 		propose_cancel(&op->proposals[i]);
 	op->proposing = 0;
-	storage_op_end(op,
-		       "the leading master has changed; look at `dcos volume list` and try again");
+	storage_op_kill(op,
+			"the leading master has changed; look at `dcos volume list` and try again");
 	storage_op_unlock(op);
-	if (op->running) {
-		(void)kill(op->child.pid, SIGKILL);
+	if (op->running)
 		child_forget(&op->child);
-	}
 	(void)map_remove_c(&op->storage->operations, op->progress.id);
 	map_fini(&op->agents);
 	arena_fini(&op->call_arena);

@@ -535,6 +535,8 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 		r && r->standby_volume ? find_live(&all, NULL, r->standby_volume) : NULL;
 	const struct storage_op *locker =
 		primary ? map_find_c(&s->locks, select_key(primary)) : NULL;
+	const struct storage_op *holder =
+		primary ? map_find_c(&s->index.holds, select_key(primary)) : NULL;
 	const struct storage_op *trial =
 		r && r->trial_job ? map_find_c(&s->operations, r->trial_job) : NULL;
 	const volume_Schedule *schedule = inventory_backups(s, a).schedule;
@@ -544,6 +546,7 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 		.revision = p ? p->revision : 0,
 		.admitted = p && p->admitted,
 		.locked = locker && locker != op,
+		.held = holder && holder != op,
 		.trial_goes_on = trial && !trial->progress.done,
 		.keeps_log = is_running(s, op->call.text, volume_Operation_Type_KEEP_LOG),
 		.voters = count_voters(m),

@@ -161,6 +161,7 @@ void storage_op_resume(struct storage_op *op);
 void storage_op_unlock(struct storage_op *op);
 /* error NULL: it has succeeded. The first outcome counts. */
 void storage_op_end(struct storage_op *op, const char *error);
+void storage_op_kill(struct storage_op *op, const char *error); /* ends its process too */
 void storage_op_cancel(struct storage_op *op); /* calls.c; the job cleans up and ends */
 void storage_op_free(struct storage_op *op);
 void storage_wake_soon(struct storage *s); /* lets apps and jobs that wait for volumes try again */

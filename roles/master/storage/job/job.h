@@ -36,6 +36,8 @@ int leader_call(struct volume_job *j, const volume_Call *call, struct arena *a, 
 /* A verb without an answer. Waits a while if it is E_BUSY. Both pointers may be NULL. */
 int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volume_list *volumes,
 		 char *agent_id);
+/* With `at_once`, a takeover ends the job that reads the volumes, such as a backup. */
+int leader_lock(struct volume_job *j, const struct volume_list *volumes, bool at_once);
 /* *out_bytes: the most that the last of the volumes may take. */
 int leader_reserve(struct volume_job *j, const struct volume_list *volumes, char *agent_id,
 		   int64_t *out_bytes);

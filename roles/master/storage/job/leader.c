@@ -48,6 +48,14 @@ int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volum
 	return call_patiently(j, &call, j->operation->scheduled ? HOUR : BUSY_US, &answer);
 }
 
+int leader_lock(struct volume_job *j, const struct volume_list *volumes, bool at_once)
+{
+	volume_Call call = call_about(volume_Call_Verb_LOCK, volumes);
+	volume_Answer answer;
+	call.at_once = at_once;
+	return call_patiently(j, &call, BUSY_US, &answer);
+}
+
 int leader_reserve(struct volume_job *j, const struct volume_list *volumes, char *agent_id,
 		   int64_t *out_bytes)
 {

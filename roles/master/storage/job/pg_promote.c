@@ -49,11 +49,11 @@ static struct volume_list both_of(struct volume_job *j, const struct volume_watc
 }
 
 /* Whatever can be refused comes before the promotion. */
-static int lock(struct volume_job *j, const struct volume_watch *w)
+static int lock(struct volume_job *j, const struct volume_watch *w, bool at_once)
 {
 	const struct volume_list both = both_of(j, w), moving = moving_of(j, w);
 	int64_t limit_bytes;
-	if (leader_order(j, volume_Call_Verb_LOCK, &both, NULL) != 0)
+	if (leader_lock(j, &both, at_once) != 0)
 		return j->err.code;
 	return leader_reserve(j, &moving, w->standby->agent_id, &limit_bytes);
 }
@@ -206,7 +206,7 @@ static int unlock(struct volume_job *j, int rc)
 static int lock_for_failover(struct volume_job *j, struct volume_watch *w)
 {
 	bool has_sizes = false;
-	const int rc = lock(j, w);
+	const int rc = lock(j, w, true);
 	volume_each(&w->group, v) {
 		if (rc != E_NOSPACE || v->size_mb == 0 || !select_can_follow(v, w->primary))
 			continue;
@@ -214,7 +214,7 @@ static int lock_for_failover(struct volume_job *j, struct volume_watch *w)
 		v->size_mb = 0;
 		has_sizes = true;
 	}
-	return has_sizes ? lock(j, w) : rc;
+	return has_sizes ? lock(j, w, true) : rc;
 }
 
 int pg_take_over(struct volume_job *j, struct volume_watch *w, struct pg_console *standby,
@@ -300,7 +300,7 @@ static int switch_locked(struct volume_job *j, struct volume_watch *w, struct pg
 int pg_switch_over(struct volume_job *j, struct volume_watch *w, struct pg_console *primary,
 		   struct pg_console *standby, enum takeover_reason reason)
 {
-	return unlock(j, lock(j, w) || switch_locked(j, w, primary, standby, reason));
+	return unlock(j, lock(j, w, false) || switch_locked(j, w, primary, standby, reason));
 }
 
 int pg_move(struct volume_job *j, const volume_Volume *v, const char *to)

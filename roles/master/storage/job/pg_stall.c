@@ -63,8 +63,8 @@ void pg_stall_gather(struct volume_job *j, struct pg_stall *s, const struct volu
 	f->unresponsive = w->is.app_wanted && !f->primary.answers && !f->primary.lost && is_silent;
 	f->hung_lately = has_hung_lately(w->record);
 
-	/* The job that has the lock may have frozen the primary. */
-	const bool counts = f->unresponsive && f->standby.answers && !f->locked &&
+	/* A job that holds the volume may have frozen or stopped the primary. */
+	const bool counts = f->unresponsive && f->standby.answers && !w->is.held &&
 			    !w->record->promoted && s->looked_us != 0;
 	if (s->stalled_us == 0)
 		s->standby_lsn = f->standby.end.lsn;

@@ -1,0 +1,48 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A job that reads a volume, as a backup or an export does, does not delay its takeover.
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/volumes.sh
+. tests/lib/postgres.sh
+. tests/lib/second_copy.sh
+exec </dev/null
+e2e_cluster=1
+A1=192.168.65.111 A2=192.168.65.112
+
+# The export keeps its lock, as nobody reads the rest of its archive until finish_export.
+begin_export() { # VOLUME
+	exec {archive}< <(dcos volume export "$1" - 2>"$WORK/export.err")
+	head -c 1 <&"$archive" | wc -c | grep -x 1
+}
+
+finish_export() {
+	cat <&"$archive" >/dev/null
+	grep 'had to take over meanwhile' "$WORK/export.err"
+}
+
+test_a_standby_replaces_a_database_that_hangs_during_an_export() {
+	start_cluster --masters 3 --agents 2 --public-agents 0
+	dcos volume create /shop/rows --node a1
+	push_postgres
+	start_shop
+	dcos compose protect --yes
+	eventually 30 copy_is STANDBY IN_SYNC
+	begin_export /shop/rows
+	hang_database
+	eventually 20 runs_on $A2
+	finish_export
+}
+
+test_a_copy_replaces_files_whose_node_is_lost_during_an_export() {
+	dcos volume create /notes/files --node a1
+	add_app /notes/web "{$(mounting /notes/files), cmd: \"head -c 20000000 /dev/urandom >data/notes; exec sleep 999\"}"
+	dcos volume protect --yes --failover /notes/files
+	begin_export /notes/files
+	cut_off $A1
+	eventually 20 is_on /notes/files $A2
+	finish_export
+}
+
+run_tests
