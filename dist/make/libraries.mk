@@ -84,7 +84,7 @@ zstd_packer_SRC  = lib/compress/*.c
 zstd_packer_CFLAGS = -O0 -DZSTD_NO_INLINE
 yaml_FROM    = libyaml
 yaml_SRC     = src/*.c
-yaml_CFLAGS  = -Iinclude -DYAML_VERSION_MAJOR=0 -DYAML_VERSION_MINOR=2 -DYAML_VERSION_PATCH=5 -DYAML_VERSION_STRING="0.2.5"
+yaml_CFLAGS  = -Iinclude $(COLD) -DYAML_VERSION_MAJOR=0 -DYAML_VERSION_MINOR=2 -DYAML_VERSION_PATCH=5 -DYAML_VERSION_STRING="0.2.5"
 yaml_HEADERS = include/yaml.h
 apr1_SRC     = crypt_md5.c
 cmocka_SRC   = src/cmocka.c
@@ -101,34 +101,52 @@ crypt_SRC    = $(patsubst %,lib/%.c,alg-sha512 crypt crypt-bcrypt crypt-sha512 u
 crypt_CFLAGS = -I. -Ilib -D_GNU_SOURCE -DHAVE_CONFIG_H -DIN_LIBCRYPT
 crypt_HEADERS = crypt.h
 
-# ---- Libraries whose own configure is needed, because each asks libc some 200 questions ----
+# ---- The configure scripts of these two take as long as their compilation, and libc is always the same. HAVE lists what they would
+# find. For a new version, run its configure once, and compare. ----
 archive_FROM = libarchive
-archive_CONFIGURE = --disable-bsdtar --disable-bsdcpio --disable-bsdcat --disable-bsdunzip --disable-acl --without-bz2lib \
-	--without-libb2 --without-iconv --without-lz4 --without-lzma --without-lzo2 --without-cng --without-openssl --without-xml2 \
-	--without-expat --without-nettle --without-mbedtls
+archive_HAVE = $(patsubst %,%_H,DIRENT ERRNO FCNTL GRP INTTYPES LANGINFO LIMITS LINUX_FS POLL PTHREAD PWD SIGNAL SPAWN STDINT STDLIB STRING \
+	SYS_IOCTL SYS_STAT SYS_TIME SYS_TYPES SYS_WAIT SYS_XATTR TIME UNISTD UTIME WCHAR ZLIB ZSTD) $(patsubst %,DECL_%_MAX,INT32 INT64 INTMAX SIZE \
+	SSIZE UINT32 UINT64 UINTMAX) $(patsubst %,DECL_%_MIN,INT32 INT64 INTMAX) CHOWN EILSEQ FCHDIR FCHMOD FCHOWN FCNTL FORK FSEEKO FSTAT FSTATAT \
+	FTRUNCATE FUTIMENS GETEGID GETEUID GETPID GETRESUID LCHMOD LCHOWN LIBZSTD LINK LINKAT LOCALTIME_R LSTAT MBRTOWC MKFIFO MKNOD MKSTEMP \
+	NL_LANGINFO OPENAT PIPE POLL POSIX_SPAWNP STRUCT_STAT_ST_BLKSIZE STRUCT_STAT_ST_MTIM_TV_NSEC SYMLINK SYSCONF UNLINKAT UTIMENSAT VFORK WCRTOMB \
+	WCSCPY WCSLEN WMEMCMP WMEMCPY WMEMMOVE WORKING_FS_IOC_GETFLAGS ZSTD_compressStream ZSTD_minCLevel
 archive_SRC = $(patsubst %,libarchive/archive_%.c,acl check_magic cmdline cryptor entry* hmac options ppmd8 random rb string* time util virtual \
 	read read_add_passphrase read_data_into_fd read_open_* read_support_filter_* $(addprefix read_support_format_,empty raw tar zip) \
 	write $(addprefix write_,add_filter_gzip add_filter_zstd disk_posix open_f* set_format set_format_pax set_format_ustar set_options)) \
 	libarchive/filter_fork_posix.c
-archive_CFLAGS = -DHAVE_ZSTD_compressStream -DHAVE_ZSTD_minCLevel # they are in zstd_packer
+archive_CFLAGS = -D_GNU_SOURCE -DPLATFORM_CONFIG_H="stddef.h" -D__LIBARCHIVE_CONFIG_H_INCLUDED -DARCHIVE_XATTR_LINUX -DMAJOR_IN_SYSMACROS \
+	-DSIZEOF_INT=4 -DSIZEOF_LONG=8 $(archive_HAVE:%=-DHAVE_%)
 archive_HEADERS = libarchive/archive.h libarchive/archive_entry.h
 archive_NEEDS = z zstd
 curl_SRC = lib/*.c lib/*/*.c
-curl_SKIP = lib/vssh/% $(patsubst %,lib/vtls/%.c,apple gtls openssl rustls schannel% wolfssl) $(patsubst %,lib/vauth/%.c,gsasl krb5% ntlm% spnego% %_sspi)
-curl_CFLAGS = -imacros $(abspath $(D))/mbedtls_options.h -Iinclude -Ilib -D_GNU_SOURCE -DBUILDING_LIBCURL -DCURL_STATICLIB $(COLD)
-curl_CONFIGURE = --with-mbedtls $(addprefix --without-,libpsl libidn2 brotli zstd zlib nghttp2 libgsasl ca-bundle ca-path) \
-	$(addprefix --disable-,dict file gopher imap ipfs ldap ldaps mqtt pop3 rtsp telnet tftp websockets alt-svc aws cookies docs doh \
-	form-api hsts kerberos-auth negotiate-auth netrc ntlm threaded-resolver unix-sockets)
-curl_CONFIGURE += ac_cv_lib_mbedtls_mbedtls_ssl_init=yes    # its test cannot link without net/tls/hooks.h
+curl_SKIP = lib/vssh/% $(patsubst %,lib/vtls/%.c,apple gtls openssl rustls schannel% wolfssl) $(patsubst %,lib/vauth/%.c,gsasl krb5% ntlm% \
+	spnego% %_sspi) $(patsubst %,lib/%.c,altsvc amigaos cf-h2-proxy cookie curl_ntlm_core dict dllmain file gopher hsts http_aws_sigv4 \
+	http_httpsig http_negotiate http_ntlm imap macos md4 memdebug mqtt netrc pop3 psl rtsp telnet tftp thrd% vdns/asyn-% vdns/doh \
+	vquic/cf-ngtcp2% vquic/cf-quiche %_gssapi %_sspi %ldap)
+curl_DISABLE = ALTSVC AWS COOKIES DICT DOH FILE FORM_API GOPHER HSTS HTTPSIG IMAP KERBEROS_AUTH LDAP LDAPS MQTT NEGOTIATE_AUTH NETRC POP3 \
+	RTSP TELNET TFTP WEBSOCKETS
+curl_HAVE = $(patsubst %,%_H,ARPA_INET DIRENT FCNTL IFADDRS LIBGEN NETDB NETINET_IN NETINET_IP NETINET_TCP NETINET_UDP NET_IF POLL PWD \
+	STDATOMIC STDBOOL STRINGS SYS_EVENTFD SYS_IOCTL SYS_PARAM SYS_SELECT SYS_UN UNISTD) ACCEPT4 ALARM ATOMIC BASENAME BOOL_T \
+	CLOCK_GETTIME_MONOTONIC CLOCK_GETTIME_MONOTONIC_RAW DECL_FSEEKO EVENTFD FCNTL FCNTL_O_NONBLOCK FNMATCH FREEADDRINFO FSEEKO GETADDRINFO \
+	GETADDRINFO_THREADSAFE GETHOSTNAME GETIFADDRS GETPEERNAME GETSOCKNAME GETTIMEOFDAY GMTIME_R IF_NAMETOINDEX MEMRCHR POLL REALPATH RECV \
+	SA_FAMILY_T SEND SIGACTION SIGNAL SIGSETJMP SOCKADDR_IN6_SIN6_SCOPE_ID SOCKET STRUCT_SOCKADDR_STORAGE STRUCT_TIMEVAL SUSECONDS_T \
+	THREADS_POSIX
+curl_CFLAGS = -Iinclude -Ilib -I$(CURDIR) $(MBEDTLS_CONFIG) $(COLD) -D_GNU_SOURCE -DBUILDING_LIBCURL -DCURL_STATICLIB -DUSE_IPV6 \
+	-DUSE_MBEDTLS -DCURL_OS="x86_64-pc-linux-gnu" -DGETHOSTNAME_TYPE_ARG2=size_t -DSIZEOF_CURL_SOCKET_T=4 $(patsubst %,-DSIZEOF_%=8,CURL_OFF_T \
+	LONG OFF_T SIZE_T TIME_T) $(curl_DISABLE:%=-DCURL_DISABLE_%) $(curl_HAVE:%=-DHAVE_%)
 curl_HEADERS = include/curl
-curl_NEEDS = mbedtls mbedx509 mbedcrypto
+curl_NEEDS = mbedtls
 # The slowest come first, so that no core is idle at the end.
 LIBS = mbedtls z zstd curl archive yyjson nghttp2 seccomp raft lmdb yaml crypt apr1 ev x25519 llhttp isal deflate
 TEST_LIBS = cmocka zstd_packer
 
 # ---- musl, and the headers of the kernel and the compiler without those of the machine's libc ----
 musl_SRC  = crt/*.c src/*/*.c src/malloc/mallocng/*.c
-musl_SKIP = $(patsubst %,src/%/%,aio complex crypt math mq) $(patsubst %,src/thread/%_%,cnd mtx thrd tss) src/stdio/%wprintf.c src/stdio/%wscanf.c
+musl_SKIP = $(patsubst %,src/%/%,aio complex crypt ipc math mq search) $(patsubst %,src/thread/%,cnd_% mtx_% thrd_% tss_% pthread_barrierattr_% \
+	pthread_condattr_% pthread_rwlockattr_% pthread_spin_% %schedparam.c %prioceiling.c %concurrency.c) $(patsubst %,src/stdio/%.c,%wprintf \
+	%wscanf %wc %wchar %ws %memstream fmemopen fopencookie) $(patsubst %,src/locale/%.c,cat% iconv% strfmon %textdomain %xfrm) $(patsubst \
+	%,src/network/%.c,ether gethostby% getservby% ns_parse) $(patsubst %,src/misc/%.c,fmtmsg getopt% wordexp) $(patsubst %,src/passwd/%.c,fget% \
+	getsp% put%) $(patsubst %,src/string/%.c,wcp% wcsca% wcsnc%) src/prng/%48.c src/stdlib/%cvt.c src/stdlib/wcs%
 math_SRC  = $(patsubst %,src/math/%.c,__fpclassify* __math_* __signbit* *_data ceil copysign* exp exp2 floor fmax* fmin* fmod frexp* ldexp \
 	llround log log1p log2 log2f lround pow rint round scalbn* trunc)
 # $(call files,NAME,FOLDER), sorted: their order is that of the code in the executable. Make's own `wildcard` may have seen the folder empty.
@@ -153,7 +171,7 @@ LIBFLAGS_san = -O1 -g -fsanitize=address -fno-omit-frame-pointer -w   # undefine
 define library
 $(D)/$(1)/lib/lib$(2).a: $(call src,$(or $($(2)_FROM),$(2)))/.unpacked $($(2)_NEEDS:%=$(D)/$(1)/lib/lib%.a) $(FORTIFY) $(LIBC_$(1))
 	@$$(call say,LIB,$(1)/$(2))
-	$$(Q)CC='$$(LIBCC_$(1))' CFLAGS='$$(LIBFLAGS_$(1)) $$($(2)_CFLAGS)' HEADERS='$($(2)_HEADERS)' CONFIGURE='$($(2)_CONFIGURE)' \
+	$$(Q)CC='$$(LIBCC_$(1))' CFLAGS='$$(LIBFLAGS_$(1)) $$($(2)_CFLAGS) $(if $($(2)_NEEDS),-isystem $(abspath $(D))/$(1)/include)' HEADERS='$($(2)_HEADERS)' \
 		dist/scripts/build-library $$(abspath $$(<D) $(D)/$(1)) $(2) $$(call files,$(2),$$(<D))
 endef
 $(foreach f,musl san,$(foreach l,$(LIBS) $(TEST_LIBS),$(eval $(call library,$(f),$(l)))))
@@ -189,12 +207,6 @@ $(call src,apr1)/.unpacked: $(call src,musl)/.unpacked dist/patches/apr1/prefix.
 $(call archives,mbedtls): net/tls/mbedtls_config.h net/tls/hooks.h net/tls/sha256.h
 TLS_USERS = $(wildcard net/tls/*.c tests/unit/net/tls/*.c tests/fuzz/tls_*.c)
 $(foreach f,musl san fuzz,$(TLS_USERS:%.c=$(B)/$(f)/obj/%.o)): net/tls/mbedtls_config.h $(call src,mbedtls)/.unpacked
-# curl's configure loses quotes in flags, and expects Mbed TLS as three archives.
-$(call archives,curl): | $(D)/mbedtls_options.h
-$(D)/mbedtls_options.h:
-	$(Q)mkdir -p $(@D) && echo '#define MBEDTLS_USER_CONFIG_FILE "$(CURDIR)/net/tls/mbedtls_config.h"' > $@
-$(call archives,mbedx509 mbedcrypto):
-	$(Q)mkdir -p $(@D) && echo '!<arch>' > $@
 
 ##@ Check
 outdated: | $(D)/.packages-build             ## list the libraries and catalogue images that have newer versions; REGISTRY_MIRROR=URL replaces Docker Hub
