@@ -10,10 +10,11 @@
 static _Thread_local void *spares[LARGE_SPARES];
 static _Thread_local size_t spare_count;
 static _Thread_local bool keeps_spares;
+static _Thread_local size_t bytes_min = LARGE_BYTES_MIN;
 
 static bool is_cached(size_t size)
 {
-	return keeps_spares && size > LARGE_BYTES_MIN && size <= LARGE_BYTES;
+	return keeps_spares && size > bytes_min && size <= LARGE_BYTES;
 }
 
 void *large_resize(void *block, size_t used, size_t size)
@@ -36,6 +37,11 @@ void large_free(void *block, size_t size)
 		spares[spare_count++] = block;
 	else
 		free(block);
+}
+
+void large_keep_above(size_t bytes)
+{
+	bytes_min = bytes;
 }
 
 void large_keep_spares(bool on)

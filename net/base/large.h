@@ -12,3 +12,5 @@ void *large_resize(void *block, size_t used, size_t size);
 void large_free(void *block, size_t size);
 /* For this thread. Switching it off frees the cache. */
 void large_keep_spares(bool on);
+/* Caches smaller blocks too, for a thread that holds only a few at a time. */
+void large_keep_above(size_t bytes);

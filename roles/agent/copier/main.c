@@ -3,7 +3,9 @@
 #include <signal.h>
 #include <sys/resource.h>
 
+#include "net/base/large.h"
 #include "roles/agent/copier/copier.h"
+#include "roles/agent/copier/scan.h"
 #include "roles/mesos/background.h"
 #include "roles/roles.h"
 
@@ -64,6 +66,7 @@ int agent_copier_main(int argc UNUSED, char **argv UNUSED)
 	(void)signal(SIGPIPE, SIG_IGN);
 	arena_keep_spares(16);
 	buf_keep_spares(true);
+	large_keep_above(SCAN_BLOCK_BYTES);
 	if (serve(&c, &e) == 0)
 		return 0;
 	(void)channel_answer(&c, &(volume_Piece){ .code = e.code, .error = e.text }, &ignored);

@@ -133,13 +133,30 @@ static void add_sum(struct scan_pass *p, struct block_sum sum)
 	p->sums[p->sum_count++] = sum;
 }
 
+/*
+ * Without SHA instructions, GCM's tag takes a tenth of SHA-256's time. Two blocks get the same 96
+ * bits with a chance of 2^-83, unless their author knows the key or a tag. The nonce may repeat only
+ * because neither the tags nor the ciphertext leave this process.
+ */
+static void hash_block(const uint8_t *key, const pb_bytes_array_t *block, struct block_sum *out)
+{
+	static const uint8_t nonce[AEAD_NONCE_BYTES];
+	static uint8_t ciphertext[SCAN_BLOCK_BYTES]; /* a copier has one thread */
+	const struct aead gcm = { .key = key, .nonce = nonce };
+	uint8_t hash[32];
+	if (!key)
+		sha256(block->bytes, block->size, hash);
+	else if (!aead_encrypt(&gcm, pb_bytes_view(block), ciphertext, hash))
+		abort(); /* out of memory */
+	memcpy(out->hash, hash, sizeof(out->hash));
+}
+
 static int send_block(struct scan_pass *p, const struct walk_entry *entry,
 		      const struct scanned_file *before, int64_t at, struct err *e)
 {
 	struct block_sum sum = { .index = (uint32_t)(at / SCAN_BLOCK_BYTES) };
 	const struct block_sum *old = find_block(before->blocks, before->block_count, sum.index);
 	volume_Record data = { .type = volume_Record_Type_DATA, .offset = at, .data = p->block };
-	uint8_t hash[32];
 	if (at / SCAN_BLOCK_BYTES > UINT32_MAX)
 		return err_set(e, E_TOOBIG, "'%s' is too large", entry->record.path);
 	if (old && !may_have_changed(p->scan, entry->record.path, at)) {
@@ -150,8 +167,7 @@ static int send_block(struct scan_pass *p, const struct walk_entry *entry,
 		return e->code;
 	if (is_zeros(p->block))
 		return 0;
-	sha256(p->block->bytes, p->block->size, hash);
-	memcpy(sum.hash, hash, sizeof(sum.hash));
+	hash_block(p->scan->key, p->block, &sum);
 	add_sum(p, sum);
 	return old && memcmp(old, &sum, sizeof(sum)) == 0 ? 0 : emit(p, &data, e);
 }

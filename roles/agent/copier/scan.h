@@ -6,6 +6,7 @@
 #pragma once
 
 #include "net/base/map.h"
+#include "net/tls/aead.h"
 #include "roles/agent/copier/walk.h"
 
 #define SCAN_BLOCK_BYTES (128 * KIB)
@@ -18,6 +19,8 @@ struct tree_scan {
 	/* Optional: gives the entry just emitted all data of `fd`. The digest then means nothing. */
 	bool (*share)(void *arg, int fd);
 	void *arg;
+	/* Optional, and faster: AEAD_KEY_BYTES of a secret. Only digests of one key compare. */
+	const uint8_t *key;
 	bool own;           /* the tree changes only by the records given to tree_scan_note */
 	uint8_t digest[32]; /* of names, contents and metadata, as of the last pass */
 

@@ -3,6 +3,11 @@
  * Brings a volume's files into an agent's stage, from another copier or from an archive. After each
  * pass the receiver reads back what it has written; after the last, the two trees' digests must be
  * equal.
+ *
+ * Copiers of 0.4.0 know no key for the digests (scan.h), so it counts only after a full circle, as
+ * the `data` of these messages:
+ *
+ *   the sender's first answer --> RECEIVE --> the receiver's first answer --> the asks of each pass
  */
 #include "roles/agent/copier/transfer.h"
 
@@ -12,6 +17,7 @@
 #include <sys/syscall.h>
 
 #include "net/base/file.h"
+#include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
@@ -37,12 +43,23 @@ int transfer_send_pass(struct copier_channel *c, struct tree_scan *scan, struct 
 	return transfer_send_record(c, &end, e) != 0 ? e->code : channel_end(c, e);
 }
 
+static bool has_key(const volume_Ask *ask)
+{
+	return pb_bytes_view(ask->data).len == AEAD_KEY_BYTES;
+}
+
 int copier_send(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	if (work->paths_count != 1)
 		return err_set(e, E_MALFORMED, "a copier sends one volume");
 	struct tree_scan scan = { .root = work->paths[0], .emit = transfer_send_record, .arg = c };
-	int rc = channel_answer(c, &(volume_Piece){ .bytes = pool_measure(scan.root).bytes }, e);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	uint8_t key[AEAD_KEY_BYTES];
+	rnd_bytes(key, sizeof(key));
+	const volume_Piece first = { .data = pb_bytes_put(&a, str_n((char *)key, sizeof(key))),
+				     .bytes = pool_measure(scan.root).bytes };
+	int rc = channel_answer(c, &first, e) != 0 ? e->code : channel_await(c, e);
+	scan.key = rc == 0 && has_key(&c->ask) ? key : NULL;
 	while (rc == 0)
 		rc = transfer_send_pass(c, &scan, e);
 	tree_scan_fini(&scan);
@@ -99,9 +116,11 @@ static int receive_passes(struct copier_channel *c, const volume_Ask *work, cons
 {
 	struct tree_writer w;
 	struct tree_scan check = { .root = root, .own = true };
+	const volume_Piece ready = { .data = has_key(work) ? work->data : NULL };
+	check.key = ready.data ? ready.data->bytes : NULL;
 	const int64_t since_us = time_unix_us();
 	int rc = tree_snapshots_open_writer(work, &w, root, work->bytes, e);
-	while (rc == 0 && channel_confirm(c, e) == 0) {
+	while (rc == 0 && channel_answer(c, &ready, e) == 0) {
 		rc = transfer_receive_pass(c, &w, &check, e);
 		if (rc != 0 || !whole || work->last != c->ask.last)
 			continue;

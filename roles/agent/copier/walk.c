@@ -51,7 +51,8 @@ int walk_attributes(struct arena *a, int fd, volume_Record *out, struct err *e)
 {
 	static char names[ATTRIBUTE_BYTES], value[ATTRIBUTE_BYTES]; /* a copier has one thread */
 	pb_size_t cap = 0;
-	ssize_t len = flistxattr(fd, names, sizeof(names));
+	/* Most files have none, and the kernel would allocate and clear as much as it is offered. */
+	ssize_t len = flistxattr(fd, NULL, 0) == 0 ? 0 : flistxattr(fd, names, sizeof(names));
 	if (len < 0)
 		return errno == ENOTSUP ? 0 : err_sys(e, "list the attributes of '%s'", out->path);
 	for (const char *name = names; name < names + len; name += strlen(name) + 1) {

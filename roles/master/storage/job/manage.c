@@ -189,6 +189,7 @@ int manage_send_copy(struct volume_job *j, const volume_Volume *copy, struct rep
 	volume_Ask receive = { .verb = volume_Ask_Verb_RECEIVE,
 			       .dirs = &r->volumes.rows[index].dir,
 			       .dirs_count = 1,
+			       .data = from.first.data,
 			       .bytes = from.bytes };
 	if (remote_open(j, r->to, receive, &to) != 0)
 		return j->err.code;

@@ -43,6 +43,7 @@ static int open_pipes(struct volume_job *j, struct replacement *r)
 		if (remote_open(j, job_node_of(v), send, &pipes[i].from) != 0)
 			return j->err.code;
 		receive.dirs = &v->dir;
+		receive.data = pipes[i].from.first.data; /* a key; see copier/transfer.c */
 		receive.bytes += pipes[i].from.bytes;
 		if (remote_open(j, r->to, receive, &pipes[i].to) != 0)
 			return j->err.code;

@@ -139,7 +139,7 @@ int remote_end(struct remote_copier *c)
 int remote_relay(struct remote_copier *from, struct remote_copier *to)
 {
 	struct volume_job *j = from->job;
-	volume_Ask next = { .session = from->session, .last = from->last };
+	volume_Ask next = { .session = from->session, .last = from->last, .data = to->first.data };
 	volume_Call call = { .verb = volume_Call_Verb_RELAY,
 			     .agent_id = from->node.agent_id,
 			     .ask = &next,

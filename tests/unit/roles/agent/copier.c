@@ -39,6 +39,7 @@ static void begin(struct copy_test *t, const char *commands)
 				 .to.own = true };
 	t->from.root = arena_printf(&t->arena, "%s/from", t->dir);
 	t->to.root = arena_printf(&t->arena, "%s/to", t->dir);
+	shell(t, "rm -rf ../to");
 	shell(t, commands);
 	EQ_INT(tree_writer_open(&t->writer, t->to.root, 0, &t->err), 0);
 }
@@ -64,10 +65,13 @@ static void end(struct copy_test *t)
 	arena_fini(&t->arena);
 }
 
-TEST(copier, a_pass_sends_only_changed_blocks)
+static const uint8_t some_key[AEAD_KEY_BYTES] = { 1 };
+
+static void check_changed_blocks(const uint8_t *key)
 {
 	struct copy_test t;
 	begin(&t, "head -c 1M /dev/urandom >file");
+	t.from.key = t.to.key = key;
 	EQ_INT(pass(&t), MIB);
 	EQ_INT(pass(&t), 0);
 	shell(&t, "echo change | dd of=file bs=1 seek=500000 conv=notrunc status=none");
@@ -76,6 +80,12 @@ TEST(copier, a_pass_sends_only_changed_blocks)
 		  "truncate -s 900000 file");
 	EQ_INT(pass(&t), 900000 % SCAN_BLOCK_BYTES);
 	end(&t);
+}
+
+TEST(copier, a_pass_sends_only_changed_blocks)
+{
+	check_changed_blocks(NULL);
+	check_changed_blocks(some_key);
 }
 
 TEST(copier, old_files_are_seen_to_change_by_a_mapping_or_with_a_restored_mtime)
@@ -120,16 +130,23 @@ TEST(copier, names_that_sort_around_a_slash_are_not_sent_again)
 	end(&t);
 }
 
-TEST(copier, the_digest_shows_a_damaged_copy)
+static void check_damage(const uint8_t *key)
 {
 	struct copy_test t;
 	begin(&t, "echo right >file");
+	t.from.key = t.to.key = key;
 	EQ_INT(tree_scan_pass(&t.from, true, &t.err), 0);
 	EQ_INT(tree_writer_finish(&t.writer, &t.err), 0);
 	shell(&t, "echo wrong >../to/file");
 	EQ_INT(tree_scan_pass(&t.to, true, &t.err), 0);
 	TRUE(memcmp(t.to.digest, t.from.digest, sizeof(t.to.digest)) != 0);
 	end(&t);
+}
+
+TEST(copier, the_digest_shows_a_damaged_copy)
+{
+	check_damage(NULL);
+	check_damage(some_key);
 }
 
 TEST(copier, no_record_reaches_outside_the_tree)
