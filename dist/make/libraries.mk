@@ -142,11 +142,12 @@ TEST_LIBS = cmocka zstd_packer
 
 # ---- musl, and the headers of the kernel and the compiler without those of the machine's libc ----
 musl_SRC  = crt/*.c src/*/*.c src/malloc/mallocng/*.c
-musl_SKIP = $(patsubst %,src/%/%,aio complex crypt ipc math mq search) $(patsubst %,src/thread/%,cnd_% mtx_% thrd_% tss_% pthread_barrierattr_% \
-	pthread_condattr_% pthread_rwlockattr_% pthread_spin_% %schedparam.c %prioceiling.c %concurrency.c) $(patsubst %,src/stdio/%.c,%wprintf \
-	%wscanf %wc %wchar %ws %memstream fmemopen fopencookie) $(patsubst %,src/locale/%.c,cat% iconv% strfmon %textdomain %xfrm) $(patsubst \
-	%,src/network/%.c,ether gethostby% getservby% ns_parse) $(patsubst %,src/misc/%.c,fmtmsg getopt% wordexp) $(patsubst %,src/passwd/%.c,fget% \
-	getsp% put%) $(patsubst %,src/string/%.c,wcp% wcsca% wcsnc%) src/prng/%48.c src/stdlib/%cvt.c src/stdlib/wcs%
+musl_SKIP = $(patsubst %,src/%/%,aio complex crypt ipc math mq search) src/prng/%48.c src/stdlib/%cvt.c src/stdlib/wcs% \
+	$(patsubst %,src/thread/%_%,cnd mtx thrd tss pthread_barrierattr pthread_condattr pthread_rwlockattr pthread_spin) \
+	$(patsubst %,src/stdio/%.c,%wprintf %wscanf %wc %wchar %ws %memstream fmemopen fopencookie) \
+	$(patsubst %,src/locale/%.c,cat% iconv% strfmon %textdomain %xfrm) $(patsubst %,src/misc/%.c,fmtmsg getopt% wordexp) \
+	$(patsubst %,src/network/%.c,ether gethostby% getservby% ns_parse) \
+	$(patsubst %,src/passwd/%.c,fget% getsp% put%) $(patsubst %,src/string/%.c,wcp% wcsca% wcsnc%)
 math_SRC  = $(patsubst %,src/math/%.c,__fpclassify* __math_* __signbit* *_data ceil copysign* exp exp2 floor fmax* fmin* fmod frexp* ldexp \
 	llround log log1p log2 log2f lround pow rint round scalbn* trunc)
 # $(call files,NAME,FOLDER), sorted: their order is that of the code in the executable. Make's own `wildcard` may have seen the folder empty.
