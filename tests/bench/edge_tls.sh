@@ -10,7 +10,7 @@ VISITS=200
 declare -A pid port=([edge]=443 [nginx]=8441 [haproxy]=8442 [caddy]=8443)
 
 fetch() { curl -sSfk -o /dev/null -H 'Host: photos.test' "${@:3}" "https://127.0.0.1:$1$2"; }
-visits() { python3 tests/data/edge-crowd.py visits "$1" $VISITS "$2"; }
+visits() { node tests/data/edge-visits.mjs "$1" $VISITS "${@:2}"; }
 download() { fetch "$1" /quarter --http1.1 --tls13-ciphers TLS_AES_128_GCM_SHA256 --ciphers ECDHE-ECDSA-AES128-GCM-SHA256 "${@:2}"; }
 cpu_us() { awk '{ ns += $1 } END { printf "%d", ns / 1000 }' "/proc/$1"/task/*/schedstat; }
 
@@ -55,8 +55,10 @@ eventually 20 applied 0 >&2
 feed "{\"rows\": [$(row a photos 31001 0 "$(label VHOST photos.test)")]}"
 for each in "${port[@]}"; do eventually 20 fetch "$each" / >&2; done
 
-compare 'of a new visitor' us $VISITS '<= 1 x' visits 0
-compare 'of a returning visitor' us $VISITS '<= 1 x' visits 1
+compare 'of a new visitor' us $VISITS '<= 1 x' visits new X25519
+compare 'of a returning visitor' us $VISITS '<= 1 x' visits returning X25519
+# Caddy asks this visitor for another key exchange, which costs a round trip.
+compare 'of a returning visitor who prefers P-384' us $VISITS '<= 1 x' visits returning P-384
 compare 'per GiB, TLS 1.3' ms 250 '<= 1.2 x' download
 compare 'per GiB, TLS 1.2' ms 250 '<= 1.2 x' download --tls-max 1.2
 

@@ -5,7 +5,6 @@ site PORT                     answers /N with N KiB, after reading a body
 far PORT TO MBITS             a link to the port TO, with a round trip of 100 ms
 h1|h2 PORT COUNT KIB SECONDS  COUNT visitors over TLS ask for such files, by h2 for 30 each. They
                               hardly read for SECONDS; then the first five must get all of theirs.
-visits PORT COUNT RESUME      one request on each of COUNT connections; with 1, by resumed sessions
 heads PORT COUNT              as many clients as are let in send 60 KB of a head, and no end
 silent PORT COUNT SECONDS     as many requests for /silent over TLS get neither answer nor close
 """
@@ -116,20 +115,6 @@ def visit(h2: bool, port: int, count: int, kib: int, seconds: int) -> None:
         assert visitor.socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) == b"\x01"
 
 
-def visits(port: int, count: int, resume: int) -> None:
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
-    session = None
-    for _ in range(count):
-        plain = socket.create_connection(("127.0.0.1", port), 30)
-        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        with tls.wrap_socket(plain, server_hostname="photos.test", session=session) as client:
-            client.sendall(b"GET / HTTP/1.1\r\nHost: photos.test\r\n\r\n")
-            assert b" 200 " in client.recv(4096)
-            assert client.session_reused == (session is not None)
-            session = client.session if resume else None
-
-
 def heads(port: int, count: int) -> None:
     clients = [socket.create_connection(("127.0.0.1", port), 60) for _ in range(count)]
     for client in clients:
@@ -160,8 +145,6 @@ if mode == "site":
     asyncio.run(site(*numbers))
 elif mode == "far":
     asyncio.run(far(*numbers))
-elif mode == "visits":
-    visits(*numbers)
 elif mode == "silent":
     silent(*numbers)
 elif mode == "heads":
