@@ -55,6 +55,16 @@ test_an_idle_database_stays_while_only_its_agent_hangs() {
 	[ "$(volume /shop/rows UNREACHABLE node)" = $A1 ]
 }
 
+# Each backup switches the segment. With commits beside it, the standby may replay the switch before the primary has ended it.
+test_switches_of_the_wal_segment_cause_no_takeover() {
+	in_sync
+	start_buyer
+	for _ in {1..100}; do sql "SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()"; done
+	stop_buyer
+	runs_on $A1
+	dcos volume show --json /shop/rows | jq -e '[.[].takeovers[]?] == []'
+}
+
 test_the_standby_replaces_a_hung_database() {
 	in_sync
 	start_buyer

@@ -22,16 +22,21 @@
 
 #define US_OF(time) "(extract(epoch FROM " time ") * 1000000)::bigint"
 
-/* `now` is read before `lsn`, so the log up to `lsn` has every commit that was acknowledged by then. */
+/*
+ * `now` is read before `lsn`, so the log up to `lsn` has every commit that was acknowledged by then.
+ * The replay of a segment switch jumps to the segment's end, while the primary may still be writing the
+ * padding. The standby would seem to be ahead of its primary, so its `lsn` is then what it has received.
+ */
 /* clang-format off */
 #define STATE_SQL \
 	"PREPARE state AS SELECT json_build_object(" \
 	"'now', " US_OF("clock_timestamp()") ", 'recovery', r," \
-	"'lsn', CASE WHEN r THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())" \
-	"       ELSE pg_current_wal_flush_lsn() END - '0/0'," \
+	"'lsn', CASE WHEN NOT r THEN pg_current_wal_flush_lsn()" \
+	"       WHEN mod(replayed - '0/0', segment) = 0 AND replayed - received < segment THEN received" \
+	"       ELSE greatest(received, replayed) END - '0/0'," \
 	"'timeline', CASE WHEN r THEN (pg_control_checkpoint()).timeline_id" \
 	"            ELSE ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::int END," \
-	"'replayed', pg_last_wal_replay_lsn() - '0/0'," \
+	"'replayed', replayed - '0/0'," \
 	"'commit', " US_OF("pg_last_xact_replay_timestamp()") "," \
 	"'loaded', " US_OF("pg_conf_load_time()") "," \
 	"'here', current_database()," \
@@ -47,7 +52,8 @@
 	"                'streams', state = 'streaming', 'confirms', sync_state = 'sync'," \
 	"                'flushed', flush_lsn - '0/0', 'replayed', replay_lsn - '0/0'))" \
 	"            FROM pg_stat_replication WHERE usename = '" POSTGRES_STANDBY "'))" \
-	"FROM pg_is_in_recovery() r;\n"
+	"FROM pg_is_in_recovery() r, pg_last_wal_replay_lsn() replayed, pg_last_wal_receive_lsn() received," \
+	"     pg_size_bytes(current_setting('wal_segment_size')) segment;\n"
 
 #define SETUP_SQL \
 	"SELECT json_build_object('user', session_user," \
