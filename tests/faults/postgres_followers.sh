@@ -17,6 +17,10 @@ serves_on() { # NODE DUMP
 	inside db cat /init.sql | grep -x 'SELECT 1'
 }
 
+status_has() { { dcos status || true; } | grep -- "$1"; }
+snapshots_on() { echo "$WORK/state/$(short_name "$1")/slave/volumes/incoming/earlier"; } # NODE
+has_snapshot_of() { grep -qx "$2" "$1"/*/backup-at-*/*/last; }                           # DIRECTORY DUMP
+
 test_the_plan_has_a_standby_and_names_the_loss() {
 	start_cluster --masters 3 --agents 3 --public-agents 0
 	push_postgres
@@ -28,19 +32,28 @@ test_the_plan_has_a_standby_and_names_the_loss() {
 	dcos compose protect --yes | tee "$WORK/said"
 	said 'standby +synchronous'
 	said 'follows +/shop/dumps'
+	said 'up to 1.0 GB for snapshots'
 	dcos volume list | grep -E '^/shop/dumps +files .* following'
 	dcos status | not grep Unprotected
 	use_spare_door
 	start_buyer
 }
 
-test_a_move_loses_no_file() {
+test_a_move_loses_no_file_and_is_a_problem_until_they_are_copied_anew() {
 	in_shop
 	next=$(standby_node)
 	echo one >"$(files_of /shop/dumps)/last"
+	# The new copy takes as long as nobody opens this pipe, which stands for a slow disk.
+	now=${EPOCHREALTIME/./}
+	entries=("$(snapshots_on "$next")"/*)
+	slow=$(snapshots_on "$(node_of /shop/rows)")/${entries[0]##*/}/backup-at-$now-$now
+	mkdir -p "$slow"
+	mkfifo "$slow/about"
 	dcos volume move /shop/dumps | grep 'over to its standby'
 	serves_on "$next" one
 	eventually 30 copy_is STANDBY IN_SYNC
+	eventually 10 status_has 'may start this volume empty'
+	rm "$slow/about" 3<>"$slow/about"
 	eventually 20 dcos status
 }
 
@@ -73,13 +86,28 @@ test_the_project_returns_to_a_time_and_the_dumps_to_a_later_one() {
 	done
 	dcos backup list | grep '^/shop/dumps can return to its snapshots since'
 	dcos backup restore --yes /shop --at "$(<"$WORK/time1")" | tee "$WORK/said"
-	said 'Restored /shop/dumps .* from a snapshot'
+	said 'Restored /shop/dumps .* from a snapshot .*not at one instant'
 	said 'The volumes are .* apart'
 	inside db cat /dumps/last | grep -x 1
 	eventually 10 sql_is 'SELECT min(id) FROM orders' -1
 	eventually 30 copy_is STANDBY IN_SYNC
 	dcos backup restore --yes /shop/dumps --at "$(<"$WORK/time2")"
 	inside db cat /dumps/last | grep -x 2
+}
+
+test_snapshots_keep_their_bound() {
+	in_shop
+	copy_catches_up /shop/dumps
+	disk=$(snapshots_on "$(standby_node)") files=$(files_of /shop/dumps)
+	mount -t tmpfs -o size=10m snapshots "$disk"
+	for number in 3 4 5; do
+		printf '%1200000s\n%s\n' '' $number >"$WORK/large"
+		mv "$WORK/large" "$files/last"
+		eventually 30 has_snapshot_of "$disk" $number
+	done
+	eventually 10 not has_snapshot_of "$disk" 3
+	has_snapshot_of "$disk" 4
+	umount --lazy "$disk"
 }
 
 test_unprotect_removes_the_copies() {
