@@ -11,6 +11,8 @@
 /* Beats are counted instead of time, so a machine that was paused blames no link. */
 #define BEAT_US      (5 * SEC)
 #define BROKEN_BEATS 6 /* longer than an agent needs to notice that it has lost the leader */
+#define DETOUR_BEATS 8 /* a detour that carries nothing is tried for so long */
+#define DIRECT_BEATS 4 /* and then the direct way; `lb` needs two to follow */
 #define PROBES_MAX   4
 #define PEERS_A_BEAT 2 /* so each of three servers tries all its links */
 
@@ -27,7 +29,8 @@ struct link_probe {
 	int64_t reregistered_us; /* of the peer, when the failures began */
 	int failures;
 	struct link_attempt direct, in_overlay;
-	bool needs_detour; /* both have failed */
+	unsigned vain_beats; /* in a row, in which both have failed */
+	bool needs_detour;
 };
 
 struct link_watch {
@@ -124,6 +127,18 @@ static bool find_tunnel_end(struct view *view, const char *ip, struct sock_addr 
 	return true;
 }
 
+/*
+ * Keeps the way by which the overlay answers, or else tries both in turn. A detour can be worse than
+ * none: the leader may drop its packets, and WireGuard does unless the peer takes it too.
+ */
+static void choose_way(struct link_probe *p)
+{
+	if (p->failures > 0 && p->in_overlay.is_silent)
+		p->needs_detour = p->vain_beats++ % (DETOUR_BEATS + DIRECT_BEATS) < DETOUR_BEATS;
+	else
+		p->vain_beats = 0;
+}
+
 /* Counts the last attempts, and begins the next ones. Adds the peer to `detours` if it needs one. */
 static void probe_step(const struct agent *a, struct link_probe *p, struct buf *detours)
 {
@@ -138,11 +153,11 @@ static void probe_step(const struct agent *a, struct link_probe *p, struct buf *
 	const bool failed = p->direct.is_silent && peer.reregistered_us == p->reregistered_us;
 	p->reregistered_us = peer.reregistered_us;
 	p->failures = failed ? p->failures + 1 : 0;
-	p->needs_detour |= failed && p->in_overlay.is_silent;
+	choose_way(p);
 	attempt_begin(&p->direct, a->node.loop, &to, "");
 	if (p->needs_detour)
 		buf_printf(detours, "%s\n", peer.ip);
-	else if (find_tunnel_end(a->node.view, peer.ip, &to))
+	if (find_tunnel_end(a->node.view, peer.ip, &to))
 		attempt_begin(&p->in_overlay, a->node.loop, &to,
 			      if_nametoindex(OVERLAY_WG_DEVICE) ? OVERLAY_WG_DEVICE
 								: OVERLAY_DEVICE);

@@ -546,7 +546,8 @@ static void set_node(struct tunnel *t, const char *ip, uint32_t ip4, const dcos_
 		(void)map_put_c(&t->peers, ip, p);
 	}
 	t->stale_peers |= p->has_key;
-	*p = (struct tunnel_peer){ .ip4 = ip4, .number = row ? row->number : p->number, .due = true, .gone = !row };
+	*p = (struct tunnel_peer){ .ip4 = ip4, .number = row ? row->number : p->number, .due = true, .gone = !row,
+				   .has_detour = row && p->has_detour };
 	p->has_key = row && row->public_key && wg_key_parse(str_of(row->public_key), &p->key);
 }
 

@@ -47,6 +47,14 @@ test_containers_take_a_detour_only_if_the_overlay_is_cut_too() {
 	eventually 10 web_reaches_db
 }
 
+test_a_detour_that_carries_nothing_ends_although_the_agents_port_stays_blocked() {
+	nsenter --net="$WORK/state/m1/netns" nft 'table ip relay { chain packets { type filter hook forward priority 0; policy drop; }; }'
+	nft insert rule bridge pair frames udp dport 64000 accept
+	nft insert rule bridge pair frames ether type arp accept
+	eventually 20 web_reaches_db
+	not has_detour a1
+}
+
 test_the_problem_ends_with_its_cause() {
 	nft delete table bridge pair
 	kill -CONT "$(<"$WORK/hung")"
