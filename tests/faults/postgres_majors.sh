@@ -79,11 +79,14 @@ test_a_tried_upgrade_to_17_keeps_every_commit_and_roles_settings_and_protection(
 	sql 'CREATE DATABASE "odd näme=1"'
 	sql "ALTER SYSTEM SET work_mem = '7MB'"
 	dcos volume create /shop/uploads
+	eventually 20 dcos backup create
 	node_of /shop/rows >"$WORK/door"
 	start_buyer
 	buyer_buys
 	up --upgrade-postgres --try
 	said 'rollback will need --with-data'
+	# Until the new version has a base backup, its log cannot be judged.
+	dcos backup prove /shop 2>&1 | tee "$WORK/said" || said 'not judged: .*; try again when'
 	runs_major 17
 	no_order_is_lost
 	stop_buyer
@@ -91,6 +94,7 @@ test_a_tried_upgrade_to_17_keeps_every_commit_and_roles_settings_and_protection(
 	sql 'DELETE FROM orders WHERE id > 2'
 	has_all_else 42
 	is_protected
+	dcos backup prove /shop
 }
 
 test_an_upgrade_to_18_needs_the_new_mount_and_can_be_undone() {

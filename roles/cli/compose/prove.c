@@ -10,8 +10,9 @@
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/proofs.h"
 
-#define KEYS_PATH "/kv/v1/keys/"
-#define STEADY_US (5 * SEC)
+#define KEYS_PATH  "/kv/v1/keys/"
+#define STEADY_US  (5 * SEC)
+#define PROVE_ANEW "run `dcos backup create`, and prove that backup"
 
 static const char count_script[] = PROOFS_CENSUS_SQL(20);
 /* Reads each value of each table, and checks the B-trees if the image has amcheck. */
@@ -51,15 +52,17 @@ static int64_t release_of(const struct project *p, const struct proved_backup *b
 	return trial_rules_release_at(json_at(answer_json(&p->stored), "releases"), b->time);
 }
 
+static bool is_of_earlier_release(const struct project *p, const struct proved_backup *b)
+{
+	return release_of(p, b) != json_int(answer_json(&p->stored), "current", 0);
+}
+
 /* Today's ports, paths and tables say little about an earlier release. Returns false. */
 static bool excuse_earlier_release(struct project_trial *t, const struct proved_backup *b)
 {
-	if (t->verdict != TRIAL_FAILED ||
-	    release_of(t->original, b) == json_int(answer_json(&t->original->stored), "current", 0))
-		return false;
-	return trial_stop(t, TRIAL_NOT_JUDGED,
-			  "the project has changed since this backup, so prove a new one: %s",
-			  t->reason);
+	if (t->verdict == TRIAL_FAILED && is_of_earlier_release(t->original, b))
+		t->verdict = TRIAL_NOT_JUDGED;
+	return false;
 }
 
 static bool ask_nodes(struct project_trial *t, volume_Operation o)
@@ -225,6 +228,29 @@ static struct dom *list_previous(struct project_trial *t, const struct proved_ba
 	return all;
 }
 
+static const struct dom *find_filled(const struct dom *databases)
+{
+	dom_each(databases, database)
+		if (dom_number(database, "filled", 0) > 0)
+			return database;
+	return NULL;
+}
+
+/* A backup from before the first row restores well, but shows nothing about today's data. */
+static bool check_not_premature(struct project_trial *t, const struct dom *saved)
+{
+	struct dom *live = dom_new(t->arena, DOM_MAP);
+	if (!saved->first || find_filled(saved))
+		return true;
+	if (!trial_ask_databases(t, t->original, count_script, live))
+		return false;
+	const struct dom *filled = find_filled(live);
+	return !filled ||
+	       trial_stop(t, TRIAL_NOT_JUDGED,
+			  "the database %s has rows, but had none at this backup; " PROVE_ANEW,
+			  filled->key);
+}
+
 static bool check_databases(struct project_trial *t, const struct proved_backup *b)
 {
 	struct dom *restored = dom_new(t->arena, DOM_MAP);
@@ -238,7 +264,7 @@ static bool check_databases(struct project_trial *t, const struct proved_backup 
 	dom_each(restored, database)
 		trial_say("  the database %s is readable (tables with rows: %s)", database->key,
 			  dom_text(database, "filled", ""));
-	return true;
+	return check_not_premature(t, saved);
 }
 
 /* The backup is not to blame if the project needs the outside, or if no copy fits on the disk. */
@@ -312,6 +338,9 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 				 t.reason);
 	trial_say("Proof of %s %s%s%s", id, verdict_names[t.verdict], t.reason ? ": " : "",
 		  t.reason ? t.reason : "");
+	if (t.verdict == TRIAL_NOT_JUDGED && !c->interrupted && release_of(&p, b) != 0 &&
+	    is_of_earlier_release(&p, b))
+		trial_say("The project has changed since this backup; " PROVE_ANEW);
 	counts[t.verdict]++;
 	return c->flags.backup || c->flags.backup_store ? 0 : store_verdict(&t, b, e);
 }

@@ -49,6 +49,14 @@ test_a_backup_of_an_emptied_database_fails_and_is_a_problem() {
 	nothing_is_left
 }
 
+test_a_backup_from_before_the_first_row_is_not_judged() {
+	sql 'TRUNCATE orders'
+	dcos backup create --store "$WORK/early" --passphrase-file "$WORK/pass"
+	fill
+	refused 'not judged: the database db/shop has rows, but had none at this backup; run' prove /shop --store "$WORK/early"
+	sql 'TRUNCATE orders'
+}
+
 test_a_backup_from_off_site_passes_with_its_own_release() {
 	in_shop
 	fill

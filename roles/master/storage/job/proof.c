@@ -39,7 +39,11 @@ static int replay_log(struct volume_job *j, const volume_Volume *v)
 	for (size_t i = 0; i < v->replicas_count; i++) /* a new log has no base backup yet */
 		if (v->replicas[i].kind != protect_Replica_Kind_STANDBY &&
 		    v->replicas[i].state == protect_Replica_State_STARTING)
-			j->err.code = E_BUSY;
+			return err_set(
+				&j->err, E_BUSY,
+				"the log of %s is being saved anew, as after an upgrade or a "
+				"restore; try again when `dcos volume list` shows it as following",
+				v->name);
 	if (j->err.code == E_NOTFOUND)
 		j->err.code = E_CORRUPT;
 	return j->err.code;
