@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/cut_off.h"
 
+#include <errno.h>
+
 #include "net/base/array.h"
 #include "net/base/log.h"
 #include "proto/standing.pb.h"
 #include "roles/agent/containers.h"
+#include "roles/agent/disk_pulse.h"
 #include "roles/agent/interim.h"
 #include "roles/agent/link_watch.h"
 #include "roles/agent/role_watch.h"
 #include "roles/agent/volume_report.h"
 #include "roles/discovery/edge_aside.h"
 #include "roles/mesos/standing.h"
+#include "roles/mesos/task.h"
 #include "roles/node/access/node_peers.h"
 #include "roles/node/access/permissions.h"
 #include "roles/node/identity/node_token.h"
@@ -33,9 +37,9 @@ static const struct asking_pace server_pace = { SEC, 2 * SEC }, agent_pace = { 3
 struct cut_off {
 	struct agent *agent; /* borrowed */
 	bool is_server;
-	bool had_volumes;   /* in use, since it was last in touch */
-	bool ordered;       /* the edge has an order to step aside */
-	int64_t lb_seen_us; /* when this server's lb last ran, or the agent started */
+	bool had_volumes; /* in use, since it was last in touch */
+	bool ordered;     /* the edge has an order to step aside */
+	int64_t news_us;  /* when the edge last got news, or the agent started */
 	struct problem_report roles;
 	struct link_watch *links; /* owned */
 	struct standing standing;
@@ -50,14 +54,27 @@ struct standing_ask {
 	char address[];
 };
 
+static bool has_failed_disk(const struct agent *a)
+{
+	return disk_pulse_has_failed(a) ||
+	       (access(a->config.common.state_dir, W_OK) != 0 && errno == EROFS);
+}
+
 /* How long the edge has had no news of instances. A restart of `lb` does not count. */
 static int64_t blind_us(const struct cut_off *c)
 {
-	const int64_t down_us = loop_now_us(c->agent->node.loop) - c->lb_seen_us;
+	const int64_t down_us = loop_now_us(c->agent->node.loop) - c->news_us;
 	return c->is_server && down_us >= BLIND_US ? down_us : 0;
 }
 
 /* ---- acting on an answer ---- */
+
+static const char *cause_of(const struct cut_off *c)
+{
+	if (has_failed_disk(c->agent))
+		return "its disk takes no writes";
+	return c->agent->registered && blind_us(c) > 0 ? "its lb is down" : "it is cut off";
+}
 
 static void tell_edge(struct cut_off *c)
 {
@@ -71,8 +88,7 @@ static void tell_edge(struct cut_off *c)
 	}
 	if (aside && !c->ordered)
 		LOG(WARN, "stepping aside: the other servers go on without this one",
-		    "agent=%s cause=\"%s\"", c->agent->info.id->value,
-		    c->agent->registered && blind_us(c) > 0 ? "its lb is down" : "it is cut off");
+		    "agent=%s cause=\"%s\"", c->agent->info.id->value, cause_of(c));
 	c->ordered = aside;
 }
 
@@ -128,6 +144,19 @@ static bool is_in_use(const struct agent *a, const char *dir)
 	return interim_may_start(a, dir);
 }
 
+/* The edge learns only through a leader that an instance has become ready. */
+static bool is_unready_in_view(struct view *view, struct arena *a, const struct container *box)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	const char *key = arena_printf(a, "%s/%s", box->framework_id, box->task_id);
+	struct str value;
+	dcos_ViewName row;
+	return view_begin(view, &txn, NULL) == 0 &&
+	       view_get(txn, dcos_ViewTable_VIEW_NAME, str_of(key), &value, NULL) == 0 &&
+	       pb_read(a, dcos_ViewName_fields, value, &row, NULL) == 0 &&
+	       row.state != mesos_v1_TaskState_TASK_UNREACHABLE && !task_takes_connections(&row);
+}
+
 static standing_Question question_of(const struct cut_off *c, struct arena *arena)
 {
 	struct agent *a = c->agent;
@@ -140,6 +169,7 @@ static standing_Question question_of(const struct cut_off *c, struct arena *aren
 		.dirs = arena_array(arena, char *, all.copies_count + 1),
 		.aside = c->ordered,
 		.blind_us = blind_us(c),
+		.disk_failed = has_failed_disk(a),
 	};
 	for (size_t i = 0; i < all.copies_count; i++)
 		if (!all.copies[i].trash && is_in_use(a, all.copies[i].dir))
@@ -147,7 +177,8 @@ static standing_Question question_of(const struct cut_off *c, struct arena *aren
 	map_each(&a->by_container, row) {
 		const struct container *box = row->value;
 		char *app = permission_app_of_task(arena, str_of(box->task_id));
-		if (app && box->state == mesos_v1_TaskState_TASK_RUNNING && !box->kill_wanted)
+		if (app && box->state == mesos_v1_TaskState_TASK_RUNNING && !box->kill_wanted &&
+		    !is_unready_in_view(a->node.view, arena, box))
 			q.apps[q.apps_count++] = app;
 	}
 	return q;
@@ -256,8 +287,9 @@ static void cut_off_on_time(struct loop_timer *t)
 	const struct asking_pace *pace = c->is_server ? &server_pace : &agent_pace;
 	struct loop *l = c->agent->node.loop;
 	loop_timer_start_lazy(l, t, pace->look_us, cut_off_on_time);
-	if (c->is_server && presence_works(INSTALLED_STATE_DIR, "lb"))
-		c->lb_seen_us = loop_now_us(l);
+	/* `lb` reads the instances from the view, which is a file. */
+	if (c->is_server && presence_works(INSTALLED_STATE_DIR, "lb") && !has_failed_disk(c->agent))
+		c->news_us = loop_now_us(l);
 	if (is_in_touch(c) && blind_us(c) == 0) {
 		standing_in_touch(&c->standing, loop_now_us(l));
 		c->had_volumes = false;
@@ -275,7 +307,7 @@ struct cut_off *cut_off_start(struct agent *a)
 	c->agent = a;
 	c->is_server = cstr_eq(a->config.common.state_dir, INSTALLED_STATE_DIR) &&
 		       installed_setting("master", "edge-dir", edge_dir, sizeof(edge_dir));
-	c->lb_seen_us = loop_now_us(a->node.loop);
+	c->news_us = loop_now_us(a->node.loop);
 	role_watch_start(&c->roles, &a->node);
 	c->links = link_watch_start(a);
 	standing_in_touch(&c->standing, loop_now_us(a->node.loop));

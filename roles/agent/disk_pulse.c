@@ -121,6 +121,11 @@ void disk_pulse_wake(struct agent *a)
 		loop_timer_start(a->node.loop, &a->pulse->timer, BEAT_US, pulse_on_beat);
 }
 
+bool disk_pulse_has_failed(const struct agent *a)
+{
+	return a->pulse && has_failed(a->pulse);
+}
+
 bool disk_pulse_keeps_out(const struct agent *a)
 {
 	const struct disk_pulse *p = a->pulse;

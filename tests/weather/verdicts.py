@@ -86,7 +86,7 @@ def open_failures(attempts):
 def open_means_serving():
     """The majority stays open when only a cut-off server has the database, so that server's orders do not count."""
     struck = {look["struck"] for look in lines_of("look")}
-    for who, ignored in ("visitor", set()), ("buyer", struck):
+    for who, ignored in ("visitor", set()), ("buyer", struck), ("uploader", struck):
         attempts = lines_of(who)
         served = [a["start"] for a in attempts if "error" not in a and a["address"] not in ignored]
         served.sort()

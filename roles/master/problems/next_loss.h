@@ -15,7 +15,7 @@
 	X(BACKUPS_STOP,  "backups-stop",  "no backup is made and no WAL is saved, as the store is here") \
 	X(CONTINUES,     "continues",     "goes on with its other instances") \
 	X(RESTARTS,      "restarts",      "pauses, and starts on another node") \
-	X(FOLLOWS_DATA,  "follows-data",  "stops until its volume is available again") \
+	X(FOLLOWS_DATA,  "follows-data",  "starts again as soon as its volume is available") \
 	X(NO_ROOM,       "no-room",       "stops: no other node has room for it") \
 	X(NO_IMAGE,      "no-image",      "stops: no other node can get its image") \
 	X(NO_MASTERS,    "no-masters",    "is unavailable until the masters have a majority again") \

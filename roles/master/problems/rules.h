@@ -104,7 +104,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(NO_MAJORITY,       "no-majority",        MASTER,  "answers",  CRITICAL, 0,        "start the other masters, or repair the network between them; if they are gone for good, see `dcos-node help recovery`") \
 	X(MASTER_LAGGING,    "master-lagging",     MASTER,  "store",    WARNING,  30 * SEC, "run `dcos-node services restart dcos-mesos-master` on it") \
 	X(MASTER_REMOVED,    "master-removed",     NODE,    "quorum",   WARNING,  30 * SEC, "on a master, `dcos-node install token server` prints the command that takes it in again") \
-	X(MASTER_READ_ONLY,  "master-read-only",   MASTER,  "store",    CRITICAL, 0,        "free space on its disk: `dcos-node help recovery-disk`")
+	X(MASTER_READ_ONLY,  "master-read-only",   MASTER,  "store",    CRITICAL, 0,        "free space on its disk, or repair it: `dcos-node help recovery-disk`")
 
 #define PROBLEM_ENUM(name, ...) PROBLEM_##name,
 enum problem_code { PROBLEM_RULES(PROBLEM_ENUM) PROBLEM_NONE };

@@ -115,7 +115,7 @@ static standing_Answer answer_for(struct storage *s, struct http_req *r, const s
 	struct master *m = s->master;
 	const struct volume_list all = inventory_list(s, &r->arena);
 	standing_Answer a = { .stop = arena_array(&r->arena, char *, q->dirs_count + 1) };
-	a.out = agent->gone || (agent->lost && !master_answers(m, agent->ip));
+	a.out = agent->gone || (agent->lost && (q->disk_failed || !master_answers(m, agent->ip)));
 	a.yield = a.out && str_eq(r->target, STR(VIA_SERVER)) &&
 		  marathon_sides_favour_others(m->marathon, q->agent_id, q->apps, q->apps_count);
 	for (size_t i = 0; i < q->dirs_count; i++)

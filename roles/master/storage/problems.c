@@ -146,6 +146,17 @@ static void blame_network(struct problem_list *l, struct problem *p)
 				 .steps = { { .repair = REPAIR_NETWORK, .on = p->object } } });
 }
 
+static void blame_disk(struct problem_list *l, struct problem *node)
+{
+	node->remedy =
+		"look at `dmesg` there, and repair the disk or reset the [machine|server]; it then "
+		"comes back by itself";
+	problems_offer_instead(
+		l, node,
+		(struct remedy){ .summary = "repair its disk, or reset the [machine|server]",
+				 .steps = { { .repair = REPAIR_MACHINE, .on = node->object } } });
+}
+
 /* A node that asks over another network is not down, whatever its silence suggests. */
 static void explain_cut_off(struct storage *s, struct problem_list *l, const char *agent_id)
 {
@@ -157,6 +168,11 @@ static void explain_cut_off(struct storage *s, struct problem_list *l, const cha
 	struct problem *master = problems_find(l, PROBLEM_MASTER_DOWN, ip);
 	if (!node || node->rule != &problem_rules[PROBLEM_NODE_LOST])
 		return;
+	if (report->said.disk_failed) {
+		problems_restate(l, node, "the [node|server] runs, but its disk refuses writes");
+		blame_disk(l, node);
+		return;
+	}
 	problems_restate(l, node,
 			 report->said.aside
 				 ? "the server runs, but is cut off from the cluster; it has "
@@ -180,13 +196,7 @@ static void explain_hanging(struct storage *s, struct problem_list *l, const cha
 			 last->report.write_fails
 				 ? "the [node|server] runs, but its disk refuses writes"
 				 : "the [node|server] runs, but its disk has stopped answering");
-	node->remedy =
-		"look at `dmesg` there, and repair the disk or reset the [machine|server]; it then "
-		"comes back by itself";
-	problems_offer_instead(
-		l, node,
-		(struct remedy){ .summary = "repair its disk, or reset the [machine|server]",
-				 .steps = { { .repair = REPAIR_MACHINE, .on = node->object } } });
+	blame_disk(l, node);
 }
 
 /* The problem takeover-needed offers the command for each group, with the age of its copy. */
