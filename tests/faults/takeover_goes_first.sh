@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A job that reads a volume, as a backup or an export does, does not delay its takeover.
+# Other work does not keep a service down after a fault: neither a job that reads its volume, nor a drain.
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
@@ -9,7 +9,7 @@ needs_static=1
 . tests/lib/second_copy.sh
 exec </dev/null
 e2e_cluster=1
-A1=192.168.65.111 A2=192.168.65.112
+A1=192.168.65.111 A2=192.168.65.112 A3=192.168.65.113
 
 # The export keeps its lock, as nobody reads the rest of its archive until finish_export.
 begin_export() { # VOLUME
@@ -23,7 +23,8 @@ finish_export() {
 }
 
 test_a_standby_replaces_a_database_that_hangs_during_an_export() {
-	start_cluster --masters 3 --agents 2 --public-agents 0
+	start_cluster --masters 3 --agents 3 --public-agents 0
+	dcos node deactivate $A3
 	dcos volume create /shop/rows --node a1
 	push_postgres
 	start_shop
@@ -43,6 +44,13 @@ test_a_copy_replaces_files_whose_node_is_lost_during_an_export() {
 	cut_off $A1
 	eventually 20 is_on /notes/files $A2
 	finish_export
+}
+
+test_a_database_leaves_the_drained_node_on_which_it_took_over() {
+	dcos volume takeover --yes /shop/rows $A2 # gives up a standby on a1
+	dcos node drain --yes $A2
+	dcos node reactivate $A3
+	eventually 30 runs_on $A3
 }
 
 run_tests

@@ -16,6 +16,7 @@
 #define NO_NODE_US    (5 * SEC)
 #define REBUILD_US    MINUTE /* after a build that has failed */
 #define RESWITCH_US   (30 * SEC)
+#define STRANDED_US   HOUR   /* after a takeover; see is_stranded */
 #define STALLED_US    MINUTE /* a standby that neither streams nor replays is checked after this */
 #define CHECKPOINT_US MINUTE
 #define NEAR_BYTES    (16 * MIB)
@@ -350,6 +351,26 @@ static int remove_strays(struct standby_keeper *k)
 	return 0;
 }
 
+/* A standby may take over on a node that is being drained, where the app cannot start. */
+static bool is_stranded(const struct standby_keeper *k)
+{
+	const struct volume_watch *w = &k->w;
+	const protect_Record *r = w->record;
+	if (r->has_standby || r->no_standby || r->ending || r->takeovers_count == 0)
+		return false;
+	return k->facts.primary.leaving == BECAUSE_DRAIN && k->facts.connected && !w->is.locked &&
+	       w->is.app_wanted && !w->is.primary->task &&
+	       time_unix_us() - r->takeovers[r->takeovers_count - 1].unix_us < STRANDED_US;
+}
+
+static int leave_drained_node(struct standby_keeper *k)
+{
+	if (leader_list(k->job) == 0 && move_volume(k->job) == 0)
+		return 0;
+	k->switch_after_us = time_now_us() + RESWITCH_US;
+	return k->job->err.code;
+}
+
 static int keep_up(struct standby_keeper *k)
 {
 	struct volume_job *j = k->job;
@@ -359,6 +380,8 @@ static int keep_up(struct standby_keeper *k)
 		return 0;
 	if (!r->has_standby && w->standby)
 		return remove_standby(k);
+	if (is_stranded(k))
+		return leave_drained_node(k);
 	if (r->has_standby && w->primary->users_count == 0 && pg_standby_stop(j, w) != 0)
 		return j->err.code;
 	if (k->facts.primary.answers) {
