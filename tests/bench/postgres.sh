@@ -4,7 +4,8 @@
 # Patroni keeps its state in this cluster's ZooKeeper, and replicates over loopback without TLS.
 # pgbench also runs against plain synchronous replication, set up by hand in containers on the same two nodes.
 . tests/lib/bench.sh
-[ -n "${E2E_INSIDE:-}" ] || peer patroni patroni python3-{click,dateutil,prettytable,wcwidth,psutil,urllib3,six,yaml,psycopg2} || exit
+. tests/lib/patroni.sh
+[ -n "${E2E_INSIDE:-}" ] || fetch_patroni || exit
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
@@ -15,29 +16,10 @@ e2e_cluster=1
 export PGSSLMODE=disable
 PATRONI='host=127.0.0.1,127.0.0.2 port=6432 dbname=postgres target_session_attrs=read-write'
 
-start_patroni() { # N
-	install -d -o postgres "/run/patroni$1"
-	cat >"/run/patroni$1.yaml" <<-END
-		{scope: bench, name: p$1, zookeeper: {hosts: ["192.168.65.90:2181"]},
-		 restapi: {listen: "127.0.0.$1:8008"},
-		 bootstrap: {dcs: {synchronous_mode: true}},
-		 postgresql: {listen: "127.0.0.$1:6432", data_dir: /run/disk/$1, bin_dir: $POSTGRES_PREFIX/bin, pgpass: /run/patroni$1/pass,
-		   parameters: {unix_socket_directories: /run/patroni$1, shared_buffers: 16MB},
-		   pg_hba: [host all all all md5, host replication all all md5],
-		   authentication: {superuser: {username: shop, password: secret}, replication: {username: copy, password: secret}}}}
-	END
-	unshare --pid --fork --kill-child --mount-proc setpriv --reuid postgres --regid postgres --clear-groups --pdeathsig KILL \
-		env -i -C / HOME="/run/patroni$1" PYTHONPATH=/run/peer/usr/lib/python3/dist-packages \
-		/usr/bin/python3 -m patroni "/run/patroni$1.yaml" 3>&- &
-	echo $! >"$WORK/p$1.pid"
-}
-
 e2e_before_end() {
-	cat "$WORK"/p?.pid | xargs kill -KILL
+	stop_patronis
 	umount -l /run/disk /run/peer
 }
-
-patroni_is_in_sync() { curl -fs "http://127.0.0.$1:8008/synchronous"; } # N
 
 # Prints the longest gap between two commits, from before COMMAND until after it.
 pause_of() { # CONNECTION COMMAND...
@@ -103,10 +85,7 @@ measure() {
 	install -d -o postgres "$WORK/patroni"
 	mount --mkdir --bind "$WORK/patroni" /run/disk
 	mount --mkdir --bind "$PEERS/patroni" /run/peer
-	start_patroni 1
-	eventually 20 curl -fs http://127.0.0.1:8008/primary
-	start_patroni 2
-	eventually 20 patroni_is_in_sync 2
+	start_patronis bench
 	start_plain
 	measure_rates
 	dcos compose down

@@ -106,8 +106,8 @@ no_order_is_lost() {
 	pg_amcheck --heapallindexed -h "$(door)" shop
 }
 
-hang_database() { # the test has a pid namespace of its own
+hang_database() { # [COMMAND-PATTERN]; the test has a pid namespace of its own
 	local postmaster
-	postmaster=$(pgrep -f '^postgres -c max_connections')
+	postmaster=$(pgrep -f "${1:-^postgres -c max_connections}")
 	{ echo "$postmaster" && pgrep -P "$postmaster"; } | xargs kill -STOP || : # a backend may have ended
 }
