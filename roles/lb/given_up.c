@@ -63,6 +63,8 @@ static void give_up(struct given_up *g, struct silent_task *t)
 	for (size_t i = 0; i < t->peer_count; i++)
 		(void)map_put(&g->peers, key_of(&t->peers[i]),
 			      t->lost ? &all_connections : &unless_unread);
+	for (size_t i = 0; t->lost && i < t->peer_count; i++)
+		free(map_put(&g->lingering, key_of(&t->peers[i]), xstrdup(t->agent_id)));
 	g->news |= t->peer_count > 0;
 }
 
@@ -147,8 +149,29 @@ void given_up_forget_peers(struct given_up *g)
 	map_clear(&g->peers);
 }
 
+static void forget_lingering(struct given_up *g)
+{
+	map_each(&g->lingering, entry)
+		free(entry->value);
+	map_fini(&g->lingering);
+}
+
+void given_up_repeat(struct given_up *g, int64_t unix_us)
+{
+	map_each(&g->lingering, entry) {
+		const int64_t *return_us = map_find_c(&g->returns, entry->value);
+		if (!return_us || unix_us - *return_us < MINUTE)
+			continue;
+		(void)map_put(&g->peers, str_n(entry->key, sizeof(struct tcp_end)),
+			      &all_connections);
+		g->news = true;
+	}
+	forget_lingering(g);
+}
+
 void given_up_fini(struct given_up *g)
 {
+	forget_lingering(g);
 	tasks_free(&g->silent);
 	tasks_free(&g->answering);
 	tasks_free(&g->removed);

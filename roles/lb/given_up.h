@@ -16,9 +16,10 @@
 
 /* All zeros: empty. */
 struct given_up {
-	struct map silent; /* key of the view -> struct silent_task, owned: suspect or lost */
-	struct map peers;  /* struct tcp_end -> its rule; port 0 stands for all ports */
-	bool news;         /* peers were added; the caller clears it */
+	struct map silent;    /* key of the view -> struct silent_task, owned: suspect or lost */
+	struct map peers;     /* struct tcp_end -> its rule; port 0 stands for all ports */
+	bool news;            /* peers were added; the caller clears it */
+	struct map lingering; /* struct tcp_end of a lost task -> its agent's id, owned */
 	/* Like `silent`: the other tasks with addresses of their own, and those just removed. */
 	struct map answering, removed;
 	struct map returns; /* agent id -> int64_t, owned: wall clock of its last registration */
@@ -38,4 +39,9 @@ void given_up_settle(struct given_up *g, int64_t unix_us);
 bool given_up_has(const struct given_up *g, const struct tcp_end *peer, bool unread);
 /* Call once their connections have ended: the addresses will be used again. */
 void given_up_forget_peers(struct given_up *g);
+/*
+ * A lost task may still answer, and a client may reconnect before its name has expired. This adds
+ * those peers a second time, unless their agent is back or removed, and so their addresses are free.
+ */
+void given_up_repeat(struct given_up *g, int64_t unix_us);
 void given_up_fini(struct given_up *g);

@@ -7,6 +7,8 @@
 #include "net/base/log.h"
 #include "roles/runtime/network/rules.h"
 
+#define REPEAT_US (6 * SEC) /* longer than clients keep the names of tasks */
+
 static uint32_t ip4_of(const struct sockaddr *a)
 {
 	return ((const struct sockaddr_in *)(const void *)a)->sin_addr.s_addr;
@@ -131,11 +133,21 @@ void resets_prepare(struct resets *r)
 	rules_each_diverted(note_diverted, r);
 }
 
+static void resets_on_repeat(struct loop_timer *t)
+{
+	struct resets *r = container_of(t, struct resets, repeat);
+	given_up_repeat(&r->given_up, loop_unix_us(r->sweep.loop));
+	resets_prepare(r);
+	resets_settle(r);
+}
+
 void resets_settle(struct resets *r)
 {
 	if (!r->given_up.news)
 		return;
 	r->given_up.news = false;
+	if (map_count(&r->given_up.lingering) > 0 && !loop_timer_active(&r->repeat))
+		loop_timer_start(r->sweep.loop, &r->repeat, REPEAT_US, resets_on_repeat);
 	reset_own_network(r);
 	l4_sweep_start(&r->sweep);
 }
@@ -155,6 +167,7 @@ void resets_init(struct resets *r, struct loop *l, const char *cgroup_dir, uint3
 
 void resets_fini(struct resets *r)
 {
+	loop_timer_stop(&r->repeat);
 	l4_sweep_stop(&r->sweep);
 	given_up_fini(&r->given_up);
 	map_fini(&r->sockets.pending);

@@ -13,6 +13,7 @@ struct resets {
 	struct given_up given_up; /* the owner feeds it with rows */
 	struct sock_reset sockets;
 	struct l4_sweep sweep;
+	struct loop_timer repeat;
 	struct map
 		diverted; /* struct tcp_ends of a client -> the struct tcp_end that NAT leads it to, owned */
 	struct map networks;        /* a set: the namespaces that this sweep has done */

@@ -36,7 +36,7 @@ bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http
 	if (has_stepped_aside(m)) {
 		http_reply_text(r, 503,
 				"this server is cut off from the others, and has stepped aside; "
-				"repair its network, or run the command on another server");
+				"repair its network or its disk, or run the command on another server");
 	} else if (!leadership_current(m->lead, &leader)) {
 		leadership_wait(m->lead, r, handler, nobody_leads);
 	} else if (leader.self) {

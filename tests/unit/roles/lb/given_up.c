@@ -51,6 +51,23 @@ TEST(given_up, a_lost_task_that_is_killed_loses_its_connections_and_its_neighbou
 	given_up_fini(&g);
 }
 
+TEST(given_up, a_lost_task_is_given_up_once_more_unless_its_agent_is_back)
+{
+	for (int is_back = 0; is_back <= 1; is_back++) {
+		struct given_up g = { 0 };
+		const dcos_ViewAgent agent = { .reregistered_us = is_back ? HOUR - SEC : 0 };
+		put(&g, LOST | KILLED);
+		given_up_forget_peers(&g);
+		given_up_put_agent(&g, STR("a2"), &agent);
+		given_up_repeat(&g, HOUR);
+		EQ_INT(ends(&g, "::ffff:9.0.2.130", 8000, true), !is_back);
+		given_up_forget_peers(&g);
+		given_up_repeat(&g, HOUR);
+		FALSE(ends(&g, "::ffff:9.0.2.130", 8000, true));
+		given_up_fini(&g);
+	}
+}
+
 TEST(given_up, a_task_that_is_silent_returns_and_stops_keeps_its_connections)
 {
 	static const int life[] = { 0, SUSPECT, LOST, 0, KILLED, SUSPECT | KILLED, KILLED };
