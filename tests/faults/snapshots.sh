@@ -43,6 +43,18 @@ test_a_project_returns_to_a_time_without_any_backup() {
 	note_is /shop/files one
 }
 
+test_a_time_in_a_gap_is_refused_with_the_nearest_one() {
+	eventually 20 is_on_btrfs /shop/files
+	echo early >"$(files_of /shop/files)/note"
+	early=$((EPOCHSECONDS - 1200))000000
+	btrfs subvolume snapshot -r "$(realpath "$(files_of /shop/files)/..")" "$(pool_of /shop/files)/top/backup-at-$early-$early"
+	echo one >"$(files_of /shop/files)/note"
+	not dcos backup restore --yes /shop/files --at '10m ago' 2>"$WORK/said"
+	said 'last snapshot of /shop/files before that time is 10 min'
+	restore /shop/files --at "$(grep -oP 'with `--at \K[^`]+' "$WORK/said")" --to /early/files
+	note_is /early/files early
+}
+
 test_snapshots_outlast_a_restore_and_a_switchover() {
 	eventually 20 is_on_btrfs /shop/rows
 	copy_catches_up /shop/rows

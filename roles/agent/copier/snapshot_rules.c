@@ -3,8 +3,6 @@
 
 #include "roles/mesos/snapshot_room.h"
 
-#define GAP_US HOUR /* longer than thinning leaves, so the volumes were elsewhere */
-
 /* Each step is a multiple of the one before. All pools so keep snapshots of the same times. */
 static const struct {
 	int64_t age_us, step_us;
@@ -30,14 +28,20 @@ const struct kept_snapshot *snapshot_rules_at(const struct kept_snapshot *all, s
 {
 	while (count > 0 && all[count - 1].from_us > unix_us)
 		count--;
-	return count > 0 && unix_us - all[count - 1].until_us <= GAP_US ? &all[count - 1] : NULL;
+	if (count == 0 || unix_us - all[count - 1].until_us > snapshot_gap_us(DAY, false))
+		return NULL;
+	return &all[count - 1];
 }
 
-int64_t snapshot_rules_reach(const struct kept_snapshot *all, size_t count, int64_t now_us)
+int64_t snapshot_rules_reach(const struct kept_snapshot *all, size_t count, int64_t now_us,
+			     bool has_btrfs)
 {
 	int64_t oldest_us = 0;
-	for (const struct kept_snapshot *s = snapshot_rules_at(all, count, now_us); s;
-	     s = snapshot_rules_at(all, count, oldest_us - 1))
+	for (int64_t at_us = now_us;; at_us = oldest_us - 1) {
+		const struct kept_snapshot *s = snapshot_rules_at(all, count, at_us);
+		if (!s || at_us - s->until_us > snapshot_gap_us(now_us - at_us, has_btrfs))
+			break;
 		oldest_us = s->from_us;
+	}
 	return oldest_us;
 }

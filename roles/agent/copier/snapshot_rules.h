@@ -21,4 +21,5 @@ int64_t snapshot_rules_room(int64_t peak_bytes, int64_t disk_free_bytes);
 const struct kept_snapshot *snapshot_rules_at(const struct kept_snapshot *all, size_t count,
 					      int64_t unix_us);
 /* The oldest time from which each time up to now has an answer; 0: there is none. */
-int64_t snapshot_rules_reach(const struct kept_snapshot *all, size_t count, int64_t now_us);
+int64_t snapshot_rules_reach(const struct kept_snapshot *all, size_t count, int64_t now_us,
+			     bool has_btrfs);

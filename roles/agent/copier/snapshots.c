@@ -77,7 +77,8 @@ static int64_t find_reach(struct arena *a, const volume_Ask *work)
 	for (size_t i = 0; i < work->sources_count; i++) {
 		const struct kept_snapshots l =
 			list_volume(a, work, pool_entry(a, work->sources[i]));
-		const int64_t own_us = snapshot_rules_reach(l.rows, l.count, time_unix_us());
+		const int64_t own_us =
+			snapshot_rules_reach(l.rows, l.count, time_unix_us(), work->snapshots);
 		if (own_us == 0)
 			return 0;
 		reach_us = MAX(reach_us, own_us);

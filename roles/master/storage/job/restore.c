@@ -12,6 +12,7 @@
 #include "roles/master/problems/remedy.h"
 #include "roles/mesos/proofs.h"
 #include "store/cluster_id.h"
+#include "roles/mesos/snapshot_room.h"
 
 #define SNAPSHOTS_LEVEL   6
 #define DATABASE_START_US (30 * SEC)
@@ -512,6 +513,23 @@ static void say_spread(struct volume_job *j, const struct restore_plan *p)
 			   pg_time(j->arena, oldest_us));
 }
 
+/* The snapshots of a node end when the volume leaves it, and are gone with that node. */
+static int check_gap(struct volume_job *j, const volume_Volume *v, int64_t saved_us)
+{
+	const int64_t at_us = j->operation->at_us;
+	if (at_us - saved_us <= snapshot_gap_us(time_unix_us() - at_us, v->subvolume != NULL))
+		return 0;
+	const char *fact =
+		arena_printf(j->arena, "the last snapshot of %s before that time is %s older",
+			     v->name, amounts_age(j->arena, at_us - saved_us));
+	if (cluster_id_level(j->cluster_id) >= SNAPSHOTS_LEVEL)
+		return err_set(&j->err, E_NOTFOUND,
+			       "%s; see `dcos backup list`, or accept it with `--at %s`", fact,
+			       pg_time(j->arena, saved_us + SEC));
+	leader_say(j, "%s", fact);
+	return 0;
+}
+
 /* Scripts of older clusters rely on the last backup, so those are only told. */
 static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
 {
@@ -521,9 +539,13 @@ static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
 	volume_each(&p->taken, saved) {
 		const volume_Volume *v = select_matching(j->arena, &j->all, saved->id, NULL).rows;
 		const volume_Backup *b = find_common(j, p->all, &saved->id, 1);
-		if (!v || !b || v->state != volume_Volume_State_READY ||
-		    (!v->copy_id && !v->follows) || has_log(j, p->all, v->id) ||
-		    recall_find(j, p->all->snapshots, v->id))
+		if (!v || v->state != volume_Volume_State_READY || (!v->copy_id && !v->follows) ||
+		    has_log(j, p->all, v->id))
+			continue;
+		const struct recalled_volume *r = recall_find(j, p->all->snapshots, v->id);
+		if (r && check_gap(j, v, MAX(r->backup.unix_us, b ? b->unix_us : 0)) != 0)
+			return j->err.code;
+		if (r || !b)
 			continue;
 		const char *fact = arena_printf(
 			j->arena, "%s has no snapshot of that time, and its backup is %s older",

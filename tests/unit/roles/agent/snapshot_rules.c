@@ -21,8 +21,9 @@ TEST(snapshot_rules, two_busy_days_leave_few_snapshots_and_no_gap)
 		all[count] = (struct kept_snapshot){ .from_us = now_us, .until_us = now_us };
 		count = thin(all, count + 1, now_us);
 		EQ_INT(count < 110, true);
+		EQ_INT(snapshot_rules_reach(all, count, now_us, true), all[0].from_us);
 	}
-	EQ_INT(snapshot_rules_reach(all, count, end_us), 2 * DAY);
+	EQ_INT(snapshot_rules_reach(all, count, end_us, true), 2 * DAY);
 	EQ_INT(snapshot_rules_at(all, count, end_us - 15 * SEC)->from_us, end_us - 20 * SEC);
 	EQ_INT(snapshot_rules_at(all, count, end_us - 9 * MINUTE)->from_us, end_us - 10 * MINUTE);
 	EQ_INT(snapshot_rules_at(all, count, end_us - 100 * MINUTE)->from_us, end_us - 2 * HOUR);
@@ -41,7 +42,15 @@ TEST(snapshot_rules, a_time_on_another_node_has_no_answer)
 					     { .from_us = 5 * HOUR, .until_us = 6 * HOUR } };
 	EQ_INT(snapshot_rules_at(all, 2, HOUR - 1) == NULL, true);
 	EQ_INT(snapshot_rules_at(all, 2, 4 * HOUR) == NULL, true);
-	EQ_INT(snapshot_rules_reach(all, 2, 6 * HOUR), 5 * HOUR);
+	EQ_INT(snapshot_rules_reach(all, 2, 6 * HOUR, true), 5 * HOUR);
+}
+
+TEST(snapshot_rules, ten_minutes_on_another_node_end_the_listed_times)
+{
+	const struct kept_snapshot all[] = { { .from_us = MINUTE, .until_us = 2 * MINUTE },
+					     { .from_us = 12 * MINUTE, .until_us = 15 * MINUTE } };
+	EQ_INT(snapshot_rules_reach(all, 2, 15 * MINUTE, true), 12 * MINUTE);
+	EQ_INT(snapshot_rules_reach(all, 2, 15 * MINUTE, false), MINUTE);
 }
 
 TEST(snapshot_rules, room_is_bounded_by_the_files_and_by_the_disk)
