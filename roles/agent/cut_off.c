@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/cut_off.h"
 
-#include <errno.h>
-
 #include "net/base/array.h"
 #include "net/base/log.h"
 #include "proto/standing.pb.h"
@@ -56,8 +54,7 @@ struct standing_ask {
 
 static bool has_failed_disk(const struct agent *a)
 {
-	return disk_pulse_has_failed(a) ||
-	       (access(a->config.common.state_dir, W_OK) != 0 && errno == EROFS);
+	return disk_pulse_has_failed(a) || presence_is_read_only(&a->node);
 }
 
 /* How long the edge has had no news of instances. A restart of `lb` does not count. */

@@ -2,6 +2,7 @@
 #include "roles/node/presence.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
@@ -81,6 +82,14 @@ void presence_begin(struct node *n, const char *note)
 	LOG(WARN, "cannot record that this role is ready; health reports will miss it", "file=%s", path);
 	if (fd >= 0)
 		(void)close(fd);
+}
+
+/* After an error, ext4 refuses to open files for writing, while access(2) still allows that. */
+bool presence_is_read_only(const struct node *n)
+{
+	AUTO_FREE char *path = node_path(n, FOLDER "/%s", n->role);
+	AUTO_FD int fd = open(path, O_WRONLY | O_CLOEXEC);
+	return fd < 0 && errno == EROFS;
 }
 
 static bool read_file(int fd, struct presence *out)

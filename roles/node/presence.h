@@ -43,3 +43,5 @@ static inline bool presence_works(const char *state_dir, const char *role)
 	const struct presence p = presence_of(state_dir, role);
 	return p.alive && !p.hangs;
 }
+/* Whether the disk of the state directory has turned read-only. Writes nothing. */
+bool presence_is_read_only(const struct node *n);

@@ -34,9 +34,10 @@ bool at_leader(struct master *m, struct http_req *r, void (*handler)(struct http
 	static const char *const headers[] = { FORWARDED ": true", NULL };
 	struct leader_info leader;
 	if (has_stepped_aside(m)) {
-		http_reply_text(r, 503,
-				"this server is cut off from the others, and has stepped aside; "
-				"repair its network or its disk, or run the command on another server");
+		http_reply_text(
+			r, 503,
+			"this server is cut off from the others, and has stepped aside; "
+			"repair its network or its disk, or run the command on another server");
 	} else if (!leadership_current(m->lead, &leader)) {
 		leadership_wait(m->lead, r, handler, nobody_leads);
 	} else if (leader.self) {

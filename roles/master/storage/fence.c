@@ -18,7 +18,8 @@
 
 #define CONFIRM_US (2 * SEC) /* for a majority to confirm this leader */
 #define SILENT_US  (2 * SEC)
-#define DETOUR_US  (4 * SEC)                  /* a server asks every second */
+#define DETOUR_US  (4 * SEC)    /* a server asks every second */
+#define START_US   (5 * MINUTE) /* that an instance may take from its launch until it is ready */
 #define VIA_SERVER STANDING_PATH "?edge=true" /* the master that was asked has an edge that works */
 
 struct fence_request {
@@ -149,9 +150,11 @@ static void reply(struct storage *s, struct fence_request *f)
 		if (!agent.gone)
 			keep_report(s, q->agent_id, r->body);
 	} else if (q->blind_us > 0) {
+		/* A failed disk may have caused an election, after which only launches are known. */
+		const int64_t unseen_us = q->blind_us + (q->disk_failed ? START_US : 0);
 		answer.out = true;
 		answer.yield = str_eq(r->target, STR(VIA_SERVER)) &&
-			       marathon_sides_site_is_newer(s->master->marathon, q->blind_us);
+			       marathon_sides_site_is_newer(s->master->marathon, unseen_us);
 	}
 	(void)pb_write(standing_Answer_fields, &answer, &out, NULL); /* smaller than the question */
 	http_reply(r, 200, "application/x-protobuf", buf_view(&out));
