@@ -5,7 +5,11 @@
 . tests/lib/edge.sh
 . tests/lib/quorum.sh
 DISK=$WORK/logs SERVER=10.9.0.1
-e2e_before_end() { ! mountpoint -q "$DISK" || umount --lazy "$DISK"; }
+e2e_before_end() {
+	end_all
+	quorum_end >/dev/null
+	umount --quiet --lazy "$DISK"
+}
 
 quorum_net
 
