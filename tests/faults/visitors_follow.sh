@@ -33,7 +33,7 @@ zone:
     file: $WORK/zone
     acl: hook"
 knot=$!
-python3 tests/lib/address_providers.py "$INTERNET" "$WORK" 2>"$WORK/providers.log" &
+/usr/bin/python3 tests/lib/address_providers.py "$INTERNET" "$WORK" 2>"$WORK/providers.log" &
 providers=$!
 e2e_before_end() {
 	kill $knot $providers
