@@ -3,10 +3,11 @@
 
 #include "net/base/time.h"
 
-#define PROBE_AFTER_US                                                                             \
-	(6 * SEC) /* a dead machine is lost sooner, so no probe delays its failover */
-#define ROUND_MOST_US (15 * SEC) /* one slow round, or a pause of the keeper, proves nothing */
-#define PROBE_US      (8 * SEC)
+/* A dead machine is lost sooner, so no probe delays its failover. */
+#define PROBE_AFTER_US (6 * SEC)
+#define PROBE_US       (8 * SEC)
+/* A round counts for at most one query and one probe, as a pause of the keeper proves nothing. */
+#define ROUND_MOST_US  (PG_QUICK_US + PROBE_US)
 static_assert(PROBE_AFTER_US + ROUND_MOST_US < FAILOVER_STALLED_US,
 	      "a takeover needs two failed probes");
 
