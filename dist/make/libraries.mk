@@ -152,9 +152,10 @@ math_SRC  = $(patsubst %,src/math/%.c,__fpclassify* __math_* __signbit* *_data c
 	llround log log1p log2 log2f lround pow rint round scalbn* trunc)
 # $(call files,NAME,FOLDER), sorted: their order is that of the code in the executable. Make's own `wildcard` may have seen the folder empty.
 files = $(filter-out $($(1)_SKIP),$(sort $(shell cd $(2) && echo $($(1)_SRC))))
+LIB_RECIPES = dist/make/libraries.mk dist/scripts/build-library
 LIBC_musl = $(D)/musl/libc/lib/libc.a
 LIBC_san = | $(D)/.packages-san
-$(LIBC_musl): $(call src,musl)/.unpacked
+$(LIBC_musl): $(call src,musl)/.unpacked $(LIB_RECIPES)
 	@$(call say,LIB,musl/libc)
 	$(Q)mkdir -p $(D)/musl/system && ln -sfnT "$$($(GCC) -print-file-name=include)" $(D)/musl/system/compiler
 	$(Q)ln -sfn -t $(D)/musl/system /usr/include/linux /usr/include/asm-generic /usr/include/bpf \
@@ -170,7 +171,7 @@ LIBFLAGS_musl = -O2 -pipe -ffunction-sections -fdata-sections $(NO_TABLES) $(HAR
 LIBFLAGS_san = -O1 -g -fsanitize=address -fno-omit-frame-pointer -w   # undefined behaviour is looked for in our own code only
 # $(call library,flavour,name): its objects, archive and headers under build/deps/FLAVOUR
 define library
-$(D)/$(1)/lib/lib$(2).a: $(call src,$(or $($(2)_FROM),$(2)))/.unpacked $($(2)_NEEDS:%=$(D)/$(1)/lib/lib%.a) $(FORTIFY) $(LIBC_$(1))
+$(D)/$(1)/lib/lib$(2).a: $(call src,$(or $($(2)_FROM),$(2)))/.unpacked $($(2)_NEEDS:%=$(D)/$(1)/lib/lib%.a) $(FORTIFY) $(LIB_RECIPES) $(LIBC_$(1))
 	@$$(call say,LIB,$(1)/$(2))
 	$$(Q)CC='$$(LIBCC_$(1))' CFLAGS='$$(LIBFLAGS_$(1)) $$($(2)_CFLAGS) $(if $($(2)_NEEDS),-isystem $(abspath $(D))/$(1)/include)' HEADERS='$($(2)_HEADERS)' \
 		dist/scripts/build-library $$(abspath $$(<D) $(D)/$(1)) $(2) $$(call files,$(2),$$(<D))
