@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/cli/compose/trial.h"
 
-#include <errno.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/prctl.h>
@@ -11,6 +9,7 @@
 
 #include "net/base/format.h"
 #include "net/base/rnd.h"
+#include "net/base/spawn.h"
 #include "net/dom_json.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
@@ -214,10 +213,17 @@ int trial_cmd_hold(struct cli *c, struct err *e)
 
 static int start_holder(struct project_trial *t, struct err *e)
 {
-	char *argv[] = { "dcos", "__hold", (char *)t->copy.to.group,
-			 arena_printf(t->arena, "%d", getpid()), NULL };
-	errno = posix_spawn(&t->holder, "/proc/self/exe", NULL, NULL, argv, environ);
-	return errno != 0 ? err_sys(e, "start the process that keeps the copy") : 0;
+	const char *argv[] = { "dcos", "__hold", t->copy.to.group,
+			       arena_printf(t->arena, "%d", getpid()), NULL };
+	const pid_t pid = spawn_start(&(struct spawn_spec){
+		.path = "/proc/self/exe",
+		.argv = argv,
+		.fds = { STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO },
+	});
+	if (pid < 0)
+		return err_sys(e, "start the process that keeps the copy");
+	t->holder = pid;
+	return 0;
 }
 
 /* ---- beginning and end ---- */
