@@ -148,8 +148,8 @@ static void check_copy(const struct storage *s, struct problem_list *l,
 			->breaks_promise = !awaits_report(s, v, r);
 }
 
-/* After a takeover, a database's other volumes are copied anew, and may take longer than its standby. */
-static bool is_copied_anew(const struct volume_list *all, const volume_Volume *follower,
+/* After a takeover, a database's other volumes are copied again, and may take longer than its standby. */
+static bool is_copied_again(const struct volume_list *all, const volume_Volume *follower,
 			   int64_t unix_us)
 {
 	volume_each(all, v) {
@@ -172,7 +172,7 @@ static bool is_excused(struct storage *s, struct problem_list *l, const struct v
 	int64_t bytes = 0;
 	if (!p) /* it follows a database, whose standby has a problem of its own */
 		return r->state == protect_Replica_State_STARTING &&
-		       !is_copied_anew(all, v, l->unix_us);
+		       !is_copied_again(all, v, l->unix_us);
 	p->has_problem[r->kind] = has_lasted(l, v, r);
 	if (p->has_problem[r->kind])
 		return false;

@@ -41,7 +41,7 @@ static int replay_log(struct volume_job *j, const volume_Volume *v)
 		    v->replicas[i].state == protect_Replica_State_STARTING)
 			return err_set(
 				&j->err, E_BUSY,
-				"the log of %s is being saved anew, as after an upgrade or a "
+				"the log of %s is being saved again, as after an upgrade or a "
 				"restore; try again when `dcos volume list` shows it as following",
 				v->name);
 	if (j->err.code == E_NOTFOUND)
