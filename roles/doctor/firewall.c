@@ -38,7 +38,8 @@ static void check_firewall(const struct node *n, struct finding *f)
 	(void)firewall_drops(v.visitors || v.to_machine ? FIREWALL_INPUT : FIREWALL_FORWARD, chain);
 	found(f, CHECK_WARN,
 	      "`dcos-node install --firewall` opens ufw or firewalld, and prints the commands for "
-	      "iptables; for nft, see `dcos-node help firewall`",
+	      "iptables; for nft, see `dcos-node help firewall`, and without `install`, "
+	      "`dcos-node help roles`",
 	      "the firewall keeps %s; look at %s", blocked, chain);
 }
 

@@ -82,6 +82,10 @@ static int check_all_meant(const char *verb, const char *unit, struct err *e)
 
 static int cmd_start(const char *unit, struct err *e)
 {
+	enum machine_kind k;
+	if (!machine_installed(&k))
+		return err_set(e, E_NOTFOUND,
+			       "nothing is installed on this machine; start its roles as `dcos-node help roles` shows, or run `dcos-node install`");
 	int rc = check_all_meant("start", unit, e);
 	if (rc == 0)
 		rc = services_start(e);

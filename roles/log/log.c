@@ -23,6 +23,7 @@
 #include "roles/node/machine/custom_checks.h"
 #include "roles/node/machine/versions.h"
 #include "roles/node/identity/own_user.h"
+#include "roles/node/presence.h"
 #include "roles/roles.h"
 
 #define AT(field) offsetof(struct log_config, field)
@@ -109,6 +110,8 @@ static void get_component(struct http_req *r)
 	AUTO_FREE char *path = node_path(&lg->node, "%s.log", name);
 	if (access(path, F_OK) == 0)
 		journal_lines(r, name, lines_asked(r));
+	else if (presence_of(lg->config.common.state_dir, name).alive)
+		http_reply_message(r, 404, "the role '%s' writes its log elsewhere; start it again with `>>%s 2>&1`", name, path);
 	else
 		http_reply_message(r, 404, "no component '%s' logs on this node", name);
 }

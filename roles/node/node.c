@@ -15,11 +15,11 @@
 #include "net/base/parse.h"
 #include "net/base/time.h"
 #include "net/linux/netlink.h"
+#include "roles/node/by_hand.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/master_names.h"
 #include "roles/node/rehearsal.h"
 #include "roles/terminal/usage.h"
-#include "roles/node/next_steps.h"
 #include "roles/node/presence.h"
 
 #define AT(field) offsetof(struct node_config, field)
@@ -152,9 +152,13 @@ static int set_up(struct node *n, struct err *e)
 	log_set_name(n->role);
 	copy_log();
 	n->rehearsal = rehearsal_is_marked(n->config->state_dir);
+	if (by_hand_is_started())
+		by_hand_recall_address(n);
 	int rc = read_access_flags(n, e);
 	if (rc == 0)
 		rc = node_find_names(n, e);
+	if (rc == 0 && by_hand_is_started())
+		by_hand_log_address(n);
 	if (rc == 0)
 		rc = node_mkdirs(n->config->state_dir, 0755, e);
 	return rc;
@@ -319,6 +323,7 @@ int node_start_again(const struct node *n, char **argv, struct err *e)
 
 void node_fini(struct node *n)
 {
+	by_hand_end();
 	presence_end(n);
 	identity_fini(&n->identity);
 	notify_stop(&n->notify);
@@ -342,8 +347,8 @@ void node_ready_note(struct node *n, const char *note)
 	AUTO_FREE char *lines = xasprintf("READY=1\nSTATUS=Ready%s%s", note[0] ? ": " : "", note);
 	notify_send(&n->notify, lines);
 	presence_begin(n, note);
-	if (!text && !getenv("INVOCATION_ID"))        /* neither our supervisor nor systemd started it */
-		next_steps_log(n);
+	if (by_hand_is_started())
+		by_hand_ready(n);
 	if (!text || !str_u64(str_of(text), &fd))
 		return;
 	AUTO_FREE char *line = xasprintf("ready %s\n", note);

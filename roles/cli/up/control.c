@@ -117,7 +117,7 @@ int control_none(const char *state_dir, struct err *e)
 	if (running.len == 0 && access(INSTALLED_ROLES, F_OK) == 0)
 		return err_set(e, E_NOTFOUND, "this machine is installed as a node of a cluster; `dcos-node services` shows what runs here");
 	if (running.len == 0)
-		return err_set(e, E_NOTFOUND, "no cluster runs from '%s'; start one with `dcos-node up`", state_dir);
+		return err_set(e, E_NOTFOUND, "no cluster runs from '%s'; start one with `dcos-node up`, or ask another cluster with `dcos status`", state_dir);
 	return err_set(e, E_NOTFOUND,
 		       "no cluster runs from '%s', but one runs from '" STR_FMT
 		       "'%s; choose one with --state-dir",

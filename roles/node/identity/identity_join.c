@@ -62,7 +62,8 @@ static void drop_connection(struct join *j)
 static void join_later(struct join *j, const struct err *e)
 {
 	if (e && strncmp(j->complaint, e->text, sizeof(j->complaint) - 1) != 0) {
-		LOG(WARN, "cannot join the cluster yet", "reason=%s", e->text);
+		LOG(WARN, "cannot join the cluster yet", "reason=%s%s", e->text,
+		    e->code == E_TIMEOUT ? "; check that the master's firewall admits this node" : "");
 		(void)str_put(j->complaint, sizeof(j->complaint), str_of(e->text));
 	}
 	drop_connection(j);
@@ -279,7 +280,8 @@ static int read_token(struct join *j, struct err *e)
 	struct node_config *c = j->node->config;
 	AUTO_FREE char *text = NULL;
 	if (node_master_count(j->node) == 0 || !c->join_token_file)
-		return err_set(e, E_USAGE, "no role of this node has joined yet; one role of a new node needs --masters and --join-token-file");
+		return err_set(e, E_USAGE, "no role of this node has joined yet; one role of a new node needs --masters and "
+			       "--join-token-file, with a copy of a master's /var/lib/dcos/identity/token");
 	int rc = identity_file_read(c->join_token_file, &text, e);
 	if (rc == 0)
 		rc = join_token_read(str_of(text), j->kind, &j->token, e);

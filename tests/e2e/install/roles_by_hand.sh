@@ -12,6 +12,12 @@ follow() { # SERVER SECTION
 }
 dcos() { on s2 env DCOS_URL=http://10.9.0.11 dcos "$@"; }
 prints() { grep -E "$1" <("${@:2}"); } # REGEX COMMAND...
+stop_role() { # SERVER ROLE
+	local pid
+	pid=$(on "$1" pgrep -of "^dcos-node $2( |$)")
+	on "$1" kill "$pid"
+	eventually 20 not on "$1" kill -0 "$pid"
+}
 
 test_the_master_and_an_agent_start() {
 	local host
@@ -21,7 +27,7 @@ test_the_master_and_an_agent_start() {
 		follow $host 'On each server'
 	done
 	follow s1 'On the master'
-	eventually 20 on s1 grep -E 'still missing.*dcos-node lb' master.log
+	eventually 20 on s1 grep 'ready role=master.*ip=10.9.0.11' /var/lib/dcos/master.log
 	on s1 cat /var/lib/dcos/identity/token >"$WORK/token"
 	put s2 "$WORK/token"
 	put s3 "$WORK/token"
@@ -40,15 +46,38 @@ test_visitors_reach_the_service_through_marathon_lb() {
 	not curl -sS -m 2 "http://$(public_ip s1)/mesos/state"
 }
 
+test_the_logs_of_the_roles_are_served() {
+	prints 'ready role=master' dcos node log --leader --lines 1000
+	prints 'ready role=dns' dcos node log 10.9.0.13 --component dns --lines 1000
+}
+
+test_a_role_keeps_its_address_when_a_new_shell_starts_it() {
+	stop_role s2 agent
+	prints 'help roles' on s2 sh -c 'dcos-node services start 2>&1'
+	on s2 sh -c 'setsid -f dcos-node agent --masters 10.9.0.11 >agent.log 2>&1' </dev/null
+	eventually 20 on s2 grep 'ready role=agent.*ip=10.9.0.12' agent.log
+	eventually 20 curl -fsS -m 3 -H 'Host: sise.example.com' "http://$(public_ip s3)/endpoint0"
+}
+
+test_a_log_that_goes_elsewhere_is_explained() {
+	on s2 rm /var/lib/dcos/agent.log
+	prints '>>/var/lib/dcos/agent.log' on s2 sh -c 'dcos node log 10.9.0.12 2>&1'
+}
+
 test_dcos_lists_the_master_without_dns() {
-	on s1 kill "$(on s1 pgrep -of '^dcos-node dns')"
+	stop_role s1 dns
 	eventually 10 not dcos node dns master.mesos
 	prints '10.9.0.11.*master \(leader\)' dcos node
 }
 
 test_the_logged_commands_start_the_missing_roles() {
 	local command
-	on s1 grep -oP 'still missing.*run="\K[^"]+' master.log | grep -v '^dcos-node log' >"$WORK/missing"
+	stop_role s1 lb
+	stop_role s1 master
+	on s1 sh -c 'setsid -f dcos-node master >master.log 2>&1' </dev/null
+	eventually 20 on s1 grep 'still missing.*dcos-node lb --ip 10.9.0.11' master.log
+	on s1 grep -oP 'still missing.*run="\K[^"]+' master.log >"$WORK/missing"
+	[ "$(wc -l <"$WORK/missing")" = 2 ]
 	while read -r command; do on s1 sh -c "setsid -f $command >>more.log 2>&1" </dev/null; done <"$WORK/missing"
 	eventually 20 on s1 curl -fsS -m 3 http://sise.marathon.l4lb.thisdcos.directory/endpoint0
 }

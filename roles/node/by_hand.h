@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* For a role that a person has started: keeps its address, and names the roles that are missing. */
+#pragma once
+
+#include <stdbool.h>
+
+struct node;
+
+/* Whether neither our supervisor nor systemd has started this process. */
+bool by_hand_is_started(void);
+/* Without --ip, takes the role's previous --ip if the machine still has that address. */
+void by_hand_recall_address(struct node *n);
+void by_hand_log_address(const struct node *n);
+void by_hand_ready(const struct node *n);
+void by_hand_end(void);
