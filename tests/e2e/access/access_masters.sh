@@ -5,7 +5,7 @@
 export DCOS_PLAIN_HTTP=192.168.65.1             # curl uses HTTP here, also in strict mode
 
 masters="192.168.65.90 192.168.65.91 192.168.65.92"
-status() { curl -sS -m 10 -o "$WORK/body" -w "%{http_code}" "$@"; }
+status() { curl -sS -m 30 -o "$WORK/body" -w "%{http_code}" "$@"; } # a new password is hashed, as at a login
 everywhere() {                               # STATUS TOKEN PATH: what all masters answer
 	local ip
 	for ip in $masters; do [ "$(status -H "Authorization: token=$2" "http://$ip$3")" = "$1" ] || return 1; done

@@ -272,7 +272,7 @@ TEST(dns_forward, silence_brings_a_third_upstream_then_a_stale_answer_and_the_re
 TEST(dns_forward, without_upstreams_and_over_the_limit_there_is_no_answer_in_the_next_turn)
 {
 	struct loop *l = loop_new();
-	struct forwarder *f = forwarder_new(l, FORWARD_TIMEOUT_US);
+	struct forwarder *f = forwarder_new(l, HOUR); /* no question may end by its timeout */
 	struct upstream u;
 	struct asked a = { 0 }, waiting = { 0 };
 	uint8_t q[300];
