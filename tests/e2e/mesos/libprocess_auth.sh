@@ -195,7 +195,7 @@ test_case 'the flags guard the keys on the port of Mesos once Admin Router guard
 	answers 201 :5050/kv/v1/keys/color -X PUT -d blue
 	answers 201 /acs/api/v1/users/ann -m 60 -X PUT -H "Content-Type: application/json" -d "{\"password\": \"secret\"}"
 	answers 204 /acs/api/v1/groups/superusers/users/ann -X PUT
-	answers 204 /dcos/v1/security -X PUT -H "Content-Type: application/json" -d "{\"mode\": \"permissive\"}"
+	answers 204 /dcos/v1/security -m 60 -X PUT -H "Content-Type: application/json" -d "{\"mode\": \"permissive\"}"
 	eventually 5 answers 401 :5050/kv/v1/keys/color
 	grep -i mesos-master-readonly "$WORK/head"
 	answers 401 :5050/kv/v1/keys/color -X DELETE
