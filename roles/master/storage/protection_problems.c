@@ -150,7 +150,7 @@ static void check_copy(const struct storage *s, struct problem_list *l,
 
 /* After a takeover, a database's other volumes are copied again, and may take longer than its standby. */
 static bool is_copied_again(const struct volume_list *all, const volume_Volume *follower,
-			   int64_t unix_us)
+			    int64_t unix_us)
 {
 	volume_each(all, v) {
 		if (!cstr_eq(v->name, follower->follows) || v->replicas_count == 0 ||
