@@ -71,6 +71,7 @@ STEP(destroy_start);
 STEP(gc_later);
 STEP(job_start);
 STEP(leader_await);
+STEP(leader_await_serving);
 STEP(leader_order);
 STEP(leader_reserve);
 STEP(log_pump_finish);

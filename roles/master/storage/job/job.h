@@ -19,6 +19,7 @@ struct volume_job {
 	int64_t recovered_us;
 	uint16_t registry_port;
 	bool background;        /* its copiers give way to tasks */
+	bool outdated;          /* another job had changed the record of the last watch_store */
 	struct volume_list all; /* as of the last leader_list */
 };
 

@@ -518,7 +518,7 @@ static bool turn_to_database(struct volume_job *j, struct volume_watch *w)
 	return turns;
 }
 
-int protect_volume(struct volume_job *j)
+static int try_protect(struct volume_job *j)
 {
 	struct protect_plan p = { 0 };
 	bool as_files = false;
@@ -557,6 +557,11 @@ int protect_volume(struct volume_job *j)
 	return 0;
 }
 
+int protect_volume(struct volume_job *j)
+{
+	return watch_repeat(j, try_protect);
+}
+
 static void set_ending(protect_Record *r, const void *arg UNUSED)
 {
 	r->ending = true;
@@ -574,7 +579,7 @@ static int64_t await_end(void *wait)
 	return a->progress.rc == 0 && w.record ? LOOK_US : 0;
 }
 
-int protect_end(struct volume_job *j)
+static int try_unprotect(struct volume_job *j)
 {
 	struct volume_watch w;
 	if (watch_protected(j, &w) != 0)
@@ -591,6 +596,11 @@ int protect_end(struct volume_job *j)
 	leader_say(j, "%s is no longer protected%s", w.primary->name,
 		   w.standby ? ". Its standby's files stay in the trash for 7 days" : "");
 	return 0;
+}
+
+int protect_end(struct volume_job *j)
+{
+	return watch_repeat(j, try_unprotect);
 }
 
 /* ---- choosing a copy ---- */

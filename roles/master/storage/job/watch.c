@@ -59,7 +59,8 @@ int watch_store(struct volume_job *j, const char *id, struct volume_watch *w)
 	if (master_client_kv(&j->client, &(keyval_Call){ .change = &change }, j->arena, &answer,
 			     &j->err) != 0)
 		return j->err.code;
-	if (!answer.changed || !answer.changed->done)
+	j->outdated = !answer.changed || !answer.changed->done;
+	if (j->outdated)
 		return err_set(&j->err, E_CONFLICT,
 			       "the volume's protection has changed meanwhile; try again");
 	w->is.revision = answer.changed->revision;
@@ -79,6 +80,18 @@ int watch_change(struct volume_job *j, const char *id,
 		rc = watch_store(j, w.record->id, &w);
 	}
 	return rc;
+}
+
+int watch_repeat(struct volume_job *j, job_fn *command)
+{
+	for (int tries = 1;; tries++) {
+		j->outdated = false;
+		const int rc = command(j);
+		if (rc == 0 || !j->outdated || tries == CONFLICTS_MAX)
+			return rc;
+		if (leader_list(j) != 0)
+			return j->err.code;
+	}
 }
 
 static void end_trial(protect_Record *r, const void *arg UNUSED)

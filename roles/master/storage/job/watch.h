@@ -22,6 +22,11 @@ int watch_store(struct volume_job *j, const char *id, struct volume_watch *w);
 /* Changes the present record, if there is one. Repeats after a conflict. */
 int watch_change(struct volume_job *j, const char *id,
 		 void (*change)(protect_Record *r, const void *arg), const void *arg);
+/*
+ * Runs a command anew, with its checks, when a keeper's change of the record has made it fail.
+ * Not for a takeover: the user has confirmed that for the copies as they were.
+ */
+int watch_repeat(struct volume_job *j, job_fn *command);
 int watch_end_trial(struct volume_job *j, const char *id); /* `protect` has succeeded */
 void watch_set_members(struct arena *a, protect_Record *r, const struct volume_list *group);
 struct failover_record watch_roles(const protect_Record *r);
