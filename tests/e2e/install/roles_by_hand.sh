@@ -46,6 +46,12 @@ test_visitors_reach_the_service_through_marathon_lb() {
 	not curl -sS -m 2 "http://$(public_ip s1)/mesos/state"
 }
 
+test_the_page_works_under_the_name_of_a_tunnel() {
+	local browser=(on s1 curl -fsS --compressed --connect-to localhost:8000:10.9.0.11:80 -H 'Origin: http://localhost:8000')
+	prints '<title>' "${browser[@]}" http://localhost:8000/
+	prints deploymentId "${browser[@]}" --json '{"id": "/tunnel"}' http://localhost:8000/marathon/v2/groups
+}
+
 test_the_logs_of_the_roles_are_served() {
 	prints 'ready role=master' dcos node log --leader --lines 1000
 	prints 'ready role=dns' dcos node log 10.9.0.13 --component dns --lines 1000
@@ -80,6 +86,15 @@ test_the_logged_commands_start_the_missing_roles() {
 	[ "$(wc -l <"$WORK/missing")" = 2 ]
 	while read -r command; do on s1 sh -c "setsid -f $command >>more.log 2>&1" </dev/null; done <"$WORK/missing"
 	eventually 20 on s1 curl -fsS -m 3 http://sise.marathon.l4lb.thisdcos.directory/endpoint0
+}
+
+test_a_closed_firewall_is_named() {
+	on s1 ufw --force reset
+	on s1 ufw --force enable
+	prints 'help roles' on s1 dcos-node doctor
+	stop_role s2 agent
+	on s2 sh -c 'setsid -f dcos-node agent --state-dir /var/lib/new --cgroup /new --masters 10.9.0.11 --join-token-file token >new.log 2>&1' </dev/null
+	eventually 10 on s2 grep "master's firewall admits" new.log
 }
 
 run_tests
