@@ -23,8 +23,8 @@ int watch_store(struct volume_job *j, const char *id, struct volume_watch *w);
 int watch_change(struct volume_job *j, const char *id,
 		 void (*change)(protect_Record *r, const void *arg), const void *arg);
 /*
- * Runs a command anew, with its checks, when a keeper's change of the record has made it fail.
- * Not for a takeover: the user has confirmed that for the copies as they were.
+ * Repeats the whole command if a keeper has changed the record before the command could store it.
+ * A takeover must not be repeated, as the user has confirmed a plan for the earlier record.
  */
 int watch_repeat(struct volume_job *j, job_fn *command);
 int watch_end_trial(struct volume_job *j, const char *id); /* `protect` has succeeded */
