@@ -7,7 +7,6 @@
  */
 #include <fcntl.h>
 #include <linux/mount.h>
-#include <linux/openat2.h>
 #include <sched.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -17,6 +16,7 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
+#include "roles/runtime/container/paths.h"
 #include "roles/runtime/host/read.h"
 #include "roles/agent/sandbox.h"
 #include "roles/roles.h"
@@ -29,13 +29,6 @@ struct inside {
 	int proc;      /* the agent's /proc */
 	int root;      /* the container's root */
 };
-
-/* Opens a path, resolving symlinks within the container's root. */
-static int open_inside(int root, const char *path, uint64_t flags)
-{
-	struct open_how how = { .flags = flags | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS };
-	return (int)syscall(SYS_openat2, root, path, &how, sizeof(how));
-}
 
 /*
  * Opens the very file that was checked: the task may have changed its path meanwhile. Does not wait
@@ -77,7 +70,7 @@ static int write_file(struct inside in, const char *path, struct str value, stru
 {
 	struct statfs fs;
 	struct stat st;
-	AUTO_FD int place = open_inside(in.root, path, O_PATH);
+	AUTO_FD int place = paths_open(in.root, path, O_PATH);
 	if (place < 0 || fstatfs(place, &fs) != 0 || fs.f_type != RAMFS || fstat(place, &st) != 0 ||
 	    !S_ISREG(st.st_mode))
 		return err_set(e, E_NOTFOUND, "no secret file at '%s'", path);

@@ -11,16 +11,15 @@
 #include "roles/agent/api/files.h"
 
 #include <fcntl.h>
-#include <linux/openat2.h>
-#include <sys/syscall.h>
 
+#include "net/linux/confined.h"
 #include "roles/agent/rights.h"
 
 static int open_beneath(int dir_fd, const char *path, uint64_t flags)
 {
 	uint64_t reading = flags & O_PATH ? 0 : O_NONBLOCK | O_NOCTTY;    /* openat2 refuses these with O_PATH */
 	struct open_how how = { .flags = flags | reading | O_CLOEXEC, .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS };
-	return (int)syscall(SYS_openat2, dir_fd, path, &how, sizeof(how));
+	return confined_open(dir_fd, path, &how);
 }
 
 static struct str without_work_dir(struct str path, struct str work)

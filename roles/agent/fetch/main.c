@@ -9,17 +9,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
-#include <linux/openat2.h>
 #include <locale.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
 #include "net/base/file.h"
 #include "net/limits.h"
+#include "net/linux/confined.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/jobs.pb.h"
 #include "roles/agent/fetch/download.h"
@@ -155,7 +154,7 @@ static int open_output(const struct fetcher *f, const char *name, mode_t mode, s
 				.resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS };
 	if (make_directories(f, name, e) != 0)
 		return -1;
-	int fd = (int)syscall(SYS_openat2, f->sandbox, name, &how, sizeof(how));
+	int fd = confined_open(f->sandbox, name, &how);
 	if (fd < 0)
 		(void)err_sys(e, "write '%s' in the sandbox", name);
 	return fd;

@@ -3,20 +3,20 @@
 
 #include <errno.h>
 #include <libgen.h>
-#include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
+
+#include "net/linux/confined.h"
 
 int paths_open(int root_fd, const char *path, uint64_t flags)
 {
 	struct open_how how = { .flags = flags | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS };
-	return (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
+	return confined_open(root_fd, path, &how);
 }
 
 int paths_open_plain(int dir_fd, const char *path, uint64_t flags)
 {
 	struct open_how how = { .flags = flags | O_CLOEXEC, .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV };
-	return (int)syscall(SYS_openat2, dir_fd, path, &how, sizeof(how));
+	return confined_open(dir_fd, path, &how);
 }
 
 int paths_make_dir(int root_fd, const char *path, int *out_fd, struct err *e)

@@ -3,10 +3,9 @@
 #include "roles/runtime/host/read.h"
 
 #include <fcntl.h>
-#include <linux/openat2.h>
-#include <sys/syscall.h>
 
 #include "net/base/read_whole.h"
+#include "net/linux/confined.h"
 
 #define SPARE_BYTES (16 * 1024)       /* for what callers append */
 
@@ -29,6 +28,6 @@ int read_below(const char *dir, const char *name, size_t max, struct buf *out, s
 {
 	struct open_how how = { .flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC, .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS };
 	AUTO_FD int at = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	AUTO_FD int fd = at < 0 ? -1 : (int)syscall(SYS_openat2, at, name, &how, sizeof(how));
+	AUTO_FD int fd = at < 0 ? -1 : confined_open(at, name, &how);
 	return fd < 0 ? err_sys(e, "read '%s' in '%s'", name, dir) : read_fd(fd, name, max, out, e);
 }

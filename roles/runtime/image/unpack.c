@@ -12,17 +12,16 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/magic.h>
-#include <linux/openat2.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
-#include <sys/syscall.h>
 #include <sys/xattr.h>
 
 #include "net/base/file.h"
 #include "net/base/str.h"
 #include "net/limits.h"
+#include "net/linux/confined.h"
 #include "net/tls/tls.h"
 #include "roles/runtime/image/gunzip.h"
 #include "roles/runtime/image/hasher.h"
@@ -179,7 +178,7 @@ static int copy_data(struct extract *x, struct err *e)
 static int open_dir(struct extract *x, const char *dir, struct err *e)
 {
 	struct open_how how = { .flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC, .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS };
-	int fd = (int)syscall(SYS_openat2, x->root_fd, dir[0] ? dir : ".", &how, sizeof(how));
+	int fd = confined_open(x->root_fd, dir[0] ? dir : ".", &how);
 	if (fd < 0 && errno == ENOENT) {
 		struct archive_entry *entry = archive_entry_new();
 		archive_entry_set_pathname(entry, dir);
@@ -187,7 +186,7 @@ static int open_dir(struct extract *x, const char *dir, struct err *e)
 		archive_entry_set_perm(entry, 0755);
 		(void)archive_write_header(x->disk, entry);      /* the next open reports a failure */
 		archive_entry_free(entry);
-		fd = (int)syscall(SYS_openat2, x->root_fd, dir, &how, sizeof(how));
+		fd = confined_open(x->root_fd, dir, &how);
 	}
 	return fd < 0 ? err_sys(e, "open '%s' of archive '%s'", dir, x->name) : fd;
 }
@@ -285,7 +284,7 @@ static int open_below(const struct extract *x, const char *name)
 		while (access(x->below[i], F_OK) != 0)       /* wait for its worker; we are killed if that fails */
 			(void)usleep(BELOW_US);
 		AUTO_FD int root = open(x->below[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
-		fd = (int)syscall(SYS_openat2, root, name, &how, sizeof(how));
+		fd = confined_open(root, name, &how);
 	}
 	return fd;
 }
@@ -328,14 +327,14 @@ static char *follow(struct extract *x, const char *name)
 	AUTO_FREE char *dir = xasprintf("%.*s", (int)(slash - name), name);
 	if (x->plain_dir && strcmp(x->plain_dir, dir) == 0)
 		return xstrdup(name);
-	AUTO_FD int fd = (int)syscall(SYS_openat2, x->root_fd, dir, &plain, sizeof(plain));
+	AUTO_FD int fd = confined_open(x->root_fd, dir, &plain);
 	if (fd >= 0 || errno != ELOOP) {
 		free(x->plain_dir);
 		x->plain_dir = fd >= 0 ? MOVE(dir) : NULL;
 		return xstrdup(name);
 	}
 	char root[PATH_MAX], real[PATH_MAX], link[64];
-	AUTO_FD int to = (int)syscall(SYS_openat2, x->root_fd, dir, &within, sizeof(within));
+	AUTO_FD int to = confined_open(x->root_fd, dir, &within);
 	(void)snprintf(link, sizeof(link), "/proc/self/fd/%d", to);
 	ssize_t length = to < 0 ? -1 : readlink(link, real, sizeof(real) - 1);
 	if (length < 0 || !getcwd(root, sizeof(root)))
