@@ -412,10 +412,13 @@ static void lock_apps(struct project *p)
 	for (size_t i = 0; d && i < d->action_count; i++) {
 		struct project_service *s = map_find_c(&p->apps, d->actions[i].app);
 		s->app.deployment = d;
+		s->app.original_version = NULL;
 		s->app.deployment_step = d->actions[i].step;
 		s->app.released = false;
 		s->dirty = true;
 	}
+	if (d)
+		deployment_note_originals(d, &p->apps);
 }
 
 /* after: the new version of each service; NULL: it stays as it is. */

@@ -486,10 +486,12 @@ void deployment_add(struct marathon *ma, struct deployment *d)
 		if (deployment_lost_app(d, app))      /* only when loading */
 			continue;
 		app->deployment = d;
+		app->original_version = NULL;
 		app->released = false;
 		app->deployment_step = d->actions[i].step;
 		app_touch(app);
 	}
+	deployment_note_originals(d, &ma->apps);
 	step_soon(ma);
 }
 

@@ -25,15 +25,19 @@ int64_t app_wanted(const struct app *app)
 	return MAX(s->instances - app_ended(app), (int64_t)0);
 }
 
+void deployment_note_originals(const struct deployment *d, const struct map *apps)
+{
+	for (size_t i = 0; i < d->original_count; i++) {
+		struct app *app = map_find_c(apps, d->originals[i].id);
+		if (app && app->deployment == d)
+			app->original_version = d->originals[i].version;
+	}
+}
+
 const char *app_replaced_version(const struct app *app)
 {
-	const struct deployment *d = app->deployment;
-	for (size_t i = 0; app->spec && d && i < d->original_count; i++) {
-		const char *old = d->originals[i].version;
-		if (old && strcmp(d->originals[i].id, app->id) == 0)
-			return strcmp(app->spec->last_config_change_at, old) > 0 ? old : NULL;
-	}
-	return NULL;
+	const char *old = app->spec && app->deployment ? app->original_version : NULL;
+	return old && strcmp(app->spec->last_config_change_at, old) > 0 ? old : NULL;
 }
 
 /* The shell's status for a program that the image lacks. */

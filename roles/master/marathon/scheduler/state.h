@@ -48,6 +48,7 @@ struct app {
 	size_t instance_count, instance_cap;
 	struct deployment *deployment;          /* borrowed; NULL: none */
 	uint32_t deployment_step;               /* the last one with an action for this app */
+	const char *original_version;           /* borrowed from `deployment`, and valid only with it; NULL: a new app */
 	bool volumes_given_up;                  /* since its removal; those restored later stay */
 	bool changing;                          /* a change of it is being stored */
 	struct list dirty;                      /* in ma->dirty: needs reconciling */
@@ -135,6 +136,8 @@ int64_t app_ended(const struct app *app);
 bool app_has_failed(const struct app *app);
 /* Returns how many tasks should run now. */
 int64_t app_wanted(const struct app *app);
+/* Sets original_version in the apps that the deployment has just locked. */
+void deployment_note_originals(const struct deployment *d, const struct map *apps);
 /* Returns the version that the app's deployment replaces by a newer configuration, or NULL. */
 const char *app_replaced_version(const struct app *app);
 /*
