@@ -411,10 +411,7 @@ static void lock_apps(struct project *p)
 	struct deployment *d = p->deployment;
 	for (size_t i = 0; d && i < d->action_count; i++) {
 		struct project_service *s = map_find_c(&p->apps, d->actions[i].app);
-		s->app.deployment = d;
-		s->app.original_version = NULL;
-		s->app.deployment_step = d->actions[i].step;
-		s->app.released = false;
+		deployment_lock_app(d, &s->app, d->actions[i].step);
 		s->dirty = true;
 	}
 	if (d)

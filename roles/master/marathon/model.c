@@ -485,10 +485,7 @@ void deployment_add(struct marathon *ma, struct deployment *d)
 		struct app *app = app_get_or_new(ma, d->actions[i].app);
 		if (deployment_lost_app(d, app))      /* only when loading */
 			continue;
-		app->deployment = d;
-		app->original_version = NULL;
-		app->released = false;
-		app->deployment_step = d->actions[i].step;
+		deployment_lock_app(d, app, d->actions[i].step);
 		app_touch(app);
 	}
 	deployment_note_originals(d, &ma->apps);

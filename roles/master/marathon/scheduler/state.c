@@ -25,6 +25,14 @@ int64_t app_wanted(const struct app *app)
 	return MAX(s->instances - app_ended(app), (int64_t)0);
 }
 
+void deployment_lock_app(struct deployment *d, struct app *app, uint32_t step)
+{
+	app->deployment = d;
+	app->deployment_step = step;
+	app->original_version = NULL;
+	app->released = false;
+}
+
 void deployment_note_originals(const struct deployment *d, const struct map *apps)
 {
 	for (size_t i = 0; i < d->original_count; i++) {

@@ -136,6 +136,8 @@ int64_t app_ended(const struct app *app);
 bool app_has_failed(const struct app *app);
 /* Returns how many tasks should run now. */
 int64_t app_wanted(const struct app *app);
+/* Gives the app to the deployment until the end of `step`. */
+void deployment_lock_app(struct deployment *d, struct app *app, uint32_t step);
 /* Sets original_version in the apps that the deployment has just locked. */
 void deployment_note_originals(const struct deployment *d, const struct map *apps);
 /* Returns the version that the app's deployment replaces by a newer configuration, or NULL. */
