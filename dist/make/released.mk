@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Tests against the released executables. They are built from their commits, once for all checkouts of this user.
-RELEASES = 7eda56f 8d0dbe67 86a8e349 69f58262
+RELEASES = 7eda56f 8d0dbe67 86a8e349 69f58262 9fdf9178
 RELEASED_DIR = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dcos-node/released
 released = $(1:%=$(RELEASED_DIR)/%/dcos-node)
 LAST_RELEASE = $(call released,$(lastword $(RELEASES)))

@@ -7,13 +7,13 @@ needs_static=1
 
 # Each program, and the releases for which it was written. They run in this order, on one cluster for each executable.
 PROGRAMS='
-	apps     7eda56f 8d0dbe67 86a8e349 69f58262
-	pods     7eda56f 8d0dbe67 86a8e349 69f58262
-	state    7eda56f 8d0dbe67 86a8e349 69f58262
-	stores   7eda56f 8d0dbe67 86a8e349 69f58262
-	jobs     8d0dbe67 86a8e349 69f58262
-	doctor   8d0dbe67 69f58262
-	drain    7eda56f 8d0dbe67 69f58262'
+	apps     7eda56f 8d0dbe67 86a8e349 69f58262 9fdf9178
+	pods     7eda56f 8d0dbe67 86a8e349 69f58262 9fdf9178
+	state    7eda56f 8d0dbe67 86a8e349 69f58262 9fdf9178
+	stores   7eda56f 8d0dbe67 86a8e349 69f58262 9fdf9178
+	jobs     8d0dbe67 86a8e349 69f58262 9fdf9178
+	doctor   8d0dbe67 69f58262 9fdf9178
+	drain    7eda56f 8d0dbe67 69f58262 9fdf9178'
 # 86a8e349 broke the last two programs; see its upgrade notes.
 
 note() { echo "$*" >>"$NOTES"; }
