@@ -31,6 +31,7 @@ struct node_config {
 	char *log_level;
 	char *audit;
 	char *plain_http;          /* FLAG_LIST: address ranges */
+	char *open_to;             /* FLAG_LIST: address ranges; see access/strangers.h */
 	char *own_user;            /* of dns, log and registry; NULL: as the machine was installed */
 };
 extern const struct flag node_flags[];

@@ -41,6 +41,7 @@ static const struct {
 	ROW(NODE_DRAINED,      .summary = "when the work on the [node|server] is done, reactivate it", .steps = RUN("dcos node reactivate {}")),
 	ROW(NODE_AVOIDED,      .summary = "once the [node|server] is mended, use it again", .steps = RUN("dcos node reactivate {}")),
 	ROW(LINK_BROKEN,       .summary = "repair the network between the [nodes|servers]", .steps = REPAIR(NETWORK)),
+	ROW(NAMES_FAIL,        .summary = "repair the way to the [node|server]'s name servers", .steps = REPAIR(NETWORK)),
 	ROW(COMPONENT_DOWN,    .summary = "start the [node|server]'s services",         .steps = START_SERVICES),
 	ROW(DISK_FILLING,      .summary = "free space, or enlarge the disk",   .steps = REPAIR(DISK)),
 	ROW(DISK_FULL,         .summary = "free space, or enlarge the disk",   .steps = REPAIR(DISK)),

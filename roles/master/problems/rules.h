@@ -60,6 +60,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(NODE_LACKS_TLS,    "node-lacks-tls",     NODE,    "release",  WARNING,  0,        "upgrade it: `dcos-node help upgrades`") \
 	X(LINK_BROKEN,       "link-broken",        NODE,    "links",    WARNING,  0,        "containers take a detour, but host ports and copies of volumes cannot; check their firewalls and routes: `dcos-node help firewall`") \
 	X(TUNNEL_FAILED,     "tunnel-failed",      NODE,    "tunnel",   WARNING,  30 * SEC, "run `dcos-node netcheck` on it") \
+	X(NAMES_FAIL,        "outside-names-fail", NODE,    "names",    WARNING,  30 * SEC, "repair its network, or name a working name server there: `dcos-node install --upstream ADDRESS`") \
 	X(PORT_TAKEN,        "port-not-published", NODE,    "ports",    WARNING,  0,        "stop the program that `ss -lntup` shows there, or publish another port") \
 	X(COMPONENT_DOWN,    "component-down",     NODE,    "roles",    CRITICAL, 45 * SEC, "run `dcos-node doctor` on it") \
 	X(LOGS_WAITING,      "logs-not-forwarded", NODE,    "logs",     WARNING,  MINUTE,   "check the collector and its login; rotation deletes lines that wait too long") \
@@ -72,6 +73,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(UPGRADE_STOPPED,   "upgrade-stopped",    NODE,    "upgrade",  WARNING,  0,        "fix that and repeat `dcos-node upgrade FILE --all`, or run `dcos-node upgrade --all --cancel`") \
 	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \
 	X(PORTS_OPEN,        "ports-open",         CLUSTER, "login",    NOTICE,   0,        "run `dcos security enable strict`, or keep these ports behind a firewall") \
+	X(PORTS_PUBLIC,      "ports-public",       CLUSTER, "public",   WARNING,  0,        "run `dcos security enable strict`, or give each role --open-to with the public addresses that may use it") \
 	X(TOKEN_EXPIRING,    "token-expiring",     CLUSTER, "token",    NOTICE,   0,        "make a new token, and then revoke this one: `dcos-node help compose-tokens`") \
 	X(GROUP_UNCONFINED,  "group-unconfined",   CLUSTER, "tenant",   NOTICE,   0,        "to confine them, run `dcos security tenant create {}`") \
 	X(APP_UNCONFINED,    "app-unconfined",     APP,     "tenant",   NOTICE,   0,        "see `dcos-node help tenants`") \

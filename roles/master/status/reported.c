@@ -20,6 +20,7 @@ static enum problem_code code_of(const char *name)
 		PROBLEM_COMPONENT_DOWN, PROBLEM_LOGS_WAITING, PROBLEM_IMAGE_AT_RISK,
 		PROBLEM_IMAGE_LOST,     PROBLEM_PORT_TAKEN,   PROBLEM_MASTER_REMOVED,
 		PROBLEM_DISK_FAILED,    PROBLEM_LINK_BROKEN,  PROBLEM_APP_OUT_OF_MEMORY,
+		PROBLEM_NAMES_FAIL,
 	};
 	for (size_t i = 0; i < ARRAY_LEN(of_nodes); i++)
 		if (cstr_eq(problem_rules[of_nodes[i]].code, name))
