@@ -22,13 +22,13 @@ class CommandError(AssertionError):
     pass
 
 
-def run(*words: str, script: str = "") -> str:
+def run(*words: str, script: str = "", with_notes: bool = False) -> str:
     done = subprocess.run(
         words, input=script, capture_output=True, text=True, timeout=600, check=False
     )
     if done.returncode != 0:
         raise CommandError(f"{' '.join(words)} {script}\n{done.stdout}{done.stderr}")
-    return done.stdout
+    return done.stdout + (done.stderr if with_notes else "")
 
 
 def sql(script: str, port: int = 5432) -> str:
@@ -47,16 +47,16 @@ def eventually(what: str, holds: Callable[[], object], seconds: int = 180) -> No
     raise AssertionError(f"{what}\n{last}")
 
 
-def dcos(*words: str) -> str:
+def dcos(*words: str, with_notes: bool = False) -> str:
     """Repeats a command that a scheduled backup is in the way of."""
     for _ in range(60):
         try:
-            return run("dcos", *words)
+            return run("dcos", *words, with_notes=with_notes)
         except CommandError as error:
             if "try again when it is done" not in str(error):
                 raise
         time.sleep(1)
-    return run("dcos", *words)
+    return run("dcos", *words, with_notes=with_notes)
 
 
 class Buyer(threading.Thread):

@@ -230,7 +230,7 @@ def await_no_problems() -> None:
 
 
 def listed_times() -> list[tuple[float, float]]:
-    found = re.findall(r"any time from (\S+) to (\S+)", dcos("backup", "list"))
+    found = re.findall(r"any time from (\S+) to (\S+)", dcos("backup", "list", with_notes=True))
     return [
         (datetime.fromisoformat(first).timestamp(), datetime.fromisoformat(last).timestamp())
         for first, last in found

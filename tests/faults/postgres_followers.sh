@@ -84,7 +84,7 @@ test_the_project_returns_to_a_time_and_the_dumps_to_a_later_one() {
 		copy_catches_up /shop/dumps
 		date -u +%FT%T.%6NZ >"$WORK/time$number"
 	done
-	dcos backup list | grep '^/shop/dumps can return to its snapshots since'
+	dcos backup list 2>&1 | grep '^/shop/dumps can return to its snapshots since'
 	dcos backup restore --yes /shop --at "$(<"$WORK/time1")" | tee "$WORK/said"
 	said 'Restored /shop/dumps .* from a snapshot .*not at one instant'
 	said 'The volumes are .* apart'

@@ -80,7 +80,7 @@ test_a_missing_segment_is_found_and_its_times_are_not_offered() {
 	log_catches_up
 	dcos backup verify
 	offers "$written"
-	dcos backup list | grep '^/shop/rows can return to any time from'
+	dcos backup list 2>&1 | grep '^/shop/rows can return to any time from'
 	rm "$segment"
 	refused "${segment##*/} is missing" dcos backup verify
 	not offers "$written"

@@ -60,7 +60,7 @@ test_snapshots_outlast_a_restore_and_a_switchover() {
 	copy_catches_up /shop/rows
 	dcos volume takeover --yes /shop/rows
 	dcos backup schedule --store "$(node_of /shop/rows):$WORK/backups" --passphrase-file "$WORK/pass" --now
-	dcos backup list | grep '^/shop/files can return to its snapshots since'
+	dcos backup list 2>&1 | grep '^/shop/files can return to its snapshots since'
 	restore /shop/rows --at "$(<"$WORK/two")" --to /earlier/rows
 	note_is /earlier/rows two
 	note_is /shop/rows one

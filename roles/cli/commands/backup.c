@@ -152,8 +152,8 @@ static void print_stretch(yyjson_val *backups, yyjson_val *v)
 	time_iso(from_us + SEC, from);
 	time_iso(until_us, until);
 	if (from_us / SEC < until_us / SEC)
-		printf("%s can return to any time from %.19sZ to %.19sZ\n", json_str(v, "name", ""),
-		       from, until);
+		(void)fprintf(stderr, "%s can return to any time from %.19sZ to %.19sZ\n",
+			      json_str(v, "name", ""), from, until);
 }
 
 static void print_reachable_times(yyjson_val *backups)
@@ -178,8 +178,8 @@ static void print_snapshots(struct cli *c)
 		    !cstr_eq(json_str(v, "state", ""), "READY"))
 			continue;
 		time_iso(json_int(v, "snapshots_us", 0) + SEC, from);
-		printf("%s can return to its snapshots since %.19sZ\n", json_str(v, "name", ""),
-		       from);
+		(void)fprintf(stderr, "%s can return to its snapshots since %.19sZ\n",
+			      json_str(v, "name", ""), from);
 	}
 }
 
@@ -200,6 +200,7 @@ static int cmd_list(struct cli *c, struct err *e)
 		json_list_print(&json);
 	} else {
 		table_print(t);
+		(void)fflush(stdout);
 		print_reachable_times(json_at(answer_json(&a), "backups"));
 		print_snapshots(c);
 	}
