@@ -71,6 +71,18 @@ static bool has_key(struct str text)
 	return text.len > 0 && memmem(text.p, text.len, end, strlen(end));
 }
 
+/* Files of settings often show a sample of a key in a comment. */
+static bool has_key_in_use(struct str text)
+{
+	while (text.len > 0) {
+		const struct str line = str_trim(str_cut(&text, '\n'));
+		if (has_key(line) && line.p[0] != '#' && line.p[0] != ';' &&
+		    !str_starts(line, STR("//")))
+			return true;
+	}
+	return false;
+}
+
 /* ---- binds ---- */
 
 /* Whether the project names the file as a secret or for its variables. */
@@ -83,10 +95,11 @@ static bool is_declared(struct compose *c, const char *path)
 }
 
 /* Whether a mounted file holds what the readers of the app must not see. */
-static bool is_private(struct compose *c, const char *path, const struct compose_entry *f)
+static bool is_private(struct compose *c, const char *path, const struct compose_entry *f,
+		       bool in_volume)
 {
 	return S_ISREG(f->mode) && f->content.len > 0 &&
-	       (is_declared(c, path) || has_key(f->content));
+	       (is_declared(c, path) || (in_volume ? has_key_in_use : has_key)(f->content));
 }
 
 static struct compose_entry *list_source(struct compose_service *s, const struct dom *mount,
@@ -220,7 +233,7 @@ int compose_add_files(struct compose_service *s, const struct dom *mount, bool s
 		if (!seeds && (f->mode & S_IROTH))
 			f->uid = f->gid =
 				0; /* no difference, whoever has checked the project out */
-		if (is_private(c, path, f)) {
+		if (is_private(c, path, f, seeds && f != first)) {
 			mount_secret(s, compose_path(c, target, f->path), f, NULL);
 			note_private(s, mount, path, seeds && f != first);
 			if (f == first)
