@@ -75,6 +75,8 @@ static const char *stored_value(struct team *t, const char *name, const char *fa
 {
 	yyjson_val *variables = team_leader_part(
 		&t->leader, project_record_standing(t->leader.record), PART_VARIABLES);
+	if (json_at(json_at(variables, "kept"), name)) /* only until the next files */
+		return fallback;
 	return json_str(json_at(variables, "stored"), name, fallback);
 }
 

@@ -9,6 +9,7 @@
 #include "net/dom_json.h"
 #include "net/limits.h"
 #include "net/linux/leave_root.h"
+#include "roles/cli/compose/database_logins.h"
 #include "roles/cli/compose/deployed.h"
 #include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/schemas.h"
@@ -149,7 +150,7 @@ static const struct leader_job {
 	{ "check", job_check, true },    { "discard", job_discard, false },
 	{ "memory", job_memory, false }, { "schemas", job_schemas, false },
 	{ "try", job_try, false },       { "unblock", job_unblock, false },
-	{ "update", job_update, false },
+	{ "update", job_update, false }, { "logins", database_logins_job, false },
 };
 
 static int confine(const struct leader_job *job, struct err *e)

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "net/dom_json.h"
+#include "net/tls/tls.h"
 #include "roles/compose/load/source.h"
 
 static const char *relative(struct compose *c, const char *path)
@@ -47,6 +48,20 @@ static void add_others(struct compose *c, yyjson_val *source, struct dom *inputs
 				     yyjson_arr_size(value) > 1 ? "directory" : "file");
 }
 
+static void add_env_sums(struct compose *c, struct dom *sums)
+{
+	dom_each(c->env_files, path) {
+		struct str text = STR("");
+		uint8_t sum[32];
+		char *hex = arena_alloc(&c->arena, 2 * sizeof(sum) + 1);
+		(void)c->disk.read(c->disk.arg, &c->arena, path->text, &text,
+				   &(struct err){ 0 }); /* it was read before */
+		sha256(text.p, text.len, sum);
+		hex_encode(sum, sizeof(sum), hex);
+		dom_put_text(sums, relative(c, path->text), hex);
+	}
+}
+
 void source_inputs_write(yyjson_val *source, yyjson_val *shell, struct jw *w, const char *key)
 {
 	AUTO_COMPOSE struct compose c;
@@ -67,6 +82,7 @@ void source_inputs_write(yyjson_val *source, yyjson_val *shell, struct jw *w, co
 		list_of(&c, json_at(source, "profiles"), "COMPOSE_PROFILES"));
 	dom_put_bool(inputs, "searched",
 		     !dom_true(inputs, "named") && !dom_find(c.variables, "COMPOSE_FILE"));
+	add_env_sums(&c, dom_open(inputs, "envSums", DOM_MAP));
 	add_others(&c, source, inputs);
 	jw_raw(w, key, str_of(dom_json_text(&c.arena, inputs)));
 }

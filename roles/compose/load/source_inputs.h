@@ -11,6 +11,7 @@
  *     composeFiles, envFiles    those that were used; no env file means .env
  *     named, searched           whether -f has named the Compose files; whether nothing has
  *     profiles, activeProfiles  from the flag or the shell; and from the env files too
+ *     envSums                   path -> SHA-256, of the env files that were found
  *     projectDirectory
  *     others                    path -> "file" or "directory": what else was read or mounted
  *

@@ -55,6 +55,7 @@ static void merge_variables(struct release_plan *p)
 		dom_put(p->variables, "logins", dom_json_read(a, json_at(earlier, "logins")));
 	yyjson_obj_foreach(json_at(order, "logins"), i, n, name, value)
 		dom_put_text(logins, yyjson_get_str(name), yyjson_get_str(value));
+	plan_pass_on_kept(p);
 	yyjson_obj_foreach(json_at(order, "variables"), i, n, name, value)
 		change_variable(p, yyjson_get_str(name), yyjson_get_str(value));
 	dom_sort(dom_find(p->variables, "stored"));
@@ -297,6 +298,7 @@ void plan_define_files(struct release_plan *p)
 	add_images(p, images, json_at(p->in->record, "pulled"));
 	add_images(p, images, json_at(p->in->order, "images"));
 	apply_scale(p, services);
+	plan_skip_inherited_steps(p);
 	plan_inherit_domains(p);
 	p->to.services = wanted_services(p, services);
 	p->to.images = images->first || json_at(p->in->order, "images") ? images : NULL;

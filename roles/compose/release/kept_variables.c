@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A rollback that keeps some of today's variables: all of them on request, and otherwise the passwords
+ * A rollback that keeps some of today's variables: all of them on request, and otherwise the logins
  * of databases, which do not return with the code. The earlier files are translated with the earlier
  * variables and with the kept ones, and only the difference is applied to the restored definitions.
  * Today's domains stay in the same way.
+ *
+ * A value that is kept from an env file must win over the earlier file, as a stored variable does.
+ * So it is among the release's `stored`, but `kept` names it, and the next files end it.
  */
 #include "net/base/parse.h"
 #include "net/dom_json.h"
@@ -59,26 +62,58 @@ static void add_unset(const struct release_plan *p, struct dom *newer)
 		dom_put_text(newer, variable->key, is_unset(p, variable->key) ? "" : NULL);
 }
 
-static bool is_of_env_file(const struct release_plan *p, const char *name)
+static bool was_kept(const struct release_plan *p, const char *name)
 {
-	return !today_in(p, "shell", name) && !today_in(p, "stored", name) &&
-	       today_in(p, "files", name);
+	return yyjson_obj_get(json_at(p->in->standing.variables, "kept"), name);
 }
 
-/* The earlier .env returns with the files, and only a stored value wins over that. */
-static struct dom *variables_with(struct release_plan *p, const struct dom *kept)
+static bool is_of_env_file(const struct release_plan *p, const char *name)
 {
-	struct dom *variables = dom_json_read(&p->compose.arena, p->in->restored.variables);
+	return !today_in(p, "shell", name) && today_in(p, "files", name) &&
+	       (!today_in(p, "stored", name) || was_kept(p, name));
+}
+
+static void keep_from_env_file(struct dom *variables, const char *name, const char *value)
+{
+	dom_put_text(dom_open(variables, "stored", DOM_MAP), name, value);
+	dom_put_text(dom_open(variables, "files", DOM_MAP), name, value);
+	dom_put_bool(dom_open(variables, "kept", DOM_MAP), name, true);
+}
+
+static bool is_as_standing(const struct release_plan *p)
+{
+	return p->in->kind == RELEASE_VARIABLES || p->in->is_edit;
+}
+
+void plan_pass_on_kept(struct release_plan *p)
+{
+	struct dom *stored = dom_find(p->variables, "stored");
+	dom_each(stored, variable) {
+		if (!was_kept(p, variable->key) ||
+		    yyjson_obj_get(json_at(p->in->order, "variables"), variable->key))
+			continue;
+		if (is_as_standing(p))
+			keep_from_env_file(p->variables, variable->key, variable->text);
+		else
+			dom_remove(stored, variable);
+	}
+}
+
+static struct dom *variables_with(struct release_plan *p, struct arena *a, const struct dom *kept)
+{
+	struct dom *variables = dom_json_read(a, p->in->restored.variables);
 	struct dom *stored = dom_open(variables, "stored", DOM_MAP),
-		   *shell = dom_open(variables, "shell", DOM_MAP);
+		   *shell = dom_open(variables, "shell", DOM_MAP),
+		   *marked = dom_find(variables, "kept");
 	dom_each(kept, variable) {
 		const char *name = variable->key;
 		dom_remove(shell, dom_find(shell, name));
+		dom_remove(marked, today_in(p, "stored", name) ? dom_find(marked, name) : NULL);
 		dom_remove(stored, is_unset(p, name) ? dom_find(stored, name) : NULL);
 		dom_put_text(shell, name, today_in(p, "shell", name));
-		dom_put_text(stored, name,
-			     is_of_env_file(p, name) ? variable->text
-						     : today_in(p, "stored", name));
+		dom_put_text(stored, name, today_in(p, "stored", name));
+		if (is_of_env_file(p, name))
+			keep_from_env_file(variables, name, variable->text);
 	}
 	dom_sort(stored);
 	return variables;
@@ -102,7 +137,8 @@ static struct retranslation translate_onto(struct release_plan *p, const struct 
 	struct compose_source source;
 	struct compose_target to = p->to;
 	compose_source_open(&c, &source, p->in->source);
-	if (!p->in->source || plan_load(&c, &source, p->in->name, variables_with(p, kept)) != 0)
+	if (!p->in->source ||
+	    plan_load(&c, &source, p->in->name, variables_with(p, &c.arena, kept)) != 0)
 		return (struct retranslation){ 0 };
 	struct dom *names = dom_new(&c.arena, DOM_LIST), *images = dom_new(&c.arena, DOM_MAP);
 	dom_each(dom_find(c.model, "services"), service) {
@@ -127,20 +163,6 @@ static struct retranslation translate_with(struct release_plan *p, const struct 
 }
 
 /* ---- which variables stay ---- */
-
-static bool is_new_password(const struct dom *variable, const struct dom *earlier,
-			    const struct dom *services)
-{
-	const struct str own = passwords_find(variable->key, variable->text);
-	if (own.len > 0)
-		return !str_eq(own,
-			       passwords_find(variable->key, value_in(earlier, variable->key)));
-	dom_each(variable->text[0] ? services : NULL, service)
-		dom_each(dom_find(service, "environment"), use)
-			if (str_eq_c(passwords_find(use->key, use->text), variable->text))
-				return true;
-	return false;
-}
 
 static bool is_in_other_image(const struct release_plan *p, const char *value,
 			      const struct dom *services)
@@ -178,6 +200,96 @@ static bool keeps_passwords(const struct release_plan *p)
 	       json_int(p->in->restored.head, "number", 0) < p->in->last_good;
 }
 
+/* ---- logins ---- */
+
+static const struct database_login *logins_with(struct release_plan *p, struct arena *a,
+						const struct dom *kept)
+{
+	AUTO_COMPOSE struct compose c;
+	struct compose_source source;
+	compose_source_open(&c, &source, p->in->source);
+	/* Without usable files, the variables alone still show their logins. */
+	(void)plan_load(&c, &source, p->in->name, variables_with(p, &c.arena, kept));
+	return passwords_list_logins(a, &c);
+}
+
+/* Maps the name of each login to those of the `newer` variables that change it. */
+static struct dom *find_makers(struct release_plan *p, const struct database_login *earlier,
+			       const struct dom *newer)
+{
+	struct dom *makers = dom_new(newer->arena, DOM_MAP);
+	dom_each(earlier ? newer : NULL, variable) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		struct dom *alone = dom_new(&a, DOM_MAP);
+		dom_put_text(alone, variable->key, variable->text);
+		const struct database_login *changed = logins_with(p, &a, alone);
+		for (const struct database_login *old = earlier; old; old = old->next)
+			if (!passwords_same_login(old, passwords_find_login(changed, old->name)))
+				dom_put_text(dom_open(makers, old->name, DOM_MAP), variable->key,
+					     variable->text);
+	}
+	return makers;
+}
+
+/* The account to keep, as cli/compose/database_logins.h reports it; NULL if that is unknown. */
+static const char *answer_for(const struct release_plan *p, const char *login)
+{
+	return yyjson_get_str(yyjson_obj_get(json_at(p->in->order, "databaseLogins"), login));
+}
+
+/* Another user or host leaves the earlier login valid, but a new password alone replaces it. */
+static bool wants_today(const struct release_plan *p, const struct database_login *old,
+			const struct database_login *today)
+{
+	if (!today || !today->parts[LOGIN_PASSWORD][0])
+		return false;
+	if (answer_for(p, old->name))
+		return cstr_eq(answer_for(p, old->name), today->account);
+	return cstr_eq(old->account, today->account) && keeps_passwords(p) &&
+	       compose_guard_holds(p->in->record, COMPOSE_RULE_KEPT_PASSWORDS);
+}
+
+static void remove_all(struct dom *map, const struct dom *names)
+{
+	dom_each(names, name)
+		dom_remove(map, dom_find(map, name->key));
+}
+
+/* Logins may share variables, so one that returns can take others along. */
+static void return_partial_logins(const struct dom *makers, struct dom *kept)
+{
+	for (unsigned before = 0; before != kept->count;) {
+		before = kept->count;
+		dom_each(makers, login)
+			dom_each(login, variable)
+				if (!dom_find(kept, variable->key))
+					remove_all(kept, login);
+	}
+}
+
+/* Returns those of the `newer` variables that stay. All that make a login go into `of_logins`. */
+static struct dom *choose_logins(struct release_plan *p, const struct dom *newer,
+				 struct dom *of_logins)
+{
+	const struct database_login *earlier = logins_with(p, newer->arena, NULL),
+				    *today = logins_with(p, newer->arena, newer);
+	const struct dom *makers = find_makers(p, earlier, newer);
+	struct dom *kept = dom_new(newer->arena, DOM_MAP), *refused = dom_copy(kept);
+	dom_each(makers, login) {
+		const bool stays = plan_returns_code(p) &&
+				   wants_today(p, passwords_find_login(earlier, login->key),
+					       passwords_find_login(today, login->key));
+		dom_each(login, variable) {
+			if (stays || answer_for(p, login->key))
+				dom_put_text(stays ? kept : refused, variable->key, variable->text);
+			dom_put_bool(of_logins, variable->key, true);
+		}
+	}
+	remove_all(kept, refused);
+	return_partial_logins(makers, kept);
+	return kept;
+}
+
 /* ---- applying them ---- */
 
 /* Changes `target` as `before` differs from `after`. */
@@ -205,13 +317,7 @@ static bool keep(struct release_plan *p, const struct dom *kept)
 	dom_each(p->apps, app)
 		apply_difference(app, plan_find_service(before, plan_service_in(app)),
 				 plan_find_service(after, plan_service_in(app)));
-	p->variables = variables_with(p, kept);
-	dom_each(kept, variable)
-		if (is_of_env_file(p, variable->key))
-			compose_warn(&p->compose, NULL,
-				     "%s becomes a stored variable, so that it wins over the "
-				     "earlier .env",
-				     variable->key);
+	p->variables = variables_with(p, &p->compose.arena, kept);
 	return true;
 }
 
@@ -244,11 +350,15 @@ void plan_keep_variables(struct release_plan *p)
 		return;
 	const struct dom *services = kept->first ? translate_with(p, kept).services : NULL;
 	add_unset(p, kept);
+	struct dom *of_logins = dom_copy(lost);
+	const struct dom *staying =
+		keeps_all || !kept->first ? NULL : choose_logins(p, kept, of_logins);
 	dom_each(kept, variable) {
 		const char *name = variable->key;
 		const bool is_code = chooses_image(p, variable, services);
-		const bool is_password = is_new_password(variable, earlier, services);
-		if (keeps_all ? !is_code : is_password && keeps_passwords(p))
+		const bool is_password =
+			dom_find(of_logins, name) || passwords_find(name, variable->text).len > 0;
+		if (keeps_all ? !is_code : dom_find(staying, name) != NULL)
 			continue;
 		dom_remove(kept, variable);
 		if (!is_code && (is_password || today_in(p, "stored", name) || is_unset(p, name)))

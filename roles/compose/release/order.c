@@ -65,6 +65,7 @@ static const struct order_member of_release[] = {
 	SWITCH("force"), SWITCH("noDeps"), SWITCH("recreate"), SWITCH("noRecreate"), SWITCH("removeOrphans"),
 	SWITCH("anyNode"), SWITCH("acceptLosses"), TEXT("lacksCommit", LIMIT_RELEASE_TEXT_BYTES), TEXT("comparedCommit", LIMIT_RELEASE_TEXT_BYTES),
 	{ "answering",     MAP,    is_switch,       LIMIT_COMPOSE_SERVICES, 0,                  "a map from services to true or false" },
+	{ "databaseLogins", MAP,   is_text,         LIMIT_YAML_KEYS,        LIMIT_YAML_BYTES,   "a map from logins to accounts" },
 	{ "uncommitted",   LIST,   is_text,         UNCOMMITTED_FILES_MAX,  IMAGE_BYTES,        "a list of paths" },
 	{ "fileSums",      MAP,    is_text,         2 * UNCOMMITTED_FILES_MAX, LIMIT_RELEASE_TEXT_BYTES, "a map from paths to their SHA-256" },
 	{ "unbuilt",       LIST,   is_text,         LIMIT_COMPOSE_SERVICES, LIMIT_APP_ID_BYTES, "a list of services" },

@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "net/http/http.h"
+#include "net/limits.h"
+
 /* Programs that keep their users beside their data, so that a variable does not change a password. */
 static const char *const databases[] = { "clickhouse", "database", "db_",   "dbpass",
 					 "elastic",    "mariadb",  "mongo", "neo4j",
@@ -35,4 +38,121 @@ struct str passwords_find(const char *name, const char *value)
 	if (names_database(name) && (strcasestr(name, "pass") || strcasestr(name, "pwd")))
 		return str_of(value);
 	return password_in_url(value);
+}
+
+/* ---- whole logins ---- */
+
+static const char *decoded(struct arena *a, struct str text)
+{
+	struct str plain = text;
+	if (text.len == 0)
+		return "";
+	return arena_str(a, url_decode(a, text, false, &plain) ? plain : text);
+}
+
+static void read_url(struct arena *a, const char *url, struct database_login *out)
+{
+	struct str user = str_of(strstr(url, "://") + strlen("://"));
+	struct str query = str_of(strrchr(url, '@') + 1), path = str_cut(&query, '?');
+	struct str port = str_cut(&path, '/');
+	out->parts[LOGIN_USER] = decoded(a, str_cut(&user, ':'));
+	out->parts[LOGIN_HOST] = decoded(a, str_cut(&port, ':'));
+	out->parts[LOGIN_PORT] = decoded(a, port);
+	out->parts[LOGIN_DATABASE] = decoded(a, path);
+	out->parts[LOGIN_PASSWORD] = decoded(a, password_in_url(url));
+}
+
+/* Of the variables for that part, the one whose name begins most like the password's. */
+static const char *find_part(const struct dom *variables, const char *password,
+			     enum login_part part)
+{
+	static const char *const endings[] = {
+		[LOGIN_USER] = "user username login",
+		[LOGIN_HOST] = "host hostname server",
+		[LOGIN_PORT] = "port",
+		[LOGIN_DATABASE] = "_name dbname _db database",
+	};
+	const char *found = "";
+	size_t best = 0;
+	dom_each(variables, variable) {
+		const struct str name = str_of(variable->key);
+		size_t alike = 0;
+		while (password[alike] && password[alike] == name.p[alike])
+			alike++;
+		if (alike < best || !variable->text ||
+		    !(names_database(name.p) || cstr_starts(name.p, "PG") ||
+		      cstr_starts(name.p, "DB")))
+			continue;
+		for (struct str rest = str_of(endings[part]); rest.p;) {
+			const struct str ending = str_cut(&rest, ' ');
+			if (str_ieq(str_from(name, name.len - MIN(name.len, ending.len)), ending)) {
+				found = variable->text;
+				best = alike + 1;
+			}
+		}
+	}
+	return found;
+}
+
+static void read_login(struct arena *a, const struct dom *variables, const struct dom *password,
+		       struct database_login *out)
+{
+	if (passwords_find(password->key, password->text).p != password->text) {
+		read_url(a, password->text, out);
+	} else {
+		for (enum login_part part = 0; part < LOGIN_PASSWORD; part++)
+			out->parts[part] =
+				arena_strdup(a, find_part(variables, password->key, part));
+		out->parts[LOGIN_PASSWORD] = arena_strdup(a, password->text);
+		if (strcasestr(password->key, "sql_root_") ||
+		    strcasestr(password->key, "mariadb_root_"))
+			out->parts[LOGIN_USER] = "root";
+	}
+	out->account =
+		arena_printf(a, "%s@%s:%s/%s", out->parts[LOGIN_USER], out->parts[LOGIN_HOST],
+			     out->parts[LOGIN_PORT], out->parts[LOGIN_DATABASE]);
+}
+
+struct login_listing {
+	struct arena *arena;
+	struct database_login *first;
+	size_t count;
+};
+
+static void add_logins(struct login_listing *l, const char *service, const struct dom *variables)
+{
+	dom_each(variables, variable) {
+		if (!passwords_find(variable->key, variable->text).p ||
+		    l->count++ >= LIMIT_YAML_KEYS)
+			continue;
+		struct database_login *login = arena_new(l->arena, struct database_login);
+		login->name = arena_printf(l->arena, "%s%s%s", service, service[0] ? "." : "",
+					   variable->key);
+		read_login(l->arena, variables, variable, login);
+		login->next = l->first;
+		l->first = login;
+	}
+}
+
+struct database_login *passwords_list_logins(struct arena *a, const struct compose *c)
+{
+	struct login_listing l = { .arena = a };
+	add_logins(&l, "", c->variables); /* a command or a secret may have one of these */
+	dom_each(dom_find(c->model, "services"), service)
+		add_logins(&l, service->key, dom_find(service, "environment"));
+	return l.first;
+}
+
+const struct database_login *passwords_find_login(const struct database_login *list,
+						  const char *name)
+{
+	while (list && !cstr_eq(list->name, name))
+		list = list->next;
+	return list;
+}
+
+bool passwords_same_login(const struct database_login *a, const struct database_login *b)
+{
+	return a && b && cstr_eq(a->account, b->account) &&
+	       cstr_eq(a->parts[LOGIN_PASSWORD], b->parts[LOGIN_PASSWORD]);
 }

@@ -41,6 +41,7 @@ void plan_take_loaded(struct release_plan *p); /* amends `apps`, `services` and 
 /* pushed.c */
 bool plan_check_inherited_inputs(struct release_plan *p); /* false: there is nothing to check */
 void plan_check_inherited_volumes(struct release_plan *p);
+void plan_skip_inherited_steps(struct release_plan *p);
 void plan_inherit_domains(struct release_plan *p);
 void plan_check_inherited_domains(struct release_plan *p);
 
@@ -55,6 +56,8 @@ bool plan_stays_skipped(struct release_plan *p, const struct dom *app);
 /* kept_variables.c */
 void plan_keep_domains(struct release_plan *p);
 void plan_keep_variables(struct release_plan *p);
+/* Carries on the values that a rollback has kept from an env file, or ends them for new files. */
+void plan_pass_on_kept(struct release_plan *p);
 
 /* differences.c */
 void plan_find_differences(struct release_plan *p, yyjson_val *compared);

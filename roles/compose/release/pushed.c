@@ -8,12 +8,15 @@
  *     followed   whether the commit comes from a followed repository
  *     domains    host -> service, of the last release that had services
  *     envFiles   those of the last release; absent if that was a push
+ *     committed  whether that release took its env files as its commit has them
+ *     profiles   those that only an earlier release has asked for
  *     volumes    the directories that a lone Dockerfile keeps, for cli/compose/pushed.c
  *     lacking    path -> "file" or "directory": used by that release, and not in the commit
  */
 #include "net/dom_json.h"
 #include "roles/compose/load/changes.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/translate/rules.h"
 #include "roles/mesos/anchor_volume.h"
 
 #define VARIABLES_SAID 5
@@ -131,10 +134,69 @@ bool plan_check_inherited_inputs(struct release_plan *p)
 	check_changes(p);
 	if (!json_at(p->in->order, "inherited.envFiles") || plan_asks(p, "force"))
 		return false;
-	check_env_files(p);
-	check_shell(p);
+	const bool is_guarded = compose_guard_holds(p->in->record, COMPOSE_RULE_INHERITED_FLAGS);
+	if (!json_bool(p->in->order, "inherited.committed", false))
+		check_env_files(p);
+	if (is_guarded)
+		check_shell(p);
 	check_files(p);
+	return is_guarded || p->compose.is_obstructed;
+}
+
+/* ---- profiles ---- */
+
+static bool is_only_inherited(struct release_plan *p, const struct dom *service)
+{
+	const struct dom *own = dom_find(service, "profiles");
+	for (struct str rest = str_of(dom_text(p->compose.variables, "COMPOSE_PROFILES", ""));
+	     rest.len > 0;)
+		if (dom_lists(own, arena_str(service->arena, str_trim(str_cut(&rest, ',')))))
+			return false;
+	return own && !dom_lists(own, "") && json_at(p->in->order, "inherited.profiles.0");
+}
+
+/* After `rm` or `down`, only the file can show that a service is meant to keep running. */
+static bool may_have_finished(struct release_plan *p, const struct dom *service)
+{
+	static const char *const lasting[] = { "ports", "expose", "healthcheck", "x-dcos.schedule",
+					       "deploy.restart_policy" };
+	const char *restart = dom_text(service, "restart", "");
+	yyjson_val *app = plan_app_of(p, service->key);
+	if (cstr_eq(restart, "always") || cstr_eq(restart, "unless-stopped"))
+		return false;
+	if (json_int(app, "instances", 0) > 0)
+		return json_int(app, "ended.exitCode", -1) == 0 &&
+		       json_int(app, "tasksRunning", 0) == 0;
+	for (size_t i = 0; i < ARRAY_LEN(lasting); i++)
+		if (dom_at(service, lasting[i]))
+			return false;
 	return true;
+}
+
+/* A step that a deployed service requires, such as its migration, belongs to that service's release. */
+void plan_skip_inherited_steps(struct release_plan *p)
+{
+	struct compose *c = &p->compose;
+	struct dom *services = dom_find(c->model, "services"),
+		   *wanted = dom_new(&c->arena, DOM_LIST);
+	dom_each(services, service)
+		if (!is_only_inherited(p, service) || !may_have_finished(p, service))
+			dom_put_text(wanted, NULL, service->key);
+	for (const struct dom *name = wanted->first; name; name = name->next) /* it grows */
+		dom_each(dom_find(dom_find(services, name->text), "depends_on"), on)
+			if (dom_true(on, "required") && !dom_lists(wanted, on->key))
+				dom_put_text(wanted, NULL, on->key);
+	dom_each(services, service) {
+		if (dom_lists(wanted, service->key))
+			continue;
+		compose_warn(c, NULL,
+			     "%s is not run again, because only an earlier `up` has asked for its "
+			     "profile; to run it at each push, run `%s remote --profile %s`",
+			     service->key, command_of(p),
+			     dom_text(dom_first(dom_find(service, "profiles")), "", ""));
+		dom_remove(services, service);
+		dom_put(c->inactive, service->key, service);
+	}
 }
 
 /* ---- volumes ---- */

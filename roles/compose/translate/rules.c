@@ -17,6 +17,12 @@ uint32_t compose_began_in(yyjson_val *record)
 	return json_bool(record, "isNew", false) ? COMPOSE_FIRST_RECORDS : COMPOSE_BEFORE_RECORDS;
 }
 
+bool compose_guard_holds(yyjson_val *project, enum compose_rule rule)
+{
+	return json_bool(project, "strict", false) ||
+	       compose_rule_holds(compose_began_in(project), rule);
+}
+
 /* Masters of 0.4.0 show no version, and older ones no project. */
 bool compose_rule_holds_for(yyjson_val *project, enum compose_rule rule)
 {

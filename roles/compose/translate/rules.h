@@ -22,11 +22,14 @@
 	X(PERIODIC_PULLS,   5) /* `pull_policy: daily` pulls before the project's first `pull` too */ \
 	X(KEPT_IMAGES,      5) /* `image remove` refuses the images of earlier releases */ \
 	X(BARE_EDGE_LINES,  5) /* `logs --no-log-prefix` has the edge's lines too */ \
+	X(SHARED_BUILDS,    5) /* a service counts as built if another one builds its image */ \
 	X(PREVIEW_INPUTS,   6) /* previews take production's files, and build without their variables */ \
 	X(QUIET_PREVIEWS,   6) /* a broken preview is only a notice */ \
 	X(PRIVATE_LOGINS,   6) /* only a service that names the stored registry logins gets them */ \
 	X(LASTING_DOMAINS,  6) /* a rollback of code keeps today's --domain */ \
-	X(SHARED_BUILDS,    6) /* a service counts as built if another one builds its image */
+	X(INHERITED_FLAGS,  6) /* a push repeats the last `up`'s flags, and guards its shell's variables */ \
+	X(QUESTIONS,        6) /* a command on a terminal asks before a loss */ \
+	X(KEPT_PASSWORDS,   6) /* a rollback of code keeps a new password that no database has confirmed */
 /* clang-format on */
 
 #define COMPOSE_RULE_ENUM(name, since) COMPOSE_RULE_##name,
@@ -37,3 +40,5 @@ bool compose_rule_holds(uint32_t began, enum compose_rule rule);
 uint32_t compose_began_in(yyjson_val *record);
 /* The same rules for a project as the API shows it. */
 bool compose_rule_holds_for(yyjson_val *project, enum compose_rule rule);
+/* For guards, which an older project gets by `strict on`. Takes either form of a project. */
+bool compose_guard_holds(yyjson_val *project, enum compose_rule rule);

@@ -17,6 +17,7 @@
 #include "roles/master/projects/expiry.h"
 #include "roles/master/projects/history.h"
 #include "roles/master/projects/loaded.h"
+#include "roles/master/projects/login_check.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/updates.h"
 #include "roles/master/quorum/at_leader.h"
@@ -427,6 +428,8 @@ static void release_post(struct http_req *r)
 		http_reply_err(r, &e);
 		return;
 	}
+	if (login_check_defers(&request, record, release_post))
+		return;
 	body = NULL;
 	driver_submit(r->arg, &request, record);
 }

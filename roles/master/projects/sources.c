@@ -18,8 +18,8 @@ struct source_answer {
 	struct err failure;
 };
 
-/* Logins are never shown. */
-void sources_write_variables(struct jw *w, yyjson_val *variables)
+/* Logins are never shown. `hidden` names variables that only count as stored. */
+static void write_variables(struct jw *w, yyjson_val *variables, yyjson_val *hidden)
 {
 	static const char *const origins[] = { "stored", "shell", "files" };
 	yyjson_val *name, *value;
@@ -28,7 +28,8 @@ void sources_write_variables(struct jw *w, yyjson_val *variables)
 	for (size_t k = 0; k < ARRAY_LEN(origins); k++) {
 		jw_obj(w, origins[k]);
 		yyjson_obj_foreach(json_at(variables, origins[k]), i, n, name, value)
-			jw_str(w, yyjson_get_str(name), yyjson_get_str(value));
+			if (k > 0 || !yyjson_obj_get(hidden, yyjson_get_str(name)))
+				jw_str(w, yyjson_get_str(name), yyjson_get_str(value));
 		jw_end(w);
 	}
 	jw_end(w);
@@ -36,6 +37,11 @@ void sources_write_variables(struct jw *w, yyjson_val *variables)
 	yyjson_obj_foreach(json_at(variables, "uncommitted.files"), i, n, name, value)
 		jw_str(w, NULL, yyjson_get_str(name));
 	jw_end(w);
+}
+
+void sources_write_variables(struct jw *w, yyjson_val *variables)
+{
+	write_variables(w, variables, json_at(variables, "kept"));
 }
 
 static void write_whole(struct jw *w, yyjson_val *source)
@@ -59,7 +65,7 @@ static void source_work(struct work *w)
 		write_whole(&s->w, source);
 	else if (source)
 		source_files_write(source, json_at(variables, "shell"), &s->w, "source");
-	sources_write_variables(&s->w, variables);
+	write_variables(&s->w, variables, s->is_whole ? NULL : json_at(variables, "kept"));
 	jw_end(&s->w);
 }
 

@@ -3,6 +3,7 @@
  * What a push takes over from the project's releases. Files and profiles become flags of `up`. The
  * rest is the request's member `inherited`, by which the plan refuses to lose it (release/pushed.c).
  */
+#include "net/tls/tls.h"
 #include "roles/compose/compose.h"
 #include "roles/compose/translate/rules.h"
 #include "roles/master/git/job/job.h"
@@ -13,7 +14,8 @@ struct git_heir {
 	struct git_job *job;
 	struct compose paths;     /* only computes them */
 	const struct dom *inputs; /* load/source_inputs.h */
-	const char *base; /* the directory of the tree in which the last `up` would have run */
+	const char *base;   /* the directory of the tree in which the last `up` would have run */
+	const char *commit; /* of that release, or NULL */
 	bool was_pushed, forces, is_preview;
 	struct dom *flags;
 };
@@ -88,13 +90,15 @@ static int take_files(struct git_heir *h, const char *command, struct err *e)
 	return 0;
 }
 
-static void take_settings(struct git_heir *h)
+static void take_settings(struct git_heir *h, struct dom *inherited)
 {
 	const struct dom *profiles =
 		dom_find(h->inputs, h->was_pushed ? "profiles" : "activeProfiles");
-	dom_each(dom_at(h->job->record, "settings.profiles") ? NULL : profiles, profile)
+	dom_each(dom_at(h->job->record, "settings.profiles") ? NULL : profiles, profile) {
+		dom_put_text(dom_open(inherited, "profiles", DOM_LIST), NULL, profile->text);
 		dom_put_text(h->flags, NULL,
 			     arena_printf(h->flags->arena, "--profile=%s", profile->text));
+	}
 	dom_each(h->is_preview ? NULL : dom_find(h->inputs, "envFiles"), file)
 		if (is_supplied(h, file->text))
 			add_path(h, "env-file", file->text);
@@ -102,10 +106,40 @@ static void take_settings(struct git_heir *h)
 			dom_put_text(h->flags, NULL, "--env-file=" NO_ENV_FILE);
 }
 
+/* Whether `up` has read the file as its commit has it. `sum` is a member of `envSums`. */
+static bool was_as_committed(struct git_heir *h, const struct dom *sum)
+{
+	AUTO_BUF struct buf text = { .max = LIMIT_YAML_BYTES };
+	const char *path = compose_relative(&h->paths, GIT_TREE, in_tree(h, sum->key));
+	const char *blob = arena_printf(&h->job->arena, "%s:%s", h->commit, path);
+	uint8_t own[32];
+	char hex[2 * sizeof(own) + 1];
+	if (git_run(h->job, GIT_WORDS("cat-file", "blob", blob), &(struct git_io){ .out = &text },
+		    &(struct err){ 0 }) != 0)
+		return false;
+	sha256(buf_cstr(&text), text.len, own);
+	hex_encode(own, sizeof(own), hex);
+	return cstr_eq(hex, sum->text);
+}
+
+/* A shallow copy lacks the earlier commit. An unguarded project then trusts a file that git has. */
+static bool had_committed_variables(struct git_heir *h, bool is_guarded)
+{
+	const bool has_commit = h->commit && !h->commit[strspn(h->commit, "0123456789abcdef")] &&
+				git_run(h->job, GIT_WORDS("cat-file", "-e", h->commit), NULL,
+					&(struct err){ 0 }) == 0;
+	dom_each(dom_find(h->inputs, "envSums"), sum)
+		if (!is_committed(h, sum->key) ||
+		    (has_commit ? !was_as_committed(h, sum) : is_guarded))
+			return false;
+	return true;
+}
+
 /* Between two pushes, a file or value that is gone was removed by a commit. */
-static void describe_uncommitted(struct git_heir *h, struct dom *inherited)
+static void describe_uncommitted(struct git_heir *h, bool is_guarded, struct dom *inherited)
 {
 	dom_put(inherited, "envFiles", dom_copy(dom_find(h->inputs, "envFiles")));
+	dom_put_bool(inherited, "committed", had_committed_variables(h, is_guarded));
 	dom_each(dom_find(h->inputs, "others"), other)
 		if (!is_committed(h, other->key))
 			dom_put_text(dom_open(inherited, "lacking", DOM_MAP),
@@ -134,26 +168,86 @@ static int read_inputs(struct git_heir *h, const char *token, const struct dom *
 	if (git_run_request(j, &request, &answer, e) != 0)
 		return err_wrap(e, "read how the project was deployed");
 	h->inputs = dom_find(dom_json_read(&j->arena, answer), "inputs");
-	h->was_pushed &= cstr_eq(dom_text(h->inputs, "directory", ""), GIT_TREE);
+	h->commit = dom_text(release, "commit", NULL);
+	h->was_pushed = dom_true(release, "hasPushedFiles") &&
+			cstr_eq(dom_text(h->inputs, "directory", ""), GIT_TREE);
 	h->base = compose_path(&h->paths, GIT_TREE, dom_text(h->inputs, "subdirectory", "."));
 	if (!is_committed(h, dom_text(dom_first(dom_find(h->inputs, "composeFiles")), "", "")))
 		h->base = GIT_TREE; /* that checkout was of another repository */
 	return 0;
 }
 
-static int take_inputs(struct git_heir *h, struct dom *inherited, struct err *e)
+static const char *flags_as_text(const struct git_heir *h)
 {
-	AUTO_BUF struct buf said = BUF_INIT;
+	AUTO_BUF struct buf text = BUF_INIT;
+	dom_each(h->flags, flag)
+		buf_printf(&text, " %s", flag->text);
+	return arena_strdup(&h->job->arena, buf_cstr(&text));
+}
+
+static int take_flags(struct git_heir *h, struct dom *inherited, struct err *e)
+{
+	if (!h->inputs)
+		return 0;
 	if (take_files(h, dom_text(inherited, "command", ""), e) != 0)
 		return e->code;
-	take_settings(h);
-	if (!h->was_pushed)
-		describe_uncommitted(h, inherited);
-	dom_each(h->flags, flag)
-		buf_printf(&said, " %s", flag->text);
-	if (said.len > 0)
-		git_leader_say(h->job, "From the last release:%s", buf_cstr(&said));
+	take_settings(h, inherited);
 	return 0;
+}
+
+/* The newest release with files; with `only_pushed`, the newest whose files came from a push. */
+static const struct dom *find_last(struct dom *releases, bool only_pushed)
+{
+	struct dom *by_number = dom_new(releases->arena, DOM_MAP);
+	const struct dom *last = NULL;
+	bool is_pushed = false;
+	dom_each(releases, release) {
+		const char *kind = dom_text(release, "kind", "");
+		if (!dom_true(release, "restorable") || cstr_eq(kind, "adopted"))
+			continue;
+		if (cstr_eq(kind, "files") && !dom_find(release, "via"))
+			is_pushed = dom_find(release, "author");
+		else if (dom_find(by_number, dom_text(release, "restores", "")))
+			is_pushed = dom_true(by_number, dom_text(release, "restores", ""));
+		dom_put_bool(by_number, dom_text(release, "number", ""), is_pushed);
+		dom_put_bool(release, "hasPushedFiles", is_pushed);
+		if (is_pushed || !only_pushed)
+			last = release;
+	}
+	return last;
+}
+
+/* In an older project, the flags of an `up` end with the next push. Those of a push stay. */
+static int take_pushed_flags(struct git_heir *h, const char *token, const struct dom *pushed,
+			     struct dom *inherited, struct err *e)
+{
+	struct git_heir of_up = *h;
+	of_up.forces = true;
+	of_up.flags = dom_copy(h->flags);
+	if (take_flags(&of_up, dom_copy(inherited), e) != 0 ||
+	    (pushed && (read_inputs(h, token, pushed, e) != 0 || take_flags(h, inherited, e) != 0)))
+		return e->code;
+	if (of_up.flags->first && !cstr_eq(flags_as_text(&of_up), flags_as_text(h)))
+		git_leader_say(h->job,
+			       "Warning: this push does not repeat%s of the last `up`; -f and "
+			       "--profile of `%s remote` last",
+			       flags_as_text(&of_up), dom_text(inherited, "command", ""));
+	return 0;
+}
+
+static int take_inputs(struct git_heir *h, const struct git_estate *from, struct dom *releases,
+		       struct dom *inherited, struct err *e)
+{
+	const bool is_guarded = compose_guard_holds(from->project, COMPOSE_RULE_INHERITED_FLAGS);
+	if (!h->was_pushed)
+		describe_uncommitted(h, is_guarded, inherited);
+	const int rc = is_guarded || h->was_pushed
+			       ? take_flags(h, inherited, e)
+			       : take_pushed_flags(h, from->token, find_last(releases, true),
+						   inherited, e);
+	if (rc == 0 && h->flags->first)
+		git_leader_say(h->job, "From the last release:%s", flags_as_text(h));
+	return rc;
 }
 
 int git_inherit(struct git_job *j, const struct git_estate *from, struct dom *words,
@@ -163,15 +257,8 @@ int git_inherit(struct git_job *j, const struct git_estate *from, struct dom *wo
 			      .forces = from->forces || from->is_preview,
 			      .is_preview = from->is_preview,
 			      .flags = dom_new(&j->arena, DOM_LIST) };
-	const struct dom *last = NULL;
-	dom_each(dom_json_read(&j->arena, json_at(from->project, "releases")), release) {
-		const char *kind = dom_text(release, "kind", "");
-		if (!dom_true(release, "restorable") || cstr_eq(kind, "adopted"))
-			continue;
-		last = release;
-		if (cstr_eq(kind, "files") && !dom_find(release, "via"))
-			h.was_pushed = dom_find(release, "author");
-	}
+	struct dom *releases = dom_json_read(&j->arena, json_at(from->project, "releases"));
+	const struct dom *last = find_last(releases, false);
 	if (!last ||
 	    (h.is_preview && !compose_rule_holds_for(from->project, COMPOSE_RULE_PREVIEW_INPUTS)))
 		return 0;
@@ -181,7 +268,7 @@ int git_inherit(struct git_job *j, const struct git_estate *from, struct dom *wo
 				     service->key);
 	compose_init(&h.paths, &(struct compose_disk){ 0 }, GIT_TREE);
 	if (read_inputs(&h, from->token, last, e) == 0 && h.inputs)
-		(void)take_inputs(&h, inherited, e);
+		(void)take_inputs(&h, from, releases, inherited, e);
 	compose_fini(&h.paths);
 	dom_each(h.flags, flag)
 		dom_put(words, NULL, flag);

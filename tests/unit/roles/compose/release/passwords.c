@@ -4,6 +4,36 @@
 
 #include "tests/lib/test.h"
 
+static const struct database_login *login_in(struct arena *a, const char *words, const char *name)
+{
+	struct compose c = { .variables = dom_new(a, DOM_MAP) };
+	for (struct str rest = str_of(words); rest.p;) {
+		struct str value = str_cut(&rest, ' ');
+		const char *key = arena_str(a, str_cut(&value, '='));
+		dom_put_text(c.variables, key, arena_str(a, value));
+	}
+	return passwords_find_login(passwords_list_logins(a, &c), name);
+}
+
+TEST(database_logins, a_password_belongs_to_the_nearest_names)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *all = "SMTP_HOST=mail DB_HOST=db DB_USER=web DB_PASS=1 MYSQL_USER=old "
+			  "MYSQL_PASSWORD=2 MYSQL_ROOT_PASSWORD=3";
+	EQ_STR(login_in(&a, all, "DB_PASS")->account, "web@db:/");
+	EQ_STR(login_in(&a, all, "MYSQL_PASSWORD")->account, "old@db:/");
+	EQ_STR(login_in(&a, all, "MYSQL_ROOT_PASSWORD")->account, "root@db:/");
+}
+
+TEST(database_logins, a_url_has_all_parts)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct database_login *login =
+		login_in(&a, "URL=postgres://web:a%40b@db:6432/shop?x=1", "URL");
+	EQ_STR(login->account, "web@db:6432/shop");
+	EQ_STR(login->parts[LOGIN_PASSWORD], "a@b");
+}
+
 TEST(release_passwords, a_database_s_password_is_found_by_its_name_or_in_its_url)
 {
 	TRUE(str_eq_c(passwords_find("POSTGRES_PASSWORD", "a"), "a"));

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds out which logins a rollback should keep, by trying them in the project's databases. */
+#pragma once
+
+#include "roles/cli/compose/project_int.h"
+
+/*
+ * The leader's job: {restores} -> {logins}. That map has the logins (release/passwords.h) that differ
+ * between that release and today. The value is today's account if only today's login works, and ""
+ * if the earlier one should return. A new password that no database has judged is left out.
+ */
+int database_logins_job(struct project *p, struct dom *input, struct dom *result, struct err *e);

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/projects/login_check.h"
+
+#include "net/dom_json.h"
+#include "roles/master/projects/job.h"
+#include "roles/node/access/access.h"
+
+#define CHECK_US (20 * SEC)
+
+/* In the request's arena. */
+struct login_check {
+	struct http_req *req;
+	struct project_job *job;
+	struct dom *order;
+	void (*again)(struct http_req *r);
+};
+
+static size_t running_count; /* each check is a process */
+
+static void check_on_gone(struct http_req *r)
+{
+	running_count--;
+	project_job_cancel(((struct login_check *)r->user)->job);
+}
+
+/* A job that has failed knows no login, and must not hold up the rollback. */
+static void check_on_done(void *arg, const struct dom *result)
+{
+	const struct login_check *c = arg;
+	struct http_req *r = c->req;
+	struct dom *logins = dom_open(c->order, "databaseLogins", DOM_MAP);
+	running_count--;
+	dom_each(dom_find(result, "logins"), login)
+		dom_put_text(logins, login->key, login->text);
+	r->body = str_of(dom_json_text(&r->arena, c->order));
+	r->gone = NULL;
+	c->again(r);
+}
+
+static bool is_needed(const struct release_request *request, const struct project_record *record)
+{
+	yyjson_val *order = yyjson_doc_get_root(request->body);
+	if (request->kind != RELEASE_ROLLBACK || json_at(order, "databaseLogins") ||
+	    json_at(order, "keepVariables") || json_bool(order, "restoreData", false))
+		return false;
+	const struct release *today = project_record_standing(record),
+			     *earlier = project_record_find(record, request->restores);
+	return today && !cstr_eq(today->parts[PART_VARIABLES], earlier->parts[PART_VARIABLES]);
+}
+
+bool login_check_defers(const struct release_request *request, const struct project_record *record,
+			void (*again)(struct http_req *r))
+{
+	struct http_req *r = request->req;
+	if (!is_needed(request, record) || running_count >= LIMIT_RELEASE_PLANS)
+		return false;
+	const struct str token = access_token(r, &(bool){ false });
+	struct login_check *c = arena_new(&r->arena, struct login_check);
+	const struct project_job_order order = {
+		.record = record,
+		.verb = "logins",
+		.token = token.p ? arena_str(&r->arena, token) : NULL,
+		.input = arena_printf(&r->arena, "{\"restores\":%lld}",
+				      (long long)request->restores),
+		.timeout_us = CHECK_US,
+		.done = check_on_done,
+		.arg = c,
+	};
+	*c = (struct login_check){
+		.req = r,
+		.job = project_job_start(((struct projects *)r->arg)->master, &order),
+		.order = dom_json_read(&r->arena, yyjson_doc_get_root(request->body)),
+		.again = again
+	};
+	running_count++;
+	r->user = c;
+	r->gone = check_on_gone;
+	return true;
+}

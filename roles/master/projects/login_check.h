@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Before a rollback is planned, asks the project's databases which of its logins work. */
+#pragma once
+
+#include "roles/master/projects/projects_int.h"
+
+/*
+ * Returns false if nothing needs to be asked. Otherwise `again` gets the request later, and its body
+ * then has the member `databaseLogins`.
+ */
+bool login_check_defers(const struct release_request *request, const struct project_record *record,
+			void (*again)(struct http_req *r));

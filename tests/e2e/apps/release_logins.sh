@@ -1,0 +1,65 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A rollback returns a database's login whole or keeps it whole, and takes the one that works.
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/postgres.sh
+exec </dev/null
+
+e2e_cluster=1
+start_cluster --agents 1 --public-agents 0 >/dev/null
+push_postgres >/dev/null 2>&1
+
+ask() { inside web psql -XAt -h db -c "$1" shop; }
+ship() { # CODE USER PASSWORD
+	echo "$1" >code
+	printf '%s\n' "PGUSER=$2" "PGPASSWORD=$3" >.env
+	up
+}
+runs() { [ "$(inside web cat /code) $(ask 'SELECT user')" = "$*" ]; } # CODE USER
+
+test_the_earlier_login_returns_if_both_work() {
+	project shop <<'END'
+services:
+  db:
+    image: $POSTGRES_IMAGE
+    stop_signal: SIGINT
+    environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: first}
+    volumes: ["rows:$POSTGRES_MOUNT"]
+  web:
+    image: $POSTGRES_IMAGE
+    init: true
+    entrypoint: sleep 100000
+    healthcheck: {test: "true"}
+    env_file: .env
+    volumes: ["./code:/code:ro"]
+volumes: {rows: }
+END
+	ship one shop first
+	eventually 30 ask "CREATE USER web SUPERUSER PASSWORD 'second'"
+	ship two web second
+	dcos compose rollback 1
+	runs one shop
+}
+
+test_a_mistyped_password_is_not_kept() {
+	cd "$WORK/shop"
+	ship three shop wrong
+	dcos compose rollback 1
+	runs one shop
+}
+
+test_the_present_login_stays_until_the_next_files_if_the_earlier_one_is_refused() {
+	cd "$WORK/shop"
+	ship four web second
+	ask "ALTER USER shop PASSWORD 'third'"
+	dcos compose rollback 1
+	runs one web
+	dcos compose env set OTHER=1
+	runs one web
+	[ "$(dcos compose env list --json | jq -r 'select(.From == "stored").Name')" = OTHER ]
+	ship five shop third
+	runs five shop
+}
+
+run_tests
