@@ -115,6 +115,7 @@ struct master {
 	void (*node_signed)(struct master *m, const char *cert_pem, const struct rpc_peer *joining);     /* may be NULL */
 	struct upgrade *upgrade;
 	struct git *git;
+	struct claim_board *claims;    /* NULL in simulations */
 };
 
 /* The tables of the replicated state, one list per subsystem. All lists end with NULL. */

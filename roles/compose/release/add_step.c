@@ -3,32 +3,58 @@
 
 #include "roles/compose/release/members.h"
 
-struct dom *add_step(struct release_plan *p, const char *method, const char *path)
+struct plan_step *add_step(struct release_plan *p, const char *method, const char *path)
 {
-	struct dom *step = dom_open(p->steps, NULL, DOM_MAP);
+	struct arena *a = &p->compose.arena;
 	yyjson_val *grace = json_at(p->in->order, "stopSeconds");
 	if (path && grace && strchr(path, '?'))
-		path = arena_printf(step->arena, "%s&gracePeriodSeconds=%lld", path,
+		path = arena_printf(a, "%s&gracePeriodSeconds=%lld", path,
 				    (long long)json_int(grace, "", 0));
-	dom_put_text(step, "method", method);
-	dom_put_text(step, "path", path);
-	return step;
+	return step_append(a, &p->steps, (struct plan_step){ .method = method, .path = path });
 }
 
-struct dom *add_step_to_remove(struct release_plan *p, yyjson_val *app)
+void add_step_to_apply(struct release_plan *p, const char *path)
+{
+	add_step(p, "PUT", path)->kind = STEP_APPLY;
+}
+
+struct plan_step *add_step_to_remove(struct release_plan *p, yyjson_val *app)
 {
 	return add_step(p, "DELETE",
 			arena_printf(&p->compose.arena, COMPOSE_MARATHON "/v2/apps%s?force=true",
 				     json_str(app, "id", "")));
 }
 
-struct dom *add_step_for_point(struct release_plan *p, const char *type, const struct dom *point,
-			       const char *failure)
+void add_step_to_check_stop(struct release_plan *p, yyjson_val *app, bool returns_unchanged)
 {
-	struct dom *step = add_step(p, "POST", COMPOSE_OPERATIONS);
-	struct dom *operation = dom_open(step, "operation", DOM_MAP);
+	struct plan_step *step = add_step_to_remove(p, app);
+	step->path = arena_printf(&p->compose.arena, "%s&dryRun=true&thenCreate=%s", step->path,
+				  returns_unchanged ? "same" : "other");
+	step->advice = "Nothing was stopped";
+}
+
+void add_step_to_stop(struct release_plan *p, yyjson_val *app, const char *remedy)
+{
+	struct plan_step *step = add_step_to_remove(p, app);
+	step->kind = STEP_STOP_FOR_DATA;
+	step->remedy = remedy;
+}
+
+struct plan_step *add_step_on_volumes(struct release_plan *p, struct dom *operation,
+				      const char *failure)
+{
+	struct plan_step *step = add_step(p, "POST", COMPOSE_OPERATIONS);
+	step->kind = STEP_OPERATION;
+	step->body = operation;
+	step->failure = failure;
+	return step;
+}
+
+struct plan_step *add_step_for_point(struct release_plan *p, const char *type,
+				     const struct dom *point, const char *failure)
+{
+	struct dom *operation = dom_new(&p->compose.arena, DOM_MAP);
 	dom_put_text(operation, "type", type);
 	dom_put_text(operation, "point", dom_text(point, "id", NULL));
-	dom_put_text(step, "failure", failure);
-	return step;
+	return add_step_on_volumes(p, operation, failure);
 }

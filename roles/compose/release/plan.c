@@ -82,7 +82,6 @@ void release_plan_open(struct release_plan *p, const struct release_input *in)
 	p->kept_passwords = dom_new(a, DOM_LIST);
 	p->losses = dom_new(a, DOM_LIST);
 	p->restarts = dom_new(a, DOM_LIST);
-	p->steps = dom_new(a, DOM_LIST);
 	if (in->kind == RELEASE_ROLLBACK)
 		p->variables = dom_json_read(a, in->restored.variables);
 	else

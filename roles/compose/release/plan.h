@@ -16,6 +16,7 @@
 
 #include "roles/compose/load/source.h"
 #include "roles/compose/release/record.h"
+#include "roles/compose/release/step.h"
 #include "roles/compose/release/survey.h"
 
 /* An earlier release: its row of the project's record (record.h) and its parts. Any may be NULL. */
@@ -63,14 +64,7 @@ struct release_plan {
 	bool needs_upgrade;               /* of PostgreSQL, for which the request has not asked */
 	const char *missing;              /* the permission for whose lack it is refused, or NULL */
 	struct dom *restarts;             /* services */
-	/*
-	 * [{method, path}], in order. The one with `applies` sends release_plan_body, if it has a path.
-	 * One with an `operation` on volumes sends that, and lasts until it is done.
-	 * It may have `failure`, the words before its error; `advice`, the sentence after that error;
-	 * `rescue`, a step to take before the release fails; and `leaves`, a sentence about the data
-	 * that it has replaced, for any later failure. With `onlyWarns`, its failure ends nothing.
-	 */
-	struct dom *steps;
+	struct plan_step *steps;
 };
 
 /* `p` must not move. Free it with compose_fini(&p->compose). */

@@ -80,7 +80,7 @@ void plan_check_shared_files(struct release_plan *p);
 /* points.c */
 void plan_choose_point(struct release_plan *p); /* sets `point` or `restored_point` */
 /* Adds the step that copies the point's volumes. Returns NULL if none is needed. */
-struct dom *plan_save_point(struct release_plan *p);
+struct plan_step *plan_save_point(struct release_plan *p);
 void plan_restore_point(struct release_plan *p); /* adds the steps before the definitions */
 /* Refuses a rollback of code alone if a later release has converted the volume. */
 void plan_check_unconverted(struct release_plan *p, const char *volume, bool runs_newer);

@@ -299,7 +299,7 @@ static const char *points_to_keep(struct release_plan *p)
 	return ids.len > 0 ? arena_str(&p->compose.arena, buf_view(&ids)) : NULL;
 }
 
-struct dom *plan_save_point(struct release_plan *p)
+struct plan_step *plan_save_point(struct release_plan *p)
 {
 	struct dom *sources = dom_new(&p->compose.arena, DOM_LIST);
 	dom_each(dom_find(p->point, "volumes"), name)
@@ -308,13 +308,13 @@ struct dom *plan_save_point(struct release_plan *p)
 			dom_put_text(sources, NULL, name->text);
 	if (!sources->first)
 		return NULL;
-	struct dom *step = add_step_for_point(p, "POINT_SAVE", p->point, "the data was not saved");
-	dom_put(dom_find(step, "operation"), "sources", sources);
-	dom_put_text(dom_find(step, "operation"), "kept_point", points_to_keep(p));
-	dom_put_bool(dom_find(step, "operation"), "no_pause", dom_true(p->point, "automatic"));
-	dom_put_bool(step, "onlyWarns", dom_true(p->point, "automatic"));
-	dom_put_text(step, "advice",
-		     "Nothing was deployed; `up --no-save-data` deploys without a copy");
+	struct plan_step *step =
+		add_step_for_point(p, "POINT_SAVE", p->point, "the data was not saved");
+	dom_put(step->body, "sources", sources);
+	dom_put_text(step->body, "kept_point", points_to_keep(p));
+	dom_put_bool(step->body, "no_pause", dom_true(p->point, "automatic"));
+	step->is_optional = dom_true(p->point, "automatic");
+	step->advice = "Nothing was deployed; `up --no-save-data` deploys without a copy";
 	return step;
 }
 
@@ -448,10 +448,10 @@ void plan_choose_point(struct release_plan *p)
 /* Returns the step's operation. */
 static struct dom *add_preparation(struct release_plan *p, const char *type)
 {
-	struct dom *step =
+	struct plan_step *step =
 		add_step_for_point(p, type, p->restored_point, "the restore point cannot be used");
-	dom_put_text(step, "advice", "No data was replaced");
-	return dom_find(step, "operation");
+	step->advice = "No data was replaced";
+	return step->body;
 }
 
 static void add_replay(struct release_plan *p, const char *volume)
@@ -462,14 +462,26 @@ static void add_replay(struct release_plan *p, const char *volume)
 	dom_put_text(replay, "at_us", arena_printf(replay->arena, "%lld", (long long)unix_us));
 }
 
-static void remove_services(struct release_plan *p, bool with_dependencies)
+static void check_stops(struct release_plan *p)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *id = json_str(app, "id", "");
+		if (members_service(p->in->group, p->in->name, app))
+			add_step_to_check_stop(
+				p, app, plan_definition(p, id) && !plan_change_of(p->changes, id));
+	}
+}
+
+static void stop_services(struct release_plan *p, bool with_dependencies, const char *remedy)
 {
 	yyjson_val *app;
 	size_t i, n;
 	yyjson_arr_foreach(p->to.apps, i, n, app)
 		if (members_service(p->in->group, p->in->name, app) &&
 		    (json_at(app, "dependencies.0") != NULL) == with_dependencies)
-			add_step_to_remove(p, app);
+			add_step_to_stop(p, app, remedy);
 }
 
 /* The services are removed, so that no interruption lets the newer code start on the older data. */
@@ -484,16 +496,18 @@ void plan_restore_point(struct release_plan *p)
 	dom_put(check, "sources", copy_into(a, volumes));
 	dom_put_bool(check, "dry_run", true);
 
-	remove_services(p, true);
-	remove_services(p, false);
+	const char *again = arena_printf(a, "%s --before %lld", undo_command(a, p->in, point),
+					 number_at(point, "before"));
+	const char *remedy = arena_printf(a, "%s --yes", again);
+	check_stops(p);
+	stop_services(p, true, remedy);
+	stop_services(p, false, remedy);
 	dom_each(p->apps, app)
 		dom_put_text(p->restarts, NULL, plan_service_in(app));
 
-	struct dom *step =
+	struct plan_step *step =
 		add_step_for_point(p, "POINT_RESTORE", point, "the data was not restored");
-	dom_put(dom_find(step, "operation"), "sources", copy_into(a, volumes));
-	dom_put_text(step, "leaves", "The volumes have the data of the restore point");
-	dom_put_text(step, "advice",
-		     arena_printf(a, "The project is down; to finish, run `%s --before %lld`",
-				  undo_command(a, p->in, point), number_at(point, "before")));
+	dom_put(step->body, "sources", copy_into(a, volumes));
+	step->leaves = "The volumes have the data of the restore point";
+	step->advice = arena_printf(a, "The project is down; to finish, run `%s`", again);
 }

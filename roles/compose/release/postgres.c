@@ -155,39 +155,35 @@ void plan_find_upgrades(struct release_plan *p)
 			     "that has failed with the new tag");
 }
 
-static struct dom *add_conversion(struct release_plan *p, bool only_checks)
+static struct plan_step *add_conversion(struct release_plan *p, bool only_checks)
 {
 	const struct dom *row = p->upgrades->first;
-	struct dom *step =
+	struct plan_step *step =
 		add_step_for_point(p, "UPGRADE", p->point, "the database was not converted");
-	struct dom *operation = dom_find(step, "operation");
+	struct dom *operation = step->body;
 	dom_put_text(operation, "volume", row->key);
 	dom_put(operation, "upgrade", dom_copy(dom_find(row, "upgrade")));
 	dom_each(only_checks ? dom_find(p->point, "volumes") : NULL, name)
 		if (!cstr_eq(name->text, row->key))
 			dom_put_text(dom_open(operation, "sources", DOM_LIST), NULL, name->text);
 	dom_put_bool(operation, "dry_run", only_checks);
-	dom_put_text(step, "leaves", only_checks ? NULL : "The database has been converted");
+	step->leaves = only_checks ? NULL : "The database has been converted";
 	return step;
 }
 
-static void reopen_on_failure(struct release_plan *p, struct dom *step, const struct dom *old)
+static void reopen_on_failure(struct release_plan *p, struct plan_step *step, const struct dom *old)
 {
 	if (!step)
 		return;
-	struct dom *rescue = dom_open(step, "rescue", DOM_MAP);
-	const char *set =
-		compose_survey_quote(step->arena, compose_set_name(&p->compose, p->to.group));
-	dom_put_text(rescue, "method", "PUT");
-	dom_put_text(rescue, "path",
-		     arena_printf(step->arena,
-				  COMPOSE_MARATHON
-				  "/v2/groups?partialUpdate=true&force=true&managedBy=%s",
-				  set));
-	dom_put(dom_open(dom_open(rescue, "body", DOM_MAP), "apps", DOM_LIST), NULL, dom_copy(old));
-	dom_put_text(
-		step, "advice",
-		"The old version is started again; if it stays down, run `dcos compose rollback`");
+	struct arena *a = &p->compose.arena;
+	const char *set = compose_survey_quote(a, compose_set_name(&p->compose, p->to.group));
+	struct plan_step rescue = { .method = "PUT", .body = dom_new(a, DOM_MAP) };
+	rescue.path = arena_printf(
+		a, COMPOSE_MARATHON "/v2/groups?partialUpdate=true&force=true&managedBy=%s", set);
+	dom_put(dom_open(rescue.body, "apps", DOM_LIST), NULL, dom_copy(old));
+	step_append(a, &step->rescue, rescue);
+	step->advice =
+		"The old version is started again; if it stays down, run `dcos compose rollback`";
 }
 
 void plan_upgrade_postgres(struct release_plan *p)
@@ -196,7 +192,8 @@ void plan_upgrade_postgres(struct release_plan *p)
 	yyjson_val *running = compose_find_app(&p->to, dom_text(old, "id", ""));
 	if (running) {
 		(void)add_conversion(p, true);
-		(void)add_step_to_remove(p, running);
+		add_step_to_check_stop(p, running, true);
+		add_step_to_stop(p, running, NULL);
 	}
 	reopen_on_failure(p, plan_save_point(p), old);
 	reopen_on_failure(p, add_conversion(p, false), old);

@@ -73,6 +73,7 @@ static int ask(struct rollout *r, const char *method, const char *path)
 	r->call.method = method;
 	r->call.path = path;
 	r->call.observes = OBSERVE_NOTHING;
+	r->call.step = NULL;
 	return ROLLOUT_CALL;
 }
 
@@ -187,6 +188,7 @@ static void drop_plan(struct rollout *r)
 	if (r->plan)
 		compose_fini(&r->plan->compose);
 	free(MOVE(r->plan));
+	r->steps = NULL;
 	arena_reset(&r->answers);
 }
 
@@ -290,7 +292,7 @@ static struct dom *expect(struct rollout *r, yyjson_val *apps)
 static const char *find_idle(struct rollout *r)
 {
 	const struct release_plan *p = r->plan;
-	if (p->steps->count != 1 || dom_find(p->steps->first, "path") || r->is_blocked)
+	if (!p->steps || p->steps->next || p->steps->path || r->is_blocked)
 		return NULL;
 	struct verdict_question q = { .apps = p->to.apps,
 				      .expected = expect(r, p->to.apps),
@@ -323,8 +325,7 @@ static int in_planned(struct rollout *r)
 {
 	assert(!r->plan->compose.failed);
 	r->state = dom_new(&r->arena, DOM_MAP);
-	dom_put(r->state, "steps",
-		dom_json_read(&r->arena, dom_json_value(&r->latest, r->plan->steps)));
+	r->steps = r->plan->steps;
 	dom_put(r->state, "names",
 		dom_json_read(&r->arena, dom_json_value(&r->latest, r->plan->names)));
 	dom_open(r->state, "deployed", DOM_LIST);
@@ -400,92 +401,100 @@ static void add_deployed(struct rollout *r, const char *id)
 		dom_put_text(deployed, NULL, arena_strdup(&r->arena, id));
 }
 
-static int take_step(struct rollout *r, const struct dom *step)
+static struct dom *save_steps(struct rollout *r)
+{
+	return dom_put(r->state, "steps", step_write_all(&r->arena, r->steps));
+}
+
+static int take_step(struct rollout *r, const struct plan_step *step)
 {
 	const char *id = r->has_answer ? json_str(r->answer, "deploymentId", NULL) : NULL;
 	struct dom *awaited = dom_put(r->state, "awaited", dom_new(&r->arena, DOM_MAP));
 	dom_put_text(awaited, "id", arena_strdup(&r->arena, id));
 	dom_put_text(awaited, "version",
 		     id ? arena_strdup(&r->arena, json_str(r->answer, "version", "")) : NULL);
-	dom_put_bool(awaited, "applies", dom_true(step, "applies"));
-	add_deployed(r, dom_text(step, "restarts", NULL));
+	dom_put_bool(awaited, "applies", step->kind == STEP_APPLY);
+	add_deployed(r, step->restarts);
 	dom_put_text(dom_open(r->state, "outdated", DOM_LIST), NULL,
-		     dom_text(step, "outdates", NULL));
-	dom_remove(dom_find(r->state, "steps"), step);
-	(void)enter(r, dom_true(step, "applies") ? NOTE : AWAIT);
-	return r->plan ? GO_ON : ROLLOUT_SAVE;
+		     arena_strdup(&r->arena, step->outdates));
+	r->steps = step->next;
+	(void)enter(r, step->kind == STEP_APPLY ? NOTE : AWAIT);
+	if (r->plan)
+		return GO_ON;
+	save_steps(r);
+	return ROLLOUT_SAVE;
 }
 
 /* Ends the release, after the `rescue` of the first step if that has one. */
 static int fail_step(struct rollout *r, const char *cause)
 {
-	const struct dom *step = dom_first(dom_find(r->state, "steps"));
-	const char *advice = dom_text(step, "advice", NULL);
-	if (dom_true(step, "onlyWarns")) {
+	const struct plan_step *step = r->steps;
+	if (step->is_optional) {
 		dom_put_text(r->state, "unsaved", arena_strdup(&r->arena, cause));
-		dom_remove(dom_find(r->state, "steps"), step);
+		r->steps = step->next;
 		return enter(r, STEP);
 	}
-	if (advice)
-		cause = arena_printf(&r->arena, "%s. %s", cause, advice);
-	if (!dom_find(step, "rescue"))
+	if (step->advice)
+		cause = arena_printf(&r->arena, "%s. %s", cause, step->advice);
+	if (!step->rescue)
 		return end(r, RELEASE_FAILED, cause);
-	struct dom *rescue = dom_copy(dom_find(step, "rescue"));
 	dom_put_text(r->state, "failure", arena_strdup(&r->arena, cause));
-	dom_put(dom_put(r->state, "steps", dom_new(&r->arena, DOM_LIST)), NULL, rescue);
+	r->steps = step->rescue;
 	return enter(r, STEP);
 }
 
 /* Nothing is saved before the copy is done, so a new leader plans and copies again. */
 static int in_copy(struct rollout *r)
 {
-	struct dom *steps = dom_find(r->state, "steps");
+	const struct plan_step *step = r->steps;
 	if (!r->has_answer)
-		return ask(r, "GET", dom_text(steps->first, "progress", ""));
+		return ask(r, "GET", r->operation);
 	if (json_str(r->answer, "error", "")[0])
-		return fail_step(r, arena_printf(&r->latest, "%s: %s",
-						 dom_text(steps->first, "failure", ""),
+		return fail_step(r, arena_printf(&r->latest, "%s: %s", step->failure,
 						 json_str(r->answer, "error", "")));
 	if (!json_bool(r->answer, "done", false))
 		return look_again(
 			r, with_names(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")),
 						  "", "copying the data")));
-	dom_put_text(r->state, "leaves", dom_text(steps->first, "leaves", NULL));
+	dom_put_text(r->state, "leaves", arena_strdup(&r->arena, step->leaves));
 	dom_put_bool(r->state, "copied", dom_find(r->state, "leaves"));
-	dom_remove(steps, steps->first);
+	r->steps = step->next;
 	return enter(r, STEP);
+}
+
+static int begin_step(struct rollout *r, const struct plan_step *step)
+{
+	const int need = ask(r, step->method, step->path);
+	r->call.step = step;
+	if (step->kind == STEP_APPLY)
+		release_plan_body(r->plan, &r->call.body);
+	else if (step->body)
+		dom_write_json(step->body, &r->call.body);
+	return need;
 }
 
 static int in_step(struct rollout *r)
 {
-	struct dom *step = dom_first(dom_find(r->state, "steps"));
+	const struct plan_step *step = r->steps;
 	if (!step && dom_find(r->state, "failure"))
 		return end(r, RELEASE_FAILED, dom_text(r->state, "failure", ""));
 	if (!step)
 		return enter(r, VERIFY);
-	if (!dom_find(step, "path"))
+	if (!step->path)
 		return take_step(r, step);
-	if (!r->has_answer) {
-		if (dom_true(step, "applies"))
-			release_plan_body(r->plan, &r->call.body);
-		if (dom_find(step, "operation"))
-			dom_write_json(dom_find(step, "operation"), &r->call.body);
-		if (dom_find(step, "body"))
-			dom_write_json(dom_find(step, "body"), &r->call.body);
-		return ask(r, dom_text(step, "method", ""), dom_text(step, "path", ""));
-	}
+	if (!r->has_answer)
+		return begin_step(r, step);
 	if (r->status == 409 && json_at(r->answer, "deployments")) { /* one began after the plan */
 		if (r->plan)
 			(void)enter(r, START);
 		return pause_for(r, AGAIN_US);
 	}
-	if (is_ok(r) && dom_find(step, "operation")) {
-		dom_put_text(step, "progress",
-			     arena_printf(&r->arena, COMPOSE_OPERATIONS "/%s",
-					  json_str(r->answer, "id", "")));
+	if (is_ok(r) && step->kind == STEP_OPERATION) {
+		r->operation = arena_printf(&r->arena, COMPOSE_OPERATIONS "/%s",
+					    json_str(r->answer, "id", ""));
 		return enter(r, COPY);
 	}
-	if (is_ok(r) || dom_true(step, "optional"))
+	if (is_ok(r) || (step->is_optional && step->kind == STEP_REQUEST))
 		return take_step(r, step);
 	return fail_step(r, complaint(r));
 }
@@ -500,7 +509,9 @@ static int in_note(struct rollout *r)
 	yyjson_arr_foreach(r->plan->changes, i, n, change)
 		add_deployed(r, json_str(change, "id", NULL));
 	write_result(r);
+	const struct dom *steps = save_steps(r);
 	drop_plan(r);
+	r->steps = step_read_all(steps);
 	(void)enter(r, AWAIT);
 	return ROLLOUT_SAVE;
 }
@@ -777,6 +788,7 @@ struct rollout *rollout_new(const struct release_input *in, yyjson_val *saved)
 		.phase = saved ? AWAIT : START,
 	};
 	r->state = dom_json_read(&r->arena, saved);
+	r->steps = step_read_all(dom_find(r->state, "steps"));
 	r->failed_tasks = dom_new(&r->arena, DOM_LIST);
 	r->internal = dom_new(&r->arena, DOM_MAP);
 	return r;

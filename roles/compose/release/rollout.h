@@ -38,6 +38,7 @@ struct rollout {
 		const char *method, *path;
 		struct buf body;
 		enum rollout_observation observes;
+		const struct plan_step *step; /* that the call begins, or NULL */
 	} call;
 	int64_t pause_us;
 	struct release_plan *plan; /* NULL once the definitions are applied */
@@ -55,6 +56,8 @@ struct rollout {
 
 	/* rollout.c */
 	int phase;
+	const struct plan_step *steps; /* still to take; the plan's own, while there is a plan */
+	const char *operation;         /* the path of the first step's progress */
 	struct compose_survey survey;
 	struct dom *internal; /* internal_ports.h */
 	struct arena answers; /* those that the plan borrows from */

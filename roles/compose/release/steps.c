@@ -66,8 +66,8 @@ static void add_restarts(struct release_plan *p, const struct dom *wanted,
 		app = plan_app_of(p, service->text);
 		bool forces = plan_asks(p, "force") || members_is_held_up(p->to.apps, app);
 		const char *rest = forces ? "/restart?force=true" : "/restart?force=false";
-		dom_put_text(add_step(p, "POST", path_of(p, "apps", app, rest)), "restarts",
-			     json_str(app, "id", ""));
+		struct plan_step *step = add_step(p, "POST", path_of(p, "apps", app, rest));
+		step->restarts = json_str(app, "id", "");
 		dom_put_text(p->restarts, NULL, service->text);
 	}
 }
@@ -77,9 +77,9 @@ static void add_retry(struct release_plan *p, yyjson_val *app)
 {
 	if (!json_at(app, "failedTask") && !json_bool(app, "stuck", false))
 		return;
-	struct dom *step = add_step(p, "DELETE", path_of(p, "queue", app, "/delay"));
-	dom_put_bool(step, "optional", true);
-	dom_put_text(step, "outdates", json_str(app, "failedTask", NULL));
+	struct plan_step *step = add_step(p, "DELETE", path_of(p, "queue", app, "/delay"));
+	step->is_optional = true;
+	step->outdates = json_str(app, "failedTask", NULL);
 }
 
 /* A clone's earlier code must never see the new data, and its one-time steps must run on it. */
@@ -94,11 +94,9 @@ static void start_on_copy(struct release_plan *p, struct dom *copy)
 		if (plan_definition(p, id))
 			dom_put_text(p->restarts, NULL, plan_service_of(p, app));
 	}
-	struct dom *step = add_step(p, "POST", COMPOSE_OPERATIONS);
-	dom_put(step, "operation", copy);
-	dom_put_text(step, "failure", "the data was not copied");
-	dom_put_text(step, "leaves", "The clone has the copied data");
-	dom_put_bool(add_step(p, "PUT", release_plan_path(p, "")), "applies", true);
+	struct plan_step *step = add_step_on_volumes(p, copy, "the data was not copied");
+	step->leaves = "The clone has the copied data";
+	add_step_to_apply(p, release_plan_path(p, ""));
 }
 
 void plan_make_steps(struct release_plan *p)
@@ -112,7 +110,7 @@ void plan_make_steps(struct release_plan *p)
 	}
 	if (p->restored_point) {
 		plan_restore_point(p);
-		dom_put_bool(add_step(p, "PUT", release_plan_path(p, "")), "applies", true);
+		add_step_to_apply(p, release_plan_path(p, ""));
 		return;
 	}
 	if (!p->upgrades)
@@ -134,7 +132,6 @@ void plan_make_steps(struct release_plan *p)
 			add_retry(p, plan_app_of(p, plan_service_in(app)));
 	if (p->upgrades)
 		plan_upgrade_postgres(p);
-	dom_put_bool(add_step(p, "PUT", changes ? release_plan_path(p, query) : NULL), "applies",
-		     true);
+	add_step_to_apply(p, changes ? release_plan_path(p, query) : NULL);
 	add_restarts(p, after, updated);
 }

@@ -32,6 +32,9 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(UPDATE_FAILED,     "update-failed",      APP,     "update",   WARNING,  0,        "`dcos compose auto-update` shows the report") \
 	X(UPDATE_DEPLOYED,   "update-deployed",    APP,     "update",   NOTICE,   0,        "`dcos compose auto-update` shows the report") \
 	X(UPDATE_UNCHECKED,  "update-unchecked",   APP,     "tags",     WARNING,  0,        "remove the cause, then run `dcos compose auto-update on`") \
+	X(PROJECT_LEFT_DOWN, "project-left-down",  APP,     "removed",  CRITICAL, 0,        "see `dcos-node help operations`") \
+	X(RESTORE_UNFINISHED, "restore-unfinished", APP,    "restore",  CRITICAL, 0,        "repeat the restore, or accept the mixed data: `dcos volume cancel {}`") \
+	X(WORK_WAITING,      "work-waiting",       APP,     "claim",    WARNING,  0,        "see `dcos-node help operations`") \
 	X(TRIAL_LEFT,        "trial-left",         APP,     "trial",    NOTICE,   0,        "remove the copy: `dcos-node help compose-trials`") \
 	X(PREVIEW_BROKEN,    "preview-broken",     APP,     "running",  NOTICE,   5 * SEC,  "run `dcos explain {}`") \
 	X(SITE_CLOSED,       "site-closed",        APP,     "labels",   CRITICAL, 0,        "correct its labels; see `dcos-node help sites`") \

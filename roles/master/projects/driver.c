@@ -820,8 +820,7 @@ static void send_call(struct release_driver *d)
 		free(d->copy_url);
 		d->copy_url = xstrdup(url);
 	}
-	if (spec.method == DELETE && r->plan && (r->plan->restored_point || r->plan->upgrades) &&
-	    !d->release->replaces_data) {
+	if (r->call.step && r->call.step->kind == STEP_STOP_FOR_DATA && !d->release->replaces_data) {
 		d->release->replaces_data = true;
 		slot_save(d->slot);
 	}

@@ -177,6 +177,7 @@ void volume_index_clear(struct volume_index *x)
 	map_fini(&x->reports);
 	map_fini(&x->holds);
 	map_fini(&x->full);
+	map_fini(&x->unrestored);
 	map_fini(&x->unadmitted);
 	map_fini(&x->switchable);
 	map_fini(&x->copied);
@@ -235,7 +236,7 @@ bool volume_index_is_standby(const struct volume_index *x, const char *name)
 bool volume_index_holds(const struct volume_index *x, const char *key)
 {
 	return x && (map_find_c(&x->holds, key) || volume_index_is_full(x, key) ||
-		     volume_index_is_unadmitted(x, key));
+		     map_find_c(&x->unrestored, key) || volume_index_is_unadmitted(x, key));
 }
 
 static bool is_named(const struct volume_mount *m)

@@ -6,6 +6,7 @@
  *   reports  the files that each agent has
  *   holds    volumes on which no task may start, because a job works on them
  *   full     likewise, because they have outgrown their size or quota
+ *   unrestored  likewise, because a restore has replaced only the other volumes of their group
  *   unadmitted  likewise, because they have not been compared with their standby
  *
  * The home of an app's persistent volume is its reservation in Marathon. The functions for
@@ -23,6 +24,8 @@
 /* With the id of a copy that was replaced while unreachable: a volume.Saved, of its successor. */
 #define VOLUME_KEY_SUPERSEDED VOLUME_KEYS "superseded/"
 #define VOLUME_KEY_PROTECTED  VOLUME_KEYS "protected/" /* with a volume's id: a protect.Record */
+/* With a volume's key: the command that finishes its restore, or "". */
+#define VOLUME_KEY_UNRESTORED VOLUME_KEYS "unrestored/"
 
 /* Older releases would start a database that waits for its standby for ever. */
 #define PROTECTED_FEATURE       "protected volumes"
@@ -46,6 +49,7 @@ struct volume_index {
 	struct map reports; /* agent id -> struct agent_volumes, owned */
 	struct map holds;   /* name, or id of a reservation -> its holder */
 	struct map full;    /* a set with the same keys */
+	struct map unrestored; /* likewise */
 	/* Likewise, of protected volumes; `switchable` ones can leave a node without downtime: */
 	struct map unadmitted, switchable;
 	struct map copied;    /* likewise, those with a copy that a takeover could use */
@@ -94,7 +98,7 @@ void volume_index_advise_takeover(const struct volume_index *x, const char *key,
 				  struct causes *out);
 bool volume_index_wants_standby(const struct volume_index *x, const char *name);
 bool volume_index_is_standby(const struct volume_index *x, const char *name);
-/* Whether it is held, full or unadmitted. */
+/* Whether it is held, full, unrestored or unadmitted. */
 bool volume_index_holds(const struct volume_index *x, const char *key);
 /* Whether a task with these volumes may start on the agent now. */
 bool volume_index_admits(const struct volume_index *x, const struct volume_mounts *mounts,

@@ -264,6 +264,22 @@ static bool permits_host_use(const struct access_door *door, const struct change
 	return true;
 }
 
+/* ?thenCreate=same or other: whoever removes an app means to add it again, and must be allowed to. */
+static bool permits_return(const struct access_door *door, const struct change *c, const struct spec *s)
+{
+	const struct str how = http_query(c->req, "thenCreate");
+	const struct confine_request request = { door, c->req, s->id, NULL };
+	if (how.p && !permits(c, s->id, MAY_CREATE))
+		return false;
+	if (!str_eq_c(how, "same"))
+		return true;
+	if (reads_metrics(s) && !access_permits(door, c->req, METRICS, MAY_FULL))
+		return false;
+	return host_use_is_free(door, c->req) ||
+	       (host_use_permits(door, c->req, s, NULL) && confine_permits(&request, s, s->id) &&
+		host_use_permits_ports(door, c->req, s, NULL));
+}
+
 bool may_change(const struct change *c)
 {
 	const struct access_door *door = iam_door(c->ma->master->iam, IAM_MARATHON);
@@ -271,6 +287,8 @@ bool may_change(const struct change *c)
 		const struct change_row *row = &c->rows[i];
 		const struct app *before = app_find(c->ma, row->id);
 		if (!permits(c, row->id, !row->after ? MAY_DELETE : before && before->spec ? MAY_UPDATE : MAY_CREATE))
+			return false;
+		if (!row->after && before && before->spec && !permits_return(door, c, before->spec))
 			return false;
 		if (row->after && reads_metrics(row->after) && !access_permits(door, c->req, METRICS, MAY_FULL))
 			return false;

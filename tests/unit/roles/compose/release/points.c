@@ -52,7 +52,6 @@ static struct release_plan *plan_with(struct point_case *c, const char *order, c
 	p->to.apps = parse(a, arena_printf(a, DATABASE, "postgres:15", "/p/db"));
 	p->apps = dom_json_read(a, parse(a, arena_printf(a, DATABASE, image, volume)));
 	p->changes = parse(a, "[{'id':'/p/db','fields':[{'field':'container.docker.image'}]}]");
-	p->steps = dom_new(a, DOM_LIST);
 	plan_find_upgrades(p);
 	plan_choose_point(p);
 	return p;
@@ -63,7 +62,7 @@ TEST(points, an_automatic_point_takes_only_the_log_and_snapshots)
 	struct point_case c;
 	struct release_plan *p = plan_with(&c, "{}", "postgres:15.1", "/p/db");
 	EQ_STR(dom_json_text(&p->compose.arena, dom_find(p->point, "logged")), "[\"/p/db\"]");
-	EQ_STR(dom_json_text(&p->compose.arena, dom_at(plan_save_point(p), "operation.sources")),
+	EQ_STR(dom_json_text(&p->compose.arena, dom_find(plan_save_point(p)->body, "sources")),
 	       "[\"/p/safe\"]");
 	EQ_INT(p->compose.notes->count, 0);
 	compose_fini(&p->compose);
@@ -78,7 +77,7 @@ TEST(points, a_database_is_copied_while_its_log_has_no_base_backup)
 		a, "[{'name':'/p/db','state':'READY','history':'h','replicas':[{'kind':'LOG'}]}]");
 	plan_choose_point(p);
 	TRUE(!dom_find(p->point, "logged"));
-	EQ_STR(dom_json_text(a, dom_at(plan_save_point(p), "operation.sources")), "[\"/p/db\"]");
+	EQ_STR(dom_json_text(a, dom_find(plan_save_point(p)->body, "sources")), "[\"/p/db\"]");
 	compose_fini(&p->compose);
 }
 
@@ -86,7 +85,7 @@ TEST(points, a_retry_copies_only_own_volumes_and_keeps_the_first_point)
 {
 	struct point_case c;
 	struct release_plan *p = plan_with(&c, "{'saveData':true}", "postgres:15.1", "/p/db");
-	const struct dom *operation = dom_find(plan_save_point(p), "operation");
+	const struct dom *operation = plan_save_point(p)->body;
 	EQ_STR(dom_json_text(&p->compose.arena, dom_find(operation, "sources")),
 	       "[\"/p/db\",\"/p/files\",\"/p/safe\"]");
 	EQ_STR(dom_text(operation, "kept_point", ""), "b");
@@ -151,6 +150,6 @@ TEST(points, an_automatic_point_displaces_none_that_was_asked_for)
 {
 	struct point_case c;
 	struct release_plan *p = plan_with(&c, "{}", "postgres:15.1", "/p/db");
-	EQ_STR(dom_text(plan_save_point(p), "operation.kept_point", ""), "b,c");
+	EQ_STR(dom_text(plan_save_point(p)->body, "kept_point", ""), "b,c");
 	compose_fini(&p->compose);
 }
