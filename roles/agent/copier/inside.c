@@ -8,10 +8,23 @@
 
 #include "net/base/time.h"
 #include "roles/runtime/container/limits.h"
+#include "roles/runtime/container/reaper.h"
 
 #define CHUNK_BYTES  (64 * KIB)
-#define ERRORS_BYTES 160 /* the end of them, for a message */
+#define ERRORS_BYTES 160        /* the end of them, for a message */
+#define REAPED_US    (60 * SEC) /* a frozen container thaws sooner */
+#define SWEEP_US     (20 * MSEC)
 #define EMPTY_US     (10 * SEC)
+
+static int sweep(const struct cgroup_host *host, const char *cgroup, struct err *e)
+{
+	const int64_t end_us = time_now_us() + REAPED_US;
+	while (!cgroup_empty(host, cgroup) && time_now_us() < end_us) {
+		reaper_kill_group(host, cgroup);
+		(void)usleep(SWEEP_US);
+	}
+	return cgroup_destroy(host, cgroup, EMPTY_US, e);
+}
 
 /* Starts a process that kills what is left of the program, however this one ends. */
 static int start_sweeper(const struct cgroup_host *host, const char *cgroup, struct err *e)
@@ -23,7 +36,7 @@ static int start_sweeper(const struct cgroup_host *host, const char *cgroup, str
 		return pid < 0 || setpgid(pid, pid) != 0 ? err_sys(e, "start a process") : 0;
 	(void)close(ends[1]);
 	(void)close(STDIN_FILENO);
-	_exit(read(ends[0], &nothing, 1) != 0 || cgroup_destroy(host, cgroup, EMPTY_US, e) != 0);
+	_exit(read(ends[0], &nothing, 1) != 0 || sweep(host, cgroup, e) != 0);
 }
 
 int inside_spec(struct arena *a, const volume_Ask *work, dcos_ContainerSpec *out, struct err *e)

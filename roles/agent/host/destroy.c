@@ -5,6 +5,7 @@
 #include "net/base/log.h"
 #include "roles/agent/agent.h"
 #include "roles/runtime/container/ids.h"
+#include "roles/runtime/container/reaper.h"
 
 #define LOOK_MIN_US (2 * MSEC)
 #define LOOK_MAX_US (500 * MSEC)
@@ -34,7 +35,11 @@ static void on_look(struct loop_timer *t)
 	bool over = !op->cgroup;
 	assert(op->container_id && op->done);
 	if (!over) {
-		cgroup_kill(&a->cgroups, op->cgroup);
+		/* A nested container may be a session. Any program can take a reaper's name, so the patience ends. */
+		if (container_id_parent(op->container_id) > 0 && loop_now_us(a->node.loop) < op->give_up_us)
+			reaper_kill_group(&a->cgroups, op->cgroup);
+		else
+			cgroup_kill(&a->cgroups, op->cgroup);
 		over = cgroup_empty(&a->cgroups, op->cgroup) && cgroup_remove(&a->cgroups, op->cgroup, &e) == 0;
 	}
 	if (!over && loop_now_us(a->node.loop) >= op->give_up_us) {

@@ -11,6 +11,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -340,7 +341,11 @@ static int child_steps(const dcos_ContainerSpec *s, const struct cgroup_host *h,
 	if (rc == 0 && s->holds)
 		init_hold();
 	if (rc == 0 && join->session && s->cgroup && s->argv_count > 0 && cstr_eq(s->argv[0], TOOLS_PROGRAM))
-		tools_run(s);
+		tools_run(s);        /* a tool starts no process, so it needs no reaper */
+	if (rc == 0 && join->session && s->cgroup)
+		reaper_fork(REAPER_OF_SESSION, s->session ? REAPER_KILLS_LEFTOVERS : REAPER_SPARES_LEFTOVERS);
+	if (rc == 0 && s->tty && ioctl(STDIN_FILENO, TIOCSCTTY, 0) != 0)
+		rc = err_sys(e, "set the container's controlling terminal");
 	if (rc == 0 && s->init && !join->session)
 		rc = run_below(s->has_stop_signal ? s->stop_signal : SIGTERM, e);
 	return rc != 0 ? rc : run(s->argv, s->argv_count, s->env, s->env_count, who.home, s->tty != NULL, e);
@@ -358,6 +363,8 @@ static _Noreturn void child_main(const struct cgroup_host *h, const char *cgroup
 	reset_signals();
 	(void)setsid();
 	(void)umask(022);
+	if (join->session)
+		(void)prctl(PR_SET_NAME, REAPER_OF_SESSION);     /* before reaper_kill_group can find it in the cgroup */
 	int rc = set_stdio(pipes[PIPE_STDOUT][1], pipes[PIPE_STDERR][1], &e);
 	if (rc == 0 && cgroup)
 		/* open no device until the spec arrives: its allowlist is being written */
@@ -448,7 +455,7 @@ static int exec_steps(const struct container_place *place, const dcos_ContainerC
 		rc = settle(place->user, place->workdir, place->rights, &users_fd, out_fd, &who, e);
 	if (rc != 0)
 		return rc;
-	reaper_fork();
+	reaper_fork(REAPER_OF_CHECK, REAPER_SPARES_LEFTOVERS);
 	if (place->cgroup && what->argv_count > 1 && cstr_eq(what->argv[0], TOOLS_PROGRAM) && cstr_eq(what->argv[1], "front-page"))
 		tools_run(&(dcos_ContainerSpec){ .argv = what->argv, .argv_count = what->argv_count });
 	return run(what->argv, what->argv_count, what->env, what->env_count, who.home, false, e);

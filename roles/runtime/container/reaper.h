@@ -1,28 +1,46 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Keeps the processes of a health check away from the container's PID 1. PostgreSQL, for one,
- * takes any killed child for a crashed backend, and ends all sessions.
+ * Keeps every command that enters a container away from the container's PID 1. PostgreSQL, for
+ * one, takes any killed child for a crashed backend, and ends all sessions.
  *
- *   supervisor --> relay --> reaper --> command --> its children
- *                          | the container's PID namespace
+ *   a health check:        supervisor --> relay --> reaper --> command --> its children
+ *   exec, keepers, dumps:  supervisor or copier --> reaper --> command --> its children
+ *                                                 | the container's PID namespace
  *
- * The kernel looks for a subreaper only in the orphan's own namespace, so the relay cannot be one.
- * REAPER_CANCEL passes down to the reaper, which kills and reaps all that the command has started.
- * It does the same if the command's status tells of a timeout or a kill. Other commands may leave
- * processes in the background, as in Docker.
+ * The kernel looks for a subreaper only in the orphan's own namespace, so the reaper runs inside.
+ * A reaper must not get SIGKILL, because PID 1 would inherit its children. At REAPER_CANCEL, or
+ * when its parent dies, the reaper kills and reaps all that the command has started.
+ * The reaper passes other signals on to the command, and ends with the command's wait status.
  */
 #pragma once
 
 #include <signal.h>
 
-#define REAPER_CANCEL SIGTERM
+#include "roles/runtime/container/cgroup.h"
+
+#define REAPER_CANCEL (SIGRTMAX - 1) /* ends a process that has not become a reaper yet */
+
+/* The names under which `ps` lists a reaper. */
+#define REAPER_OF_CHECK   "dcos-check"
+#define REAPER_OF_SESSION "dcos-exec"
+
+/* What happens to the processes that a command leaves in the background. */
+enum reaper_leftovers {
+	REAPER_KILLS_LEFTOVERS,
+	REAPER_SPARES_LEFTOVERS, /* as in Docker, unless the command was killed or has timed out */
+};
 
 /* Blocks all signals. Call before forking the relay, so that no cancellation is missed. */
 void reaper_block_signals(sigset_t *out_before);
-/* Passes a cancellation on to the child, and exits with the child's status. */
+/* Passes signals on to the child, and exits with the status that a shell would report for it. */
 _Noreturn void reaper_relay(pid_t child);
 /*
- * Returns in a new child, and stays behind as its reaper. Where the container may not fork, it
- * returns in the caller.
+ * Returns in a new child, which leads a session, and stays behind as its reaper. Where the
+ * container may not fork, it returns in the caller.
  */
-void reaper_fork(void);
+void reaper_fork(const char *name, enum reaper_leftovers leftovers);
+/*
+ * Like cgroup_kill, for a group that may be a session's: a reaper in it is cancelled, not killed.
+ * The caller waits, and calls again until the group is empty.
+ */
+void reaper_kill_group(const struct cgroup_host *h, const char *cgroup);

@@ -57,8 +57,8 @@ static int open_terminal(const dcos_ContainerTty *tty, int report_fd, struct err
 	if (own < 0 || ioctl(own, TIOCSPTLCK, &unlocked) != 0)
 		return err_sys(e, "open a terminal through the container's /dev/ptmx");
 	AUTO_FD int end = ioctl(own, TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC);
-	if (end < 0 || ioctl(end, TIOCSWINSZ, &size) != 0 || ioctl(end, TIOCSCTTY, 0) != 0)
-		return err_sys(e, "set the container's controlling terminal");
+	if (end < 0 || ioctl(end, TIOCSWINSZ, &size) != 0)
+		return err_sys(e, "set the size of the container's terminal");
 	if (dup2(end, STDIN_FILENO) < 0 || dup2(end, STDOUT_FILENO) < 0 || dup2(end, STDERR_FILENO) < 0)
 		return err_sys(e, "connect the program to its terminal");
 	return pass(report_fd, own, e);

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "roles/runtime/container/reaper.h"
 #include "roles/runtime/supervisor/outcome.h"
 
 #define PROC_TEXT_MAX 3072
@@ -86,4 +87,15 @@ bool recipients_would_die(pid_t pid, int signo)
 	char text[PROC_TEXT_MAX];
 	read_proc(pid, "status", text);
 	return outcome_dies_of(str_of(text), signo);
+}
+
+void recipients_kill(const struct cgroup_host *h, const char *cgroup, pid_t first, bool is_session)
+{
+	const bool has_reaper = cgroup && is_session;
+	if (has_reaper)
+		reaper_kill_group(h, cgroup);
+	else if (cgroup)
+		cgroup_kill(h, cgroup);
+	if (first > 0) /* it may not have joined its group yet */
+		(void)kill(cgroup ? first : -first, has_reaper ? REAPER_CANCEL : SIGKILL);
 }

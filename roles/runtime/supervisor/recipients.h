@@ -15,3 +15,7 @@ size_t recipients_choose(pid_t *pids, size_t count, pid_t init, int signo);
 pid_t recipients_below_init(pid_t init);
 /* Whether the signal would end the process, if it were not the first of its namespace. */
 bool recipients_would_die(pid_t pid, int signo);
+
+struct cgroup_host;
+/* Kills all processes of a container. cgroup: NULL without isolation. first: 0 if it has ended. */
+void recipients_kill(const struct cgroup_host *h, const char *cgroup, pid_t first, bool is_session);

@@ -356,7 +356,7 @@ static void keep_of_spec(struct supervisor *x, const dcos_ContainerSpec *s)
 	x->stop_signal = s->has_stop_signal ? s->stop_signal : SIGTERM;
 	x->stop_delay_us = s->stop_delay_us;
 	x->has_image = s->layers_count > 0;
-	x->below = s->init;
+	x->below = s->init && !x->config.session;
 	x->cpu_shares = s->limits ? s->limits->cpu_shares : 0;
 	x->checker = checker_new(x->loop, s, &x->place, &checker_events, x);
 	if (x->checker)
@@ -518,14 +518,6 @@ static bool others_clean_up(const struct supervisor *x)
 	return !x->cgroup && kill(-x->pid, 0) == 0;
 }
 
-static void kill_all(struct supervisor *x)
-{
-	if (x->cgroup)
-		cgroup_kill(&x->cgroups, x->cgroup);
-	if (x->pid > 0)
-		(void)kill(x->cgroup ? x->pid : -x->pid, SIGKILL);     /* it may not have joined its group yet */
-}
-
 static void on_stop_delay(struct loop_timer *t) { step(container_of(t, struct supervisor, stop_delay)); }
 
 static bool delays_stop(const struct supervisor *x) { return loop_timer_active(&x->stop_delay) && x->grace_us > 0 && !x->told_to_end; }
@@ -553,7 +545,7 @@ static void begin_kill(struct supervisor *x)
 	checker_stop(x->checker);
 	x->look_us = LOOK_MIN_US;
 	loop_timer_stop(&x->deadline);
-	kill_all(x);
+	recipients_kill(&x->cgroups, x->cgroup, x->pid, x->config.session);
 }
 
 /* A container that has outlived a kill for memory may later end, or be stopped, for its own reasons. */
@@ -854,7 +846,7 @@ static void on_signal(struct rpc_peer *p, struct rpc_req *req UNUSED, struct str
 	struct err e = { 0 };
 	if (pb_read(&a, dcos_ContainerSignal_fields, payload, &msg, &e) != 0 || msg.signal <= 0 || msg.signal >= NSIG || x->pid <= 0)
 		return;
-	pid_t pid = x->below ? recipients_below_init(x->pid) : x->pid;
+	pid_t pid = x->below || (x->cgroup && x->config.session) ? recipients_below_init(x->pid) : x->pid;
 	bool deaf = msg.signal != SIGKILL && deaf_to(x, msg.signal);
 	if (deaf)
 		x->fatal = msg.signal;
@@ -991,7 +983,7 @@ int executor_main(int argc, char **argv)
 	}
 	connect_agent(&x);
 	loop_run(x.loop);
-	kill_all(&x);                                /* the waiting process, if it was never launched */
+	recipients_kill(&x.cgroups, x.cgroup, x.pid, x.config.session);     /* the waiting process, if it was never launched */
 	rpc_peer_close(x.agent);
 	return 0;
 }

@@ -48,6 +48,37 @@ END
 	dcos compose down -t 0
 }
 
+# Starts a shell with children, of which one has left its session. Sets $client.
+enter_with_children() {
+	env --default-signal dcos compose exec -T app sh -c 'busybox setsid sleep 7655 | sleep 7655' &
+	client=$!
+	eventually 10 sh -c '[ "$(pgrep -cfx "sleep 7655")" = 2 ]'
+}
+
+service_has_inherited_nothing() {
+	eventually 10 not pgrep -fx 'sleep 7655|dcos-exec *'
+	inside app cat /proc/1/task/1/children | not grep .
+}
+
+test_a_command_leaves_nothing_to_the_service_however_it_ends() {
+	local client
+	project entered <<<'services: {app: {image: $BOX}}'
+	up
+	inside app sh -c 'sleep 7655 & busybox setsid sleep 7655 &'
+	service_has_inherited_nothing
+
+	enter_with_children
+	kill -INT $client
+	not wait $client
+	service_has_inherited_nothing
+
+	enter_with_children
+	kill -KILL "$(ps -o ppid= -p "$(pgrep -x dcos-exec)" | tr -d ' ')" # the command's supervisor
+	not wait $client
+	service_has_inherited_nothing
+	dcos compose down -t 0
+}
+
 test_up_prints_the_command_that_applies_an_edit() {
 	project flows <<'END'
 services:
