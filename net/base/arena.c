@@ -13,6 +13,19 @@
 #define ARENA_LARGE (2 * 1024 * 1024)     /* an arena that has used this much … */
 #define ARENA_BLOCK_HUGE (8 * 1024 * 1024) /* … goes on with blocks that xmalloc gives huge pages */
 
+/*
+ * The builds with glibc are those with AddressSanitizer. There, only the bytes that were asked for
+ * may be touched, allocations lie apart, and a reset gives no address out again.
+ */
+#ifdef __GLIBC__
+#include <sanitizer/asan_interface.h>
+#define ARENA_GAP ARENA_ALIGN
+#else
+#define ARENA_GAP 0
+#define ASAN_POISON_MEMORY_REGION(p, size) ((void)(p), (void)(size))
+#define ASAN_UNPOISON_MEMORY_REGION(p, size) ((void)(p), (void)(size))
+#endif
+
 struct arena_block {
 	struct arena_block *next;
 	size_t size, used;
@@ -65,9 +78,11 @@ static void block_free(struct arena_block *b)
 {
 	struct arena_spares *s = spares_of(b->size);
 	if (!s || s->count >= spares_max) {
+		ASAN_UNPOISON_MEMORY_REGION(b->data, b->size);
 		large_free(b, sizeof(*b) + b->size);
 		return;
 	}
+	ASAN_POISON_MEMORY_REGION(b->data, b->size);
 	b->next = s->head;
 	s->head = b;
 	s->count++;
@@ -93,7 +108,8 @@ void arena_reset(struct arena *a)
 	arena_fini(a);
 	if (keep) {
 		keep->next = NULL;
-		keep->used = 0;
+		keep->used = ARENA_GAP > 0 ? keep->used : 0;
+		ASAN_POISON_MEMORY_REGION(keep->data, keep->size);
 	}
 	a->head = keep;
 }
@@ -125,26 +141,38 @@ static struct arena_block *block_new(struct arena *a, size_t at_least)
 	struct arena_spares *s = spares_of(size);
 	struct arena_block *b = s && s->count > 0 ? spare_take(s) : large_resize(NULL, 0, sizeof(*b) + size);
 	*b = (struct arena_block){ .next = a->head, .size = size };
+	ASAN_POISON_MEMORY_REGION(b->data, size);
 	a->head = b;
 	return b;
 }
 
-/* n is already rounded up to the alignment. */
-static void *allocate(struct arena *a, size_t n)
+/* Zeroes the bytes of p from `from` to n, and lets the caller use the first `size`. */
+static void *hand_out(uint8_t *p, size_t from, size_t size, size_t n)
+{
+	ASAN_UNPOISON_MEMORY_REGION(p + from, n - from);
+	memset(p + from, 0, n - from);
+	ASAN_POISON_MEMORY_REGION(p + size, n - size);
+	return p;
+}
+
+/* n is the size, rounded up to the alignment. */
+static void *allocate(struct arena *a, size_t size, size_t n)
 {
 	struct arena_block *b = a->head;
-	if (!b || b->size - b->used < n)
+	if (!b || b->size - b->used < n + ARENA_GAP)
 		b = block_new(a, n);
+	else
+		b->used += ARENA_GAP;
 	void *p = b->data + b->used;
 	b->used += n;
 	a->used += n;
-	return memset(p, 0, n);
+	return hand_out(p, 0, size, n);
 }
 
 void *arena_try(struct arena *a, size_t size)
 {
 	size_t n;
-	return round_up(MAX(size, (size_t)1), &n) && n <= a->max && a->used <= a->max - n ? allocate(a, n) : NULL;
+	return round_up(MAX(size, (size_t)1), &n) && n <= a->max && a->used <= a->max - n ? allocate(a, size, n) : NULL;
 }
 
 /* Exceeding the limit is not fatal. Callers whose memory grows with a request check arena_full. */
@@ -153,7 +181,7 @@ void *arena_alloc(struct arena *a, size_t size)
 	size_t n;
 	if (!round_up(MAX(size, (size_t)1), &n))
 		abort();           /* no size is that large */
-	return allocate(a, n);
+	return allocate(a, size, n);
 }
 
 void *arena_grow(struct arena *a, void *p, size_t old_size, size_t new_size)
@@ -164,14 +192,15 @@ void *arena_grow(struct arena *a, void *p, size_t old_size, size_t new_size)
 		return arena_try(a, new_size);
 	if (!round_up(MAX(old_size, (size_t)1), &old_n) || !round_up(MAX(new_size, (size_t)1), &new_n))
 		return NULL;
-	if (new_n <= old_n)
+	if (new_n <= old_n) {
+		ASAN_UNPOISON_MEMORY_REGION(p, new_size);
 		return p;
+	}
 	bool newest = b && (uint8_t *)p + old_n == b->data + b->used;
 	if (newest && new_n - old_n <= b->size - b->used && a->used <= a->max && new_n - old_n <= a->max - a->used) {
-		memset((uint8_t *)p + old_size, 0, new_n - old_size);
 		b->used += new_n - old_n;
 		a->used += new_n - old_n;
-		return p;
+		return hand_out(p, old_size, new_size, new_n);
 	}
 	void *q = arena_try(a, new_size);
 	if (q)
