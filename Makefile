@@ -121,11 +121,13 @@ $(B)/gen/%.skel.h: %.bpf.c | $(D)/.packages-build
 	@$(call say,BPF,$<)
 	$(Q)mkdir -p $(@D)
 	$(Q)clang -target bpf -O2 -g -gno-column-info -fdebug-compilation-dir=. -Wall -I. -I/usr/include/x86_64-linux-gnu -MMD -MP -MT $@ -MF $(@:.h=.d) -c $< -o $(@:.skel.h=.bpf.o)
-	$(Q){ echo '#include <errno.h>'; bpftool gen skeleton -L $(@:.skel.h=.bpf.o); } > $@   # which bpf/skel_internal.h forgets
+	$(Q){ echo '#include <errno.h>'; dist/scripts/bpftool gen skeleton -L $(@:.skel.h=.bpf.o); } > $@   # which bpf/skel_internal.h forgets
 
 # Not `git describe`: its result depends on the clone's tags and size, and on the user's settings.
-DESCRIBE := $(shell git rev-parse -q --verify HEAD 2>/dev/null | cut -c1-8)
-COMMITTED := $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/null),$(shell stat -c %Y Makefile))
+# The source archive has no .git, so its sources/commit names the commit and its time.
+COMMIT := $(shell [ -e .git ] && git log -1 --no-show-signature --format='%H %ct' 2>/dev/null || cat sources/commit 2>/dev/null)
+DESCRIBE := $(shell printf %.8s '$(COMMIT)')
+COMMITTED := $(or $(SOURCE_DATE_EPOCH),$(word 2,$(COMMIT)),$(shell stat -c %Y Makefile))
 VERSION_LINE = \#define DCOS_NODE_VERSION "$(VERSION)$(if $(DESCRIBE), ($(DESCRIBE)))"
 COMMITTED_LINE = \#define DCOS_NODE_COMMITTED $(COMMITTED)        /* seconds since 1970: two builds of one commit are the same */
 $(B)/gen/version.h: $(if $(findstring $(VERSION_LINE),$(file <$(B)/gen/version.h)),,FORCE)

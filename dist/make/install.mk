@@ -10,7 +10,8 @@ release: all $(D)/.packages-release          ## build/release: executable, .deb,
 	$(Q)[ -r '$(or $(KEY),.)' ] || { echo "The key $(KEY) cannot be read: check KEY."; exit 1; }
 	$(Q)rm -rf $(B)/release && mkdir -p $(B)/release
 	$(Q)$(libraries) bundle $(B)/release/source/sources
+	$(Q)echo '$(if $(DESCRIBE),$(DESCRIBE) $(COMMITTED))' > $(B)/release/source/sources/commit
 	$(Q)$(MAKE) -s install DESTDIR=$(B)/release/root PREFIX=/usr >$(B)/release.log
-	$(Q)dist/scripts/release $(B)/release $(VERSION) $(or $(KEY),$(B)/release.key)
+	$(Q)SOURCE_DATE_EPOCH=$(COMMITTED) dist/scripts/release $(B)/release $(VERSION) $(or $(KEY),$(B)/release.key)
 	$(Q)ls -l $(B)/release
 .PHONY: release

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The libraries of dist/libraries.lock: fetched, patched and compiled below build/deps. SOURCES=DIR names a directory that has
-# their files, DEBIAN_MIRROR=URL a mirror for machines without apt.
+# their files, DEBIAN_MIRROR=URL a mirror for machines without apt, and DEBIAN_SNAPSHOT=URL Debian's snapshot archive.
 LOCK = dist/libraries.lock
 libraries = dist/scripts/libraries $(LOCK) $(D)
 LOCKED := $(shell awk -F'[][]' '/^\[/ { name = $$2 } /^source/ { print name }' $(LOCK))
@@ -17,6 +17,9 @@ $(ALL_UNPACKED): $(D)/src/%/.unpacked: $(D)/lock/% | $(D)/.packages-build
 	@$(call say,FETCH,$*)
 	$(Q)$(libraries) unpack $*
 $(foreach l,$(LOCKED),$(eval $(call src,$(l))/.unpacked: $(wildcard dist/patches/$(l)/*.patch)))
+# Says which security fixes are missing. Everything that is compiled waits for the C library, and so for this.
+$(D)/.warned: $(ALL_UNPACKED)
+	$(Q)$(libraries) warn && touch $@
 
 EMBEDDED += licenses=$(B)/gen/licenses.gz sbom_json=$(B)/gen/sbom.json
 $(B)/gen/licenses.gz: $(LOCK) $(ALL_UNPACKED)
@@ -155,7 +158,7 @@ files = $(filter-out $($(1)_SKIP),$(sort $(shell cd $(2) && echo $($(1)_SRC))))
 LIB_RECIPES = dist/make/libraries.mk dist/scripts/build-library
 LIBC_musl = $(D)/musl/libc/lib/libc.a
 LIBC_san = | $(D)/.packages-san
-$(LIBC_musl): $(call src,musl)/.unpacked $(LIB_RECIPES)
+$(LIBC_musl): $(call src,musl)/.unpacked $(LIB_RECIPES) | $(D)/.warned
 	@$(call say,LIB,musl/libc)
 	$(Q)mkdir -p $(D)/musl/system && ln -sfnT "$$($(GCC) -print-file-name=include)" $(D)/musl/system/compiler
 	$(Q)ln -sfn -t $(D)/musl/system /usr/include/linux /usr/include/asm-generic /usr/include/bpf \

@@ -1,8 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Finds a library's files: in a local directory, on a Debian mirror, at npm or at its makers'."""
+"""Finds a library's locked files by their checksums, wherever they still are.
+
+The places are a local directory, npm, a Debian mirror, Debian's snapshot archive, and the makers.
+Only if none of them has a file does Debian's signed successor stand in.
+"""
+
+from __future__ import annotations
 
 import fcntl
 import functools
+import http.client
 import os
 import re
 import shutil
@@ -35,6 +42,16 @@ def mirror(kind: str) -> str:
     script = Path(__file__).with_name("debian-mirror")
     found = run(script, kind).stdout.strip().rstrip("/")
     return found or (mirror("") + kind if kind and mirror("") else "")
+
+
+@functools.cache
+def snapshot_archive() -> str:
+    """The address of Debian's snapshot archive, which apt knows from version 2.7 on. May be ""."""
+    given = os.environ.get("DEBIAN_SNAPSHOT")
+    if given is not None or not shutil.which("apt-config"):
+        return (given or "").rstrip("/")
+    known = run("apt-config", "dump", "--format=%v", "Acquire::Snapshots::URI::Origin::Debian")
+    return known.stdout.partition("/archive/")[0]
 
 
 def debian_releases(name: str, store: Path) -> list[Release]:
@@ -99,6 +116,18 @@ def patch_releases(library: Library, store: Path) -> list[Release]:
     ]
 
 
+def successors(library: Library, store: Path) -> list[Release]:
+    """Debian's releases that may stand in for the locked release, the best first."""
+    ours = numbers(library.release.version)
+    of_series = sorted(patch_releases(library, store), key=is_stable_update)
+    later = [
+        release
+        for release in debian_releases(library.name, store)
+        if numbers(release.version)[0] == ours[0] and numbers(release.version)[:2] > ours[:2]
+    ]
+    return of_series[::-1] + sorted(later[::-1], key=lambda release: numbers(release.version)[:2])
+
+
 class Fetcher:
     """Puts files into `store`, and only files with the right checksum."""
 
@@ -120,7 +149,7 @@ class Fetcher:
                     part.write_bytes(answer.read())
             if not file.is_at(part):
                 raise OSError("its checksum is not the locked one")
-        except OSError as error:
+        except (OSError, http.client.HTTPException) as error:
             self.failures.append(f"{url}: {error}")
             part.unlink(missing_ok=True)
             return False
@@ -153,36 +182,41 @@ class Fetcher:
         self.failures.append(f"npm pack {package}: {why.strip()}")
         return file.is_at(self.store / file.name)
 
-    def has(self, release: Release) -> bool:
-        remote = self.from_npm if self.library.npm else self.from_debian
-        return all(self.from_disk(file) or remote(file) for file in release.files)
+    def from_snapshot(self, file: File) -> bool:
+        if not file.sha1 or not snapshot_archive():
+            return False
+        return self.download(f"{snapshot_archive()}/file/{file.sha1}", file, False)
 
-    def from_upstream(self) -> Release | None:
-        locked, file = self.library.release, self.library.upstream_file
-        if self.from_disk(locked.source):
-            file = locked.source
-        elif not (self.from_disk(file) or self.download(self.library.upstream_url, file, False)):
-            return None
-        patches = locked.patches if locked.patches and self.from_disk(locked.patches) else None
-        return Release(locked.version, file, patches)
+    def has(self, file: File) -> bool:
+        places = [self.from_npm] if self.library.npm else [self.from_debian, self.from_snapshot]
+        return self.from_disk(file) or any(place(file) for place in places)
 
-    def substitute(self) -> Release | None:
-        stable_last = sorted(patch_releases(self.library, self.store), key=is_stable_update)
-        for newer in reversed(stable_last):
-            if self.has(newer):
-                names = " and ".join(file.name for file in newer.files)
-                print(f"note: the mirror lacks the locked {self.library.name}; taking {names}")
+    def locked_source(self) -> File | None:
+        """Debian's archive of the locked version, or else the makers'."""
+        url, file = self.library.upstream_url, self.library.upstream_file
+        if self.has(self.library.release.source):
+            return self.library.release.source
+        return file if url and (self.from_disk(file) or self.download(url, file, False)) else None
+
+    def successor(self) -> Release | None:
+        for newer in [] if self.library.npm else successors(self.library, self.store):
+            if all(self.has(file) for file in newer.files):
                 return newer
-        return self.from_upstream()
+        return None
 
     def fetch(self) -> Release:
         locked = self.library.release
         self.store.mkdir(parents=True, exist_ok=True)
-        found = locked if self.has(locked) else None if self.library.npm else self.substitute()
+        source = self.locked_source()
+        patches = locked.patches if locked.patches and self.has(locked.patches) else None
+        found = Release(locked.version, source, patches) if source else None
+        if not found or (self.library.fixes and not patches):
+            found = self.successor() or found
         if not found:
             names = " and ".join(file.name for file in locked.files)
             sys.exit(
                 "\n  ".join([f"{self.library.name} cannot be downloaded:", *self.failures])
-                + f"\nCheck the network, or put {names} into a directory and give SOURCES=DIR."
+                + f"\nCheck the network. Or put {names} into a directory and give SOURCES=DIR, "
+                "or name Debian's snapshot archive with DEBIAN_SNAPSHOT=URL."
             )
         return found

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads dist/libraries.lock, which explains its own keys."""
 
+from __future__ import annotations
+
 import configparser
 import hashlib
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 
@@ -12,12 +14,13 @@ from pathlib import Path
 class File:
     name: str
     sha256: str
+    sha1: str = field(default="", compare=False)
 
     def is_at(self, path: Path) -> bool:
         return path.is_file() and hashlib.sha256(path.read_bytes()).hexdigest() == self.sha256
 
     def __str__(self) -> str:
-        return f"{self.name} {self.sha256}"
+        return f"{self.name} {self.sha256} {self.sha1}".rstrip()
 
 
 @dataclass(frozen=True)
@@ -40,6 +43,7 @@ class Library:
     npm: str
     carrier: str  # the library whose source has this one; usually itself
     skip: list[str]
+    fixes: list[str]
     upstream_url: str
     upstream_file: File
     releases: str
@@ -67,6 +71,7 @@ def read_lock(path: Path) -> dict[str, Library]:
             npm=row.get("npm", ""),
             carrier=carrier,
             skip=row.get("skip", "").split(),
+            fixes=row.get("fixes", "").split(),
             upstream_url=url,
             upstream_file=File(f"{name}-{Path(url).name}", sha256) if sha256 else source,
             releases=row.get("releases", ""),

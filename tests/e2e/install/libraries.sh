@@ -5,17 +5,18 @@ needs_static=1
 . tests/lib/e2e.sh
 
 libraries() { dist/scripts/libraries "$WORK/libraries.lock" "$WORK/deps" "$@"; }
-locked() { echo "$1 $(sha256sum <"$POOL/$1" | cut -d' ' -f1)"; }
+locked() { echo "$1 $(sha256sum <"$POOL/$1" | cut -d' ' -f1) $(sha1_of "$POOL/$1")"; }
+sha1_of() { sha1sum <"$1" | cut -d' ' -f1; }
 unpack() {
 	rm -rf "$WORK/deps"
 	libraries unpack tiny >"$WORK/said" 2>&1
 }
-export DEBIAN_MIRROR=
+export DEBIAN_MIRROR='' DEBIAN_SNAPSHOT=''
 POOL=$WORK/mirror/pool/main/t/tiny
 mkdir -p "$POOL" "$WORK"/{tiny-1.0,debian/patches,patches/tiny}
 printf 'faulty\n' | tee "$WORK/tiny-1.0/code" >"$WORK/tiny-1.0/more"
 printf -- '--- a/code\n+++ b/code\n@@ -1 +1 @@\n-faulty\n+mended\n' >"$WORK/debian/patches/fix"
-sed s/code/more/ "$WORK/debian/patches/fix" >"$WORK/patches/tiny/ours.patch"
+sed 's/code/more/; 1i Versions: below 1.0.1' "$WORK/debian/patches/fix" >"$WORK/patches/tiny/ours.patch"
 echo fix >"$WORK/debian/patches/series"
 tar -C "$WORK" -czf "$POOL/tiny_1.0.orig.tar.gz" tiny-1.0
 tar -C "$WORK" -czf "$POOL/tiny_1.0-1.debian.tar.gz" debian
@@ -27,6 +28,7 @@ licence = MIT
 notice = code
 source = $(locked tiny_1.0.orig.tar.gz)
 patches = $(locked tiny_1.0-1.debian.tar.gz)
+fixes = fix
 upstream = file://$WORK/upstream.tar.gz
 END
 
@@ -45,9 +47,89 @@ test_a_bundle_needs_no_mirror() {
 
 test_upstream_stands_in_with_a_note_but_not_for_a_release() {
 	unpack
-	libraries warn | grep "without Debian's security patches for tiny"
+	libraries warn | grep "warning: tiny 1.0 lacks security fixes: fix"
 	not libraries bundle "$WORK/bundle" 2>"$WORK/said"
 	grep "tiny: not built from the locked files" "$WORK/said"
+}
+
+# A mirror that has only a later version, with both faults mended. Its apt-cache plays the signed list.
+move_on() { # VERSION
+	local pool=$WORK/moved/pool/main/t/tiny
+	rm -rf "$WORK/moved"
+	mkdir -p "$pool" "$WORK"/moved/{bin,tiny,debian}
+	echo "mended in $1" | tee "$WORK/moved/tiny/code" >"$WORK/moved/tiny/more"
+	tar -C "$WORK/moved" -czf "$pool/tiny_$1.orig.tar.gz" tiny
+	tar -C "$WORK/moved" -czf "$pool/tiny_$1-1.debian.tar.gz" debian
+	echo "Version: $1-1" >"$WORK/moved/list"
+	env -C "$pool" sh -c 'sha256sum *' | sed 's/\(\w*\)  / \1 1 /' >>"$WORK/moved/list"
+	printf '#!/bin/sh\ncat "$WORK/moved/list"\n' | tee "$WORK/moved/bin/apt-get" >"$WORK/moved/bin/apt-cache"
+	chmod +x "$WORK"/moved/bin/*
+	DEBIAN_MIRROR=file://$WORK/moved PATH=$WORK/moved/bin:$PATH
+}
+
+test_the_snapshot_archive_that_apt_names_has_what_the_mirror_dropped() {
+	local file
+	move_on 1.0.1
+	for file in "$POOL"/*; do install -D "$file" "$WORK/snapshot/file/$(sha1_of "$file")"; done
+	echo "Acquire::Snapshots::URI::Origin::Debian \"file://$WORK/snapshot/archive/debian/@SNAPSHOTID@/\";" >"$WORK/apt.conf"
+	unset DEBIAN_SNAPSHOT
+	APT_CONFIG=$WORK/apt.conf unpack
+	grep -x mended "$WORK/deps/src/tiny/code"
+	libraries warn | not grep .
+}
+
+test_the_makers_file_comes_before_a_successor() {
+	move_on 1.0.1
+	cp "$POOL/tiny_1.0-1.debian.tar.gz" "$WORK/moved/pool/main/t/tiny"
+	unpack
+	grep -x mended "$WORK/deps/src/tiny/code"
+	libraries warn | not grep .
+}
+
+test_a_successor_is_named_and_gets_no_patch_of_earlier_versions() {
+	local version
+	for version in 1.0.1 1.1; do
+		move_on $version
+		unpack
+		grep -x "mended in $version" "$WORK/deps/src/tiny/more"
+		libraries warn >"$WORK/said"
+		grep "the build takes tiny_$version.orig.tar.gz" "$WORK/said"
+		grep "tiny $version may lack security fixes: fix" "$WORK/said"
+	done
+}
+
+test_a_patch_that_does_not_fit_stops_the_build_unless_it_is_optional() {
+	move_on 1.0.1
+	trap 'rm "$WORK/patches/tiny/other.patch"' EXIT
+	sed '1i Versions: all' "$WORK/debian/patches/fix" >"$WORK/patches/tiny/other.patch"
+	not unpack
+	grep 'other.patch does not fit tiny 1.0.1' "$WORK/said"
+	sed -i '1s/$/ that it fits/' "$WORK/patches/tiny/other.patch"
+	unpack
+	grep 'note: .*without the optional other.patch' "$WORK/said"
+}
+
+test_every_patch_fits_its_locked_library() {
+	local patch
+	for patch in dist/patches/*/*.patch; do
+		[[ $patch = */apr1/* ]] || grep -qF "\"${patch##*/}\"" "build/deps/src/$(basename "${patch%/*}")/.unpacked"
+	done
+}
+
+test_each_file_of_debian_has_its_address_in_the_snapshot_archive() {
+	awk '$3 ~ /[.](orig|debian)[.]tar/ { print $5 "  " $3 }' dist/libraries.lock |
+		env -C build/deps/tar sha1sum --check --strict --ignore-missing
+}
+
+test_ubuntu_gets_its_packages() {
+	mkdir "$WORK/ubuntu"
+	printf '#!/bin/sh\necho "$*" >>"$WORK/ubuntu/asked"\n' >"$WORK/ubuntu/apt-get"
+	printf '#!/bin/sh\nexit 2\n' >"$WORK/ubuntu/bpftool"
+	chmod +x "$WORK"/ubuntu/*
+	printf 'ID=ubuntu\nID_LIKE=debian\n' >"$WORK/ubuntu/os-release"
+	PATH=$WORK/ubuntu:$PATH unshare --mount sh -ec 'mount --bind "$WORK/ubuntu/os-release" /etc/os-release
+		mount -t tmpfs tmpfs /usr/sbin; dist/scripts/install-packages patch bpftool absent-package'
+	grep '^install .*=600 linux-tools-generic absent-package$' "$WORK/ubuntu/asked"
 }
 
 test_outdated_fails_without_the_lists() {
