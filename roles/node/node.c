@@ -37,6 +37,7 @@ const struct flag node_flags[] = {
 	{ "log-level",       FLAG_STRING, AT(log_level),       "info",           0, 0, "DCOS_LOG_LEVEL",   "error, warn, info or debug" },
 	{ "audit",           FLAG_STRING, AT(audit),           "users",          0, 0, "DCOS_AUDIT",       "access decisions to log: refusals, users or all" },
 	{ "plain-http",      FLAG_LIST,   AT(plain_http),      NULL,             0, 0, "DCOS_PLAIN_HTTP",  "addresses that need no HTTPS in strict mode (repeat)" },
+	{ "open-to",         FLAG_LIST,   AT(open_to),         NULL,             0, 0, "DCOS_OPEN_TO",     "public addresses that may use a cluster without logins (repeat)" },
 	FLAG_END,
 };
 
@@ -187,6 +188,16 @@ static int check_masters(const char *masters, struct err *e)
 	return 0;
 }
 
+static int check_open_to(const char *ranges, struct err *e)
+{
+	struct ip_range range;
+	for (struct str rest = str_of(ranges), one; parse_item(&rest, &one);)
+		if (!parse_ip_range(one, &range))
+			return err_set(e, E_USAGE, "--open-to: expected an address or a range such as "
+				       "192.0.2.0/24, not '" STR_FMT "'", STR_ARG(one));
+	return 0;
+}
+
 static int parse_flags(const struct flag *const *tables, struct node_config *c, int argc, char **argv, bool permute, int *argi, struct err *e)
 {
 	int rc = flag_parse(tables, c, argc - 1, argv + 1, permute, argi, e);
@@ -247,6 +258,8 @@ bool node_init(struct node *n, const char *role, const struct flag *const *table
 			     argv[1 + argi], role);
 	if (rc == 0 && n->config->own_user && !parse_bool(str_of(n->config->own_user), &(bool){ false }))
 		rc = err_set(&e, E_USAGE, "--own-user must be on or off, not '%s'", n->config->own_user);
+	if (rc == 0)
+		rc = check_open_to(n->config->open_to, &e);
 	if (rc == 0 && getenv(NODE_ONLY_CHECK))
 		return false;
 	if (rc == 0)

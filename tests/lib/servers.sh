@@ -151,6 +151,15 @@ on() ( # NAME COMMAND...
 
 put() { cp -r "${@:2}" "/proc/$(<"$SERVERS/$1.init")/root/root/" && sync -f "$SERVERS/$1"; }
 
+stranger_finds_nothing() { # NAME: ask each port that listens there, at the public address
+	PYTHONPATH=$E2E_TOP/tests/lib python3 -B - "$(<"$SERVERS/$1.init")" "$(public_ip "$1")" <<-'END'
+		import stranger, sys
+		targets = {(sys.argv[2], port) for _, port in stranger.listeners(sys.argv[1])}
+		assert targets
+		sys.exit(" ".join(stranger.ask_all(targets)) or None)
+	END
+}
+
 install_btrfs() { # NAME: a server has no mirror, so it gets this machine's programs
 	tar -chC / usr/bin/btrfs usr/sbin/mkfs.btrfs usr/lib/x86_64-linux-gnu/liblzo2.so.2 | on "$1" tar -xC /
 	sync -f "$SERVERS/$1"

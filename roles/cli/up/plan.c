@@ -17,6 +17,7 @@
 #include "net/resolv.h"
 #include "roles/cli/up/up.h"
 #include "roles/mesos/resources.h"
+#include "roles/node/machine/private_ip.h"
 
 #define HOST_PART_BRIDGE 1
 #define HOST_PART_MASTER 90
@@ -98,6 +99,8 @@ static struct plan_proc *add_proc(struct arena *a, const struct plan *p, struct 
 	add_flag(a, proc, "cluster", p->config->cluster);
 	add_flag(a, proc, "cgroup", node_cgroup(a, p, n));
 	add_flag(a, proc, "log-level", p->config->log_level);
+	if (p->config->isolate && !private_ip_is(p->bridge4))
+		add_flag(a, proc, "open-to", ip_text(a, p->bridge4));
 	if (n->kind != NODE_MASTER) {
 		add_masters(a, p, proc, NULL);
 		add_flag(a, proc, "join-token-file", p->token_file);

@@ -11,6 +11,7 @@
 #include "roles/master/quorum/leadership.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/node/access/facts_view.h"
+#include "roles/node/access/strangers.h"
 
 #define CATCH_UP_US (500 * MSEC)         /* for each attempt, and between them */
 
@@ -171,7 +172,7 @@ void iam_lead(struct iam *iam, bool leads)
 		return;
 	on_applied(iam, 0);
 	if (access_mode(iam->access) == iam_Mode_DISABLED)
-		LOG(WARN, "the cluster is open: anyone who can reach it has full access", "close=\"%s\"", "dcos security enable");
+		LOG(WARN, "the cluster is open: anyone who can reach it has full access", "close=\"%s\"", "dcos security enable strict");
 }
 
 /* ---- the service ---- */
@@ -186,6 +187,7 @@ struct iam *iam_new(struct master *m)
 	struct iam *iam = xcalloc(1, sizeof(*iam));
 	iam->master = m;
 	iam->access = access_new(&m->node);
+	access_strangers(iam->access)->invited = m->config.allowed_networks;
 	for (enum iam_port p = 0; p < IAM_PORTS; p++)
 		iam->doors[p] = (struct access_door){ .access = iam->access, .name = port_names[p], .front = p == IAM_ADMINROUTER };
 	list_init(&iam->asks);

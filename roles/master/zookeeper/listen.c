@@ -7,7 +7,9 @@
 #include "net/limits.h"
 #include "net/stream.h"
 #include "net/tls/tls.h"
+#include "roles/master/iam/iam.h"
 #include "roles/master/zookeeper/zookeeper_int.h"
+#include "roles/node/access/strangers.h"
 
 #define ACCEPTS_A_TURN 64
 #define RETRY_US (200 * MSEC)            /* after running out of descriptors */
@@ -79,6 +81,14 @@ static bool may_come(const struct zookeeper *zk, const struct sock_addr *from)
 	return zk->client_count < LIMIT_ZK_CONNECTIONS && (most == 0 || connections_from(zk, from) < (size_t)most);
 }
 
+/* The port with TLS asks for certificates, which are a login. */
+static bool is_stranger(const struct port *p, const struct sock_addr *from)
+{
+	struct master *m = p->zk->master;
+	struct access *a = iam_access(m->iam);
+	return !p->tls && access_mode(a) == iam_Mode_DISABLED && strangers_refuse_peer(access_strangers(a), &m->node, from);
+}
+
 static void welcome(struct port *p, int fd, const struct sock_addr *from)
 {
 	struct sock_addr to;
@@ -105,13 +115,15 @@ static void on_fd(struct loop_fd *w, int events UNUSED)
 		}
 		if (fd < 0)
 			return;
-		if (may_come(p->zk, &from)) {
+		const bool stranger = is_stranger(p, &from);
+		if (!stranger && may_come(p->zk, &from)) {
 			welcome(p, fd, &from);
 			continue;
 		}
 		char text[SOCK_ADDR_TEXT];
 		sock_addr_text(&from, text);
-		LOG(WARN, "ZooKeeper client refused", "client=%s reason=\"too many connections\"", text);
+		LOG(WARN, "ZooKeeper client refused", "client=%s reason=\"%s\"", text,
+		    stranger ? "the cluster has no login, and --open-to lacks this public address" : "too many connections");
 		(void)close(fd);
 	}
 }

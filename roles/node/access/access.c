@@ -25,6 +25,7 @@
 #include "roles/node/access/login_token.h"
 #include "roles/node/access/node_peers.h"
 #include "roles/node/access/refusal.h"
+#include "roles/node/access/strangers.h"
 #include "roles/node/identity/node_token.h"
 #include "roles/node/identity/role_identity.h"
 
@@ -37,6 +38,7 @@ struct access {
 	struct node_peers peers;
 	struct audit_log audit;
 	struct insiders insiders;
+	struct strangers strangers;
 	const struct acls *acls;     /* borrowed; NULL: none */
 
 	/* Only in processes other than masters. */
@@ -67,6 +69,7 @@ void access_free(struct access *a)
 	node_peers_fini(&a->peers);
 	audit_fini(&a->audit);
 	insiders_fini(&a->insiders);
+	members_fini(&a->strangers.members);
 	free(a);
 }
 
@@ -671,6 +674,8 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 	struct admission *ad = recheck_later(door, row, p, r);
 	const struct route *instead;
 	struct request_sender who;
+	if (!a->was_closed && strangers_refuse_request(&a->strangers, a->node, r) && !is_forwarded_by_master(door, r))
+		return &strangers_refusal;
 	/* Admin Router learned before this process that the cluster is closed. */
 	if (access_mode(a) == iam_Mode_DISABLED && is_limited(r))
 		return &not_ready_row;
@@ -821,6 +826,7 @@ const struct access_door *access_door_of(const struct http_routes *rs)
 }
 
 struct node *access_node(const struct access *a) { return a->node; }
+struct strangers *access_strangers(struct access *a) { return &a->strangers; }
 
 /* ---- Mesos' actions ---- */
 

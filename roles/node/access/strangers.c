@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/node/access/strangers.h"
+
+#include "net/base/parse.h"
+#include "net/linux/way.h"
+#include "roles/node/machine/private_ip.h"
+#include "roles/node/masters/known_leader.h"
+#include "roles/node/safe_defaults.h"
+
+/* The internet does not route these (RFC 6890). */
+#define NOT_PUBLIC                                                                                 \
+	"127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10,169.254.0.0/16,"        \
+	"198.18.0.0/15,::1,fc00::/7,fe80::/10"
+
+static bool is_among(const char *ranges, const char *address)
+{
+	struct ip_range range;
+	for (struct str rest = str_of(ranges), one; parse_item(&rest, &one);)
+		if (parse_ip_range(one, &range) && ip_range_has(&range, str_of(address)))
+			return true;
+	return false;
+}
+
+bool strangers_is_public(const char *address)
+{
+	return !is_among(NOT_PUBLIC, address);
+}
+
+/* DC/OS' overlay has public addresses, and a container may call before the view lists it. */
+static bool comes_from_inside(const struct sock_addr *peer)
+{
+	static const char *const links[] = { "m-", "ucr-br", "vtep1024", "dcos-wg" };
+	struct way way;
+	if (!way_find(peer, &way))
+		return false;
+	for (size_t i = 0; i < ARRAY_LEN(links); i++)
+		if (cstr_starts(way.link, links[i]))
+			return true;
+	return way.is_local;
+}
+
+bool strangers_are_refused(struct strangers *s, const struct node *n)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_ViewMaster leader;
+	if (s->cluster_level == 0)
+		s->cluster_level = safe_defaults_level(n);
+	if (n->config->open_to)
+		return true;
+	if (s->cluster_level == 0) /* only a leader of the first release publishes no id */
+		return !known_leader(n->view, &a, &leader) || leader.cluster_id;
+	return s->cluster_level >= STRANGERS_LEVEL;
+}
+
+bool strangers_refuse_peer(struct strangers *s, const struct node *n, const struct sock_addr *peer)
+{
+	char address[SOCK_ADDR_TEXT];
+	const bool is_ip = peer->sa.sa_family == AF_INET || peer->sa.sa_family == AF_INET6;
+	if (!is_ip || private_ip_is(sock_addr_ip4(peer)))
+		return false;
+	sock_addr_host(peer, address);
+	return strangers_is_public(address) && strangers_are_refused(s, n) &&
+	       !is_among(n->config->open_to, address) && !is_among(s->invited, address) &&
+	       !members_have(&s->members, n, address) && !comes_from_inside(peer);
+}
+
+bool strangers_refuse_request(struct strangers *s, const struct node *n, const struct http_req *r)
+{
+	const bool fetches_executable = r->method == GET && str_eq_c(r->path, "/dcos-node");
+	return !fetches_executable && !members_are_not_required(r) &&
+	       strangers_refuse_peer(s, n, &r->peer);
+}
+
+static void refuse(struct http_req *r)
+{
+	char address[SOCK_ADDR_TEXT];
+	sock_addr_host(&r->peer, address);
+	http_reply_message(
+		r, 403,
+		"This cluster has no login, so it refuses public addresses; run `dcos "
+		"security enable strict` on a master, or start this role with --open-to %s",
+		address);
+}
+
+const struct route strangers_refusal = { .fn = refuse, .body_max = HTTP_BODY_STREAM };
