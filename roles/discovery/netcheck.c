@@ -24,10 +24,12 @@
 #include "net/linux/netlink.h"
 #include "net/linux/nft.h"
 #include "net/linux/uplink.h"
+#include "net/linux/way.h"
 #include "net/resolv.h"
 #include "net/sock.h"
 #include "roles/discovery/overlay.h"
 #include "roles/node/known_masters.h"
+#include "roles/node/machine/outside_names.h"
 #include "roles/node/machine/private_ip.h"
 #include "roles/node/machine/resolv_conf.h"
 #include "roles/node/machine/versions.h"
@@ -262,6 +264,15 @@ static bool answers(const char *ip)
 	return len > 0 && dns_address(answer, len, DNS_A, address);
 }
 
+bool netcheck_leads_back(const char *ip)
+{
+	struct sock_addr server;
+	struct way way;
+	/* A server on another machine may have this answer from another cluster. */
+	return sock_addr_parse(&server, ip, 53, NULL) == 0 && way_find(&server, &way) &&
+	       (way.is_local || (way.link_flags & (IFF_LOOPBACK | IFF_POINTOPOINT))) && answers(ip);
+}
+
 /* Whether `dns` and `lb` serve at an address of this machine, as they do for a local cluster. */
 static bool cluster_serves_here(void)
 {
@@ -315,6 +326,8 @@ static const char *resolv_conf_author(const char *text)
 	target[n > 0 ? n : 0] = '\0';
 	if (resolv_conf_is_ours(RESOLV_CONF))
 		return "dcos-node";
+	if (resolv_conf_is_of_vpn(RESOLV_CONF))
+		return "a VPN";
 	if (strstr(target, "systemd/resolve") || strstr(text, "systemd-resolved"))
 		return "systemd-resolved";
 	if (strstr(target, "NetworkManager") || strstr(text, "NetworkManager"))
@@ -384,8 +397,16 @@ static void check_outside_names(const struct node *n, struct finding *f)
 	AUTO_FREE char *name = xasprintf("doctor-%d.example", (int)getpid());
 	uint8_t answer[DNS_UDP_MAX];
 	char note[128], setting[256];
-	if (!check_serves(n, "dns", note) || !installed_setting("dns", "upstream", setting, sizeof(setting)))
-		found(f, CHECK_SKIP, "", "no installed role `dns` forwards queries here");
+	AUTO_FREE char *trouble = outside_names_trouble(n);
+	const bool serves = check_serves(n, "dns", note);
+	const bool installed = installed_setting("dns", "upstream", setting, sizeof(setting));
+	if (serves && trouble && trouble[0])
+		found(f, CHECK_FAIL, installed ? "name a working name server: dcos-node install --upstream ADDRESS"
+					       : "name a working name server with --upstream ADDRESS", "%s", trouble);
+	else if (serves && trouble && !installed)
+		found(f, CHECK_OK, "", "the upstream name servers answer");
+	else if (!serves || !installed)
+		found(f, CHECK_SKIP, "", "%s", serves ? "no upstream name server has ever answered" : "no role `dns` runs on this node");
 	else if (ask("198.51.100.1", name, UPSTREAM_MS, answer) == 0 || (answer[3] & 0x0f) == DNS_SERVFAIL)
 		found(f, CHECK_WARN, "`dcos-node install` takes this machine's present name servers, and --upstream others",
 		      "the upstream name servers, such as %s, do not answer: outside names do not resolve", setting);

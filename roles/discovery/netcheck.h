@@ -15,3 +15,5 @@ void ports_taken(const uint16_t *ports, size_t count, struct buf *out);
 /* Whether a TCP port can be bound at this address (host byte order; 0: all). */
 bool port_is_free(uint32_t ip4, uint16_t port);
 bool netcheck_has_wireguard(void);
+/* Whether the name server at this address forwards to this machine's running `dns`. */
+bool netcheck_leads_back(const char *ip);

@@ -11,9 +11,11 @@
 #include "roles/dns/audience.h"
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
+#include "roles/dns/upstream_watch.h"
 #include "roles/node/access/access.h"
 #include "roles/node/identity/role_identity.h"
 #include "roles/node/machine/authorities.h"
+#include "roles/node/machine/outside_names.h"
 #include "roles/node/masters/leader_client.h"
 #include "roles/node/machine/public_ip.h"
 #include "roles/node/identity/own_user.h"
@@ -118,7 +120,10 @@ static int start_mesos_dns(struct dns *d, struct err *e)
 }
 
 /* It gets no key, so lb, the agent or the master must follow the view for it. */
-static const struct own_user dns_user = { .id = DNS_USER_ID, .applies_view = true, .rights.jobs = { role_identity_token_job } };
+static const struct own_user dns_user = {
+	.id = DNS_USER_ID, .applies_view = true,
+	.rights = { .files = { { OUTSIDE_NAMES_FILE, true } }, .jobs = { role_identity_token_job } },
+};
 
 static int start(struct dns *d, struct err *e)
 {
@@ -140,6 +145,7 @@ static int start(struct dns *d, struct err *e)
 		rc = start_mesos_dns(d, e);
 	if (rc != 0)
 		return rc;
+	d->upstreams = upstream_watch_start(&d->node, d->forwarder);
 	records_view_start(&d->names, &d->node, "dns", on_names);
 	if (node_master_count(&d->node) > 0 && !keeper_runs())
 		view_follower_start(&d->node);
@@ -152,6 +158,7 @@ static void stop(struct dns *d)
 	http_server_free(d->http);
 	dns_listeners_close(d);
 	insiders_fini(&d->insiders);
+	upstream_watch_free(d->upstreams);
 	forwarder_free(d->forwarder);
 	tls_ctx_free(d->tls);
 	records_view_stop(&d->names);

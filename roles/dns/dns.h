@@ -48,6 +48,7 @@ struct dns {
 	struct dns_config config;
 	struct records_view names;
 	struct forwarder *forwarder;
+	struct upstream_watch *upstreams;
 	struct tls_ctx *tls;             /* for upstreams; NULL if none uses TLS */
 	struct dns_listener listeners[8];
 	size_t listener_count;

@@ -40,6 +40,8 @@ struct forwarder {
 	struct dns_upstream upstreams[FORWARD_UPSTREAMS_MAX];
 	size_t count, next;
 	uint32_t own;                    /* bit per upstream that is this server itself */
+	uint32_t shunned;                /* bit per upstream */
+	uint64_t failures;
 	struct tls_ctx *tls;             /* borrowed; NULL: none */
 	struct dns_cache *cache;
 	struct list running;             /* oldest first */
@@ -140,12 +142,41 @@ int forwarder_add(struct forwarder *f, const char *upstream, struct err *e)
 	return 0;
 }
 
+static bool has_address(const struct dns_upstream *u, const struct sock_addr *a)
+{
+	return u->addr.len == a->len && memcmp(&u->addr.sa, &a->sa, a->len) == 0;
+}
+
 void forwarder_exclude(struct forwarder *f, const struct sock_addr *own)
 {
 	for (size_t i = 0; i < f->count; i++)
-		if (f->upstreams[i].addr.len == own->len && memcmp(&f->upstreams[i].addr.sa, &own->sa, own->len) == 0)
+		if (has_address(&f->upstreams[i], own))
 			f->own |= 1u << i;
 }
+
+uint32_t forwarder_defaults(const struct forwarder *f)
+{
+	uint32_t set = 0;
+	for (size_t i = 0; i < f->count; i++)
+		set |= f->upstreams[i].zone ? 0 : 1u << i;
+	return set;
+}
+
+uint32_t forwarder_provide(struct forwarder *f, const char *address)
+{
+	struct sock_addr a;
+	if (sock_addr_parse_hostport(&a, address, 53, NULL) != 0)
+		return 0;
+	for (size_t i = 0; i < f->count; i++)
+		if (!f->upstreams[i].zone && has_address(&f->upstreams[i], &a))
+			return 1u << i;
+	const size_t number = f->count;
+	return forwarder_add(f, address, NULL) == 0 ? 1u << number : 0;
+}
+
+const struct sock_addr *forwarder_address(const struct forwarder *f, size_t number) { return &f->upstreams[number].addr; }
+void forwarder_shun(struct forwarder *f, uint32_t set) { f->shunned = set; }
+uint64_t forwarder_failures(const struct forwarder *f) { return f->failures; }
 
 void forwarder_set_tls(struct forwarder *f, struct tls_ctx *tls) { f->tls = tls; }
 
@@ -233,6 +264,7 @@ static size_t client_answer(struct forward *w, uint8_t *answer, size_t len)
 	struct forwarder *f = w->f;
 	if (!answer) {
 		int64_t now_us = loop_now_us(f->loop);
+		f->failures++;
 		dns_cache_failed(f->cache, w->query, w->query_len, now_us);
 		len = dns_cache_get(f->cache, w->query, w->query_len, true, now_us, f->answer,
 				    sizeof(f->answer));
@@ -627,8 +659,8 @@ static void keep_question(struct forward *w)
 	}
 }
 
-static struct forward *forward_new(struct forwarder *f, const uint8_t *query, size_t len, bool tcp,
-				   bool may_place, void (*done)(void *arg, const uint8_t *answer, size_t len), void *arg)
+static struct forward *forward_new(struct forwarder *f, const uint8_t *query, size_t len, bool tcp, bool may_place,
+				   uint32_t excluded, void (*done)(void *arg, const uint8_t *answer, size_t len), void *arg)
 {
 	struct forward *w = xcalloc(1, sizeof(*w));
 	assert(len >= DNS_HEADER);
@@ -642,7 +674,7 @@ static struct forward *forward_new(struct forwarder *f, const uint8_t *query, si
 	keep_question(w);
 	bool stale = dns_cache_get(f->cache, query, len, true, loop_now_us(f->loop), f->answer, sizeof(f->answer)) > 0;
 	w->width = RACE;
-	w->asked |= f->own;
+	w->asked |= excluded;
 	for (size_t i = 0; i < RACE_WIDE; i++)
 		w->attempts[i] = (struct upstream_query){ .owner = w, .fd = -1 };
 	w->started_us = loop_now_us(f->loop);
@@ -668,11 +700,17 @@ static struct forward *forward_new(struct forwarder *f, const uint8_t *query, si
 struct forward *forward_start(struct forwarder *f, const uint8_t *query, size_t len, bool tcp,
 			      void (*done)(void *arg, const uint8_t *answer, size_t len), void *arg)
 {
-	return forward_new(f, query, len, tcp, true, done, arg);
+	return forward_new(f, query, len, tcp, true, f->own | f->shunned, done, arg);
 }
 
 struct forward *forward_join(struct forwarder *f, const uint8_t *query, size_t len,
 			     void (*done)(void *arg, const uint8_t *answer, size_t len), void *arg)
 {
-	return forward_new(f, query, len, false, false, done, arg);
+	return forward_new(f, query, len, false, false, UINT32_MAX, done, arg);
+}
+
+struct forward *forward_probe(struct forwarder *f, size_t number, const uint8_t *query, size_t len,
+			      void (*done)(void *arg, const uint8_t *answer, size_t len), void *arg)
+{
+	return forward_new(f, query, len, false, true, ~(1u << number), done, arg);
 }

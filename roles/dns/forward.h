@@ -36,6 +36,15 @@ void forwarder_exclude(struct forwarder *f, const struct sock_addr *own);
 void forwarder_set_tls(struct forwarder *f, struct tls_ctx *tls);
 bool forwarder_wants_tls(const struct forwarder *f);
 
+/* Upstreams are numbered in the order of forwarder_add. A set of them has a bit for each. */
+uint32_t forwarder_defaults(const struct forwarder *f);          /* those without a zone */
+/* The set with the default upstream at this address, which is added if need be. 0: no room. */
+uint32_t forwarder_provide(struct forwarder *f, const char *address);
+const struct sock_addr *forwarder_address(const struct forwarder *f, size_t number);
+/* Use none of these for clients' queries. Replaces the earlier set. */
+void forwarder_shun(struct forwarder *f, uint32_t set);
+uint64_t forwarder_failures(const struct forwarder *f);          /* queries that no upstream resolved */
+
 /* Copy a cached answer of up to `max` bytes to `out`. Returns its length, or 0 on a miss. */
 size_t forward_known(struct forwarder *f, const uint8_t *query, size_t len, uint8_t *out, size_t max);
 
@@ -55,6 +64,9 @@ struct forward *forward_start(struct forwarder *f, const uint8_t *query, size_t 
  */
 struct forward *forward_join(struct forwarder *f, const uint8_t *query, size_t len,
 			     void (*done)(void *arg, const uint8_t *answer, size_t len), void *arg);
+/* Like forward_start for UDP, but asks only this upstream, even if it is shunned. */
+struct forward *forward_probe(struct forwarder *f, size_t number, const uint8_t *query, size_t len,
+			      void (*done)(void *arg, const uint8_t *answer, size_t len), void *arg);
 void forward_cancel(struct forward *w);
 /*
  * If the query is slow, free its place and let it time out in the next turn. Otherwise the retries

@@ -28,7 +28,7 @@ struct resolvconf_config {
 	struct node_config common;      /* first */
 	char *file, *servers, *search;
 	uint16_t port;
-	bool manage;
+	bool manage, replace_vpn;
 };
 
 #define AT(field) offsetof(struct resolvconf_config, field)
@@ -36,6 +36,7 @@ static const struct flag own_flags[] = {
 	/* name      type         field         default       min max    env              help */
 	{ "file",    FLAG_STRING, AT(file),     RESOLV_CONF,  0,  0,     NULL,            FLAG_UNDER("Names") "path of the resolv.conf to manage" },
 	{ "manage",  FLAG_BOOL,   AT(manage),   "true",       0,  0,     NULL,            "false leaves that file alone" },
+	{ "replace-vpn", FLAG_BOOL, AT(replace_vpn), "false", 0,  0,     NULL,            "also replace a file that names a VPN's name server" },
 	{ "server",  FLAG_LIST,   AT(servers),  NULL,         0,  0,     NULL,            "address of the name server (repeat); default 198.51.100.1, .2 and .3" },
 	{ "search",  FLAG_STRING, AT(search),   NULL,         0,  0,     NULL,            "domains to try for short names, separated by blanks" },
 	{ "port",    FLAG_PORT,   AT(port),     "53",         1,  65535, "DCOS_DNS_PORT", "its port" },
@@ -93,7 +94,11 @@ static void decide(struct resolvconf *rc)
 	struct err e = { 0 };
 	bool ours = resolv_conf_is_ours(rc->config.file);
 	rc->silences = rc->answered ? 0 : rc->silences + 1;
-	if (rc->answered && !ours && rc->config.manage) {
+	const bool yields = !ours && rc->config.manage && !rc->config.replace_vpn && resolv_conf_is_of_vpn(rc->config.file);
+	if (yields) {
+		if (rc->silences == SILENCES_MAX)        /* the VPN may forward to us */
+			(void)resolv_conf_give_back(rc->config.file, &e);
+	} else if (rc->answered && !ours && rc->config.manage) {
 		if (resolv_conf_take(rc->config.file, servers_of(rc), rc->config.search, &e) == 0)
 			LOG(INFO, "resolv.conf now uses this node's name server", "file=%s", rc->config.file);
 	} else if (ours && rc->silences >= SILENCES_MAX) {

@@ -15,6 +15,7 @@
 #include "roles/dns/dns.h"
 #include "roles/dns/forward.h"
 #include "roles/dns/group_names.h"
+#include "roles/dns/upstream_watch.h"
 #include "roles/node/machine/versions.h"
 
 #define BATCHES_PER_TURN 4
@@ -52,7 +53,8 @@ static enum verdict answer_here(const struct dns_listener *l, enum audience may,
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_NOTIMP);
 	else if (q.edns_version > 0)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_BADVERS);
-	else if (q.type == DNS_AXFR || q.type == DNS_IXFR || may == AUDIENCE_NOTHING)
+	else if (upstream_watch_catches(d->upstreams, q.name.text) || q.type == DNS_AXFR || q.type == DNS_IXFR ||
+		 may == AUDIENCE_NOTHING)
 		*out_len = dns_error_write(d->out, sizeof(d->out), msg, len, DNS_REFUSED);
 	else if ((*out_len = group_names_answer(d, from4, &q, tcp ? sizeof(d->out) : q.udp_size)) > 0)
 		return VERDICT_ANSWER;

@@ -6,6 +6,7 @@
  */
 #include "roles/log/log_int.h"
 #include "roles/node/identity/removed.h"
+#include "roles/node/machine/outside_names.h"
 #include "roles/node/presence.h"
 
 #define M true, false, NULL
@@ -89,6 +90,9 @@ void units_find_problems(struct logs *lg)
 	presence_each(lg->config.common.state_dir, say_if_down, &cause);
 	if (cause.len > 0)
 		problem_report_add(&lg->problems, "component-down", lg->node.hostname, buf_cstr(&cause));
+	AUTO_FREE char *trouble = outside_names_trouble(&lg->node);
+	if (trouble && trouble[0] && presence_works(lg->config.common.state_dir, "dns"))
+		problem_report_add(&lg->problems, "outside-names-fail", lg->node.hostname, trouble);
 	if (removed_master_is_idle(&lg->node) && presence_of(lg->config.common.state_dir, "agent").alive)
 		problem_report_add(&lg->problems, "master-removed", lg->node.hostname,
 				   "this server runs containers, but its master was removed from the cluster");

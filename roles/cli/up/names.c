@@ -4,6 +4,7 @@
  * in the state directory, so any later cluster with the same address can restore it.
  */
 #include <fcntl.h>
+#include <stdio.h>
 
 #include "net/base/file.h"
 #include "roles/cli/up/up.h"
@@ -54,12 +55,16 @@ int resolv_conf_check(const struct plan *p, struct err *e)
 	if (is_of_another(p))
 		return err_set(e, E_CONFLICT, "--resolv-conf: " RESOLV_CONF " points to another cluster; stop that "
 			       "one first. The previous file is " RESOLV_CONF RESOLV_CONF_BEFORE);
+	if (resolv_conf_is_of_vpn(RESOLV_CONF))
+		(void)fputs("warning: a VPN manages " RESOLV_CONF ", so only containers resolve the cluster's names\n", stderr);
 	return 0;
 }
 
 int resolv_conf_point(const struct plan *p, struct err *e)
 {
-	return resolv_conf_is_ours(RESOLV_CONF) ? 0 : resolv_conf_take(RESOLV_CONF, p->nodes[0].ip, NULL, e);
+	if (resolv_conf_is_ours(RESOLV_CONF) || resolv_conf_is_of_vpn(RESOLV_CONF))
+		return 0;
+	return resolv_conf_take(RESOLV_CONF, p->nodes[0].ip, NULL, e);
 }
 
 int resolv_conf_restore_old(const struct plan *p, struct err *e)

@@ -11,12 +11,15 @@
 
 #include "net/base/file.h"
 #include "net/dns_wire.h"
+#include "net/linux/uplink.h"
+#include "net/linux/way.h"
 #include "net/resolv.h"
 #include "net/sock.h"
 
 #define MARK "# Written by dcos-node while its name server answers. The file of before: "
 #define RESOLVED_VARLINK "/run/systemd/resolve/io.systemd.Resolve"
 #define RESOLVED_WAIT_MS 1000
+#define TAILSCALE_SERVER 0x64646464u     /* 100.100.100.100; at boot, its file may precede its tunnel */
 
 void resolv_conf_text(struct str before, const char *servers, const char *search, struct buf *out)
 {
@@ -48,6 +51,72 @@ bool resolv_conf_is_ours(const char *path)
 {
 	AUTO_FREE char *text = NULL;
 	return file_read(path, &text, NULL) == 0 && cstr_starts(text, MARK);
+}
+
+static bool is_our_server(const struct sock_addr *server) { return sock_addr_ip4(server) >> 8 == 0xc63364; }
+
+static bool is_loopback6(const struct sock_addr *server)
+{
+	return server->sa.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&server->in6.sin6_addr);
+}
+
+/* A VPN's name server is behind a tunnel, or at an address that its client has added to `lo`. */
+static bool is_vpn_server(const struct sock_addr *server)
+{
+	struct way way;
+	if (sock_addr_ip4(server) == TAILSCALE_SERVER)
+		return true;
+	if (sock_addr_ip4(server) >> 24 == IN_LOOPBACKNET || is_loopback6(server) || is_our_server(server) ||
+	    !way_find(server, &way))
+		return false;
+	AUTO_FREE char *uplink = uplink_name();
+	if (way.link_flags & IFF_POINTOPOINT)
+		return !uplink || !cstr_starts(way.link, uplink);
+	return (way.link_flags & IFF_LOOPBACK) && way.is_local;
+}
+
+bool resolv_conf_is_of_vpn(const char *path)
+{
+	AUTO_FREE char *text = NULL;
+	struct sock_addr server;
+	if (file_read(path, &text, NULL) != 0 || cstr_starts(text, MARK))
+		return false;
+	for (struct str rest = str_of(text); resolv_next_server(&rest, &server);)
+		if (is_vpn_server(&server))
+			return true;
+	return false;
+}
+
+/* A VPN that has replaced our file forwards to us, so the saved file still has the real servers. */
+static bool leads_to_us(const char *path, const char *aside)
+{
+	return resolv_conf_is_ours(path) ||
+	       (access(aside, F_OK) == 0 && resolv_conf_is_of_vpn(path) && !resolv_conf_is_of_vpn(aside));
+}
+
+static void read_servers(const char *path, struct buf *out)
+{
+	AUTO_FREE char *text = NULL;
+	struct sock_addr server;
+	if (file_read(path, &text, NULL) != 0)
+		return;
+	for (struct str rest = str_of(text); resolv_next_server(&rest, &server);) {
+		char ip[SOCK_ADDR_TEXT];
+		sock_addr_host(&server, ip);
+		if (!is_loopback6(&server) && !is_our_server(&server))
+			buf_printf(out, server.sa.sa_family == AF_INET6 ? "%s[%s]" : "%s%s", out->len > 0 ? "\n" : "", ip);
+	}
+}
+
+/* systemd-resolved adopts the name servers of our file, so the servers behind its stub count. */
+void resolv_conf_machine_servers(struct buf *out)
+{
+	static const char aside[] = RESOLV_CONF RESOLV_CONF_BEFORE;
+	AUTO_BUF struct buf listed = BUF_INIT, behind_stub = BUF_INIT;
+	read_servers(leads_to_us(RESOLV_CONF, aside) ? aside : RESOLV_CONF, &listed);
+	if (cstr_eq(buf_cstr(&listed), RESOLVED_STUB))
+		read_servers(RESOLVED_CONF, &behind_stub);
+	buf_puts(out, buf_cstr(behind_stub.len > 0 ? &behind_stub : &listed));
 }
 
 /* Overwrite in place: a bind-mounted file, as in containers, cannot be replaced. */
@@ -128,7 +197,7 @@ int resolv_conf_give_back(const char *path, struct err *e)
 {
 	AUTO_FREE char *aside = xasprintf("%s" RESOLV_CONF_BEFORE, path);
 	AUTO_FREE char *before = NULL;
-	if (!resolv_conf_is_ours(path)) {
+	if (!leads_to_us(path, aside)) {
 		(void)unlink(aside);                      /* another program has replaced our file */
 		return 0;
 	}
