@@ -29,6 +29,7 @@
 #include "roles/node/safe_defaults.h"
 #include "roles/node/machine/program_output.h"
 #include "roles/node/machine/versions.h"
+#include "roles/runtime/container/apparmor.h"
 #include "roles/runtime/container/rights.h"
 
 #define MEMORY_BYTES_MIN (512 * MIB)
@@ -169,6 +170,7 @@ static int nothing(void) { return 0; }
 /* Kernels restrict this only without CAP_SYS_ADMIN. AppArmor grants the namespace, and refuses the mount. */
 static int try_as_builder(void)
 {
+	apparmor_enter_now();
 	const bool works = rights_keep_only(CAPABILITIES_DOCKER) && unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
 			   mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0;
 	return works ? 0 : errno;
@@ -188,6 +190,9 @@ static void check_users(const struct node *n UNUSED, struct finding *f)
 	const int why_builder = why == 0 && geteuid() == 0 ? check_apart(0, try_as_builder) : 0;
 	if (why != 0)
 		found(f, CHECK_WARN, "sysctl user.max_user_namespaces, kernel.unprivileged_userns_clone", "no user namespaces (%s)", strerror(why));
+	else if (why_builder != 0 && apparmor_lacks_profile() && access(APPARMOR_PARSER, X_OK) == 0)
+		found(f, CHECK_SKIP, "`dcos-node doctor --deploy` tries a build",
+		      "builds need the AppArmor profile " APPARMOR_PROFILE ", which the first container loads");
 	else if (why_builder != 0)
 		found(f, CHECK_WARN, remedy_for_builder(), "only root may use user namespaces (%s): builds fail on this node", strerror(why_builder));
 	else

@@ -24,6 +24,7 @@
 #include "net/base/str.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/discovery/edge_bundle.h"
+#include "roles/runtime/container/apparmor.h"
 #include "roles/runtime/container/init.h"
 #include "roles/runtime/container/kernel.h"
 #include "roles/runtime/container/mountfd.h"
@@ -326,6 +327,8 @@ static int child_steps(const dcos_ContainerSpec *s, const struct cgroup_host *h,
 {
 	struct who who = { .home = "/" };
 	int users_fd = -1;
+	if (s->cgroup)
+		apparmor_enter_at_exec();
 	int rc = rights_score(s->rights, e);
 	if (rc == 0)
 		rc = container_enter(join, e);
@@ -406,6 +409,8 @@ int container_seed(const struct cgroup_host *h, const char *cgroup, const struct
 		   struct err *e)
 {
 	int pipes[PIPES][2];
+	if (cgroup)
+		apparmor_load();
 	int rc = open_pipes(pipes, e);
 	if (rc != 0)
 		return rc;
@@ -471,6 +476,8 @@ static _Noreturn void exec_main(const struct container_place *place, const dcos_
 	(void)setsid();
 	(void)umask(022);
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (place->cgroup)
+		apparmor_enter_at_exec();
 	int rc = place->cgroup ? cgroup_join(place->cgroups, place->cgroup, &e) : 0;
 	if (rc == 0)
 		rc = rights_score(place->rights, &e);
