@@ -1,12 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/roles.h"
 
+#include "net/base/str.h"
 #include "roles/edge/args.h"
 #include "roles/edge/edge.h"
 
 static int lb_or_edge_main(int argc, char **argv)
 {
 	return edge_args_wanted(argc, argv) ? edge_main(argc, argv) : lb_main(argc, argv);
+}
+
+static bool wants_all_roles(int argc, char **argv)
+{
+	for (int i = 1; i < argc; i++)
+		if (cstr_eq(argv[i], "--all-roles") || cstr_eq(argv[i], "--all-roles=true"))
+			return true;
+	return false;
+}
+
+static int master_or_all_main(int argc, char **argv)
+{
+	return wants_all_roles(argc, argv) ? all_roles_main("master", argc, argv) : master_main(argc, argv);
+}
+
+static int agent_or_all_main(int argc, char **argv)
+{
+	return wants_all_roles(argc, argv) ? all_roles_main("agent", argc, argv) : agent_main(argc, argv);
 }
 
 const struct role roles[] = {
@@ -23,8 +42,8 @@ const struct role roles[] = {
 	{ "services",      { NULL },                                     services_main,      "list, start, stop or restart an installed machine's services", false },
 	{ "doctor",        { NULL },                                     doctor_main,        "find problems on this machine and name their remedies", false },
 	{ "netcheck",      { NULL },                                     netcheck_main,      "test which network features work on this machine", false },
-	{ "master",        { "dcos-master", "mesos-master" },            master_main,        "schedule tasks, store the cluster's state, serve its APIs", false },
-	{ "agent",         { "dcos-agent", "mesos-agent", "mesos-slave" }, agent_main,       "run tasks in containers on this machine", false },
+	{ "master",        { "dcos-master", "mesos-master" },            master_or_all_main, "schedule tasks, store the cluster's state, serve its APIs", false },
+	{ "agent",         { "dcos-agent", "mesos-agent", "mesos-slave" }, agent_or_all_main, "run tasks in containers on this machine", false },
 	{ "dns",           { "dcos-dns", "mesos-dns", "spartan" },       dns_main,           "resolve names of tasks and nodes, forward other queries", false },
 	{ "gen-resolvconf", { NULL },                                    gen_resolvconf_main, "keep our DNS server in /etc/resolv.conf while it answers (a service of `install`)", true },
 	{ "lb",            { "dcos-lb", "minuteman", "marathon-lb" },    lb_or_edge_main,    "balance virtual IPs over healthy tasks", false },

@@ -43,6 +43,7 @@ int lb_main(int argc, char **argv);          /* roles/lb */
 int adminrouter_main(int argc, char **argv); /* roles/adminrouter */
 int log_main(int argc, char **argv);         /* roles/log */
 int install_main(int argc, char **argv);     /* roles/install: this machine, or others over SSH */
+int all_roles_main(const char *role, int argc, char **argv); /* roles/install: master or agent with --all-roles */
 int uninstall_main(int argc, char **argv);
 int upgrade_main(int argc, char **argv);     /* switch versions, on this machine or on all */
 int pkgpanda_main(int argc, char **argv);    /* the versions that are installed */

@@ -223,7 +223,8 @@ int agent_main(int argc, char **argv)
 	list_init(&a->external);
 	list_init(&a->ended_sessions);
 	if (!node_init(&a->node, "agent", tables, &a->config, argc, argv,
-		       "Run tasks in containers on this machine, for the masters given with --masters.", &code))
+		       "Run tasks in containers on this machine, for the masters given with --masters.\n"
+		       "--all-roles also runs the side roles: `dcos-node help roles`.", &code))
 		return code;
 	(void)umask(022);        /* all users of a container must be able to enter its volumes */
 	measure_start(a);

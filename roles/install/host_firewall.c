@@ -240,7 +240,7 @@ int host_firewall_open(const struct settings *s, enum machine_kind k, struct err
 				     .forms = find_firewall(&a),
 				     .only_print = !s->firewall,
 				     .undo = BUF_INIT };
-	if (!c.forms)
+	if (!c.forms || (s->all_roles && c.only_print && is_off(c.forms)))
 		return 0;
 	c.zone = c.forms == firewalld ? find_public_zone(&a) : "";
 	c.before = file_read(FIREWALL_UNDO, &before, NULL) == 0 ? before : "";

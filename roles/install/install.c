@@ -16,7 +16,9 @@
 #include "net/sock.h"
 #include "roles/install/acme_settings.h"
 #include "roles/install/deploy.h"
+#include "roles/install/foreground.h"
 #include "roles/install/host_firewall.h"
+#include "roles/install/networks.h"
 #include "roles/install/ports.h"
 #include "roles/install/preflight.h"
 #include "roles/install/protect.h"
@@ -254,7 +256,7 @@ static int start_here(struct settings *s, enum machine_kind before, enum machine
 	if (rc == 0)
 		rc = forget_clone(e);
 	if (rc == 0)
-		rc = services_start(e);
+		rc = s->all_roles ? foreground_start(e) : services_start(e);
 	if (rc == 0)
 		rc = restart_outdated(k, e);
 	if (rc == 0)
@@ -276,7 +278,8 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 	bool new_settings = false, new_executable = false, new_certificate = false;
 	enum machine_kind before;
 	bool again = machine_installed(&before);
-	bool firewall = before != k || s->firewall_is_named || host_firewall_is_managed();
+	bool firewall = before != k || s->firewall_is_named || host_firewall_is_managed() ||
+			(s->names_kind && machine_is_foreground());
 	char ranges[1024];
 	bool guarded = installed_setting("agent", "host-ports-from", ranges, sizeof(ranges));
 	s->guards_host_ports = (firewall || guarded) && (k & MACHINE_AGENT) && host_firewall_passes_host_ports();
@@ -316,6 +319,8 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = close_plan(s, k, e);
 	if (rc == 0 && firewall)
 		rc = host_firewall_open(s, k, e);
+	if (rc == 0)
+		rc = foreground_choose(s, e);
 	if (rc == 0)                             /* any earlier, a reboot would start an open cluster */
 		rc = machine_write_services(k, e);
 	if (rc == 0)
@@ -430,6 +435,19 @@ static void print_name_servers(const struct settings *s)
 		printf(" " STR_FMT, STR_ARG(server));
 	}
 	printf("   (--upstream sets others)\n");
+	if (resolv_conf_is_of_vpn(RESOLV_CONF))
+		printf("                 A VPN keeps " RESOLV_CONF "; see `dcos-node help networks-dns`\n");
+}
+
+static void print_address_advice(const struct settings *s, enum machine_kind k)
+{
+	char private[INET_ADDRSTRLEN];
+	if (has_edge(k) && !s->given_public_ip && networks_is_private(s->public_ip ? s->public_ip : s->address))
+		printf("  behind NAT?    This machine has no public address. If your provider forwards one here,\n"
+		       "                 name it: dcos-node install --public-ip ADDRESS\n");
+	if (!s->ip && !s->ip_detect && !s->masters && !networks_is_private(s->address) && networks_private_address(private))
+		printf("  network        The cluster uses the public address. To move it into the private network,\n"
+		       "                 run before other machines join: dcos-node install --ip %s\n", private);
 }
 
 static void print_page(const struct settings *s, enum machine_kind k)
@@ -444,8 +462,36 @@ static void print_page(const struct settings *s, enum machine_kind k)
 		protect_print_login(host);
 	if (has_edge(k))
 		printf("  without edge   https://%s:%d/\n", s->address, SERVER_ROUTER_TLS_PORT);
-	if (!rehearsal_is_marked(STATE_DIR))
+	print_address_advice(s, k);
+	if (!rehearsal_is_marked(STATE_DIR) && !s->all_roles)
 		printf("  more machines  dcos-node install token %s\n", has_edge(k) ? "server   (or: agent)" : "agent   (or: master)");
+}
+
+static void print_agent_command(const struct settings *s)
+{
+	AUTO_FREE char *token = NULL;
+	struct err e = { 0 };
+	if (read_token("agent", DAY, &token, &e) != 0) {
+		(void)fprintf(stderr, "warning: %s; `dcos-node install token agent` tries again\n", e.text);
+		return;
+	}
+	printf("\nAs root on each agent, within a day (add --public for an agent that takes visitors):\n\n"
+	       "  echo %.*s | dcos-node agent --all-roles%s --masters %s --join -",
+	       (int)strcspn(token, "\n"), token, s->firewall ? " --firewall" : "", s->address);
+	print_shared_flags(s);
+}
+
+static void print_all_roles(const struct settings *s, enum machine_kind k)
+{
+	AUTO_FREE char *nodes = settings_nodes(s);
+	printf("  firewall       must admit %sall ports from %s and from containers;\n"
+	       "                 --firewall opens ufw or firewalld; for others, see `dcos-node help firewall`\n",
+	       k == MACHINE_PUBLIC_AGENT ? "ports 80 and 443, and " : "",
+	       nodes[0] ? nodes : "the nodes (--cluster-network)");
+	if (has_master(k))
+		print_agent_command(s);
+	printf("The roles run until this command ends. `dcos-node install %s%s` makes them start at boot.\n",
+	       machine_kind_word(k), k == MACHINE_PUBLIC_AGENT ? " --public" : "");
 }
 
 static void print_done(const struct settings *s, enum machine_kind k, double seconds)
@@ -462,7 +508,9 @@ static void print_done(const struct settings *s, enum machine_kind k, double sec
 	print_name_servers(s);
 	printf("  status         dcos-node services\n  remove         dcos-node uninstall\n");
 	print_path();
-	if (!rehearsal_is_marked(STATE_DIR))     /* its own rules close the way out */
+	if (s->all_roles && !rehearsal_is_marked(STATE_DIR))
+		print_all_roles(s, k);
+	else if (!rehearsal_is_marked(STATE_DIR))        /* its own rules close the way out */
 		host_firewall_test(s, k);
 	else
 		printf("\nThis is a rehearsal: no alerts, heartbeats, scheduled jobs, certificate orders or new backups,\n"
@@ -592,9 +640,12 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 	if (s->preflight)
 		return preflight(k, s) == 0 ? 0 : err_set(e, E_CONFLICT, "this machine is not ready; see the lines with FAIL");
 	if (geteuid() != 0)
-		return err_set(e, E_DENIED, "installing needs root; use sudo");
+		return err_set(e, E_DENIED, "%s needs root; use sudo", s->all_roles ? "--all-roles" : "installing");
 	if (machine_has_original())
 		return err_set(e, E_CONFLICT, HAS_ORIGINAL);
+	if (s->all_roles && foreground_check(s, k, e) != 0)
+		return e->code;
+	s->names_kind = word != NULL;
 	note_kept_cluster(s, k);
 	bool adds_agent = has_master(k) && word && !cstr_eq(word, "master") && !cstr_eq(word, "server");
 	if (adds_agent)
@@ -650,12 +701,31 @@ static bool changes_machine(int argc, char **argv)
 	return geteuid() == 0 && !cstr_eq(argv[1], "token");
 }
 
-int install_main(int argc, char **argv)
+static int change_machine(const char *command, int argc, char **argv)
 {
-	static const struct flag *const shown[] = { settings_flags, settings_once_flags, NULL };
 	struct settings s = { 0 };
 	struct err e = { 0 };
 	int argi;
+	(void)umask(022);        /* users and tasks have to pass through our directories */
+	if (changes_machine(argc, argv) && machine_lock(&e) != 0)
+		return node_die(command, &e);
+	run_installed_version(argc, argv);
+	int rc = settings_read(&s, argc - 1, argv + 1, &argi, &e);
+	if (rc != 0 && !cstr_eq(command, "install"))
+		(void)err_wrap(&e, "--all-roles takes the flags of `install`, and others as --role-flag %s.FLAG=VALUE", command);
+	if (rc == 0)
+		rc = run(&s, argc - 1 - argi, argv + 1 + argi, &e);
+	settings_free(&s);
+	if (foreground_has_started() && rc == E_TIMEOUT)         /* the masters may come later */
+		(void)fprintf(stderr, "The roles keep trying: %s\n", e.text);
+	if (foreground_has_started() && (rc == 0 || rc == E_TIMEOUT))
+		rc = foreground_wait(&e);
+	return rc == 0 ? 0 : node_die(command, &e);
+}
+
+int install_main(int argc, char **argv)
+{
+	static const struct flag *const shown[] = { settings_flags, settings_once_flags, NULL };
 	if (wants_help(argc, argv)) {
 		AUTO_BUF struct buf out = BUF_INIT;
 		buf_puts(&out, install_help);
@@ -666,15 +736,18 @@ int install_main(int argc, char **argv)
 	}
 	if (deploy_is_meant(argc, argv))
 		return deploy_main(argc, argv);
-	(void)umask(022);        /* users and tasks have to pass through our directories */
-	if (changes_machine(argc, argv) && machine_lock(&e) != 0)
-		return node_die("install", &e);
-	run_installed_version(argc, argv);
-	int rc = settings_read(&s, argc - 1, argv + 1, &argi, &e);
-	if (rc == 0)
-		rc = run(&s, argc - 1 - argi, argv + 1 + argi, &e);
-	settings_free(&s);
-	return rc == 0 ? 0 : node_die("install", &e);
+	return change_machine("install", argc, argv);
+}
+
+int all_roles_main(const char *role, int argc, char **argv)
+{
+	AUTO_FREE char **words = xcalloc((size_t)argc + 3, sizeof(*words));
+	words[0] = argv[0];
+	words[1] = (char *)role;
+	words[2] = (char *)"--no-firewall";      /* a later --firewall wins */
+	memcpy(words + 3, argv + 1, (size_t)(argc - 1) * sizeof(*argv));
+	(void)setvbuf(stdout, NULL, _IOLBF, 0);
+	return wants_help(argc, argv) ? install_main(argc, argv) : change_machine(role, argc + 2, words);
 }
 
 /* ---- uninstall ---- */

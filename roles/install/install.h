@@ -53,6 +53,7 @@ int file_read_given(const char *path, char **out, struct err *e);
  * E_BUSY after services_patience().
  */
 int machine_lock(struct err *e);
+void machine_unlock(void);
 #define MACHINE_LOCKED "DCOS_INSTALL_LOCKED"              /* set for a step of the lock's holder */
 
 /* ---- shell_files.c ---- */
@@ -172,6 +173,9 @@ int certificate_renew(enum machine_kind k, const char *address, bool *out_renewe
 
 /* ---- machine.c: this machine's services, under systemd or else our supervisor ---- */
 bool machine_installed(enum machine_kind *out);
+#define FOREGROUND_MARK CONF_DIR "/all-roles"             /* no units: see foreground.h */
+bool machine_is_foreground(void);
+bool machine_uses_systemd(void);
 bool machine_has_original(void);                          /* DC/OS itself is installed */
 /*
  * Write the systemd units and, on machines without systemd, an init script. Units that only another

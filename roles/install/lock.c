@@ -18,10 +18,12 @@
 
 static int held = -1;
 
-__attribute__((destructor)) static void unlock_at_exit(void)
+__attribute__((destructor)) void machine_unlock(void)
 {
-	if (held >= 0)
-		(void)unlink(INSTALL_LOCK_FILE);
+	if (held < 0)
+		return;
+	(void)unlink(INSTALL_LOCK_FILE);
+	(void)close(MOVE_FD(held));
 }
 
 /* Take the lock, or return E_BUSY with its holder; 0 if that is not known. */

@@ -50,6 +50,9 @@ bool machine_installed(enum machine_kind *out)
 	return parts != 0;
 }
 
+bool machine_is_foreground(void) { return access(FOREGROUND_MARK, F_OK) == 0; }
+bool machine_uses_systemd(void) { return systemd_runs() && !machine_is_foreground(); }
+
 bool machine_has_original(void)
 {
 	return access(BIN_DIR "/pkgpanda", F_OK) == 0 && access(ACTIVE_DIR "/dcos-node", F_OK) != 0;
@@ -65,7 +68,7 @@ static int write_unit(const struct service *s, struct err *e)
 	AUTO_FREE char *before = NULL;
 	service_unit_text(s, &text);
 	bool same = file_read(path, &before, NULL) == 0 && strcmp(before, buf_cstr(&text)) == 0;
-	if (before && !same && systemd_runs())
+	if (before && !same && machine_uses_systemd())
 		services_mark_outdated(true);    /* a unit takes effect when its service starts */
 	int rc = same ? 0 : file_write(path, 0644, buf_view(&text), e);
 	return rc == 0 ? link_replace(path, link, e) : rc;
@@ -93,7 +96,7 @@ static int remove_unless_wanted(const char *path, unsigned kinds, struct err *e)
 	if (is_wanted(str_n(name, strcspn(name, ".")), kinds) ||
 	    file_read(path, &text, NULL) != 0 || !cstr_starts(text, UNIT_MARK))
 		return 0;
-	if (systemd_runs())
+	if (machine_uses_systemd())
 		(void)program_run(stop, STR(""), NULL, NULL);    /* it may never have been loaded */
 	int rc = remove_file(link, e);
 	return rc == 0 ? remove_file(path, e) : rc;
@@ -159,6 +162,8 @@ static int provide_edge_dir(struct err *e)
 
 int machine_write_services(enum machine_kind k, struct err *e)
 {
+	if (machine_is_foreground())
+		return 0;
 	int rc = node_mkdirs(WANTS_DIR, 0755, e);
 	if (rc == 0)
 		rc = remove_other_units(k, e);
@@ -169,11 +174,11 @@ int machine_write_services(enum machine_kind k, struct err *e)
 		rc = write_tasks_unit(e);
 	if (rc == 0)
 		rc = write_target(e);
-	if (rc == 0 && has_edge(k) && systemd_runs())
+	if (rc == 0 && has_edge(k) && machine_uses_systemd())
 		rc = provide_edge_dir(e);
 	if (rc != 0)
 		return rc;
-	if (!systemd_runs())
+	if (!machine_uses_systemd())
 		return write_init_script(e);
 	aliases_write(k);
 	return systemctl("daemon-reload", NULL, e);
@@ -201,7 +206,7 @@ int machine_remove_services(struct err *e)
 	aliases_write(0);
 	(void)rmdir(UNIT_DIR "/multi-user.target.wants");     /* fails harmlessly unless empty */
 	(void)rmdir(UNIT_DIR);
-	return rc == 0 && systemd_runs() ? systemctl("daemon-reload", NULL, e) : rc;
+	return rc == 0 && machine_uses_systemd() ? systemctl("daemon-reload", NULL, e) : rc;
 }
 
 /* ---- start and stop ---- */
@@ -218,7 +223,7 @@ static void become_supervisor(const void *arg)
 
 int services_start(struct err *e)
 {
-	if (systemd_runs())
+	if (machine_uses_systemd())
 		return systemctl("start", "dcos.target", e);
 	struct err why = { 0 };
 	int rc = supervisor_ask(GET, "/services", NULL, &why);
@@ -249,7 +254,7 @@ static int stop_units(struct err *e)
 
 int services_stop(struct err *e)
 {
-	if (systemd_runs())
+	if (machine_uses_systemd())
 		return access(TARGET, F_OK) == 0 ? stop_units(e) : 0;
 	struct err why = { 0 };
 	int rc = supervisor_ask(POST, "/stop", NULL, &why);
@@ -275,7 +280,7 @@ static bool has_ended(const char *unit)
 int service_stop(const char *unit, struct err *e)
 {
 	const char *const argv[] = { "systemctl", "stop", unit, NULL };
-	if (systemd_runs())
+	if (machine_uses_systemd())
 		return program_run(argv, STR(""), NULL, NULL) == 0 ? 0 : services_stop(e);
 	AUTO_FREE char *path = xasprintf("/services/%s/stop", unit);
 	if (supervisor_ask(POST, path, NULL, NULL) != 0)
@@ -327,7 +332,7 @@ static int restart_unit(const char *unit, struct err *e)
 
 int service_restart(const struct service *s, struct err *e)
 {
-	if (systemd_runs())
+	if (machine_uses_systemd())
 		return restart_unit(s->unit, e);
 	AUTO_FREE char *path = xasprintf("/services/%s/restart", s->unit);
 	return supervisor_ask(POST, path, NULL, e);

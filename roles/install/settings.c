@@ -12,10 +12,10 @@
 
 #include "net/base/parse.h"
 #include "net/linux/netlink.h"
-#include "net/resolv.h"
 #include "net/sock.h"
 #include "net/tls/tls.h"
 #include "roles/discovery/edge_bundle.h"
+#include "roles/discovery/netcheck.h"
 #include "roles/discovery/overlay.h"
 #include "roles/install/acme_settings.h"
 #include "roles/install/networks.h"
@@ -66,6 +66,7 @@ static const struct flag file_flags[] = {    /* only in the settings file */
 };
 const struct flag settings_once_flags[] = {    /* not saved */
 	{ "start",      FLAG_BOOL,   AT(start),      "true",  0, 0,   NULL, FLAG_UNDER("This run only") "start the services and wait until they are ready" },
+	{ "all-roles",  FLAG_BOOL,   AT(all_roles),  "false", 0, 0,   NULL, "run the services in the foreground, and not at boot" },
 	{ "firewall",   FLAG_BOOL,   AT(firewall),   "true",  0, 0,   NULL, "add rules to ufw or firewalld; --no-firewall prints them" },
 	{ "expires",    FLAG_DURATION, AT(expires_us), "0secs", 0, 366 * DAY, NULL, "with `token`: how long it is valid" },
 	{ "line",       FLAG_BOOL,   AT(as_line),    "false", 0, 0,   NULL, "with `token`: print the next machine's commands as one line" },
@@ -402,41 +403,24 @@ char *settings_nodes(const struct settings *s)
 	return xstrdup(buf_cstr(&out));
 }
 
-static void read_name_servers(const char *file, struct buf *out)
-{
-	AUTO_FREE char *text = NULL;
-	if (file_read(file, &text, NULL) != 0)
-		return;
-	struct sock_addr server;
-	for (struct str rest = str_of(text); resolv_next_server(&rest, &server); ) {
-		char ip[SOCK_ADDR_TEXT];
-		bool six = server.sa.sa_family == AF_INET6;
-		sock_addr_host(&server, ip);
-		if (six ? !IN6_IS_ADDR_LOOPBACK(&server.in6.sin6_addr) : !cstr_starts(ip, "198.51.100."))
-			buf_printf(out, six ? "%s[%s]" : "%s%s", out->len > 0 ? "\n" : "", ip);
-	}
-}
-
-/*
- * systemd-resolved adopts the name servers of our /etc/resolv.conf, so queries to its stub would
- * come back to us. Ask its own upstream servers instead.
- */
+/* The saved name servers stay if the machine has no others that can work. */
 static void find_upstream(struct settings *s)
 {
-	AUTO_BUF struct buf list = BUF_INIT, behind_stub = BUF_INIT;
-	bool ours = resolv_conf_is_ours(RESOLV_CONF);
+	AUTO_BUF struct buf all = BUF_INIT, usable = BUF_INIT;
 	if (!resolv_conf_is_needed(s->upstream))
 		return;
-	read_name_servers(ours ? RESOLV_CONF RESOLV_CONF_BEFORE : RESOLV_CONF, &list);
-	if (list.len == 0)
-		return;
-	if (strcmp(buf_cstr(&list), RESOLVED_STUB) == 0) {
-		read_name_servers(RESOLVED_CONF, &behind_stub);
-		if (behind_stub.len == 0 && s->resolvers)
-			return;          /* ours have displaced its fallback servers */
+	resolv_conf_machine_servers(&all);
+	if (s->resolvers && cstr_eq(buf_cstr(&all), RESOLVED_STUB))
+		return;                  /* ours have displaced its fallback servers */
+	for (struct str rest = buf_view(&all), one; parse_item(&rest, &one);) {
+		AUTO_FREE char *ip = str_dup(one);
+		if (!netcheck_leads_back(ip))
+			buf_printf(&usable, "%s%s", usable.len > 0 ? "\n" : "", ip);
 	}
+	if (usable.len == 0)
+		return;
 	free(s->resolvers);
-	s->resolvers = buf_take(behind_stub.len > 0 ? &behind_stub : &list);
+	s->resolvers = buf_take(&usable);
 }
 
 /* ---- the token ---- */
@@ -612,7 +596,7 @@ int settings_complete(struct settings *s, enum machine_kind k, struct err *e)
 		rc = take_token(s, k, e);
 	if (rc == 0)
 		rc = settings_find_address(s, e);
-	if (rc == 0 && has_edge(k) && access(SETTINGS_FILE, F_OK) != 0)
+	if (rc == 0 && (has_edge(k) || (s->all_roles && !has_joined())) && access(SETTINGS_FILE, F_OK) != 0)
 		prefer_private_address(s);
 	if (rc == 0)
 		rc = run_scripts(s, e);

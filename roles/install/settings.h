@@ -45,6 +45,8 @@ struct settings {
 	int64_t expires_us;    /* of `install token`; 0: the default */
 	bool as_line;          /* of `install token` */
 	bool start;
+	bool all_roles;        /* see foreground.h */
+	bool names_kind;       /* the command line has `server`, `master` or `agent` */
 	bool preflight;
 	bool no_keys, rehearse;             /* of --restore */
 	bool recover, take_over, yes;       /* see recover.c and take_over.h */

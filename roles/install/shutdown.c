@@ -44,7 +44,7 @@ static void wait_for_edge(void)
 	const char *const argv[] = { "systemctl", "show",      "--value", "-p",
 				     "MainPID",   "dcos-edge", NULL };
 	AUTO_BUF struct buf said = BUF_INIT;
-	if (!systemd_runs() || !shutdown_has_begun() ||
+	if (!machine_uses_systemd() || !shutdown_has_begun() ||
 	    program_run(argv, STR(""), &said, NULL) != 0)
 		return;
 	long pid = strtol(buf_cstr(&said), NULL, 10);

@@ -167,7 +167,7 @@ static void check_address(struct service_state *st)
 static void ask_edge(struct service_state *st)
 {
 	st->ready = edge_is_healthy();
-	(void)str_put(st->state, sizeof(st->state), str_of(!st->ready ? "starting" : systemd_runs() ? "active" : "ready"));
+	(void)str_put(st->state, sizeof(st->state), str_of(!st->ready ? "starting" : machine_uses_systemd() ? "active" : "ready"));
 }
 
 static void find_state(struct service_state *st, yyjson_doc *doc, struct str *units)
@@ -194,10 +194,10 @@ int services_states(struct service_state out[SERVICES_MAX], size_t *out_count, s
 	*out_count = 0;
 	if (!machine_installed(&kind))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
-	int rc = systemd_runs() ? ask_systemd(kind, &body, e) : supervisor_ask(GET, "/services", &body, e);
+	int rc = machine_uses_systemd() ? ask_systemd(kind, &body, e) : supervisor_ask(GET, "/services", &body, e);
 	if (rc != 0)
 		return rc;
-	AUTO_JSON yyjson_doc *doc = systemd_runs() ? NULL : yyjson_read(body, strlen(body), 0);
+	AUTO_JSON yyjson_doc *doc = machine_uses_systemd() ? NULL : yyjson_read(body, strlen(body), 0);
 	struct str units = str_of(body);
 	for (const struct service *s = services; s->unit; s++) {
 		if (!service_runs_on(s, kind))

@@ -78,7 +78,7 @@ static int add_detect_ip(enum machine_kind k, struct err *e)
 /* Start services that are new. A supervisor cannot learn of them, so it is replaced. */
 static int start_new(enum machine_kind k, struct err *e)
 {
-	int rc = systemd_runs() || supervisor_fits(k) ? 0 : services_stop(e);
+	int rc = machine_uses_systemd() || supervisor_fits(k) ? 0 : services_stop(e);
 	return rc == 0 ? services_start(e) : rc;
 }
 

@@ -780,6 +780,7 @@ int master_main(int argc, char **argv)
 		return node_die("master", &e);
 	buf_puts(&intro, "Schedules tasks, keeps the cluster's state and serves its APIs. The first master makes a cluster;\n"
 		 "others join with --join TOKEN-FILE HOST (short for --join-token-file TOKEN-FILE --masters HOST).\n"
+		 "--all-roles also runs the side roles, with a login and the private address: `dcos-node help roles`.\n"
 		 "--only zookeeper runs a ZooKeeper server and nothing else; --zoo-cfg FILE takes its settings.\n\n");
 	quorum_command_help(&intro);
 	if (!node_init(&m->node, "master", flag_tables, &m->config, argc, argv, buf_cstr(&intro), &code)) {

@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# dist/docs/roles.md on three bare servers with ufw, without `install`.
+# dist/docs/roles-single.md on three bare servers with ufw, without `install`.
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/servers.sh
 
 follow() { # SERVER SECTION
 	awk -v title="## $2" '/^## / { here = $0 == title } /^```/ { inside = /bash/; next } here && inside' \
-		dist/docs/roles.md | grep . >"$WORK/commands"
+		dist/docs/roles-single.md | grep . >"$WORK/commands"
 	on "$1" timeout 200 bash -eux -c "$(<"$WORK/commands")" </dev/null
 }
 dcos() { on s2 env DCOS_URL=http://10.9.0.11 dcos "$@"; }
@@ -33,6 +33,14 @@ test_the_master_and_an_agent_start() {
 	put s3 "$WORK/token"
 	follow s2 'On the agent'
 	eventually 20 prints '10.9.0.12.*agent' dcos node
+}
+
+test_outside_names_keep_resolving() {
+	python3 tests/lib/resolver.py 53 "$INTERNET" &
+	resolver=$!
+	trap 'kill $resolver' EXIT
+	eventually 10 on s2 grep 198.51.100.1 /etc/resolv.conf
+	eventually 10 on s2 getent ahostsv4 www.example.com
 }
 
 test_the_virtual_ip_answers_and_explain_misses_a_public_agent() {
