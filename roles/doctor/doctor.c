@@ -7,9 +7,11 @@
 #include <unistd.h>
 
 #include "net/json.h"
+#include "net/redact.h"
 #include "roles/discovery/netcheck.h"
 #include "roles/doctor/checks.h"
 #include "roles/doctor/cluster.h"
+#include "roles/doctor/deploy.h"
 #include "roles/doctor/firewall.h"
 #include "roles/node/machine/custom_checks.h"
 #include "roles/node/state_dir.h"
@@ -19,8 +21,8 @@
 
 struct doctor_config {
 	struct node_config common;      /* first */
-	bool json, netcheck, all, confined;
-	char *checks_file;
+	bool json, netcheck, all, confined, deploy;
+	char *checks_file, *outside_name;
 };
 
 #define AT(field) offsetof(struct doctor_config, field)
@@ -33,6 +35,8 @@ static const struct flag doctor_flags[] = {
 	{ "netcheck",  FLAG_BOOL,   AT(netcheck),          "false",         0,  0,  NULL,             "run only the network checks" },
 	{ "all",       FLAG_BOOL,   AT(all),               "false",         0,  0,  NULL,             "check all nodes of the attached cluster" },
 	{ "confined",  FLAG_BOOL,   AT(confined),          "false",         0,  0,  NULL,             "only checks that work in a confined service" },
+	{ "deploy",    FLAG_BOOL,   AT(deploy),            "false",         0,  0,  NULL,             "also pull, build and run a small project, and remove it" },
+	{ "outside-name", FLAG_STRING, AT(outside_name),   "example.com",   0,  0,  NULL,             "the name that this project resolves" },
 	FLAG_END,
 };
 static const struct flag *const flag_tables[] = { doctor_flags, NULL };
@@ -68,24 +72,45 @@ static const struct check *const all_checks[] = { machine_checks, netchecks, fir
 static const struct check *const network_checks[] = { netchecks, firewall_checks, NULL };
 static const struct check *const service_checks[] = { confined_checks, NULL };
 
-static const char *verdict_of_all(int problems, bool networks)
+struct doctor_report {
+	const struct doctor_config *config;
+	struct jw json;
+	const char *group;              /* of the last finding */
+	int problems, warnings;
+};
+
+static const char *verdict_of_all(const struct doctor_report *r)
 {
-	if (problems > 0)
+	if (r->problems > 0)
 		return "Problems found. The lines with an arrow say how to fix them.";
-	return networks ? "All that a cluster's networks need works here." : "Nothing keeps a cluster from running here.";
+	if (r->warnings > 0 && !r->config->netcheck)
+		return "No check has failed, but the warnings may keep a cluster from working: see their arrows.";
+	return r->config->netcheck ? "All that a cluster's networks need works here." : "Nothing keeps a cluster from running here.";
+}
+
+static void report(void *arg, const struct check *c, struct finding *f)
+{
+	struct doctor_report *r = arg;
+	AUTO_BUF struct buf clean = BUF_INIT;
+	if (r->config->deploy) {        /* for bug reports; a finding may quote a log */
+		redact_text(str_of(f->detail), &clean);
+		(void)snprintf(f->detail, sizeof(f->detail), "%s", buf_cstr(&clean));
+	}
+	r->problems += f->verdict == CHECK_FAIL;
+	r->warnings += f->verdict == CHECK_WARN;
+	write_one(&r->json, c, f);
+	if (!r->config->json)
+		print_one(c, f, r->group);
+	(void)fflush(stdout);
+	r->group = c->group;
 }
 
 /* State of a run of the operator's custom checks, which follow the built-in ones. */
-struct custom { const struct doctor_config *config; struct custom_checks checks; struct jw *w; int problems; const char *group; };
+struct custom { struct doctor_report *report; struct custom_checks checks; };
 
-static void report_custom(struct custom *u, const char *name, const struct finding *f)
+static void report_custom(struct custom *u, const char *name, struct finding *f)
 {
-	const struct check row = { .group = "Your own checks", .what = name };
-	u->problems += f->verdict == CHECK_FAIL;
-	write_one(u->w, &row, f);
-	if (!u->config->json)
-		print_one(&row, f, u->group);
-	u->group = row.group;
+	report(u->report, &(struct check){ .group = "Your own checks", .what = name }, f);
 }
 
 static void run_custom(void *arg, const char *name, yyjson_val *check)
@@ -121,21 +146,19 @@ static int load_customs(const char *path, struct custom_checks *out, struct err 
 	return rc;
 }
 
-static int run_customs(const struct node *n, const struct doctor_config *c, struct jw *w, const char *group)
+static void run_customs(const struct node *n, struct doctor_report *r)
 {
-	struct custom u = { .config = c, .w = w, .group = group };
+	struct custom u = { .report = r };
 	struct err e = { 0 };
-	if (load_customs(c->checks_file, &u.checks, &e) != 0) {
+	if (load_customs(r->config->checks_file, &u.checks, &e) != 0) {
 		struct finding f;
 		found(&f, CHECK_WARN, "correct the file; until then its checks do not run", "%s", e.text);
 		report_custom(&u, "file", &f);
 	}
 	custom_checks_each(&u.checks, false, role_here(n), run_custom, &u);
 	custom_checks_fini(&u.checks);
-	return u.problems;
 }
 
-/* Runs the checks and returns the number of problems. */
 /* With several interfaces, the cluster may not use that of the default route. */
 static void take_installed_address(struct node_config *c)
 {
@@ -144,34 +167,31 @@ static void take_installed_address(struct node_config *c)
 		c->ip = xstrdup(ip);
 }
 
+/* Runs the checks and returns the number of problems. */
 static int run(const struct node *n, const struct doctor_config *c)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
-	struct jw w = jw_start(&out);
+	struct doctor_report r = { .config = c, .json = jw_start(&out) };
 	const struct check *const *table = c->netcheck ? network_checks
 					 : c->confined ? service_checks : all_checks;
-	const char *group = NULL;
-	int problems = 0;
-	jw_arr(&w, NULL);
+	jw_arr(&r.json, NULL);
 	for (; *table; table++) {
 		for (const struct check *row = *table; row->what; row++) {
 			struct finding f = { .verdict = CHECK_SKIP };
 			row->fn(n, &f);
-			problems += f.verdict == CHECK_FAIL;
-			write_one(&w, row, &f);
-			if (!c->json)
-				print_one(row, &f, group);
-			group = row->group;
+			report(&r, row, &f);
 		}
 	}
-	if (!c->netcheck)
-		problems += run_customs(n, c, &w, group);
-	jw_end(&w);
+	if (c->deploy)                  /* custom checks may contact and print anything */
+		deploy_check(c->outside_name, report, &r);
+	else if (!c->netcheck)
+		run_customs(n, &r);
+	jw_end(&r.json);
 	if (c->json)
 		printf("%s\n", buf_cstr(&out));
 	else
-		printf("\n%s\n", verdict_of_all(problems, c->netcheck));
-	return problems;
+		printf("\n%s\n", verdict_of_all(&r));
+	return r.problems;
 }
 
 /* --all runs `dcos node doctor`, which knows the cluster's address and credentials. */
@@ -194,6 +214,9 @@ static int start(const char *role, const char *intro, bool networks, int argc, c
 				      "flags",
 				      argv[argi], role);
 			code = node_die(role, &e);
+		} else if (c.all && c.deploy) {
+			(void)err_set(&e, E_USAGE, "--deploy runs one project for the whole cluster; leave --all out");
+			code = node_die(role, &e);
 		} else if (c.all) {
 			code = run_all(c.json);
 		} else {
@@ -213,7 +236,7 @@ int doctor_main(int argc, char **argv)
 {
 	return start("doctor",
 		     "Checks this machine and its node, and suggests a fix for each problem. "
-		     "Changes nothing.",
+		     "Only --deploy changes anything.",
 		     false, argc, argv);
 }
 

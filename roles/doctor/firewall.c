@@ -39,7 +39,7 @@ static void check_firewall(const struct node *n, struct finding *f)
 	found(f, CHECK_WARN,
 	      "`dcos-node install --firewall` opens ufw or firewalld, and prints the commands for "
 	      "iptables; for nft, see `dcos-node help firewall`, and without `install`, "
-	      "`dcos-node help roles`",
+	      "`dcos-node help roles-single`",
 	      "the firewall keeps %s; look at %s", blocked, chain);
 }
 
