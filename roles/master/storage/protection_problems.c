@@ -82,6 +82,13 @@ static bool awaits_report(const struct storage *s, const volume_Volume *v, const
 	       map_find_c(&s->index.copied, select_key(v));
 }
 
+/* Nobody relies on a first copy yet, and a first standby is silent for a moment while it starts. */
+static bool is_promised(const struct storage *s, const volume_Volume *v, const protect_Replica *r)
+{
+	const struct protected_volume *p = inventory_protected(s, v->id);
+	return !awaits_report(s, v, r) && (!p || p->firsts[r->kind].moved_us == 0);
+}
+
 static void check_replica(struct storage *s, struct problem_list *l, const volume_Volume *v,
 			  const protect_Replica *r, const volume_Volume *standby)
 {
@@ -99,8 +106,7 @@ static void check_replica(struct storage *s, struct problem_list *l, const volum
 	struct problem *p =
 		problems_add(l, kinds[r->kind].code, v->name, "%s %s%s%s", subject, lag_of(l, r),
 			     explains ? ": " : "", explains ? r->why : "");
-	p->breaks_promise =
-		kinds[r->kind].code == PROBLEM_STANDBY_BEHIND && !awaits_report(s, v, r);
+	p->breaks_promise = kinds[r->kind].code == PROBLEM_STANDBY_BEHIND && is_promised(s, v, r);
 	if (r->kind != protect_Replica_Kind_STANDBY || !standby)
 		return;
 	p->node = arena_strdup(&l->arena, standby->node);
