@@ -7,4 +7,4 @@ $(BUILDER_IMAGE): | $(D)/.packages-test
 	@$(call say,IMAGE,$@)
 	$(Q)dist/scripts/builder-image $@
 
-prepare-tests test-long test-apps test-slow test-faults test-production test-guides test-vm test-applications bench bench-builds: $(BUILDER_IMAGE)
+prepare-tests test-long test-apps deep-inputs test-production test-guides test-vm test-applications bench bench-builds: $(BUILDER_IMAGE)

@@ -5,4 +5,4 @@ $(D)/gitea/bin/gitea:
 	@$(call say,FETCH,Gitea)
 	$(Q)micromamba create -qy -p $(abspath $(D)/gitea) -c conda-forge gitea=1.25
 
-test-faults: $(D)/gitea/bin/gitea
+deep-inputs: $(D)/gitea/bin/gitea

@@ -34,9 +34,9 @@ $(SERVER_RUNS): $(B)/runs/%.sh: dist/make/production.mk
 
 prepare-tests test-long: $(D)/servers/wordpress/index.json $(D)/servers/mariadb/index.json
 test-long: $(SERVER_ROOT) $(SERVER_IMAGES)
-test-faults: $(SERVER_ROOT) $(SERVER_IMAGES) $(D)/servers/postfix/index.json $(D)/servers/guests
+deep-inputs: $(SERVER_ROOT) $(SERVER_IMAGES) $(D)/servers/postfix/index.json $(D)/servers/guests
 bench bench-published_port bench-stepping_aside: $(SERVER_IMAGES)
-test-slow: $(SERVER_IMAGES) $(D)/servers/frameworks/index.json
+deep-inputs: $(SERVER_IMAGES) $(D)/servers/frameworks/index.json
 
 PRODUCTION = year $(if $(STEP)$(SEED),,from_release)
 

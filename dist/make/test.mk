@@ -14,6 +14,10 @@ E2E_DEEP += $(patsubst %,tests/e2e/%.sh,$(addprefix access/,adminrouter adminrou
 	$(addprefix containers/,docker_clients peers_containers) $(addprefix edge/,edge_crowd edge_package edge_peers edge_templates) \
 	install/install_ssh $(addprefix masters/,exhibitor zookeeper) $(addprefix mesos/,agent_steps executor) \
 	network/names_clients $(addprefix packages/,catalogue package_offline sdk_service))
+# The files outside CI take turns in it, so that none of them rots unseen.
+ROTATED = $(shell tests/rotate '$(DESCRIBE)' 2 $(sort $(E2E_DEEP)) tests/faults/*.sh)
+# CI runs these under the sanitizers too.
+E2E_SANITIZED = tests/e2e/apps/compose_updates.sh tests/e2e/masters/kv.sh
 # These take minutes each. They start first, so that none of them runs by itself at the end.
 E2E_LONGEST = tests/e2e/gui/gui.sh tests/e2e/apps/compose.sh
 E2E_ALL_DEPS = all $(E2E_DEPS) $(D)/.packages-test $(E2E_NPM)
@@ -21,16 +25,18 @@ VM_E2E = isolation standalone containers exec overlay_encrypted
 ROOT := $(filter 0,$(shell id -u))
 
 # All downloads and builds, so that none fails after an hour of tests.
-prepare-tests: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE) $(D)/programs/image.tar \
+prepare-tests: deep-inputs $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE) $(D)/programs/image.tar \
 	$(B)/musl/unit $(B)/musl/sim $(D)/.packages-check $(D)/.packages-san
+# What the deep files and tests/faults need. Other makefiles add to it.
+deep-inputs: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar
 
 ##@ Test
 test: all $(B)/musl/unit $(B)/musl/sim $(if $(ROOT),$(E2E_DEPS) $(D)/.packages-quick) ## unit tests, the simulator and, as root, one journey per subject
 	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(JOURNEYS)
-test-long: $(E2E_ALL_DEPS) $(SERVER_RUNS) ## the other end-to-end tests, the kills during a move, some weather, and WordPress
-	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(SERVER_RUNS) tests/durability/move_kills.sh \
+test-long: deep-inputs $(SERVER_RUNS) ## the other end-to-end tests, the kills during a move, some weather, WordPress, and two deep files
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(SERVER_RUNS) $(ROTATED) tests/durability/move_kills.sh \
 		$(filter $(E2E_LONGEST),$(E2E)) $(filter-out $(E2E_LONGEST) $(JOURNEYS) $(E2E_DEEP),$(E2E))
-test-slow: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar ## the end-to-end files with a line `# deep: why`
+test-slow: deep-inputs                       ## the end-to-end files with a line `# deep: why`
 	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(E2E_DEEP)
 test-SUBJECT:                                ## a folder of tests/e2e, such as test-edge
 $(SUBJECTS:%=test-%): test-%: $(E2E_ALL_DEPS) $(SERVER_ROOT)
@@ -65,9 +71,9 @@ $(REPLAYS): private LDFLAGS_fuzz += -Wl,--strip-debug
 $(REPLAYS): $(B)/san/replay/%: $(call parts,san) $(B)/san/obj/tests/fuzz/%.o $(call theirs,san)
 	@$(call say,LD,$@)
 	$(call link,fuzz)
-prepare-memory: $(B)/san/unit $(REPLAYS)
-test-memory: prepare-memory                  ## the unit tests and the fuzzers' corpus under AddressSanitizer and UBSan, with a fixed TEST_SEED
-	$(Q)TEST_SEED=$${TEST_SEED:-1} $(SAN_RUN) $(B)/san/unit tests/fuzz/replay.sh
+prepare-memory: $(B)/san/dcos-node $(B)/san/unit $(REPLAYS)
+test-memory: prepare-memory $(D)/.packages-test $(D)/programs/postgres18/.ready ## the unit tests, the fuzzers' corpus and a few end-to-end files under AddressSanitizer and UBSan, with a fixed TEST_SEED
+	$(Q)TEST_SEED=$${TEST_SEED:-1} $(SAN_RUN) $(B)/san/unit tests/fuzz/replay.sh $(E2E_SANITIZED)
 $(SUBJECTS:%=san-%): san-%: $(SAN_DEPS)
 	$(Q)$(SAN_RUN) $(filter tests/e2e/$*/%,$(E2E))
 mutants:                                     ## plant bugs one at a time (MUTANTS="NAME..." for some), see that the tests find them
@@ -95,7 +101,7 @@ test-orders:
 	$(Q)$(MAKE) test-production STEP=promises
 test-large: $(B)/musl/unit $(B)/musl/sim
 	$(Q)SIM_SEEDS=$(or $(SEEDS),1-5000) TEST_SCALE=20 tests/run $^
-test-faults: all $(B)/musl/clock $(D)/.packages-test
+test-faults: deep-inputs
 	$(Q)E2E_SECONDS=1500 tests/run tests/faults/*.sh
 test-bare: $(D)/.packages-servers
 	$(Q)tests/bare/run bookworm && tests/bare/run trixie
@@ -104,4 +110,4 @@ bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; als
 	$(Q)tests/bench/run
 bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks
 	$(Q)tests/bench/run $*
-.PHONY: prepare-tests prepare-memory test test-long test-slow test-memory $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants mutants-weather bench test-deep fuzz test-orders test-large test-faults test-bare
+.PHONY: deep-inputs prepare-tests prepare-memory test test-long test-slow test-memory $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants mutants-weather bench test-deep fuzz test-orders test-large test-faults test-bare

@@ -25,8 +25,8 @@ test-durability: all $(SERVER_ROOT) $(SERVER_IMAGES) $(B)/musl/steps $(D)/progra
 test-durability: $(CONDA_DATABASES) $(D)/peers/gosu
 test-deep: test-durability
 bench bench-volumes bench-second_copy: $(D)/programs/image.tar
-test-faults test-slow test-gui bench bench-updates: $(D)/programs/postgres17/.ready $(D)/programs/postgres18/.ready
-test-faults: $(D)/servers/mariadb/index.json
+deep-inputs test-apps test-gui bench bench-updates: $(D)/programs/postgres17/.ready $(D)/programs/postgres18/.ready
+deep-inputs: $(D)/servers/mariadb/index.json
 
 # Unpacked only, as installing them would start a server on this machine.
 test-vm-nfs: all $(D)/.packages-test $(D)/.packages-vm

@@ -19,7 +19,8 @@
 #   stop_cluster
 #
 # A file that sets needs_static=1 first, for instance because it runs the executable in an empty root, is skipped, saying so, with an
-# executable that is not static (make san). Reports of the sanitizers are failures.
+# executable that is not static (make san). A function test_* with the line `needs_static` is skipped alone.
+# Reports of the sanitizers are failures.
 set -u
 name=${E2E_NAME:-$(basename "$0" .sh)}       # E2E_NAME lets one file run several times side by side
 is_static() { ! readelf -lW "$E2E_BIN" | grep -qw INTERP; }
@@ -191,12 +192,15 @@ test_case() {                                # NAME SCRIPT
 	fi
 }
 
+needs_static() { :; }                        # only a mark, which run_tests reads
+
 run_tests() {
-	local function words
+	local function words runner
 	unset DCOS_STEADY
 	for function in $(sed -n 's/^\(test_[A-Za-z0-9_]*\)() {$/\1/p' "$0"); do
 		words=${function#test_}
-		[[ ! $function =~ ${ONLY:-.} ]] || test_case "${words//_/ }" "set -o pipefail -E; trap e2e_where ERR; $function"
+		[[ $(declare -f "$function") = *' needs_static;'* ]] && runner=static_case || runner=test_case
+		[[ ! $function =~ ${ONLY:-.} ]] || $runner "${words//_/ }" "set -o pipefail -E; trap e2e_where ERR; $function"
 	done
 }
 

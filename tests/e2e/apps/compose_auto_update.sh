@@ -3,7 +3,6 @@
 # Automatic updates. The image's variable STEP is what its program does to the data at its start.
 # deep: it waits for a window and for a lease
 # shellcheck disable=SC2016
-needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/app_fields.sh
 . tests/lib/compose.sh

@@ -3,7 +3,6 @@
 # `up --try`. The project's step writes its version into the data, and `web` starts only on its own version.
 # deep: each trial makes up to three releases
 # shellcheck disable=SC2016
-needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
 . tests/lib/git.sh
@@ -100,6 +99,7 @@ test_a_killed_command_is_cleared_up_and_an_interrupted_one_clears_up() {
 }
 
 test_a_push_is_tried_with_the_test() {
+	needs_static
 	in_shop
 	echo PAGE=missing >>.env
 	git init -q -b main
