@@ -257,6 +257,8 @@ static void write_container(struct jw *w, const struct inv_framework *f, const s
 		jw_int(w, "oom_kills", x->container->sample.oom_kills);
 		jw_int(w, "mem_max_bytes", x->container->sample.usage.mem_max_bytes);
 	}
+	if (x->container->sample.usage.shared_bytes > 0)     /* Mesos' statistics count it as cache */
+		jw_int(w, "mem_shared_bytes", x->container->sample.usage.shared_bytes);
 	v0_message(w, "statistics", &mesos_v1_ResourceStatistics_json, &s);
 	jw_end(w);
 }

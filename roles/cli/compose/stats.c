@@ -32,7 +32,7 @@ static double cpu_seconds(yyjson_val *usage)
 struct stats_reading {
 	struct arena arena;
 	struct map agents; /* id -> its list of containers; NULL if it did not answer */
-	struct map tasks;  /* id -> its statistics */
+	struct map tasks;  /* id -> its row of that list */
 };
 
 static void reading_fini(struct stats_reading *r)
@@ -62,20 +62,21 @@ static void read_agent(struct cli *c, const struct service_instance *on, struct 
 		return;
 	}
 	yyjson_arr_foreach(list, i, n, row)
-		(void)map_put_c(&r->tasks, json_str(row, "executor_id", ""),
-				json_at(row, "statistics"));
+		(void)map_put_c(&r->tasks, json_str(row, "executor_id", ""), row);
 }
 
 static void add_row(struct project *p, struct dom *rows, const struct service_instance *instance,
-		    yyjson_val *before, yyjson_val *now, double node_bytes)
+		    yyjson_val *earlier, yyjson_val *latest, double node_bytes)
 {
+	yyjson_val *before = json_at(earlier, "statistics"), *now = json_at(latest, "statistics");
 	struct arena *a = rows->arena;
 	struct dom *row = dom_open(rows, NULL, DOM_MAP);
 	const double seconds = json_num(now, "timestamp", 0) - json_num(before, "timestamp", 0);
 	const double cpus =
 		before && seconds > 0 ? (cpu_seconds(now) - cpu_seconds(before)) / seconds : 0;
-	const double used =
-		json_num(now, "mem_total_bytes", 0) - json_num(now, "mem_cache_bytes", 0);
+	const double used = json_num(now, "mem_total_bytes", 0) -
+			    json_num(now, "mem_cache_bytes", 0) +
+			    json_num(latest, "mem_shared_bytes", 0);
 	double limit = json_num(now, "mem_limit_bytes", 0);
 	if (node_bytes > 0 && (limit <= 0 || limit > node_bytes))
 		limit = node_bytes;

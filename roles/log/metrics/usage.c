@@ -234,13 +234,20 @@ static struct container_usage *container_of_id(struct usage_sampler *u, yyjson_v
 	return c;
 }
 
-static void look_for_shortage(struct container_usage *c, yyjson_val *s)
+/* The memory that the kernel cannot take back, and that a limit must therefore allow. */
+static double memory_of(yyjson_val *v)
 {
+	return json_num(v, "statistics.mem_rss_bytes", json_num(v, "statistics.mem_total_bytes", 0)) + json_num(v, "mem_shared_bytes", 0);
+}
+
+static void look_for_shortage(struct container_usage *c, yyjson_val *v)
+{
+	yyjson_val *s = json_at(v, "statistics");
 	double periods = json_num(s, "cpus_nr_periods", 0), throttled = json_num(s, "cpus_nr_throttled", 0);
 	(void)shortage_sample(&c->cpu_short, TASK_SHORT_OF_CPU, c->head.executor, 100 * (throttled - c->throttled) / MAX(periods - c->periods, 1),
 			      NULL);
 	(void)shortage_sample(&c->memory_short, TASK_SHORT_OF_MEMORY, c->head.executor,
-			      100 * json_num(s, "mem_rss_bytes", 0) / json_num(s, "mem_limit_bytes", NAN), NULL);
+			      100 * memory_of(v) / json_num(s, "mem_limit_bytes", NAN), NULL);
 	c->periods = periods;
 	c->throttled = throttled;
 }
@@ -265,7 +272,7 @@ static void tally_container(struct usage_sampler *u, struct container_usage *c, 
 	struct app_tally t = { .first_sec = (uint32_t)now_sec, .figures.of = {
 		[FIGURE_STARTS] = c->is_new, [FIGURE_OOM_KILLS] = (float)kills,
 		/* The kernel's own peak includes the page cache, so it only means something at a kill. */
-		[FIGURE_MEMORY_PEAK] = (float)json_num(v, kills > 0 ? "mem_max_bytes" : "statistics.mem_rss_bytes", 0),
+		[FIGURE_MEMORY_PEAK] = (float)(kills > 0 ? json_num(v, "mem_max_bytes", 0) : memory_of(v)),
 		[FIGURE_MEMORY_LIMIT] = (double)c->head.memory < UNLIMITED_BYTES ? c->head.memory : 0,
 		[FIGURE_SERVER_DISK] = u->disk_share, [FIGURE_SERVER_MEMORY] = u->memory_share,
 		[FIGURE_VOLUME_BYTES] = (float)json_num(v, "volume_bytes", 0) } };
@@ -306,13 +313,13 @@ static void sample_container(struct usage_sampler *u, yyjson_val *v, int64_t now
 	if (c->measured_sec > 0 && seconds > 0) {
 		c->newest = (struct series_sample){ .at_sec = (uint32_t)now_sec, .used = {
 			[USED_CPUS] = (float)(MAX(cpu - c->cpu_secs, 0) / seconds),
-			[USED_MEMORY] = (float)json_num(s, "mem_rss_bytes", json_num(s, "mem_total_bytes", 0)),
+			[USED_MEMORY] = (float)memory_of(v),
 			[USED_DISK] = (float)json_num(s, "disk_used_bytes", NAN),
 			[USED_NET_IN] = (float)rate(rx, c->rx_bytes, seconds), [USED_NET_OUT] = (float)rate(tx, c->tx_bytes, seconds) } };
 		write_sample(u, c->head.container, &c->head, &c->newest);
 	}
 	tally_container(u, c, v, now_sec);
-	look_for_shortage(c, s);
+	look_for_shortage(c, v);
 	c->measured_sec = at;
 	c->cpu_secs = cpu;
 	c->rx_bytes = rx;

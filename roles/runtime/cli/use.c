@@ -141,7 +141,7 @@ static void put_stats(struct jw *w, struct local_container *c, const struct cgro
 		cgroup_read_usage(h, local_cgroup(a, c->row.id), &u);
 	double cpu = u.user_secs + u.system_secs;
 	double percent = before->us > 0 ? 100 * (cpu - before->cpu_secs) * 1e6 / (double)(now - before->us) : 0;
-	int64_t limit = u.mem_limit_bytes > 0 && u.mem_limit_bytes < machine ? u.mem_limit_bytes : machine, used = u.mem_bytes - u.cache_bytes;
+	int64_t limit = u.mem_limit_bytes > 0 && u.mem_limit_bytes < machine ? u.mem_limit_bytes : machine, used = u.mem_bytes - u.cache_bytes + u.shared_bytes;
 	*before = (struct cpu_sample){ before->id, cpu, now };
 	jw_obj(w, NULL);
 	jw_str(w, "ID", arena_printf(a, "%.*s", how->whole ? 64 : 12, c->row.id));

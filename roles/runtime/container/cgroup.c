@@ -740,6 +740,7 @@ static void usage_memory(const struct cgroup_host *h, const char *path, struct b
 	struct str stat = load(mount, path, "memory.stat", text);
 	u->rss_bytes = find_number(stat, v1 ? "total_rss" : "anon", 0);
 	u->cache_bytes = find_number(stat, v1 ? "total_cache" : "file", 0);
+	u->shared_bytes = find_number(stat, v1 ? "total_shmem" : "shmem", 0);
 	u->mapped_bytes = find_number(stat, v1 ? "total_mapped_file" : "file_mapped", 0);
 }
 

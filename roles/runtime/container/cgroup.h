@@ -29,6 +29,7 @@ struct cgroup_usage {
 	double user_secs, system_secs, throttled_secs;
 	int64_t periods, throttled;
 	int64_t mem_bytes, mem_limit_bytes, mem_max_bytes, rss_bytes, cache_bytes, mapped_bytes;
+	int64_t shared_bytes;            /* shared memory and tmpfs: in cache_bytes, but not reclaimable */
 	int64_t processes, threads;
 };
 

@@ -231,7 +231,7 @@ TEST(agent_cgroup, usage_of_v1_is_read_from_its_files)
 	put("cpu/dcos/c/cpuacct.stat", "user 150\nsystem 50\n");
 	put("cpu/dcos/c/cpu.stat", "nr_periods 7\nnr_throttled 2\nthrottled_time 1500000000\n");
 	put("memory/dcos/c/memory.usage_in_bytes", "4096\n");
-	put("memory/dcos/c/memory.stat", "cache 1\ntotal_cache 2\ntotal_rss 3\n");
+	put("memory/dcos/c/memory.stat", "cache 1\ntotal_cache 2\ntotal_rss 3\ntotal_shmem 1\n");
 	put("memory/dcos/c/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 1\n");
 	cgroup_read_usage(&h, "/dcos/c", &u);
 	NEAR(u.user_secs, 1.5, 1e-9);
@@ -239,6 +239,7 @@ TEST(agent_cgroup, usage_of_v1_is_read_from_its_files)
 	EQ_INT(u.periods, 7);
 	EQ_INT(u.mem_bytes, 4096);
 	EQ_INT(u.rss_bytes, 3);
+	EQ_INT(u.shared_bytes, 1);
 	EQ_INT(cgroup_oom_kills(&h, "/dcos/c"), 1);
 }
 
