@@ -7,6 +7,7 @@
 #include "net/base/time.h"
 #include "roles/cli/commands/node_round.h"
 #include "roles/cli/compose/periods.h"
+#include "roles/cli/compose/traffic.h"
 #include "roles/compose/release/spans.h"
 #include "roles/terminal/amounts.h"
 
@@ -329,7 +330,18 @@ static void print_neighbours(yyjson_val *history)
 		       json_num(row, "cpus", 0));
 }
 
-static int print_period(struct project *p, const struct period *period, struct err *e)
+static void print_traffic(struct period_traffic t)
+{
+	if (t.during <= 0 && t.usual <= 0)
+		return;
+	printf("  traffic: %.*f requests a minute", t.during < 10, t.during);
+	if (t.usual >= 0)
+		printf("; it is usually %.*f", t.usual < 10, t.usual);
+	puts("");
+}
+
+static int print_period(struct project *p, yyjson_val *whole, const struct period *period,
+			struct err *e)
 {
 	yyjson_val *history = NULL;
 	if (ask_history(p, period->from_sec, period->until_sec, FINEST "&neighbours=true", &history,
@@ -341,6 +353,7 @@ static int print_period(struct project *p, const struct period *period, struct e
 		   *until = time_text(p, period->until_sec);
 	printf("\n%s from %s to %s\n", service_name(p, period->app), from, until);
 	print_troubles(p, period, json_at(service, "total"));
+	print_traffic(traffic_compare(&p->facts, whole, period));
 	print_volumes(p, json_at(service, "total"));
 	if (period->troubles & PERIOD_SLOW)
 		print_neighbours(history);
@@ -365,7 +378,7 @@ static int print_periods(struct project *p, yyjson_val *history, struct err *e)
 		       PERIODS_SHOWN, all.count);
 	periods_keep_worst(&all, PERIODS_SHOWN);
 	for (size_t i = 0; i < all.count && !p->cli->interrupted; i++)
-		if (print_period(p, &all.rows[i], e) != 0)
+		if (print_period(p, history, &all.rows[i], e) != 0)
 			return e->code;
 	return 0;
 }

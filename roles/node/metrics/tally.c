@@ -62,21 +62,128 @@ static float badness(const struct tally_path *p)
 	return (mean_ms < ERROR_WEIGHT_MS ? mean_ms : p->wait_ms) + p->errors * ERROR_WEIGHT_MS;
 }
 
+static void merge_path(struct tally_path *into, const struct tally_path *p)
+{
+	into->requests += p->requests;
+	into->errors += p->errors;
+	into->wait_ms += p->wait_ms;
+}
+
+static bool mostly_fails(const struct tally_path *p)
+{
+	return 2 * p->errors > p->requests;
+}
+
+/* Failing paths are ranked by their errors, however fast they fail. */
+static bool is_milder(const struct tally_path *p, const struct tally_path *than)
+{
+	return !than || (mostly_fails(p) ? p->errors < than->errors : badness(p) < badness(than));
+}
+
+/* The length of "GET /tag/" in "GET /tag/a/b", and of "GET /" in "GET /tag". */
+static size_t folder_len(const struct tally_path *p)
+{
+	size_t len = 0, slashes = 0;
+	for (size_t i = 0; i + sizeof("*") < sizeof(p->name) && p->name[i] && slashes < 2; i++)
+		if (p->name[i] == '/') {
+			len = i + 1;
+			slashes++;
+		}
+	return len;
+}
+
+/* A full table and a newcomer, of which one row has to go. */
+struct path_contest {
+	struct tally_path *rows[TALLY_PATHS + 1];
+	size_t folder_len[TALLY_PATHS + 1];
+	bool is_among_failing; /* those may keep half of the rows, and so may the others */
+};
+
+/* The rows of one folder. All but `rest` are of the kind that has to give up a row. */
+struct path_folder {
+	struct tally_path *rest; /* ends in a star, and counts the paths without a row */
+	struct tally_path *mildest, *second;
+	size_t count;
+	float rarity; /* a crawler asks for each path once, which adds 1 */
+};
+
+static struct path_folder folder_of(const struct path_contest *c, size_t row)
+{
+	const size_t len = c->folder_len[row];
+	struct path_folder f = { 0 };
+	for (size_t i = 0; i < ARRAY_LEN(c->rows); i++) {
+		struct tally_path *p = c->rows[i];
+		if (c->folder_len[i] != len || memcmp(p->name, c->rows[row]->name, len) != 0)
+			continue;
+		if (p->name[len] == '*')
+			f.rest = p;
+		if (p == f.rest || mostly_fails(p) != c->is_among_failing)
+			continue;
+		f.count++;
+		f.rarity += 1 / p->requests;
+		if (is_milder(p, f.mildest)) {
+			f.second = f.mildest;
+			f.mildest = p;
+		} else if (is_milder(p, f.second)) {
+			f.second = p;
+		}
+	}
+	return f;
+}
+
+/* Returns the row that has become free. The worst path of a folder is never folded. */
+static struct tally_path *fold_or_drop(const struct path_contest *c)
+{
+	struct path_folder crowded = { 0 };
+	struct tally_path *mildest = NULL;
+	for (size_t i = 0; i < ARRAY_LEN(c->rows); i++) {
+		const struct path_folder f = folder_of(c, i);
+		if (f.count >= (f.rest ? 2 : 3) && f.rarity > crowded.rarity)
+			crowded = f;
+		if (mostly_fails(c->rows[i]) == c->is_among_failing &&
+		    is_milder(c->rows[i], mildest))
+			mildest = c->rows[i];
+	}
+	if (!crowded.second)
+		return mildest;
+	if (!crowded.rest) {
+		crowded.rest = crowded.second;
+		memcpy(crowded.rest->name + folder_len(crowded.rest), "*", sizeof("*"));
+	}
+	merge_path(crowded.rest, crowded.mildest);
+	return crowded.mildest;
+}
+
+static void add_to_full(struct app_tally *t, struct tally_path newcomer)
+{
+	struct path_contest c;
+	size_t failing = 0;
+	for (size_t i = 0; i < ARRAY_LEN(c.rows); i++) {
+		c.rows[i] = i < TALLY_PATHS ? &t->paths[i] : &newcomer;
+		c.folder_len[i] = folder_len(c.rows[i]);
+		failing += mostly_fails(c.rows[i]);
+	}
+	c.is_among_failing = failing > TALLY_PATHS / 2;
+	struct tally_path *freed = fold_or_drop(&c);
+	assert(freed);
+	*freed = newcomer;
+}
+
 static void add_path(struct app_tally *t, const struct tally_path *p)
 {
-	struct tally_path *mildest = t->paths;
+	if (p->requests <= 0)
+		return;
 	for (struct tally_path *kept = t->paths; kept < t->paths + TALLY_PATHS; kept++) {
-		if (strncmp(kept->name, p->name, sizeof(p->name)) == 0) {
-			kept->requests += p->requests;
-			kept->errors += p->errors;
-			kept->wait_ms += p->wait_ms;
+		if (kept->requests <= 0) { /* free rows come last */
+			*kept = *p;
 			return;
 		}
-		if (badness(kept) < badness(mildest))
-			mildest = kept;
+		if (strncmp(kept->name, p->name, sizeof(p->name)) == 0) {
+			merge_path(kept, p);
+			return;
+		}
 	}
-	if (badness(p) > badness(mildest))
-		*mildest = *p;
+	add_to_full(t, *p);
 }
 
 /* ---- counting ---- */
