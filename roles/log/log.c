@@ -23,6 +23,7 @@
 #include "roles/node/machine/custom_checks.h"
 #include "roles/node/machine/versions.h"
 #include "roles/node/identity/own_user.h"
+#include "roles/node/log_port.h"
 #include "roles/node/presence.h"
 #include "roles/roles.h"
 
@@ -202,7 +203,7 @@ static int start(struct logs *lg, struct err *e)
 	lg->rotation = log_rotation_start(lg);
 	take_tls(&lg->joined);
 	view_watch(lg->node.view, &lg->joined, take_tls);
-	node_ready(&lg->node);
+	log_port_announce(&lg->node, lg->config.http_port);
 	return 0;
 }
 

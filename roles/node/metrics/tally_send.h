@@ -6,7 +6,7 @@
 #include "roles/node/metrics/tally.h"
 #include "roles/node/node.h"
 
-/* Adds to an app's history. A tally that does not arrive is dropped. */
+/* Adds to an app's history. A tally that does not arrive is dropped, with a warning. */
 void tally_send(struct node *n, const char *app, const struct app_tally *t);
 /* Lets the log role answer r, which the caller has authorized. */
 void tally_pass_request(struct node *n, struct http_req *r, const char *path_and_query);
