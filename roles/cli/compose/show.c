@@ -269,6 +269,18 @@ static void add_task(struct project *p, struct dom *rows, yyjson_val *app, yyjso
 	dom_put(row, "Publishers", project_publishers(p, definition, task));
 }
 
+/* The job of the service /shop/report is shop.report. False if the user may not read that job. */
+static bool has_active_run(struct project *p, yyjson_val *app)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	char *job = arena_strdup(&p->compose.arena, json_str(app, "id", "/") + 1);
+	for (char *slash = job; (slash = strchr(slash, '/'));)
+		*slash = '.';
+	AUTO_FREE char *path = client_path("/service/metronome/v1/jobs", job, "/runs");
+	return client_get(p->cli, path, &a, &(struct err){ 0 }) == 0 &&
+	       yyjson_arr_size(answer_json(&a)) > 0;
+}
+
 static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct err *e)
 {
 	__attribute__((cleanup(map_fini))) struct map known = { 0 };
@@ -291,7 +303,8 @@ static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct 
 			     "ID", json_str(app, "ended.taskId", NULL));
 	else if (members_is_scheduled(app))
 		add_row(p, rows, app, "created",
-			arena_printf(rows->arena, "Scheduled (%s)",
+			arena_printf(rows->arena, "%s (%s)",
+				     has_active_run(p, app) ? "Running" : "Scheduled",
 				     json_str(app, "labels." COMPOSE_SCHEDULE_LABEL, "")));
 	else if (n == 0)
 		add_row(p, rows, app, "exited", "Stopped");

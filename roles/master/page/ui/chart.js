@@ -2,7 +2,7 @@
 /* Draws one line over time with uPlot. graph.js loads this module when it first has figures. */
 import uPlot from './uplot.js';
 
-/** @typedef {{ time: number, text: string, kind?: 'bad' }} Mark */
+/** @typedef {{ time: number, text: string, label?: string, kind?: 'bad' }} Mark `label` is a shorter text. Earlier marks of a list get their labels first. */
 /**
  * @typedef {object} Drawing
  * @property {number[][]} points [seconds since 1970, value], oldest first
@@ -21,6 +21,7 @@ import uPlot from './uplot.js';
 const GAP_SEC = 90; /* a longer silence breaks the line; so do two missing samples */
 const DRAG_PIXELS = 6;
 const ROWS = 4;
+const LABEL_PIXELS = 13; /* of each of the two lines above the plot */
 const FONT = '11px system-ui, sans-serif';
 const hour = new Intl.DateTimeFormat(undefined, { timeStyle: 'short', hourCycle: 'h23' });
 const date = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' });
@@ -69,6 +70,16 @@ function tickText(seconds) {
 const loneIndexes = (values) =>
 	[...values.keys()].filter((i) => (values[i - 1] ?? values[i + 1] ?? null) === null);
 
+/** Writes a label above its mark, unless both lines are taken there. @type {(plot: any, x: number, label: string, taken: number[][][]) => void} */
+function drawLabel({ ctx, bbox }, x, label, taken) {
+	const half = ctx.measureText(` ${label} `).width / 2;
+	const middle = Math.min(x, ctx.canvas.width - half);
+	const line = taken.findIndex((all) => all.every(([at, h]) => Math.abs(at - middle) > h + half));
+	if (line < 0) return;
+	taken[line].push([middle, half]);
+	ctx.fillText(label, middle, bbox.top - (3 + line * LABEL_PIXELS) * devicePixelRatio);
+}
+
 /** @type {(plot: any, drawing: Drawing, colour: (name: string) => string) => void} */
 function drawMarks(plot, { events, level }, colour) {
 	const { ctx, bbox } = plot;
@@ -79,9 +90,15 @@ function drawMarks(plot, { events, level }, colour) {
 	ctx.strokeStyle = colours.quiet;
 	if (level)
 		ctx.stroke(new Path2D(`M${bbox.left},${plot.valToPos(level, 'y', true)}h${bbox.width}`));
-	for (const { time, kind } of events) {
-		ctx.strokeStyle = colours[kind ?? 'quiet'];
-		ctx.stroke(new Path2D(`M${plot.valToPos(time, 'x', true)},${bbox.top}v${bbox.height}`));
+	const font = FONT.replace(/\d+/, (size) => String(Number(size) * devicePixelRatio));
+	Object.assign(ctx, { font, textAlign: 'center', textBaseline: 'bottom' });
+	/** @type {number[][][]} */
+	const taken = [[], []];
+	for (const { time, kind, text, label = text } of events) {
+		const x = plot.valToPos(time, 'x', true);
+		ctx.strokeStyle = ctx.fillStyle = colours[kind ?? 'quiet'];
+		ctx.stroke(new Path2D(`M${x},${bbox.top}v${bbox.height}`));
+		drawLabel(plot, x, label, taken);
 	}
 	ctx.restore();
 }
@@ -117,7 +134,7 @@ function optionsOf(box, now) {
 	};
 	return {
 		hooks,
-		padding: [8, 16, 0, 0],
+		padding: [now().onZoom ? 2 * LABEL_PIXELS + 3 : 8, 16, 0, 0],
 		legend: { show: false },
 		cursor: {
 			y: false,

@@ -108,6 +108,14 @@ function noteLost(app, id, isLost) {
 	if (a) { rows.apps.set(app, { ...a }); drawSoon('apps'); }         /* its state is another one */
 }
 
+const activeRuns = new Map();              /* row's id -> task, for the runs of jobs that have not ended */
+function noteRun({ id, task }, isActive) {
+	if (activeRuns.has(id) === isActive) return;
+	if (isActive) activeRuns.set(id, task); else activeRuns.delete(id);
+	const a = scheduledOf(task);
+	if (a) { rows.apps.set(a.id, { ...a }); drawSoon('apps'); }
+}
+
 /* A container could not be launched, and now all run: unlike a program that ends again and again, that is over at once. */
 const isMended = a => !a.waitingFor && a.tasksRunning >= a.instances && failures.get(a.id)?.cause === 'launch';
 
@@ -165,6 +173,7 @@ function withPods(d) {
 
 function forgetRow(kind, id) {
 	if (kind === 'tasks' && lost.size > 0) noteLost(rows.tasks.get(id)?.app, id, false);
+	if (kind === 'tasks') noteRun({ id, task: activeRuns.get(id) }, false);
 	rows[kind].delete(id);
 	ended.delete(id);
 	if (kind === 'nodes') noteAway(id.slice(6), false);
@@ -181,6 +190,7 @@ const events = {
 			if (kind === 'tasks') {
 				if (!row.app || OF_POD.test(row.task)) row.app = appOf(row.task || '', row.name);
 				if (lost.size > 0 || isLost(row)) noteLost(row.app, row.id, isLost(row));
+				noteRun(row, !row.ended && RUN.test(row.name));
 				const ill = row.cause === 'health';
 				if (row.ended && row.app && (ill || row.state !== 'TASK_KILLED') && row.cause !== 'machine' && !(failures.get(row.app)?.since > row.since)) failures.set(row.app, row);
 				row.sort = (row.ended ? '1' : '0') + namesOf(row).join(' ').replace(/^\//, '');        /* compared very often */
@@ -312,7 +322,7 @@ export function appState(a) {
 	if (a.waitingFor && needsHelp(a.waitingForReason)) return ['wait', 'waiting'];
 	if (a.deployment && (a.waitingFor || a.tasksRunning !== a.instances)) return ['busy', 'deploying'];      /* its part of a larger deployment may be done */
 	if (a.ended && a.instances === 0) return a.ended.exitCode === 0 ? ['idle', 'finished'] : ['bad', 'failed'];
-	if (a.schedule) return ['idle', 'scheduled'];
+	if (a.schedule) return [...activeRuns.values()].some(task => scheduledOf(task)?.id === a.id) ? ['good', 'running'] : ['idle', 'scheduled'];
 	return a.instances === 0 ? ['idle', a.runOnce ? 'finished' : a.project ? 'stopped' : 'suspended'] : a.tasksRunning < a.instances ? ['busy', 'starting'] : ['good', 'running'];
 }
 

@@ -63,7 +63,10 @@ const noteLine = ({ level, message, file, line }) => html`
 		${level === 'warning' && html`<b>Warning: </b>`}
 		${level !== 'info' && file && `${file}, line ${line}: `}<${Words} text=${withVolumeNames(message)} /></p>`;
 
-/** Hides the environment, secrets and mounted files. A command is shown whole, as in the terminal. @type {(fields: Field[], side: 'before' | 'after') => string} */
+/** A mounted file that holds a password is among the secrets instead. @param {Field} field */
+const isFileText = ({ key, field = key }) => /^files\[.*\]\.text$/.test(field);
+
+/** Hides the environment, secrets, and files that are no text. A command is shown whole, as in the terminal. @type {(fields: Field[], side: 'before' | 'after') => string} */
 function sideText(fields, side) {
 	const lines = fields.flatMap(({ key, field = key, [side]: value = null }) => {
 		if (value === null) return [];
@@ -74,13 +77,26 @@ function sideText(fields, side) {
 	return [...new Set(lines)].join('\n');
 }
 
+/** "files[/app].entries[web.py].text" becomes "/app/web.py". @param {Field} field */
+const fieldName = (field) =>
+	isFileText(field)
+		? field.key.replace(/^files\[|\]\.text$/g, '').replace('].entries[', '/')
+		: field.key;
+
+/** @param {Field[]} fields */
+function differences(fields) {
+	const others = fields.filter((f) => !isFileText(f));
+	return html`${others.length > 0 && html`<${Diff} before=${sideText(others, 'before')} after=${sideText(others, 'after')} />`}
+		${fields.filter(isFileText).map((f) => html`<div><code>${fieldName(f)}</code></div><${Diff} before=${f.before ?? ''} after=${f.after ?? ''} />`)}`;
+}
+
 /** @param {{ plan: Plan, kept?: Change[], isRollback?: boolean }} props */
 function Changes({ plan, kept = [], isRollback }) {
 	if (plan.refused) return plan.notes.filter((n) => n.level !== 'info').map(noteLine);
 	/** @param {Change} change */
 	const line = ({ id, service, change, fields }) => html`<li>${VERBS[change]} <b>${service}</b>
-		<span class="quiet"> ${[...new Set(fields.map((f) => f.key))].join(', ')}</span>
-		${isRollback && change === 'update' && html`<${Diff} before=${sideText(fields, 'before')} after=${sideText(fields, 'after')} />`}
+		<span class="quiet"> ${[...new Set(fields.map(fieldName))].join(', ')}</span>
+		${isRollback && change === 'update' && differences(fields)}
 		${plan.pauses.includes(id) && html`<div class="wait-text">It stops first, and is unavailable until it has started again.</div>`}</li>`;
 	const lines = [
 		...plan.changes.filter((c) => !kept.includes(c)).map(line),

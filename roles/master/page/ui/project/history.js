@@ -23,11 +23,16 @@ import { COMPOSE, getIfAny } from './model.js';
  * @property {object} [look] more properties of the Graph
  */
 
+const LATE_SEC = 15; /* edges report their requests every ten seconds */
+const ENOUGH_SEC = 600; /* of a longer step, to tell its rate */
+
 /** @param {number} ms */
 export const latency = (ms) =>
 	ms >= 1000 ? `${amount(ms / 1000)} s` : `${Number(ms.toPrecision(2))} ms`;
 /** @param {number} share */
 const percent = (share) => Math.round(100 * share) + ' %';
+/** @param {number} count */
+const cpus = (count) => String(Number(count.toFixed(count < 0.1 ? 3 : 2)));
 const SHARE = { text: percent, look: { share: true, limit: 1 } };
 const BYTES = { text: bytes, look: { inBytes: true } };
 
@@ -42,14 +47,31 @@ export const TRAFFIC = [
 /** @type {Chart[]} */
 // prettier-ignore
 export const RESOURCES = [
-	{ title: 'CPUs per container',      figure: 'cpus',        needs: 'samples',     text: amount },
+	{ title: 'CPUs per container',      figure: 'cpus',        needs: 'samples',     text: cpus },
 	{ title: 'Slowed by the CPU limit', figure: 'throttled',   needs: 'samples',     ...SHARE, onlyWith: 'throttled' },
 	{ title: 'Memory peak',             figure: 'memoryPeak',  needs: 'memoryPeak',  ...BYTES, limitedBy: 'memoryLimit' },
 	{ title: 'Size of the volumes',     figure: 'volumeBytes', needs: 'volumeBytes', ...BYTES, onlyWith: 'volumeBytes' },
-	{ title: "The server's disk",       figure: 'serverDisk',  needs: 'serverDisk',  ...SHARE, onlyWith: 'volumeBytes' },
-	{ title: "The server's CPUs",       figure: 'serverCpu',   needs: 'samples',     ...SHARE },
-	{ title: "The server's memory",     figure: 'serverMemory', needs: 'serverMemory', ...SHARE, onlyWith: 'serverMemory' },
 ];
+
+/** @type {Chart[]} */
+// prettier-ignore
+export const SERVERS = [
+	{ title: 'CPUs busy',   figure: 'serverCpu',    needs: 'samples',      ...SHARE },
+	{ title: 'Memory used', figure: 'serverMemory', needs: 'serverMemory', ...SHARE, onlyWith: 'serverMemory' },
+	{ title: 'Disk used',   figure: 'serverDisk',   needs: 'serverDisk',   ...SHARE, onlyWith: 'serverDisk' },
+];
+
+/** The highest figures of the servers that ran any service. @type {(history: History) => Measured} */
+export function ofServers({ services }) {
+	const keys = ['time', 'samples', ...SERVERS.map((chart) => chart.figure)];
+	/** @type {(a: Figures, b: Figures) => Figures} */
+	const higher = (a, b) => Object.fromEntries(keys.map((k) => [k, Math.max(a[k] ?? 0, b[k] ?? 0)]));
+	const byTime = new Map();
+	for (const point of Object.values(services).flatMap((s) => s.points))
+		byTime.set(point.time, higher(byTime.get(point.time) ?? {}, point));
+	const points = [...byTime.values()].sort((a, b) => a.time - b.time);
+	return { points, total: points.reduce(higher, {}) };
+}
 
 /** null while loading, and false for a project without releases. @type {(project: Project, period: Record<string, string>) => History | Error | false | null} */
 export function useProjectHistory({ id }, period) {
@@ -61,16 +83,24 @@ export function useProjectHistory({ id }, period) {
 export const serviceName = (project, id) =>
 	project.services.find((s) => s.id === id)?.service ?? id.slice(project.id.length + 1);
 
-/** @type {(project: Project, points: Figures[]) => Mark[]} */
-function marksOf({ releases }, points) {
-	/** @type {(figure: string, text: string, kind?: 'bad') => Mark[]} */
-	const where = (figure, text, kind) =>
-		points.filter((p) => p[figure]).map(({ time }) => ({ time, text, kind }));
+/** The most telling first. @type {(project: Project, points: Figures[], logged: Mark[]) => Mark[]} */
+function marksOf({ releases }, points, logged) {
+	/** @type {(figure: string, mark: Omit<Mark, 'time'>) => Mark[]} */
+	const where = (figure, mark) =>
+		points.filter((p) => p[figure]).map(({ time }) => ({ time, ...mark }));
 	return [
+		...where('oomKills', { text: 'killed for memory', kind: 'bad' }),
 		...releases.map((r) => ({ time: Date.parse(r.created) / 1000, text: `release ${r.number}` })),
-		...where('starts', 'a container started'),
-		...where('oomKills', 'killed for memory', 'bad'),
+		...logged,
+		...where('starts', { text: 'a container started', label: 'start' }),
 	];
+}
+
+/** A step that is still being counted would look like a drop, so it is shown only if it is all there is. @type {(points: Figures[], history: History) => Figures[]} */
+function countedSteps(points, { until, step }) {
+	const countedUntil = until < Date.now() / 1000 - 60 ? Infinity : until - LATE_SEC;
+	const counted = points.filter((p) => p.time + Math.min(step, ENOUGH_SEC) <= countedUntil);
+	return counted.some((p) => p.requests) ? counted : points;
 }
 
 /** Widens the period to whole minutes, which are the finest figures. @type {(project: Project, from: number, until: number) => void} */
@@ -82,20 +112,20 @@ function zoom({ id }, from, until) {
 	});
 }
 
-/** @param {{ project: Project, history: History, id: string, charts: Chart[], marks: Mark[] }} props */
-export function Charts({ project, history: { since, until, step, services }, id, charts, marks }) {
-	const { total, points } = services[id];
+/** @param {{ project: Project, history: History, of: Measured, charts: Chart[], marks: Mark[] }} props */
+export function Charts({ project, history, of: { total, points }, charts, marks }) {
+	const { since, until, step } = history;
 	const shared = {
 		step,
 		range: [since, until],
-		events: [...marks, ...marksOf(project, points)],
+		events: marksOf(project, points, marks),
 		onZoom: zoom.bind(null, project),
 	};
 	/** The last step may be incomplete. @param {Figures} point */
 	const minutesOf = (point) => Math.max(60, Math.min(step, until - point.time)) / 60;
 	/** @param {Chart} chart */
 	function graph({ title, figure, text, needs = 'time', limitedBy = '', perMinute, look }) {
-		const measured = points.filter((p) => p[needs]);
+		const measured = (perMinute ? countedSteps(points, history) : points).filter((p) => p[needs]);
 		const line = measured.map((p) => [p.time, (p[figure] ?? 0) / (perMinute ? minutesOf(p) : 1)]);
 		return html`<${Graph} key=${figure} title=${title} points=${line} text=${text} limit=${measured.at(-1)?.[limitedBy]} ...${shared} ...${look} />`;
 	}

@@ -125,7 +125,7 @@ function Traffic({ project }) {
 			if (!requests) return null;
 			const note = `Last day: ${count(requests, 'request')}, ${count(errors, 'error')}, median latency ${latency(p50)}`;
 			return html`<${Section} key=${id} title="Traffic of ${serviceName(project, id)}" note=${note}>
-			<${Missing} history=${history} /><${Charts} ...${{ project, history, id, marks }} charts=${TRAFFIC} /><//>`;
+			<${Missing} history=${history} /><${Charts} ...${{ project, history, marks }} of=${history.services[id]} charts=${TRAFFIC} /><//>`;
 		});
 }
 

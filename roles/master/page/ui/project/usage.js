@@ -10,8 +10,10 @@ import {
 	Charts,
 	Missing,
 	RESOURCES,
+	SERVERS,
 	TRAFFIC,
 	latency,
+	ofServers,
 	serviceName,
 	useProjectHistory,
 } from './history.js';
@@ -38,7 +40,7 @@ function OfService({ project, history, id, marks }) {
 	const name = serviceName(project, id);
 	const note = `starts: ${total.starts ?? 0}, kills for memory: ${total.oomKills ?? 0}`;
 	return html`<${Section} title=${name} note=${note}>
-		<${Charts} ...${{ project, history, id, marks }} charts=${[...TRAFFIC, ...RESOURCES]} />
+		<${Charts} ...${{ project, history, marks }} of=${history.services[id]} charts=${[...TRAFFIC, ...RESOURCES]} />
 		${worstPath && html`<p class="hint">The slowest or most failing path in this period was <code>${worstPath}</code>. The table counts whole hours.</p>`}
 		${paths?.[0] && html`<${Table} label=${'Paths of ' + name} columns=${PATH_COLUMNS} rows=${paths.map((p) => ({ ...p, id: p.path }))} />`}<//>`;
 }
@@ -59,7 +61,8 @@ function Services({ project, period }) {
 	return html`<${Missing} history=${history} />
 		${history.neighbours?.map((n) => html`<p class="hint">The busiest neighbour on ${n.server} was <b>${n.app.replace(/^\//, '')}</b>, with ${n.cpus} CPUs.</p>`)}
 		${ids.length === 0 && html`<p class="quiet">Nothing was measured in that time.</p>`}
-		${ids.map((id) => html`<${OfService} key=${id} ...${{ project, history, id, marks }} />`)}`;
+		${ids.map((id) => html`<${OfService} key=${id} ...${{ project, history, id, marks }} />`)}
+		${ids.length > 0 && html`<${Section} title="The project's servers" note="with all that runs there; of several, the highest"><${Charts} ...${{ project, history, marks }} of=${ofServers(history)} charts=${SERVERS} /><//>`}`;
 }
 
 /** @param {import('./model.js').TabProps} props */
@@ -67,7 +70,7 @@ export default function Usage({ project, query }) {
 	const period = { since: query.get('since') ?? '1day', until: query.get('until') ?? '' };
 	const isZoomed = Date.parse(period.since) < Date.parse(period.until);
 	return html`<div class="between">
-			${isZoomed ? html`<b>${when(period.since)} to ${when(period.until)}</b>` : html`<span class="quiet">Drag across a spike to see what happened then. Point at a dashed line to see its event.</span>`}
+			${isZoomed ? html`<b>${when(period.since)} to ${when(period.until)}</b>` : html`<span class="quiet">Drag across a spike to see what happened then.</span>`}
 			<div class="actions"><${Act} to=${projectLink(project.id, 'logs', period)}>Logs of this period<//>
 				<${SpanSwitch} span=${period.since} set=${(since = '') => amend({ since, until: '' })} /></div></div>
 		${isZoomed && html`<${Events} id=${project.id} period=${period} />`}
