@@ -17,6 +17,7 @@
 #include "roles/master/adminrouter/allowed.h"
 #include "roles/master/adminrouter/https.h"
 #include "roles/master/backup/backup.h"
+#include "roles/master/claims/claims.h"
 #include "roles/master/cosmos/cosmos.h"
 #include "roles/master/domains/domains.h"
 #include "roles/master/exhibitor/exhibitor.h"
@@ -279,6 +280,7 @@ static void on_prepared(void *arg)
 		mesos_lead(m->mesos, true);
 		marathon_lead(m->marathon, true);
 		metronome_lead(m->metronome, true);
+		claims_lead(m, true);
 		storage_lead(m->storage, true);
 		builds_lead(m->builds, true);
 		history_lead(m->history, true);
@@ -314,6 +316,7 @@ static void on_role(void *arg, bool leads)
 	upgrade_lead(m->upgrade, false);
 	reboot_lead(m->reboot, false);
 	status_lead(m->status, false);
+	claims_lead(m, false);
 	projects_lead(m->projects, false);
 	git_lead(m->git, false);
 	history_lead(m->history, false);
@@ -533,6 +536,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->builds = builds_new(m);
 	m->cosmos = cosmos_new(m);
 	m->page = page_new(m);
+	m->claims = board_new();
 	m->projects = projects_new(m);
 	m->git = git_new(m);
 	m->reboot = reboot_new(m);
@@ -664,6 +668,7 @@ static void stop(struct master *m, struct listeners *ls)
 {
 	if (!m->store)
 		return;                          /* still joining */
+	claims_lead(m, false);
 	builds_lead(m->builds, false);
 	storage_lead(m->storage, false);
 	upgrade_lead(m->upgrade, false);
@@ -708,6 +713,7 @@ static void stop(struct master *m, struct listeners *ls)
 	store_close(m->store);
 	quorum_free(m->quorum);
 	storage_free(m->storage);        /* last: closing a connection tells it */
+	board_free(m->claims);
 }
 
 /* argv with shorthands expanded into flags. It is never freed. */

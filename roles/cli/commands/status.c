@@ -49,6 +49,31 @@ static void print_proofs(yyjson_val *proofs)
 		       wide_age_of_iso(&a, json_str(proof, "time", "")), i + 1 == n ? "\n" : "");
 }
 
+static void print_work(yyjson_val *all)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *w;
+	size_t i, n;
+	yyjson_arr_foreach(all, i, n, w) {
+		const char *state = json_str(w, "state", ""), *user = json_str(w, "user", NULL);
+		const char *age = wide_age_of_iso(&a, json_str(w, "since", ""));
+		printf("%-12s%s: %s%s%s", state, json_str(w, "project", "cluster"),
+		       json_str(w, "title", ""), user ? " by " : "", user ? user : "");
+		if (cstr_eq(state, "interrupted"))
+			printf(", %s ago, when the leading master changed; repeat its command",
+			       age);
+		else
+			printf(", for %s", age);
+		if (json_str(w, "waitsFor", NULL))
+			printf(", behind %s", json_str(w, "waitsFor", ""));
+		if (json_bool(w, "stoppedServices", false))
+			printf("; services are stopped meanwhile");
+		if (json_str(w, "cancel", NULL))
+			printf("\n%12sto cancel: %s", "", json_str(w, "cancel", ""));
+		puts(i + 1 == n ? "\n" : "");
+	}
+}
+
 static int print_if_lost(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -100,6 +125,7 @@ static int cmd_status(struct cli *c, struct err *e)
 			print_problem(p);
 	}
 	if (!c->flags.json) {
+		print_work(json_at(answer_json(&a), "work"));
 		print_proofs(json_at(answer_json(&a), "proofs"));
 		cli_protect_print_all(c);
 	}

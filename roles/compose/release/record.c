@@ -106,15 +106,6 @@ const char *project_record_command(struct arena *a, const struct project_record 
 			    parent > 0 ? " --group " : "", parent, record->id);
 }
 
-const struct release *project_record_unstoppable(const struct project_record *record)
-{
-	release_each(record, release)
-		if (project_record_is_pending(release) && release->replaces_data &&
-		    !release->rollout)
-			return release;
-	return NULL;
-}
-
 bool project_record_is_busy(const struct project_record *record)
 {
 	release_each(record, release)

@@ -113,8 +113,6 @@ struct release *project_record_previous(const struct project_record *record);
 
 /* "dcos compose -p NAME", with --group if the project needs that. */
 const char *project_record_command(struct arena *a, const struct project_record *record);
-/* The pending release that would leave the project without its services if it ended now; or NULL. */
-const struct release *project_record_unstoppable(const struct project_record *record);
 
 bool project_record_is_pending(const struct release *release);
 /* Whether a leader has work to do for the project. */

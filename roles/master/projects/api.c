@@ -19,6 +19,7 @@
 #include "roles/master/projects/loaded.h"
 #include "roles/master/projects/login_check.h"
 #include "roles/master/projects/projects_int.h"
+#include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/updates.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/secrets/secret.h"
@@ -441,9 +442,9 @@ static void releases_delete(struct http_req *r)
 	if (!serves(r, releases_delete) || !admits(r, id, MAY_UPDATE, releases_delete) ||
 	    !open_slot(r, id, NULL, &s))
 		return;
-	if (project_record_unstoppable(s->record)) {
+	if (release_claim_unstoppable(s) != 0) {
 		http_reply_message(r, 409, POINTS_MUST_FINISH,
-				   (long long)project_record_unstoppable(s->record)->number,
+				   (long long)release_claim_unstoppable(s),
 				   project_record_command(&r->arena, s->record));
 		return;
 	}
@@ -573,6 +574,8 @@ static void settings_post(struct http_req *r)
 			dom_put_bool(s->record->settings, switches[i].name,
 				     json_bool(body, switches[i].name, false));
 	dom_put_bool(s->record->settings, "saveData", saves);
+	if (json_bool(body, "maintenance", false))
+		board_halt(ps->master->claims, id, "maintenance");
 	slot_save(s);
 	slot_reply(s, r, 200, STR("{}"));
 }

@@ -3,7 +3,7 @@
  * Drives the rollout of one release. The rollout thinks on a worker, where it reads and packs the
  * release's parts too; the loop keeps the record. Planning and changes pass this master's Admin Router
  * with the user's login. What follows from them is read in the process, so a login that has ended
- * stops further changes, but never the bookkeeping.
+ * stops further changes, but never the bookkeeping, nor a release that has stopped services.
  *
  *     request --> planned --> refused, dry run, or nothing to do: answered
  *                    `------> admitted --> its turn? --no--> waits in the record, without a driver
@@ -23,12 +23,12 @@
 #include "roles/master/metronome/of_apps.h"
 #include "roles/master/projects/began.h"
 #include "roles/master/projects/driver_int.h"
+#include "roles/master/projects/release_claims.h"
 #include "roles/node/access/access.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/task_cause.h"
 #include "store/features.h"
 
-#define CALL_US    (2 * MINUTE)
 #define SCHEMAS_US (10 * SEC) /* a database that hangs must not hold up its repair */
 
 /* ---- its life ---- */
@@ -55,7 +55,6 @@ static void driver_free(struct release_driver *d)
 	buf_fini(&d->answer);
 	arena_fini(&d->arena);
 	explicit_bzero(d->key, sizeof(d->key));
-	free(d->copy_url);
 	free(d->rolled_back);
 	free(d->progress);
 	free(d);
@@ -77,7 +76,7 @@ static void driver_stop(struct release_driver *d)
 		slot_touch(d->slot);
 	}
 	list_remove(&d->link);
-	http_call_cancel(d->call);
+	driver_hang_up(d);
 	loop_timer_stop(&d->pause);
 	digests_cancel(d->digests);
 	project_job_cancel(d->schema_job);
@@ -250,38 +249,23 @@ void driver_end_release(struct project_slot *s, struct release *release, enum re
 			const char *reason)
 {
 	project_record_end(release, state);
+	release_claim_end(s, release);
 	release->reason = keep_reason(s, reason);
 	release->ended = time_now(s);
 	LOG(INFO, "release ended", "project=%s release=%lld state=%s", s->id,
 	    (long long)release->number, release_state_name(state));
 }
 
-static void copy_on_cancelled(struct http_call *c UNUSED, const struct http_answer *a UNUSED,
-			      const struct err *e)
+void driver_cancel(struct project_slot *s, struct release *release, const char *reason)
 {
-	if (e->code != 0)
-		LOG(WARN, "the copy for a cancelled clone goes on", "error=\"%s\"", e->text);
-}
-
-/* Harmless if the copy has ended. */
-static void cancel_copy(const struct release_driver *d)
-{
-	static const struct http_call_events events = { .done = copy_on_cancelled };
-	const char *headers[] = { d->authorization, NULL };
-	const struct http_call_spec spec = {
-		.method = DELETE, .url = d->copy_url, .headers = headers, .timeout_us = CALL_US
-	};
-	(void)http_call_start(d->projects->master->node.loop, &spec, &events,
-			      NULL); /* it frees itself */
+	if (driver_of(s->projects, release))
+		driver_stop(driver_of(s->projects, release));
+	driver_end_release(s, release, RELEASE_CANCELLED, reason);
+	slot_save(s);
 }
 
 void driver_cancel_pending(struct project_slot *s, const char *reason)
 {
-	release_each(s->record, release) {
-		const struct release_driver *d = driver_of(s->projects, release);
-		if (d && d->copy_url)
-			cancel_copy(d);
-	}
 	driver_stop_all(s->projects, s);
 	for (struct release *release; (release = project_record_first_pending(s->record));)
 		driver_end_release(s, release, RELEASE_CANCELLED, reason);
@@ -303,6 +287,7 @@ void driver_write_release(struct jw *w, const char *key, const struct project_re
 {
 	const struct release_driver *d = slot ? driver_of(slot->projects, release) : NULL;
 	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *awaits = slot ? release_claim_awaits(slot, release, &a) : NULL;
 	jw_obj(w, key);
 	release_write_members(w, release, RELEASE_AS_SHOWN);
 	jw_bool(w, "current", release == project_record_standing(record));
@@ -312,6 +297,8 @@ void driver_write_release(struct jw *w, const char *key, const struct project_re
 		jw_str(w, "progress", arena_printf(&a, "pulling %s", digests_image(d->digests)));
 	else if (d && d->progress)
 		jw_str(w, "progress", d->progress);
+	else if (awaits)
+		jw_str(w, "progress", awaits);
 	else if (release->state == RELEASE_WAITING &&
 		 release != project_record_first_pending(record))
 		jw_str(w, "progress",
@@ -699,7 +686,7 @@ static void make_way(struct release_driver *d, struct project_slot *s)
 	const bool replaces =
 		json_bool(d->in.order, "force", false) ||
 		(pending == 1 && !is_unrelated && release_plan_forces(plan, plan->to.apps));
-	if (pending == 0 || !replaces || project_record_unstoppable(s->record))
+	if (pending == 0 || !replaces || release_claim_unstoppable(s) != 0)
 		return;
 	/* As a cancelled one it would stand, and its rollback would count as a change by hand. */
 	release_each(s->record, release) {
@@ -742,13 +729,14 @@ static void admit(struct release_driver *d)
 	if (is_fresh && d->rollout->plan->adopts)
 		adopt(d, s);
 	struct release *release = add_release(d, s);
-	if (is_fresh) {
+	const bool begins = is_fresh && release_claim_ask(s, release, d->in.order);
+	if (begins) {
 		take_turn(d, s, release);
 		record_plan(d);
 	}
 	write_answer(d, s->record, release, s, &answer);
 	slot_reply(s, take_request(d), 201, buf_view(&answer));
-	if (!is_fresh) { /* it is planned again when its turn comes */
+	if (!begins) { /* it is planned again when its turn comes */
 		slot_save(s);
 		driver_stop(d);
 		return;
@@ -770,6 +758,9 @@ static void on_planned(struct release_driver *d)
 	} else if (d->req) {
 		admit(d);
 	} else if (d->in.pending->first && !begins_beside(d)) {
+		driver_stop(d);
+	} else if (!release_claim_ask(d->slot, d->release, d->in.order)) {
+		d->release->state = RELEASE_WAITING;
 		driver_stop(d);
 	} else if (plan->compose.failed) {
 		slot_attach(d->slot, d->release, PART_PLAN, &d->outputs[NEW_PLAN]);
@@ -798,34 +789,7 @@ static void driver_on_answer(struct http_call *c, const struct http_answer *a, c
 	think(d);
 }
 
-static void send_call(struct release_driver *d)
-{
-	static const struct http_call_events events = { .done = driver_on_answer };
-	static const enum http_method methods[] = { GET, PUT, POST, DELETE };
-	const struct master *m = d->projects->master;
-	const struct rollout *r = d->rollout;
-	AUTO_FREE char *url =
-		xasprintf("http://%s:%u%s", m->node.ip, m->config.adminrouter_port, r->call.path);
-	const char *headers[] = { "Content-Type: application/json", d->authorization, NULL };
-	struct http_call_spec spec = {
-		.url = url,
-		.headers = headers,
-		.body = buf_view(&r->call.body),
-		.timeout_us = CALL_US,
-	};
-	for (size_t i = 0; i < ARRAY_LEN(methods); i++)
-		if (cstr_eq(http_method_name(methods[i]), r->call.method))
-			spec.method = methods[i];
-	if (cstr_starts(r->call.path, COMPOSE_OPERATIONS "/")) {
-		free(d->copy_url);
-		d->copy_url = xstrdup(url);
-	}
-	if (r->call.step && r->call.step->kind == STEP_STOP_FOR_DATA && !d->release->replaces_data) {
-		d->release->replaces_data = true;
-		slot_save(d->slot);
-	}
-	d->call = http_call_start(m->node.loop, &spec, &events, d);
-}
+static const struct http_call_events call_events = { .done = driver_on_answer };
 
 static void observe(struct release_driver *d)
 {
@@ -869,6 +833,7 @@ static void driver_on_rested(struct loop_timer *t)
 static void save_state(struct release_driver *d)
 {
 	d->release->rollout = copy_to(d->slot, d->rollout->state);
+	release_claim_applied(d->slot, d->release);
 	if (d->release->point && dom_find(d->release->rollout, "unsaved"))
 		points_drop_copies(d->release, dom_text(d->release->rollout, "unsaved", ""));
 	if (d->outputs[NEW_RESULT].id[0])
@@ -901,7 +866,7 @@ static void driver_on_thought(struct work *w)
 		if (d->rollout->call.observes != OBSERVE_NOTHING)
 			observe(d);
 		else
-			send_call(d);
+			driver_send(d, &call_events);
 		break;
 	case ROLLOUT_PAUSE:
 		unblock_migration(d);
@@ -967,7 +932,7 @@ void driver_resume(struct project_slot *s)
 {
 	release_each(s->record, release) {
 		if (!project_record_is_pending(release) || driver_of(s->projects, release) ||
-		    !overlap_may_run(s->record, release))
+		    !overlap_may_run(s->record, release) || !release_claim_may_plan(s, release))
 			continue;
 		resume(s, release);
 		slot_touch(s); /* for the next one, once the slot is stored again */

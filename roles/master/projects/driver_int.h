@@ -30,10 +30,10 @@ struct release_driver {
 	bool is_dry_run;
 	struct dom *logins;      /* in the slot's arena */
 	char *progress;          /* heap */
-	char *copy_url;          /* heap: of the operation that brings a clone its data; or NULL */
 	char *rolled_back;       /* heap: why, while the earlier version returns; or NULL */
 	struct release *adopted; /* a release whose digests have not been looked for yet */
 	bool is_working, has_searched;
+	char voucher[37]; /* its login, once it has stopped services (access/vouch.h); or "" */
 	struct http_call *call;
 	struct loop_timer pause;
 	struct digest_search *digests;
@@ -62,5 +62,8 @@ struct release_driver {
 
 /* Steps the rollout. Sets `need` and `outputs`, or `failure`. */
 void driver_work(struct work *w);
+/* Sends the rollout's call to this master's Admin Router. */
+void driver_send(struct release_driver *d, const struct http_call_events *events);
+void driver_hang_up(struct release_driver *d);
 /* The end of a failed release's reason, in the arena; "" if there is nothing to advise. */
 const char *driver_advice(struct release_driver *d);

@@ -4,6 +4,7 @@
 #include "roles/master/projects/began.h"
 #include "roles/master/projects/maintenance.h"
 #include "roles/master/projects/projects_int.h"
+#include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/updates.h"
 
 #define AGAIN_US (2 * SEC)
@@ -34,6 +35,7 @@ static void projects_on_resume(struct loop_timer *t)
 	struct dom *ids = dom_new(&a, DOM_LIST);
 	struct err e = { 0 };
 	began_record_running(ps);
+	release_claims_load(ps);
 	updates_load(ps->updates);
 	(void)stored_list(ps, true, ids, &e);
 	dom_each(ids, id) {
@@ -67,6 +69,7 @@ struct projects *projects_new(struct master *m)
 	struct projects *ps = xmalloc(sizeof(*ps));
 	*ps = (struct projects){ .master = m,
 				 .on_turn = driver_resume,
+				 .on_cancel = driver_cancel,
 				 .on_stored = projects_on_stored,
 				 .on_lost = projects_on_lost };
 	list_init(&ps->drivers);
@@ -83,6 +86,7 @@ void projects_lead(struct projects *ps, bool leads)
 		return;
 	if (leads) {
 		maintenance_publish_all(ps);
+		release_claims_load(ps); /* before any request */
 		loop_timer_start(ps->master->node.loop, &ps->resume, 0, projects_on_resume);
 		return;
 	}

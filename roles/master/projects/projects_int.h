@@ -9,6 +9,7 @@
  *   driver.c     one release, from its plan to its outcome
  *   driver_work.c  what a driver does on a worker
  *   updates.c    automatic updates, trials for the page, and abandoned copies
+ *   release_claims.c  what a release holds, and waits for
  *   job.c        runs the leader's own client
  *   digests.c    asks agents what the names of images stand for
  *   overlaps.c   corrects releases that ran beside a failed one
@@ -47,6 +48,8 @@ struct projects {
 	void (*on_stored)(struct project_slot *slot);
 	/* Called before a slot is dropped because it could not be stored. */
 	void (*on_lost)(struct project_slot *slot);
+	/* Called when other work cancels the claim of a pending release. */
+	void (*on_cancel)(struct project_slot *slot, struct release *release, const char *reason);
 	struct {
 		void (*fn)(void *arg, const char *id);
 		void *arg;
@@ -181,6 +184,8 @@ void driver_submit(struct projects *ps, const struct release_request *request,
 void driver_resume(struct project_slot *slot);
 /* Ends the pending releases of a slot. Marathon's deployments go on. The caller saves the slot. */
 void driver_cancel_pending(struct project_slot *slot, const char *reason);
+/* Ends one pending release, and saves the slot. */
+void driver_cancel(struct project_slot *slot, struct release *release, const char *reason);
 /* Ends a release that has no driver. */
 void driver_end_release(struct project_slot *slot, struct release *release,
 			enum release_state state, const char *reason);

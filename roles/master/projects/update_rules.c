@@ -253,12 +253,19 @@ static void take_outcome(struct dom *run, const struct release *release)
 				  release->reason ? release->reason : ""));
 }
 
+bool update_rules_has_made(const struct project_record *record, const struct release *release)
+{
+	const struct dom *run = dom_find(state_of(record), "run");
+	return run && !dom_true(run, "ended") && release->number > int_at(run, "after") &&
+	       cstr_eq(release->via, "images");
+}
+
 void update_rules_conclude(struct project_record *record, int64_t now_s)
 {
 	struct dom *state = state_of(record), *run = dom_find(state, "run");
 	assert(update_rules_next(record).action == UPDATE_CONCLUDE);
 	release_each(record, release)
-		if (release->number > int_at(run, "after") && cstr_eq(release->via, "images"))
+		if (update_rules_has_made(record, release))
 			take_outcome(run, release);
 	if (!dom_find(run, "verdict")) {
 		drop(state, "run");

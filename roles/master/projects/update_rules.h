@@ -37,6 +37,8 @@ void update_rules_note_check(struct project_record *record, const struct dom *re
 			     int64_t now_s);
 /* Begins `run`, and returns the request to try. NULL: the window is done without a trial. */
 struct dom *update_rules_open(struct project_record *record, int64_t now_s);
+/* Whether the release is that of a run which has not ended. */
+bool update_rules_has_made(const struct project_record *record, const struct release *release);
 /* Ends `run` by its release, or else by its trial. A run with neither is repeated. */
 void update_rules_conclude(struct project_record *record, int64_t now_s);
 /* The rows of the images that still run. A moved one has Update: waiting, due, rejected or pinned. */

@@ -7,6 +7,7 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/projects/job.h"
 #include "roles/master/projects/projects_int.h"
+#include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/update_problems.h"
 #include "roles/master/projects/update_rules.h"
 #include "roles/master/quorum/own_client.h"
@@ -19,6 +20,7 @@
 #define SHORT_JOB_US  (10 * MINUTE)
 #define TRIAL_US      (4 * HOUR)
 #define JOBS_MAX      8
+#define TRIAL_WORK    "trial"
 
 enum update_job { JOB_CHECK, JOB_WINDOW, JOB_TRIAL, JOB_DISCARD, JOB_SCHEMAS };
 
@@ -66,6 +68,51 @@ static bool is_doing(const struct update_watch *w, enum update_job kind)
 	return w && w->job && w->kind == kind;
 }
 
+/* ---- the claim of a trial ---- */
+
+static struct claim_board *board_of(const struct update_watch *w)
+{
+	return w->updates->projects->master->claims;
+}
+
+static void end_claim(struct update_watch *w)
+{
+	board_end(board_of(w), board_find(board_of(w), w->id, TRIAL_WORK));
+}
+
+/* A run without a verdict is repeated, once the other work has ended. */
+static void watch_on_cancelled(const struct claim *c, const struct claim *by)
+{
+	struct update_watch *w = c->owner;
+	struct project_slot *s;
+	end_claim(w);
+	if (!is_doing(w, JOB_WINDOW))
+		return;
+	LOG(INFO, "an automatic update gives way", "project=%s to=\"%s\"", w->id, by->title);
+	project_job_cancel(MOVE(w->job));
+	if (slot_open(w->updates->projects, w->id, NULL, &s, &(struct err){ 0 }) != 0 ||
+	    by->kind != CLAIM_HALTS)
+		return;
+	struct dom *run = dom_open(state_in(s), "run", DOM_MAP);
+	dom_put_text(run, "verdict", VERDICT_NOT_JUDGED);
+	dom_put_text(run, "reason",
+		     arena_printf(&s->arena, "the automatic update gave way to %s", by->title));
+	slot_save(s);
+}
+
+static bool claim_window(struct update_watch *w)
+{
+	static const struct claim_events events = { .cancelled = watch_on_cancelled };
+	const struct claim c = { .project = w->id,
+				 .work = TRIAL_WORK,
+				 .kind = CLAIM_TRIES,
+				 .is_automatic = true,
+				 .title = "an automatic update",
+				 .events = &events,
+				 .owner = w };
+	return !board_ask(board_of(w), &c, loop_now_us(loop_of(w->updates)));
+}
+
 /* ---- jobs ---- */
 
 static void note_verdict(struct dom *run, const struct dom *result)
@@ -93,6 +140,7 @@ static void watch_on_result(void *arg, const struct dom *result)
 	struct update_watch *w = arg;
 	struct project_slot *s;
 	w->job = NULL;
+	end_claim(w);
 	if (dom_find(result, "error"))
 		LOG(WARN, "a job of a project has failed", "project=%s error=\"%s\"", w->id,
 		    dom_text(result, "error", ""));
@@ -236,7 +284,7 @@ static size_t count_jobs(struct project_updates *u, enum update_job kind)
 }
 
 /* Projects take turns, for the sake of the servers' memory and the registries' limits. */
-static bool has_turn(const struct update_watch *w)
+static bool is_due(const struct update_watch *w)
 {
 	struct project_updates *u = w->updates;
 	if (w->next.due_s > unix_s(u) || loop_now_us(loop_of(u)) < u->settled_us ||
@@ -244,6 +292,15 @@ static bool has_turn(const struct update_watch *w)
 		return false;
 	return w->next.action == UPDATE_CONCLUDE ||
 	       count_jobs(u, w->next.action == UPDATE_CHECK ? JOB_CHECK : JOB_WINDOW) == 0;
+}
+
+static void take_turn(struct update_watch *w)
+{
+	if (w->next.action == UPDATE_OPEN && !claim_window(w))
+		return;
+	take_step(w);
+	if (!is_doing(w, JOB_WINDOW))
+		end_claim(w);
 }
 
 static bool awaits_time(const struct update_watch *w)
@@ -262,8 +319,8 @@ static void updates_on_look(struct loop_timer *t)
 			discard_copy(w);
 		else if (!w->job && w->compare_us != 0 && w->compare_us <= loop_now_us(loop_of(u)))
 			compare_schemas(w);
-		else if (!w->job && has_turn(w))
-			take_step(w);
+		else if (!w->job && is_due(w))
+			take_turn(w);
 	}
 	if (any_awaits)
 		loop_timer_start(loop_of(u), t, LOOK_EVERY_US, updates_on_look);
@@ -286,6 +343,7 @@ static void watch_free(struct update_watch *w)
 {
 	(void)map_remove_c(&w->updates->watches, w->id);
 	project_job_cancel(w->job);
+	end_claim(w);
 	forget_trial(w);
 	free(w->id);
 	free(w);
@@ -300,7 +358,10 @@ void updates_note(struct project_updates *u, const char *id, const struct projec
 	}
 	w->next = update_rules_next(record);
 	w->compare_us = migrations_uncompared(record) ? loop_now_us(loop_of(u)) + LOOK_EVERY_US : 0;
-	w->has_problems = update_problems_exist(record, unix_s(u));
+	w->has_problems =
+		update_problems_exist(record, unix_s(u)) || release_claims_have_stopped(record);
+	if (!is_doing(w, JOB_WINDOW) && w->next.action != UPDATE_OPEN)
+		end_claim(w);
 	if (!dom_true(record->settings, "clone.trial"))
 		w->lease_end_us = 0;
 	else if (w->lease_end_us == 0)
@@ -364,6 +425,7 @@ void updates_find_problems(struct master *m, struct problem_list *l)
 		if (!record)
 			continue;
 		(void)apps_within(m->marathon, &a, w->id, &app_count);
+		release_claims_add_problem(m, record, l);
 		if (w->is_left)
 			update_problems_add_left_copy(l, record);
 		else if (app_count > 0)

@@ -5,6 +5,7 @@
  */
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
+#include "roles/master/claims/claims.h"
 #include "roles/master/marathon/drain.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/mesos/maintenance.h"
@@ -222,6 +223,18 @@ static void stop(struct reboot *rb, reboot_Plan *p, const char *why)
 	reboot_write(rb, p, NULL);
 }
 
+/* The plan is stored again now and then, so that this wait does not count against its phase. */
+static bool awaits_claims(struct reboot *rb, reboot_Plan *p, struct arena *a)
+{
+	const char *why = p->phase == reboot_Phase_CHECK ? claims_delay_reboot(rb->m, a) : NULL;
+	if (!why)
+		return false;
+	if (loop_unix_us(rb->m->node.loop) - p->since_us > ASK_US)
+		reboot_write(rb, p, NULL);
+	(void)str_put(rb->awaits, sizeof(rb->awaits), str_of(why));
+	return true;
+}
+
 static void reboot_step(struct loop_timer *t)
 {
 	struct reboot *rb = container_of(t, struct reboot, look);
@@ -239,6 +252,8 @@ static void reboot_step(struct loop_timer *t)
 		return;
 	}
 	loop_timer_start(rb->m->node.loop, t, LOOK_US, reboot_step);
+	if (awaits_claims(rb, &p, &a))
+		return;
 	pursue_phase(rb, &p, &a);
 	struct reboot_facts f = reboot_facts_of(rb, &p, &a);
 	struct reboot_decision d = reboot_decide(&f, &a);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/status/finders.h"
 
+#include "roles/master/claims/claims.h"
 #include "roles/master/cosmos/cosmos.h"
 #include "roles/master/domains/domains.h"
 #include "roles/master/git/git.h"
@@ -30,7 +31,7 @@ static void (*const finders[])(struct master *m, struct problem_list *l) = {
 	overlay_find_problems,   cosmos_find_problems,      upgrade_find_problems,
 	rebalance_find_problems, git_find_problems,         if_lost_find_problems,
 	proofs_find_problems,    maintenance_find_problems, expiry_find_problems,
-	updates_find_problems,   site_errors_name_releases,
+	updates_find_problems,   claims_find_problems,      site_errors_name_releases,
 };
 
 void finders_run(struct master *m, struct problem_list *l)

@@ -4,6 +4,7 @@
 #include "net/base/time.h"
 #include "net/base/prometheus.h"
 #include "roles/master/alerts/alerts.h"
+#include "roles/master/claims/claims.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/marathon/deployment_log.h"
 #include "roles/master/marathon/marathon.h"
@@ -159,6 +160,7 @@ static void get_problems(struct http_req *r)
 			problems_write_one(&w, &s->problems, p, WORDS_OF_DCOS);
 	}
 	jw_end(&w);
+	claims_write(s->master, r, &w);
 	if (access_sees(iam_door(s->master->iam, IAM_ADMINROUTER), r, "dcos:superuser", MAY_FULL))
 		proofs_write(s->master, &w);
 	jw_end(&w);

@@ -210,7 +210,8 @@ static void post_operation(struct http_req *r)
 	int rc = read_operation(r, &operation, &e);
 	if (rc == 0 && !permits(r, &operation))
 		return;
-	if (rc == 0 && storage_op_start(s, &operation, r->uid, &op, &e) == 0)
+	if (rc == 0 && storage_op_start_step(s, &operation, r->uid, claims_of_request(s->master, r),
+					     &op, &e) == 0)
 		reply(r, 202, &volume_Progress_json, &op->progress);
 	else
 		http_reply_err(r, &e);
@@ -223,7 +224,9 @@ static struct storage_op *find_own(struct http_req *r, void (*handler)(struct ht
 	if (!at_leader(s->master, r, handler))
 		return NULL;
 	struct storage_op *op = map_find(&s->operations, r->params[0]);
-	if (op && cstr_eq(op->uid, r->uid))
+	/* Administrators may watch and cancel any job, but get none of its data. */
+	if (op && (cstr_eq(op->uid, r->uid) ||
+		   (r->method != POST && access_sees(door_of(r), r, SUPERUSER, MAY_FULL))))
 		return op;
 	http_reply_message(r, 404,
 			   "the leading master does not know the operation, so it has ended; look "

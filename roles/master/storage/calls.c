@@ -85,7 +85,7 @@ static bool is_cancelled(const struct storage_op *op)
 		  storage_op_is_keeper(op->operation))) ||
 		c->verb == volume_Call_Verb_LOCK || c->verb == volume_Call_Verb_HOLD ||
 		c->verb == volume_Call_Verb_STOP || c->verb == volume_Call_Verb_PULL ||
-		c->verb == volume_Call_Verb_IMAGE);
+		c->verb == volume_Call_Verb_IMAGE || c->verb == volume_Call_Verb_CLAIM);
 }
 
 void storage_op_cancel(struct storage_op *op)
@@ -93,6 +93,15 @@ void storage_op_cancel(struct storage_op *op)
 	op->cancelled = true;
 	if (is_cancelled(op))
 		storage_op_answer(op, NULL, &cancelled);
+}
+
+void storage_cancel_steps(struct storage *s, const char *work)
+{
+	map_each(&s->operations, row) {
+		struct storage_op *op = row->value;
+		if (!op->progress.done && cstr_eq(op->inherited, work))
+			storage_op_cancel(op);
+	}
 }
 
 /* The permission for one volume does not allow cancelling a backup of all volumes. */
@@ -109,7 +118,7 @@ static bool is_meant(const struct storage_op *other, const struct volume_list *n
 	return false;
 }
 
-static int call_cancel(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+static int call_cancel(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	bool by_volume = op->operation->type == volume_Operation_Type_CANCEL, found = false;
 	struct volume_list named = inventory_list(op->storage, &op->call_arena);
@@ -122,6 +131,14 @@ static int call_cancel(struct storage_op *op, volume_Answer *out UNUSED, struct 
 		found = true;
 		storage_op_cancel(other);
 	}
+	struct volume_list unrestored = { 0 }; /* the job gives their restore up */
+	volume_each(&named, v)
+		if (by_volume && !found && select_is_live(v) &&
+		    map_find_c(&op->storage->index.unrestored, v->name))
+			(void)select_add(&op->call_arena, &unrestored, v);
+	out->volumes = unrestored.rows;
+	out->volumes_count = unrestored.count;
+	found |= unrestored.count > 0;
 	return found ? 0 : err_set(e, E_NOTFOUND, "no such operation is in progress");
 }
 
@@ -144,6 +161,9 @@ static int call_list(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	if (op->operation->type == volume_Operation_Type_RESTORE && check_arrived(op, e) != 0)
 		return e->code;
+	job_claims_ask_store(op, out);
+	if (out->waits)
+		return op->cancelled ? err_set(e, cancelled.code, "%s", cancelled.text) : 0;
 	struct volume_list all = inventory_list(op->storage, &op->call_arena);
 	out->volumes = all.rows;
 	out->volumes_count = all.count;
@@ -297,19 +317,49 @@ static void make_way_for_takeover(struct storage_op *op, const volume_Volume *v)
 						    v->name));
 }
 
-static int call_lock(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+/* A snapshot that is on its way does not keep the next one from being taken. */
+static bool may_take_lock(const struct storage_op *op, const struct storage_op *owner)
 {
+	const volume_Operation_Type type = op->operation->type;
+	return !owner || owner == op ||
+	       (owner->only_sends &&
+		(type == volume_Operation_Type_BACKUP_CREATE ||
+		 type == volume_Operation_Type_EXPORT || type == volume_Operation_Type_DUPLICATE ||
+		 type == volume_Operation_Type_POINT_SAVE));
+}
+
+/* A release's step has all the time, unless the release can do without that step. */
+static int meet_lock(struct storage_op *op, const struct storage_op *owner, const volume_Volume *v,
+		     volume_Answer *out, struct err *e)
+{
+	const char *type = volume_Operation_Type_name(owner->operation->type);
+	if (!op->inherited || op->operation->no_pause)
+		return err_set(e, E_BUSY,
+			       "another operation (%s) is working on %s; try again when it is done",
+			       type, v->name);
+	job_claims_say_wait(
+		op,
+		arena_printf(&op->call_arena,
+			     "another operation (%s) on %s; `dcos volume cancel %s` cancels that",
+			     type, v->name, owner->progress.id),
+		out);
+	return 0;
+}
+
+static int call_lock(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	job_claims_cross_off(op);
+	if (job_claims_lock(op, out, e) != 0 || out->waits)
+		return e->code;
 	call_each(op, v) {
 		if (check_agent(op, v, e) != 0 || check_standby(op, v, e) != 0)
 			return e->code;
 		make_way_for_takeover(op, v);
 		const struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
-		if (owner && owner != op)
-			return err_set(e, E_BUSY,
-				       "another operation (%s) is working on %s; try again when it "
-				       "is done",
-				       volume_Operation_Type_name(owner->operation->type), v->name);
+		if (!may_take_lock(op, owner))
+			return meet_lock(op, owner, v, out, e);
 	}
+	op->only_sends = false;
 	call_each(op, v) {
 		(void)map_put_c(&op->storage->locks, select_key(v), op);
 		if (op->operation->type == volume_Operation_Type_BACKUP_CREATE)
@@ -513,6 +563,7 @@ static int call_saves_rarely(struct storage_op *op, volume_Answer *out, struct e
 static int call_resume(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
 {
 	storage_op_resume(op);
+	job_claims_snapshot(op);
 	return 0;
 }
 
@@ -560,9 +611,12 @@ static const struct {
 	[volume_Call_Verb_SERVE_STANDBY] = { protection_serve_standby, false },
 	[volume_Call_Verb_MAY_PROTECT]   = { protection_may_begin,     false },
 	[volume_Call_Verb_MAY_COPY]      = { bounds_admit_copy,        true },
+	[volume_Call_Verb_CLAIM]         = { job_claims_announce,      true },
+	[volume_Call_Verb_AWAITED]       = { job_claims_awaited,       false },
+	[volume_Call_Verb_MAY_PRUNE]     = { job_claims_may_prune,     false },
 };
 /* clang-format on */
-static_assert(ARRAY_LEN(verbs) <= _volume_Call_Verb_ARRAYSIZE, "a row for each verb");
+static_assert(ARRAY_LEN(verbs) == _volume_Call_Verb_ARRAYSIZE, "a row for each verb");
 
 static int serve(struct storage_op *op, struct str payload, volume_Answer *out, struct err *e)
 {

@@ -8,14 +8,12 @@
 #include <signal.h>
 #include <sys/wait.h>
 
-#include "net/base/array.h"
 #include "net/base/log.h"
 #include "proto/cluster.pb.h"
 #include "roles/master/marathon/volumes.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/logged.h"
 #include "roles/node/rehearsal.h"
 
 #define ASK_US (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
@@ -86,14 +84,6 @@ int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *
 	return 0;
 }
 
-void storage_op_say(struct storage_op *op, const char *line)
-{
-	volume_Progress *p = &op->progress;
-	LOG(INFO, LOGGED_VOLUME_STEP, "id=%s step=\"%s\"", p->id, line);
-	ARRAY_GROW_IN(&op->arena, p->lines, p->lines_count, op->line_cap, 8);
-	p->lines[p->lines_count++] = arena_strdup(&op->arena, line);
-}
-
 void storage_op_transfer(struct storage_op *op)
 {
 	if (!op->client || !op->req || op->call.verb != volume_Call_Verb_TRANSFER)
@@ -118,6 +108,8 @@ static bool remove_own(struct map *owners, const struct storage_op *op)
 void storage_op_resume(struct storage_op *op)
 {
 	op->takes_over_us = 0;
+	if (unrestored_load(op->storage))
+		storage_wake_soon(op->storage);
 	if (remove_own(&op->storage->index.holds, op))
 		storage_wake_soon(op->storage);
 }
@@ -139,6 +131,7 @@ void storage_op_unlock(struct storage_op *op)
 	if (remove_own(&op->storage->locks, op))
 		storage_wake_soon(op->storage);
 	close_copiers(op);
+	job_claims_unlock(op);
 }
 
 void storage_op_end(struct storage_op *op, const char *error)
@@ -208,13 +201,6 @@ static int start_process(struct storage_op *op, struct err *e)
 	return op->running ? 0 : e->code;
 }
 
-static bool changes_backups(const volume_Operation *o)
-{
-	return o->type == volume_Operation_Type_BACKUP_CREATE ||
-	       o->type == volume_Operation_Type_BACKUP_VERIFY ||
-	       o->type == volume_Operation_Type_BACKUP_REMOVE;
-}
-
 /* Any store that a rehearsal can name may be a mount of the original cluster's. */
 static int check_rehearsal(const struct storage *s, const volume_Operation *o, struct err *e)
 {
@@ -237,32 +223,35 @@ static int check_room(const struct storage *s, const volume_Operation *next, str
 	map_each(&s->operations, row) {
 		const struct storage_op *op = row->value;
 		running += op->running && !storage_op_is_keeper(op->operation);
-		if (!op->progress.done && changes_backups(op->operation) && changes_backups(next))
-			return err_set(
-				e, E_CONFLICT,
-				"a backup is being made or verified; try again when it is done");
 	}
-	if (running >= LIMIT_VOLUME_JOBS && !changes_backups(next) && !storage_op_is_keeper(next) &&
-	    next->type != volume_Operation_Type_BACKUP_CANCEL)
+	/* The leader repeats its own orders, so those do not queue. */
+	const bool queues = job_claims_need_store(next) && job_claims_store_is_busy(s);
+	if (queues && next->type == volume_Operation_Type_BACKUP_CREATE &&
+	    (next->scheduled || next->volume))
+		return err_set(e, E_CONFLICT, "another backup is being made or verified");
+	if (running >= LIMIT_VOLUME_JOBS && (queues || !job_claims_need_store(next)) &&
+	    !storage_op_is_keeper(next) && next->type != volume_Operation_Type_BACKUP_CANCEL)
 		return err_set(e, E_CONFLICT,
 			       "%zu operations on volumes are in progress; try again later",
 			       running);
 	return 0;
 }
 
-int storage_op_start(struct storage *s, const volume_Operation *operation, const char *uid,
-		     struct storage_op **out, struct err *e)
+int storage_op_start_step(struct storage *s, const volume_Operation *operation, const char *uid,
+			  const struct claim *claim, struct storage_op **out, struct err *e)
 {
 	if (!s->index.loaded || !s->master->marathon->client.registered)
 		return err_set(e, E_BUSY,
 			       "the leading master is still starting; try again in a moment");
-	if (check_rehearsal(s, operation, e) != 0 || check_room(s, operation, e) != 0)
+	if (check_rehearsal(s, operation, e) != 0 || (!claim && check_room(s, operation, e) != 0))
 		return e->code;
 	struct storage_op *op = xcalloc(1, sizeof(*op));
 	*op = (struct storage_op){ .storage = s,
 				   .arena = ARENA_INIT_LASTING,
 				   .call_arena = ARENA_INIT };
+	op->begun_us = loop_now_us(s->master->node.loop);
 	op->uid = arena_strdup(&op->arena, uid);
+	op->inherited = claim ? arena_strdup(&op->arena, claim->work) : NULL;
 	op->progress.id = arena_alloc(&op->arena, 37);
 	rnd_uuid4(op->progress.id);
 	op->operation = PB_DUP(&op->arena, volume_Operation, operation, e);
@@ -275,6 +264,13 @@ int storage_op_start(struct storage *s, const volume_Operation *operation, const
 		LOG(INFO, "volume operation begins", "id=%s type=%s", op->progress.id,
 		    volume_Operation_Type_name(operation->type));
 	(void)map_put_c(&s->operations, op->progress.id, op);
+	job_claims_ask_store(op, &(volume_Answer){ 0 });
 	*out = op;
 	return 0;
+}
+
+int storage_op_start(struct storage *s, const volume_Operation *operation, const char *uid,
+		     struct storage_op **out, struct err *e)
+{
+	return storage_op_start_step(s, operation, uid, NULL, out, e);
 }

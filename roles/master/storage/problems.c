@@ -462,6 +462,7 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 		check_store(s, l, backups.schedule);
 	}
 	check_together(l, &all);
+	unrestored_find_problems(m->storage, l);
 	protection_find_problems(s, &all, l);
 	bounds_find_problems(s, &all, l);
 	if (s->images_error) /* a backup has found that, so there is nothing to wait for */

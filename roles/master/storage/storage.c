@@ -99,6 +99,7 @@ static void storage_on_tick(struct loop_timer *t)
 	}
 	volume_index_trim(&s->index);
 	fence_trim(s);
+	claims_forget_old(s->master);
 	marathon_volumes_settle(s->master->marathon);
 	look_for_gaps(s);
 	bounds_enforce(s);
@@ -144,6 +145,7 @@ static void begin(struct storage *s)
 	if (volume_index_load(&s->index, &e) != 0)
 		LOG(ERROR, "cannot read the records of volumes; their apps do not start",
 		    "error=\"%s\"", e.text);
+	(void)unrestored_load(s);
 	protection_begin(s);
 	marathon_volumes_settle(s->master->marathon);
 	look_for_gaps(s);

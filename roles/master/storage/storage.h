@@ -20,6 +20,8 @@ void storage_lead(struct storage *s, bool leads);
 void storage_serve_report(struct rpc_peer *p, struct rpc_req *req, struct str payload);
 void storage_serve_call(struct rpc_peer *p, struct rpc_req *req, struct str payload);
 void storage_peer_gone(struct storage *s, const struct rpc_peer *p);
+/* Cancels the jobs that have inherited the claim of this work. */
+void storage_cancel_steps(struct storage *s, const char *work);
 void storage_find_problems(struct master *m, struct problem_list *l);
 /* Whether the request's user may know of the volume with this name. */
 bool storage_shows(const struct storage *s, struct http_req *r, const char *volume);

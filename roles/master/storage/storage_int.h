@@ -14,11 +14,14 @@
  *   bounds.c      sizes and quotas
  *   space.c       the Mesos resources of volumes
  *   operations.c  jobs: their processes, locks and progress
+ *   job_claims.c  what a job holds, and waits for
+ *   unrestored.c  volumes that an unfinished restore has left behind
  *   inventory.c   joins the records with the agents' reports
  */
 #pragma once
 
 #include "proto/standing.pb.h"
+#include "roles/master/claims/claims.h"
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/storage/first_copy.h"
 #include "roles/master/storage/job/select.h"
@@ -110,7 +113,11 @@ struct storage_op {
 	const char *uid; /* who began it; NULL: the schedule, or anybody in an open cluster */
 	volume_Progress progress;
 	pb_size_t line_cap, backup_cap;
-	int64_t ended_us;
+	int64_t begun_us, ended_us;
+
+	const char *inherited;     /* the `work` of the release whose step it is, or NULL */
+	struct volume_use *unread; /* announced, and not locked yet; in the arena */
+	bool only_sends;           /* the snapshots of the volumes that it has locked */
 
 	struct child child;
 	bool running, cancelled;
@@ -146,6 +153,9 @@ volume_Overview inventory_backups(struct storage *s, struct arena *a);
 /* ---- operations.c ---- */
 int storage_op_start(struct storage *s, const volume_Operation *operation, const char *uid,
 		     struct storage_op **out, struct err *e);
+/* The same for a step of other work, whose claim the job inherits. `claim` may be NULL. */
+int storage_op_start_step(struct storage *s, const volume_Operation *operation, const char *uid,
+			  const struct claim *claim, struct storage_op **out, struct err *e);
 /* Answers the current call, with *e if that is an error. */
 void storage_op_answer(struct storage_op *op, const volume_Answer *answer, const struct err *e);
 typedef void storage_ask_fn(struct rpc_call *c, struct str piece, const struct err *e);
@@ -154,7 +164,6 @@ int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *
 		   volume_Ask *ask, storage_ask_fn *done, struct err *e);
 /* Whether it runs for as long as a volume is protected. */
 bool storage_op_is_keeper(const volume_Operation *o);
-void storage_op_say(struct storage_op *op, const char *line);
 /* Exchanges data if both the job and the client are waiting. */
 void storage_op_transfer(struct storage_op *op);
 void storage_op_resume(struct storage_op *op);
@@ -211,6 +220,21 @@ storage_call_fn protection_watch, protection_admit, protection_may_begin, protec
 char *protection_rare_saver(struct storage *s, const volume_Volume *v);
 void protection_find_problems(struct storage *s, const struct volume_list *all,
 			      struct problem_list *l);
+
+/* ---- job_claims.c; a function that sets out->waits is called again ---- */
+void storage_op_say(struct storage_op *op, const char *line);
+void job_claims_say_wait(struct storage_op *op, const char *what, volume_Answer *out);
+bool job_claims_need_store(const volume_Operation *o);
+bool job_claims_store_is_busy(const struct storage *s);
+void job_claims_ask_store(struct storage_op *op, volume_Answer *out);
+storage_call_fn job_claims_lock, job_claims_announce, job_claims_awaited, job_claims_may_prune;
+void job_claims_cross_off(struct storage_op *op); /* the call's volumes have had their turn */
+void job_claims_snapshot(struct storage_op *op);  /* of the locked volumes was taken */
+void job_claims_unlock(struct storage_op *op);    /* a job that is done loses all claims */
+
+/* ---- unrestored.c ---- */
+bool unrestored_load(struct storage *s); /* returns whether marks have gone */
+void unrestored_find_problems(struct storage *s, struct problem_list *l);
 
 /* ---- choose.c, commit.c, relay.c ---- */
 int choose_agent(struct storage *s, const volume_Call *call, const char **out_id, struct err *e);

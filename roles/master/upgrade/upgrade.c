@@ -6,6 +6,7 @@
 #include "net/base/log.h"
 #include "net/base/rnd.h"
 #include "net/protobuf/pb_util.h"
+#include "roles/master/claims/claims.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/quorum/quorum.h"
@@ -164,6 +165,18 @@ static void next_node(struct upgrade *u, upgrade_Plan *p)
 	upgrade_write(u, p, NULL, STR(""));
 }
 
+/* The plan is stored again now and then, so that this wait does not count against its phase. */
+static bool awaits_claims(struct upgrade *u, upgrade_Plan *p, struct arena *a)
+{
+	const char *why = p->phase == upgrade_Phase_CHECK ? claims_delay_reboot(u->m, a) : NULL;
+	if (!why)
+		return false;
+	if (loop_unix_us(u->m->node.loop) - p->since_us > MINUTE)
+		upgrade_write(u, p, NULL, STR(""));
+	(void)str_put(u->awaits, sizeof(u->awaits), str_of(why));
+	return true;
+}
+
 static void upgrade_step(struct loop_timer *t)
 {
 	struct upgrade *u = container_of(t, struct upgrade, look);
@@ -183,6 +196,8 @@ static void upgrade_step(struct loop_timer *t)
 		upgrade_stop(u, &p, "the plan was interrupted for more than 20 minutes", NULL);
 		return;
 	}
+	if (awaits_claims(u, &p, &a))
+		return;
 	ask(u, &p);
 	struct upgrade_facts f = upgrade_facts_of(u, &p);
 	struct upgrade_decision d = upgrade_decide(&f);

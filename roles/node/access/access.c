@@ -26,6 +26,7 @@
 #include "roles/node/access/node_peers.h"
 #include "roles/node/access/refusal.h"
 #include "roles/node/access/strangers.h"
+#include "roles/node/access/vouch.h"
 #include "roles/node/identity/node_token.h"
 #include "roles/node/identity/role_identity.h"
 
@@ -38,6 +39,7 @@ struct access {
 	struct node_peers peers;
 	struct audit_log audit;
 	struct insiders insiders;
+	struct map vouched;          /* secret -> uid, borrowed */
 	struct strangers strangers;
 	const struct acls *acls;     /* borrowed; NULL: none */
 
@@ -69,6 +71,7 @@ void access_free(struct access *a)
 	node_peers_fini(&a->peers);
 	audit_fini(&a->audit);
 	insiders_fini(&a->insiders);
+	map_fini(&a->vouched);
 	members_fini(&a->strangers.members);
 	free(a);
 }
@@ -113,6 +116,14 @@ bool access_mode_of(struct str name, iam_Mode *out)
 }
 
 /* ---- tokens ---- */
+
+void access_vouch(struct access *a, const char *secret, const char *uid)
+{
+	if (uid)
+		(void)map_put_c(&a->vouched, secret, (void *)uid);
+	else
+		(void)map_remove_c(&a->vouched, secret);
+}
 
 struct str access_cookie(const struct http_req *r, const char *name)
 {
@@ -565,6 +576,8 @@ static void identify(const struct access_door *door, struct http_req *r, const c
 	out->own = is_own_token(door, r, out->token);
 	if (out->own)
 		out->uid = LOCAL_ROOT;
+	else if (out->token.p && map_find(&door->access->vouched, out->token))
+		out->uid = map_find(&door->access->vouched, out->token);
 	else if (out->token.p && str_starts(out->token, STR(NODE_TOKEN)))
 		out->other = node_name(door->access, out->token, unix_us);
 	else if (!uid && out->token.p && str_starts(out->token, STR(PASS_PREFIX)))

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks, starts and answers a request's change of apps. */
 #include "net/http/unknown.h"
+#include "roles/compose/translate/target.h"
+#include "roles/master/claims/claims.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/change.h"
@@ -48,6 +50,28 @@ static void warn_of_parameters(struct change *c)
 		change_warn(c, &(struct faults){ .warnings = { e.text }, .warning_count = 1 });
 }
 
+static bool is_one_off(struct arena *a, const struct spec *s)
+{
+	yyjson_val *app = NULL;
+	return json_parse_in(a, str_of(s->json), &app, NULL) == 0 && json_at(app, "labels." COMPOSE_RUN_LABEL);
+}
+
+/* Every client's `stop` and `down` pass here, and cancel automatic work on their project. */
+static void announce_halts(const struct change *c)
+{
+	struct master *m = c->ma->master;
+	if (!c->req || !m->claims || list_empty(&m->claims->claims) || claims_of_request(m, c->req))
+		return;
+	for (const struct change_row *row = c->rows; row < c->rows + c->count; row++) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		const struct app *app = app_find(c->ma, row->id);
+		if (!app || !app->spec || (row->after && (row->after->instances > 0 || app->spec->instances == 0)) ||
+		    is_one_off(&a, app->spec))
+			continue;
+		board_halt(m->claims, path_parent(&a, row->id), arena_printf(&a, "the stop of %s", row->id));
+	}
+}
+
 void api_change(struct change *c, bool force, void (*done)(struct change *c, const struct err *e))
 {
 	struct http_req *r = c->req;
@@ -73,6 +97,7 @@ void api_change(struct change *c, bool force, void (*done)(struct change *c, con
 	} else {
 		if (r)
 			api_warn_of_missing(c);
+		announce_halts(c);
 		change_start(c, done);
 	}
 }

@@ -121,6 +121,8 @@ int duplicate_volumes(struct volume_job *j)
 	for (size_t i = 0; i < count; i++)
 		if (find_pair(j, i, &sources, &targets) != 0)
 			return j->err.code;
+	if (leader_claim(j, &sources) != 0)
+		return j->err.code;
 	return duplicate_each(j, sources, targets, replace_run);
 }
 

@@ -20,6 +20,8 @@ struct volume_job {
 	uint16_t registry_port;
 	bool background;        /* its copiers give way to tasks */
 	bool outdated;          /* another job had changed the record of the last watch_store */
+	bool has_waited;        /* for other work, since the last leader_list */
+	bool is_overtaken;      /* that work has moved a volume before this job could lock it */
 	struct volume_list all; /* as of the last leader_list */
 };
 
@@ -39,6 +41,10 @@ int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volum
 		 char *agent_id);
 /* With `at_once`, a takeover ends the job that reads the volumes, such as a backup. */
 int leader_lock(struct volume_job *j, const struct volume_list *volumes, bool at_once);
+/* Waits until the job may read the projects of these volumes; see ../job_claims.c. */
+int leader_claim(struct volume_job *j, const struct volume_list *volumes);
+/* The same, but the claim lasts only until leader_unlock. */
+int leader_claim_briefly(struct volume_job *j, const struct volume_list *volumes);
 /* *out_bytes: the most that the last of the volumes may take. */
 int leader_reserve(struct volume_job *j, const struct volume_list *volumes, char *agent_id,
 		   int64_t *out_bytes);
@@ -116,6 +122,7 @@ struct replacement {
 	int64_t as_of_us;    /* when the new files were saved; 0: unknown */
 	int64_t bytes;       /* of the new files, for replace_spread */
 	char *point;         /* the restore point that the old files join, or NULL */
+	const char *again;   /* the command that makes only this replacement, or NULL */
 	bool moves;          /* they are the volumes' present files */
 	bool fenced;         /* an unreachable node has no writers any more */
 	/* Brings the files there, while the users run. */

@@ -6,6 +6,7 @@
 #include "roles/master/storage/job/job.h"
 
 #define LOOK_US   (50 * MSEC)
+#define CLAIM_US  (250 * MSEC) /* between two questions */
 #define BUSY_US   (10 * SEC)
 #define STOP_US   (15 * MINUTE) /* grace periods, and runs of jobs, which are not killed */
 #define START_US  (2 * MINUTE)
@@ -33,10 +34,18 @@ static int call_patiently(struct volume_job *j, const volume_Call *call, int64_t
 			  volume_Answer *out)
 {
 	int64_t end_us = time_now_us() + most_us;
-	int rc;
-	while ((rc = leader_call(j, call, j->arena, out)) == E_BUSY && time_now_us() < end_us)
-		master_client_pause(&j->client, LOOK_US);
-	return rc;
+	for (;;) {
+		const int rc = leader_call(j, call, j->arena, out);
+		const bool waits = rc == 0 && out->waits; /* for as long as the leader says */
+		j->has_waited |= waits;
+		j->is_overtaken =
+			j->has_waited && rc == E_CONFLICT && call->verb == volume_Call_Verb_LOCK;
+		if (waits)
+			end_us = time_now_us() + most_us;
+		else if (rc != E_BUSY || time_now_us() >= end_us)
+			return rc;
+		master_client_pause(&j->client, waits ? CLAIM_US : LOOK_US);
+	}
 }
 
 int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volume_list *volumes,
@@ -53,6 +62,19 @@ int leader_lock(struct volume_job *j, const struct volume_list *volumes, bool at
 	volume_Call call = call_about(volume_Call_Verb_LOCK, volumes);
 	volume_Answer answer;
 	call.at_once = at_once;
+	return call_patiently(j, &call, BUSY_US, &answer);
+}
+
+int leader_claim(struct volume_job *j, const struct volume_list *volumes)
+{
+	return volumes->count > 0 ? leader_order(j, volume_Call_Verb_CLAIM, volumes, NULL) : 0;
+}
+
+int leader_claim_briefly(struct volume_job *j, const struct volume_list *volumes)
+{
+	volume_Call call = call_about(volume_Call_Verb_CLAIM, volumes);
+	volume_Answer answer;
+	call.any = true;
 	return call_patiently(j, &call, BUSY_US, &answer);
 }
 
@@ -103,6 +125,7 @@ int leader_list(struct volume_job *j)
 	if (call_patiently(j, &(volume_Call){ .verb = volume_Call_Verb_LIST }, TRASH_US, &answer) !=
 	    0)
 		return j->err.code;
+	j->has_waited = false;
 	j->all = (struct volume_list){ answer.volumes, answer.volumes_count, answer.volumes_count };
 	return 0;
 }

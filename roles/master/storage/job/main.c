@@ -66,6 +66,17 @@ static int begin(struct volume_job *j, struct node *n, char *id)
 	return 0;
 }
 
+/* A job that has waited for a move is planned again. */
+static int run(struct volume_job *j)
+{
+	for (;; leader_unlock(j)) {
+		const int rc =
+			leader_list(j) != 0 ? j->err.code : operations[j->operation->type](j);
+		if (rc != E_CONFLICT || !j->is_overtaken)
+			return rc;
+	}
+}
+
 int master_job_main(int argc, char **argv)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
@@ -78,9 +89,7 @@ int master_job_main(int argc, char **argv)
 	struct node node = { .role = "master-job", .config = &config };
 	if (begin(&j, &node, argv[3]) != 0)
 		return node_die(node.role, &j.err);
-	int rc = leader_list(&j);
-	if (rc == 0)
-		rc = operations[j.operation->type](&j);
+	const int rc = run(&j);
 	volume_Call end = { .verb = volume_Call_Verb_END,
 			    .text = rc != 0 ? j.err.text : NULL,
 			    .any = rc == E_CORRUPT };

@@ -2,6 +2,7 @@
 /* Creates and removes volumes, and brings them back from the trash. */
 #include "net/base/time.h"
 #include "roles/master/storage/job/job.h"
+#include "roles/master/storage/job/unfinished.h"
 #include "roles/terminal/amounts.h"
 
 static int create_fill(struct volume_job *j, struct replacement *r)
@@ -70,9 +71,18 @@ int manage_resize(struct volume_job *j)
 
 int manage_cancel(struct volume_job *j)
 {
-	if (leader_order(j, volume_Call_Verb_CANCEL, NULL, NULL) != 0)
+	volume_Answer answer;
+	if (leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_CANCEL }, j->arena, &answer) !=
+	    0)
 		return j->err.code;
-	leader_say(j, "The operation stops, unless its copy is already complete");
+	const struct volume_list unrestored = { .rows = answer.volumes,
+						.count = answer.volumes_count };
+	if (unfinished_clear(j, &unrestored) != 0)
+		return j->err.code;
+	volume_each(&unrestored, v)
+		leader_say(j, "%s keeps its files, and its services start again", v->name);
+	if (unrestored.count == 0)
+		leader_say(j, "The operation stops, unless its copy is already complete");
 	return 0;
 }
 
@@ -140,7 +150,8 @@ int manage_remove(struct volume_job *j)
 	if (select_is_live(volumes.rows) &&
 	    (leader_await(j, volume_Call_Verb_STOP, &volumes) != 0 ||
 	     leader_await_writers(j, &volumes) != 0 ||
-	     leader_order(j, volume_Call_Verb_COMMIT, &volumes, NULL) != 0))
+	     leader_order(j, volume_Call_Verb_COMMIT, &volumes, NULL) != 0 ||
+	     unfinished_clear(j, &volumes) != 0))
 		return j->err.code;
 	volume_each(&volumes, v)
 		if (remove_files(j, v) != 0)

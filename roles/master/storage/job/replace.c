@@ -12,6 +12,7 @@
  */
 #include "roles/master/storage/job/second_copy.h"
 #include "roles/master/storage/job/shelf.h"
+#include "roles/master/storage/job/unfinished.h"
 #include "roles/master/volume_index/volume_index.h"
 
 bool replace_repeats(const struct replacement *r, size_t index)
@@ -246,6 +247,17 @@ static void discard_old_copies(struct volume_job *j, const struct replacement *r
 	j->err = before;
 }
 
+static int install_part(struct volume_job *j, struct replacement *all, size_t count, size_t index)
+{
+	struct volume_list marked = { 0 };
+	int rc = unfinished_mark(j, all, count, index, &marked);
+	if (rc == 0)
+		rc = exchange_files(j, &all[index]);
+	if (rc != 0 && rc != E_CLOSED) /* a node that has gone may have installed the files */
+		(void)unfinished_clear(j, &marked); /* or `status` names them */
+	return rc;
+}
+
 static int replace_locked(struct volume_job *j, struct replacement *all, size_t count,
 			  const struct volume_list *volumes)
 {
@@ -256,7 +268,7 @@ static int replace_locked(struct volume_job *j, struct replacement *all, size_t 
 		rc = leader_await(j, volume_Call_Verb_STOP, volumes);
 	size_t installed = 0, committed = 0;
 	for (struct replacement *r = all; rc == 0 && r < all + count; r++) {
-		rc = exchange_files(j, r);
+		rc = install_part(j, all, count, (size_t)(r - all));
 		if (rc != 0)
 			break;
 		installed++;
@@ -264,6 +276,8 @@ static int replace_locked(struct volume_job *j, struct replacement *all, size_t 
 		committed += rc == 0;
 		if (rc == 0 && r->committed)
 			r->committed(j, r);
+		if (rc == 0 && !r->moves && !r->install)
+			rc = unfinished_clear(j, &r->volumes);
 	}
 	for (size_t i = installed; i < count; i++)
 		rc = abandon(j, &all[i]);

@@ -247,15 +247,13 @@ static void saved_on_commit(struct volume_job *j, const struct replacement *r)
 }
 
 /* The command takes the same backup or time, so that the volumes still fit the restored ones. */
-static void say_unrestored(struct volume_job *j, const struct saved_copies *from)
+static const char *command_for(struct volume_job *j, const struct saved_copies *from)
 {
 	const volume_Operation *o = j->operation;
 	const char *backup = from->replay.base ? o->backup : from->backup->id;
-	AUTO_BUF struct buf names = BUF_INIT, words = BUF_INIT;
-	volume_each(&from->volumes, v) {
-		buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", v->name);
+	AUTO_BUF struct buf words = BUF_INIT;
+	volume_each(&from->volumes, v)
 		buf_printf(&words, " %s", v->kind == volume_Volume_Kind_APP ? v->id : v->name);
-	}
 	if (from->replay.base && o->latest)
 		buf_printf(&words, " --at latest");
 	else if ((from->replay.base || !backup) && o->at_us != 0)
@@ -269,8 +267,15 @@ static void say_unrestored(struct volume_job *j, const struct saved_copies *from
 		buf_printf(&words, " --force");
 	if (o->node)
 		buf_printf(&words, " --node %s", o->node);
-	leader_say(j, "Not restored: %s; run `dcos backup restore%s`", buf_cstr(&names),
-		   buf_cstr(&words));
+	return arena_printf(j->arena, "dcos backup restore%s", buf_cstr(&words));
+}
+
+static void say_unrestored(struct volume_job *j, const struct saved_copies *from)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	volume_each(&from->volumes, v)
+		buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", v->name);
+	leader_say(j, "Not restored: %s; run `%s`", buf_cstr(&names), command_for(j, from));
 }
 
 /* Only the volume that leads a restore gets its log, so in a lost group that is the database. */
@@ -357,6 +362,7 @@ static int place_parts(struct volume_job *j, struct restore_plan *p)
 		*r = (struct replacement){ .fill = saved_fill,
 					   .committed = saved_on_commit,
 					   .arg = from };
+		r->again = arena_printf(j->arena, "%s --yes", command_for(j, from));
 		r->as_of_us = last > 0 ? from->origins[last]->unix_us : restored_us(from);
 		volume_each(&from->volumes, v)
 			r->bytes += v->used_bytes;

@@ -238,6 +238,22 @@ static void save_group(struct saving *s, const volume_Volume *first, struct map 
 	}
 }
 
+/* A volume of a project that other work waits for comes first. NULL: all have been tried. */
+static const volume_Volume *choose_next(struct saving *s, const struct map *tried)
+{
+	struct volume_job *j = s->job;
+	const volume_Volume *next = NULL;
+	volume_Answer answer = { 0 };
+	if (leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_AWAITED }, j->arena, &answer) !=
+	    0)
+		answer.awaited = NULL;
+	volume_each(&j->all, v)
+		if (is_wanted(s, v) && !map_find_c(tried, v->id) &&
+		    (!next || cstr_eq(v->id, answer.awaited)))
+			next = v;
+	return next;
+}
+
 static void save_volumes(struct saving *s)
 {
 	struct map tried = { 0 };
@@ -255,14 +271,8 @@ static void save_volumes(struct saving *s)
 			leader_say(s->job, "No base backup of %s, so its files are copied: %s",
 				   v->name, s->job->err.text);
 	}
-	for (const volume_Volume *next = NULL; !is_base_only(s); next = NULL) {
-		volume_each(&s->job->all, v)
-			if (!next && is_wanted(s, v) && !map_find_c(&tried, v->id))
-				next = v;
-		if (!next)
-			break;
+	for (const volume_Volume *next; !is_base_only(s) && (next = choose_next(s, &tried));)
 		save_group(s, next, &tried);
-	}
 	map_fini(&tried);
 	volume_each(&s->job->all, v)
 		if (v->state == volume_Volume_State_UNMANAGED && !v->empty)
@@ -270,11 +280,20 @@ static void save_volumes(struct saving *s)
 				   v->node);
 }
 
+/* The cluster's state has the releases, so none may begin between that state and its volumes. */
+static int claim_projects(struct saving *s)
+{
+	struct volume_list wanted = { 0 };
+	volume_each(&s->job->all, v)
+		if (is_wanted(s, v))
+			(void)select_add(s->job->arena, &wanted, v);
+	return leader_claim(s->job, &wanted);
+}
+
 static void name_backup(struct saving *s)
 {
 	struct volume_job *j = s->job;
 	volume_Backup *b = &s->backup;
-	master_client_pause(&j->client, SEC); /* so that its id differs from that of the last one */
 	*b = (volume_Backup){ .cluster_id = j->cluster_id,
 			      .unix_us = time_unix_us(),
 			      .scheduled = j->operation->scheduled,
@@ -294,7 +313,9 @@ static int write_backup(struct saving *s)
 		   amounts_bytes(j->arena, b->bytes));
 	save_volumes(s);
 	volume_each(&s->saved, v) {
-		if (!is_base_only(s))
+		const struct volume_list one = watch_only(v);
+		/* A dump needs its service, so it waits for a release that has begun meanwhile. */
+		if (!is_base_only(s) && leader_claim_briefly(j, &one) == 0)
 			save_dump(s, v);
 		leader_unlock(j); /* ends its copiers */
 	}
@@ -314,12 +335,15 @@ static const char *series_of(const volume_Backup *b)
 	return b->scheduled ? "scheduled" : "manual";
 }
 
-/* 0: all. A cluster that was just restored must not replace the backups that it came from. */
+/* 0: all. A restore may be reading an old backup, and a restored cluster keeps those it came from. */
 static uint32_t count_to_keep(const struct saving *s)
 {
 	const volume_Schedule *schedule = &s->shelf.schedule;
 	bool active = s->shelf.scheduled && !schedule->paused &&
 		      schedule->recovered_us == s->job->recovered_us;
+	const struct err before = s->job->err;
+	active = active && leader_order(s->job, volume_Call_Verb_MAY_PRUNE, NULL, NULL) == 0;
+	s->job->err = before;
 	return active ? schedule->keep : 0;
 }
 
@@ -376,7 +400,8 @@ static int prune(struct saving *s)
 	struct volume_list unsaved = list_unsaved(s), without_base = list_without_base(s);
 	uint32_t kept = s->written;
 	char **ids;
-	if (count_to_keep(s) == 0)
+	const uint32_t keep = count_to_keep(s);
+	if (keep == 0)
 		return 0;
 	if (shelf_list(&s->shelf, &ids) != 0)
 		return j->err.code;
@@ -390,7 +415,7 @@ static int prune(struct saving *s)
 		bool abandoned = rc == E_NOTFOUND && strcmp(*ids, yesterday) < 0;
 		bool needed = alike && cross_off(&unsaved, &old);
 		needed |= is_ours && cross_off_bases(&without_base, &old);
-		if (!abandoned && (!alike || ++kept <= count_to_keep(s) || needed))
+		if (!abandoned && (!alike || ++kept <= keep || needed))
 			continue;
 		if (shelf_delete(&s->shelf, *ids) != 0)
 			return j->err.code;
@@ -480,6 +505,9 @@ static int save(struct saving *s)
 	if (shelf_open(j, &s->shelf) != 0 ||
 	    schedule_secrets(j, &s->shelf.schedule, &s->secrets) != 0 ||
 	    (s->shelf.scheduled && schedule_follow_store(&s->shelf) != 0))
+		return j->err.code;
+	master_client_pause(&j->client, SEC); /* so that its id differs from that of the last one */
+	if (claim_projects(s) != 0)
 		return j->err.code;
 	name_backup(s);
 	(void)prune(s); /* so that a lower --keep makes room in a full store */

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/claims/rules.h"
+
+#include "net/base/str.h"
+
+enum claim_rule {
+	RUN,
+	WAIT,
+	YIELD,   /* wait, unless the wanted work is urgent */
+	BOUNDED, /* wait, until either claim is CLAIM_PATIENCE_US old */
+	CANCEL,  /* run; a person's work cancels a timer's */
+};
+
+/* A move runs beside a release, because that release may wait for the very move. */
+/* clang-format off */
+static const struct {
+	const char *name;
+	enum claim_rule beside[CLAIM_HALTS];
+} table[CLAIM_KINDS] = {
+	/* wanted                  held:   reads    sends    deploys  moves  replaces tries */
+	[CLAIM_READS]    = { "reads",    { WAIT,    RUN,     BOUNDED, WAIT,  WAIT,    RUN } },
+	[CLAIM_SENDS]    = { "sends",    { RUN,     RUN,     RUN,     WAIT,  WAIT,    RUN } },
+	[CLAIM_DEPLOYS]  = { "deploys",  { YIELD,   RUN,     RUN,     YIELD, WAIT,    CANCEL } },
+	[CLAIM_MOVES]    = { "moves",    { WAIT,    WAIT,    RUN,     WAIT,  WAIT,    CANCEL } },
+	[CLAIM_REPLACES] = { "replaces", { YIELD,   YIELD,   YIELD,   YIELD, WAIT,    CANCEL } },
+	[CLAIM_TRIES]    = { "tries",    { RUN,     RUN,     WAIT,    WAIT,  WAIT,    WAIT } },
+	[CLAIM_HALTS]    = { "halts",    { RUN,     RUN,     CANCEL,  RUN,   RUN,     CANCEL } },
+	[CLAIM_REBOOTS]  = { "reboots",  { BOUNDED, BOUNDED, RUN,     WAIT,  WAIT,    RUN } },
+};
+/* clang-format on */
+
+enum claim_answer claim_decide(const struct claim *other, const struct claim *wanted,
+			       int64_t now_us)
+{
+	assert(other->kind < CLAIM_HALTS);
+	assert(!other->has_stopped_services ||
+	       (other->kind == CLAIM_REPLACES && !other->is_automatic));
+	if (cstr_eq(other->work, wanted->work) ||
+	    (other->family != CLAIM_ALONE && other->family == wanted->family))
+		return CLAIM_RUN;
+
+	const enum claim_rule rule = table[wanted->kind].beside[other->kind];
+	if (rule == CANCEL && other->is_automatic && !wanted->is_automatic)
+		return CLAIM_CANCEL_OTHER;
+	const bool is_late = now_us - MIN(other->since_us, wanted->since_us) >= CLAIM_PATIENCE_US;
+	const bool waits = rule == WAIT || (rule == YIELD && !wanted->is_urgent) ||
+			   (rule == BOUNDED && !is_late);
+	return waits && other->state == CLAIM_HELD ? CLAIM_WAIT : CLAIM_RUN;
+}
+
+const char *claim_kind_name(enum claim_kind kind)
+{
+	return table[kind].name;
+}

@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/projects/release_claims.h"
+
+#include "roles/master/marathon/model.h"
+#include "roles/master/projects/update_rules.h"
+#include "roles/master/storage/storage.h"
+
+/* A setting of the record, from the first stop until the services are back: {release, apps, remedy}. */
+#define STOPPED "stopped"
+
+static struct claim_board *board_of(const struct projects *ps)
+{
+	return ps->master->claims;
+}
+
+static int64_t now_of(const struct projects *ps)
+{
+	return loop_now_us(ps->master->node.loop);
+}
+
+static struct claim *find(const struct projects *ps, const char *id, int64_t number)
+{
+	claim_each(board_of(ps), c)
+		if (c->release == number && cstr_eq(c->project, id))
+			return c;
+	return NULL;
+}
+
+struct claim *release_claim_find(const struct project_slot *s, const struct release *release)
+{
+	return find(s->projects, s->id, release->number);
+}
+
+static void release_on_may_ask(const struct claim *c)
+{
+	struct project_slot *s = map_find_c(&((struct projects *)c->owner)->slots, c->project);
+	if (s)
+		slot_touch(s);
+}
+
+static void release_on_cancelled(const struct claim *c, const struct claim *by)
+{
+	AUTO_FREE char *reason = xasprintf("the automatic update gave way to %s", by->title);
+	struct projects *ps = c->owner;
+	struct project_slot *s = NULL;
+	struct release *release = NULL;
+	if (slot_open(ps, c->project, NULL, &s, &(struct err){ 0 }) == 0)
+		release = project_record_find(s->record, c->release);
+	if (release && project_record_is_pending(release))
+		ps->on_cancel(s, release, reason);
+	else
+		board_end(board_of(ps), find(ps, c->project, c->release));
+}
+
+/* The claim as far as the record tells it. */
+static struct claim claim_of(struct projects *ps, const struct project_record *record,
+			     const struct release *release, struct arena *a)
+{
+	static const struct claim_events events = { release_on_may_ask, release_on_cancelled };
+	const struct claim *known = find(ps, record->id, release->number);
+	const bool has_stopped = release->replaces_data && !release->rollout;
+	char secret[37];
+	rnd_uuid4(secret);
+	return (struct claim){
+		.project = record->id,
+		.work = known ? known->work : arena_strdup(a, secret),
+		.kind = has_stopped ? CLAIM_REPLACES : CLAIM_DEPLOYS,
+		.family = CLAIM_OF_RELEASES,
+		.is_automatic =
+			!has_stopped && !release->rollout && update_rules_has_made(record, release),
+		.has_stopped_services = has_stopped,
+		.title = arena_printf(a, "release %lld", (long long)release->number),
+		.user = release->user,
+		.cancel = arena_printf(a, "%s cancel", project_record_command(a, record)),
+		.events = &events,
+		.owner = ps,
+		.release = release->number,
+	};
+}
+
+static void put(struct projects *ps, const struct project_record *record,
+		const struct release *release, enum claim_state state)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct claim c = claim_of(ps, record, release, &a);
+	board_put(board_of(ps), &c, state, now_of(ps));
+}
+
+/* ---- waiting ---- */
+
+bool release_claim_ask(struct project_slot *s, const struct release *release, yyjson_val *order)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct claim c = claim_of(s->projects, s->record, release, &a);
+	if (json_bool(order, "restoreData", false) || json_bool(order, "upgradePostgres", false) ||
+	    json_bool(order, "withData", false))
+		c.kind = CLAIM_REPLACES;
+	else
+		c.is_urgent = json_bool(order, "force", false) || release->kind == RELEASE_ROLLBACK;
+	return !board_ask(board_of(s->projects), &c, now_of(s->projects));
+}
+
+bool release_claim_may_plan(struct project_slot *s, const struct release *release)
+{
+	const struct claim *c = release_claim_find(s, release);
+	return !c || !board_ask(board_of(s->projects), c, now_of(s->projects));
+}
+
+const char *release_claim_awaits(const struct project_slot *s, const struct release *release,
+				 struct arena *a)
+{
+	const struct claim *c = release_claim_find(s, release);
+	c = c && c->state == CLAIM_WAITING
+		    ? board_obstacle(board_of(s->projects), c, now_of(s->projects))
+		    : NULL;
+	return c ? arena_printf(a, "waiting for %s", board_describe(a, c)) : NULL;
+}
+
+/* ---- stopped services ---- */
+
+static bool exists(struct master *m, const char *id)
+{
+	const struct app *app = app_find(m->marathon, id);
+	return app && app->spec;
+}
+
+/* An app that was there before the stop and is gone now, or NULL. */
+static const char *find_removed(struct master *m, const struct project_record *record)
+{
+	dom_each(dom_at(record->settings, STOPPED ".apps"), id)
+		if (!exists(m, id->text))
+			return id->text;
+	return NULL;
+}
+
+void release_claim_stop_services(struct project_slot *s, struct release *release,
+				 const char *remedy)
+{
+	struct dom *stopped = dom_open(s->record->settings, STOPPED, DOM_MAP);
+	struct dom *apps = dom_open(stopped, "apps", DOM_LIST);
+	dom_put_number(stopped, "release", (double)release->number);
+	dom_remove(stopped, dom_find(stopped, "remedy"));
+	dom_put_text(stopped, "remedy", arena_strdup(&s->arena, remedy));
+	dom_each(release->services, service) {
+		const char *id = dom_text(service, "app", "");
+		if (exists(s->projects->master, id) && !dom_lists(apps, id))
+			dom_put_text(apps, NULL, id);
+	}
+	release->replaces_data = true;
+	put(s->projects, s->record, release, CLAIM_HELD);
+}
+
+void release_claim_applied(struct project_slot *s, const struct release *release)
+{
+	if (!release->is_partial)
+		dom_remove(s->record->settings, dom_find(s->record->settings, STOPPED));
+	put(s->projects, s->record, release, CLAIM_HELD);
+}
+
+void release_claim_end(struct project_slot *s, const struct release *release)
+{
+	struct claim *c = release_claim_find(s, release);
+	if (c)
+		storage_cancel_steps(s->projects->master->storage, c->work);
+	board_end(board_of(s->projects), c);
+	if (release_claim_unstoppable(s) == 0 && !find_removed(s->projects->master, s->record))
+		dom_remove(s->record->settings, dom_find(s->record->settings, STOPPED));
+}
+
+int64_t release_claim_unstoppable(const struct project_slot *s)
+{
+	claim_each(board_of(s->projects), c)
+		if (c->has_stopped_services && cstr_eq(c->project, s->id))
+			return c->release;
+	return 0;
+}
+
+bool release_claims_have_stopped(const struct project_record *record)
+{
+	return dom_find(record->settings, STOPPED);
+}
+
+void release_claims_add_problem(struct master *m, const struct project_record *record,
+				struct problem_list *l)
+{
+	const char *removed = find_removed(m, record);
+	const int64_t number = (int64_t)dom_number(record->settings, STOPPED ".release", 0);
+	if (!removed || find(m->projects, record->id, number))
+		return;
+	const char *command = project_record_command(&l->arena, record);
+	const char *run = dom_text(record->settings, STOPPED ".remedy",
+				   arena_printf(&l->arena, "%s rollback", command));
+	struct problem *p = problems_add(l, PROBLEM_PROJECT_LEFT_DOWN, record->id,
+					 "release %lld has removed %s to replace data, and has "
+					 "failed before bringing it back",
+					 (long long)number, removed);
+	p->remedy = arena_printf(&l->arena, "`%s releases` shows the cause", command);
+	problems_offer(
+		l, p,
+		(struct remedy){ .summary = "once the cause is removed, bring the services back",
+				 .steps = { { .run = arena_strdup(&l->arena, run) } } });
+}
+
+/* ---- a new leader ---- */
+
+static bool is_pending(struct projects *ps, const struct claim *c)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct release *release =
+		project_record_find(projects_record(ps, c->project, &a), c->release);
+	return release && project_record_is_pending(release);
+}
+
+void release_claims_load(struct projects *ps)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct dom *ids = dom_new(&a, DOM_LIST);
+	claim_each(board_of(ps), c)
+		if (c->family == CLAIM_OF_RELEASES && !is_pending(ps, c))
+			board_end(board_of(ps), c);
+	(void)stored_list(ps, true, ids, &(struct err){ 0 }); /* nor can the releases go on then */
+	dom_each(ids, id) {
+		const struct project_record *record = projects_record(ps, id->text, &a);
+		release_each(record, release) {
+			if (!project_record_is_pending(release) ||
+			    find(ps, record->id, release->number))
+				continue;
+			if (release->state == RELEASE_DEPLOYING)
+				put(ps, record, release, CLAIM_HELD);
+			else if (update_rules_has_made(record, release))
+				put(ps, record, release, CLAIM_WAITING);
+		}
+	}
+}

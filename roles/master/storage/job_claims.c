@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The claims of jobs. A job claims the projects of the volumes that it locks, until it unlocks them.
+ * A job that reads in several rounds announces all its volumes first, and each project stays claimed
+ * until its last volume has a snapshot. A job gets the claims of one call together or not at all.
+ */
+#include "net/base/array.h"
+#include "net/base/log.h"
+#include "roles/master/claims/claims.h"
+#include "roles/master/kv/table.h"
+#include "roles/master/marathon/project_rules.h"
+#include "roles/master/storage/storage_int.h"
+#include "roles/mesos/logged.h"
+
+#define BACKUP_WAITS_US HOUR /* then it saves the other projects */
+
+/* clang-format off */
+static const struct job_claim_rule {
+	const char *title; /* NULL: the type takes no claim */
+	enum claim_kind kind;
+	enum claim_family family;
+	bool changes_store;
+} rules[_volume_Operation_Type_ARRAYSIZE] = {
+	[volume_Operation_Type_BACKUP_CREATE]  = { "a backup",            CLAIM_READS,    CLAIM_ALONE,    true },
+	[volume_Operation_Type_BACKUP_VERIFY]  = { "a backup's check",    CLAIM_READS,    CLAIM_ALONE,    true },
+	[volume_Operation_Type_BACKUP_REMOVE]  = { "a backup's removal",  CLAIM_READS,    CLAIM_ALONE,    true },
+	[volume_Operation_Type_DUPLICATE]      = { "a copy",              CLAIM_READS,    CLAIM_ALONE,    false },
+	[volume_Operation_Type_POINT_SAVE]     = { "a restore point",     CLAIM_READS,    CLAIM_ALONE,    false },
+	[volume_Operation_Type_EXPORT]         = { "an export",           CLAIM_READS,    CLAIM_OF_PIPES, false },
+	[volume_Operation_Type_IMPORT]         = { "an import",           CLAIM_REPLACES, CLAIM_OF_PIPES, false },
+	[volume_Operation_Type_RESTORE]        = { "a restore",           CLAIM_REPLACES, CLAIM_ALONE,    false },
+	[volume_Operation_Type_BACKUP_RESTORE] = { "a restore",           CLAIM_REPLACES, CLAIM_ALONE,    false },
+	[volume_Operation_Type_POINT_RESTORE]  = { "a restore",           CLAIM_REPLACES, CLAIM_ALONE,    false },
+	[volume_Operation_Type_UPGRADE]        = { "a conversion",        CLAIM_REPLACES, CLAIM_ALONE,    false },
+	[volume_Operation_Type_MOVE]           = { "a move",              CLAIM_MOVES,    CLAIM_ALONE,    false },
+	[volume_Operation_Type_EVACUATE]       = { "a move",              CLAIM_MOVES,    CLAIM_ALONE,    false },
+};
+/* clang-format on */
+
+static struct claim_board *board_of(const struct storage_op *op)
+{
+	return op->storage->master->claims;
+}
+
+static int64_t now_of(const struct storage_op *op)
+{
+	return loop_now_us(op->storage->master->node.loop);
+}
+
+static bool is_full_backup(const struct storage_op *op)
+{
+	return op->operation->type == volume_Operation_Type_BACKUP_CREATE && !op->operation->volume;
+}
+
+static struct claim claim_of(struct storage_op *op, const char *project)
+{
+	const struct job_claim_rule *rule = &rules[op->operation->type];
+	return (struct claim){
+		.project = project,
+		.work = op->progress.id,
+		.kind = rule->kind,
+		.family = rule->family,
+		.title = rule->title,
+		.user = op->uid,
+		.cancel = arena_printf(&op->call_arena, "dcos volume cancel %s", op->progress.id),
+		.owner = op,
+		.since_us = op->begun_us,
+	};
+}
+
+static bool changes_data(const struct claim *c)
+{
+	return c->state == CLAIM_HELD && (c->kind == CLAIM_REPLACES || c->kind == CLAIM_MOVES);
+}
+
+static void end_claim(struct storage_op *op, struct claim *c)
+{
+	if (changes_data(c))
+		claims_note(op->storage->master, c, false);
+	board_end(board_of(op), c);
+}
+
+static bool is_on_project(const struct storage_op *op, const struct claim *c)
+{
+	return c->owner == op && !cstr_eq(c->project, CLAIMS_BACKUPS);
+}
+
+void storage_op_say(struct storage_op *op, const char *line)
+{
+	volume_Progress *p = &op->progress;
+	LOG(INFO, LOGGED_VOLUME_STEP, "id=%s step=\"%s\"", p->id, line);
+	ARRAY_GROW_IN(&op->arena, p->lines, p->lines_count, op->line_cap, 8);
+	p->lines[p->lines_count++] = arena_strdup(&op->arena, line);
+}
+
+void job_claims_say_wait(struct storage_op *op, const char *what, volume_Answer *out)
+{
+	const volume_Progress *p = &op->progress;
+	const char *line = arena_printf(&op->call_arena, "Waiting for %s", what);
+	if (p->lines_count == 0 || !cstr_eq(p->lines[p->lines_count - 1], line))
+		storage_op_say(op, line);
+	out->waits = true;
+}
+
+/* ---- the stores of backups ---- */
+
+bool job_claims_need_store(const volume_Operation *o)
+{
+	return rules[o->type].changes_store;
+}
+
+bool job_claims_store_is_busy(const struct storage *s)
+{
+	claim_each(s->master->claims, c)
+		if (cstr_eq(c->project, CLAIMS_BACKUPS))
+			return true;
+	return false;
+}
+
+void job_claims_ask_store(struct storage_op *op, volume_Answer *out)
+{
+	if (!job_claims_need_store(op->operation))
+		return;
+	const struct claim wanted = claim_of(op, CLAIMS_BACKUPS);
+	const struct claim *other = board_ask(board_of(op), &wanted, now_of(op));
+	if (!other)
+		return;
+	op->begun_us = now_of(op);
+	job_claims_say_wait(op, board_describe(&op->call_arena, other), out);
+}
+
+int job_claims_may_prune(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	map_each(&op->storage->operations, row) {
+		const struct storage_op *other = row->value;
+		const volume_Operation *o = other->operation;
+		if (!other->progress.done &&
+		    (o->type == volume_Operation_Type_BACKUP_RESTORE ||
+		     (o->type == volume_Operation_Type_DUPLICATE && o->backup)))
+			return err_set(e, E_CONFLICT, "a restore may need them");
+	}
+	return 0;
+}
+
+/* ---- projects ---- */
+
+/* A project that has or uses a volume. */
+struct volume_use {
+	struct volume_use *next;
+	const char *project, *volume_id, *key;
+};
+
+static bool is_project(struct storage_op *op, const char *group)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	const char *key = arena_printf(&op->call_arena, PROJECT_BEGAN_KEYS "%s", group);
+	struct err e = { 0 };
+	keyval_Item item;
+	return store_read(op->storage->master->store, &txn, &e) == 0 &&
+	       table_get(txn, &op->call_arena, key, &item, &e) == 0;
+}
+
+/* Of the call's volumes, without the project whose claim the job has inherited. */
+static struct volume_use *list_uses(struct storage_op *op, struct arena *a)
+{
+	const struct volume_list volumes = { .rows = op->call.volumes,
+					     .count = op->call.volumes_count };
+	struct volume_use *uses = NULL;
+	volume_each(&volumes, v)
+		for (size_t i = 0; !select_is_spare(v) && i <= v->users_count; i++) {
+			const char *id =
+				i < v->users_count ? v->users[i] : volume_owner(a, v->name);
+			const char *project = id[0] == '/' && id[1] ? path_parent(a, id) : "/";
+			if (!is_project(op, project) ||
+			    (op->inherited && board_find(board_of(op), project, op->inherited)))
+				continue;
+			struct volume_use *use = arena_new(a, struct volume_use);
+			*use = (struct volume_use){ uses, project, arena_strdup(a, v->id),
+						    arena_strdup(a, select_key(v)) };
+			uses = use;
+		}
+	return uses;
+}
+
+static struct claim wanted_on(struct storage_op *op, const char *project)
+{
+	struct claim c = claim_of(op, project);
+	if (op->operation->type == volume_Operation_Type_BACKUP_CREATE && !is_full_backup(op))
+		c.kind = CLAIM_SENDS; /* a base backup fits any release, as its log follows */
+	/* A release may wait for the very volume that is lost or not there yet. */
+	c.is_urgent = op->operation->force;
+	for (size_t i = 0; i < op->call.volumes_count; i++)
+		c.is_urgent |= op->call.volumes[i].state != volume_Volume_State_READY;
+	return c;
+}
+
+static bool holds(const struct storage_op *op, const char *project)
+{
+	const struct claim *c = board_find(board_of(op), project, op->progress.id);
+	return c && c->state == CLAIM_HELD;
+}
+
+static const struct claim *find_obstacle(struct storage_op *op, const char *project)
+{
+	const struct claim wanted = wanted_on(op, project);
+	return holds(op, project) ? NULL : board_obstacle(board_of(op), &wanted, now_of(op));
+}
+
+static void take(struct storage_op *op, const char *project)
+{
+	const struct claim wanted = wanted_on(op, project);
+	if (holds(op, project))
+		return;
+	struct claim *c = board_put(board_of(op), &wanted, CLAIM_WAITING, now_of(op));
+	c->since_us = wanted.since_us; /* a job has one bounded wait for all projects */
+	if (board_ask(board_of(op), c, now_of(op)))
+		board_end(board_of(op), c);
+	else if (changes_data(c))
+		claims_note(op->storage->master, c, true);
+}
+
+/* Returns the first obstacle, or NULL. */
+static const struct claim *ask_all(struct storage_op *op, const struct volume_use *uses)
+{
+	const struct claim *other = NULL;
+	for (const struct volume_use *use = uses; use && !other; use = use->next)
+		other = find_obstacle(op, use->project);
+	claim_each(board_of(op), c)
+		if (is_on_project(op, c) && c->state == CLAIM_WAITING &&
+		    !(other && cstr_eq(c->project, other->project)))
+			board_end(board_of(op), c);
+	for (const struct volume_use *use = uses; use && !other; use = use->next)
+		take(op, use->project);
+	return other;
+}
+
+static void wait_for(struct storage_op *op, const struct claim *other, volume_Answer *out)
+{
+	const struct claim wanted = wanted_on(op, other->project);
+	board_put(board_of(op), &wanted, CLAIM_WAITING, now_of(op));
+	job_claims_say_wait(op, board_describe(&op->call_arena, other), out);
+}
+
+int job_claims_lock(struct storage_op *op, volume_Answer *out, struct err *e)
+{
+	const struct claim *other = rules[op->operation->type].title
+					    ? ask_all(op, list_uses(op, &op->call_arena))
+					    : NULL;
+	/* A backup holds other projects meanwhile, and has waited at its start. */
+	if (other && is_full_backup(op) && other->kind != CLAIM_DEPLOYS)
+		return err_set(e, E_TIMEOUT, "it is in use by %s",
+			       board_describe(&op->call_arena, other));
+	if (other)
+		wait_for(op, other, out);
+	return 0;
+}
+
+int job_claims_announce(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
+{
+	op->unread = NULL;
+	claim_each(board_of(op), c)
+		if (is_on_project(op, c) && c->state == CLAIM_HELD)
+			end_claim(op, c);
+	const struct claim *other = ask_all(op, list_uses(op, &op->call_arena));
+	if (other && !(is_full_backup(op) && now_of(op) - op->begun_us > BACKUP_WAITS_US)) {
+		wait_for(op, other, out);
+		return 0;
+	}
+	op->unread = op->call.any ? NULL : list_uses(op, &op->arena);
+	for (const struct volume_use *use = op->unread; use; use = use->next)
+		take(op, use->project);
+	return 0;
+}
+
+static const struct volume_use *find_unread(const struct storage_op *op, const char *project)
+{
+	const struct volume_use *use = op->unread;
+	while (use && !cstr_eq(use->project, project))
+		use = use->next;
+	return use;
+}
+
+int job_claims_awaited(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
+{
+	claim_each(board_of(op), c) {
+		const struct volume_use *use =
+			c->state == CLAIM_WAITING ? find_unread(op, c->project) : NULL;
+		if (use && !out->awaited)
+			out->awaited = (char *)use->volume_id;
+	}
+	return 0;
+}
+
+void job_claims_cross_off(struct storage_op *op)
+{
+	const struct volume_list volumes = { .rows = op->call.volumes,
+					     .count = op->call.volumes_count };
+	volume_each(&volumes, v)
+		for (struct volume_use **at = &op->unread; *at;)
+			if (cstr_eq((*at)->key, select_key(v)))
+				*at = (*at)->next;
+			else
+				at = &(*at)->next;
+}
+
+void job_claims_snapshot(struct storage_op *op)
+{
+	const struct job_claim_rule *rule = &rules[op->operation->type];
+	op->only_sends = rule->title && rule->kind == CLAIM_READS;
+	claim_each(board_of(op), c) {
+		if (!is_on_project(op, c) || c->kind != CLAIM_READS || find_unread(op, c->project))
+			continue;
+		if (c->was_passed)
+			storage_op_say(op,
+				       arena_printf(&op->call_arena,
+						    "Warning: %s was changed meanwhile, so this "
+						    "copy may not fit its release",
+						    c->project));
+		struct claim sends = *c;
+		sends.kind = CLAIM_SENDS;
+		board_put(board_of(op), &sends, c->state, now_of(op));
+	}
+}
+
+void job_claims_unlock(struct storage_op *op)
+{
+	op->only_sends = false;
+	claim_each(board_of(op), c)
+		if (op->progress.done ? c->owner == op
+				      : is_on_project(op, c) && !find_unread(op, c->project))
+			end_claim(op, c);
+}
