@@ -27,7 +27,7 @@ $(B)/released/%.sh: dist/make/released.mk FORCE
 RELEASED_DEPS = all $(call released,$(RELEASES)) $(D)/.packages-test $(call runs,$(ALL_RUNS))
 
 ##@ Test
-test-released: $(RELEASED_DEPS) ## take over what the releases run and store; STATES=DIR: also the states saved there
+test-released: $(RELEASED_DEPS) $(SERVER_ROOT) ## take over what the releases run and store; STATES=DIR: also the states saved there
 	$(Q)RELEASES='$(call released,$(RELEASES))' STATES=$(abspath $(STATES)) tests/run tests/released/all/programs.sh \
 		$(call runs,$(filter-out $(DEEP_RUNS),$(ALL_RUNS))) $(if $(STATES),tests/released/all/saved_states.sh)
 test-released-deep: $(RELEASED_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES)

@@ -50,7 +50,7 @@ test-e2e: all $(E2E_DEPS) $(D)/.packages-test            ## drive the executable
 test-vm: all $(E2E_DEPS) $(D)/.packages-test $(D)/.packages-vm $(SERVER_ROOT) $(SERVER_IMAGES) ## tests in virtual machines: containers with cgroup v2 alone (E2E=… for others), services of systemd
 	$(Q)tests/vm/run $(if $(filter command line,$(origin E2E)),$(E2E),$(wildcard $(VM_E2E:%=tests/e2e/*/%.sh)))
 	$(Q)$(if $(filter command line,$(origin E2E)),,export E2E_SECONDS=3400; \
-		VM_CPUS=1 tests/vm/run tests/vm/takeovers.sh && tests/vm/run tests/vm/server.sh && tests/vm/systemd)
+		VM_CPUS=1 tests/vm/run tests/vm/apparmor.sh tests/vm/takeovers.sh && tests/vm/run tests/vm/server.sh && tests/vm/systemd)
 sim: $(B)/musl/sim                           ## simulated clusters, SEEDS=from-to; SIM=store, zookeeper or mesos: only those; V=1: saying all they do
 	$(Q)$(if $(V),SIM_VERBOSE=1) $< $(SIM) $(SEEDS)
 soak: all $(B)/musl/unit $(B)/musl/sim $(D)/.packages-test ## random tests TEST_SCALE (100) times as long, simulated clusters SEEDS (1-10000), an agent killed for 5 minutes, a busy cluster for SOAK_SECONDS (7200)

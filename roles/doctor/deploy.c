@@ -140,7 +140,7 @@ static void found_failure(struct finding *f, const char *remedy, struct str said
 	found(f, CHECK_FAIL, remedy, STR_FMT, STR_ARG(last));
 	for (char *c = f->detail; *c; c++)
 		if ((unsigned char)*c < ' ')
-			*c = ' ';
+			*c = *c == '\n' ? '|' : ' ';
 }
 
 static void run_step(struct sample_project *p, enum step_id id, struct finding *f)

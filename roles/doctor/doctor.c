@@ -84,7 +84,7 @@ static const char *verdict_of_all(const struct doctor_report *r)
 	if (r->problems > 0)
 		return "Problems found. The lines with an arrow say how to fix them.";
 	if (r->warnings > 0 && !r->config->netcheck)
-		return "No check has failed, but the warnings may keep a cluster from working: see their arrows.";
+		return "No problems, but warnings. The lines with an arrow say what to do about them.";
 	return r->config->netcheck ? "All that a cluster's networks need works here." : "Nothing keeps a cluster from running here.";
 }
 

@@ -47,7 +47,7 @@ test_a_build_runs_that_program() {
 }
 
 test_the_profile_has_denied_nothing() {
-	dmesg | not grep 'DENIED.*dcos-container'
+	dmesg | not grep 'DENIED.* profile="dcos-container'
 }
 
 run_tests

@@ -172,7 +172,7 @@ void iam_lead(struct iam *iam, bool leads)
 		return;
 	on_applied(iam, 0);
 	if (access_mode(iam->access) == iam_Mode_DISABLED)
-		LOG(WARN, "the cluster is open: anyone who can reach it has full access", "close=\"%s\"", "dcos security enable strict");
+		LOG(WARN, "the cluster is open: every client that it admits has full access", "close=\"%s\"", "dcos security enable strict");
 }
 
 /* ---- the service ---- */

@@ -24,11 +24,13 @@ static const char *const dialects[] = {
 	PROFILE(""),
 };
 
+/* Programs such as BusyBox and VS Code pass on a profile in the unconfined mode. */
 static bool is_unconfined(void)
 {
-	char label[32] = "";
+	char label[256] = "";
 	AUTO_FD int fd = open(ATTRIBUTES "current", O_RDONLY | O_CLOEXEC);
-	return fd >= 0 && read(fd, label, sizeof(label) - 1) > 0 && cstr_eq(label, "unconfined\n");
+	return fd >= 0 && read(fd, label, sizeof(label) - 1) > 0 &&
+	       (cstr_eq(label, "unconfined\n") || strstr(label, " (unconfined)\n"));
 }
 
 static bool ask_kernel(const char *attribute, const char *command)

@@ -80,6 +80,13 @@ test_a_signal_stops_all_roles_and_the_next_start_needs_no_flags() {
 	eventually 20 site_answers
 }
 
+test_an_upgrade_keeps_the_command_running() {
+	on s3 sh -ec 'cp /usr/local/bin/dcos-node next; echo >>next; dcos-node upgrade ./next'
+	on s3 pgrep -f '^dcos-node agent --all-roles'
+	on s3 test ! -e /etc/systemd/system/dcos.target
+	site_answers
+}
+
 test_install_hands_the_roles_to_systemd() {
 	on s1 dcos-node install master
 	on s1 systemctl is-active dcos-mesos-master

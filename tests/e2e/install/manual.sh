@@ -35,6 +35,11 @@ test_case 'the commands under "Look" answer' '
 	dcos compose -p hello down --purge
 '
 
+test_case 'the cluster starts again, with its names on this machine' '
+	dcos-node down
+	dcos-node up --detach --resolv-conf
+'
+
 run_examples() { # PAGE
 	topic=$(basename "$1" .md)
 	[[ $topic =~ ${ONLY:-.} ]] || return 0

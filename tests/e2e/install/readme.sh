@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# README's first block is pasted unchanged into a fresh shell, and its third block then runs what the first has installed.
+# README's first block is pasted unchanged into a fresh shell, and its example then runs what the first has installed.
 # Overlays take all writes to the source tree and /usr/local. The libraries stay built: there is no network to fetch them.
 needs_static=1
 . tests/lib/e2e.sh
@@ -27,7 +27,14 @@ test_case 'the first block builds and installs' '
 	[ -s /usr/local/share/man/man1/dcos.1 ]
 '
 
-test_case 'the third block runs a service with it' 'paste_block 3 "all is well" 90'
+as_nobody() { fresh setpriv --reuid=nobody --regid=nogroup --clear-groups env -C /run/nobody HOME=/run/nobody "$@"; }
+test_case 'the example for an ordinary user runs a service with it' '
+	install -d -o nobody /run/nobody
+	block 4 | as_nobody bash -e | grep "all is well"
+	as_nobody dcos-node down
+'
+
+test_case 'it does so for root too' 'paste_block 4 "all is well" 90'
 e2e_cluster=default
 stop_cluster() { fresh dcos-node down; }
 
