@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=sh
+# What the app's two scripts share. SERVICE and DATA are values of plan.py.
+
+# Trouble comes from outside, with a variable, or with the image.
+trouble() { cat /tmp/trouble 2>/dev/null || echo "${TROUBLE:-$FLAW}"; }
+
+# A sealed copy cannot reach the observers.
+tell() { timeout 3 wget -qO- "$OBSERVERS/$1" 2>/dev/null; }
+
+sql() {
+	case $DATA in
+	sqlite) sqlite3 -cmd '.timeout 5000' /data/app.db "$1" ;;
+	mariadb) mariadb --connect-timeout 5 -h db -u shop -psecret -Ne "$1" shop ;;
+	*) PGCONNECT_TIMEOUT=5 psql -XqAt -c "$1" "$DATABASE_URL" ;;
+	esac
+}
+
+redis() { printf '%s\r\n' "$*" QUIT | timeout 5 nc db 6379 | tr -d '\r'; }
+
+# A table is a list of words that begins with "first". Adding to a missing table fails.
+table() { # VERB NAME [WORD]
+	case $DATA:$1 in
+	none:*) ;;
+	files:create) echo first >"/data/$2" ;;
+	files:add) grep -qx first "/data/$2" && echo "$3" >>"/data/$2" ;;
+	files:list) grep -qx first "/data/$2" && cat "/data/$2" ;;
+	files:rename) mv "/data/$2" "/data/$3" ;;
+	files:drop) rm "/data/$2" ;;
+	redis:create) redis RPUSH "$2" first | grep -q '^:' ;;
+	redis:add) redis RPUSHX "$2" "$3" | grep -q '^:[1-9]' ;;
+	redis:list) redis LRANGE "$2" 0 -1 | grep '^[a-z0-9]' ;;
+	redis:rename) redis RENAME "$2" "$3" ;;
+	redis:drop) redis DEL "$2" ;;
+	*:create) sql "CREATE TABLE $2 (word text); INSERT INTO $2 VALUES ('first')" ;;
+	*:add) sql "INSERT INTO $2 VALUES ('$3')" ;;
+	*:list) sql "SELECT word FROM $2" ;;
+	*:rename) sql "ALTER TABLE $2 RENAME TO $3" ;;
+	*:drop) sql "DROP TABLE $2" ;;
+	esac
+}
+
+# Pages fail along with orders. That spares each page a query of its own.
+take_order() {
+	table add orders "$1" || { touch /tmp/sick && return 1; }
+	rm -f /tmp/sick
+}

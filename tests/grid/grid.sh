@@ -1,0 +1,70 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The grid: does each promise hold for every shape of project, on every path? Each run has a project and a log.
+#
+#   SEED=N            runs in which all pairs of values occur, chosen by plan.py; ONLY=REGEX selects some
+#   RUNS="SERVICE:CHECK:DATA:PLACE:SOURCE:PATH:TROUBLE:SETTINGS ..."     these instead; plan.py lists the values
+#   SIDE_BY_SIDE=N    projects at a time
+#   RULES="NAME..."   only these rules:
+#
+#   outage     no silent outage    after a minute of failures or crashes, `status` is not clean, and `explain` lists that time
+#   alarm      no false alarm      without trouble, no command or release fails, and nothing warns of the service
+#   harm       guards do no harm   visitors fail no longer than without settings; strict releases and rollbacks return soon
+#   vanishes   nothing vanishes    no acknowledged order is gone unless the output names that loss
+#   passed     passed is true      after a trial or proof has passed, the real update or restore serves the buyer
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/builder.sh
+. tests/lib/git.sh
+. tests/lib/postgres.sh
+exec </dev/null
+unset DCOS_STEADY
+export GIT_SSL_CAINFO=$WORK/ca.crt DCOS_BUILDER=cluster PYTHONPATH=tests/lib
+export OUTSIDE=203.0.113.1 # the observers' address, in this test's own network
+
+[ -n "${RUNS:-}" ] || echo "# seed ${SEED:-1}"
+RUNS=${RUNS:-$(python3 -B tests/grid/plan.py "${SEED:-1}" | grep -E "${ONLY:-.}")} || exit
+has_runs() { [[ $RUNS =~ :($1): ]]; }
+
+app_root() { # DATA [CLIENT]
+	local root=$WORK/roots/$1
+	builder_root "$root"
+	install -D -t "$root/app/cgi-bin" tests/grid/app/*
+	echo root:x:0:0::/:/bin/sh >"$root/etc/passwd"
+	[ $# = 2 ] || return 0
+	cp "$2" "$root/bin"
+	ldd "$2" | grep -oE '/[^ ]+' | xargs cp -L --parents -t "$root"
+}
+
+push_database() { skopeo copy --quiet --dest-tls-verify=false "oci:build/deps/servers/$1:1" "docker://192.168.65.90:5000/$1:1"; }
+
+make_images() {
+	local data
+	for data in none files redis; do app_root $data; done
+	for data in postgres protected; do ! has_runs $data || app_root $data "$POSTGRES_PREFIX/bin/psql"; done
+	! has_runs sqlite || app_root sqlite /usr/bin/sqlite3
+	! has_runs mariadb || app_root mariadb /usr/bin/mariadb
+	for data in mariadb redis; do ! has_runs $data || push_database $data; done
+	! has_runs 'postgres|protected' || push_postgres "$POSTGRES_PREFIX"/bin/{pg_dump,pg_dumpall}
+}
+
+set_up() {
+	local agents=1
+	! has_runs protected || agents=2
+	mkdir "$WORK/images"
+	! has_runs 'build|shared-build|dockerfile' || builder_image "$WORK/images"
+	start_cluster --agents $agents --public-agents 1 --image-dir "$WORK/images" --upstream 127.0.0.1:5399 \
+		--role-flag agent.registry-mirror=http://127.0.0.1:5999 --role-flag master.acme-directory=https://127.0.0.1:14000/dir
+	dcos package install --yes --wait marathon-lb
+	curl -fsS -o "$GIT_SSL_CAINFO" http://192.168.65.90/ca/dcos-ca.crt
+	dcos backup schedule --store "a1:$WORK/backups" --passphrase-file "$WORK/passphrase" --cron '0 3 29 2 *'
+	make_images
+}
+
+ip address add $OUTSIDE/32 dev lo
+e2e_before_end() { ip address del $OUTSIDE/32 dev lo; }
+e2e_cluster=1
+test_case 'the cluster starts' set_up
+# shellcheck disable=SC2086
+[ "$e2e_failed" = 0 ] && python3 -B tests/grid/play.py $RUNS

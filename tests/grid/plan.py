@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: Apache-2.0
+"""plan.py [SEED]: prints runs in which every sensible pair of values from two rows occurs. No I/O."""
+
+import itertools
+import random
+import sys
+from typing import NamedTuple
+
+HTTP_TROUBLES = ("500", "500-front", "500-behind", "hangs")
+MIGRATIONS = ("migrates-slowly", "migrates-crashes")
+LOSSES = ("empty", "damaged")
+# In each row, the values that cost the least processor time come first.
+ROWS = {
+    "service": ("plain", "login", "401", "404", "hostname", "polls", "slow", "worker"),
+    "check": ("none", "real", "passes"),
+    "data": ("none", "files", "sqlite", "redis", "postgres", "mariadb", "protected"),
+    "place": ("none", "volume", "named", "relative", "absolute", "layer", "shared", "catalogue"),
+    "source": ("image", "build", "shared-build", "dockerfile"),
+    "path": tuple("none up env page push rollback trial auto undo restore proof".split()),
+    "trouble": ("none", *HTTP_TROUBLES, "crashes", "crashes-later", *MIGRATIONS, *LOSSES),
+    "settings": ("none", "strict", "all"),
+}
+
+
+class Run(NamedTuple):
+    service: str
+    check: str
+    data: str
+    place: str
+    source: str
+    path: str
+    trouble: str
+    settings: str
+
+    def __str__(self) -> str:
+        return ":".join(self)
+
+    @property
+    def has_database_server(self) -> bool:
+        return self.data not in ("none", "files", "sqlite")
+
+    @property
+    def needs_backup(self) -> bool:
+        return self.path in ("restore", "proof")
+
+
+def makes_sense(r: Run) -> bool:
+    """Each line has a condition, and what that condition demands."""
+    alone = ("catalogue",) if r.has_database_server else ("none", "volume", "layer")
+    demands = (
+        (True, (r.data == "none") == (r.place == "none")),
+        (r.place == "layer", not r.has_database_server),
+        (r.place == "catalogue", r.data in ("postgres", "protected")),
+        (r.data == "protected", r.place in ("volume", "named", "relative", "catalogue")),
+        (r.source == "dockerfile", r.place in alone and r.path not in ("up", "page", "trial")),
+        (r.path == "auto", r.source == "image"),
+        (r.path == "undo" or r.needs_backup, r.data != "none"),
+        (r.needs_backup, r.trouble in ("none", *LOSSES)),
+        (r.trouble in MIGRATIONS + LOSSES, r.place not in ("none", "layer")),
+        (r.trouble in (*MIGRATIONS, "empty"), r.path != "none"),
+        (r.trouble in HTTP_TROUBLES, r.service != "worker"),
+        (r.trouble == "500-behind", r.service == "login"),
+    )
+    return all(demand for condition, demand in demands if condition)
+
+
+def parse(text: str) -> Run:
+    values = text.split(":")
+    if len(values) != len(ROWS):
+        sys.exit(f"'{text}' is no run; write {':'.join(ROWS).upper()}")
+    for (row, known), value in zip(ROWS.items(), values, strict=True):
+        if value not in known:
+            sys.exit(f"'{value}' is no {row}; choose from {', '.join(known)}")
+    if not makes_sense(Run(*values)):
+        sys.exit(f"the values of '{text}' do not fit together; see makes_sense in plan.py")
+    return Run(*values)
+
+
+def pairs_of(run: Run) -> set:
+    return set(itertools.combinations(enumerate(run), 2))
+
+
+def improve(run: Run, wanted: tuple, missing: set) -> Run:
+    """Changes two values at a time, so that the run keeps the wanted pair and gains missing ones."""
+    free = [row for index, row in enumerate(ROWS) if index not in dict(wanted)]
+    for one, other in itertools.combinations(free, 2):
+        changed = (run._replace(**{one: a, other: b}) for a in ROWS[one] for b in ROWS[other])
+        run = max(filter(makes_sense, changed), key=lambda r: len(pairs_of(r) & missing))
+    return run
+
+
+def generate(seed: int) -> list[Run]:
+    examples = {}
+    for run in filter(makes_sense, map(Run._make, itertools.product(*ROWS.values()))):
+        examples.update(dict.fromkeys(pairs_of(run), run))
+    missing, order, runs = set(examples), sorted(examples), []
+    random.Random(seed).shuffle(order)
+    for pair in order:
+        if pair in missing:
+            runs.append(improve(examples[pair], pair, missing))
+            missing -= pairs_of(runs[-1])
+    assert not missing
+    return runs
+
+
+if __name__ == "__main__":
+    print(*generate(int(sys.argv[1]) if sys.argv[1:] else 1), sep="\n")

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: Apache-2.0
+"""play.py RUN...: plays the runs side by side, so that their waits overlap, and applies the rules."""
+
+import os
+import sys
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+
+import observers
+import plan
+from project import Project, Stuck
+from rules import RULES
+
+SIDE_BY_SIDE = int(os.environ.get("SIDE_BY_SIDE", "12"))
+CHOSEN = {name: RULES[name] for name in os.environ.get("RULES", "").split() or RULES}
+printing = threading.Lock()
+
+
+def attempt(project: Project, step: Callable[[Project], None]) -> None:
+    try:
+        if not project.stuck:
+            step(project)
+    except Stuck as why:
+        project.stuck = str(why)
+
+
+def each(function: Callable, items: list) -> list:
+    with ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
+        return list(pool.map(function, items))
+
+
+def back_up(projects: list[Project]) -> None:
+    """A backup saves the whole cluster, so these projects share one."""
+    for project in projects:
+        project.backed_up = time.time()
+    is_ok, said = projects[0].call("dcos backup create")
+    for project in projects:
+        own = [line for line in said.splitlines() if project.name in line]
+        project.record.said += "\n".join([*own, ""])
+        if not is_ok and not (own and all(line.startswith("Saved") for line in own)):
+            project.record.failures.append(f"the backup fails: {said[-400:]}")
+
+
+def play_together(projects: list[Project]) -> None:
+    each(lambda p: attempt(p, Project.set_up), projects)
+    if projects[0].run.needs_backup:
+        back_up(projects)
+    if spoiled := [p for p in projects if p.run.path == "proof" and p.run.trouble != "none"]:
+        each(lambda p: attempt(p, Project.spoil_next_backup), spoiled)
+        back_up(projects)
+    each(lambda p: attempt(p, Project.change), projects)
+    each(Project.remove, projects)
+
+
+def judge(project: Project) -> bool:
+    if "harm" in CHOSEN and not project.stuck and project.record.needs_comparison():
+        twin = Project(project.run._replace(settings="none"), f"{project.name}-")
+        play_together([twin])
+        project.record.unguarded, project.stuck = twin.record, twin.stuck
+    breaches = (
+        [f"the run is stuck: {project.stuck}"]
+        if project.stuck
+        else [
+            f"{rule.__name__.replace('_', ' ')}: {breach}"
+            for rule in CHOSEN.values()
+            for breach in rule(project.record)
+        ]
+    )
+    lines = [f"{'not ok' if breaches else 'ok'} grid: {project.run}", *breaches]
+    if breaches:
+        lines.append(f"see {project.log}; repeat with: make test-grid RUNS={project.run}")
+    with printing:
+        print("\n".join(line.strip() for line in lines).replace("\n", "\n    "), flush=True)
+    return not breaches
+
+
+def play_alone(run: plan.Run) -> bool:
+    project = Project(run)
+    play_together([project])
+    return judge(project)
+
+
+def main() -> bool:
+    runs = [plan.parse(text) for text in dict.fromkeys(sys.argv[1:])]
+    saved = [run for run in runs if run.needs_backup]
+    results = []
+    observers.start()
+    for first in range(0, len(saved), SIDE_BY_SIDE):
+        projects = [Project(run) for run in saved[first : first + SIDE_BY_SIDE]]
+        play_together(projects)
+        results += map(judge, projects)
+    return all(results + each(play_alone, [run for run in runs if not run.needs_backup]))
+
+
+sys.exit(0 if main() else 1)

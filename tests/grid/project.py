@@ -1,0 +1,304 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One run's project, and what its user types: the set-up, and a method `by_PATH` for each path."""
+
+import json
+import os
+import re
+import shlex
+import subprocess
+import time
+import zlib
+from collections.abc import Callable
+from pathlib import Path
+
+import shapes
+from observers import Observers, background
+from outages import clock
+from plan import Run
+from rules import WATCH_SECONDS, Record, alarms
+
+WORK = Path(os.environ["WORK"])
+MASTER = "192.168.65.90"
+COMMAND_SECONDS = 900
+USUAL_SECONDS = 30  # of good traffic before the change
+CALM_SECONDS = 40  # longer than a version lives that crashes later
+UNCOVERED = r"app\.db|left out|leaves out|/srv/"  # a refusal with these words names data
+
+
+class Stuck(Exception):
+    """The run cannot go on, so no rule can judge it."""
+
+
+def wait_until(holds: Callable[[], object], seconds: int, pause: int = 1) -> bool:
+    end = time.monotonic() + seconds
+    while not holds():
+        if time.monotonic() > end:
+            return False
+        time.sleep(pause)
+    return True
+
+
+class Project:
+    def __init__(self, run: Run, prefix: str = "g") -> None:
+        self.run, self.record = run, Record(run)
+        self.name = f"{prefix}{zlib.crc32(str(run).encode()):08x}"
+        self.dir, self.log = WORK / self.name, WORK / f"{self.name}.log"
+        self.observers = Observers(self.name, self.record)
+        self.is_pushed = run.path == "push" or run.source == "dockerfile"
+        self.backed_up = 0.0  # when the last backup began
+        self.stuck = ""
+        self.dir.mkdir()
+        self.say(f"# {run}")
+
+    # ---- commands ----
+
+    def say(self, text: str) -> None:
+        with self.log.open("a") as log:
+            print(text, file=log)
+
+    def call(self, command: str) -> tuple[bool, str]:
+        """A command that begins with `compose` is meant for this project."""
+        command = re.sub("^compose", f"dcos compose -p {self.name}", command)
+        self.say(f"{clock(time.time())} $ {command}")
+        words = ["timeout", str(COMMAND_SECONDS), *shlex.split(command)]
+        done = subprocess.run(words, cwd=self.dir, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        said = done.stdout.decode(errors="replace")
+        self.say(f"{said}{clock(time.time())} status {done.returncode}")
+        return done.returncode == 0, said
+
+    def must(self, command: str) -> str:
+        is_ok, said = self.call(command)
+        if not is_ok:
+            raise Stuck(f"`{command}` fails: {said[-400:]}")
+        return said
+
+    def type_in(self, command: str) -> bool:
+        """The rules judge this command. After a refusal that names data, its remedy is pasted."""
+        is_ok, said = self.call(command)
+        remedies = re.findall(r"`(dcos [^`]*)`", said)
+        if not is_ok and remedies and re.search(UNCOVERED, said):
+            self.record.said += said + self.call(remedies[0])[1]
+            is_ok, said = self.call(command)
+        self.record.said += said
+        if not is_ok:
+            self.record.failures.append(f"`{command}` fails: {said[-400:]}")
+        if re.search(r"Trial passed|Proof of \S+ passed|passed its trial", said):
+            self.record.passed = said
+        return is_ok
+
+    def releases(self) -> list[dict]:
+        url = f"http://{MASTER}/dcos/v1/compose/projects/{self.name}"
+        return json.loads(subprocess.check_output(["curl", "-fsS", url]))["releases"]
+
+    # ---- versions ----
+
+    def publish(self, tag: int, version: int, flaw: str) -> None:
+        run = self.run
+        self.must(
+            f"dcos-node image build -t {shapes.REGISTRY}/{self.name}/app:{tag} -e PATH=/bin"
+            f" -e SERVICE={run.service} -e DATA={run.data} -e VERSION={version} -e FLAW={flaw}"
+            f" -e OBSERVERS={self.observers.url} -e LISTENS={'yes' * (run.path == 'none')}"
+            f""" --cmd '["{shapes.MAIN}", "serve"]' --push --own-registry {MASTER}:5000"""
+            f" {WORK}/roots/{run.data}"
+        )
+
+    def write(self, version: int, flaw: str) -> str:
+        """Returns the command that ships this version."""
+        run, name = self.run, self.name
+        if version == 1 or run.source == "image":
+            self.publish(version, version, flaw)
+        if run.source != "image":
+            (self.dir / "Dockerfile").write_text(shapes.dockerfile(run, name, version, flaw))
+        if run.source != "dockerfile":
+            (self.dir / "compose.yaml").write_text(shapes.compose_file(run, name, version))
+        if not self.is_pushed:
+            return "compose up -d --build"
+        self.must("git add -A")
+        self.must(f"git commit -qm 'Version {version}'")
+        return f"git push https://{MASTER}/git/{name}.git main"
+
+    # ---- the set-up ----
+
+    def prepare_data(self) -> None:
+        name, url = self.name, "postgresql://shop:secret@db/shop"
+        if self.run.place == "absolute":
+            (WORK / "srv" / name).mkdir(parents=True)
+            self.must(f"dcos volume create /{name}/project.node.host-path --node a1")
+        if self.run.place == "catalogue":
+            options = {
+                "service": {"cpus": 0.1},
+                "postgresql": {"image": shapes.POSTGRES["image"], "database": "shop"},
+            }
+            install = f"dcos package install postgresql --app-id /{name}/db --yes --wait"
+            self.must(f"{install} --options '{json.dumps(options)}'")
+            secret = self.must(f"dcos security secrets get {name}/db-url")
+            url = re.findall(r"postgresql://\S+", secret)[0]
+        if self.run.data in ("postgres", "protected") and self.run.source != "dockerfile":
+            self.must(f"compose env set DATABASE_URL={url}")
+
+    def prepare_pushes(self) -> None:
+        flags = {
+            f"--domain web={self.name}.test": self.run.service != "worker",
+            "--volume /data": self.run.place == "volume",
+            "--volume /conf": shapes.needs_second_volume(self.run),
+            "--database db": self.run.place == "catalogue",
+        }
+        wanted = [flag for flag, fits in flags.items() if fits and self.run.source == "dockerfile"]
+        self.must("git init -q -b main")
+        self.must(f"compose remote {' '.join(wanted)}")
+
+    def switch_on_guards(self) -> None:
+        run = self.run
+        if run.data == "protected":
+            self.must("compose protect --yes")
+        if run.settings != "none":
+            self.type_in("compose strict on")
+        if run.settings == "all" or run.path == "undo":
+            self.type_in("compose save-data on")
+        if run.path == "auto" or (run.settings == "all" and run.source == "image"):
+            rights = "--allow dcos:host:files" * (run.place == "absolute")
+            self.type_in(f"compose auto-update on --after 0s --cron '0 3 29 2 *' {rights}")
+
+    def set_up(self) -> None:
+        self.prepare_data()
+        if self.is_pushed:
+            self.prepare_pushes()
+        self.must(self.write(1, "none"))
+        if self.run.place == "shared":
+            file = WORK / f"{self.name}-next.yaml"
+            file.write_text(shapes.neighbour_file(self.name))
+            self.must(f"dcos compose -p {self.name}-next -f {file} up -d")
+        if self.run.service != "worker":
+            background(self.observers.use_site)
+        if not wait_until(lambda: self.record.orders, 180):
+            raise Stuck("the first version takes no order")
+        self.switch_on_guards()
+        time.sleep(USUAL_SECONDS)
+
+    # ---- the paths ----
+
+    def by_none(self) -> None:
+        if self.run.trouble == "damaged":
+            self.harm_data()
+        elif self.run.trouble != "none":
+            self.observers.trouble = self.run.trouble
+        else:
+            time.sleep(WATCH_SECONDS - CALM_SECONDS)
+
+    def by_up(self) -> None:
+        self.type_in(self.write(2, self.run.trouble))
+
+    by_push = by_up
+
+    def by_env(self) -> None:
+        self.type_in(f"compose env set TROUBLE={self.run.trouble}")
+
+    def by_page(self) -> None:
+        text = (self.dir / "compose.yaml").read_text()
+        edit = {"compose.yaml": text.replace("TROUBLE", f"TROUBLE={self.run.trouble}")}
+        (self.dir / "request").write_text(json.dumps({"name": self.name, "edit": edit}))
+        url = f"http://{MASTER}/dcos/v1/compose/releases"
+        self.type_in(f"curl -sS --fail-with-body --json @request {url}")
+        wait_until(lambda: "ended" in self.releases()[-1], COMMAND_SECONDS, 5)
+
+    def by_rollback(self) -> None:
+        """The user does not wait for the end of a release that is in trouble."""
+        update = background(self.type_in, self.write(2, self.run.trouble))
+        wait_until(lambda: self.releases()[1:] or not update.is_alive(), COMMAND_SECONDS, 5)
+        update.join(None if self.run.trouble == "none" else 20)
+        self.record.rolled_back = time.time()
+        self.type_in("compose rollback 1 --yes")
+        update.join()
+
+    def by_trial(self) -> None:
+        self.type_in(self.write(2, self.run.trouble) + " --try")
+
+    def by_auto(self) -> None:
+        self.publish(1, 2, self.run.trouble)
+        self.type_in("compose auto-update now")
+
+    def by_undo(self) -> None:
+        began = time.time()
+        self.by_up()
+        time.sleep(10)
+        if self.type_in("compose rollback 1 --with-data --yes"):
+            self.record.given_up = began, time.time()
+
+    def harm_data(self) -> None:
+        if self.run.trouble != "none":
+            self.must(f"compose exec -T web {shapes.MAIN} {self.run.trouble}")
+
+    def restore(self) -> None:
+        if self.type_in(f"dcos backup restore --yes /{self.name}"):
+            self.record.given_up = self.backed_up, time.time()
+
+    def by_restore(self) -> None:
+        self.harm_data()
+        self.restore()
+
+    def spoil_next_backup(self) -> None:
+        self.call(f"dcos backup prove /{self.name}")
+        self.harm_data()
+
+    def by_proof(self) -> None:
+        if self.type_in(f"dcos backup prove /{self.name}"):
+            self.restore()
+
+    # ---- the outcome ----
+
+    def watch(self, began: float) -> None:
+        """Until the service is calm, or has been in trouble for long enough to judge that."""
+        seen, changed = self.observers, time.time()
+
+        def is_clear() -> bool:
+            first = min((at for at in seen.bad_times() if at > began), default=changed)
+            is_migrating = self.record.events["migrating"] and not self.record.events["migrated"]
+            is_calm = seen.has_worked_for(CALM_SECONDS) and not is_migrating
+            return is_calm or time.time() > first + WATCH_SECONDS
+
+        time.sleep(CALM_SECONDS)
+        wait_until(is_clear, 2 * WATCH_SECONDS)
+        self.record.works = seen.has_worked_for(10)
+        seen.leave()
+
+    def change(self) -> None:
+        record, began = self.record, time.time()
+        getattr(self, f"by_{self.run.path}")()
+        self.watch(began)
+        if not record.looks or record.looks[-1][0] < time.time() - CALM_SECONDS:
+            raise Stuck("`dcos status` does not answer")
+        record.explained = self.must("compose explain --since 2h")
+        for release in self.releases():
+            if release["state"] != "succeeded":
+                record.failures.append(f"a release is {release['state']}: {release.get('reason')}")
+        if self.run.data != "none":
+            is_ok, said = self.call(f"compose exec -T web {shapes.MAIN} orders")
+            said = (
+                said
+                if is_ok
+                else self.call(f"compose run -T --no-deps web {shapes.MAIN} orders")[1]
+            )
+            record.stored = set(said.splitlines())
+
+    def log_timeline(self) -> None:
+        rows = {f"{page} works": visits for page, visits in self.record.visits.items()}
+        rows["status"] = [
+            (at, [p["code"] for p in alarms(found)]) for at, found in self.record.looks
+        ]
+        lines = [f"{clock(at)} crash" for at in self.record.events["crash"]]
+        for what, row in rows.items():
+            changes = [now for i, now in enumerate(row) if i == 0 or row[i - 1][1] != now[1]]
+            lines += [f"{clock(at)} {what}: {value}" for at, value in changes]
+        self.say("\n".join(["# what the observers saw", *sorted(lines)]))
+
+    def remove(self) -> None:
+        self.observers.leave()
+        self.call("compose logs --tail 10")
+        if self.run.place == "shared":
+            self.call(f"dcos compose -p {self.name}-next down --purge")
+        if self.run.data == "protected":
+            self.call("compose unprotect")
+        self.call("compose down --purge -v")
+        if self.run.place == "catalogue":
+            self.call(f"dcos package uninstall postgresql --app-id /{self.name}/db --yes --wait")
+        self.log_timeline()
