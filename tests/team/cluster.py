@@ -57,11 +57,11 @@ class Cluster:
         self.upsets = 0  # counts the beginnings and ends of elections, so it is odd during one
 
     def request(
-        self, address: str, path: str, headers: dict[str, str], body: Any = None
+        self, address: str, path: str, headers: dict[str, str], body: Any = None, seconds: int = 60
     ) -> tuple[int, str]:
-        link = http.client.HTTPConnection(address, timeout=60)  # the edge gets no certificates
+        link = http.client.HTTPConnection(address, timeout=seconds)  # the edge gets no certificates
         if address != EDGE:
-            link = http.client.HTTPSConnection(address, timeout=60, context=self.tls)
+            link = http.client.HTTPSConnection(address, timeout=seconds, context=self.tls)
         try:
             link.request("POST" if body else "GET", path, body and json.dumps(body), headers)
             answer = link.getresponse()

@@ -7,6 +7,7 @@ import os
 import random
 import signal
 import sys
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -15,9 +16,11 @@ import model
 from cluster import Cluster
 from model import Broken, Commit, Version, must
 from project import API, Mishap, Project, Result
+from visitor import Visitor
 
 STEPS = int(os.environ.get("STEPS", "10"))
 SIDE_BY_SIDE = 5
+HANG_SECONDS = 135
 LIVE_FILES = ["-f", "compose.yaml", "-f", "live.yaml"]
 
 
@@ -25,6 +28,7 @@ class Team(Project):
     def __init__(self, cluster: Cluster, name: str, seed: int) -> None:
         super().__init__(cluster, name, is_built=seed % 30 == 10)
         self.had_domain = False  # before `down`; a push brings it back
+        self.ends_hung = seed % 10 == 5
         self.random = random.Random(seed)
         self.point: tuple[int, int, list[str]] | None = None  # the releases around it, and its rows
 
@@ -199,6 +203,12 @@ class Team(Project):
             self.mishap("leader")
         )
 
+    def hang(self) -> None:
+        """Whatever the team has done, an outage is still noticed. The health check goes on passing."""
+        script = "busybox rm /tmp/report; busybox mkfifo /tmp/report"
+        self.insist(self.compose("exec", self.now.commit.site, "sh", "-c", script))
+        time.sleep(HANG_SECONDS)
+
     # ---- whole runs ----
 
     def play_seed(self) -> None:
@@ -209,6 +219,8 @@ class Team(Project):
                 steps += [self.switch_maintenance] + [self.build] * (3 if self.is_built else 0)
             self.random.choice(steps)()
             self.check_rows()
+        if self.ends_hung and not self.now.is_down:
+            self.hang()
 
     def play_phases(self) -> None:
         step = getattr(self, self.name.replace("-", "_"))
@@ -226,14 +238,17 @@ class Team(Project):
 
 
 def play(team: Team, story: Callable[[Team], None]) -> bool:
+    visitor = Visitor(team)
     try:
         team.begin()
         story(team)
+        visitor.judge()
     except Broken as broken:
         team.say(f"# {broken}\n# {json.dumps(team.releases())}")
         print(f"not ok team: {team.name}: {broken}; see {team.log}", flush=True)
         return False
     finally:
+        visitor.has_left.set()
         team.run(team.compose("down", "--purge"))
     print(f"ok team: {team.name}", flush=True)
     return True

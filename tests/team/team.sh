@@ -8,13 +8,14 @@
 #   failure is harmless   after a failure the last good version serves, unless the message says otherwise
 #   nothing vanishes      no commit, edit, variable, domain or row is gone unless the output names it
 #   no dead end           the printed commands lead to a good version
+#   no silent outage      after visitors have failed for a minute, `status` is not clean, and `explain` lists that time
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
 . tests/lib/builder.sh
 . tests/lib/git.sh
 exec </dev/null
-export GIT_SSL_CAINFO=$WORK/ca.crt DCOS_BUILDER=cluster
+export GIT_SSL_CAINFO=$WORK/ca.crt DCOS_BUILDER=cluster PYTHONPATH=tests/lib
 
 set_up() {
 	builder_image "$WORK/images"
