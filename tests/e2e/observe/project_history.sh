@@ -60,6 +60,15 @@ END
 	said '^1 +20.*Z +web '
 }
 
+test_shared_memory_counts_as_used() {
+	cd "$WORK/shop"
+	web_has '.total.memoryPeak < 8e6'
+	inside web busybox dd if=/dev/zero of=/dev/shm/buffers bs=1M count=12
+	eventually 20 web_has '.total.memoryPeak > 12e6'
+	dcos compose stats --no-stream --format '{{.MemUsage}}' | grep -E '^1[2-9][.0-9]*MiB'
+	inside web busybox rm /dev/shm/buffers
+}
+
 test_a_child_is_killed_for_memory_alone_and_is_reported() {
 	for _ in 1 2 3; do visit 200 /cgi-bin/page/leak; done
 	eventually 20 web_has '.total | .oomKills >= 3 and .starts == 1'
@@ -70,6 +79,7 @@ test_explain_tells_the_story_after_the_containers_are_gone() {
 	dcos compose -p shop down
 	explain --since 12h
 	said 'failing: [0-9]+ of [0-9]+ requests'
+	said 'traffic: [.0-9]+ requests a minute'
 	said 'processes killed for memory: [0-9]'
 	said 'GET /cgi-bin/page/slow/:id'
 	eval "$(sed -n 's/^  logs: //p' "$WORK/said")"
