@@ -80,10 +80,39 @@ task(
 		await see(/^- command: .*version 2/);
 		await see(/^\+ command: .*version 1/);
 		await see('+ environment.WORD: (the earlier value)');
+		await see(/^\+ price = 1/);
 		assert.doesNotMatch(await page.getByRole('dialog').innerText(), /hush/);
 		await look('rollback');
 	},
 );
+
+task('the headline is a whole minute, and servers are shown once', 'projects', async ({ page }) => {
+	const json = { ...stagedDay(Math.floor(Date.now() / 1000)), step: 60 };
+	json.services['/shop/web'].points = [
+		{ time: json.until - 125, samples: 6, requests: 180 },
+		{ time: json.until - 65, samples: 6, requests: 160 },
+		{ time: json.until - 5, samples: 1 },
+	];
+	json.services['/shop/db'] = {
+		total: {},
+		points: [{ time: json.until - 5, samples: 1, serverCpu: 0.7 }],
+	};
+	await page.route('**/compose/history/shop?*', (route) => route.fulfill({ json }));
+	await show(page, 'projects/shop/usage');
+	const headline = (hasText) => page.locator('figcaption', { hasText }).locator('b').innerText();
+	assert.equal(await headline('Requests a minute'), '180');
+	assert.equal(await headline('CPUs busy'), '70 %');
+});
+
+task('a scheduled service says when it runs', 'projects/shop', async ({ row }) => {
+	const dcos = (words) => execFileSync('dcos', words.split(' '), { encoding: 'utf8' });
+	await row(/report.*scheduled/);
+	dcos('job run shop.report');
+	await row(/report.*running/);
+	assert.match(dcos('compose -p shop ps report'), /Running \(0 3 29 2 \*\)/);
+	dcos('job kill shop.report --all');
+	await row(/report.*scheduled/);
+});
 
 task('a backup is marked in the charts', 'projects/shop', async ({ page, see }) => {
 	const url = new URL('/system/v1/master/192.168.65.90/logs/v2/events?kind=backup', page.url());
@@ -93,7 +122,7 @@ task('a backup is marked in the charts', 'projects/shop', async ({ page, see }) 
 	await show(page, 'projects/shop/usage');
 	await page.locator('.u-over').nth(5).waitFor();
 	await pointAt(page, 0.75);
-	await see(/^at .*: backup/);
+	await see(/^at .*: release 1, release 2, backup/);
 });
 
 task('the editor knows YAML, and a laptop gets its commands', 'projects/shop', async (hands) => {

@@ -12,17 +12,22 @@ deploy_shop() {
 services:
   db: {image: $BOX, init: true, volumes: ["data:/data"]}
   proxy: {image: $BOX, init: true, scale: 0, expose: [443], x-dcos: {domain: own.test, edge: {TLS_PASSTHROUGH: true}}}
+  report: {image: $BOX, init: true, x-dcos: {schedule: "0 3 29 2 *"}}
   web:
     image: $BOX
     init: true
     command: sh -c 'echo version 1; exec httpd -f -h /bin'
     environment: {WORD: hush 1}
+    volumes: ["./app:/code:ro"]
     depends_on: [db]
     expose: [80]
     x-dcos: {domain: shop.test}
 volumes: {data: }
 END
+	mkdir app
+	printf 'import shop\nprice = 1\n' >app/web.py
 	up
+	sed -i s/1/2/ app/web.py
 	sed -i 's/version 1/version 2/; s/hush 1/hush 2/' compose.yaml
 	up
 	echo 'a long passphrase' >"$WORK/pass"
