@@ -376,6 +376,16 @@ static void tally_oom_kill(const struct task *t, const mesos_v1_TaskResourceLimi
 		tally_send(&t->agent->node, app, &kill);
 }
 
+/* It would also miss a container that ends between two samples. Only projects have a history. */
+static void tally_start(const struct task *t)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *app = permission_app_of_task(&a, str_of(t->task_id));
+	const struct app_tally start = { .first_sec = (uint32_t)(loop_unix_us(t->agent->node.loop) / SEC), .figures.of[FIGURE_STARTS] = 1 };
+	if (app && strchr(app + 1, '/') && cstr_eq(t->framework->name, "marathon"))
+		tally_send(&t->agent->node, app, &start);
+}
+
 /* Queues a status update. Returns false if a terminal update was already queued. */
 static bool queue(struct task *t, const mesos_v1_TaskStatus *s, bool reported)
 {
@@ -400,8 +410,10 @@ static bool queue(struct task *t, const mesos_v1_TaskStatus *s, bool reported)
 		keep_latest(t);
 	buf_reset(&t->latest);
 	buf_str(&t->latest, buf_view(&u->status));
-	if (s->state == mesos_v1_TaskState_TASK_RUNNING && t->state != s->state)
+	if (s->state == mesos_v1_TaskState_TASK_RUNNING && t->state != s->state) {
 		opening_watch(t);
+		tally_start(t);
+	}
 	t->state = s->state;
 	t->terminal = task_state_terminal(s->state);
 	if (t->terminal) {

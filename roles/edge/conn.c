@@ -87,9 +87,7 @@ static void request_reset(struct edge_conn *c)
 	c->body_bytes = 0;
 	if (c->visit.head_us > 0 && c->edge->log)
 		edge_log_request(c->edge->log, c);
-	/* A site that hangs gives no answers, so the history also counts how long visitors waited in vain. */
-	if (c->svc && c->visit.head_us > 0 && c->visit.status == 0 && c->body_done)
-		edge_app_log_answer(c, false, loop_now_us(c->edge->loop) - c->visit.head_us);
+	edge_outcome_ended(c);
 	edge_app_log_request(c);
 	c->visit = (struct edge_visit){ .given_before = c->given_bytes };
 	edge_conn_release(c, false);
@@ -209,13 +207,7 @@ void edge_conn_count(struct edge_conn *c, int status)
 	size_t at = status >= 100 && status < 600 ? (size_t)status / 100 : 0;
 	c->edge->counts->answers[at]++;
 	if (c->svc) {
-		struct edge_traffic *traffic = &c->svc->counts->traffic;
-		bool failed = status >= 500 && !c->svc->rules.maintenance;
-		int64_t wait_us = loop_now_us(c->edge->loop) - c->visit.head_us;
-		traffic->answers++;
-		traffic->errors += failed;
-		traffic->wait_us += (uint64_t)wait_us;
-		edge_app_log_answer(c, failed, wait_us);
+		edge_outcome_answered(c, status);
 		c->svc->counts->answers[at]++;
 		edge_svc_judge(c->svc, status);
 	}
@@ -856,6 +848,7 @@ static void conn_on_timer(struct loop_timer *t)
 {
 	struct edge_conn *c = container_of(t, struct edge_conn, timer);
 	conn_enter(c);
+	edge_outcome_waiting(c);
 	conn_late(c);
 	conn_step(c);
 	conn_leave(c);

@@ -17,6 +17,7 @@ struct edge_visit {
 	int64_t begun_us, head_us, asked_us, answer_us;
 	uint64_t given_before;           /* bytes sent for earlier requests */
 	int status;                      /* 0: none yet */
+	bool is_lost;                    /* it was counted as failed, since no answer came in time */
 	const char *failure;             /* static; why the edge did not pass on a whole answer; NULL: it did */
 	const char *detail;              /* the last error of a connection; in the arena; may be NULL */
 	char server[64];
@@ -139,6 +140,11 @@ void edge_site_request(struct edge_conn *c, struct edge_request *r);
 void edge_site_headers(const struct edge_conn *c, struct buf *head, const char *rules);
 /* Set `compressing` for a response with these fields. Returns header rules for it, or NULL. */
 const char *edge_site_choose_gzip(struct edge_conn *c, const struct http_headers *h, int64_t length);
+
+/* ---- outcomes.c ---- */
+void edge_outcome_answered(const struct edge_conn *c, int status);       /* of c->svc */
+void edge_outcome_waiting(struct edge_conn *c);          /* now and then */
+void edge_outcome_ended(struct edge_conn *c);
 
 /* ---- app_log.c ---- */
 void edge_app_log_answer(const struct edge_conn *c, bool failed, int64_t wait_us);       /* of c->svc */

@@ -18,13 +18,15 @@ static bool write_news(struct jw *w, const struct edge_svc *s)
 {
 	const struct edge_traffic now = edge_slot_sum(&s->edge->shared, s->slot).traffic,
 				  before = s->slot->reported;
-	if (now.answers == before.answers)
+	if (now.answers == before.answers && now.unanswered == before.unanswered)
 		return false;
 	s->slot->reported = now;
 	jw_obj(w, NULL);
 	jw_str(w, "app", s->app);
 	jw_int(w, "answers", (int64_t)(now.answers - before.answers));
 	jw_int(w, "errors", (int64_t)(now.errors - before.errors));
+	jw_int(w, "doubtful", (int64_t)(now.doubtful - before.doubtful));
+	jw_int(w, "unanswered", (int64_t)(now.unanswered - before.unanswered));
 	jw_int(w, "waitMicroseconds", (int64_t)(now.wait_us - before.wait_us));
 	jw_end(w);
 	return true;

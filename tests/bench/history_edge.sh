@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The edge, which counts each request for the history, in turns with that of 0.4.0, which does not.
-export RELEASED=${RELEASED:-$HOME/.cache/dcos-node/released/69f58262/dcos-node}
+# The edge, which notes each request for the history and the verdict, in turns with that of 0.5.0.
+export RELEASED=${RELEASED:-$HOME/.cache/dcos-node/released/9fdf9178/dcos-node}
 [ -x "$RELEASED" ] || { echo "$RELEASED is missing; make test-released builds it" >&2 && exit 1; }
 . tests/lib/bench.sh
 [ -n "${E2E_INSIDE:-}" ] || peer backend nginx || exit
@@ -35,4 +35,4 @@ e2e_before_end() { jobs -p | xargs kill; }
 for _ in $(seq "${ROUNDS:-11}"); do
 	round "$E2E_BIN" >>"$WORK/ours" && round "$RELEASED" >>"$WORK/released" || exit
 done
-figure 'history: requests of the edge per second of CPU' "$(median <"$WORK/ours")" 1/s 0.4.0 "$(median <"$WORK/released")" '>= 0.97 x'
+figure 'history: requests of the edge per second of CPU' "$(median <"$WORK/ours")" 1/s 0.5.0 "$(median <"$WORK/released")" '>= 0.98 x'

@@ -222,10 +222,10 @@ task('variables change, by keyboard alone', 'projects', async ({ page, look, see
 });
 
 task(
-	'a new project is strict, and the page has asked its site',
+	'a new project is strict',
 	'projects/shop/settings',
 	async ({ press, confirm, see }) => {
-		assert.match(dcos('marathon', 'app', 'show', '/shop/web'), /"front-page"/);
+		assert.match(dcos('compose', '-p', 'shop', 'strict'), /is strict/);
 		await press('Turn off…');
 		await confirm('Turn off');
 		await see('Turn on…');

@@ -10,6 +10,7 @@
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "roles/cli/commands/newer_code.h"
+#include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
 #include "roles/terminal/amounts.h"
 
@@ -356,6 +357,15 @@ static int read_time(const char *text, volume_Operation *o, struct err *e)
 	return 0;
 }
 
+static int run_restore(struct cli *c, volume_Operation o, struct err *e)
+{
+	if (run(c, o, NULL, e) != 0)
+		return e->code;
+	for (int i = 0; i < c->argc && !o.to; i++)
+		verdicts_warn_after_restore(c, c->args[i]);
+	return 0;
+}
+
 static int restore_several(struct cli *c, volume_Operation o, struct err *e)
 {
 	AUTO_BUF struct buf names = BUF_INIT;
@@ -373,7 +383,7 @@ static int restore_several(struct cli *c, volume_Operation o, struct err *e)
 	if (cli_volumes_confirm(c, e, "Restore %s? Their apps will not see what was written since.",
 				o.volume) != 0)
 		return e->code;
-	return run(c, o, NULL, e);
+	return run_restore(c, o, e);
 }
 
 static int cmd_restore(struct cli *c, struct err *e)
@@ -399,7 +409,7 @@ static int cmd_restore(struct cli *c, struct err *e)
 		    c, e, "Restore %s from a backup? %s apps will not see what was written since.",
 		    o.to ? o.to : what, left_out && !o.volume ? "Their" : "Its") != 0)
 		return e->code;
-	return run(c, o, NULL, e);
+	return run_restore(c, o, e);
 }
 
 static void print_schedule(yyjson_val *v)

@@ -65,6 +65,11 @@ static const char *count_text(struct project *p, yyjson_val *v, const char *key)
 	return arena_printf(&p->facts, "%.0f", json_num(v, key, 0));
 }
 
+static const char *span_text(struct project *p, yyjson_val *v, const char *key)
+{
+	return amounts_age(&p->facts, (int64_t)json_num(v, key, 0) * SEC);
+}
+
 static const char *latency_text(struct project *p, double ms)
 {
 	if (ms >= 1000)
@@ -296,8 +301,16 @@ static void print_events(struct project *p, int64_t from_sec, const struct perio
 
 static void print_troubles(struct project *p, const struct period *period, yyjson_val *f)
 {
+	if (period->troubles & PERIOD_SERVER_OFF)
+		printf("  failing: a server of the service was off for %s\n",
+		       span_text(p, f, "serverOffSeconds"));
+	if (period->troubles & PERIOD_DOWN)
+		printf("  failing: for %s, instances were missing, crashed or failed the probe "
+		       "(starts: %s)\n",
+		       span_text(p, f, "failingSeconds"), count_text(p, f, "starts"));
 	if (period->troubles & PERIOD_FAILING)
-		printf("  failing: %s of %s requests ended with a status of 500 or more\n",
+		printf("  failing: %s of %s requests ended with a status of 500 or more, or got no "
+		       "answer\n",
 		       count_text(p, f, "errors"), count_text(p, f, "requests"));
 	if (period->troubles & PERIOD_SLOW)
 		printf("  slow: the 95th percentile was %s; it is usually %s\n",
@@ -359,7 +372,7 @@ static int print_period(struct project *p, yyjson_val *whole, const struct perio
 		print_neighbours(history);
 	const char *exact = json_str(service, "worstPath", NULL);
 	const char *path = exact ? exact : json_str(service, "paths.0.path", NULL);
-	if (path && period->troubles != PERIOD_OOM)
+	if (path && period->troubles & (PERIOD_FAILING | PERIOD_SLOW))
 		printf("  the slowest or most failing path%s was %s\n",
 		       exact ? "" : " of those hours", path);
 	print_events(p, MAX(period->from_sec - LEAD_SEC, created_sec), period);

@@ -39,14 +39,20 @@ static unsigned troubles_of(yyjson_val *point, double usual_ms)
 		troubles |= PERIOD_SLOW;
 	if (json_num(point, "oomKills", 0) > 0)
 		troubles |= PERIOD_OOM;
+	if (json_num(point, "failingSeconds", 0) > 0)
+		troubles |= PERIOD_DOWN;
+	if (json_num(point, "serverOffSeconds", 0) > 0)
+		troubles |= PERIOD_SERVER_OFF;
 	return troubles;
 }
 
 static double harm_of(yyjson_val *point, unsigned troubles)
 {
 	const double slow = 1 + SLOW_SHARE * json_num(point, "requests", 0);
-	return json_num(point, "errors", 0) + KILL_HARM * json_num(point, "oomKills", 0) +
-	       (troubles & PERIOD_SLOW ? slow : 0);
+	const double down_sec =
+		json_num(point, "failingSeconds", 0) + json_num(point, "serverOffSeconds", 0);
+	return down_sec + json_num(point, "errors", 0) +
+	       KILL_HARM * json_num(point, "oomKills", 0) + (troubles & PERIOD_SLOW ? slow : 0);
 }
 
 static void add_service(struct periods *all, struct arena *a, const char *app, yyjson_val *points,
@@ -71,7 +77,8 @@ static void add_service(struct periods *all, struct arena *a, const char *app, y
 						 .from_sec = at_sec,
 						 .usual_ms = usual_ms };
 		}
-		last->until_sec = at_sec + step_sec;
+		const int64_t off_sec = (int64_t)json_num(point, "serverOffSeconds", 0);
+		last->until_sec = MAX(last->until_sec, at_sec + step_sec + off_sec);
 		last->troubles |= troubles;
 		last->harm += harm_of(point, troubles);
 		last_troubles = troubles;

@@ -4,7 +4,13 @@
 
 #include "net/json.h"
 
-enum period_trouble { PERIOD_FAILING = 1, PERIOD_SLOW = 2, PERIOD_OOM = 4 };
+enum period_trouble {
+	PERIOD_FAILING = 1,
+	PERIOD_SLOW = 2,
+	PERIOD_OOM = 4,
+	PERIOD_DOWN = 8,
+	PERIOD_SERVER_OFF = 16
+};
 
 struct period {
 	const char *app; /* borrowed from the history */

@@ -132,11 +132,13 @@ static bool start_on_backup(struct project_trial *t, const struct proved_backup 
 	trial_say("Starting release %lld of %s on a sealed copy of the backup %s%s",
 		  (long long)number, t->original->to.group, b->id,
 		  cstr_eq(b->store, STORE_OFF_SITE) ? ", from off site" : "");
+	t->has_test = t->flags.name;
+	trial_ask_original(t);
 	dom_put_number(order, "fromRelease", (double)number);
 	dom_put_text(order, "fromBackup", b->id);
 	dom_put_text(order, "fromStore", b->store);
 	return trial_release(t, order) &&
-	       (trial_check_services(t, NULL) || excuse_earlier_release(t, b));
+	       (trial_check_services(t, 0) || excuse_earlier_release(t, b));
 }
 
 /* The project's databases as a backup has noted them, by SERVICE/NAME. */
@@ -273,7 +275,7 @@ static bool fails_on_present_data(struct project *p, const char *group)
 	struct project_trial control;
 	trial_say("Starting the current release on a sealed copy of today's data, to compare");
 	if (trial_open(&control, p, group) && trial_release(&control, trial_first_order(&control)))
-		(void)trial_check_services(&control, NULL);
+		(void)trial_check_services(&control, 0);
 	trial_close(&control);
 	return control.verdict != TRIAL_PASSED;
 }

@@ -8,7 +8,6 @@
 
 #include "net/dom_json.h"
 #include "roles/cli/client_int.h"
-#include "roles/cli/compose/front_pages.h"
 #include "roles/cli/compose/json_report.h"
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/compose/questions.h"
@@ -27,10 +26,9 @@
 struct release_watch {
 	struct project *project;
 	const struct dom *order;
-	bool only_checks;              /* nothing is shown but refusals */
-	yyjson_val *plan;              /* that has been shown; in the project's `facts` */
-	const struct dom *variables;   /* that a new release stores or removes; or NULL */
-	const struct dom *front_pages; /* as they answered before */
+	bool only_checks;            /* nothing is shown but refusals */
+	yyjson_val *plan;            /* that has been shown; in the project's `facts` */
+	const struct dom *variables; /* that a new release stores or removes; or NULL */
 	int64_t start_us, end_us;
 	struct progress progress;
 };
@@ -270,7 +268,9 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 			printf("This is release %lld of %s\n", number, p->name);
 		print_sites(w);
 		(void)fflush(stdout);
-		front_pages_after(p, w->front_pages, w->plan);
+		dom_each(dom_json_read(&p->facts, json_at(release, "warnings")), warning)
+			compose_warn(&p->compose, NULL, "%s", warning->text);
+		(void)project_report(p, &(struct err){ 0 }); /* it has only warnings */
 		return 0;
 	}
 	yyjson_arr_foreach(json_at(release, "failedTasks"), i, n, task)
@@ -529,9 +529,6 @@ int project_release(struct project *p, struct dom *order, bool only_checks, stru
 		dom_put_number(order, "stopSeconds", strtod(c->flags.grace, NULL));
 	if (questions_ask(p, order, e) != 0)
 		return e->code;
-	w.front_pages = only_checks ? NULL : front_pages_before(p, order);
-	if (w.front_pages && c->interrupted)
-		return err_set(e, E_CONFLICT, "nothing was deployed");
 	progress_init(&w.progress);
 	int rc = p->is_stored ? release_on_master(&w, e) : release_here(&w, e);
 	progress_fini(&w.progress);

@@ -5,6 +5,7 @@
 
 #include "net/dom_json.h"
 #include "roles/cli/compose/questions.h"
+#include "roles/cli/verdicts.h"
 #include "roles/discovery/edge_rules.h"
 
 /* Sets the switch if the command has an argument, and prints its state. */
@@ -40,6 +41,14 @@ int compose_cmd_save_data(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
 	return run_switch(&p, c, "saveData", "set to copy its volumes before each update", e);
+}
+
+int compose_cmd_probe(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	if (run_switch(&p, c, "probe", "probed every minute", e) != 0)
+		return e->code;
+	return c->argc > 0 ? 0 : verdicts_print(c, p.to.group, e);
 }
 
 static void warn_of_open_ways(struct project *p, const struct dom *app, const char *service)

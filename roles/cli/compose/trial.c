@@ -251,7 +251,6 @@ bool trial_open(struct project_trial *t, struct project *original, const char *g
 	*t = (struct project_trial){ .original = original,
 				     .arena = &original->facts,
 				     .flags = c->flags };
-	t->statuses = dom_new(t->arena, DOM_MAP);
 	aim_at_copy(t, group);
 	client_catch_interrupt(c);
 	loop_signal(c->loop, SIGTERM, trial_on_signal, c);

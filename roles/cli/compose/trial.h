@@ -20,10 +20,10 @@ struct project_trial {
 	struct project copy;
 	struct arena *arena;
 	struct cli_flags flags; /* the user's; until trial_close, the command's own mean the copy */
-	const char *mark;     /* the author of this trial's releases; NULL if it could not begin */
-	yyjson_val *release;  /* the last of those */
-	struct dom *statuses; /* site -> its first good answer */
-	pid_t holder;         /* of the lease; or 0 */
+	const char *mark;    /* the author of this trial's releases; NULL if it could not begin */
+	yyjson_val *release; /* the last of those */
+	bool has_test;       /* a service of the user judges the copy too */
+	pid_t holder;        /* of the lease; or 0 */
 	enum trial_verdict verdict;
 	const char *reason; /* unless it has passed */
 };

@@ -5,13 +5,15 @@
 #include "roles/cli/compose/deployed.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/run.h"
+#include "roles/cli/verdicts.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
-#include "roles/compose/release/trial_rules.h"
 #include "roles/mesos/postgres_login.h"
 #include "roles/terminal/amounts.h"
 
-#define ASK_EVERY_US SEC
+#define ORIGINAL_US (20 * SEC)
+#define MEND_US     (30 * SEC) /* a service may restart until the copy's database has recovered */
+#define VERDICT_US  (10 * MINUTE)
 
 static const struct dom *original_apps(struct project_trial *t)
 {
@@ -48,7 +50,8 @@ static double used_memory(struct project_trial *t, const char *agent, const stru
 	(void)client_get(t->copy.cli, path, &a, &(struct err){ 0 });
 	dom_each(dom_json_read(t->arena, answer_json(&a)), row)
 		if (dom_lists(tasks, dom_text(row, "executor_id", "")))
-			bytes += dom_number(row, "statistics.mem_rss_bytes", 0);
+			bytes += dom_number(row, "statistics.mem_rss_bytes", 0) +
+				 dom_number(row, "mem_shared_bytes", 0);
 	return bytes;
 }
 
@@ -76,95 +79,61 @@ bool trial_check_memory(struct project_trial *t)
 
 /* ---- services and their sites ---- */
 
-/* A service may restart until the copy's database has recovered. */
-static bool has_ended(const struct project_trial *t, int rc_of_tool)
+void trial_ask_original(struct project_trial *t)
 {
-	return (rc_of_tool == E_NOTFOUND || rc_of_tool == E_CLOSED) && !t->copy.cli->interrupted;
+	const struct verdicts_wait w = { .project = t->original->to.group,
+					 .timeout_us = ORIGINAL_US };
+	struct dom *rows;
+	(void)verdicts_await(t->copy.cli, &w, t->arena, &rows, &(struct err){ 0 });
 }
 
-static int ask_site(struct project_trial *t, struct project *p, const struct dom *site,
-		    int *out_status, struct err *e)
+static bool fail_service(struct project_trial *t, const struct dom *row)
 {
-	struct service_instance *one = NULL;
-	const char *status = "";
-	*out_status = 0;
-	if (project_fetch(p, e) != 0)
-		return e->code;
-	if (instances_of(p, dom_text(site, "service", ""), &one, &(struct err){ 0 }) != 0)
-		return 0;
-	const char *address = arena_printf(
-		t->arena, "%s:%s", json_str(one->task, "ipAddresses.0.ipAddress", "127.0.0.1"),
-		dom_text(site, "port", ""));
-	const struct tool_call get = { .words = { "get", address, dom_text(site, "host", ""),
-						  dom_text(site, "path", "") },
-				       .as_service = true };
-	const int rc = instances_run_tool(p, one, &get, &status, e);
-	*out_status = (int)strtol(status, NULL, 10);
-	return has_ended(t, rc) ? 0 : rc;
+	yyjson_val *app = project_app(&t->copy, row->key);
+	const char *reason = dom_text(row, "reason", "");
+	const bool is_site = cstr_eq(dom_text(row, "evidence", ""), "probe");
+	cli_task_last_words(t->copy.cli,
+			    json_str(app, is_site ? "tasks.0.id" : "lastTaskFailure.taskId", ""));
+	return is_site ? trial_stop(t, TRIAL_FAILED, "%s", reason)
+		       : trial_stop(t, TRIAL_FAILED, "%s has stopped or is unhealthy: %s", row->key,
+				    reason);
 }
 
-void trial_learn_statuses(struct project_trial *t)
+/* Returns what the user can do about a verdict that is unknown; NULL if the trial may go on. */
+static const char *advise_on_unknown(const struct project_trial *t, const struct dom *row)
 {
-	int status;
-	dom_each(trial_rules_sites(t->arena, original_apps(t)), site)
-		if (ask_site(t, t->original, site, &status, &(struct err){ 0 }) == 0 &&
-		    trial_rules_site_works(0, status))
-			dom_put_number(t->statuses, site->key, status);
+	if (!verdicts_row_is(row, "unknown") || cstr_eq(dom_text(row, "evidence", ""), "idle"))
+		return NULL;
+	if (dom_true(row, "pending"))
+		return "try again";
+	return t->has_test ? NULL : "name a page that works as x-dcos.probe.path, or add a test";
 }
 
-static bool check_site(struct project_trial *t, const struct dom *site)
+bool trial_check_services(struct project_trial *t, int64_t steady_us)
 {
-	struct cli *c = t->copy.cli;
-	const char *service = dom_text(site, "service", "");
-	const int before = (int)dom_number(dom_find(t->statuses, site->key), "", 0);
-	const int64_t start_us = loop_now_us(c->loop);
+	const struct verdicts_wait w = { t->copy.to.group, steady_us, MEND_US, VERDICT_US };
+	struct dom *rows = NULL;
 	struct err e = { 0 };
-	for (int status; ask_site(t, &t->copy, site, &status, &e) == 0;
-	     client_pause(c, ASK_EVERY_US)) {
-		yyjson_val *app = project_app(&t->copy, service);
-		if (trial_rules_site_works(before, status)) {
-			dom_put_number(t->statuses, site->key, before != 0 ? before : status);
-			trial_say("  %s answers %d", site->key, status);
-			return true;
-		}
-		if (!json_at(app, "ended") &&
-		    loop_now_us(c->loop) - start_us < trial_rules_patience_us(status))
-			continue;
-		cli_task_last_words(c, json_str(app, "tasks.0.id",
-						json_str(app, "lastTaskFailure.taskId", "")));
-		return status == 0
-			       ? trial_stop(t, TRIAL_FAILED, "%s does not answer", site->key)
-			       : trial_stop(t, TRIAL_FAILED, "%s answers %d", site->key, status);
-	}
-	return trial_give_up(t, &e);
-}
-
-static bool check_running(struct project_trial *t)
-{
-	struct err e = { 0 };
-	yyjson_val *app;
-	size_t i, n;
-	if (project_fetch(&t->copy, &e) != 0)
+	bool has_evidence = t->has_test;
+	client_begin_wait(t->copy.cli, loop_now_us(t->copy.cli->loop) + VERDICT_US);
+	if (verdicts_await(t->copy.cli, &w, t->arena, &rows, &e) != 0 ||
+	    project_fetch(&t->copy, &e) != 0)
 		return trial_give_up(t, &e);
-	yyjson_arr_foreach(t->copy.to.apps, i, n, app) {
-		const char *service = project_service_of(&t->copy, app);
-		if (!service || project_is_one_off(app) || trial_rules_app_works(app))
-			continue;
-		cli_task_last_words(t->copy.cli, json_str(app, "lastTaskFailure.taskId", ""));
-		return trial_stop(t, TRIAL_FAILED, "%s has stopped or is unhealthy", service);
+	dom_each(rows, row)
+		if (verdicts_row_is(row, "failing"))
+			return fail_service(t, row);
+	dom_each(rows, row) {
+		if (advise_on_unknown(t, row))
+			return trial_stop(t, TRIAL_NOT_JUDGED,
+					  "nothing shows that %s works: %s; %s", row->key,
+					  dom_text(row, "reason", ""), advise_on_unknown(t, row));
+		if (cstr_eq(dom_text(row, "evidence", ""), "answers"))
+			trial_say("  %s", dom_text(row, "reason", ""));
+		has_evidence |= verdicts_row_is(row, "working") ||
+				json_at(project_app(&t->copy, row->key), "ended");
 	}
-	return true;
-}
-
-bool trial_check_services(struct project_trial *t, const struct dom *apps)
-{
-	yyjson_val *rows = json_at(t->release, "services");
-	dom_each(trial_rules_sites(t->arena, apps ? apps : original_apps(t)), site)
-		if (json_int(yyjson_obj_get(rows, dom_text(site, "service", "")), "instances", 0) >
-			    0 &&
-		    !check_site(t, site))
-			return false;
-	return check_running(t);
+	return has_evidence ||
+	       trial_stop(t, TRIAL_NOT_JUDGED, "no service of the copy has run; add a test");
 }
 
 /* ---- PostgreSQL ---- */
@@ -299,5 +268,5 @@ bool trial_run_test(struct project_trial *t, const char *service, const struct d
 		return trial_stop(t, TRIAL_FAILED, "the test %s has ended with status %d", service,
 				  status);
 	trial_say("  the test %s has passed", service);
-	return check_running(t);
+	return trial_check_services(t, 0);
 }

@@ -6,10 +6,10 @@
 
 /* Whether the original's servers have memory for its services once more, if the user may see that. */
 bool trial_check_memory(struct project_trial *t);
-/* Asks production's sites, since a program that is still starting may answer 404. */
-void trial_learn_statuses(struct project_trial *t);
-/* Asks the sites of these definitions, or with NULL the original's. Then all services must run. */
-bool trial_check_services(struct project_trial *t, const struct dom *apps);
+/* Has production's sites probed, as the copy is compared with their answers. */
+void trial_ask_original(struct project_trial *t);
+/* Waits until each service of the copy works, and has run for steady_us without a crash. */
+bool trial_check_services(struct project_trial *t, int64_t steady_us);
 /*
  * Runs a script of psql in each database of each PostgreSQL of `p`, the copy or the original. The
  * script prints one JSON object with a `name`, which is added to `out` as SERVICE/NAME.

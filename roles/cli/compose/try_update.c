@@ -4,10 +4,11 @@
 #include <stdio.h>
 
 #include "net/dom_json.h"
-#include "roles/cli/compose/prepare.h"
 #include "roles/cli/compose/trial_checks.h"
 #include "roles/compose/release/trial_rules.h"
 #include "roles/terminal/amounts.h"
+
+#define WATCH_US (35 * SEC)
 
 /* PostgreSQL records the version of a database's collation since 15. */
 static const char collation_script[] =
@@ -68,34 +69,17 @@ static bool start_running_release(struct update_trial *u)
 {
 	struct project_trial *t = &u->trial;
 	trial_say("Starting release %lld on a sealed copy of the data", running_number(u));
-	trial_learn_statuses(t);
+	t->has_test = dom_at(t->original->compose.model, "x-dcos.trial.test");
+	trial_ask_original(t);
 	if (pin_images(t, u->running, NULL, dom_new(t->arena, DOM_MAP)) &&
 	    (!u->has_disk || trial_check_memory(t)) && trial_release(t, trial_first_order(t)) &&
-	    trial_check_services(t, NULL) &&
+	    trial_check_services(t, 0) &&
 	    trial_ask_databases(t, &t->copy, collation_script, u->collations))
 		return true;
 	if (t->verdict == TRIAL_FAILED)
 		(void)trial_stop(t, TRIAL_NOT_JUDGED,
 				 "the copy does not work even before the update: %s", t->reason);
 	return false;
-}
-
-/* The update may move a site to another port or service. */
-static const struct dom *updated_apps(struct update_trial *u)
-{
-	struct project *p = u->trial.original;
-	struct dom *apps = dom_new(&p->facts, DOM_LIST);
-	dom_each(dom_json_read(&p->facts, p->to.apps), app) {
-		const struct dom *service = dom_find(p->names, dom_text(app, "id", ""));
-		if (service && p->to.services && !dom_lists(p->to.services, service->text))
-			dom_put(apps, NULL, app);
-	}
-	const struct dom *defined =
-		u->has_disk ? prepare_try(p, &p->to, false)
-			    : dom_find(compose_translate(&p->compose, &p->to), "apps");
-	dom_each(defined, app)
-		dom_put(apps, NULL, app);
-	return defined ? apps : NULL;
 }
 
 static bool update_copy(struct update_trial *u)
@@ -110,11 +94,13 @@ static bool update_copy(struct update_trial *u)
 	for (size_t i = 0; i < ARRAY_LEN(of_original); i++)
 		dom_remove(order, dom_find(order, of_original[i]));
 	trial_say("Updating the copy");
-	if (!trial_release(t, order) || !trial_check_services(t, updated_apps(u)))
+	if (!trial_release(t, order))
 		return false;
 	trial_say("  the update took %s, with its migrations",
 		  amounts_age(t->arena, loop_now_us(p->cli->loop) - start_us));
-	return pin_images(t, t->release, p->to.services, u->pins);
+	trial_say("  watching the services for %d s", (int)(WATCH_US / SEC));
+	return trial_check_services(t, WATCH_US) &&
+	       pin_images(t, t->release, p->to.services, u->pins);
 }
 
 static bool check_collations(struct update_trial *u)
@@ -174,7 +160,7 @@ static void report_way_back(struct update_trial *u)
 		return;
 	}
 	trial_say("Returning the copy to release %lld", running_number(u));
-	if (trial_release(t, rollback_order(t)) && trial_check_services(t, NULL))
+	if (trial_release(t, rollback_order(t)) && trial_check_services(t, 0))
 		trial_say("  the old version still works on the updated data");
 	else if (t->verdict == TRIAL_FAILED)
 		trial_say("  the old version fails on the updated data, so a plain rollback will "

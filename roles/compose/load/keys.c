@@ -112,8 +112,9 @@ static const struct compose_key mount[] = {
 };
 
 /* Our extension. */
+static const struct compose_key probe[] = { TEXT("path"), TEXT("text"), END };
 static const struct compose_key x_dcos[] = { TEXTS("domain"), TEXTS("reach"), LABELS("edge"), LABELS("packages"),
-					     TEXT("schedule"), TEXT("timezone"), ANY("app"), END };
+					     TEXT("schedule"), TEXT("timezone"), OBJECT("probe", 0, probe), ANY("app"), END };
 
 static const struct compose_key service[] = {
 	/* what runs */

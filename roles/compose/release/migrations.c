@@ -203,6 +203,20 @@ static bool is_recent(const struct dom *point, int64_t unix_us)
 	       unix_us - saved_us < POINT_LIFE_US;
 }
 
+static const char *say_damage(struct arena *a, const struct release *failed)
+{
+	if (failed->interrupted)
+		return arena_printf(
+			a,
+			"the failed release %lld has stopped %s before that had come up, "
+			"so the database %s may be half migrated",
+			(long long)failed->number, failed->interrupted, failed->migrated);
+	return arena_printf(a,
+			    "the failed release %lld has changed the schema of the database %s, so "
+			    "the earlier version may not start again",
+			    (long long)failed->number, failed->migrated);
+}
+
 struct migration_advice migrations_advise(struct arena *a, const struct project_record *record,
 					  const struct release *failed, int64_t unix_us)
 {
@@ -213,11 +227,10 @@ struct migration_advice migrations_advise(struct arena *a, const struct project_
 	release_each(record, release)
 		if (release->state == RELEASE_SUCCEEDED && release->number < failed->number)
 			good = release->number;
-	advice.cause = arena_printf(a,
-				    "the failed release %lld has changed the schema of the "
-				    "database %s, so the earlier version may not start again",
-				    (long long)failed->number, failed->migrated);
-	advice.remedy = "correct the release and deploy again";
+	advice.cause = say_damage(a, failed);
+	advice.remedy = failed->interrupted ? "correct the release, or lengthen the start_period "
+					      "of its healthcheck, and deploy again"
+					    : "correct the release and deploy again";
 	if (good == 0)
 		return advice;
 	if (saved && is_recent(saved->point, unix_us))

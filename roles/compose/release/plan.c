@@ -4,7 +4,6 @@
 #include "roles/compose/release/internal_ports.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
-#include "roles/compose/release/site_check.h"
 #include "roles/compose/release/wording.h"
 #include "roles/mesos/anchor_volume.h"
 #include "store/features.h"
@@ -154,7 +153,6 @@ void release_plan_define(struct release_plan *p, yyjson_val *compared)
 		break;
 	}
 	plan_confine_proof(p);
-	site_check_add(p);
 	describe_staying(p);
 	dom_each(p->apps, app)
 		dom_put_text(p->names, dom_text(app, "id", ""), plan_service_in(app));
@@ -246,6 +244,7 @@ bool release_plan_forces(const struct release_plan *p, yyjson_val *apps)
 		if (!plan_service_of(p, app) || !json_at(app, "deployments.0"))
 			continue;
 		failed |= json_bool(app, "stuck", false) || json_at(app, "failing");
+		failed |= p->in->kind == RELEASE_ROLLBACK && json_bool(app, "updateHangs", false);
 		migrates |=
 			json_bool(app, "runOnce", false) && json_int(app, "tasksRunning", 0) > 0;
 	}

@@ -35,7 +35,7 @@ void project_record_end(struct release *release, enum release_state state)
 	assert(!project_record_is_pending(release));
 	if (state != RELEASE_CANCELLED || !release->rollout) /* else they are yet to be compared */
 		release->schemas = NULL;
-	release->rollout = NULL;
+	release->rollout = release->answering = release->guarded = NULL;
 	release->parts[PART_ORDER] = NULL; /* with its user's token */
 	if (state == RELEASE_ROLLED_BACK)
 		release->parts[PART_RESULT] = NULL;

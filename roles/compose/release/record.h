@@ -56,7 +56,12 @@ struct release {
 	struct dom *point;    /* the data from before it; see points.h */
 	struct dom *schemas;  /* service -> its database's fingerprint before it; while pending */
 	const char *migrated; /* a service whose schema it has changed, if it has failed */
-	bool is_blameless;    /* it has failed because of a registry or a server, not of its code */
+	const char *
+		interrupted; /* a service that it stopped in its start; `migrated` is then a guess */
+	struct dom *answering; /* the apps whose sites worked before it; while pending */
+	struct dom *guarded;   /* the apps whose new instances must answer the probe; likewise */
+	struct dom *warnings;  /* about its sites */
+	bool is_blameless;  /* it has failed because of a registry or a server, not of its code */
 	bool replaces_data; /* it has removed services for that, so only its end brings them back */
 	struct dom *rollout; /* the saved state of rollout.h */
 	struct dom *unknown; /* members that a later version has stored */
@@ -83,6 +88,7 @@ struct project_record {
 	 *     clone       {of, domain, domains, sealed, overridden} (translate/clone.c)
 	 *     strict      a release that takes somebody's work away is refused (losses.c)
 	 *     saveData    a release that may migrate data copies the volumes first (points.h)
+	 *     probe       and answers: roles/master/projects/judging.h
 	 *     updates     and trialToken: roles/master/projects/updates.h
 	 *     bornSeconds when the record was made, since 1970; the project's history begins then
 	 *     pulledAt    image name -> the time of its last `pull`, for `pull_policy: daily`

@@ -13,14 +13,6 @@
 #define TRIAL_LEASE_US                                                                             \
 	(2 * MINUTE) /* the leader removes a copy whose client is silent for longer */
 
-/* From HOST/PATH to {service, port, host, path}, for the apps' sites that speak plain HTTP. */
-struct dom *trial_rules_sites(struct arena *a, const struct dom *apps);
-/* Both are HTTP statuses. `now` 0: no answer. `before` 0: the site has not been asked. */
-bool trial_rules_site_works(int before, int now);
-/* For how long a site that does not work may still be starting. */
-int64_t trial_rules_patience_us(int status);
-/* Whether an app, as Marathon lists it, runs or has finished with success. */
-bool trial_rules_app_works(yyjson_val *app);
 /*
  * Adds NAME -> IMAGE@DIGEST to `pins` for the services of a release; `only` lists some, or is NULL.
  * Returns NULL, or a name that does not stand for exactly one digest.

@@ -2,6 +2,7 @@
 #include "roles/compose/release/wording.h"
 
 #include "roles/compose/release/members.h"
+#include "roles/compose/translate/probe_labels.h"
 
 #define ID_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-_./"
 #define UUID_BYTES 36
@@ -33,6 +34,8 @@ static const struct wording_pair keys[] = {
 	{ "labels." COMPOSE_ROLLBACK_LABEL, "rollback despite data" },
 	{ "labels." COMPOSE_SCHEDULE_LABEL, "x-dcos.schedule" },
 	{ "labels." COMPOSE_TIMEZONE_LABEL, "x-dcos.timezone" },
+	{ "labels." PROBE_PATH_LABEL,    "x-dcos.probe.path" },
+	{ "labels." PROBE_TEXT_LABEL,    "x-dcos.probe.text" },
 	{ "labels.HAPROXY_0_VHOST",      "x-dcos.domain" },
 	{ "labels.HAPROXY_0_",           "x-dcos.edge." },
 	{ "mem",                         "mem_reservation" },

@@ -44,7 +44,7 @@ static const char *renamed(const struct compose_service *s, const char *host, co
 void compose_clone_rename(struct compose_service *s, struct dom *sites)
 {
 	const char *domain = dom_text(s->to->clone, "domain", NULL);
-	if (sites->first && !domain && !dom_true(s->to->clone, "trial"))
+	if (sites->first && !domain)
 		compose_warn(s->compose, NULL,
 			     "%s has no public name in this clone; give it a domain (--domain)",
 			     s->name);

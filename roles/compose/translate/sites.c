@@ -2,6 +2,7 @@
 /* A service's public names become labels for the edge. Each site has a port mapping of its own. */
 #include "net/base/parse.h"
 #include "roles/compose/load/exposed.h"
+#include "roles/compose/translate/probe_labels.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/discovery/edge_rules.h"
 
@@ -145,9 +146,17 @@ const char *compose_main_host(struct compose *c, const struct compose_target *to
 	return main;
 }
 
+/* The copy of a trial keeps the original's sites, under labels that only the probe reads. */
+static bool is_only_probed(const struct compose_service *s)
+{
+	return dom_true(s->to->clone, "trial") && !dom_find(s->to->clone, "domain");
+}
+
 static struct dom *sites_of_clone(struct compose_service *s)
 {
 	struct dom *sites = original_sites(s);
+	if (is_only_probed(s))
+		return sites;
 	compose_clone_rename(s, sites);
 	if (!s->main_host && cstr_eq(obvious_service(s->all), s->name))
 		add_domains(s, sites, s->in, dom_text(s->to->clone, "domain", ""));
@@ -320,12 +329,13 @@ static void add_site(struct compose_service *s, struct dom *site, unsigned index
 {
 	AUTO_BUF struct buf hosts = BUF_INIT;
 	struct dom *edge = dom_open(site, "edge", DOM_MAP);
+	const char *prefix = is_only_probed(s) ? PROBE_TRIED_SITE : "HAPROXY";
 	int64_t port = 0;
 	dom_each(dom_find(site, "hosts"), host)
 		buf_printf(&hosts, "%s%s", host->text, host->next ? "," : "");
 	dom_put_text(edge, "GROUP", dom_text(s->compose->model, "x-dcos.edge.GROUP", "external"));
 	dom_put_text(edge, "VHOST", arena_strdup(site->arena, buf_cstr(&hosts)));
-	dom_put_text(s->site_hosts, arena_printf(site->arena, "HAPROXY_%u_VHOST", index),
+	dom_put_text(s->site_hosts, arena_printf(site->arena, "%s_%u_VHOST", prefix, index),
 		     dom_text(edge, "VHOST", ""));
 	add_labels(s, site, edge);
 
@@ -347,7 +357,7 @@ static void add_site(struct compose_service *s, struct dom *site, unsigned index
 	}
 	dom_each(edge, label)
 		dom_put_text(s->labels,
-			     arena_printf(site->arena, "HAPROXY_%u_%s", index, label->key),
+			     arena_printf(site->arena, "%s_%u_%s", prefix, index, label->key),
 			     arena_strdup(site->arena, label->text));
 }
 
@@ -395,6 +405,21 @@ static void route_challenges(struct compose_service *s, const struct dom *sites)
 	}
 }
 
+static void add_probe(struct compose_service *s)
+{
+	const struct dom *probe = dom_at(s->in, "x-dcos.probe");
+	const char *path = dom_text(probe, "path", NULL), *text = dom_text(probe, "text", "");
+	if (path && path[0] != '/')
+		compose_fail(s->compose, probe,
+			     "the probe of %s has no path of its site; write one such as /status",
+			     s->name);
+	if (probe && !s->has_site && !s->to->clone)
+		compose_warn(s->compose, probe, "x-dcos.probe of %s has no effect without a domain",
+			     s->name);
+	dom_put_text(s->labels, PROBE_PATH_LABEL, path);
+	dom_put_text(s->labels, PROBE_TEXT_LABEL, text[0] ? text : NULL);
+}
+
 void compose_translate_sites(struct compose_service *s)
 {
 	const char *flagged = domains_for(s, s->to->domains, true);
@@ -417,5 +442,7 @@ void compose_translate_sites(struct compose_service *s)
 	dom_each(sites, site)
 		if (index < SITES_MAX && compose_fits(s->compose))
 			add_site(s, site, index++);
-	route_challenges(s, sites);
+	if (!is_only_probed(s))
+		route_challenges(s, sites);
+	add_probe(s);
 }

@@ -14,6 +14,7 @@
 #include "net/linux/netlink.h"
 #include "roles/log/log_int.h"
 #include "roles/log/logs/log_times.h"
+#include "roles/log/metrics/off_time.h"
 #include "roles/log/metrics/recorder.h"
 #include "roles/log/metrics/shortage.h"
 #include "roles/log/metrics/tallies.h"
@@ -39,7 +40,6 @@ struct container_usage {
 	struct shortage cpu_short, memory_short;
 	char *framework;
 	char *app;                       /* NULL unless it is an instance of a Marathon app */
-	bool is_new;                     /* its start has not been counted */
 	int64_t oom_kills, oom_us;       /* oom_us: loop time of the last kill; 0: none was seen */
 	int64_t noted_us;                /* when the sizes of its logs were last noted */
 	bool seen;
@@ -100,7 +100,9 @@ static void report_gap(struct usage_sampler *u)
 	AUTO_FREE char *path = path_of(u, NULL);
 	struct stat st;
 	char since[32];
-	if (stat(path, &st) != 0)
+	const bool has_samples = stat(path, &st) == 0;
+	off_time_record(u->lg, has_samples ? st.st_mtim.tv_sec : 0);
+	if (!has_samples)
 		return;
 	time_iso(st.st_mtim.tv_sec * SEC, since);
 	if (loop_unix_us(u->lg->node.loop) - st.st_mtim.tv_sec * SEC > 3 * PERIOD_US)
@@ -226,8 +228,8 @@ static struct container_usage *container_of_id(struct usage_sampler *u, yyjson_v
 	c->framework = xstrdup(json_str(v, "framework_id", ""));
 	AUTO_FREE char *path = path_of(u, id);
 	c->app = app_of(v);
-	c->is_new = access(path, F_OK) != 0;     /* else it was sampled before this role restarted */
-	c->oom_kills = c->is_new ? 0 : json_int(v, "oom_kills", 0);
+	const bool is_new = access(path, F_OK) != 0;     /* else it was sampled before this role restarted */
+	c->oom_kills = is_new ? 0 : json_int(v, "oom_kills", 0);
 	(void)str_put(c->head.container, sizeof(c->head.container), str_of(id));
 	(void)str_put(c->head.executor, sizeof(c->head.executor), str_of(json_str(v, "executor_id", "")));
 	(void)map_put_c(&u->containers, id, c);
@@ -270,7 +272,7 @@ static void tally_container(struct usage_sampler *u, struct container_usage *c, 
 	yyjson_val *s = json_at(v, "statistics");
 	int64_t kills = look_for_kills(u, c, v);
 	struct app_tally t = { .first_sec = (uint32_t)now_sec, .figures.of = {
-		[FIGURE_STARTS] = c->is_new, [FIGURE_OOM_KILLS] = (float)kills,
+		[FIGURE_OOM_KILLS] = (float)kills,
 		/* The kernel's own peak includes the page cache, so it only means something at a kill. */
 		[FIGURE_MEMORY_PEAK] = (float)(kills > 0 ? json_num(v, "mem_max_bytes", 0) : memory_of(v)),
 		[FIGURE_MEMORY_LIMIT] = (double)c->head.memory < UNLIMITED_BYTES ? c->head.memory : 0,
@@ -284,7 +286,6 @@ static void tally_container(struct usage_sampler *u, struct container_usage *c, 
 		t.figures.of[FIGURE_THROTTLED] = (float)((json_num(s, "cpus_nr_throttled", 0) - c->throttled) /
 							 MAX(json_num(s, "cpus_nr_periods", 0) - c->periods, 1));
 	}
-	c->is_new = false;
 	if (c->app)
 		tallies_add(u->lg, c->app, &t);
 }

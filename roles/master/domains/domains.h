@@ -28,6 +28,10 @@ void domains_write_secret(const struct domains *d, struct buf *out);
 /* Set the only listener, which is called when those have changed; NULL removes it. */
 void domains_follow(struct domains *d, void (*fn)(void *arg), void *arg);
 
+struct site_visits;
+/* On the leader: what the app's visitors got. NULL if no edge has reported any. */
+const struct site_visits *domains_visits(const struct domains *d, const char *app);
+
 struct problem_list;
 void domains_find_problems(struct master *m, struct problem_list *l);
 

@@ -78,7 +78,6 @@ void domain_orders_wake(struct domain_orders *o); /* the names or the shelf have
 
 /* ---- traffic.c ---- */
 void domain_traffic_get(struct http_req *r);
-void domain_traffic_find_problems(const struct domains *d, struct problem_list *l);
 void domain_traffic_forget(struct domains *d, int64_t before_us); /* apps that were silent since */
 
 /* ---- failures.c ---- */

@@ -54,6 +54,5 @@ void domains_find_problems(struct master *m, struct problem_list *l)
 {
 	map_each(&m->domains->names, entry)
 		judge(m->domains, entry->value, loop_unix_us(m->node.loop), l);
-	domain_traffic_find_problems(m->domains, l);
 	find_sites_without_edge(m, l);
 }

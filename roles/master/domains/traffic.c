@@ -6,9 +6,7 @@
 #include "net/json.h"
 #include "roles/master/domains/domains_int.h"
 #include "roles/master/marathon/marathon.h"
-#include "roles/master/marathon/model.h"
 #include "roles/master/mesos/busy.h"
-#include "roles/master/problems/problems.h"
 #include "roles/master/problems/site_health.h"
 #include "roles/master/quorum/at_leader.h"
 
@@ -16,7 +14,7 @@
 
 struct app_traffic {
 	int64_t heard_us; /* loop time */
-	struct site_health health;
+	struct site_visits visits;
 	struct traffic_minute {
 		int64_t minute; /* since 1970 */
 		double answers, errors, wait_us;
@@ -51,7 +49,9 @@ static void add_report(struct domains *d, yyjson_val *row)
 	m->errors += errors;
 	m->wait_us += json_num(row, "waitMicroseconds", 0);
 	t->heard_us = loop_now_us(l);
-	site_health_note(&t->health, answers, errors, t->heard_us);
+	const struct visit_report report = { answers, errors, json_num(row, "doubtful", 0),
+					     json_num(row, "unanswered", 0) };
+	site_visits_note(&t->visits, report, t->heard_us);
 }
 
 static void post_traffic(struct http_req *r)
@@ -113,21 +113,10 @@ void domain_traffic_get(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
-/* Visitors of a stopped app get 503, and that is no fault. */
-static bool should_serve(const struct app *app)
+const struct site_visits *domains_visits(const struct domains *d, const char *app)
 {
-	return app && app->spec && (app->spec->instances > 0 || app->spec->every_node);
-}
-
-void domain_traffic_find_problems(const struct domains *d, struct problem_list *l)
-{
-	map_each(&d->traffic, entry)
-		if (should_serve(app_find(d->master->marathon, entry->key)) &&
-		    site_health_fails(&((const struct app_traffic *)entry->value)->health,
-				      loop_now_us(d->master->node.loop)))
-			problems_add(
-				l, PROBLEM_SITE_ERRORS, entry->key,
-				"most of its requests at an edge end with a status of 500 or more");
+	const struct app_traffic *t = map_find_c(&d->traffic, app);
+	return t ? &t->visits : NULL;
 }
 
 /* clang-format off */

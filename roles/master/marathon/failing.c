@@ -15,6 +15,7 @@
 #define LOOPBACK_US (30 * SEC)       /* some programs listen there while they initialise */
 #define LEAK_US (30 * MINUTE)        /* a kill for memory counts this long */
 #define RELAPSES 3
+#define HANGS_US (10 * SEC)
 #define STAYS_US (10 * SEC)          /* the cause counts as fixed once a later instance is ready this long */
 
 /* Whether the last failure belongs to the app's current definition and had no external cause. */
@@ -111,6 +112,17 @@ bool app_was_left_unready(const struct app *app)
 	return i && i->check_count > 0 && i->checks[0].cause;
 }
 
+bool app_update_hangs(const struct app *app)
+{
+	for (size_t k = 0; app_replaced_version(app) && !app->spec->run_once && k < app->instance_count; k++) {
+		const struct instance *i = app->instances[k];
+		if (instance_current(i, app->spec) && instance_running(i) && !i->visible &&
+		    loop_unix_us(app->ma->loop) - i->started_us > HANGS_US)
+			return true;
+	}
+	return false;
+}
+
 bool app_is_stuck(const struct app *app)
 {
 	int64_t now = loop_unix_us(app->ma->loop);
@@ -124,6 +136,8 @@ bool app_is_stuck(const struct app *app)
 		return app->deployment && app_has_failed(app) && app->deployment->for_good;
 	for (size_t k = 0; k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
+		if (i->admission == ADMISSION_REFUSED && app->deployment && instance_current(i, app->spec))
+			return true;
 		if (instance_current(i, app->spec) && listens_on_loopback(i) && now - i->started_us > LOOPBACK_US)
 			return true;
 	}

@@ -37,7 +37,7 @@ static int64_t stalled_us(const struct app *app, int64_t unix_us)
 	return unix_us - progress_us;
 }
 
-static struct app_condition condition_of(const struct app *app, int64_t unix_us)
+struct app_condition marathon_condition_of(const struct app *app)
 {
 	bool fails = app_fails(app) && (app->failure.times > 1 || app->deployment);
 	bool relapses = app_relapses(app);
@@ -49,7 +49,7 @@ static struct app_condition condition_of(const struct app *app, int64_t unix_us)
 		.out_of_memory = (fails || relapses) && failure_is_memory(&app->failure),
 		.unplaced = waits_for_offer(app) && app_wants_offers(app),
 		.deploying = app->deployment != NULL,
-		.stalled_us = stalled_us(app, unix_us),
+		.stalled_us = stalled_us(app, loop_unix_us(app->ma->loop)),
 	};
 }
 
@@ -205,7 +205,7 @@ void marathon_find_problems(struct master *m, struct problem_list *l)
 					l, PROBLEM_SITE_STOPPED, app->id,
 					"it has a host name but was stopped, which sends no alert"),
 				app);
-		struct app_condition c = condition_of(app, l->unix_us);
+		struct app_condition c = marathon_condition_of(app);
 		enum problem_code code = problem_of_app(&c);
 		if (code == PROBLEM_NONE || is_moving(app, l->unix_us) ||
 		    strstr(app->spec->json, "\"" COMPOSE_TRIAL_LABEL "\":"))

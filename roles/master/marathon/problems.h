@@ -5,6 +5,8 @@
 #include "roles/master/master.h"
 #include "roles/master/problems/problems.h"
 
+struct app;
+struct app_condition marathon_condition_of(const struct app *app); /* which has a definition */
 void marathon_find_problems(struct master *m, struct problem_list *l);
 /* Gives the problems that nodes have reported about a project's services the remedies for Compose. */
 void marathon_advise_on_reports(struct master *m, struct problem_list *l);

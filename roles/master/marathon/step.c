@@ -7,6 +7,7 @@
 #include "roles/master/marathon/step.h"
 
 #include "net/base/log.h"
+#include "roles/master/marathon/admission.h"
 #include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/events.h"
@@ -58,7 +59,7 @@ static void look_who_is_visible(struct app *app)
 	for (size_t k = 0; k < app->instance_count; k++) {
 		struct instance *i = app->instances[k];
 		bool before = i->visible;
-		i->visible = instance_ready(i) && (i->visible || is_visible(ma, i));
+		i->visible = instance_ready(i) && !admission_is_due(i) && (i->visible || is_visible(ma, i));
 		if (!i->visible || before)
 			continue;
 		i->visible_us = loop_unix_us(ma->loop);
@@ -113,6 +114,7 @@ static struct app_facts gather(const struct cluster_facts *f, struct app *app)
 	look_for_fallback(f, app, fails);
 	look_for_image_volume(app, app->fallback.spec);
 	look_for_old_check(f, app);
+	admission_route(app);
 	look_who_is_visible(app);
 	if (app->spec && app->spec->every_node)
 		app->nodes = every_node_count(app);

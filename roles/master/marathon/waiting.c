@@ -446,6 +446,8 @@ void out_waiting_by(struct jw *w, const struct app *app, const struct survey *ag
 		jw_str(w, "failedTask", app->failure.task_id);
 	if (app_is_stuck(app) || app_was_left_unready(app))
 		jw_bool(w, "stuck", true);
+	if (app_update_hangs(app))
+		jw_bool(w, "updateHangs", true);
 }
 
 void out_waiting_in(struct jw *w, const struct app *app, enum words words)

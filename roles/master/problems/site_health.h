@@ -1,15 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether a site answers with errors, judged by the reports of its edges. Pure. */
+/* What a site's visitors got, from the reports of its edges. Pure. */
 #pragma once
 
 #include "net/base/base.h"
 
-/* All zero at first. A report is bad if most of its answers are errors. */
-struct site_health {
-	int64_t burst_until_us;    /* one edge had many errors, whatever the others say */
-	int64_t first_us, last_us; /* of the bad reports since the last good one */
-	double errors;             /* in those */
+/* Bad reports in a row. A report is bad if most of its requests have failed. */
+struct bad_spell {
+	int64_t first_us, last_us;
+	double failures;
 };
 
-void site_health_note(struct site_health *h, double answers, double errors, int64_t now_us);
-bool site_health_fails(const struct site_health *h, int64_t now_us);
+struct site_health {
+	struct bad_spell burst; /* without a pause, whatever other edges say meanwhile */
+	struct bad_spell quiet; /* without a good report, however few visitors come */
+};
+
+enum visit_view {
+	VISITS_CERTAIN,  /* without what may be scanners and long polls (roles/edge/outcomes.c) */
+	VISITS_ANSWERED, /* with all errors */
+	VISITS_ALL,      /* also with all that got no answer */
+	VISIT_VIEWS
+};
+
+/* All zero at first. */
+struct site_visits {
+	struct site_health of[VISIT_VIEWS];
+};
+
+/* `doubtful` are among the errors, and those among the answers. */
+struct visit_report {
+	double answers, errors, doubtful, unanswered;
+};
+
+void site_visits_note(struct site_visits *v, struct visit_report r, int64_t now_us);
+/* Whether visitors have mostly failed for about a minute, and also after mended_us unless that is 0. */
+bool site_health_fails(const struct site_health *h, int64_t mended_us, int64_t now_us);

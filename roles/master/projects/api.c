@@ -23,6 +23,7 @@
 #include "roles/master/projects/updates.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/secrets/secret.h"
+#include "roles/master/verdicts/verdicts.h"
 #include "roles/node/access/permissions.h"
 #include "store/features.h"
 
@@ -238,6 +239,8 @@ static void project_get(struct http_req *r)
 	jw_int(&w, "began", began_of(record));
 	if (dom_true(record->settings, "saveData"))
 		jw_bool(&w, "saveData", true);
+	if (dom_true(record->settings, "probe"))
+		jw_bool(&w, "probe", true);
 	expiry_write(((struct projects *)r->arg)->master, r->uid, &w);
 	write_json(&w, "pulled", dom_json_value(&r->arena, record->pulled));
 	write_json(&w, "pulledAt",
@@ -574,6 +577,8 @@ static void settings_post(struct http_req *r)
 			dom_put_bool(s->record->settings, switches[i].name,
 				     json_bool(body, switches[i].name, false));
 	dom_put_bool(s->record->settings, "saveData", saves);
+	if (json_at(body, "probe"))
+		dom_put_bool(s->record->settings, "probe", json_bool(body, "probe", false));
 	if (json_bool(body, "maintenance", false))
 		board_halt(ps->master->claims, id, "maintenance");
 	slot_save(s);
@@ -645,6 +650,13 @@ static void history_get(struct http_req *r)
 		project_history_serve(door_of(r), r, id, record);
 }
 
+static void verdicts_get(struct http_req *r)
+{
+	const char *id = id_in_path(r);
+	if (serves(r, verdicts_get) && admits(r, id, MAY_READ, verdicts_get))
+		verdicts_reply(((struct projects *)r->arg)->verdicts, r, id);
+}
+
 static void tokens_call(struct http_req *r)
 {
 	const char *id = id_in_path(r);
@@ -670,7 +682,7 @@ const struct route project_routes[] = {
 	{ POST,   "/dcos/v1/compose/releases",       release_post,    PERMISSION, LIMIT_RELEASE_BYTES, "Plan a release, and deploy it in its turn. ?dryRun=" },
 	{ GET,    "/dcos/v1/compose/releases/{*id}", release_get,     PERMISSION, 0,                   "One release and its progress. ?number= ?embed=plan|source" },
 	{ DELETE, "/dcos/v1/compose/releases/{*id}", releases_delete, PERMISSION, 0,                   "Cancel the releases that have not ended" },
-	{ POST,   "/dcos/v1/compose/settings",       settings_post,   PERMISSION, 4 * KIB,             "Change a project's settings: {name, group, strict, maintenance}" },
+	{ POST,   "/dcos/v1/compose/settings",       settings_post,   PERMISSION, 4 * KIB,             "Change a project's settings: {name, group, strict, maintenance, probe}" },
 	{ GET,    "/dcos/v1/compose/tokens",         all_tokens_get,  PERMISSION, 0,                   "The deploy tokens of all projects" },
 	{ GET,    "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 0,                   "A project's deploy tokens" },
 	{ POST,   "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 64 * KIB,            "Make one: {name, expiresSeconds, allow}" },
@@ -679,6 +691,7 @@ const struct route project_routes[] = {
 	{ PUT,    "/dcos/v1/compose/trials/{*id}",   trial_put,       PERMISSION, 0,                   "Keep a trial's copy for two more minutes" },
 	{ POST,   "/dcos/v1/compose/updates",        updates_post,    PERMISSION, 16 * KIB,            "Ask the registries, or set automatic updates: {name, group, action}" },
 	{ GET,    "/dcos/v1/compose/updates/{*id}",  updates_get,     PERMISSION, 0,                   "Its new images, automatic updates and last trial" },
+	{ GET,    "/dcos/v1/compose/verdicts/{*id}", verdicts_get,    PERMISSION, 0,                   "Whether its services work. ?probe= ?steadySeconds=" },
 	ROUTE_END,
 };
 /* clang-format on */

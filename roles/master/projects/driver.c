@@ -19,10 +19,12 @@
 #include "roles/compose/release/overlap.h"
 #include "roles/compose/release/points.h"
 #include "roles/compose/release/spans.h"
+#include "roles/compose/translate/probe_labels.h"
 #include "roles/master/marathon/observe.h"
 #include "roles/master/metronome/of_apps.h"
 #include "roles/master/projects/began.h"
 #include "roles/master/projects/driver_int.h"
+#include "roles/master/projects/judging.h"
 #include "roles/master/projects/release_claims.h"
 #include "roles/node/access/access.h"
 #include "roles/mesos/group_network.h"
@@ -295,6 +297,8 @@ void driver_write_release(struct jw *w, const char *key, const struct project_re
 	jw_bool(w, "planned", release->parts[PART_PLAN]);
 	if (d && d->digests)
 		jw_str(w, "progress", arena_printf(&a, "pulling %s", digests_image(d->digests)));
+	else if (d && judging_progress(d->projects, release, &a))
+		jw_str(w, "progress", judging_progress(d->projects, release, &a));
 	else if (d && d->progress)
 		jw_str(w, "progress", d->progress);
 	else if (awaits)
@@ -381,6 +385,14 @@ static void ask_databases(struct release_driver *d, const char *verb,
 	d->schema_job = project_job_start(d->projects->master, &order);
 }
 
+static void driver_on_probed(struct loop_timer *t);
+
+static void await_probes(struct release_driver *d)
+{
+	loop_timer_start(d->projects->master->node.loop, &d->pause, JUDGING_LOOK_US,
+			 driver_on_probed);
+}
+
 /* Between the plan and its first step. */
 static void prepare(struct release_driver *d)
 {
@@ -390,6 +402,11 @@ static void prepare(struct release_driver *d)
 		d->has_searched = true;
 		if (search_digests(d, d->release, DIGESTS_BEFORE))
 			return;
+	}
+	if (!d->rollout->is_blocked &&
+	    !judging_before(d->slot, d->release, d->in.order, &d->judged_us)) {
+		await_probes(d);
+		return;
 	}
 	slot_save(d->slot);
 	if (!d->release->schemas && !d->rollout->is_blocked &&
@@ -434,8 +451,19 @@ static void conclude(struct release_driver *d)
 	if (!has_succeeded && dom_first(d->release->schemas) &&
 	    !dom_true(d->slot->record->settings, "clone.trial"))
 		ask_databases(d, "schemas", driver_on_schemas);
+	else if (has_succeeded && !judging_after(d->slot, d->release, &d->judged_us))
+		await_probes(d);
 	else if (!search_digests(d, d->release, has_succeeded ? DIGESTS_AFTER : DIGESTS_OF_RUNNING))
 		finish(d);
+}
+
+static void driver_on_probed(struct loop_timer *t)
+{
+	struct release_driver *d = container_of(t, struct release_driver, pause);
+	if (d->need == ROLLOUT_ENDED)
+		conclude(d);
+	else
+		prepare(d);
 }
 
 static void driver_on_schemas(void *arg, const struct dom *result)
@@ -444,7 +472,7 @@ static void driver_on_schemas(void *arg, const struct dom *result)
 	const struct dom *schemas = dom_find(result, "schemas");
 	d->schema_job = NULL;
 	if (d->need == ROLLOUT_ENDED) {
-		d->release->migrated = migrations_find_changed(MOVE(d->release->schemas), schemas);
+		judging_note_migration(d->projects, d->release, schemas);
 		conclude(d);
 	} else {
 		d->release->schemas = copy_to(d->slot, schemas);
@@ -497,6 +525,10 @@ static int note_features(struct release_driver *d, struct err *e)
 	if (points_need_level(plan) &&
 	    store_use_feature(store, POINTS_LEVEL, POINTS_FEATURE, e) != 0)
 		return e->code;
+	dom_each(dom_find(plan->compose.model, "services"), service)
+		if (dom_at(service, "x-dcos.probe") &&
+		    store_use_feature(store, PROBE_LEVEL, PROBE_FEATURE, e) != 0)
+			return e->code;
 	return has_schedules(plan) ? of_apps_use_feature(d->projects->master->metronome, e) : 0;
 }
 
@@ -742,7 +774,7 @@ static void admit(struct release_driver *d)
 		return;
 	}
 	prepare(d);
-	if (d->digests)
+	if (d->digests || d->judged_us != 0)
 		slot_save(s);
 }
 

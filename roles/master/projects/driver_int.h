@@ -38,7 +38,8 @@ struct release_driver {
 	struct loop_timer pause;
 	struct digest_search *digests;
 	struct project_job *schema_job;
-	int64_t asked_us; /* when the last such job began */
+	int64_t asked_us;  /* when the last such job began */
+	int64_t judged_us; /* see judging_before */
 
 	/* The worker's, while it runs. */
 	struct work work;

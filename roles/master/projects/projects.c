@@ -2,10 +2,12 @@
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/master/projects/began.h"
+#include "roles/master/projects/judging.h"
 #include "roles/master/projects/maintenance.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/updates.h"
+#include "roles/master/verdicts/verdicts.h"
 
 #define AGAIN_US (2 * SEC)
 #define STALE_US HOUR
@@ -61,6 +63,7 @@ static void projects_on_stored(struct project_slot *s)
 		maintenance_publish(s->projects, s->id,
 				    s->record && dom_true(s->record->settings, "maintenance"));
 	updates_note(s->projects->updates, s->id, s->record);
+	judging_note(s->projects, s->id, s->record);
 	overlaps_settle(s);
 }
 
@@ -74,6 +77,7 @@ struct projects *projects_new(struct master *m)
 				 .on_lost = projects_on_lost };
 	list_init(&ps->drivers);
 	ps->updates = updates_new(ps);
+	ps->verdicts = judging_new(m);
 	if (identity_derive(&m->node, IDENTITY_CLUSTER, "projects", ps->key, &ps->trouble) != 0)
 		LOG(ERROR, "no release can be read or stored", "reason=%s", ps->trouble.text);
 	return ps;
@@ -96,6 +100,7 @@ void projects_lead(struct projects *ps, bool leads)
 	loop_timer_stop(&ps->resume);
 	driver_stop_all(ps, NULL);
 	updates_stop(ps->updates);
+	verdicts_stop(ps->verdicts);
 	map_each(&ps->slots, entry)
 		slot_drop(entry->value, &why);
 }
@@ -106,6 +111,7 @@ void projects_free(struct projects *ps)
 		return;
 	projects_lead(ps, false);
 	updates_free(ps->updates);
+	verdicts_free(ps->verdicts);
 	map_fini(&ps->slots);
 	explicit_bzero(ps->key, sizeof(ps->key));
 	free(ps);

@@ -10,6 +10,7 @@
  *   driver_work.c  what a driver does on a worker
  *   updates.c    automatic updates, trials for the page, and abandoned copies
  *   release_claims.c  what a release holds, and waits for
+ *   judging.c    has the services judged, around releases and between them
  *   job.c        runs the leader's own client
  *   digests.c    asks agents what the names of images stand for
  *   overlaps.c   corrects releases that ran beside a failed one
@@ -42,6 +43,7 @@ struct projects {
 	struct list drivers; /* struct release_driver; owned */
 	struct loop_timer resume;
 	struct project_updates *updates;
+	struct verdicts *verdicts;
 	/* Called for a slot that is stored and has a pending release. */
 	void (*on_turn)(struct project_slot *slot);
 	/* Called for a slot that is stored, before any request sees it. It may save the slot. */

@@ -6,6 +6,7 @@
 #include "roles/compose/release/order.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/projects/job.h"
+#include "roles/master/projects/judging.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/update_problems.h"
@@ -131,8 +132,8 @@ static void note_schemas(struct update_watch *w, struct project_record *record,
 	struct release *cancelled = migrations_uncompared(record);
 	w->compare_us = 0;
 	if (cancelled)
-		cancelled->migrated = migrations_find_changed(MOVE(cancelled->schemas),
-							      dom_find(result, "schemas"));
+		judging_note_migration(w->updates->projects, cancelled,
+				       dom_find(result, "schemas"));
 }
 
 static void watch_on_result(void *arg, const struct dom *result)
@@ -394,7 +395,10 @@ void updates_load(struct project_updates *u)
 	u->settled_us = loop_now_us(loop_of(u)) + SETTLE_US;
 	dom_each(ids, id) {
 		AUTO_ARENA struct arena of_record = ARENA_INIT;
-		updates_note(u, id->text, projects_record(u->projects, id->text, &of_record));
+		const struct project_record *record =
+			projects_record(u->projects, id->text, &of_record);
+		updates_note(u, id->text, record);
+		judging_note(u->projects, id->text, record);
 	}
 }
 

@@ -21,7 +21,7 @@ static struct {
 } reboot_job;
 
 /* A system container shares the kernel's id with its host, so add when its init was started. */
-static int read_id(char out[BOOT_ID_MAX], struct err *e)
+int boot_read_id(char out[BOOT_ID_MAX], struct err *e)
 {
 	AUTO_FREE char *kernel = NULL, *init = NULL;
 	int rc = file_read("/proc/sys/kernel/random/boot_id", &kernel, e);
@@ -59,7 +59,7 @@ static int end_boot(struct node *n, struct str to_end, char out_id[BOOT_ID_MAX],
 	char version[PACKAGE_ID_MAX];
 	if (!version_running(n->config->state_dir, version))
 		return err_set(e, E_UNSUPPORTED, "it was not set up by `dcos-node install`");
-	int rc = read_id(out_id, e);
+	int rc = boot_read_id(out_id, e);
 	if (rc != 0 || reboot_job.running)
 		return rc;
 	if (!str_eq_c(to_end, out_id)) {

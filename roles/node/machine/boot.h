@@ -8,6 +8,8 @@
 
 #define BOOT_ID_MAX 80
 
+int boot_read_id(char out[BOOT_ID_MAX], struct err *e);
+
 /*
  * Appends a reboot.Machine, and starts a reboot if its boot is `to_end`, so a repeated request is
  * harmless. E_UNSUPPORTED: the role does not own its machine, as in a cluster of `up`, or the

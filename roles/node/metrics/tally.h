@@ -17,7 +17,7 @@
 /* clang-format off */
 #define TALLY_FIGURES(X) \
 	X(REQUESTS,     "requests",    SUM) \
-	X(ERRORS,       "errors",      SUM)  /* answers with a status of 500 or more */ \
+	X(ERRORS,       "errors",      SUM)  /* a status of 500 or more, or waited for in vain */ \
 	X(SAMPLES,      "samples",     SUM)  /* one for each container, every 10 s */ \
 	X(STARTS,       "starts",      SUM)  /* of containers */ \
 	X(OOM_KILLS,    "oomKills",    SUM) \
@@ -29,7 +29,9 @@
 	X(SERVER_CPU,   "serverCpu",   MEAN) /* busy share of the container's machine */ \
 	X(SERVER_DISK,  "serverDisk",  PEAK) /* used share */ \
 	X(VOLUME_BYTES, "volumeBytes", PEAK) /* in all volumes of one container */ \
-	X(SERVER_MEMORY, "serverMemory", PEAK) /* used share */
+	X(SERVER_MEMORY, "serverMemory", PEAK) /* used share */ \
+	X(FAILING,      "failingSeconds", SUM) /* by the leader's verdict */ \
+	X(SERVER_OFF,   "serverOffSeconds", SUM) /* from this time on, so they may outlast a step */
 #define TALLY_ENUM(name, ...) FIGURE_##name,
 enum tally_figure { TALLY_FIGURES(TALLY_ENUM) FIGURE_COUNT };
 /* clang-format on */

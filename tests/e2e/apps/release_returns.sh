@@ -48,14 +48,13 @@ END
 	not said 'answers GET'
 }
 
-test_strict_restarts_no_site_just_to_add_its_check() {
+test_strict_changes_no_definition() {
 	cd "$WORK/blog"
 	dcos compose strict on
 	up
 	said 'Nothing to change'
 	STATUS=201 up
-	said '\+ strict check of GET /: true'
-	not said argv
+	not said healthcheck
 }
 
 test_an_old_migration_stays_skipped_after_an_automatic_rollback() {

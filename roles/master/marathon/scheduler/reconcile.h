@@ -64,6 +64,9 @@ struct instance {
 	char *message;                 /* heap: message of its last update, or NULL */
 	int64_t visible_us;            /* wall clock: when this master saw it become `visible` */
 	bool visible;                  /* ready, and reachable by DNS and VIP on every node; each leader rechecks */
+	enum { ADMISSION_OPEN, ADMISSION_GRANTED, ADMISSION_REFUSED } admission;     /* see ../admission.h */
+	bool is_withheld;              /* from clients; likewise */
+	bool has_answered;             /* the leader's probe, so its program has started */
 	struct member *members;        /* a pod's tasks, as the pod itself has none; in `arena` */
 	size_t member_count;
 	rec_InstanceMember *member_records;

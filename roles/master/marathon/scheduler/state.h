@@ -73,6 +73,8 @@ struct app {
 	uint16_t open_port;                     /* on which its last ready instance listened, without a check of its own; 0: none */
 	uint16_t closed_port;                   /* was open before a restart, and is not open again yet; 0: none */
 	int64_t check_failed_us;                /* wall clock; since then its check is no verdict on an update (app_note_check); 0: it is */
+	bool needs_admission;                   /* of the new instances in an update (../admission.h) */
+	int64_t cut_short_us;                   /* wall clock: the start of the last instance that was killed before it came up */
 	bool released;                          /* from its deployment's order, before its step (order.h) */
 	rec_Ends ends;                          /* owned strings; config NULL: none (ends.h) */
 	int64_t nodes;                          /* with everyNode: how many should have an instance */

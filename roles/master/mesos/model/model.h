@@ -229,6 +229,7 @@ struct task {
 	int64_t kill_grace_us;                 /* -1: the task's own */
 	bool has_ports;                        /* clients could connect to it */
 	bool opening;                          /* launched; its agent will report when its ports are open */
+	bool withheld;                         /* its scheduler keeps clients away (withhold.h) */
 	bool serving;                          /* its view row admits new connections */
 	bool visible;                          /* that row is in effect on all nodes */
 	bool shown;                            /* loaded, and its view rows are up to date */

@@ -227,7 +227,7 @@ static void write_name(struct model *m, struct task *t, struct str key, struct a
 	row.state = (int32_t)(away && latest ? latest->state : t->state);
 	row.has_suspect = row.suspect = t->agent->suspect;
 	row.has_lost = row.lost = t->agent->lost_us != 0;
-	row.has_opening = row.opening = opens(t, &row);
+	row.has_opening = row.opening = t->withheld || opens(t, &row);
 	row.has_kill_grace_us = t->draining && t->kill_grace_us >= 0;
 	row.kill_grace_us = t->kill_grace_us;
 	publish_serving(m, t, task_takes_connections(&row), publish_has_ports(&row));

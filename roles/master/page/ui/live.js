@@ -314,11 +314,14 @@ export function answering(a) {
 export const awayNodes = a => [...new Set([...(lost.get(a.id) || [])].map(id => agentOf(rows.tasks.get(id) || {})).filter(Boolean).map(nodeName))];
 export const unreachable = a => lost.has(a.id) && answering(a) < a.instances;
 
+/* The services whose sites fail by the leader's verdict; problems.js keeps it current. */
+export const failingSites = new Set();
+
 /* [colour, word] */
 export function appState(a) {
 	if (unreachable(a)) return ['bad', 'unreachable'];
 	if ((a.tasksUnhealthy > 0 && (!a.deployment || hasSickTask(a))) || checksFail(a)) return ['bad', 'unhealthy'];
-	if (a.failing || failure(a)) return ['bad', 'failing'];
+	if (a.failing || failure(a) || failingSites.has(a.id)) return ['bad', 'failing'];
 	if (a.waitingFor && needsHelp(a.waitingForReason)) return ['wait', 'waiting'];
 	if (a.deployment && (a.waitingFor || a.tasksRunning !== a.instances)) return ['busy', 'deploying'];      /* its part of a larger deployment may be done */
 	if (a.ended && a.instances === 0) return a.ended.exitCode === 0 ? ['idle', 'finished'] : ['bad', 'failed'];

@@ -12,6 +12,7 @@ import {
 	oldOnes,
 	unreachable,
 	answering,
+	failingSites,
 	nodeName,
 	placeName,
 	groupOf,
@@ -146,10 +147,17 @@ function item(p) {
 		<span class="remedies">${buttons.map((/** @type {Button} */ b) => html`<${b.undoes ? RollbackButton : Act} ...${b} label="${b.name}: ${what}">${b.name}<//>`)}</span></li>`;
 }
 
+/** @param {string} query */
+async function loadProblems(query) {
+	const answer = await get(`/dcos/v1/problems${query}`);
+	failingSites.clear();
+	for (const p of answer.problems) if (p.code === 'site-errors') failingSites.add(p.object);
+	return answer;
+}
+
 /** @returns {Listed[] | undefined} */
 export const useProblems = (query = '?words=compose') =>
-	usePoll(() => get(`/dcos/v1/problems${query}`), POLL_MS, [useCalm(changes.nodes + changes.apps)])
-		.value?.problems;
+	usePoll(() => loadProblems(query), POLL_MS, [useCalm(changes.nodes + changes.apps)]).value?.problems;
 
 /** A lost server is one problem, although the cluster lists its master apart. @param {Listed[]} list */
 function byServer(list) {

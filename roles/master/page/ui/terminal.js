@@ -89,11 +89,6 @@ export class Session {
 		await this.run(`exec </dev/null; ${line}`);
 		return this.status;
 	}
-	/* Likewise a tool of roles/runtime/container/tools.h, which needs no shell. */
-	async runTool(...words) {
-		await this.launch({ value: 'dcos-builtin-tool', arguments: ['dcos-builtin-tool', ...words] });
-		return this.status;
-	}
 	run(line, container, environment) {
 		return this.launch({ value: '/bin/sh', arguments: ['sh', '-c', line], environment }, container);
 	}

@@ -23,6 +23,7 @@ import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../v
  * @property {string} [commit]
  * @property {string} [message]
  * @property {string} [reason]
+ * @property {string[]} [warnings]
  * @property {string} [progress]
  * @property {number} [restores]
  * @property {boolean} [changed]
@@ -33,7 +34,7 @@ import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../v
  */
 /** @typedef {{ id: string, service: string, sites?: string[], published?: string[], [more: string]: any }} Service a row of live.js */
 /** @typedef {{ id: string, name: string }} Named `id` is the project's group */
-/** @typedef {Named & { services: Service[], releases: Release[], current?: Release, cloneOf?: string, maintenance?: boolean, strict?: boolean, saveData?: boolean, git?: import('./git.js').Git }} Project */
+/** @typedef {Named & { services: Service[], releases: Release[], current?: Release, cloneOf?: string, maintenance?: boolean, strict?: boolean, probe?: boolean, saveData?: boolean, git?: import('./git.js').Git }} Project */
 /** @typedef {{ project: Project, members: Service[], item?: string, query: URLSearchParams }} TabProps */
 /** @typedef {{ project: Project, close: () => void }} DialogProps */
 /**
@@ -113,6 +114,7 @@ export function projectOf(id, [stored, git]) {
 		cloneOf: stored?.clone?.of,
 		maintenance: stored?.maintenance,
 		strict: stored?.strict,
+		probe: stored?.probe,
 		saveData: stored?.saveData,
 	};
 }

@@ -106,6 +106,7 @@ function Detail({ project, release, against }) {
 	const options = others.map((r) => [r.number, `Release ${r.number}: ${titleOf(r)}`]);
 	return html`<div class="card pad"><${Section} title="Release ${number}" note=${titleOf(release)} actions=${actions}>
 		<${Facts} facts=${facts} />
+		${release.warnings?.map((text) => html`<p class="problem"><${Words} text=${text} /></p>`)}
 		${release.state !== 'succeeded' && release.reason && html`<p class="problem"><${Words} text=${plainly(release.reason)} /></p>`}
 		${base && html`<${Choice} label="Compared with" at="against" value=${base.number} options=${options} onInput=${(to = '') => amend({ against: to })} />`}
 		<${Differences} key="${base?.number} ${number}" ...${{ project, base, release }} /><//></div>`;

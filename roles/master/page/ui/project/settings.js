@@ -67,13 +67,26 @@ function Strict({ project }) {
 		actions=${html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Ask, question)}>${verb}…<//>`} />`;
 }
 
+/** @param {{ project: import('./model.js').Project }} props */
+function Probe({ project }) {
+	const probe = !project.probe;
+	const verb = probe ? 'Start probing' : 'Stop probing';
+	const question = {
+		title: `${verb} the sites of ${project.name}?`,
+		yes: verb,
+		run: () => call('POST', `${COMPOSE}/settings`, { ...addressOf(project), probe }),
+	};
+	return html`<${Section} title="Probe" note="Asks each site every minute, so that a failure is noticed before a visitor comes."
+		actions=${html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Ask, question)}>${verb}…<//>`} />`;
+}
+
 /** @param {import('./model.js').TabProps} props */
 export default function Settings({ project }) {
 	const colleague = addColleague(project.id);
 	return html`<${Repository} project=${project} /><${Tokens} project=${project} />
 		<${Section} title="Colleagues" note="Let somebody see this project, or deploy it too."
 			actions=${html`<${Act} ...${colleague}>${colleague.name}<//>`} />
-		<${Strict} project=${project} /><${Maintenance} project=${project} />
+		<${Strict} project=${project} /><${Probe} project=${project} /><${Maintenance} project=${project} />
 		<${Section} title="Take down" note="Stops and removes the services. The data is kept."
 			actions=${html`<${Act} danger why=${mayNot('delete', 'service', project.id)} run=${() => openDialog(Down, { project })}>Take down…<//>`} />`;
 }

@@ -15,29 +15,6 @@ static yyjson_val *parsed(struct arena *a, const char *quoted)
 	return json;
 }
 
-TEST(trial_rules, a_site_must_not_get_worse)
-{
-	EQ_INT(trial_rules_site_works(200, 302), true);
-	EQ_INT(trial_rules_site_works(404, 404), true);
-	EQ_INT(trial_rules_site_works(0, 401), true);
-	EQ_INT(trial_rules_site_works(302, 400), false);
-	EQ_INT(trial_rules_site_works(404, 500), false);
-	EQ_INT(trial_rules_site_works(0, 0), false);
-}
-
-TEST(trial_rules, plain_sites_are_asked_by_their_first_name)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	yyjson_val *apps =
-		parsed(&a, "[{'container':{'portMappings':[{'containerPort':443},{'containerPort':"
-			   "80},{'containerPort':22}]},"
-			   "'labels':{'HAPROXY_0_VHOST':'tls.test','HAPROXY_0_BACKEND_TLS':'true','"
-			   "HAPROXY_1_VHOST':'*.a.test,b.test','HAPROXY_1_PATH':'/api'}}]");
-	const struct dom *sites = trial_rules_sites(&a, dom_json_read(&a, apps));
-	EQ_INT(sites->count, 1);
-	EQ_STR(dom_text(dom_find(sites, "www.a.test/api"), "port", ""), "80");
-}
-
 TEST(trial_rules, a_name_must_have_exactly_one_digest)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The leader's verdicts on a project's services, as dist/docs/verdicts.md describes them. */
+#pragma once
+
+#include "net/dom.h"
+#include "roles/cli/cli.h"
+
+struct verdicts_wait {
+	const char *project; /* its id */
+	int64_t steady_us;   /* for how long each service must have run without a crash */
+	int64_t mend_us;    /* for how long instances may be missing or crash, as after a restore */
+	int64_t timeout_us; /* after that, verdicts may still be pending */
+};
+
+/*
+ * Has the sites probed, and waits until no verdict is pending or a service fails. *out maps services
+ * to the rows of the API, in the arena. E_UNSUPPORTED: the leader is older than 0.6.0.
+ */
+int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a, struct dom **out,
+		   struct err *e);
+bool verdicts_row_is(const struct dom *row, const char *verdict);
+/* Warns of the services that fail after a restore. `name` is a project's id, or a volume in one. */
+void verdicts_warn_after_restore(struct cli *c, const char *name);
+/* `dcos compose probe` without an argument. */
+int verdicts_print(struct cli *c, const char *project, struct err *e);

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Counts what a service's visitors got. Not every failure says something about the service: a long
+ * poll gets no answer for minutes, and a scanner provokes errors where nothing ever worked. So each
+ * worker remembers which targets were answered at once, and which sections of a site were answered
+ * well. Any other failure is reported as doubtful, and the leader's probe decides.
+ */
+#include "roles/edge/conn_int.h"
+
+#define PROMPT_US    SEC
+#define SLOW_US      (2 * SEC)  /* a visitor who leaves earlier has changed their mind */
+#define OVERDUE_US   (30 * SEC) /* a visitor who still waits counts as having left */
+#define MEMORY_SLOTS 2048
+#define CREDIT_MAX   8
+
+/* A slot belongs to one key. Other keys wear its credit down, so a crawler displaces no busy page. */
+struct edge_memory {
+	uint32_t key;
+	int32_t credit; /* below 0: the target was slow lately */
+};
+static struct edge_memory prompt_targets[MEMORY_SLOTS], good_sections[MEMORY_SLOTS];
+
+static void remember(struct edge_memory *table, uint32_t key)
+{
+	struct edge_memory *m = &table[key % MEMORY_SLOTS];
+	if (m->key == key || m->credit < 0)
+		m->credit = MIN(m->credit + 1, CREDIT_MAX);
+	else if (--m->credit <= 0)
+		*m = (struct edge_memory){ key, 1 };
+}
+
+static bool recalls(const struct edge_memory *table, uint32_t key)
+{
+	return table[key % MEMORY_SLOTS].key == key && table[key % MEMORY_SLOTS].credit > 0;
+}
+
+static uint32_t site_key(const struct edge_conn *c)
+{
+	return map_hash(c->svc->app, strlen(c->svc->app));
+}
+
+static uint32_t target_key(const struct edge_conn *c, uint32_t site)
+{
+	return site + c->idempotent + map_hash(c->target.p, c->target.len);
+}
+
+/* "/orders/7?full" lies in "/orders". */
+static uint32_t section_key(const struct edge_conn *c, uint32_t site)
+{
+	size_t len = MIN(c->target.len, (size_t)1);
+	while (len < c->target.len && c->target.p[len] != '/' && c->target.p[len] != '?')
+		len++;
+	return site + map_hash(c->target.p, len);
+}
+
+static void learn(const struct edge_conn *c, int status, int64_t wait_us)
+{
+	const uint32_t site = site_key(c), target = target_key(c, site);
+	if (wait_us < PROMPT_US)
+		remember(prompt_targets, target);
+	else if (wait_us >= SLOW_US)
+		prompt_targets[target % MEMORY_SLOTS] = (struct edge_memory){ target, -CREDIT_MAX };
+	if (status < 400) {
+		remember(good_sections, site);
+		remember(good_sections, section_key(c, site));
+	}
+}
+
+/* A worker that has seen nothing of the site work can excuse only its front page. */
+static bool is_doubtful_error(const struct edge_conn *c)
+{
+	static const char *const of_users[] = { "Cookie", "Authorization", "Referer" };
+	const uint32_t site = site_key(c);
+	if (c->visit.failure || c->visit.asked_us == 0 ||
+	    recalls(good_sections, section_key(c, site)))
+		return false;
+	for (size_t i = 0; i < ARRAY_LEN(of_users); i++)
+		if (http_header_get(&c->head.headers, of_users[i]).p)
+			return false;
+	return recalls(good_sections, site) || str_eq(c->target, STR("/"));
+}
+
+static void count(const struct edge_conn *c, bool failed, int64_t wait_us)
+{
+	struct edge_traffic *traffic = &c->svc->counts->traffic;
+	traffic->answers++;
+	traffic->errors += failed;
+	traffic->wait_us += (uint64_t)wait_us;
+}
+
+void edge_outcome_answered(const struct edge_conn *c, int status)
+{
+	const bool failed = status >= 500 && !c->svc->rules.maintenance;
+	const int64_t wait_us = loop_now_us(c->edge->loop) - c->visit.head_us;
+	if (status < 500 && c->visit.asked_us != 0)
+		learn(c, status, wait_us);
+	if (!c->visit.is_lost) {
+		count(c, failed, wait_us);
+		c->svc->counts->traffic.doubtful += failed && is_doubtful_error(c);
+	}
+	edge_app_log_answer(c, failed, wait_us);
+}
+
+/* Returns how long the visitor has waited for an answer, or -1 if none is owed. */
+static int64_t note_wait(struct edge_conn *c, int64_t patience_us)
+{
+	struct edge_visit *v = &c->visit;
+	if (!c->svc || v->head_us == 0 || v->status != 0 || !c->body_done)
+		return -1;
+	const int64_t wait_us = loop_now_us(c->edge->loop) - v->head_us;
+	if (wait_us < patience_us || v->is_lost)
+		return wait_us;
+	v->is_lost = recalls(prompt_targets, target_key(c, site_key(c)));
+	if (v->is_lost)
+		count(c, true, wait_us);
+	else
+		c->svc->counts->traffic.unanswered++;
+	return wait_us;
+}
+
+void edge_outcome_waiting(struct edge_conn *c)
+{
+	(void)note_wait(c, OVERDUE_US);
+}
+
+void edge_outcome_ended(struct edge_conn *c)
+{
+	const int64_t wait_us = note_wait(c, SLOW_US);
+	if (wait_us >= 0)
+		edge_app_log_answer(c, c->visit.is_lost, wait_us);
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/marathon/admission.h"
+
+#include "roles/master/marathon/outcomes.h"
+#include "roles/master/marathon/rollback.h"
+#include "roles/master/mesos/withhold.h"
+
+void admission_require(struct app *app, bool is_required)
+{
+	if (app->needs_admission != is_required)
+		app_touch(app);
+	app->needs_admission = is_required;
+}
+
+bool admission_is_due(const struct instance *i)
+{
+	const struct app *app = i->app;
+	return app->needs_admission && i->admission != ADMISSION_GRANTED && i->visible_us == 0 &&
+	       app_replaced_version(app) && instance_current(i, app->spec) &&
+	       !outcomes_undone_by(app->ma, app->deployment->id);
+}
+
+void admission_grant(struct instance *i)
+{
+	i->admission = ADMISSION_GRANTED;
+	app_touch(i->app);
+}
+
+void admission_refuse(struct instance *i, const char *why)
+{
+	assert(admission_is_due(i));
+	i->admission = ADMISSION_REFUSED;
+	if (i->app->spec->rolls_back)
+		rollback_fail(i->app, i->task_id, why);
+}
+
+/* An instance of a version that was given up stays without clients until its end. */
+static bool is_unwanted(const struct instance *i)
+{
+	const struct spec *s = i->app->spec;
+	return admission_is_due(i) || (i->is_withheld && !(s && instance_current(i, s)));
+}
+
+void admission_route(struct app *app)
+{
+	bool is_served = false;
+	for (size_t k = 0; k < app->instance_count && !is_served; k++) {
+		const struct instance *i = app->instances[k];
+		is_served = instance_ready(i) && !i->killing && !is_unwanted(i);
+	}
+	for (size_t k = 0; k < app->instance_count; k++) {
+		struct instance *i = app->instances[k];
+		const bool withholds = is_served && is_unwanted(i);
+		if (withholds || i->is_withheld) /* Mesos may not have known the task before */
+			mesos_task_withhold(app->ma->master->mesos, app->ma->client.id, i->task_id,
+					    withholds);
+		i->is_withheld = withholds;
+	}
+}

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/projects/judging.h"
+
+#include "net/base/time.h"
+#include "roles/compose/release/migrations.h"
+#include "roles/master/marathon/model.h"
+#include "roles/master/verdicts/verdicts.h"
+
+/* A warning is not worth a long wait for a site that hangs. */
+#define WAIT_US        (5 * SEC)
+#define STRICT_WAIT_US (20 * SEC)
+
+/* ---- records ---- */
+
+static void judging_on_learned(struct master *m, const char *id)
+{
+	const struct watched_project *p = verdicts_project(m->projects->verdicts, id);
+	struct project_slot *slot;
+	if (slot_open(m->projects, id, NULL, &slot, &(struct err){ 0 }) != 0)
+		return;
+	struct dom *all =
+		dom_put(slot->record->settings, "answers", dom_new(&slot->arena, DOM_MAP));
+	map_each(&p->services, entry) {
+		const struct watched_service *s = entry->value;
+		const char *name = arena_strdup(&slot->arena, entry->key);
+		size_t count = VERDICTS_SITES_MAX;
+		while (count > 0 && s->usual[count - 1] == 0)
+			count--;
+		for (size_t i = 0; i < count; i++)
+			dom_put_number(dom_open(all, name, DOM_LIST), NULL, s->usual[i]);
+	}
+	slot_save(slot);
+}
+
+struct verdicts *judging_new(struct master *m)
+{
+	struct verdicts *v = verdicts_new(m);
+	v->on_learned = judging_on_learned;
+	return v;
+}
+
+/* The copy of a trial is compared with its original. */
+static void recall_answers(struct watched_service *s, const char *name, const struct dom *settings)
+{
+	const struct watched_project *original =
+		map_find_c(&s->project->all->projects, dom_text(settings, "clone.of", ""));
+	const struct watched_service *like =
+		original ? map_find_c(&original->services, name) : NULL;
+	size_t count = 0;
+	if (like && dom_true(settings, "clone.trial"))
+		memcpy(s->usual, like->usual, sizeof(s->usual));
+	dom_each(dom_find(dom_find(settings, "answers"), name), status)
+		if (count < VERDICTS_SITES_MAX)
+			s->usual[count++] = (int)dom_number(status, "", 0);
+}
+
+static void list_services(struct watched_project *p, const struct project_record *record,
+			  const struct release *release)
+{
+	dom_each(release->services, row) {
+		const bool is_new = !map_find_c(&p->services, row->key);
+		struct watched_service *s = verdicts_service(p, row->key, dom_text(row, "app", ""));
+		if (is_new)
+			recall_answers(s, row->key, record->settings);
+		if (!s->is_listed)
+			s->is_released = s->may_migrate = false;
+		s->is_listed = true;
+		if (release->state != RELEASE_DEPLOYING || !dom_lists(release->replaced, s->app))
+			continue;
+		s->is_released = true;
+		s->is_guarded = dom_lists(release->guarded, s->app);
+		s->may_migrate = dom_first(release->schemas);
+	}
+}
+
+void judging_note(struct projects *ps, const char *id, const struct project_record *record)
+{
+	struct watched_project *p = verdicts_project(ps->verdicts, id);
+	const struct release *standing = project_record_standing(record);
+	const struct dom *settings = record ? record->settings : NULL;
+	p->is_regular = dom_true(settings, "probe");
+	p->is_quiet = dom_find(settings, "clone") || dom_true(settings, "maintenance");
+	p->is_deploying = project_record_first_pending(record);
+	release_each(record, release)
+		if (release == standing || release->state == RELEASE_DEPLOYING)
+			list_services(p, record, release);
+	verdicts_sweep(p);
+}
+
+void judging_find_problems(struct master *m, struct problem_list *l)
+{
+	if (m->projects)
+		verdicts_find_problems(m->projects->verdicts, l);
+}
+
+/* ---- releases ---- */
+
+static struct watched_service *watch_of(const struct projects *ps, const struct dom *row)
+{
+	return map_find_c(&ps->verdicts->services, dom_text(row, "app", ""));
+}
+
+/* Asks all the project's sites at the first call. Returns the time since then. */
+static int64_t ask_once(struct project_slot *slot, const struct release *release, int64_t *since_us)
+{
+	const int64_t now_us = loop_now_us(slot->projects->master->node.loop);
+	if (*since_us != 0)
+		return now_us - *since_us;
+	*since_us = now_us;
+	judging_note(slot->projects, slot->id, slot->record);
+	dom_each(release->services, row)
+		if (watch_of(slot->projects, row))
+			watched_service_ask(watch_of(slot->projects, row), 0);
+	return 0;
+}
+
+/* The release's own steps judge the instances. */
+static struct service_facts facts_of_sites(struct watched_service *s, struct arena *a)
+{
+	struct service_facts f = watched_service_facts(s, a);
+	f.instances = (struct app_condition){ .wanted = 1, .ready = 1 };
+	return f;
+}
+
+static void add_warning(struct project_slot *slot, struct release *release, const char *text)
+{
+	if (!release->warnings)
+		release->warnings = dom_new(&slot->arena, DOM_LIST);
+	dom_put_text(release->warnings, NULL, arena_strdup(&slot->arena, text));
+}
+
+/* Lists the service if its sites work, so that a later failure is the release's. */
+static void note_before(struct project_slot *slot, struct release *release, const struct dom *row,
+			yyjson_val *order, bool is_strict)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct watched_service *s = watch_of(slot->projects, row);
+	const struct service_facts f = facts_of_sites(s, &a);
+	const struct service_verdict v = verdict_of(&f);
+	const bool is_slow = watched_service_is_asking(s);
+	const bool works = f.site_count > 0 && v.state != SERVICE_FAILING && !v.is_pending;
+	if (works && !is_slow)
+		dom_put_text(release->answering, NULL, dom_text(row, "app", ""));
+	if (!is_strict || !s->is_released)
+		return;
+	if (json_bool(yyjson_obj_get(json_at(order, "answering"), row->key), "", works))
+		dom_put_text(release->guarded, NULL, dom_text(row, "app", ""));
+	if (v.state != SERVICE_WORKING)
+		add_warning(slot, release,
+			    arena_printf(&a,
+					 "a new version of %s cannot be compared with the old: %s",
+					 row->key, verdict_say(&a, &f, v)));
+}
+
+bool judging_before(struct project_slot *slot, struct release *release, yyjson_val *order,
+		    int64_t *since_us)
+{
+	const bool is_urgent =
+		release->kind == RELEASE_ROLLBACK || json_bool(order, "force", false);
+	const bool is_strict = dom_true(slot->record->settings, "strict") && !is_urgent;
+	if (release->answering || !dom_first(release->replaced))
+		return true;
+	const int64_t waited_us = ask_once(slot, release, since_us);
+	dom_each(is_urgent ? NULL : release->services, row) {
+		const struct watched_service *s = watch_of(slot->projects, row);
+		if (s && watched_service_is_asking(s) &&
+		    waited_us < (is_strict && s->is_released ? STRICT_WAIT_US : WAIT_US))
+			return false;
+	}
+	release->answering = dom_new(&slot->arena, DOM_LIST);
+	release->guarded = dom_new(&slot->arena, DOM_LIST);
+	dom_each(is_urgent ? NULL : release->services, row)
+		if (watch_of(slot->projects, row))
+			note_before(slot, release, row, order, is_strict);
+	judging_note(slot->projects, slot->id, slot->record);
+	*since_us = 0;
+	return true;
+}
+
+/* After a rollback every site should work. After another release, those that did before. */
+static struct watched_service *expected_to_work(const struct project_slot *slot,
+						const struct release *release,
+						const struct dom *row)
+{
+	struct watched_service *s = watch_of(slot->projects, row);
+	if (!s || s->usual[0] == 0 || dom_true(slot->record->settings, "clone.trial"))
+		return NULL;
+	return release->kind == RELEASE_ROLLBACK || dom_lists(release->answering, s->app) ? s
+											  : NULL;
+}
+
+static void warn_if_worse(struct project_slot *slot, struct release *release, const char *name,
+			  struct watched_service *s)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct service_facts f = facts_of_sites(s, &a);
+	const struct service_verdict v = verdict_of(&f);
+	const bool is_proxy_error = v.evidence == EVIDENCE_STARTING && v.site->answer.status != 0 &&
+				    v.site->answer.status != 503;
+	if (v.evidence != EVIDENCE_DOUBTFUL && v.evidence != EVIDENCE_PROBE && !is_proxy_error)
+		return;
+	const char *text =
+		release->kind == RELEASE_ROLLBACK
+			? arena_printf(&a, "%s fails after this rollback: %s; see `%s logs %s`",
+				       name, verdict_say(&a, &f, v),
+				       project_record_command(&a, slot->record), name)
+			: arena_printf(&a,
+				       "%s answers GET %s with %s, and answered %d before this "
+				       "release; to undo the release, run `%s rollback`",
+				       name, sites_path(v.site->site->url),
+				       verdict_say_answer(&a, v.site), v.site->usual,
+				       project_record_command(&a, slot->record));
+	add_warning(slot, release, text);
+}
+
+bool judging_after(struct project_slot *slot, struct release *release, int64_t *since_us)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (!dom_first(release->replaced))
+		return true;
+	const bool may_wait = ask_once(slot, release, since_us) < WAIT_US;
+	dom_each(may_wait ? release->services : NULL, row) {
+		struct watched_service *s = expected_to_work(slot, release, row);
+		if (!s)
+			continue;
+		const struct service_facts f = facts_of_sites(s, &a);
+		if (watched_service_is_asking(s) || verdict_of(&f).is_pending) {
+			watched_service_ask(s, SEC);
+			return false;
+		}
+	}
+	dom_each(release->services, row)
+		if (expected_to_work(slot, release, row))
+			warn_if_worse(slot, release, row->key, watch_of(slot->projects, row));
+	*since_us = 0;
+	return true;
+}
+
+const char *judging_progress(const struct projects *ps, const struct release *release,
+			     struct arena *a)
+{
+	dom_each(dom_first(release->guarded) ? release->services : NULL, row) {
+		const char *wait = watch_of(ps, row) ? guard_say_wait(watch_of(ps, row), a) : NULL;
+		if (wait)
+			return arena_printf(a, "asking the new version of %s: %s", row->key, wait);
+	}
+	return NULL;
+}
+
+/* A migration that is cut off may have changed only rows, which no comparison of schemas shows. */
+void judging_note_migration(const struct projects *ps, struct release *release,
+			    const struct dom *schemas)
+{
+	const struct dom *before = MOVE(release->schemas);
+	int64_t created_us = 0;
+	release->migrated = migrations_find_changed(before, schemas);
+	(void)time_parse_iso(str_of(release->created), &created_us);
+	dom_each(release->migrated ? NULL : release->services, row) {
+		const struct app *app = app_find(ps->master->marathon, dom_text(row, "app", ""));
+		if (!app || app->cut_short_us <= created_us || dom_find(before, row->key))
+			continue;
+		release->interrupted = row->key;
+		release->migrated = before->first->key;
+	}
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Connects projects and their releases with the verdicts on their services (verdicts/verdicts.h).
+ * A record keeps what a new leader needs for that: the setting `answers` has each site's last
+ * working status, and a pending release lists the apps that it guards.
+ */
+#pragma once
+
+#include "roles/master/problems/problems.h"
+#include "roles/master/projects/projects_int.h"
+
+struct verdicts *judging_new(struct master *m);
+/* Tells the watch what the record says. NULL: the project is gone. */
+void judging_note(struct projects *ps, const char *id, const struct project_record *record);
+void judging_find_problems(struct master *m, struct problem_list *l);
+
+/*
+ * These ask the sites that a release replaces, before its first step and after its success. Each
+ * returns false until it has the answers; call it again after JUDGING_LOOK_US. *since_us is 0 at
+ * first, and again at the end. Both may add to the release's warnings.
+ */
+#define JUDGING_LOOK_US (10 * MSEC)
+bool judging_before(struct project_slot *s, struct release *release, yyjson_val *order,
+		    int64_t *since_us);
+bool judging_after(struct project_slot *s, struct release *release, int64_t *since_us);
+/* For which answer a strict release waits, or NULL. */
+const char *judging_progress(const struct projects *ps, const struct release *release,
+			     struct arena *a);
+/* After a failure: compares the schemas, and notes a service that was stopped in its start. */
+void judging_note_migration(const struct projects *ps, struct release *release,
+			    const struct dom *schemas);

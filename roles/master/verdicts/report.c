@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Verdicts as problems, as figures of the history, and as the API shows them. */
+#include "roles/master/domains/domains.h"
+#include "roles/master/verdicts/verdicts_int.h"
+#include "roles/node/metrics/tally_send.h"
+
+#define ALARM_US  (40 * SEC) /* of bad answers to the probe */
+#define RECORD_US (10 * SEC) /* a shorter failure is a restart */
+#define CALM_US   MINUTE     /* without a crash ends a period, though the problem stays listed */
+
+/* Visitors of a stopped app get 503, and that is no fault. */
+static const struct site_visits *visits_of(const struct verdicts *v, const struct app *app)
+{
+	return app && app->spec && app->spec->instances > 0
+		       ? domains_visits(v->master->domains, app->id)
+		       : NULL;
+}
+
+/* ---- problems ---- */
+
+/* Marathon lists missing and crashing instances itself, with their causes. */
+static void add_site_problem(struct verdicts *v, const struct app *app, struct problem_list *l)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct watched_service *s = map_find_c(&v->services, app->id);
+	struct service_facts f = { .now_us = loop_now_us(v->master->node.loop) };
+	if (s)
+		f = watched_service_facts(s, &a);
+	f.visits = visits_of(v, app);
+	const struct service_verdict verdict = verdict_of(&f);
+	const bool probe_alarms = s && verdict.evidence == EVIDENCE_PROBE &&
+				  !s->project->is_quiet &&
+				  verdict.site->asked_us - verdict.site->since_us >= ALARM_US;
+	if (!probe_alarms && verdict.evidence != EVIDENCE_VISITORS)
+		return;
+	struct problem *p =
+		problems_add(l, PROBLEM_SITE_ERRORS, app->id, "%s", verdict_say(&a, &f, verdict));
+	p->since_us = p->rule_since_us =
+		l->unix_us - p->rule->patience_us; /* the verdict has waited */
+}
+
+void verdicts_find_problems(struct verdicts *v, struct problem_list *l)
+{
+	map_each(&v->master->marathon->apps, entry)
+		add_site_problem(v, entry->value, l);
+}
+
+/* ---- the history ---- */
+
+/* The edges record what visitors got. */
+void report_history(struct watched_service *s)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct node *n = &s->project->all->master->node;
+	struct service_facts f = watched_service_facts(s, &a);
+	f.instances.relapses &= f.steady_us < CALM_US;
+	if (verdict_of(&f).state != SERVICE_FAILING) {
+		s->failing_us = 0;
+	} else if (s->failing_us == 0) {
+		s->failing_us = f.now_us;
+	} else if (f.now_us - s->failing_us >= RECORD_US) {
+		const int64_t lasted_us = f.now_us - s->failing_us;
+		const struct app_tally t = {
+			.first_sec = (uint32_t)((loop_unix_us(n->loop) - lasted_us) / SEC),
+			.figures.of[FIGURE_FAILING] = (float)lasted_us / SEC,
+		};
+		tally_send(n, s->app, &t);
+		s->failing_us = f.now_us;
+	}
+}
+
+/* ---- the API ---- */
+
+static void write_sites(struct jw *w, const struct service_facts *f)
+{
+	jw_arr(w, "sites");
+	for (const struct site_facts *s = f->sites; s && s < f->sites + f->site_count; s++) {
+		jw_obj(w, NULL);
+		jw_str(w, "site", sites_name(s->site->url));
+		if (s->asked_us != 0) {
+			jw_int(w, "status", s->answer.status);
+			jw_int(w, "ageSeconds", (f->now_us - s->asked_us) / SEC);
+		}
+		if (s->usual != 0)
+			jw_int(w, "usual", s->usual);
+		jw_end(w);
+	}
+	jw_end(w);
+}
+
+static void write_service(struct jw *w, const char *name, struct watched_service *s,
+			  int64_t watched_us)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct service_facts f = watched_service_facts(s, &a);
+	f.watched_us = watched_us;
+	f.visits = visits_of(s->project->all, watched_app(s));
+	const struct service_verdict v = verdict_of(&f);
+	jw_obj(w, name);
+	jw_str(w, "app", s->app);
+	jw_str(w, "verdict", verdict_state_name(v.state));
+	jw_str(w, "evidence", verdict_evidence_name(v.evidence));
+	jw_str(w, "reason", verdict_say(&a, &f, v));
+	jw_bool(w, "pending",
+		v.is_pending || (v.state != SERVICE_FAILING && watched_service_is_asking(s)));
+	write_sites(w, &f);
+	jw_end(w);
+}
+
+void verdicts_reply(struct verdicts *v, struct http_req *r, const char *project)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	const struct watched_project *p = map_find_c(&v->projects, project);
+	const struct map none = { 0 }, *services = p ? &p->services : &none;
+	const struct str steady = http_query(r, "steadySeconds");
+	uint64_t seconds = 0;
+	if (steady.p && (!str_u64(steady, &seconds) || seconds > HOUR / SEC)) {
+		http_reply_message(r, 400, "steadySeconds must be a whole number from 0 to 3600");
+		return;
+	}
+	jw_obj(&w, NULL);
+	jw_str(&w, "id", project);
+	jw_obj(&w, "services");
+	map_each(services, entry) {
+		if (http_query_bool(r, "probe", false))
+			watched_service_ask(entry->value, 0);
+		else
+			watched_service_step(entry->value);
+		write_service(&w, entry->key, entry->value, (int64_t)seconds * SEC);
+	}
+	jw_end(&w);
+	jw_end(&w);
+	http_reply_json(r, 200, &out);
+}

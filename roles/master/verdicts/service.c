@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * An instance is probed when it begins to serve, and again until its answers are settled. After
+ * that it is asked only on request, when its visitors seem to fail, or by the project's setting.
+ */
+#include "net/base/array.h"
+#include "roles/master/domains/domains.h"
+#include "roles/master/marathon/admission.h"
+#include "roles/master/marathon/problems.h"
+#include "roles/master/verdicts/verdicts_int.h"
+
+#define STARTING_US  (5 * MINUTE) /* or the service's readySeconds, if those are more */
+#define REGULAR_US   MINUTE
+#define SUSPECTED_US (20 * SEC)
+#define AGAIN_MIN_US (250 * MSEC)
+#define AGAIN_MAX_US (5 * SEC)
+#define AGAIN_SHARE  16  /* of an instance's age */
+#define PROBES_MAX   128 /* at a time, beside those that somebody waits for */
+
+static struct master *master_of(const struct watched_service *s)
+{
+	return s->project->all->master;
+}
+
+int64_t watched_now_us(const struct watched_service *s)
+{
+	return loop_now_us(master_of(s)->node.loop);
+}
+
+static int64_t age_us_of(const struct watched_service *s, int64_t unix_us)
+{
+	return MAX(loop_unix_us(master_of(s)->node.loop) - unix_us, (int64_t)0);
+}
+
+struct app *watched_app(const struct watched_service *s)
+{
+	struct app *app = app_find(master_of(s)->marathon, s->app);
+	return app && app->spec ? app : NULL;
+}
+
+/* ---- rounds ---- */
+
+static void instance_on_answer(void *arg, const struct site_answer *a);
+
+static void ask_next_site(struct watched_instance *w)
+{
+	struct verdicts *all = w->service->project->all;
+	struct site_probe_order order = { .loop = all->master->node.loop,
+					  .tls = all->tls,
+					  .done = instance_on_answer,
+					  .arg = w };
+	for (; w->site_at < w->sites.count; w->site_at++) {
+		order.site = &w->sites.rows[w->site_at];
+		if (order.site->is_foreign ||
+		    sock_addr_parse(&order.to, w->ip, order.site->port, &(struct err){ 0 }) != 0)
+			continue;
+		w->probe_us = watched_now_us(w->service);
+		w->probe = site_probe_start(&order);
+		all->probes++;
+		return;
+	}
+	w->rested_us = watched_now_us(w->service);
+}
+
+static void instance_on_answer(void *arg, const struct site_answer *a)
+{
+	struct watched_instance *w = arg;
+	w->probe = NULL;
+	w->service->project->all->probes--;
+	verdict_note_answer(&w->facts[w->site_at++], a, w->probe_us, watched_now_us(w->service));
+	ask_next_site(w);
+}
+
+void watched_instance_ask(struct watched_instance *w)
+{
+	if (w->probe)
+		return;
+	w->round_us = watched_now_us(w->service);
+	w->site_at = 0;
+	ask_next_site(w);
+}
+
+struct service_facts watched_instance_facts(const struct watched_instance *w)
+{
+	return (struct service_facts){ .now_us = watched_now_us(w->service),
+				       .instances = { .wanted = 1, .ready = 1 },
+				       .has_own_check = w->sites.has_own_check,
+				       .sites = w->facts,
+				       .site_count = w->sites.count };
+}
+
+static bool is_due(const struct watched_instance *w)
+{
+	const struct watched_service *s = w->service;
+	const struct service_facts f = watched_instance_facts(w);
+	const struct service_verdict v = verdict_of(&f);
+	const struct site_visits *visits = domains_visits(master_of(s)->domains, s->app);
+	const int64_t age_us = f.now_us - w->started_us, rest_us = f.now_us - w->rested_us;
+	if (w->round_us == 0)
+		return true;
+	if (v.is_pending || v.state == SERVICE_FAILING)
+		return rest_us >= MIN(MAX(age_us / AGAIN_SHARE, AGAIN_MIN_US), AGAIN_MAX_US);
+	if (v.evidence == EVIDENCE_INCOMPARABLE && age_us < STARTING_US)
+		return rest_us >= MAX(age_us / 4, SEC);
+	if (visits && visits->of[VISITS_ALL].burst.last_us > w->rested_us)
+		return rest_us >= SUSPECTED_US;
+	return s->project->is_regular && f.now_us - w->round_us >= REGULAR_US;
+}
+
+/* ---- instances ---- */
+
+static bool serves(const struct instance *i)
+{
+	return instance_ready(i) && !i->killing && !i->is_withheld;
+}
+
+static struct watched_instance *instance_watch(struct watched_service *s, const struct instance *i,
+					       const struct spec *spec)
+{
+	AUTO_ARENA struct arena scratch = ARENA_INIT;
+	struct watched_instance *w = xmalloc(sizeof(*w));
+	yyjson_val *definition = NULL;
+	*w = (struct watched_instance){ .service = s, .arena = ARENA_INIT_LASTING };
+	(void)json_parse_in(&scratch, str_of(spec->json), &definition, NULL); /* it was before */
+	w->ip = arena_strdup(&w->arena, i->ips[0]);
+	w->started_us = watched_now_us(s) - age_us_of(s, i->started_us);
+	w->sites = sites_read(&w->arena, definition);
+	w->sites.count = MIN(w->sites.count, (size_t)VERDICTS_SITES_MAX);
+	w->facts = arena_array(&w->arena, struct site_facts, w->sites.count + 1);
+	for (size_t k = 0; k < w->sites.count; k++)
+		w->facts[k] = (struct site_facts){
+			.site = &w->sites.rows[k],
+			.starts_by_us = w->started_us + MAX(spec->ready_us, STARTING_US),
+		};
+	(void)map_put_c(&s->instances, i->task_id, w);
+	return w;
+}
+
+/* NULL unless the instance runs, and its version is known. */
+static struct watched_instance *instance_open(struct watched_service *s, const struct instance *i)
+{
+	struct watched_instance *w = map_find_c(&s->instances, i->task_id);
+	const struct spec *spec =
+		instance_current(i, i->app->spec) ? i->app->spec : i->app->fallback.spec;
+	if (!instance_running(i) || i->killing || i->ip_count == 0)
+		return NULL;
+	if (!w && spec && spec->port_count > 0 && instance_current(i, spec))
+		w = instance_watch(s, i, spec);
+	for (size_t k = 0; w && k < w->sites.count; k++)
+		w->facts[k].usual = s->usual[k];
+	return w;
+}
+
+static void forget_unseen(struct watched_service *s)
+{
+	map_each(&s->instances, entry) {
+		struct watched_instance *w = entry->value;
+		if (w->is_seen) {
+			w->is_seen = false;
+			continue;
+		}
+		s->project->all->probes -= w->probe != NULL;
+		site_probe_cancel(w->probe);
+		arena_fini(&w->arena);
+		free(map_remove_c(&s->instances, entry->key));
+	}
+}
+
+void watched_service_forget_instances(struct watched_service *s)
+{
+	forget_unseen(s);
+	map_fini(&s->instances);
+}
+
+/* ---- the service ---- */
+
+static void learn(struct watched_service *s, const struct watched_instance *w)
+{
+	for (size_t k = 0; k < w->sites.count; k++) {
+		const int usual = verdict_learn(&w->facts[k]);
+		s->project->has_learned |= usual != s->usual[k];
+		s->usual[k] = usual;
+	}
+}
+
+static void note_ready(struct watched_service *s, const struct instance *i)
+{
+	if (!instance_current(i, i->app->spec) || cstr_eq(s->config, i->config))
+		return;
+	free(s->config);
+	s->config = xstrdup(i->config);
+	s->ready_us = watched_now_us(s);
+}
+
+void watched_service_step(struct watched_service *s)
+{
+	const struct app *app = watched_app(s);
+	const struct watched_instance *first = NULL;
+	for (size_t k = 0; app && k < app->instance_count; k++) {
+		struct instance *i = app->instances[k];
+		struct watched_instance *w = instance_open(s, i);
+		if (serves(i))
+			note_ready(s, i);
+		if (!w)
+			continue;
+		w->is_seen = true;
+		i->has_answered = w->sites.count > 0 && w->facts[0].starts_by_us == 0;
+		first = !first && serves(i) ? w : first;
+		const bool is_awaited = admission_is_due(i) || (s->may_migrate && !i->has_answered);
+		const bool has_turn = serves(i) && s->project->all->probes < PROBES_MAX;
+		if ((is_awaited || has_turn) && is_due(w))
+			watched_instance_ask(w);
+	}
+	if (first && !app->deployment)
+		learn(s, first);
+	forget_unseen(s);
+}
+
+void watched_service_ask(struct watched_service *s, int64_t age_us)
+{
+	const struct app *app = watched_app(s);
+	watched_service_step(s);
+	for (size_t k = 0; app && k < app->instance_count; k++) {
+		struct watched_instance *w = instance_open(s, app->instances[k]);
+		if (w && serves(app->instances[k]) &&
+		    (w->round_us == 0 || watched_now_us(s) - w->round_us >= age_us))
+			watched_instance_ask(w);
+	}
+}
+
+bool watched_service_is_asking(const struct watched_service *s)
+{
+	const struct app *app = watched_app(s);
+	for (size_t k = 0; app && k < app->instance_count; k++) {
+		const struct watched_instance *w =
+			map_find_c(&s->instances, app->instances[k]->task_id);
+		if (w && w->probe && serves(app->instances[k]))
+			return true;
+	}
+	return false;
+}
+
+struct service_facts watched_service_facts(struct watched_service *s, struct arena *a)
+{
+	const struct app *app = watched_app(s);
+	struct service_facts f = { .now_us = watched_now_us(s) };
+	struct site_facts *sites = NULL;
+	size_t cap = 0;
+	if (!app)
+		return f;
+	f.instances = marathon_condition_of(app);
+	if (cstr_eq(s->config, app->spec->last_config_change_at))
+		f.steady_us = MIN(f.now_us - s->ready_us, age_us_of(s, app->failure.unix_us));
+	for (size_t k = 0; k < app->instance_count; k++) {
+		const struct instance *i = app->instances[k];
+		const struct watched_instance *w = serves(i) ? instance_open(s, i) : NULL;
+		for (size_t n = 0; w && n < w->sites.count; n++) {
+			ARRAY_GROW_IN(a, sites, f.site_count, cap, 2);
+			sites[f.site_count++] = w->facts[n];
+			f.has_own_check = w->sites.has_own_check;
+		}
+	}
+	f.sites = sites;
+	return f;
+}

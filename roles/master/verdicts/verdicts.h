@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The leader's watch over the services of Compose projects. It gathers the facts for rules.h, and
+ * knows nothing of records and releases; projects/judging.h tells it what to watch.
+ *
+ *   verdicts.c   the projects, and the timer
+ *   report.c     problems, the history and the API
+ *   guard.c      admits or rejects the new instances of a strict release
+ *   service.c    one service: when its instances are probed, and its facts
+ */
+#pragma once
+
+#include "net/dom.h"
+#include "roles/master/master.h"
+#include "roles/master/problems/problems.h"
+#include "roles/master/verdicts/rules.h"
+
+#define VERDICTS_SITES_MAX 64 /* of a service */
+
+struct verdicts {
+	struct master *master; /* borrowed */
+	struct tls_ctx *tls;   /* accepts any certificate */
+	struct map projects;   /* id -> struct watched_project; owned */
+	struct map services;   /* app id -> struct watched_service; borrowed */
+	size_t probes;         /* on their way */
+	struct loop_timer timer;
+	int64_t swept_us; /* when all projects were last looked at */
+	/* Called when the `usual` of some of the project's services have changed. */
+	void (*on_learned)(struct master *m, const char *project);
+};
+
+struct watched_project {
+	struct verdicts *all;
+	char *id;
+	struct map services; /* name -> struct watched_service; owned */
+	bool is_regular;     /* its sites are probed every minute */
+	bool is_quiet;       /* a clone, or closed for maintenance: the probe raises no problem */
+	bool is_deploying;
+	bool has_learned;
+};
+
+struct watched_service {
+	struct watched_project *project;
+	char *app;
+	int usual[VERDICTS_SITES_MAX]; /* as in site_facts */
+	bool is_guarded;  /* by a strict release; it lasts until the deployment's end */
+	bool is_released; /* a pending release replaces its instances */
+	bool may_migrate; /* so new instances are asked before they are ready */
+	bool is_listed;   /* for the caller of verdicts_sweep */
+
+	struct map instances; /* task id -> struct watched_instance; owned */
+	char *config;         /* the configuration that has been ready since ready_us; or NULL */
+	int64_t ready_us;
+	int64_t failing_us; /* since when its failure is not in the history; 0: it does not fail */
+};
+
+struct verdicts *verdicts_new(struct master *m);
+void verdicts_stop(struct verdicts *v); /* forgets all projects */
+void verdicts_free(struct verdicts *v);
+
+/* Both add what they do not find. */
+struct watched_project *verdicts_project(struct verdicts *v, const char *id);
+struct watched_service *verdicts_service(struct watched_project *p, const char *name,
+					 const char *app);
+/* Forgets the services that are not listed, and a project without any. Applies the others' settings. */
+void verdicts_sweep(struct watched_project *p);
+
+/* ---- service.c ---- */
+
+/* Probes the serving instances now, except those that were asked within `age_us`. */
+void watched_service_ask(struct watched_service *s, int64_t age_us);
+bool watched_service_is_asking(const struct watched_service *s);
+/* Without visits. The sites are in the arena, and valid for this turn. */
+struct service_facts watched_service_facts(struct watched_service *s, struct arena *a);
+
+/* ---- guard.c ---- */
+
+/* Why a new instance has not been admitted yet, or NULL. */
+const char *guard_say_wait(const struct watched_service *s, struct arena *a);
+
+/* ---- report.c ---- */
+
+/* Adds the problems of all sites, also of those that belong to no project. */
+void verdicts_find_problems(struct verdicts *v, struct problem_list *l);
+/* Answers with the verdicts of a project that r's user may read. */
+void verdicts_reply(struct verdicts *v, struct http_req *r, const char *project);

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files of the watch share. Times are of the loop. */
+#pragma once
+
+#include "roles/master/marathon/model.h"
+#include "roles/master/verdicts/probe.h"
+#include "roles/master/verdicts/verdicts.h"
+
+/* A running instance of a service with sites. A round asks those sites one after the other. */
+struct watched_instance {
+	struct watched_service *service;
+	struct arena arena;
+	const char *ip;
+	struct probed_sites sites; /* of the instance's own version */
+	struct site_facts *facts;  /* one for each site */
+	struct site_probe *probe;  /* NULL between rounds */
+	size_t site_at;
+	int64_t started_us, probe_us;
+	int64_t round_us, rested_us; /* the last round's beginning and end; 0: none */
+	int64_t failed_us;           /* when the guard first found it failing; 0: never */
+	bool is_seen;
+};
+
+/* ---- service.c ---- */
+
+int64_t watched_now_us(const struct watched_service *s);
+struct app *watched_app(const struct watched_service *s); /* NULL if it has no definition */
+/* Follows the app's instances, starts the probes that are due, and learns from their answers. */
+void watched_service_step(struct watched_service *s);
+void watched_service_forget_instances(struct watched_service *s);
+void watched_instance_ask(struct watched_instance *w); /* unless a round is under way */
+/* As if the service had only this instance, and that were ready. */
+struct service_facts watched_instance_facts(const struct watched_instance *w);
+
+/* ---- guard.c ---- */
+
+void guard_step(struct watched_service *s);
+
+/* ---- report.c ---- */
+
+/* Adds the time for which the service has failed to its history. */
+void report_history(struct watched_service *s);

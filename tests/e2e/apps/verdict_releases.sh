@@ -1,0 +1,64 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# What the probe does to releases, with and without `strict`.
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/probed_site.sh
+exec </dev/null
+
+e2e_cluster=1
+start_edge_cluster >/dev/null 2>&1
+
+test_a_plain_release_that_breaks_a_page_warns() {
+	local remedy
+	site plain '' '{text: welcome}'
+	dcos compose probe | grep 'web  *working  *plain.test/ answers 200 at /cgi-bin/page'
+	WORD=error up
+	said 'web answers GET / with 200 at /cgi-bin/page without the expected text, and answered 200 before'
+	remedy=$(said 'to undo' | grep -o 'dcos compose [^`]*')
+	refused 'failing  plain.test/' dcos compose probe
+	eval "$remedy"
+	dcos compose probe
+}
+
+test_no_visitor_sees_a_broken_strict_release() {
+	site blog
+	dcos compose strict on
+	STATUS=500 up &
+	while kill -0 $! 2>/dev/null; do
+		answers blog /cgi-bin/page 200
+		sleep 0.1
+	done
+	not wait $!
+	said 'rolled back.*GET / answered 500 at /cgi-bin/page'
+	STATUS=401 up
+	not said Warning
+	eventually 10 answers blog /cgi-bin/page 401
+}
+
+test_a_release_is_not_blamed_if_the_old_version_fails_too() {
+	local task
+	site both
+	dcos compose strict on
+	STATUS=503 up &
+	eventually 10 progress_is 'may be starting'
+	for task in $(dcos marathon task list /both/web --quiet); do dcos task exec "$task" sh -c 'echo 500 >/tmp/status'; done
+	wait $!
+	said 'answers GET / with 500'
+}
+
+test_a_site_with_a_volume_stays_open_and_a_rollback_does_not_wait() {
+	site shop /uploads
+	dcos compose strict on
+	STATUS=500 refused 'rolled back' up
+	eventually 10 answers shop /cgi-bin/page 200
+	STATUS=503 up &
+	eventually 10 progress_is 'may be starting'
+	eventually 10 answers shop /other 200
+	timeout 100 dcos compose rollback
+	not wait $!
+	eventually 10 answers shop /cgi-bin/page 200
+}
+
+run_tests
