@@ -7,6 +7,7 @@
     team/shop.git           the repository, served by git http-backend
     pulls                   a line "BRANCH ID" for each open pull request; ID 1 is no fork
     checks                  a line "COMMIT NAME RESULT" for each job of CI
+    fine-grained            if it exists, the token may read Actions, but no checks
     limited                 if it exists, the next request to the API meets a rate limit
     statuses                gets a line "COMMIT CONTEXT STATE [URL]" for each status
 
@@ -49,7 +50,7 @@ class Forge(BaseHTTPRequestHandler):
     def answer(self, status: int, body: object = None) -> None:
         text = json.dumps(body).encode()
         self.send_response(status)
-        if status == 403:
+        if status == 403 and body is None:
             self.send_header("Retry-After", "20")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
@@ -99,13 +100,23 @@ class Forge(BaseHTTPRequestHandler):
 
     def list_checks(self) -> None:
         base, commit, kind = urlsplit(self.path).path.rsplit("/", 2)
+        if kind == "check-runs" and os.path.exists("fine-grained"):
+            self.answer(403, {"message": "Resource not accessible by personal access token"})
+            return
+        if kind == "runs":
+            (commit,) = parse_qs(urlsplit(self.path).query)["head_sha"]
+            self.answer(200, {"workflow_runs": [{"id": int(commit[:12], 16), "name": "CI"}]})
+            return
+        if kind == "jobs":
+            commit = f"{int(commit):012x}"
         rows = map(str.split, Path("checks").read_text().splitlines())
-        jobs = [(name, result) for of, name, result in rows if of == commit]
+        jobs = [(name, result) for of, name, result in rows if of.startswith(commit)]
         runs = [{"name": name, "conclusion": result} for name, result in jobs]
         statuses = [{"name": name, "status": result} for name, result in jobs]
         answers: dict[tuple[str, str], object] = {
             (f"{GITHUB}/commits", "status"): {"statuses": []},
             (f"{GITHUB}/commits", "check-runs"): {"check_runs": runs},
+            (f"{GITHUB}/actions/runs", "jobs"): {"jobs": runs},
             (f"{GITLAB}/repository/commits", "statuses"): statuses,
         }
         self.answer(200, answers[base, kind])
@@ -121,7 +132,7 @@ class Forge(BaseHTTPRequestHandler):
             self.answer(403)
         elif self.command == "POST":
             self.take_status(json.loads(body))
-        elif "/commits/" in self.path:
+        elif "/commits/" in self.path or "/actions/" in self.path:
             self.list_checks()
         else:
             self.list_pulls()

@@ -166,6 +166,11 @@ void git_find_problems(struct master *m, struct problem_list *l)
 		mute_previews(p, l);
 		if (p->trouble.code != 0)
 			(void)problems_add(l, PROBLEM_GIT_STUCK, p->id, "%s", p->trouble.text);
+		else if (dom_true(p->record, "state.held.checkIsMissing"))
+			(void)problems_add(l, PROBLEM_GIT_STUCK, p->id,
+					   "the commit %.8s is not deployed, because %s",
+					   dom_text(p->record, "state.held.commit", ""),
+					   dom_text(p->record, "state.held.reason", ""));
 		else if (dom_at(p->record, "settings.repository") &&
 			 cstr_eq(dom_text(row, "state", ""), GIT_FAILED))
 			(void)problems_add(l, PROBLEM_COMMIT_FAILED, p->id,

@@ -203,35 +203,98 @@ static const struct dom *first_awaited(const struct git_job *j)
 	return dom_first(dom_at(j->record, "settings.repository.waitFor"));
 }
 
-/* Why the commit may not be deployed yet, or NULL. A token may read only some of the lists. */
-static const char *ask_checks(struct git_job *j, const char *commit, struct err *e)
+static int list_of(struct git_job *j, const struct forge_checks *form, const char *subject,
+		   yyjson_val **out, struct err *e)
+{
+	return call_forge(j, forge_find(setting(j, "forge")),
+			  arena_printf(&j->arena, "%s%s%s", form->before, subject, form->after),
+			  NULL, out, e);
+}
+
+static int read_jobs(struct git_job *j, const struct forge *f, const char *commit,
+		     struct dom *results, struct err *e)
+{
+	yyjson_val *runs = NULL, *run, *jobs = NULL;
+	size_t i, n;
+	if (list_of(j, f->runs, commit, &runs, e) != 0)
+		return e->code;
+	yyjson_arr_foreach(json_at(runs, f->runs->list_at), i, n, run) {
+		if (list_of(j, f->jobs,
+			    arena_printf(&j->arena, "%lld", (long long)json_int(run, "id", 0)),
+			    &jobs, e) != 0)
+			return e->code;
+		forge_read_checks(f->jobs, jobs, results);
+	}
+	return 0;
+}
+
+/* A token may read only some of the lists. Returns what it can read, and sets `trouble` for the rest. */
+static struct dom *read_checks(struct git_job *j, const char *commit, struct err *trouble)
 {
 	const struct forge *f = forge_find(setting(j, "forge"));
 	struct dom *results = dom_new(&j->arena, DOM_MAP);
-	struct err trouble = { 0 };
 	for (size_t i = 0; i < ARRAY_LEN(f->checks) && f->checks[i].before; i++) {
-		const struct forge_checks *form = &f->checks[i];
+		struct dom *with_jobs = dom_copy(results);
 		yyjson_val *answer = NULL;
-		if (call_forge(j, f,
-			       arena_printf(&j->arena, "%s%s%s", form->before, commit, form->after),
-			       NULL, &answer, &trouble) == 0)
-			forge_read_checks(form, answer, results);
+		struct err e = { 0 };
+		if (list_of(j, &f->checks[i], commit, &answer, &e) == 0)
+			forge_read_checks(&f->checks[i], answer, results);
+		else if (i > 0 && f->runs && read_jobs(j, f, commit, with_jobs, &e) == 0)
+			results = with_jobs;
+		else
+			*trouble = e;
 	}
+	return results;
+}
+
+struct awaited_check {
+	const char *reason; /* why the commit may not be deployed yet, or NULL */
+	bool is_missing;    /* no check has that name, and no other check is still running */
+};
+
+static struct awaited_check describe_missing(struct git_job *j, const char *name,
+					     const struct dom *results)
+{
+	AUTO_BUF struct buf seen = BUF_INIT;
+	bool is_running = false;
+	dom_each(results, check) {
+		buf_printf(&seen, "%s'%s'", seen.len > 0 ? ", " : "", check->key);
+		is_running |= cstr_eq(check->text, "pending") || cstr_eq(check->text, "running");
+	}
+	return (struct awaited_check){
+		arena_printf(&j->arena,
+			     "the check '%s' has not passed (not reported); the commit has %s",
+			     name,
+			     seen.len > 0 ? git_wire_text(&j->arena, buf_view(&seen),
+							  LIMIT_RELEASE_TEXT_BYTES)
+					  : "no checks"),
+		!is_running,
+	};
+}
+
+static struct awaited_check ask_checks(struct git_job *j, const char *commit, struct err *e)
+{
+	struct err trouble = { 0 };
+	const struct dom *results = read_checks(j, commit, &trouble);
 	for (const struct dom *name = first_awaited(j); name; name = name->next) {
-		const char *result = dom_text(dom_find(results, name->text), "", NULL);
-		if (cstr_eq(result, "success"))
-			continue;
+		const char *result = forge_result_of(results, name->text);
 		if (!result && trouble.code != 0) {
 			*e = trouble;
 			(void)advise(e, "read the commit's checks",
-				     "let the access token read checks and statuses");
+				     "let the access token read commit statuses, and on GitHub "
+				     "also Actions");
 		}
-		return arena_printf(
-			&j->arena, "the check '%s' has not passed (%s)", name->text,
-			result ? git_wire_text(&j->arena, str_of(result), LIMIT_RELEASE_TEXT_BYTES)
-			       : "not reported");
+		if (!result)
+			return describe_missing(j, name->text, results);
+		if (!cstr_eq(result, "success"))
+			return (struct awaited_check){
+				.reason = arena_printf(
+					&j->arena, "the check '%s' has not passed (%s)", name->text,
+					git_wire_text(&j->arena, str_of(result),
+						      LIMIT_RELEASE_TEXT_BYTES))
+			};
 	}
-	return NULL;
+	return (struct awaited_check){ 0 };
 }
 
 /* Takes a new commit of production out of `heads` until its checks pass, and lists it as waiting. */
@@ -243,8 +306,8 @@ static int hold_for_checks(struct git_job *j, struct git_heads *heads, struct er
 	if (!first_awaited(j) || !heads->commit ||
 	    cstr_eq(heads->commit, dom_text(git_agenda_row(j->record, j->id), "commit", "")))
 		return 0;
-	const char *reason = ask_checks(j, heads->commit, &trouble);
-	if (!reason)
+	const struct awaited_check check = ask_checks(j, heads->commit, &trouble);
+	if (!check.reason)
 		return 0;
 	struct dom *row = dom_open(state, "held", DOM_MAP);
 	dom_put_text(row, "project", j->id);
@@ -252,7 +315,8 @@ static int hold_for_checks(struct git_job *j, struct git_heads *heads, struct er
 	dom_put_text(row, "commit", MOVE(heads->commit));
 	dom_put_bool(row, "preview", false);
 	dom_put_text(row, "state", "waiting");
-	dom_put_text(row, "reason", reason);
+	dom_put_text(row, "reason", check.reason);
+	dom_put_bool(row, "checkIsMissing", check.is_missing);
 	return trouble.code != 0 ? err_set(e, trouble.code, "%s", trouble.text) : 0;
 }
 
@@ -288,7 +352,7 @@ static bool has_news_for_production(struct git_job *j)
 		has_news |= find_heads(&look, false, &heads, &e) == 0 &&
 			    !cstr_eq(heads.commit,
 				     dom_text(git_agenda_row(j->record, j->id), "commit", "")) &&
-			    !(first_awaited(j) && ask_checks(&look, heads.commit, &e));
+			    !(first_awaited(j) && ask_checks(&look, heads.commit, &e).reason);
 		j->asks = json_int(news, "asks", j->asks);
 		j->looked_us = time_now_us();
 	}

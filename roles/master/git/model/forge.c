@@ -8,20 +8,24 @@
 #define GITHUB      "https://github.com/"
 
 /* clang-format off */
+/* GitHub's fine-grained tokens can be allowed to read Actions, but not checks. */
+static const struct forge_checks github_runs = { "/actions/runs?head_sha=", "&per_page=30", "workflow_runs", "name", "conclusion" };
+static const struct forge_checks github_jobs = { "/actions/runs/", "/jobs?per_page=100", "jobs", "name", "conclusion" };
+
 static const struct forge forges[] = {
 	{ "github", "/api/v3/repos", false, "x-access-token", "X-Hub-Signature-256", "sha256=",
 	  { "pending", "success", "failure" }, NULL,
 	  "/pulls?state=open&per_page=100", "head.ref", "head.repo.id", "base.repo.id",
 	  { { "/commits/", "/status?per_page=100", "statuses", "context", "state" },
-	    { "/commits/", "/check-runs?per_page=100", "check_runs", "name", "conclusion" } } },
+	    { "/commits/", "/check-runs?per_page=100", "check_runs", "name", "conclusion" } }, &github_runs, &github_jobs },
 	{ "gitlab", "/api/v4/projects", true, "oauth2", "X-Gitlab-Token", NULL,
 	  { "running", "success", "failed" }, "ref",
 	  "/merge_requests?state=opened&per_page=100", "source_branch", "source_project_id", "target_project_id",
-	  { { "/repository/commits/", "/statuses?per_page=100", "", "name", "status" } } },
+	  { { "/repository/commits/", "/statuses?per_page=100", "", "name", "status" } }, NULL, NULL },
 	{ "gitea", "/api/v1/repos", false, "oauth2", "X-Gitea-Signature", "",
 	  { "pending", "success", "failure" }, NULL,
 	  "/pulls?state=open&limit=50", "head.ref", "head.repo.id", "base.repo.id",
-	  { { "/commits/", "/status?limit=50", "statuses", "context", "status" } } },
+	  { { "/commits/", "/status?limit=50", "statuses", "context", "status" } }, NULL, NULL },
 };
 
 static const struct { const char *prefix, *forge; } known_hosts[] = {
@@ -110,13 +114,44 @@ const char *forge_own_branch(const struct forge *f, yyjson_val *pull)
 		       : NULL;
 }
 
+static bool is_cancelled(const char *result)
+{
+	return cstr_eq(result, "cancelled") || cstr_eq(result, "canceled");
+}
+
 void forge_read_checks(const struct forge_checks *form, yyjson_val *answer, struct dom *results)
 {
 	yyjson_val *check;
 	size_t i, n;
 	yyjson_arr_foreach(json_at(answer, form->list_at), i, n, check) {
 		const char *name = json_str(check, form->name_at, "");
-		if (cstr_eq(dom_text(dom_find(results, name), "", "success"), "success"))
-			dom_put_text(results, name, json_str(check, form->result_at, "pending"));
+		const char *known = dom_text(dom_find(results, name), "", NULL);
+		const char *result = json_str(check, form->result_at, "pending");
+		/* Older versions of Gitea and Forgejo report a skipped job as a success. */
+		if (cstr_eq(json_str(check, "description", ""), "Has been skipped"))
+			result = "skipped";
+		if (!known || is_cancelled(known) ||
+		    (cstr_eq(known, "success") && !is_cancelled(result)))
+			dom_put_text(results, name, result);
 	}
+}
+
+static bool is_of_job(const char *check, const char *job)
+{
+	for (const char *at = check; at; at = strstr(at, " / ")) {
+		at += cstr_starts(at, " / ") ? strlen(" / ") : 0;
+		if (cstr_starts(at, job) &&
+		    (!at[strlen(job)] || cstr_starts(at + strlen(job), " (")))
+			return !str_ends(str_of(check), STR(" (pull_request)"));
+	}
+	return false;
+}
+
+const char *forge_result_of(const struct dom *results, const char *name)
+{
+	const char *result = dom_text(dom_find(results, name), "", NULL);
+	dom_each(result ? NULL : results, check)
+		if (is_of_job(check->key, name) && (!result || cstr_eq(result, "success")))
+			result = check->text;
+	return result;
 }

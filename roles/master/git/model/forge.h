@@ -24,6 +24,8 @@ struct forge {
 	const char *pulls;                             /* the list of open ones, without its page */
 	const char *branch_at, *source_at, *target_at; /* paths in one of them */
 	struct forge_checks checks[2];                 /* the second may be empty */
+	/* For a token that may not read the second: the runs of a commit, and the jobs of a run. */
+	const struct forge_checks *runs, *jobs;
 };
 
 const struct forge *forge_find(const char *name);
@@ -37,5 +39,10 @@ const char *forge_api(struct arena *a, const struct forge *f, const char *url);
 bool forge_has_signed(const struct forge *f, const char *secret, struct str proof, struct str body);
 /* The branch of a pull request; NULL if that is in a fork. */
 const char *forge_own_branch(const struct forge *f, yyjson_val *pull);
-/* Adds name -> result for the checks in that answer. Of checks with one name, all must succeed. */
+/* Adds name -> result for the checks in that answer. Of checks with one name, all that were not cancelled must succeed. */
 void forge_read_checks(const struct forge_checks *form, yyjson_val *answer, struct dom *results);
+/*
+ * The result of the check with this name, or NULL. Failing that, `tests` stands for all checks such
+ * as "CI / tests (push)" and "tests (3.13)".
+ */
+const char *forge_result_of(const struct dom *results, const char *name);
