@@ -163,7 +163,7 @@ bool time_parse_when(struct str s, int64_t now_unix_us, int64_t *out_unix_us)
 		*out_unix_us = now_unix_us;
 		return true;
 	}
-	if (time_parse_iso(s, out_unix_us))
+	if (time_parse_iso(str_ends(s, STR(" UTC")) ? str_head(s, s.len - strlen(" UTC")) : s, out_unix_us))
 		return true;
 	/*
 	 * Unix seconds need at least nine digits (1973 onwards). Fewer could be a year or a date:

@@ -64,6 +64,19 @@ static int await_call(struct cli *c, const char *name, struct err *e)
 		       "the hook has not been called yet; see `dcos domain hook list`");
 }
 
+/* As editors and env files have it. Base64 has '=' only at its end. */
+static struct str bare_token(struct str text)
+{
+	const struct str mark = STR("\xef\xbb\xbf");
+	text = str_trim(str_from(text, str_starts(text, mark) ? mark.len : 0));
+	const size_t name = strspn(text.p, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_");
+	if (name > 0 && name + 1 < text.len && text.p[name] == '=' && text.p[name + 1] != '=')
+		text = str_from(text, name + 1);
+	if (text.len > 2 && strchr("\"'", text.p[0]) && text.p[text.len - 1] == text.p[0])
+		text = str_n(text.p + 1, text.len - 2);
+	return text;
+}
+
 static int read_token(const char *path, char **out, struct err *e)
 {
 	AUTO_BUF struct buf text = { .max = TOKEN_BYTES_MAX };
@@ -72,7 +85,7 @@ static int read_token(const char *path, char **out, struct err *e)
 	const int rc = cli_read_file(path, &text, e);
 	while (text.len > 0 && text.data[text.len - 1] <= ' ')
 		text.len--;
-	*out = xstrdup(buf_cstr(&text));
+	*out = str_dup(bare_token(str_of(buf_cstr(&text))));
 	return rc;
 }
 
@@ -87,7 +100,9 @@ static void write_settings(const struct cli *c, const char *token, struct buf *o
 	jw_end(&w);
 	jw_str(&w, "token", token);
 	jw_str(&w, "server", c->flags.base_url);
-	jw_str(&w, "zone", c->flags.host);
+	const struct str zone = str_of(c->flags.host);
+	if (zone.p)
+		jw_strn(&w, "zone", str_head(zone, zone.len - str_ends(zone, STR("."))));
 	jw_str(&w, "keyName", c->flags.client_id);
 	jw_int(&w, "ttl", c->flags.for_us / SEC);
 	jw_bool(&w, "privateAddresses", c->flags.internal);

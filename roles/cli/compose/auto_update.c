@@ -61,6 +61,23 @@ static struct dom *describe_token(struct project *p, const struct dom *last)
 	return token;
 }
 
+/* Scripts may rely on both forms, so neither is refused. */
+static void warn_of_odd_times(const struct cli_flags *f)
+{
+	uint64_t seconds = 0;
+	size_t fields = 0;
+	if (str_u64(str_of(f->since), &seconds) && seconds > 0)
+		(void)fprintf(stderr, "Warning: --after %s means seconds; for days, write %sdays\n",
+			      f->since, f->since);
+	for (struct str rest = str_of(f->cron); rest.len > 0;)
+		fields += str_cut(&rest, ' ').len > 0;
+	if (fields > 5)
+		(void)fputs("Warning: --cron begins with the minute, and its sixth field is the "
+			    "year; if "
+			    "your first field is the second, as for Watchtower, leave that out\n",
+			    stderr);
+}
+
 static int turn_on(struct project *p, struct dom *order, const struct dom *last_token,
 		   struct err *e)
 {
@@ -70,6 +87,7 @@ static int turn_on(struct project *p, struct dom *order, const struct dom *last_
 	if (f->since && !time_parse_duration(str_of(f->since), &wait_us))
 		return err_set(e, E_USAGE, "--after takes a time such as 3days, not '%s'",
 			       f->since);
+	warn_of_odd_times(f);
 	const int64_t wait_s = wait_us / SEC;
 	if (f->since)
 		dom_put_number(order, "waitSeconds", (double)wait_s);
