@@ -16,6 +16,7 @@
 #include "net/base/flag.h"
 #include "net/base/time.h"
 #include "roles/install/deploy.h"
+#include "roles/install/old_points.h"
 #include "roles/install/remote.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
@@ -125,6 +126,8 @@ static int switch_to(const char *id, struct err *e)
 		return finish_switch(id, e);
 	bool reverts = package_reverted(id);
 	int rc = version_check(id, e);
+	if (rc == 0 && version_feature_level(id) < OLD_POINTS_LEVEL)       /* only automatic points pass that check */
+		rc = old_points_expire(WORK_DIR, e);
 	if (rc == 0)
 		rc = activate(id, e);
 	if (rc != 0)
