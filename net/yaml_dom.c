@@ -324,7 +324,7 @@ static void write_text(const char *text, struct buf *out)
 }
 
 /* The first line is indented already. */
-static void write_block(const struct dom *t, int indent, struct buf *out)
+static void write_block(const struct dom *t, int indent, bool with_tags, struct buf *out)
 {
 	if (!t->first) {
 		if (t->kind == DOM_TEXT)
@@ -337,15 +337,23 @@ static void write_block(const struct dom *t, int indent, struct buf *out)
 		buf_printf(out, "%*s", child == t->first ? 0 : indent, "");
 		if (child->key)
 			write_text(child->key, out);
-		if (child->key && child->first)
-			buf_printf(out, ":\n%*s", indent + 2, "");
+		const bool has_tag = with_tags && child->tag && child->tag[0] == '!';
+		buf_printf(out, "%s%s%s", child->key ? ":" : "-", has_tag ? " " : "",
+			   has_tag ? child->tag : "");
+		if ((child->key || has_tag) && child->first)
+			buf_printf(out, "\n%*s", indent + 2, "");
 		else
-			buf_puts(out, child->key ? ": " : "- ");
-		write_block(child, indent + 2, out);
+			buf_putc(out, ' ');
+		write_block(child, indent + 2, with_tags, out);
 	}
 }
 
 void yaml_dom_write(const struct dom *t, struct buf *out)
 {
-	write_block(t, 0, out);
+	write_block(t, 0, false, out);
+}
+
+void yaml_dom_write_tagged(const struct dom *t, struct buf *out)
+{
+	write_block(t, 0, true, out);
 }

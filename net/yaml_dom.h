@@ -13,6 +13,8 @@
 struct dom *yaml_dom_read(struct arena *a, const char *file, struct str text, unsigned *out_line,
 			  struct err *e);
 void yaml_dom_write(const struct dom *t, struct buf *out);
+/* The same with local tags, such as !reset. */
+void yaml_dom_write_tagged(const struct dom *t, struct buf *out);
 
 /*
  * Reads the first document as the DC/OS installer does, with the types of Python's yaml.safe_load:

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# From a one-line change until visitors see it: `git push`, beside Docker's cached build and Compose's start.
+# From a one-line change until visitors see it: `git push` and `up --build`, beside Docker's cached build and Compose's start.
 . tests/lib/bench.sh
 [ -n "${E2E_INSIDE:-}" ] || { conda_peer docker-compose && conda_peer buildah; } || exit
 . tests/lib/e2e.sh
@@ -13,6 +13,7 @@ export GIT_SSL_CAINFO=$WORK/ca.crt
 set -o pipefail
 stamp() { while read -r line; do echo "$EPOCHREALTIME $line"; done; } # the log shows where the time goes
 by_push() { git push --verbose dcos main; }
+by_up() { dcos compose up -d --build --builder cluster; }
 by_docker() { docker build -t site . && docker_compose up -d --no-build; }
 is_live() { "$1" curl -fsS -m 5 "http://$2:8000/page" | cmp - page; } # WHERE HOST
 
@@ -64,8 +65,10 @@ git config http.version HTTP/1.1
 git remote add dcos "$(dcos compose remote)"
 for _ in warm-up {1..9}; do
 	ms_until_live by_push env "$agent" >>"$WORK/ours"
+	ms_until_live by_up env "$agent" >>"$WORK/by_up"
 	ms_until_live by_docker at_engine 127.0.0.1 >>"$WORK/theirs"
 done
 docker_compose down 2>/dev/null
 stop_docker
 figure 'a pushed one-line change is live' "$(sed 1d "$WORK/ours" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/theirs" | median)" '1.2 times'
+figure 'the same by up --build' "$(sed 1d "$WORK/by_up" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/theirs" | median)" '1.2 times'

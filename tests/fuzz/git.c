@@ -3,6 +3,7 @@
 #include "roles/compose/load/exposed.h"
 #include "roles/master/git/model/agenda.h"
 #include "roles/master/git/model/forge.h"
+#include "roles/master/git/model/production.h"
 #include "roles/master/git/model/settings.h"
 #include "roles/master/git/model/wire.h"
 #include "roles/master/marathon/definition/ids.h"
@@ -25,8 +26,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(str_is_text(str_of(text)) && !strpbrk(text, "\r\033"));
 	if (forge_url_is_plain(text))
 		assert(strstr(forge_api(&a, forge_find("gitea"), text), "/repos/"));
-	if (json_parse_in(&a, in, &patch, &e) == 0)
-		(void)git_settings_merge(dom_new(&a, DOM_MAP), patch, &e);
+	struct dom *settings = dom_new(&a, DOM_MAP);
+	if (json_parse_in(&a, in, &patch, &e) == 0 &&
+	    git_settings_merge(settings, patch, &e) == 0) {
+		(void)production_build(&a, production_text(&a, settings, size % 2));
+		(void)production_to_load(&a, settings, true, true);
+	}
 	dom_put_text(record, "id", "/shop");
 	for (const char *name, *commit; git_wire_next_branch(&a, &in, &name, &commit);)
 		assert(!path_fault(git_agenda_preview(record, name, commit).project));

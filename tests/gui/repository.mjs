@@ -107,6 +107,23 @@ task(
 );
 
 task(
+	'an edit of the production file is deployed without a commit',
+	'projects/blog/production',
+	async ({ look, press, field, confirm, released, see }) => {
+		await see('Applies to these files of the repository');
+		await field('Production file').fill('services:\n  web:\n    environment: {MODE: live}\n');
+		await look('production');
+		await press('Review…');
+		await see(/^\+ +environment:/);
+		await look('production-review');
+		await confirm('Save');
+		dcos('compose', '-p', 'blog', 'follow', '--poll', '1m'); // waits for the deployment
+		await released('blog');
+		assert.match(dcos('compose', '-p', 'blog', 'exec', '-T', 'web', 'env'), /^MODE=live$/m);
+	},
+);
+
+task(
 	'a schedule runs the built image, and lasts once its lines are committed',
 	'projects/blog/schedules',
 	async ({ page, look, press, fill, field, follow, confirm, released, choose, see, row }) => {

@@ -53,7 +53,9 @@ END
 	connect --domain $SITE
 	dcos compose env set WORD=stored
 	refused 'mounts its source' ship
+	said 'command +npm run dev'
 	paste_remedies
+	dcos compose remote --set app.command=
 	ship
 	eventually 20 says 'first stored'
 	browse /row -d ''

@@ -309,6 +309,7 @@ void compose_reorder_words(char **words, int count)
 		return;
 	bring_forward(words, count, 1);
 	if (count > 2 && (cstr_eq(words[1], "env") || cstr_eq(words[1], "token") ||
-			  cstr_eq(words[1], "builds") || cstr_eq(words[1], "previews")))
+			  cstr_eq(words[1], "builds") || cstr_eq(words[1], "previews") ||
+			  cstr_eq(words[1], "production")))
 		bring_forward(words, count, 2);
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `dcos compose remote`, `follow`, `unfollow` and `previews`: clients of dist/docs/git-api.md. */
+/* `dcos compose remote`, `production`, `follow`, `unfollow` and `previews`: clients of dist/docs/git-api.md. */
 #include <stdio.h>
 
 #include "net/base/parse.h"
 #include "net/dom_json.h"
 #include "net/http/http.h"
+#include "roles/cli/compose/production.h"
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/progress.h"
 
@@ -50,9 +51,14 @@ static int get(struct project *p, struct answer *out, struct err *e)
 	return call(p, GET, GIT_API "/projects", "?embed=logs", NULL, out, e);
 }
 
+static int get_production(struct project *p, struct answer *out, struct err *e)
+{
+	return call(p, GET, GIT_API "/projects", "?embed=production", NULL, out, e);
+}
+
 static int put(struct project *p, const struct dom *patch, struct answer *out, struct err *e)
 {
-	return call(p, PUT, GIT_API "/projects", "", patch, out, e);
+	return call(p, PUT, GIT_API "/projects", "?embed=production", patch, out, e);
 }
 
 /*
@@ -126,7 +132,7 @@ static int put_stand_ins(struct project *p, struct dom *section, struct err *e)
 		const char *file = from.p ? arena_str(&p->facts, from) : given;
 		if (!file[0])
 			(void)dom_open(files, path, DOM_NULL);
-		else if (cli_read_file(file, &content, e) != 0)
+		else if (cli_read_file(cstr_eq(file, "-") ? NULL : file, &content, e) != 0)
 			return e->code;
 		else if (!str_is_text(buf_view(&content)))
 			return err_set(e, E_INVALID, "'%s' is not UTF-8; only text can stand in",
@@ -137,6 +143,17 @@ static int put_stand_ins(struct project *p, struct dom *section, struct err *e)
 	return 0;
 }
 
+/* A variable's value is text, and YAML would read 1.10 as 1.1, or 007 as 7. */
+static const char *as_typed(struct arena *a, const char *key, const char *value)
+{
+	const bool is_variable = strstr(key, ".environment.") || strstr(key, ".build.args.");
+	const bool loses_zeros = strchr(value, '.') ? str_ends(str_of(value), STR("0"))
+						    : value[0] == '0' && value[1];
+	return is_variable && loses_zeros && !value[strspn(value, "0123456789.")]
+		       ? arena_printf(a, "\"%s\"", value)
+		       : value;
+}
+
 /* A key without '=' drops its change. */
 static void put_changes(struct dom *patch, const char *lines)
 {
@@ -145,7 +162,8 @@ static void put_changes(struct dom *patch, const char *lines)
 		struct str value = str_cut(&rest, '\n');
 		const char *key = arena_str(patch->arena, str_cut(&value, '='));
 		if (value.p)
-			dom_put_text(changes, key, arena_str(patch->arena, value));
+			dom_put_text(changes, key,
+				     as_typed(patch->arena, key, arena_str(patch->arena, value)));
 		else
 			(void)dom_open(changes, key, DOM_NULL);
 	}
@@ -265,6 +283,27 @@ static void print_repository(struct project *p, yyjson_val *project)
 
 /* ---- remote and follow ---- */
 
+/* Stores the patch, and prints what it has changed. */
+static int change(struct project *p, const struct dom *patch, struct answer *out, struct err *e)
+{
+	AUTO_ANSWER struct answer before = { 0 };
+	(void)get_production(p, &before, &(struct err){ 0 }); /* a new project has none */
+	if (put(p, patch, out, e) != 0)
+		return e->code;
+	yyjson_val *after = answer_json(out);
+	if (!production_print_changes(answer_json(&before), after) ||
+	    !json_at(after, "production") || !json_at(production_of(after), "deployed"))
+		return 0;
+	if (json_at(after, "repository"))
+		(void)fputs("The newest commit is now deployed again\n", stderr);
+	else
+		(void)fprintf(
+			stderr,
+			"The next push applies this change, or `%s production apply` does now\n",
+			project_command(p));
+	return 0;
+}
+
 static int cmd_remote(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
@@ -276,7 +315,7 @@ static int cmd_remote(struct cli *c, struct err *e)
 		return e->code;
 	const bool is_known = !patch->first && get(&p, &a, &(struct err){ 0 }) == 0;
 	dom_put_text(patch, "name", p.name);
-	if (!is_known && put(&p, patch, &a, e) != 0)
+	if (!is_known && change(&p, patch, &a, e) != 0)
 		return e->code;
 	puts(address_of(&p, answer_json(&a), "remotePath"));
 	return 0;
@@ -312,7 +351,7 @@ static int change_following(struct project *p, const struct dom *patch, struct e
 	(void)get(p, &a, &(struct err){ 0 }); /* a new project has none */
 	const char *since =
 		arena_strdup(&p->facts, json_str(production_of(answer_json(&a)), "time", ""));
-	if (put(p, patch, &a, e) != 0)
+	if (change(p, patch, &a, e) != 0)
 		return e->code;
 	if (patch->first && json_at(answer_json(&a), "repository"))
 		print_repository(p, answer_json(&a));
@@ -359,6 +398,131 @@ static int cmd_follow(struct cli *c, struct err *e)
 		dom_put(patch, "repository", repository);
 	return patch->first || f->git.retry || f->force ? change_following(&p, patch, e)
 							: show_following(&p, e);
+}
+
+/* ---- the production file ---- */
+
+static int open_production(struct project *p, struct cli *c, struct answer *out, struct err *e)
+{
+	if (open_project(p, c, e) != 0 || get_production(p, out, e) != 0)
+		return e->code;
+	if (!json_at(answer_json(out), "production"))
+		return err_set(
+			e, E_DENIED,
+			"the production file needs masters of 0.6.0 and the right to update %s; "
+			"see `dcos-node help git-production`",
+			p->to.group);
+	if (!json_bool(answer_json(out), "production.chosen", false) && !c->flags.git.files)
+		return err_set(
+			e, E_CONFLICT,
+			"no push has shown yet whether %s has Compose files or only a Dockerfile; "
+			"run `git push -o dry-run` first",
+			p->name);
+	return 0;
+}
+
+static int cmd_production_show(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	if (open_production(&p, c, &a, e) != 0)
+		return e->code;
+	if (c->flags.json)
+		print_json(json_at(answer_json(&a), "production"));
+	else
+		production_print(answer_json(&a));
+	return 0;
+}
+
+/* `shown` is the file as the user has read it. */
+static int store_production(struct project *p, yyjson_val *shown, const char *path, struct err *e)
+{
+	AUTO_BUF struct buf content = { .max = LIMIT_GIT_SETTINGS_BYTES }, text = BUF_INIT;
+	AUTO_ANSWER struct answer a = { 0 };
+	if (cli_read_file(cstr_eq(path, "-") ? NULL : path, &content, e) != 0)
+		return e->code;
+	struct str rest = buf_view(&content);
+	if (!str_is_text(rest))
+		return err_set(e, E_INVALID, "'%s' is not UTF-8; save it as UTF-8", path);
+	if (rest.len == 0)
+		return err_set(e, E_INVALID,
+			       "'%s' is empty; to drop all edits, run `%s production reset`", path,
+			       project_command(p));
+	for (rest = str_from(rest, str_starts(rest, STR(BOM)) ? strlen(BOM) : 0); rest.len > 0;) {
+		const struct str line = str_cut(&rest, '\n');
+		buf_printf(&text, "%.*s\n", (int)(line.len - str_ends(line, STR("\r"))), line.p);
+	}
+	struct dom *patch = common_settings(p);
+	const bool has_files = dom_first(dom_find(patch, "files"));
+	if (!cstr_eq(buf_cstr(&text), json_str(shown, "text", "")) || json_at(shown, "editor")) {
+		struct dom *file = dom_open(patch, "production", DOM_MAP);
+		dom_put_text(file, "text", buf_cstr(&text));
+		dom_put_bool(file, "whole", json_bool(shown, "whole", false) && !has_files);
+		dom_put_text(file, "version", has_files ? NULL : json_str(shown, "version", NULL));
+	}
+	if (!patch->first)
+		puts("Nothing to change");
+	return patch->first ? change(p, patch, &a, e) : 0;
+}
+
+static int cmd_production_set(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	if (open_production(&p, c, &a, e) != 0)
+		return e->code;
+	return store_production(&p, json_at(answer_json(&a), "production"), c->args[0], e);
+}
+
+static int cmd_production_edit(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	const char *path = "";
+	if (open_production(&p, c, &a, e) != 0 ||
+	    production_run_editor(&p.facts, json_str(answer_json(&a), "production.text", ""), &path,
+				  e) != 0)
+		return e->code;
+	if (store_production(&p, json_at(answer_json(&a), "production"), path, e) == 0)
+		return unlink(path) == 0 ? 0 : err_sys(e, "remove %s", path);
+	(void)fprintf(stderr, "Your text is kept in %s; `%s production set %s` stores it\n", path,
+		      project_command(&p), path);
+	return e->code;
+}
+
+static int cmd_production_reset(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	if (open_production(&p, c, &a, e) != 0)
+		return e->code;
+	struct dom *patch = dom_new(&p.facts, DOM_MAP);
+	(void)dom_open(patch, "production", DOM_NULL);
+	return change(&p, patch, &a, e);
+}
+
+static int cmd_production_apply(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	AUTO_ANSWER struct answer a = { 0 };
+	if (open_production(&p, c, &a, e) != 0)
+		return e->code;
+	const char *since =
+		arena_strdup(&p.facts, json_str(production_of(answer_json(&a)), "time", ""));
+	if (call(&p, POST, GIT_API "/checks",
+		 c->flags.force ? "?apply=true&force=true" : "?apply=true", NULL, &a, e) != 0 ||
+	    await(&p, since, &a, e) != 0)
+		return e->code;
+	yyjson_val *row = production_of(answer_json(&a));
+	if (cstr_eq(json_str(row, "time", ""), since))
+		return err_set(e, E_CONFLICT, "%s",
+			       json_str(answer_json(&a), "notApplied",
+					"no deployment has begun; see `dcos compose follow`"));
+	return is_in(row, "succeeded")
+		       ? 0
+		       : err_set(e, E_CONFLICT,
+				 "the deployment has not succeeded; `%s follow` shows its state",
+				 project_command(&p));
 }
 
 /* ---- endings ---- */
@@ -516,6 +680,15 @@ static int cmd_previews_list(struct cli *c, struct err *e)
 static const struct flag project_flags[] = { PROJECT, FLAG_END };
 static const struct flag list_flags[] = { FLAG_JSON, PROJECT, FLAG_END };
 static const struct flag remote_flags[] = { SETTINGS, PROJECT, FLAG_END };
+static const struct flag source_flags[] = {
+	VALUES("file", git.files, "Compose file of the repository that it applies to (repeat)"), VALUES("f", git.files, NULL),
+	VALUES("profile", compose.profiles, "also the services of this profile (repeat)"),
+	PROJECT, FLAG_END,
+};
+static const struct flag apply_flags[] = {
+	{ "force", FLAG_BOOL, FLAG_AT(force), "false", 0, 0, NULL, "as `git push -o force`" },
+	PROJECT, FLAG_END,
+};
 static const struct flag follow_flags[] = {
 	VALUE("forge", git.forge, "github, gitlab or gitea, for a server of your own"),
 	VALUE("token-file", git.token_file, "file with the forge's access token, or - for stdin"),
@@ -547,6 +720,12 @@ const struct command git_commands[] = {
 	{ "compose previews off",    "",           0, 0, project_flags,  cmd_previews_off,    "Remove all previews, and make no more" },
 	{ "compose previews on",     "[<domain>]", 0, 1, previews_flags, cmd_previews_on,     "Make previews below a domain, or change their settings" },
 	{ "compose previews remove", "<branch>",   1, 1, project_flags,  cmd_previews_remove, "Remove one preview with its volumes" },
+	{ "compose production",       "",          0, 0, NULL,           NULL,                 "Read and change the Compose file that pushes deploy" },
+	{ "compose production apply", "",          0, 0, apply_flags,    cmd_production_apply, "Deploy the running commit with the present file" },
+	{ "compose production edit",  "",          0, 0, project_flags,  cmd_production_edit,  "Change the file in your editor" },
+	{ "compose production reset", "",          0, 0, project_flags,  cmd_production_reset, "Drop all edits, except those by flags of `remote`" },
+	{ "compose production set",   "<file>",    1, 1, source_flags,   cmd_production_set,   "Replace the file; - reads standard input" },
+	{ "compose production show",  "",          0, 0, list_flags,     cmd_production_show,  "Print the file, and what it applies to" },
 	{ "compose remote",          "",           0, 0, remote_flags,   cmd_remote,          "Print the address to which `git push` deploys" },
 	{ "compose unfollow",        "",           0, 0, project_flags,  cmd_unfollow,        "Stop following the repository, and remove the previews" },
 	CMD_END,

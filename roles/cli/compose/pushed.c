@@ -5,6 +5,7 @@
 
 #include "net/dom_json.h"
 #include "roles/cli/compose/instances.h"
+#include "roles/cli/compose/stand_ins.h"
 
 /* The volume is filled before the service mounts it, so no open database is overwritten. */
 static void print_way(struct project *p, const char *service, const char *directory,
@@ -66,6 +67,7 @@ int pushed_add_to_order(struct project *p, struct dom *order, struct err *e)
 	const struct tool_call call = { .words = { "database" }, .as_service = true };
 	const char *text = getenv("DCOS_INHERITED");
 	yyjson_val *inherited = NULL;
+	stand_ins_print_facts(p);
 	if (!text)
 		return 0;
 	if (json_parse_in(&p->facts, str_of(text), &inherited, e) != 0)

@@ -7,6 +7,7 @@
 
 #include "net/base/file.h"
 #include "net/dom_json.h"
+#include "roles/compose/load/changes.h"
 #include "roles/compose/review/review.h"
 #include "roles/node/node.h"
 
@@ -86,14 +87,10 @@ static bool has_run(struct project *p)
 	return false;
 }
 
-void stand_ins_review(struct project *p)
+static struct review review_of(struct project *p)
 {
 	const struct cli_flags *f = &p->cli->flags;
-	dom_each(dom_find(p->stand_ins, "obstacles"), obstacle)
-		compose_obstruct(&p->compose, NULL, "%s", obstacle->text);
-	if (!dom_find(p->stand_ins, "review"))
-		return;
-	review_repository(&(struct review){
+	return (struct review){
 		.compose = &p->compose,
 		.disk = p->capture.disk, /* what it reads is no input of the release */
 		.arena = &p->facts,
@@ -101,12 +98,41 @@ void stand_ins_review(struct project *p)
 		.group = p->to.group,
 		.domains = f->compose.domains,
 		.stand_ins = dom_find(p->stand_ins, "files"),
-		.has_chosen_files =
-			f->compose.files || dom_find(p->compose.variables, "COMPOSE_FILE"),
+		.has_chosen_files = f->compose.files ||
+				    dom_find(p->compose.variables, "COMPOSE_FILE") ||
+				    dom_find(p->compose.variables, COMPOSE_PRODUCTION_VARIABLE),
 		.is_dockerfile = dom_true(p->stand_ins, "isDockerfile"),
 		.is_first = !has_run(p),
 		.is_strict = !f->force && json_bool(answer_json(&p->stored), "strict", false),
-	});
+	};
+}
+
+void stand_ins_review(struct project *p)
+{
+	dom_each(dom_find(p->stand_ins, "obstacles"), obstacle)
+		compose_obstruct(&p->compose, NULL, "%s", obstacle->text);
+	if (!dom_find(p->stand_ins, "review"))
+		return;
+	const struct review review = review_of(p);
+	review_repository(&review);
+}
+
+void stand_ins_print_facts(struct project *p)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	const bool is_pushed = dom_find(p->stand_ins, "review");
+	if (!is_pushed && (!p->cli->flags.dry_run || p->prints_ids))
+		return;
+	const struct review review = review_of(p);
+	struct compose_target to = p->to;
+	to.began = compose_began_in(answer_json(&p->stored));
+	review_write_facts(&review, &to, dom_find(p->stand_ins, "candidates"), p->capture.files,
+			   &text);
+	if (is_pushed && review.is_first && text.len > 0)
+		buf_printf(&text,
+			   "To change these services without a commit, run: %s production edit\n",
+			   review.command);
+	(void)fputs(buf_cstr(&text), stderr);
 }
 
 /* A name without a dot is usually a directory for data, which starts empty anyway. */

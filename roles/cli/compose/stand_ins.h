@@ -10,7 +10,8 @@
  *     command     the command that takes --stand-in
  *     obstacles   sentences about what the leader has found against the commit
  *     review      how commands name the project; absent for a preview
- *     isDockerfile   the Compose file was generated
+ *     isDockerfile   the production file is the only Compose file
+ *     candidates  the paths of Compose files and Dockerfiles, until a push has succeeded
  *
  * Without that variable, these functions do nothing.
  */
@@ -22,5 +23,7 @@
 int stand_ins_place(struct project *p, struct err *e);
 /* Call after the load. Adds the obstacles, and the findings of compose/review. */
 void stand_ins_review(struct project *p);
+/* Call after the images were found. Also describes the new services of a dry run on a terminal. */
+void stand_ins_print_facts(struct project *p);
 /* Warns of mounted files that the commit lacks, and returns the checkout to the commit. */
 int stand_ins_remove(struct project *p, struct err *e);

@@ -23,12 +23,12 @@ static struct dom *child_at(const struct dom *parent, const char *path, const ch
 	return found;
 }
 
-static void remove_key(struct dom *parent, const char *path)
+void compose_changes_remove(struct dom *parent, const char *path)
 {
 	const char *rest;
 	struct dom *child = child_at(parent, path, &rest);
 	if (child && rest) {
-		remove_key(child, rest);
+		compose_changes_remove(child, rest);
 		return;
 	}
 	for (; child && !rest; child = child_at(parent, path, &rest)) /* files may repeat a mount */
@@ -41,6 +41,31 @@ static void remove_service(struct dom *services, const struct dom *service)
 	dom_each(services, other) {
 		struct dom *needed = dom_find(other, "depends_on");
 		dom_remove(needed, dom_find(needed, service->key));
+	}
+}
+
+void compose_changes_prepare(struct compose *c, struct dom *model, struct dom *file,
+			     bool is_production)
+{
+	struct dom *known = dom_find(model, "services"), *services = dom_find(file, "services");
+	dom_each(services, service) {
+		struct dom *base = dom_find(known, service->key),
+			   *own = dom_find(service, "x-dcos");
+		dom_each(dom_find(own, "remove"), path)
+			compose_changes_remove(base, dom_text(path, "", ""));
+		dom_remove(own, dom_find(own, "remove"));
+		if (!is_production)
+			continue;
+		if (base && cstr_eq(service->tag, "!reset"))
+			remove_service(known, base);
+		if (base || dom_find(service, "image") || dom_find(service, "build"))
+			continue;
+		compose_warn(
+			c, service,
+			"%.80s is no service of the repository's files, and is left out; give it "
+			"an image or a build, or remove it from the production file",
+			service->key);
+		dom_remove(services, service);
 	}
 }
 
@@ -81,7 +106,7 @@ void compose_changes_apply(struct compose *c)
 		struct dom *service = child_at(services, key, &path);
 		const bool is_entry = cstr_starts(key, "volumes.") || cstr_starts(key, "networks.");
 		if (!service && is_entry && value.len == 0)
-			remove_key(c->model, key);
+			compose_changes_remove(c->model, key);
 		else if (!service)
 			compose_warn(c, NULL,
 				     "--set %.200s names no service of the files; drop the setting "
@@ -90,7 +115,7 @@ void compose_changes_apply(struct compose *c)
 		else if (value.len > 0)
 			merge_value(c, service->key, path, value);
 		else if (path)
-			remove_key(service, path);
+			compose_changes_remove(service, path);
 		else
 			remove_service(services, service);
 	}

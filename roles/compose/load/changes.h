@@ -8,12 +8,24 @@
  *     web.command=            an empty value removes a key,
  *     volumes.data.name=      also one of a top-level volume or network,
  *     proxy=                  or a service, and the dependencies on it
+ *
+ * Once a user has edited the project's production file, that file has these changes instead.
  */
 #pragma once
 
 #include "roles/compose/compose.h"
 
-#define COMPOSE_CHANGES_VARIABLE "COMPOSE_DCOS_SET"
+#define COMPOSE_CHANGES_VARIABLE    "COMPOSE_DCOS_SET"
+/* The path of an edited production file, which is merged onto the other Compose files. */
+#define COMPOSE_PRODUCTION_VARIABLE "COMPOSE_DCOS_PRODUCTION"
 
+/* Removes what a path such as "volumes./app" names. */
+void compose_changes_remove(struct dom *parent, const char *path);
+/*
+ * Call before a canonical file is merged onto the model. Carries out its x-dcos.remove. A production
+ * file also ends the dependencies on services that it resets, and may name services that are gone.
+ */
+void compose_changes_prepare(struct compose *c, struct dom *model, struct dom *file,
+			     bool is_production);
 /* c->model is merged, and not yet finished. */
 void compose_changes_apply(struct compose *c);

@@ -8,6 +8,8 @@
 struct exposed_stage {
 	struct str name;
 	struct exposed_port found;
+	struct exposed_program program;
+	bool has_own_command;
 };
 
 static bool contains(struct str text, const char *part)
@@ -121,14 +123,36 @@ static struct exposed_stage begin_stage(const struct exposed_stage *earlier, siz
 	for (size_t i = 0; i < ARRAY_LEN(servers); i++)
 		stage.found.may_be_80 |=
 			contains(base, servers[i]) && !contains(base, "unprivileged");
+	stage.program.base = base;
 	for (size_t i = 0; i < count; i++)
-		if (str_ieq(earlier[i].name, base))
+		if (str_ieq(earlier[i].name, base)) {
 			stage.found = earlier[i].found;
+			stage.program = earlier[i].program;
+		}
 	stage.name = str_ieq(next_word(&words), STR("AS")) ? next_word(&words) : STR("");
+	stage.program.stage = stage.name;
 	return stage;
 }
 
-struct exposed_port exposed_read(struct str dockerfile, const char *target)
+static void note_program(struct exposed_stage *stage, struct str verb, struct str words)
+{
+	struct exposed_program *program = &stage->program;
+	program->copies |= str_ieq(verb, STR("COPY")) || str_ieq(verb, STR("ADD")) ||
+			   contains(words, "--mount");
+	if (str_ieq(verb, STR("CMD"))) {
+		program->command = str_trim(words);
+		stage->has_own_command = true;
+	} else if (str_ieq(verb, STR("ENTRYPOINT"))) {
+		program->entrypoint = str_trim(words);
+		program->command.len = stage->has_own_command ? program->command.len : 0;
+	} else if (str_ieq(verb, STR("VOLUME"))) {
+		program->volumes = str_trim(words);
+	} else if (str_ieq(verb, STR("EXPOSE"))) {
+		program->ports = str_trim(words);
+	}
+}
+
+static struct exposed_stage read_stage(struct str dockerfile, const char *target)
 {
 	struct exposed_stage stages[STAGES_MAX] = { { .name = STR("") } };
 	size_t at = 0;
@@ -145,11 +169,22 @@ struct exposed_port exposed_read(struct str dockerfile, const char *target)
 			stages[at] = next;
 			continue;
 		}
+		note_program(&stages[at], verb, words);
 		if (str_ieq(verb, STR("EXPOSE")))
 			add_ports(&stages[at].found, words);
 		stages[at].found.may_be_80 |= exposed_names_80(words);
 		stages[at].found.may_be_80 |= exposed_names_80(next_documents(&dockerfile, words));
 	}
 	stages[at].found.may_be_80 |= stages[0].found.may_be_80; /* an ARG before the first stage */
-	return stages[at].found;
+	return stages[at];
+}
+
+struct exposed_port exposed_read(struct str dockerfile, const char *target)
+{
+	return read_stage(dockerfile, target).found;
+}
+
+struct exposed_program exposed_read_program(struct str dockerfile, const char *target)
+{
+	return read_stage(dockerfile, target).program;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a Dockerfile tells about the port on which its image serves HTTP. */
+/* What a Dockerfile tells about its image: the port on which that serves HTTP, and its program. */
 #pragma once
 
 #include "net/base/str.h"
@@ -13,5 +13,11 @@ struct exposed_port {
 
 /* Of the stage `target`, or for NULL of the last, and of the stages on which that builds. */
 struct exposed_port exposed_read(struct str dockerfile, const char *target);
+/* Parts of the Dockerfile's text. Each is empty if the stages do not have it. */
+struct exposed_program {
+	struct str stage, base, entrypoint, command, volumes, ports;
+	bool copies; /* COPY or ADD, or a mount of RUN, can bring files in */
+};
+struct exposed_program exposed_read_program(struct str dockerfile, const char *target);
 /* Whether the text has the number 80, as in "--bind :80". */
 bool exposed_names_80(struct str text);

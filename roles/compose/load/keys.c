@@ -114,7 +114,7 @@ static const struct compose_key mount[] = {
 /* Our extension. */
 static const struct compose_key probe[] = { TEXT("path"), TEXT("text"), END };
 static const struct compose_key x_dcos[] = { TEXTS("domain"), TEXTS("reach"), LABELS("edge"), LABELS("packages"),
-					     TEXT("schedule"), TEXT("timezone"), OBJECT("probe", 0, probe), ANY("app"), END };
+					     TEXT("schedule"), TEXT("timezone"), TEXTS("remove"), OBJECT("probe", 0, probe), ANY("app"), END };
 
 static const struct compose_key service[] = {
 	/* what runs */

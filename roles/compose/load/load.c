@@ -123,6 +123,11 @@ static void read_dot_env(struct compose *c, const struct dom *paths, const char 
 			dom_put(variables, variable->key, variable);
 }
 
+static const char *production_path(const struct compose *c)
+{
+	return dom_text(c->variables, COMPOSE_PRODUCTION_VARIABLE, NULL);
+}
+
 static struct dom *read_project(struct compose_scope *s, const struct dom *paths);
 
 static void include(struct compose_scope *outer, const struct dom *entry, struct dom *model)
@@ -170,6 +175,9 @@ static struct dom *read_project(struct compose_scope *s, const struct dom *paths
 		}
 		dom_remove(file, dom_find(file, "include"));
 		dom_remove(file, dom_find(file, "version"));
+		compose_changes_prepare(c, model, file,
+					path != paths->first &&
+						cstr_eq(path->text, production_path(c)));
 		canon_merge(model, file);
 		check_size(c, model);
 	}
@@ -327,7 +335,7 @@ int compose_load(struct compose *c, const struct compose_request *r)
 		if (!dom_find(c->variables, variable->key))
 			dom_put_text(c->variables, variable->key, variable->text)->marks =
 				COMPOSE_STORED;
-	const struct dom *paths = compose_find_files(c, r);
+	struct dom *paths = compose_find_files(c, r);
 	if (!paths->first && !c->failed)
 		return E_NOTFOUND;
 	const char *name = project_name(c, r, paths);
@@ -338,6 +346,8 @@ int compose_load(struct compose *c, const struct compose_request *r)
 	struct compose_scope top = { .compose = c,
 				     .directory = c->directory,
 				     .variables = c->variables };
+	if (production_path(c) && !dom_lists(paths, production_path(c)))
+		dom_put_text(paths, NULL, production_path(c));
 	c->model = read_project(&top, paths);
 	dom_put_text(c->model, "name", name);
 	compose_changes_apply(c);

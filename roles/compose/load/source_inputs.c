@@ -5,6 +5,7 @@
 
 #include "net/dom_json.h"
 #include "net/tls/tls.h"
+#include "roles/compose/load/changes.h"
 #include "roles/compose/load/source.h"
 
 static const char *relative(struct compose *c, const char *path)
@@ -62,6 +63,26 @@ static void add_env_sums(struct compose *c, struct dom *sums)
 	}
 }
 
+/* Until a user edits it, only its text shows that a push has written the file. */
+static bool is_of_dockerfile(struct compose *c)
+{
+	static const char *const beginnings[] = {
+		"services:\n  web:\n    env_file:\n      - path: \".env\"\n        required: "
+		"false\n"
+		"    environment:\n      - \"PORT=${PORT:-",
+		"services:\n  web:\n    build: .\n    restart: unless-stopped\n"
+		"    env_file: [{path: .env, required: false}]\n    environment: [\"PORT=${PORT:-",
+	};
+	const char *path = compose_path(c, c->cwd, "compose.yaml");
+	struct str text = STR("");
+	(void)c->disk.read(c->disk.arg, &c->arena, path, &text,
+			   &(struct err){ 0 }); /* it may lack one */
+	for (size_t i = 0; i < ARRAY_LEN(beginnings); i++)
+		if (str_starts(text, str_of(beginnings[i])))
+			return true;
+	return cstr_eq(dom_text(c->variables, COMPOSE_PRODUCTION_VARIABLE, ""), path);
+}
+
 void source_inputs_write(yyjson_val *source, yyjson_val *shell, struct jw *w, const char *key)
 {
 	AUTO_COMPOSE struct compose c;
@@ -83,6 +104,7 @@ void source_inputs_write(yyjson_val *source, yyjson_val *shell, struct jw *w, co
 	dom_put_bool(inputs, "searched",
 		     !dom_true(inputs, "named") && !dom_find(c.variables, "COMPOSE_FILE"));
 	add_env_sums(&c, dom_open(inputs, "envSums", DOM_MAP));
+	dom_put_bool(inputs, "dockerfile", is_of_dockerfile(&c));
 	add_others(&c, source, inputs);
 	jw_raw(w, key, str_of(dom_json_text(&c.arena, inputs)));
 }

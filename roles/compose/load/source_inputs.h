@@ -12,6 +12,7 @@
  *     named, searched           whether -f has named the Compose files; whether nothing has
  *     profiles, activeProfiles  from the flag or the shell; and from the env files too
  *     envSums                   path -> SHA-256, of the env files that were found
+ *     dockerfile                whether a push has deployed a lone Dockerfile
  *     projectDirectory
  *     others                    path -> "file" or "directory": what else was read or mounted
  *

@@ -2,6 +2,7 @@
 #include "roles/compose/release/derive.h"
 
 #include "net/dom_json.h"
+#include "roles/compose/load/changes.h"
 #include "roles/compose/load/env_file.h"
 #include "roles/compose/load/source_files.h"
 #include "roles/compose/release/plan_int.h"
@@ -189,6 +190,10 @@ static void add_override(struct dom *order, const struct release_base *base)
 	c.variables = dom_json_read(&c.arena, json_at(base->release.variables, "shell"));
 	dom_each(compose_source_find(&c, &opened), path)
 		dom_put_text(files, NULL, arena_strdup(a, path->text));
+	const char *production =
+		json_str(base->release.variables, "shell." COMPOSE_PRODUCTION_VARIABLE, NULL);
+	if (production && !dom_lists(files, production))
+		dom_put_text(files, NULL, production);
 	dom_put_text(files, NULL, name);
 	dom_put_text(texts, name, dom_text(order, "override", ""));
 	source_files_edit(source, texts);

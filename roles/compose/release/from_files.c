@@ -313,7 +313,6 @@ void plan_define_files(struct release_plan *p)
 			describe(p, dom_put(p->apps, NULL, app));
 	}
 	plan_check_inherited_domains(p);
-	plan_check_inherited_volumes(p);
 	if (!c->failed)
 		find_orphans(p, services);
 }

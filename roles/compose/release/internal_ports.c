@@ -123,6 +123,7 @@ void internal_ports_apply(struct release_plan *p)
 				     "%s full`",
 				     port->text, strrchr(app->key, '/') + 1,
 				     p->in->user ? p->in->user : "USER", port->text);
-	if (p->in->kind != RELEASE_FILES || p->in->is_edit)
+	if (p->in->kind != RELEASE_FILES || p->in->is_edit ||
+	    json_bool(p->in->order, "inherited.repeated", false))
 		keep_choice(p);
 }

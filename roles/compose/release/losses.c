@@ -11,6 +11,7 @@
 
 #include "net/dom_json.h"
 #include "net/limits.h"
+#include "roles/compose/release/dropped.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/uncommitted.h"
 #include "roles/compose/release/wording.h"
@@ -146,6 +147,7 @@ void plan_check_losses(struct release_plan *p)
 		    json_at(standing_row(p, service->text), "editAtRisk"))
 			check_edits(p, service);
 	check_commit(p);
+	dropped_check(p);
 	if (builds_on_stored_files(p))
 		uncommitted_keep(p);
 	else if (p->in->kind == RELEASE_FILES)
@@ -157,5 +159,7 @@ void plan_check_losses(struct release_plan *p)
 			     "warnings name; to go on, %s",
 			     json_bool(p->in->order, "inherited.followed", false)
 				     ? "run `dcos compose follow --force`"
+			     : json_bool(p->in->order, "inherited.repeated", false)
+				     ? "add --force"
 				     : "add --yes, or push with -o force");
 }

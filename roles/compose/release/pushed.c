@@ -10,6 +10,9 @@
  *     envFiles   those of the last release; absent if that was a push
  *     committed  whether that release took its env files as its commit has them
  *     profiles   those that only an earlier release has asked for
+ *     switchesTo the file that replaces the source of the last push
+ *     editor     a user whose rights must cover the release too
+ *     repeated   whether the running commit is deployed again, perhaps with more rights
  *     volumes    the directories that a lone Dockerfile keeps, for cli/compose/pushed.c
  *     lacking    path -> "file" or "directory": used by that release, and not in the commit
  */
@@ -17,7 +20,6 @@
 #include "roles/compose/load/changes.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/translate/rules.h"
-#include "roles/mesos/anchor_volume.h"
 
 #define VARIABLES_SAID 5
 #define OR_FORCE       "; to deploy the commit as it is, use `git push -o force`"
@@ -115,18 +117,23 @@ static void check_files(struct release_plan *p)
 	}
 }
 
-/* The files do not show what `remote --set` has changed. */
+/* The repository's files do not show what the production file has changed. */
 static void check_changes(struct release_plan *p)
 {
-	if (!json_at(p->in->standing.variables, "shell." COMPOSE_CHANGES_VARIABLE) ||
+	yyjson_val *shell = json_at(p->in->standing.variables, "shell");
+	const bool is_edited = json_at(shell, COMPOSE_PRODUCTION_VARIABLE);
+	if ((!is_edited && !json_at(shell, COMPOSE_CHANGES_VARIABLE)) ||
 	    json_at(p->in->order, "inherited") || json_at(p->in->order, "cloneOf"))
 		return;
-	if (p->in->is_edit)
+	if (p->in->is_edit && !is_edited)
 		compose_warn(&p->compose, NULL,
 			     "the settings of `remote --set` still win over the edited files");
-	else if (!dom_find(p->compose.variables, COMPOSE_CHANGES_VARIABLE))
-		plan_take_away(p, "this release drops the settings of `remote --set`, which only "
-				  "pushes get; to keep them, deploy with `git push`");
+	else if (p->in->kind == RELEASE_FILES && !p->in->is_edit &&
+		 !dom_find(p->compose.variables, COMPOSE_CHANGES_VARIABLE))
+		plan_take_away(p,
+			       "this release drops the settings of %s, which only "
+			       "pushes get; to keep them, deploy with `git push`",
+			       is_edited ? "the production file" : "`remote --set`");
 }
 
 bool plan_check_inherited_inputs(struct release_plan *p)
@@ -197,48 +204,6 @@ void plan_skip_inherited_steps(struct release_plan *p)
 		dom_remove(services, service);
 		dom_put(c->inactive, service->key, service);
 	}
-}
-
-/* ---- volumes ---- */
-
-static bool is_mounted(const struct dom *apps, const char *volume)
-{
-	dom_each(apps, app)
-		dom_each(dom_at(app, "container.volumes"), row)
-			if (cstr_eq(dom_text(row, "external.name", ""), volume))
-				return true;
-	return false;
-}
-
-static void check_left_behind(struct release_plan *p, yyjson_val *app, const char *service)
-{
-	struct compose *c = &p->compose;
-	if (!plan_find_service(p->apps, service) && !json_bool(app, "runOnce", false))
-		compose_obstruct(c, NULL,
-				 "the chosen Dockerfile would end the service %s; return to the "
-				 "Compose files with `%s remote --dockerfile ''`" OR_FORCE,
-				 service, command_of(p));
-	dom_each(dom_json_read(&c->arena, json_at(app, "container.volumes")), row) {
-		const char *name = dom_text(row, "external.name", NULL);
-		if (name && !volume_is_anchor(name) && !is_mounted(p->apps, name))
-			compose_obstruct(
-				c, NULL,
-				"with the chosen Dockerfile, no service would mount %s; `dcos "
-				"volume export` and `import` copy its data" OR_FORCE,
-				name);
-	}
-}
-
-void plan_check_inherited_volumes(struct release_plan *p)
-{
-	yyjson_val *app;
-	size_t i, n;
-	if (!json_bool(p->in->order, "inherited.dockerfile", false) || plan_asks(p, "force") ||
-	    p->compose.failed)
-		return;
-	yyjson_arr_foreach(p->to.apps, i, n, app)
-		if (plan_service_of(p, app))
-			check_left_behind(p, app, plan_service_of(p, app));
 }
 
 /* ---- domains ---- */

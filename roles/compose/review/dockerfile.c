@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/load/exposed.h"
 #include "roles/compose/review/review_int.h"
 
 /* clang-format off */
@@ -52,14 +53,13 @@ static void check_database(const struct review *r)
 			continue;
 		compose_warn(r->compose, NULL,
 			     "%s names a database, and web has no DATABASE_URL that leads to one; "
-			     "run `dcos package install %s --app-id %s/db --yes` and `%s remote "
-			     "--database db`",
-			     drivers[i].file, drivers[i].package, r->group, r->command);
+			     "add %s as a service, as `dcos-node help git-production` shows",
+			     drivers[i].file, drivers[i].package);
 		return;
 	}
 }
 
-const char *review_data_directory(const struct review *r, const char *dockerfile)
+static const char *data_directory(const struct review *r, const char *dockerfile)
 {
 	const char *of_fly = value_in(r, "fly.toml", "destination");
 	const char *home = value_in(r, dockerfile, "WORKDIR");
@@ -82,21 +82,26 @@ void review_dockerfile(const struct review *r, const struct dom *web)
 	if (!dom_find(web, "volumes"))
 		advise(r,
 		       "the repository names a directory for data, which each push would discard",
-		       "--volume", review_data_directory(r, file));
+		       "--volume", data_directory(r, file));
 	if (!dom_find(web, "depends_on"))
 		advise(r, "the repository names a command to run before each release",
 		       "--pre-start", step ? step : value_in(r, "Procfile", "release"));
 	if (value_in(r, "Procfile", "worker"))
-		compose_warn(c, NULL,
-			     "the worker of the Procfile does not run; a Compose file can add it");
-	if (dom_find(c->variables, "PORT") || value_in(r, file, "EXPOSE"))
+		compose_warn(
+			c, NULL,
+			"the worker of the Procfile does not run; the production file can add it");
+	if (dom_find(c->variables, "PORT") ||
+	    !cstr_eq(dom_text(dom_first(dom_find(web, "expose")), "", ""), "80") ||
+	    exposed_read(str_of(review_read(r, file)), dom_text(web, "build.target", NULL)).port !=
+		    0)
 		return;
 	if (port && str_u64(str_of(port), &(uint64_t){ 0 }))
 		compose_warn(c, NULL, "fly.toml names the program's port; run `%s env set PORT=%s`",
 			     r->command, port);
 	else
 		compose_warn(c, NULL,
-			     "the Dockerfile has no EXPOSE. If the program has a fixed port other "
+			     "the Dockerfile has no EXPOSE with a number. If the program has a "
+			     "fixed port other "
 			     "than 80, export that as PORT, and run `%s env set PORT`",
 			     r->command);
 }

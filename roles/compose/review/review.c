@@ -3,8 +3,7 @@
 #include "roles/compose/load/exposed.h"
 #include "roles/compose/review/review_int.h"
 
-#define PROXIES "nginx caddy traefik haproxy httpd"
-#define FIRST   ". Do that first, because the other messages are about the present files"
+#define FIRST ". Do that first, because the other messages are about the present files"
 
 static struct dom *services_of(const struct review *r)
 {
@@ -56,51 +55,19 @@ static bool advise_production_files(const struct review *r)
 	return true;
 }
 
-/* Returns whether the Compose file should give way to the Dockerfile. */
-static bool check_code_is_built(const struct review *r)
+static void check_code_is_built(const struct review *r)
 {
-	const struct dom *program = NULL;
-	unsigned programs = 0;
-	if (r->compose->inactive->first || !review_read(r, "Dockerfile"))
-		return false;
-	dom_each(services_of(r), service) {
+	dom_each(services_of(r), service)
 		if (dom_find(service, "build"))
-			return false;
-		if (review_is_store(service) ||
-		    review_mentions(dom_find(service, "image"), PROXIES))
-			continue;
-		program = service;
-		programs++;
-	}
-	if (programs == 1)
-		compose_warn(r->compose, program,
-			     "no service builds the Dockerfile, so a push ships no code. To build "
-			     "%s, run `%s remote --set %s.build=.`",
-			     program->key, r->command, program->key);
-	else if (programs == 0)
+			return;
+	if (review_read(r, "Dockerfile"))
 		compose_warn(r->compose, NULL,
-			     "no service builds the Dockerfile, so a push ships no code; run `%s "
-			     "remote --dockerfile Dockerfile`" FIRST,
+			     "no service builds the Dockerfile, so no image has the code of this "
+			     "commit. "
+			     "Give a service 'build: .' in the production file, or deploy the "
+			     "Dockerfile alone "
+			     "with `%s remote --dockerfile Dockerfile`",
 			     r->command);
-	return programs == 0;
-}
-
-static void check_profiles(const struct review *r)
-{
-	AUTO_BUF struct buf flags = BUF_INIT;
-	struct dom *profiles = dom_new(r->arena, DOM_MAP);
-	dom_each(dom_first(services_of(r)) ? NULL : r->compose->inactive, service)
-		if (!review_is_development(r, service))
-			dom_put_bool(profiles,
-				     dom_text(dom_first(dom_find(service, "profiles")), "", ""),
-				     true);
-	dom_each(profiles, profile)
-		review_add_flag(r, &flags, "--profile", profile->key);
-	if (flags.len > 0)
-		compose_warn(r->compose, NULL,
-			     "no profile is chosen. For the services that are not set up for "
-			     "development, run `%s remote%s`",
-			     r->command, buf_cstr(&flags));
 }
 
 /* ---- variables ---- */
@@ -151,12 +118,21 @@ static unsigned exposed_port_of(const struct review *r, const struct dom *servic
 	return exposed_read(str_of(review_read(r, file)), NULL).port;
 }
 
+/* Such a service is a worker or a dashboard of the other, and no proxy in front of it. */
+static bool shares_code(const struct dom *a, const struct dom *b)
+{
+	return dom_find(a, "build") &&
+	       cstr_eq(dom_text(a, "build.context", ""), dom_text(b, "build.context", "")) &&
+	       cstr_eq(dom_text(a, "build.dockerfile", ""), dom_text(b, "build.dockerfile", ""));
+}
+
 /* How likely visitors enter there; 0: not at all. */
 static unsigned rank_as_site(const struct review *r, const struct dom *service)
 {
 	bool is_needed = false;
 	dom_each(services_of(r), other)
-		is_needed |= dom_find(dom_find(other, "depends_on"), service->key) != NULL;
+		is_needed |= dom_find(dom_find(other, "depends_on"), service->key) &&
+			     !shares_code(other, service);
 	if (review_is_store(service))
 		return 0;
 	if (dom_find(service, "ports"))
@@ -168,15 +144,9 @@ static unsigned rank_as_site(const struct review *r, const struct dom *service)
 static bool is_public(const struct dom *service, const struct dom *site)
 {
 	const struct dom *port = dom_first(dom_find(service, "ports"));
-	return dom_find(service, "build") && port &&
+	return dom_find(service, "build") && port && !shares_code(service, site) &&
 	       (!dom_find(port, "host_ip") ||
 		dom_find(dom_first(dom_find(site, "ports")), "host_ip"));
-}
-
-static bool has_own_site(const struct review *r, const struct dom *service)
-{
-	return review_mentions(dom_find(service, "labels"), "host") &&
-	       !review_is_development(r, service);
 }
 
 static void add_domain(const struct review *r, struct buf *flags, const struct dom *service,
@@ -212,7 +182,7 @@ static void check_domain(const struct review *r, const struct dom *needless)
 		best = MAX(best, rank);
 	}
 	dom_each(site ? NULL : services_of(r), service)
-		if (has_own_site(r, service))
+		if (review_mentions(dom_find(service, "labels"), "host"))
 			compose_warn(r->compose, NULL,
 				     "Traefik's labels name the sites already; run `%s remote "
 				     "--domain ''`",
@@ -236,14 +206,15 @@ void review_repository(const struct review *r)
 	if (may_choose && advise_production_files(r))
 		return;
 	check_unset(r);
-	if (r->compose->failed || (may_choose && check_code_is_built(r)))
+	if (r->compose->failed)
 		return;
 	const struct dom *needless = r->is_dockerfile ? NULL : review_services(r);
 	if (!r->is_first)
 		return;
-	if (r->is_dockerfile)
+	if (r->is_dockerfile &&
+	    services_of(r)->count == 1u + (dom_find(services_of(r), "pre-start") != NULL))
 		review_dockerfile(r, dom_find(services_of(r), "web"));
-	check_profiles(r);
+	check_code_is_built(r);
 	check_secrets(r);
 	check_domain(r, needless);
 }

@@ -3,14 +3,15 @@
  * Reviews a pushed repository that was not written for the cluster. Each finding is a warning with
  * the command that settles it. Findings rest on conventions, so they never change the project.
  *
- *     review.c      which files to deploy; variables, profiles and the domain
- *     services.c    services of a Compose file that are set up for development
+ *     review.c      which files to deploy; variables and the domain
+ *     facts.c       what each new service will run
+ *     services.c    mounts and names that work only on a developer's machine
  *     dockerfile.c  what the service of a lone Dockerfile needs
  *     reading.c     their shared helpers
  */
 #pragma once
 
-#include "roles/compose/compose.h"
+#include "roles/compose/translate/target.h"
 
 struct review {
 	struct compose *compose;  /* after compose_load, which may have failed */
@@ -26,3 +27,9 @@ struct review {
 };
 
 void review_repository(const struct review *r);
+/*
+ * Describes the services that do not run yet, and warns of what they certainly lack. `candidates` lists
+ * the repository's Compose files and Dockerfiles, and `read` has those that the load has read as keys.
+ */
+void review_write_facts(const struct review *r, const struct compose_target *to,
+			const struct dom *candidates, const struct dom *read, struct buf *out);

@@ -14,11 +14,9 @@ const char *review_env_template(const struct review *r);
 void review_add_flag(const struct review *r, struct buf *flags, const char *flag, const char *word);
 
 /* services.c */
-bool review_is_development(const struct review *r, const struct dom *service);
 bool review_is_store(const struct dom *service);
 /* Returns the list of services that it advises to leave out. */
 struct dom *review_services(const struct review *r);
 
 /* dockerfile.c */
-const char *review_data_directory(const struct review *r, const char *dockerfile); /* or NULL */
 void review_dockerfile(const struct review *r, const struct dom *web);

@@ -29,7 +29,10 @@
 	X(LASTING_DOMAINS,  6) /* a rollback of code keeps today's --domain */ \
 	X(INHERITED_FLAGS,  6) /* a push repeats the last `up`'s flags, and guards its shell's variables */ \
 	X(QUESTIONS,        6) /* a command on a terminal asks before a loss */ \
-	X(KEPT_PASSWORDS,   6) /* a rollback of code keeps a new password that no database has confirmed */
+	X(KEPT_PASSWORDS,   6) /* a rollback of code keeps a new password that no database has confirmed */ \
+	X(LASTING_SOURCE,   7) /* no commit switches between a lone Dockerfile and Compose files */ \
+	X(PUSHED_LOSSES,    7) /* a strict project refuses a push that ends a site or a stored variable's use */ \
+	X(EDITORS_RIGHTS,   7) /* `remote --set` limits pushes to its user's rights, as an edited file does */
 /* clang-format on */
 
 #define COMPOSE_RULE_ENUM(name, since) COMPOSE_RULE_##name,

@@ -134,6 +134,11 @@ static void project_get(struct http_req *r)
 	struct dom *repository = dom_find(out, "repository"), *previews = dom_find(out, "previews");
 	hide_stand_ins(out);
 	dom_remove(out, is_writer ? NULL : dom_find(out, "set"));
+	dom_remove(out, dom_find(out, "production"));
+	if (is_writer && str_eq(http_query(r, "embed"), STR("production")))
+		dom_put(out, "production", git_production_describe(p, &r->arena));
+	dom_put_text(out, "notApplied",
+		     is_writer && p->apply_trouble.code != 0 ? p->apply_trouble.text : NULL);
 	hide_stand_ins(previews);
 	dom_put_text(out, "id", p->id);
 	dom_put_text(out, "publicUrl", public_url(&r->arena, ((struct git *)r->arg)->master));
@@ -147,7 +152,7 @@ static void project_get(struct http_req *r)
 		dom_put_text(webhook, "path", arena_printf(&r->arena, GIT_HOOKS_PATH "%s", p->id));
 		dom_put_text(webhook, "secret", dom_text(p->record, "secret", ""));
 	}
-	dom_put_bool(out, "checking", p->is_checking || p->is_asked);
+	dom_put_bool(out, "checking", p->is_checking || p->is_asked || p->is_applying);
 	if (p->checked_unix_us != 0)
 		git_agenda_put_time(out, "checked", p->checked_unix_us);
 	dom_put_text(out, "trouble", p->trouble.code != 0 ? p->trouble.text : NULL);
@@ -193,8 +198,15 @@ static void check_post(struct http_req *r)
 	struct git_project *p = find(r, MAY_UPDATE, check_post);
 	if (!p)
 		return;
+	const bool applies = http_query_bool(r, "apply", false);
+	struct err e = { 0 };
+	if (applies && !dom_at(p->record, "settings.repository")) {
+		accept_wish(r, git_production_apply(p, r, &e) != 0 ? &e : NULL);
+		return;
+	}
 	struct dom *wishes = dom_open(p->record, "wishes", DOM_MAP);
-	if (http_query_bool(r, "retry", false)) {
+	p->apply_trouble.code = 0;
+	if (applies || http_query_bool(r, "retry", false)) {
 		git_agenda_put_time(wishes, "production", loop_unix_us(r->loop));
 		git_agenda_put_time(wishes, "previews", loop_unix_us(r->loop));
 	}
@@ -308,7 +320,7 @@ static void remote_call(struct http_req *r)
 /* clang-format off */
 const struct route git_routes[] = {
 	/* method path                           handler         permission  body                      help */
-	{ POST,   "/dcos/v1/git/checks/{*id}",   check_post,     PERMISSION, 0,                        "Look at the followed repository now. ?retry= ?force=" },
+	{ POST,   "/dcos/v1/git/checks/{*id}",   check_post,     PERMISSION, 0,                        "Look at the followed repository now. ?retry= ?apply= ?force=" },
 	{ POST,   GIT_HOOKS_PATH "/{*id}",       hook_post,      "public",   LIMIT_GIT_HOOK_BYTES,     "The same, for a forge that knows the secret" },
 	{ POST,   "/dcos/v1/git/preview-tokens/{*id}", preview_token_post, PERMISSION, 4 * KIB,        "For the leader itself: the deploy token of one preview" },
 	{ DELETE, "/dcos/v1/git/previews/{*id}", preview_delete, PERMISSION, 0,                        "Remove a preview. ?branch=" },

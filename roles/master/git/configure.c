@@ -10,6 +10,7 @@
 #include "store/features.h"
 
 #define NEW_SETTINGS_LEVEL 6
+#define PRODUCTION_LEVEL   7
 
 /* In the request's arena. The request has no `gone`, so it lasts until it is answered. */
 struct git_change {
@@ -152,13 +153,24 @@ static bool concerns_production(const struct git_change *c, const struct git_pro
 	static const char *const members[] = {
 		"domains",    "files",    "profiles", "volumes",   "repository.allow",
 		"dockerfile", "context",  "target",   "buildArgs", "preStart",
-		"databases",  "standIns", "set"
+		"databases",  "standIns", "set",      "production"
 	};
 	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		if (json_at(c->patch, members[i]))
 			return true;
 	return json_at(c->patch, "repository.url") &&
 	       cstr_eq(dom_text(git_agenda_row(p->record, p->id), "state", ""), GIT_FAILED);
+}
+
+/* Pushes then deploy only what that user could deploy too. */
+static void note_editor(const struct git_change *c, struct dom *record)
+{
+	const struct access_door *door = iam_door(c->git->master->iam, IAM_ADMINROUTER);
+	const bool is_administrator = access_sees(door, c->req, SUPERUSER_RID, MAY_FULL);
+	if (is_administrator && json_at(c->patch, "production"))
+		dom_remove(record, dom_find(record, "editor"));
+	else if (!is_administrator && (json_at(c->patch, "production") || json_at(c->patch, "set")))
+		dom_put_text(record, "editor", c->req->uid);
 }
 
 /* The save copies what is put into the record here. */
@@ -171,6 +183,9 @@ static void apply(struct git_change *c, struct git_project *p, struct dom *setti
 		git_record_revoke_login(p, login->key);
 		dom_put(dom_open(p->record, "logins", DOM_MAP), login->key, dom_copy(login));
 	}
+	note_editor(c, p->record);
+	if (json_at(c->patch, "dockerfile") || yyjson_is_arr(json_at(c->patch, "files")))
+		git_agenda_put_time(wishes, "source", unix_us);
 	if (json_at(c->patch, "domains"))
 		git_agenda_put_time(wishes, "domains", unix_us);
 	if (yyjson_is_null(json_at(c->patch, "repository")))
@@ -208,6 +223,10 @@ static int draft(const struct git_change *c, const struct git_project *p, struct
 	*out = dom_json_read(a, p ? dom_json_value(a, p->record) : NULL);
 	if (git_settings_merge(dom_open(*out, "settings", DOM_MAP), c->patch, e) != 0 ||
 	    check_address(c, e) != 0)
+		return e->code;
+	if (dom_at(*out, "settings.production") && !http_query_bool(c->req, "dryRun", false) &&
+	    store_use_feature(c->git->master->store, PRODUCTION_LEVEL, "edited production files",
+			      e) != 0)
 		return e->code;
 	if (has_new_settings(dom_find(*out, "settings")) &&
 	    store_use_feature(c->git->master->store, NEW_SETTINGS_LEVEL, "new settings of pushes",

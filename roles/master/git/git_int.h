@@ -4,6 +4,7 @@
  *
  *   api.c        the routes
  *   configure.c  changes settings, and gets the deploy tokens that they need
+ *   production_api.c  shows the production file, and deploys the running commit with it
  *   remote.c     carries git's requests to a job, and its answers back
  *   git.c        leadership, and when to look at which project
  *   jobs.c       the jobs' processes and messages
@@ -39,7 +40,9 @@ struct git_project {
 	bool is_asked;  /* somebody waits for that look */
 	int64_t asks;   /* how often, so that a busy job notices */
 	int64_t checked_unix_us;
-	struct err trouble; /* of the last look */
+	struct err trouble;       /* of the last look */
+	bool is_applying;         /* one of the `pushes` is the job `apply` */
+	struct err apply_trouble; /* of the last such job */
 };
 
 /* ---- preview_tokens.c ---- */
@@ -99,6 +102,13 @@ const char *git_jobs_log(const struct git_project *p, struct arena *a, const cha
 /* ---- git.c ---- */
 
 void git_look_soon(struct git_project *p);
+
+/* ---- production_api.c ---- */
+
+/* The member `production` of dist/docs/git-api.md. */
+struct dom *git_production_describe(const struct git_project *p, struct arena *a);
+/* Starts the job with the login of r's client, who may update the project. */
+int git_production_apply(struct git_project *p, struct http_req *r, struct err *e);
 
 /* ---- remote.c and configure.c answer r, whose client may update the project ---- */
 

@@ -561,7 +561,9 @@ static void settings_post(struct http_req *r)
 	}
 	yyjson_val *body = yyjson_doc_get_root(doc);
 	const char *id = id_in_body(r, body);
-	if (!admits(r, id, MAY_UPDATE, settings_post) || !open_slot(r, id, NULL, &s))
+	if (!admits(r, id, MAY_UPDATE, settings_post) ||
+	    !open_slot(r, id,
+		       json_bool(body, "strict", false) ? json_str(body, "name", NULL) : NULL, &s))
 		return;
 	const bool saves = json_bool(body, "saveData", dom_true(s->record->settings, "saveData"));
 	if (saves && store_use_feature(ps->master->store, POINTS_LEVEL, POINTS_FEATURE, &e) != 0) {

@@ -49,6 +49,10 @@ test_a_followed_commit_waits_for_its_checks() {
 	eventually 10 curl -sS --cacert ../forge.pem https://$HERE:3000
 	dcos compose follow https://$HERE:3000/team/shop --forge github --ca-file ../forge.pem --token-file ../token --wait-for tests |
 		grep "waits: the check 'tests' has not passed (failure)"
+	touch ../fine-grained
+	dcos compose follow --wait-for test | grep "(not reported); the commit has 'tests'"
+	git_state '.deployments[0].checkIsMissing'
+	dcos compose follow --wait-for tests | grep '(failure)'
 	refused 'has no releases' dcos compose releases
 	echo "$(git rev-parse HEAD) tests success" >../checks
 	touch ../limited
@@ -188,7 +192,9 @@ END
 	said 'Error: .*docker.sock'
 	said 'Error: .*dcos:host:files'
 	KEY=key paste_remedies '-p diary'
-	refused 'found no obstacle' push -o dry-run dcos main
+	said 'command +npm run dev'
+	dcos compose remote --set web.command=
+	refused 'builds and starts nothing' push -o dry-run dcos main
 	not said 'is unknown'
 	dcos compose -p diary releases --json | jq -e 'map(.kind) == ["variables"]'
 	push dcos main

@@ -63,6 +63,7 @@ run_examples() { # PAGE
 }
 
 for page in dist/docs/*.md; do
+	[ "$page" != dist/docs/laptop.md ] || continue # tests/e2e/apps/laptop.sh
 	[ "$page" = dist/docs/tenants.md ] || run_examples "$page"
 done
 

@@ -11,17 +11,14 @@
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
 #include "net/base/shell.h"
-#include "net/yaml_dom.h"
-#include "roles/compose/load/exposed.h"
 #include "roles/master/git/job/job.h"
-#include "roles/master/git/model/wrapper.h"
 #include "roles/node/machine/authorities.h"
 
 #define ENTRY_BYTES (4 * KIB) /* that a file takes at least */
-#define USUAL_PORT  80
-#define LINKS_MAX   40 /* in one path, as in Linux */
+#define LINKS_MAX   40        /* in one path, as in Linux */
 #define LFS_POINTER "^version https://git-lfs\\.github\\.com/spec/"
 #define PATHS_SAID  5
+#define PATHS_FOUND 12
 
 static const char *inside(struct git_job *j, const char *path)
 {
@@ -137,22 +134,6 @@ static int find_lfs(struct git_job *j, struct dom *obstacles, struct err *e)
 	return 0;
 }
 
-static bool is_in_tree(struct git_job *j, const char *name)
-{
-	struct stat st;
-	return lstat(arena_printf(&j->arena, "%s" GIT_TREE "/%s", j->jail, name), &st) == 0;
-}
-
-static bool has_compose_file(struct git_job *j)
-{
-	static const char *const names[] = { "compose.yaml", "compose.yml", "docker-compose.yaml",
-					     "docker-compose.yml" };
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (is_in_tree(j, names[i]))
-			return true;
-	return false;
-}
-
 /* openat2 could do this, but RestrictSUIDSGID in the master's systemd unit forbids that call. */
 const char *git_checkout_resolve(struct git_job *j, const char *path)
 {
@@ -182,74 +163,26 @@ const char *git_checkout_resolve(struct git_job *j, const char *path)
 	return arena_str(&j->arena, buf_view(&done));
 }
 
-/* Of the files that match, that with the shortest path outside of hidden directories; or NULL. */
-static const char *find_nearest(struct git_job *j, const char *const *patterns)
+struct dom *git_checkout_find(struct git_job *j, const char *const *patterns)
 {
 	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
-	struct str nearest = { 0 };
-	for (; *patterns && listing.len == 0; patterns++)
+	struct dom *found = dom_new(&j->arena, DOM_LIST);
+	for (; *patterns && found->count < PATHS_FOUND; patterns++) {
+		buf_reset(&listing);
 		(void)git_run(j,
 			      GIT_WORDS("-C", inside(j, GIT_TREE), "--work-tree=.", "ls-files",
-					"-z", *patterns, ":!.*"),
+					"-z", arena_printf(&j->arena, ":(glob)%s", *patterns),
+					":!.*"),
 			      &(struct git_io){ .out = &listing },
 			      &(struct err){ 0 }); /* only for advice */
-	for (struct str rest = buf_view(&listing); rest.len > 0;) {
-		const struct str path = str_cut(&rest, '\0');
-		if ((!nearest.p || path.len < nearest.len) && str_find(path, '`') < 0)
-			nearest = path;
+		for (struct str rest = buf_view(&listing);
+		     rest.len > 0 && found->count < PATHS_FOUND;) {
+			const char *path = shown_path(j, str_cut(&rest, '\0'));
+			if (!strchr(path, '`') && !dom_lists(found, path))
+				dom_put_text(found, NULL, path);
+		}
 	}
-	return nearest.p ? shell_quote(&j->arena, shown_path(j, nearest)) : NULL;
-}
-
-static int refuse_empty_top(struct git_job *j, const char *command, struct err *e)
-{
-	const char *file = find_nearest(j, GIT_WORDS("*compose[.-]prod*.y*ml", "*compose.y*ml"));
-	const char *found = file ? file : find_nearest(j, GIT_WORDS("*/Dockerfile"));
-	return err_set(e, E_INVALID, "the commit has no compose.yaml or Dockerfile at its top; %s",
-		       found ? arena_printf(&j->arena, "run `%s remote %s %s`", command,
-					    file ? "-f" : "--dockerfile", found)
-			     : "add one, or name the file with -f or --dockerfile of `dcos compose "
-			       "remote`");
-}
-
-static int read_dockerfile(struct git_job *j, const char *command, const char *path,
-			   struct buf *out, struct err *e)
-{
-	const char *file = git_checkout_resolve(j, arena_printf(&j->arena, GIT_TREE "/%s", path));
-	AUTO_FD int fd = file ? open(file, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
-	if (fd < 0 && dom_at(j->record, "settings.dockerfile"))
-		return err_set(e, E_INVALID,
-			       "the commit has no %.200s; commit that file, or name another with "
-			       "--dockerfile of `dcos compose remote` or `follow`",
-			       path);
-	if (fd < 0)
-		return refuse_empty_top(j, command, e);
-	(void)read_whole(fd, out); /* the build reports a file that cannot be read */
-	return 0;
-}
-
-static int wrap_dockerfile(struct git_job *j, const char *command, bool is_preview, struct err *e)
-{
-	AUTO_BUF struct buf dockerfile = { .max = LIMIT_YAML_BYTES }, text = BUF_INIT;
-	const struct dom *settings = dom_find(j->record, "settings");
-	if (read_dockerfile(j, command, git_wrapper_dockerfile(settings), &dockerfile, e) != 0)
-		return e->code;
-	const unsigned exposed =
-		exposed_read(buf_view(&dockerfile), dom_text(settings, "target", NULL)).port;
-	const unsigned port = exposed != 0 ? exposed : USUAL_PORT;
-	git_leader_say(j,
-		       "The Dockerfile becomes the service web, on port %u unless the variable "
-		       "PORT names another",
-		       port);
-	if (!dom_find(settings, "volumes"))
-		git_leader_say(j, "Each push discards what web has written outside of a VOLUME; "
-				  "`dcos compose remote --volume PATH` keeps a directory");
-	if (is_preview && dom_first(dom_find(settings, "databases")))
-		git_leader_say(j, "A preview gets no database of production; give it another URL "
-				  "with `dcos compose previews on -e`");
-	yaml_dom_write(git_wrapper_make(&j->arena, settings, port, is_preview), &text);
-	(void)unlink(inside(j, GIT_TREE "/compose.yaml")); /* create() fails if something is left */
-	return create(j, GIT_TREE "/compose.yaml", 0644, buf_view(&text), e);
+	return found;
 }
 
 int git_checkout(struct git_job *j, const char *commit, struct dom *obstacles, struct err *e)
@@ -265,14 +198,8 @@ int git_checkout(struct git_job *j, const char *commit, struct dom *obstacles, s
 	return 0;
 }
 
-int git_checkout_complete(struct git_job *j, const char *command, bool is_preview,
-			  bool *out_wrapped, struct err *e)
+int git_checkout_write(struct git_job *j, const char *path, const char *text, struct err *e)
 {
-	*out_wrapped = dom_at(j->record, "settings.dockerfile") || !has_compose_file(j);
-	return *out_wrapped ? wrap_dockerfile(j, command, is_preview, e) : 0;
-}
-
-int git_checkout_stand_ins(struct git_job *j, const struct dom *stand_ins, struct err *e)
-{
-	return create(j, GIT_STAND_INS, 0644, str_of(dom_json_text(&j->arena, stand_ins)), e);
+	assert(!cstr_starts(path, GIT_TREE "/"));
+	return create(j, path, 0644, str_of(text), e);
 }

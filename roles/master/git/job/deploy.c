@@ -173,14 +173,6 @@ static struct dom *up_command(struct git_job *j, const struct git_task *t, yyjso
 	return words;
 }
 
-static bool names_files(const struct dom *words)
-{
-	dom_each(words, word)
-		if (cstr_starts(word->text, "--file="))
-			return true;
-	return false;
-}
-
 static int supply(struct git_job *j, const struct git_task *t, yyjson_val *production,
 		  const char *command, struct dom *stand_ins, struct err *e)
 {
@@ -194,48 +186,31 @@ static int supply(struct git_job *j, const struct git_task *t, yyjson_val *produ
 		dom_put_text(stand_ins, "variables", preview_variables(j, t->host, production));
 	dom_put_bool(stand_ins, "buildsSeeVariables",
 		     !compose_rule_holds_for(production, COMPOSE_RULE_PREVIEW_INPUTS));
-	return git_checkout_stand_ins(j, stand_ins, e);
-}
-
-static void warn_of_unused_settings(struct git_job *j)
-{
-	static const char *const of_dockerfile[] = { "context",  "target",    "buildArgs",
-						     "preStart", "databases", "volumes" };
-	for (size_t i = 0; i < ARRAY_LEN(of_dockerfile); i++) {
-		const struct dom *value =
-			dom_find(dom_find(j->record, "settings"), of_dockerfile[i]);
-		if (value && (value->text || value->first))
-			git_leader_say(j,
-				       "Warning: the setting '%s' has no effect on a Compose file; "
-				       "--dockerfile deploys a Dockerfile instead",
-				       value->key);
-	}
-}
-
-/* In the form of load/changes.h, or NULL. */
-static const char *changes_of(struct git_job *j)
-{
-	AUTO_BUF struct buf lines = BUF_INIT, keys = BUF_INIT;
-	dom_each(dom_at(j->record, "settings.set"), change) {
-		buf_printf(&lines, "%s=%s\n", change->key, change->text);
-		buf_printf(&keys, " %s", change->key);
-	}
-	if (lines.len == 0)
-		return NULL;
-	git_leader_say(j, "Changed by --set:%s", buf_cstr(&keys));
-	return arena_strdup(&j->arena, buf_cstr(&lines));
+	if (!t->host && !dom_find(git_agenda_row(j->record, j->id), "deployed"))
+		dom_put(stand_ins, "candidates",
+			git_checkout_find(j,
+					  GIT_WORDS("*compose*.y*ml", "*Dockerfile*",
+						    "*/**/*compose*.y*ml", "*/**/*Dockerfile*")));
+	return git_checkout_write(j, GIT_STAND_INS, dom_json_text(&j->arena, stand_ins), e);
 }
 
 /* Checks the commit out, and completes the command and the tree by what the commit does not say. */
 static int complete(struct git_job *j, const struct git_task *t, yyjson_val *production,
 		    struct dom *words, struct dom *variables, struct err *e)
 {
-	const struct git_estate estate = { production, token_for(j, j->id), t->forces,
-					   !has_new_domains(j), t->host != NULL };
+	struct git_estate estate = { .project = production,
+				     .token = token_for(j, j->id),
+				     .forces = t->forces,
+				     .keeps_domains = !has_new_domains(j),
+				     .is_preview = t->host };
+	const bool is_edited = dom_at(j->record, "settings.production");
 	const char *parent = path_parent(&j->arena, j->id);
 	struct dom *inherited = dom_new(&j->arena, DOM_MAP);
-	bool is_wrapped = false;
-	dom_put_bool(inherited, "dockerfile", dom_at(j->record, "settings.dockerfile"));
+	if (is_edited || compose_rule_holds_for(production, COMPOSE_RULE_EDITORS_RIGHTS))
+		dom_put_text(inherited, "editor", dom_text(j->record, "editor", NULL));
+	dom_put_bool(inherited, "repeated", t->is_repeated);
+	dom_put_bool(inherited, "dockerfile",
+		     !is_edited && dom_at(j->record, "settings.dockerfile"));
 	dom_put_bool(inherited, "followed", dom_at(j->record, "settings.repository"));
 	dom_put_text(inherited, "command",
 		     arena_printf(&j->arena, "dcos compose -p %s%s%s",
@@ -247,23 +222,17 @@ static int complete(struct git_job *j, const struct git_task *t, yyjson_val *pro
 	struct dom *stand_ins = dom_new(&j->arena, DOM_MAP);
 	if (git_checkout(j, t->commit, dom_open(stand_ins, "obstacles", DOM_LIST), e) != 0 ||
 	    git_inherit(j, &estate, words, inherited, e) != 0 ||
-	    (!names_files(words) &&
-	     git_checkout_complete(j, command, t->host != NULL, &is_wrapped, e) != 0))
+	    git_source_choose(j, &estate,
+			      &(struct git_call){ words, variables, inherited, stand_ins }, e) != 0)
 		return e->code;
-	if (dom_at(j->record, "settings.dockerfile"))
-		add_flag(words, "file", "compose.yaml"); /* without the commit's override */
-	if (!is_wrapped)
-		warn_of_unused_settings(j);
-	const struct dom *changes =
-		dom_put_text(variables, COMPOSE_CHANGES_VARIABLE, changes_of(j));
 	const struct dom *volumes = dom_at(j->record, "settings.volumes");
-	if ((is_wrapped || changes) &&
+	if ((is_edited || dom_true(stand_ins, "isDockerfile") ||
+	     dom_find(variables, COMPOSE_CHANGES_VARIABLE)) &&
 	    (!volumes || volumes->first)) /* an empty list lets pushes discard data */
 		dom_put(inherited, "volumes",
 			volumes ? dom_copy(volumes) : dom_new(&j->arena, DOM_LIST));
 	if (!t->host)
 		dom_put_text(variables, "DCOS_INHERITED", dom_json_text(&j->arena, inherited));
-	dom_put_bool(stand_ins, "isDockerfile", is_wrapped);
 	return supply(j, t, production, command, stand_ins, e);
 }
 
@@ -337,7 +306,12 @@ int git_deploy_plan(struct git_job *j, const struct git_task *t, struct err *e)
 {
 	if (t->host || t->deed != GIT_DEPLOY)
 		return err_set(e, E_INVALID, "only production has a dry run; leave out -o dry-run");
-	if (git_checkout_jail(j, e) != 0 || deploy(j, t, NULL, e) != 0)
-		return e->code;
-	return err_set(e, E_CONFLICT, "the dry run found no obstacle; push without -o dry-run");
+	const int rc = git_checkout_jail(j, e) != 0 ? e->code : deploy(j, t, NULL, e);
+	/* The production file of a new project can be edited once its source is known. */
+	if (!dom_find(git_agenda_row(j->record, j->id), "deployed"))
+		(void)git_leader_save(j, &(struct err){ 0 }); /* the next push notes it again */
+	return rc != 0 ? rc
+		       : err_set(e, E_CONFLICT,
+				 "a dry run builds and starts nothing; if the plan is right, push "
+				 "without -o dry-run");
 }

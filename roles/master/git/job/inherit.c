@@ -73,6 +73,8 @@ static int take_files(struct git_heir *h, const char *command, struct err *e)
 {
 	const struct dom *files = dom_find(h->inputs, "composeFiles");
 	if (dom_at(h->job->record, "settings.files") ||
+	    dom_true(h->job->record, "settings.production.whole") ||
+	    (h->was_pushed && dom_true(h->inputs, "dockerfile")) ||
 	    dom_at(h->job->record, "settings.dockerfile") ||
 	    (h->was_pushed ? !dom_true(h->inputs, "named") : are_found_anyway(h, files)))
 		return 0;
@@ -160,7 +162,8 @@ static int read_inputs(struct git_heir *h, const char *token, const struct dom *
 		.url = arena_printf(
 			&j->arena,
 			"%s/dcos/v1/compose/releases%s?number=%s&embed=source&inputs=true",
-			j->cluster_url, j->id, dom_text(release, "number", "")),
+			j->cluster_url, j->id,
+			dom_text(release, "push", dom_text(release, "number", ""))),
 		.token = token,
 		.is_own = true,
 	};
@@ -169,7 +172,7 @@ static int read_inputs(struct git_heir *h, const char *token, const struct dom *
 		return err_wrap(e, "read how the project was deployed");
 	h->inputs = dom_find(dom_json_read(&j->arena, answer), "inputs");
 	h->commit = dom_text(release, "commit", NULL);
-	h->was_pushed = dom_true(release, "hasPushedFiles") &&
+	h->was_pushed = (dom_find(release, "push") || dom_true(h->inputs, "dockerfile")) &&
 			cstr_eq(dom_text(h->inputs, "directory", ""), GIT_TREE);
 	h->base = compose_path(&h->paths, GIT_TREE, dom_text(h->inputs, "subdirectory", "."));
 	if (!is_committed(h, dom_text(dom_first(dom_find(h->inputs, "composeFiles")), "", "")))
@@ -195,26 +198,40 @@ static int take_flags(struct git_heir *h, struct dom *inherited, struct err *e)
 	return 0;
 }
 
-/* The newest release with files; with `only_pushed`, the newest whose files came from a push. */
+/*
+ * The newest release with files; with `only_pushed`, the newest whose files came from a push. Those
+ * releases get the member `push`: the number of that push, which has the files before any edit.
+ */
 static const struct dom *find_last(struct dom *releases, bool only_pushed)
 {
-	struct dom *by_number = dom_new(releases->arena, DOM_MAP);
+	struct dom *pushes = dom_new(releases->arena, DOM_MAP);
 	const struct dom *last = NULL;
-	bool is_pushed = false;
+	const char *push = "";
 	dom_each(releases, release) {
-		const char *kind = dom_text(release, "kind", "");
+		const char *kind = dom_text(release, "kind", ""),
+			   *number = dom_text(release, "number", "");
 		if (!dom_true(release, "restorable") || cstr_eq(kind, "adopted"))
 			continue;
 		if (cstr_eq(kind, "files") && !dom_find(release, "via"))
-			is_pushed = dom_find(release, "author");
-		else if (dom_find(by_number, dom_text(release, "restores", "")))
-			is_pushed = dom_true(by_number, dom_text(release, "restores", ""));
-		dom_put_bool(by_number, dom_text(release, "number", ""), is_pushed);
-		dom_put_bool(release, "hasPushedFiles", is_pushed);
-		if (is_pushed || !only_pushed)
+			push = dom_find(release, "author") ? number : "";
+		else
+			push = dom_text(dom_find(pushes, dom_text(release, "restores", "")), "",
+					push);
+		dom_put_text(pushes, number, push);
+		dom_put_text(release, "push", push[0] ? push : NULL);
+		if (push[0] || !only_pushed)
 			last = release;
 	}
 	return last;
+}
+
+static const char *pushed_at(const struct dom *releases)
+{
+	const char *time = "";
+	dom_each(releases, release)
+		if (dom_true(release, "restorable") && dom_find(release, "author"))
+			time = dom_text(release, "created", "");
+	return time;
 }
 
 /* In an older project, the flags of an `up` end with the next push. Those of a push stay. */
@@ -250,7 +267,7 @@ static int take_inputs(struct git_heir *h, const struct git_estate *from, struct
 	return rc;
 }
 
-int git_inherit(struct git_job *j, const struct git_estate *from, struct dom *words,
+int git_inherit(struct git_job *j, struct git_estate *from, struct dom *words,
 		struct dom *inherited, struct err *e)
 {
 	struct git_heir h = { .job = j,
@@ -267,8 +284,11 @@ int git_inherit(struct git_job *j, const struct git_estate *from, struct dom *wo
 			dom_put_text(dom_open(inherited, "domains", DOM_MAP), domain->text,
 				     service->key);
 	compose_init(&h.paths, &(struct compose_disk){ 0 }, GIT_TREE);
-	if (read_inputs(&h, from->token, last, e) == 0 && h.inputs)
+	if (read_inputs(&h, from->token, last, e) == 0 && h.inputs) {
+		from->pushed_at = h.was_pushed ? pushed_at(releases) : NULL;
+		from->had_dockerfile = dom_true(h.inputs, "dockerfile");
 		(void)take_inputs(&h, from, releases, inherited, e);
+	}
 	compose_fini(&h.paths);
 	dom_each(h.flags, flag)
 		dom_put(words, NULL, flag);

@@ -10,6 +10,7 @@
  *   push.c      answers `git push`
  *   check.c     compares a followed repository with what runs, and ends old previews
  *   deploy.c    deploys a commit, or removes a preview
+ *   source.c    chooses between Dockerfile and Compose files, and supplies the production file
  *   inherit.c   what a push takes over from earlier releases
  *   checkout.c  the client's root directory
  *   cache.c     this master's copies of repositories, and the project's turn
@@ -122,11 +123,10 @@ int git_checkout(struct git_job *j, const char *commit, struct dom *obstacles, s
  * the root directory, provided that the client does not run yet.
  */
 const char *git_checkout_resolve(struct git_job *j, const char *path);
-/* Writes compose.yaml if the tree has none or a Dockerfile was chosen, and then sets *out_wrapped. */
-int git_checkout_complete(struct git_job *j, const char *command, bool is_preview,
-			  bool *out_wrapped, struct err *e);
-/* Writes GIT_STAND_INS, in the form of roles/cli/compose/stand_ins.h. */
-int git_checkout_stand_ins(struct git_job *j, const struct dom *stand_ins, struct err *e);
+/* Writes a new file, which must be outside of the tree. */
+int git_checkout_write(struct git_job *j, const char *path, const char *text, struct err *e);
+/* The tree's paths that match these globs, outside of hidden directories; only the first few. */
+struct dom *git_checkout_find(struct git_job *j, const char *const *patterns);
 
 /* ---- inherit.c ---- */
 
@@ -135,10 +135,25 @@ struct git_estate {
 	const char *token;
 	bool forces, keeps_domains;
 	bool is_preview; /* takes only Compose files and profiles */
+	/* Set by git_inherit, if the last release has the files of a push: */
+	const char *pushed_at;
+	bool had_dockerfile;
 };
 /* Adds to the words of `up`, and to the request's member `inherited`. The commit is checked out. */
-int git_inherit(struct git_job *j, const struct git_estate *from, struct dom *words,
+int git_inherit(struct git_job *j, struct git_estate *from, struct dom *words,
 		struct dom *inherited, struct err *e);
+
+/* ---- source.c ---- */
+
+/* How the client is run. */
+struct git_call {
+	struct dom *words, *variables;
+	struct dom *inherited; /* compose/release/pushed.c */
+	struct dom *stand_ins; /* cli/compose/stand_ins.h */
+};
+/* Completes the call, after git_inherit. */
+int git_source_choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
+		      struct err *e);
 
 /* ---- deploy.c ---- */
 
@@ -150,11 +165,14 @@ int git_deploy_read_project(struct git_job *j, const char *project, const char *
  * GIT_E_YIELD the row stays as it began.
  */
 int git_deploy(struct git_job *j, const struct git_task *t, struct err *e);
-/* Only says the plan, and stores nothing. It always fails, so that git moves no branch. */
+/* Only says the plan, and makes no release. It always fails, so that git moves no branch. */
 int git_deploy_plan(struct git_job *j, const struct git_task *t, struct err *e);
 
 /* ---- the verbs ---- */
 
 int git_push_advertise(struct git_job *j, struct err *e);
 int git_push_receive(struct git_job *j, struct err *e);
+/* Both deploy the running commit again, with the present settings. */
+int git_push_apply(struct git_job *j, struct err *e);
+int git_push_apply_by_force(struct git_job *j, struct err *e);
 int git_check(struct git_job *j, struct err *e);

@@ -17,6 +17,8 @@ static const struct {
 } verbs[] = {
 	{ "advertise", git_push_advertise },
 	{ "receive", git_push_receive },
+	{ "apply", git_push_apply },
+	{ "force", git_push_apply_by_force },
 	{ "check", git_check },
 };
 

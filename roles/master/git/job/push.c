@@ -128,6 +128,42 @@ int git_push_advertise(struct git_job *j, struct err *e)
 	return file_write_all(STDOUT_FILENO, buf_view(&out)) == 0 ? 0 : err_sys(e, "list the refs");
 }
 
+/* ---- the running commit with new settings ---- */
+
+static int apply(struct git_job *j, bool forces, struct err *e)
+{
+	yyjson_val *production = NULL;
+	if (git_cache_take_turn(j, GIT_TURN_FIRST, e) != 0 || refuse_if_following(j, e) != 0 ||
+	    git_deploy_read_project(j, j->id, j->pusher_token, &production, e) != 0)
+		return e->code;
+	const struct dom *row = git_agenda_row(j->record, j->id);
+	const struct git_task task = { .deed = GIT_DEPLOY,
+				       .project = j->id,
+				       .branch = dom_text(row, "branch", ""),
+				       .commit = dom_text(row, "deployed", NULL),
+				       .forces = forces,
+				       .is_repeated = true };
+	if (!cstr_eq(task.commit, commit_in_effect(production)))
+		return err_set(e, E_CONFLICT,
+			       "the project does not run its last pushed commit; run `git push`, "
+			       "which needs no new commit");
+	if (git_run(j, GIT_WORDS("cat-file", "-e", task.commit), NULL, e) != 0)
+		return err_set(e, E_CONFLICT,
+			       "the leading master does not have the commit; run `git push`, which "
+			       "needs no new commit");
+	return git_deploy(j, &task, e);
+}
+
+int git_push_apply(struct git_job *j, struct err *e)
+{
+	return apply(j, false, e);
+}
+
+int git_push_apply_by_force(struct git_job *j, struct err *e)
+{
+	return apply(j, true, e);
+}
+
 /* ---- receiving ---- */
 
 /* Some clients compress a small push. No packet begins like gzip. */
@@ -291,12 +327,36 @@ static const char *find_lacking(struct git_job *j, const struct git_task *t)
 		       : NULL;
 }
 
+static bool is_tag(struct git_job *j, const char *object)
+{
+	AUTO_BUF struct buf type = BUF_INIT;
+	return object &&
+	       git_run(j, GIT_WORDS("cat-file", "-t", object), &(struct git_io){ .out = &type },
+		       &(struct err){ 0 }) == 0 &&
+	       str_eq_c(buf_view(&type), "tag\n");
+}
+
+static bool has_branch(const struct git_push *push)
+{
+	for (size_t i = 0; i < push->count; i++)
+		if (cstr_starts(push->updates[i].ref, GIT_BRANCHES))
+			return true;
+	return false;
+}
+
 static int deploy_update(struct git_job *j, const struct git_update *u, const struct dom *refs,
 			 const struct git_push *push, struct err *e)
 {
 	struct git_task task = { 0 };
+	if (cstr_starts(u->ref, "refs/tags/") && has_branch(push))
+		return 0; /* of --follow-tags; the cluster serves no fetch, so it need not keep them */
 	if (plan(j, u, &task, e) != 0)
 		return e->code;
+	if (!cstr_eq(commit_of(refs, u->ref), u->new) && is_tag(j, u->new))
+		return err_set(
+			e, E_INVALID,
+			"a branch cannot hold an annotated tag; push its commit, as in 'TAG^{}:%s'",
+			u->ref);
 	if (!cstr_eq(commit_of(refs, u->ref), u->new))
 		return err_set(
 			e, E_CONFLICT,

@@ -5,14 +5,16 @@
  *     id, secret     the project's group, and the secret of its webhooks
  *     settings       settings.h
  *     logins         follow, previews: deploy tokens
- *     wishes         times: production, previews, force (deploy again), domains (were set), remove.ID
+ *     wishes         times: production, previews, force (deploy again), domains, source (were set), remove.ID
  *     logs           the id of the project or a preview -> the end of its last output
+ *     editor         the last user who changed the production file, unless an administrator has saved it
  *     forgotten      the record goes with its last preview
  *     state          written by the job that has the project's turn, and by git_agenda_follow:
  *       deployments    the id of the project or a preview -> its row in dist/docs/git-api.md
  *       passed         branch -> the commit that gets no preview
  *       hosts          a preview's name -> when that was first used, within the last week
  *       waiting        branch -> why it has no preview yet
+ *       source         {whole, files, profiles}: what the last push to production has used
  *       domains        the wish of that name that has been deployed
  *
  * A wish concerns the rows that began before it, so nobody has to take it back.
@@ -42,6 +44,7 @@ struct git_task {
 	const char *host;  /* NULL: production */
 	const char *lacks; /* the running commit, if `commit` does not contain it; or NULL */
 	bool forces;
+	bool is_repeated; /* by another login than the pusher's, to apply new settings */
 };
 
 /* Also brings `passed`, `hosts` and `waiting` up to date. */

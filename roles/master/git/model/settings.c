@@ -2,13 +2,14 @@
 #include "roles/master/git/model/settings.h"
 
 #include "roles/master/git/model/forge.h"
+#include "roles/master/git/model/production.h"
 #include "roles/master/git/model/wire.h"
 
 #define SMALL        "abcdefghijklmnopqrstuvwxyz0123456789"
 #define LETTERS      SMALL "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DOMAIN_BYTES 180 /* leaves room for one more label */
 
-enum setting_shape { ONE_TEXT, TEXT_LIST, VARIABLES, NUMBER, SECTION };
+enum setting_shape { ONE_TEXT, TEXT_LIST, VARIABLES, NUMBER, SWITCH, SECTION };
 
 struct git_setting {
 	const char *name;
@@ -48,6 +49,7 @@ static bool is_token(const char *text) { return is_of(text, LETTERS "_-.=+/~"); 
 static bool is_pem(const char *text) { return strstr(text, "-----BEGIN CERTIFICATE-----"); }
 static bool is_source(const char *text) { return cstr_eq(text, "branches") || cstr_eq(text, "pulls"); }
 static bool is_key(const char *text) { return is_line(text) && !strchr(text, '='); }
+static bool is_any(const char *text UNUSED) { return true; }
 static bool is_variable(const char *text) { return is_of(text, LETTERS "_.-"); }
 
 static const struct git_setting of_repository[] = {
@@ -72,6 +74,12 @@ static const struct git_setting of_previews[] = {
 	{ "allow",       TEXT_LIST, is_line,     .what = "a list of permissions" },
 	{ .name = NULL },
 };
+static const struct git_setting of_production[] = {
+	{ "text",        ONE_TEXT,  is_any,      .what = "a Compose file" },
+	{ "whole",       SWITCH,    is_any,      .what = "true or false" },
+	{ "version",     ONE_TEXT,  is_name,     .what = "the version of the file that was edited" },
+	{ .name = NULL },
+};
 static const struct git_setting of_project[] = {
 	{ "name",        ONE_TEXT,  is_name,     .what = "a name of small letters, digits, '-' and '_'" },
 	{ "branch",      ONE_TEXT,  git_wire_is_branch, .what = "the name of a branch" },
@@ -87,6 +95,7 @@ static const struct git_setting of_project[] = {
 	{ "databases",   TEXT_LIST, is_database, .what = "a list of [VARIABLE=]NAME, where NAME is a package in the project's group" },
 	{ "standIns",    VARIABLES, is_inside,   .what = "a map from paths below the top of the repository to a text or null" },
 	{ "set",         VARIABLES, is_key,      .what = "a map from keys such as web.command to a text or null" },
+	{ "production",  SECTION,   .members = of_production },
 	{ "repository",  SECTION,   .members = of_repository },
 	{ "previews",    SECTION,   .members = of_previews },
 	{ .name = NULL },
@@ -102,6 +111,8 @@ static bool fits(const struct git_setting *s, yyjson_val *v)
 {
 	yyjson_val *key, *item;
 	size_t i, n;
+	if (s->shape == SWITCH)
+		return yyjson_is_bool(v);
 	if (s->shape == ONE_TEXT)
 		return is_text(v) && s->is(yyjson_get_str(v));
 	yyjson_arr_foreach(v, i, n, item)
@@ -219,7 +230,9 @@ int git_settings_merge(struct dom *settings, yyjson_val *patch, struct err *e)
 	const char *url = dom_text(before, "url", NULL), *token = dom_text(before, "token", NULL);
 	const bool had_files = dom_find(settings, "files") || dom_find(settings, "dockerfile"),
 		   had_profiles = dom_find(settings, "profiles");
-	if (merge(of_project, settings, patch, e) != 0)
+	const struct dom *earlier = dom_copy(settings);
+	if (merge(of_project, settings, patch, e) != 0 ||
+	    production_follow(settings, earlier, patch, e) != 0)
 		return e->code;
 	if (dom_find(settings, "dockerfile") && dom_first(dom_find(settings, "files")))
 		return err_set(e, E_INVALID,

@@ -280,9 +280,8 @@ static bool permits_return(const struct access_door *door, const struct change *
 		host_use_permits_ports(door, c->req, s, NULL));
 }
 
-bool may_change(const struct change *c)
+static bool permits_change(const struct access_door *door, const struct change *c)
 {
-	const struct access_door *door = iam_door(c->ma->master->iam, IAM_MARATHON);
 	for (size_t i = 0; i < c->count; i++) {
 		const struct change_row *row = &c->rows[i];
 		const struct app *before = app_find(c->ma, row->id);
@@ -296,5 +295,28 @@ bool may_change(const struct change *c)
 	for (size_t i = 0; i < c->group_count; i++)
 		if (!permits(c, c->groups[i].group->id, c->groups[i].removed ? MAY_DELETE : MAY_UPDATE))
 			return false;
-	return permits_host_use(door, c) && shared_names_permit(door, c) && !quota_refuses(c);
+	return permits_host_use(door, c) && shared_names_permit(door, c);
+}
+
+/* A dry run can ask whether the user who wrote the definitions may make the change too. */
+static bool permits_author(const struct access_door *door, const struct change *c)
+{
+	struct http_req *r = c->req;
+	const struct str author = http_query(r, "alsoFor");
+	const char *client = r->uid;
+	if (!client || author.len == 0 || !str_is_text(author) || !http_query_bool(r, "dryRun", false))
+		return true;
+	struct access_door asked = *door;       /* the audit log must show who has asked */
+	asked.name = arena_printf(&r->arena, "%s-asked-by:%s", door->name, client);
+	r->uid = arena_str(&r->arena, author);
+	if (!permits_change(&asked, c))
+		return false;
+	r->uid = client;
+	return true;
+}
+
+bool may_change(const struct change *c)
+{
+	const struct access_door *door = iam_door(c->ma->master->iam, IAM_MARATHON);
+	return permits_change(door, c) && permits_author(door, c) && !quota_refuses(c);
 }

@@ -50,7 +50,7 @@ function Editor({ project, source: { files, composeFiles }, number }) {
 		<${Act} to=${projectLink(project.id, 'files', 'upload')}>Upload a folder<//>`;
 	const source =
 		isFromGit(project) &&
-		html`<${Source} project=${project}>Commit your change there. <b>An edit here lasts only until the next commit.</b><//>`;
+		html`<${Source} project=${project}>Commit your change there, or make it in the <a href=${projectLink(project.id, 'production')}>production file</a>. <b>An edit here lasts only until the next commit.</b><//>`;
 	const shown = changed.map((name) => ({
 		path: name,
 		before: files[name] ?? '',

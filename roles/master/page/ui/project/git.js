@@ -20,7 +20,7 @@ import { mayNotDo } from '../access.js';
 import { Choice, Field, FileField, useFields } from '../form.js';
 import { GIT, hasFailed, mayNotChange, plainly, wordsOf } from './model.js';
 
-/** @typedef {Record<'branch' | 'project' | 'state' | 'time', string> & { preview?: boolean, commit?: string, host?: string, message?: string, reason?: string, missingPermission?: string, log?: string }} Deployment */
+/** @typedef {Record<'branch' | 'project' | 'state' | 'time', string> & { preview?: boolean, commit?: string, deployed?: string, host?: string, message?: string, reason?: string, missingPermission?: string, log?: string }} Deployment */
 /**
  * @typedef {object} Git
  * @property {string} [branch]
@@ -31,6 +31,8 @@ import { GIT, hasFailed, mayNotChange, plainly, wordsOf } from './model.js';
  * @property {string} [checked]
  * @property {boolean} [checking]
  * @property {string} [trouble]
+ * @property {string} [notApplied]
+ * @property {Record<string, true>} [standIns]
  * @property {Deployment[]} [deployments]
  */
 /** @typedef {{ project: import('./model.js').Project }} Props */
@@ -66,7 +68,7 @@ export const settingsOf = ({ url, token, forge, authority, branch, files }) => (
 
 /** @param {{ bind: (name: string) => object, hasToken?: boolean, children?: unknown }} props */
 export const RepositoryFields = ({ bind, hasToken, children }) => html`
-	<${Field} label="Repository" type="url" required autofocus ...${bind('url')} placeholder="https://git.example.com/you/shop" hint="Its HTTPS address, not that for SSH. It needs a compose.yaml." />
+	<${Field} label="Repository" type="url" required autofocus ...${bind('url')} placeholder="https://git.example.com/you/shop" hint="Its HTTPS address, not that for SSH. It needs a compose.yaml or a Dockerfile." />
 	<div class="pair"><${Field} label="Branch" ...${bind('branch')} placeholder="The default branch" />
 		<${Field} label="Access token" type="password" autocomplete="new-password" ...${bind('token')} placeholder=${hasToken ? 'Unchanged' : ''} hint="For a private repository." /></div>
 	${children}

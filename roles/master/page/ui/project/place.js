@@ -46,7 +46,7 @@ const ADDRESSES_SHOWN = 3;
 
 /**
  * Each is the module of its name, and lies `within` a tab of the first row, or is such a tab.
- * `secret`: it may show passwords. `deploys`: it makes releases.
+ * `secret`: it may show passwords. `deploys`: it makes releases. `git`: only for such projects.
  */
 const TABS = [
 	{ name: 'Overview' },
@@ -59,6 +59,7 @@ const TABS = [
 	{ name: 'Data' },
 	{ name: 'Variables', within: 'Configuration', deploys: true, secret: true },
 	{ name: 'Files', within: 'Configuration', deploys: true, secret: true },
+	{ name: 'Production', within: 'Configuration', deploys: true, secret: true, git: true },
 	{ name: 'Domains', within: 'Configuration', deploys: true },
 	{ name: 'Schedules', within: 'Configuration', deploys: true },
 	{ name: 'Settings', within: 'Configuration', secret: true },
@@ -66,7 +67,7 @@ const TABS = [
 
 /** @param {{ project: Project, shown: typeof TABS[0] }} props */
 function Navigation({ project, shown }) {
-	const allowed = TABS.filter((t) => !(t.secret && mayNotChange(project)));
+	const allowed = TABS.filter((t) => !(t.secret && mayNotChange(project)) && (!t.git || project.git));
 	const tabs = allowed
 		.filter((t, i) => t.within !== allowed[i - 1]?.within)
 		.map((t) => [t.within, projectLink(project.id, t.path), t.within === shown.within]);

@@ -21,6 +21,7 @@ import { Table } from '../table.js';
 import { jobIdOf, jobState, listJobs, nextRun, runNow } from '../views/jobs.js';
 import { contentOf, deploy } from './deploy.js';
 import { OWN_COPY, Source, isFromGit } from './source.js';
+import { loadProduction } from './production.js';
 import { NAME_RULE, addressOf, mayNotChange } from './model.js';
 
 /** @typedef {import('./model.js').Service} Service */
@@ -58,6 +59,7 @@ export function Add({ project, close }) {
 	const [found, newline, indent = '  '] = SERVICES.exec(text) ?? [];
 	const lines = linesOf(typed, indent);
 	const inGit = isFromGit(project);
+	const isWhole = useLoad(() => inGit && loadProduction(project.id)).value?.whole;
 	const deploys = !inGit || typed.now;
 	const [isDone, setDone] = useState(false);
 	async function add() {
@@ -78,12 +80,15 @@ export function Add({ project, close }) {
 		setDone(inGit);
 	}
 	const snippet = html`<${Snippet} text=${lines.join('\n') + '\n'} what="the service" />`;
+	if (isDone && isWhole)
+		return html`<${Tell} title="Save these lines" close=${close}>
+			<p>Add the lines below <code>services:</code> in the tab Production.</p>${snippet}<//>`;
 	if (isDone)
 		return html`<${Tell} title="Commit these lines" close=${close}>
 			<${Source} project=${project}>Add the lines below <code>services:</code> in its ${path ?? 'Compose file'}, and push.<//>${snippet}
 			<p>${deploys ? 'A commit without these lines removes the schedule.' : 'The schedule appears here when that commit is deployed.'}</p><//>`;
 	const ending = inGit
-		? html`<${Source} project=${project}>A schedule is part of the Compose file, so you get lines to commit there.<//>
+		? html`<${Source} project=${project}>A schedule is part of the Compose file, so you get lines ${isWhole ? 'for the production file' : 'to commit there'}.<//>
 			<${Check} label="Also deploy it now, until the next commit" ...${bind('now')} />`
 		: html`<p class="quiet">This adds a service to the project's files. ${OWN_COPY}</p>${snippet}`;
 	return html`<${Ask} title="Add a schedule" yes=${deploys ? 'Add and deploy' : 'Show the lines'} fields stays=${inGit} close=${close} run=${run} unready=${!value}>

@@ -4,7 +4,6 @@
 #include "roles/master/git/model/forge.h"
 #include "roles/master/git/model/settings.h"
 #include "roles/master/git/model/wire.h"
-#include "roles/master/git/model/wrapper.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "tests/lib/test.h"
 
@@ -181,21 +180,32 @@ TEST(git, previews_follow_random_branches_within_their_bounds_and_expire)
 	}
 }
 
-TEST(git_wrapper, a_command_stays_text_and_a_preview_gets_no_database)
+TEST(git_checks, a_job_is_found_under_the_names_that_forges_give_it)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct dom *settings = dom_new(&a, DOM_MAP);
-	dom_put_text(settings, "dockerfile", "docker/Dockerfile");
-	dom_put_text(settings, "context", "app/");
-	dom_put_text(settings, "preStart", "migrate $URL");
-	dom_put_text(dom_open(settings, "databases", DOM_LIST), NULL, "URL=db");
-	const struct dom *services =
-		dom_find(git_wrapper_make(&a, settings, 80, false), "services");
-	EQ_STR(dom_text(services, "web.build.context", ""), "./app");
-	EQ_STR(dom_text(services, "web.build.dockerfile", ""), "../docker/Dockerfile");
-	EQ_STR(dom_at(services, "pre-start.entrypoint")->last->text, "migrate $$URL");
-	EQ_STR(dom_text(services, "pre-start.x-dcos.packages.URL", ""), "db");
-	TRUE(!dom_at(git_wrapper_make(&a, settings, 80, true), "services.web.x-dcos"));
+	/* clang-format off */
+	static const struct { const char *checks[2][3], *result; } rows[] = {
+		{ { { "CI / tests (push)", "success" }, { "CI / tests (pull_request)", "failure" } }, "success" },
+		{ { { "CI / tests (push)", "success", "Has been skipped" }, { "CI / lint (push)", "success" } }, "skipped" },
+		{ { { "tests (3.12)", "success" }, { "tests (3.13)", "cancelled" } }, "cancelled" },
+		{ { { "tests", "cancelled" }, { "tests", "success" } }, "success" },
+		{ { { "tests", "success" }, { "tests", "cancelled" } }, "success" },
+		{ { { "CI / tests-old (push)", "success" }, { "unit tests", "success" } }, NULL },
+	};
+	/* clang-format on */
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		struct dom *answer = dom_new(&a, DOM_MAP), *results = dom_new(&a, DOM_MAP);
+		for (size_t k = 0; k < ARRAY_LEN(rows[i].checks); k++) {
+			struct dom *check =
+				dom_open(dom_open(answer, "statuses", DOM_LIST), NULL, DOM_MAP);
+			dom_put_text(check, "context", rows[i].checks[k][0]);
+			dom_put_text(check, "status", rows[i].checks[k][1]);
+			dom_put_text(check, "description", rows[i].checks[k][2]);
+		}
+		forge_read_checks(&forge_find("gitea")->checks[0], dom_json_value(&a, answer),
+				  results);
+		TRUE(cstr_eq(forge_result_of(results, "tests"), rows[i].result));
+	}
 }
 
 TEST(git_checks, a_success_hides_no_other_check_of_its_name)

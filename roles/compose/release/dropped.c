@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/release/dropped.h"
+
+#include "net/dom_json.h"
+#include "roles/compose/release/plan_int.h"
+#include "roles/mesos/anchor_volume.h"
+
+#define OR_FORCE "; to deploy the commit as it is, use `git push -o force`"
+
+/* After `remote --dockerfile`, even a project that is not strict keeps its services and volumes. */
+static bool is_guarded(const struct release_plan *p)
+{
+	return json_bool(p->in->order, "inherited.dockerfile", false) && !plan_asks(p, "force");
+}
+
+static const char *command_of(const struct release_plan *p)
+{
+	return json_str(p->in->order, "inherited.command", "dcos compose");
+}
+
+/* These lose no data, so a strict project of 0.5.0 refuses them only along with a new source. */
+static void report(struct release_plan *p, const char *text)
+{
+	if (compose_rule_holds(p->to.began, COMPOSE_RULE_PUSHED_LOSSES) ||
+	    json_at(p->in->order, "inherited.switchesTo"))
+		plan_take_away(p, "%s", text);
+	else
+		compose_warn(&p->compose, NULL, "%s", text);
+}
+
+static bool is_mounted(const struct dom *apps, const char *volume)
+{
+	dom_each(apps, app)
+		dom_each(dom_at(app, "container.volumes"), row)
+			if (cstr_eq(dom_text(row, "external.name", ""), volume))
+				return true;
+	return false;
+}
+
+static void check_volumes(struct release_plan *p, const struct dom *old, const struct dom *staying)
+{
+	dom_each(dom_at(old, "container.volumes"), row) {
+		const char *name = dom_text(row, "external.name", NULL);
+		if (!name || volume_is_anchor(name) || is_mounted(p->apps, name) ||
+		    is_mounted(staying, name))
+			continue;
+		if (is_guarded(p))
+			compose_obstruct(
+				&p->compose, NULL,
+				"with the chosen Dockerfile, no service would mount %s; `dcos "
+				"volume export` and `import` copy its data" OR_FORCE,
+				name);
+		else
+			plan_take_away(
+				p, "no service would mount the volume %s, which %s has at %s", name,
+				plan_service_in(old), dom_text(row, "containerPath", ""));
+	}
+}
+
+/* Stored values and the URLs of packages reach a service as secrets. */
+static void check_variables(struct release_plan *p, const struct dom *old, const struct dom *new)
+{
+	struct dom *lost = dom_new(old->arena, DOM_MAP);
+	dom_each(new ? dom_find(old, "env") : NULL, variable) {
+		const char *secret = dom_text(variable, "secret", NULL);
+		if (secret &&
+		    (dom_find(p->compose.stored, variable->key) || cstr_starts(secret, "url-")) &&
+		    !cstr_eq(dom_text(dom_find(dom_find(new, "env"), variable->key), "secret", ""),
+			     secret))
+			dom_put_bool(lost, variable->key, true);
+	}
+	if (lost->first)
+		report(p, arena_printf(old->arena, "%s would no longer get the stored value of %s",
+				       plan_service_in(old), plan_list_keys(p, lost)));
+}
+
+/* Puts the part of each running app that is compared here into one of the lists. */
+static void read_running(struct release_plan *p, struct dom *replaced, struct dom *staying)
+{
+	static const char *const members[] = { "id", "labels", "env", "container", "runOnce" };
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *id = json_str(app, "id", "");
+		if (!plan_service_of(p, app))
+			continue;
+		struct dom *copy = dom_open(
+			plan_definition(p, id) || dom_lists(p->removed, id) ? replaced : staying,
+			NULL, DOM_MAP);
+		for (size_t k = 0; k < ARRAY_LEN(members); k++)
+			dom_put(copy, members[k],
+				dom_json_read(copy->arena, json_at(app, members[k])));
+	}
+}
+
+void dropped_check(struct release_plan *p)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct dom *replaced = dom_new(&a, DOM_LIST), *staying = dom_new(&a, DOM_LIST);
+	const char *source = json_str(p->in->order, "inherited.switchesTo", NULL);
+	if (!json_at(p->in->order, "inherited"))
+		return;
+	if (cstr_eq(source, "Dockerfile"))
+		report(p, "this commit has no Compose file, so its Dockerfile alone replaces all "
+			  "services");
+	else if (source)
+		report(p, arena_printf(&a,
+				       "the %s of this commit replaces the settings of the lone "
+				       "Dockerfile; to keep "
+				       "those, run `%s remote --dockerfile Dockerfile`",
+				       source, command_of(p)));
+	read_running(p, replaced, staying);
+	dom_each(replaced, old) {
+		const struct dom *new = plan_definition(p, dom_text(old, "id", ""));
+		if (!new &&is_guarded(p) && !dom_true(old, "runOnce"))
+			compose_obstruct(
+				&p->compose, NULL,
+				"the chosen Dockerfile would end the service %s; return to the "
+				"Compose files with `%s remote --dockerfile ''`" OR_FORCE,
+				plan_service_in(old), command_of(p));
+		check_volumes(p, old, staying);
+		check_variables(p, old, new);
+	}
+	dom_each(plan_sites_of(replaced), site)
+		if (!dom_find(p->sites, site->key))
+			report(p, arena_printf(&a, "no service would answer at %s", site->key));
+}

@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The source of a push is either the repository's Compose files or its Dockerfile. The settings choose
+ * it; else it is that of the last push; else the commit shows it. A whole production file stands in
+ * for compose.yaml, and an override lies outside of the tree, so no build sees either.
+ */
+#include <fcntl.h>
+
+#include "net/base/read_whole.h"
+#include "net/base/shell.h"
+#include "roles/compose/load/changes.h"
+#include "roles/compose/load/exposed.h"
+#include "roles/compose/translate/rules.h"
+#include "roles/master/git/job/job.h"
+#include "roles/master/git/model/production.h"
+
+#define USUAL_PORT    80
+#define WHOLE_NAME    "compose.yaml"
+#define OVERRIDE_PATH "/production.yaml"
+
+static const char *find_in_tree(struct git_job *j, const char *path)
+{
+	return git_checkout_resolve(j, arena_printf(&j->arena, GIT_TREE "/%s", path));
+}
+
+static const char *find_compose_file(struct git_job *j, const char *infix)
+{
+	static const char *const names[][2] = { { "compose", "yaml" },
+						{ "compose", "yml" },
+						{ "docker-compose", "yml" },
+						{ "docker-compose", "yaml" } };
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		const char *name =
+			arena_printf(&j->arena, "%s%s.%s", names[i][0], infix, names[i][1]);
+		if (find_in_tree(j, name) || dom_find(dom_at(j->record, "settings.standIns"), name))
+			return name;
+	}
+	return NULL;
+}
+
+static struct dom *values_of(const struct git_call *call, const char *flag)
+{
+	struct dom *values = dom_new(call->words->arena, DOM_LIST);
+	dom_each(call->words, word)
+		if (cstr_starts(word->text, flag))
+			dom_put_text(values, NULL, word->text + strlen(flag));
+	return values;
+}
+
+static const char *command_of(const struct git_call *call)
+{
+	return dom_text(call->inherited, "command", "");
+}
+
+/* ---- choosing ---- */
+
+static int refuse_empty_top(struct git_job *j, const char *command, struct err *e)
+{
+	const struct dom *file =
+		git_checkout_find(j, GIT_WORDS("**/*compose[.-]prod*.y*ml", "*/*compose.y*ml",
+					       "**/*compose.y*ml"))
+			->first;
+	const struct dom *found =
+		file ? file
+		     : git_checkout_find(j, GIT_WORDS("*/Dockerfile", "**/Dockerfile*"))->first;
+	return err_set(e, E_INVALID, "the commit has no compose.yaml or Dockerfile at its top; %s",
+		       found ? arena_printf(&j->arena, "run `%s remote %s %s`", command,
+					    file ? "-f" : "--dockerfile",
+					    shell_quote(&j->arena, found->text))
+			     : "add one, or name the file with -f or --dockerfile of `dcos compose "
+			       "remote`");
+}
+
+/* The commit alone would give another source than the last push had. `file` is its Compose file. */
+static int settle_switch(struct git_job *j, const struct git_estate *from,
+			 const struct git_call *call, const char *file, bool *out_whole,
+			 struct err *e)
+{
+	if (!compose_rule_holds_for(from->project, COMPOSE_RULE_LASTING_SOURCE)) {
+		dom_put_text(call->inherited, "switchesTo", file ? file : "Dockerfile");
+		return 0;
+	}
+	if (!file)
+		return err_set(
+			e, E_INVALID,
+			"the project runs from a Compose file, which this commit lacks; to deploy "
+			"the Dockerfile alone, run `%s remote --dockerfile Dockerfile`",
+			command_of(call));
+	git_leader_say(j,
+		       "%s is not used, because the project runs from its Dockerfile; `%s remote "
+		       "-f %s` changes that",
+		       file, command_of(call), file);
+	*out_whole = true;
+	return 0;
+}
+
+static int choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
+		  bool *out_whole, struct err *e)
+{
+	const struct dom *edited = dom_at(j->record, "settings.production");
+	const char *file = find_compose_file(j, "");
+	*out_whole = dom_true(edited, "whole") || dom_at(j->record, "settings.dockerfile");
+	if (edited || *out_whole || values_of(call, "--file=")->first)
+		return 0;
+	if (!file && !find_in_tree(j, "Dockerfile"))
+		return refuse_empty_top(j, command_of(call), e);
+	*out_whole = !file;
+	if (!from->pushed_at || from->had_dockerfile == *out_whole ||
+	    strcmp(dom_text(j->record, "wishes.source", ""), from->pushed_at) > 0)
+		return 0;
+	return settle_switch(j, from, call, file, out_whole, e);
+}
+
+static void note_source(struct git_job *j, const struct git_call *call, bool is_whole)
+{
+	struct dom *source = dom_open(dom_open(j->record, "state", DOM_MAP), "source", DOM_MAP);
+	struct dom *files = dom_put(source, "files", values_of(call, "--file="));
+	dom_put_bool(source, "whole", is_whole);
+	dom_put(source, "profiles", values_of(call, "--profile="));
+	if (!files->first && !is_whole) {
+		dom_put_text(files, NULL, find_compose_file(j, ""));
+		dom_put_text(files, NULL, find_compose_file(j, ".override"));
+	}
+}
+
+/* ---- the production file ---- */
+
+static int fill_in_port(struct git_job *j, const char **text, struct err *e)
+{
+	AUTO_BUF struct buf dockerfile = { .max = LIMIT_YAML_BYTES }, filled = BUF_INIT;
+	if (!strstr(*text, PRODUCTION_EXPOSE))
+		return 0;
+	const struct dom *build = production_build(&j->arena, *text);
+	const char *path = dom_text(build, "dockerfile", "Dockerfile"),
+		   *file = find_in_tree(j, path);
+	AUTO_FD int fd = file ? open(file, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
+	if (fd < 0)
+		return err_set(e, E_INVALID,
+			       "the commit has no %.200s; commit that file, or name another with "
+			       "--dockerfile of `dcos compose remote` or `follow`",
+			       path);
+	(void)read_whole(fd, &dockerfile); /* the build reports a file that cannot be read */
+	const unsigned exposed =
+		exposed_read(buf_view(&dockerfile), dom_text(build, "target", NULL)).port;
+	const unsigned port = exposed != 0 ? exposed : USUAL_PORT;
+	for (const char *at; (at = strstr(*text, PRODUCTION_EXPOSE));
+	     *text = at + strlen(PRODUCTION_EXPOSE))
+		buf_printf(&filled, "%.*s%u", (int)(at - *text), *text, port);
+	*text = arena_printf(&j->arena, "%s%s", buf_cstr(&filled), *text);
+	if (!dom_at(j->record, "settings.production"))
+		git_leader_say(
+			j,
+			"The Dockerfile becomes the service web, on port %u unless the variable "
+			"PORT names another",
+			port);
+	return 0;
+}
+
+/* Before an edit, `set` travels as in 0.5.0, so that 0.5.0 can still read the release. */
+static void add_changes(struct git_job *j, const struct git_call *call)
+{
+	AUTO_BUF struct buf lines = BUF_INIT, keys = BUF_INIT;
+	dom_each(dom_at(j->record, "settings.set"), change) {
+		buf_printf(&lines, "%s=%s\n", change->key, change->text);
+		buf_printf(&keys, " %s", change->key);
+	}
+	if (lines.len == 0)
+		return;
+	git_leader_say(j, "Changed by --set:%s", buf_cstr(&keys));
+	dom_put_text(call->variables, COMPOSE_CHANGES_VARIABLE,
+		     arena_strdup(&j->arena, buf_cstr(&lines)));
+}
+
+static void explain_settings(struct git_job *j, const struct git_call *call, bool is_whole,
+			     bool is_preview)
+{
+	const struct dom *settings = dom_find(j->record, "settings");
+	const char *unused = is_whole ? NULL : production_setting_of_dockerfile(settings);
+	if (unused)
+		git_leader_say(j,
+			       "Warning: the setting '%s' has no effect on a Compose file; "
+			       "--dockerfile deploys a Dockerfile instead",
+			       unused);
+	if (is_whole && is_preview && dom_first(dom_find(settings, "databases")))
+		git_leader_say(
+			j,
+			"A preview gets no package of production. Give it another URL with `dcos "
+			"compose previews on -e`, or make the database a service of the production "
+			"file");
+	if (!is_preview && (is_whole || dom_find(settings, "production")))
+		git_leader_say(j, "The production file applies; `%s production show` prints it",
+			       command_of(call));
+}
+
+int git_source_choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
+		      struct err *e)
+{
+	const struct dom *settings = dom_find(j->record, "settings");
+	const bool is_edited = dom_find(settings, "production");
+	bool is_whole = false;
+	if (choose(j, from, call, &is_whole, e) != 0)
+		return e->code;
+	if (!from->is_preview && !dom_find(call->inherited, "switchesTo"))
+		note_source(j, call, is_whole);
+	else if (!from->is_preview) /* the push may be refused, so only the release can tell */
+		dom_remove(dom_find(j->record, "state"), dom_at(j->record, "state.source"));
+	const char *text = production_to_load(&j->arena, settings, is_whole, from->is_preview);
+	if (text && fill_in_port(j, &text, e) != 0)
+		return e->code;
+	if (is_edited)
+		dom_put_text(call->variables, COMPOSE_PRODUCTION_VARIABLE,
+			     is_whole ? GIT_TREE "/" WHOLE_NAME : OVERRIDE_PATH);
+	else
+		add_changes(j, call);
+	explain_settings(j, call, is_whole, from->is_preview);
+	dom_put_bool(call->stand_ins, "isDockerfile", is_whole);
+	if (!is_whole)
+		return text ? git_checkout_write(j, OVERRIDE_PATH, text, e) : 0;
+	dom_put_text(dom_open(call->stand_ins, "files", DOM_MAP), WHOLE_NAME, text);
+	if (dom_find(settings, "dockerfile") || find_compose_file(j, ""))
+		dom_put_text(call->words, NULL,
+			     "--file=" WHOLE_NAME); /* without the commit's override */
+	return 0;
+}

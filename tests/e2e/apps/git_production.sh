@@ -1,0 +1,130 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Pushes deploy the project's production file, which users read, edit and apply.
+# shellcheck disable=SC2016
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/builder.sh
+. tests/lib/git.sh
+exec </dev/null
+
+e2e_cluster=1
+builder_image "$WORK/images"
+start_cluster --agents 1 --public-agents 0 --image-dir "$WORK/images" >/dev/null
+push_box >/dev/null 2>&1
+export GIT_SSL_CAINFO=$WORK/ca.crt
+curl -fsS -o "$GIT_SSL_CAINFO" http://192.168.65.90/ca/dcos-ca.crt
+dcos security enable strict >/dev/null 2>&1
+QUICK="stop_signal: SIGKILL, healthcheck: {test: 'true'}"
+
+compose() { dcos compose -p "${PWD##*/}" "$@" 2>&1 | tee "$WORK/said"; }
+connect() { # [FLAG...]
+	local name=${PWD##*/}
+	git init -q -b main
+	compose remote "$@"
+	git remote add dcos "https://git:$(dcos compose -p "$name" token create laptop --allow "/box,/$name-previews")@192.168.65.90/git/$name.git"
+}
+ship() { commit && push dcos main; }
+
+test_a_Compose_file_for_laptops_does_not_replace_a_lone_Dockerfile() {
+	mkdir "$WORK/notes"
+	cd "$WORK/notes"
+	printf '%s\n' "FROM $BOX" 'COPY page /' 'EXPOSE 3000' 'STOPSIGNAL SIGKILL' 'CMD httpd -f -p $PORT' >Dockerfile
+	echo one >page
+	connect --volume /data --domain web=notes.example.com
+	compose strict on
+	compose env set WORD=stored
+	ship
+	said 'command +httpd -f -p \$PORT'
+	said 'site +notes.example.com to port 3000'
+	said 'variables +WORD'
+	echo 'services: {web: {build: ., environment: [WORD=development]}}' >compose.yaml
+	ship
+	said 'compose.yaml is not used'
+	said 'Nothing to change'
+}
+
+test_a_strict_project_refuses_what_would_be_lost() {
+	cd "$WORK/notes"
+	compose remote --volume /uploads --domain web=other.example.com --set web.environment.WORD=fixed
+	said '^- +target: /data'
+	said '^- Domain web=notes.example.com'
+	refused 'the project is strict' compose production apply
+	said 'no service would mount the volume /notes/data'
+	said 'no service would answer at notes.example.com'
+	said 'no longer get the stored value of WORD'
+	compose remote --volume /data --domain web=notes.example.com --set web.environment.WORD
+}
+
+test_an_edit_adds_services_without_a_commit_and_leaves_the_rest() {
+	cd "$WORK/notes"
+	cat >../more <<-'END'
+		  worker: {extends: web, command: sleep 1000, expose: !reset [], volumes: !reset [], healthcheck: {test: "true"}}
+		  nightly: {image: "${COMPOSE_PROJECT_NAME}-web", command: cat /page, x-dcos: {schedule: 0 3 * * *}}
+	END
+	VISUAL="sed -i '/^services:/r ../more'" compose production edit
+	compose production apply
+	said 'New service worker'
+	not said '^~ web'
+	compose exec worker env | grep -x WORD=stored
+	VISUAL='sed -i s/restart/restrat/' TMPDIR=$WORK refused "did you mean 'restart'" compose production edit
+}
+
+test_a_preview_has_those_services_a_build_secret_and_its_own_EXPOSE() {
+	cd "$WORK/notes"
+	VISUAL="sed -i '\$a secrets: {key: {environment: WORD}}'" compose production edit
+	compose remote --set 'web.build.secrets=[key]'
+	compose previews on preview.example.com --allow /box -e WORD=preview
+	sed -i 's/3000/4000/; $a RUN --mount=type=secret,id=key cat /run/secrets/key >/seen' Dockerfile
+	commit
+	push dcos main:topic
+	dcos compose --group notes-previews -p topic exec worker sh -c 'echo $PORT $(cat /seen)' | grep -x '4000 preview'
+	compose previews off
+	compose down
+}
+
+test_an_override_reaches_pushes_and_clones_but_no_up() {
+	project shop <<END
+services:
+  web: {image: '$BOX', $QUICK, command: npm run dev, ports: ['8000:80'], volumes: ['.:/app'], depends_on: [mail]}
+  mail: {image: '$BOX', $QUICK}
+END
+	connect
+	commit
+	refused 'git push -o dry-run' compose production show
+	refused 'nothing restarts web, mail' push -o dry-run dcos main
+	compose production show | grep -x 'Applies to compose.yaml'
+	printf '\xef\xbb\xbf%s\r\n' 'services: {mail: !reset null, web: {command: httpd -f, x-dcos: {remove: [volumes./app]}}}' |
+		compose production set -
+	git tag -am First v1
+	push --follow-tags dcos main
+	refused 'annotated tag' push -f dcos v1:main
+	compose exec web test ! -e /app
+	compose remote --set web.environment.VERSION=1.10
+	compose production apply
+	dcos marathon app show /shop/web | jq -e '[.container.portMappings[]?.publish[]?] == []'
+	dcos compose clone shop copy
+	dcos compose -p copy exec web env | grep -x VERSION=1.10
+	up --dry-run
+	said 'drops the settings of the production file'
+}
+
+test_an_edit_gives_no_right() {
+	local token
+	cd "$WORK/shop"
+	DCOS_ACS_TOKEN=$(dcos compose token create ci) refused 'cannot change these settings' compose production reset
+	dcos security org users create writer --password writer-secret
+	for right in adminrouter:service:marathon service:marathon:marathon:services:/{shop,box} registry:/box host:resources; do
+		dcos security org users grant writer "dcos:$right" full
+	done
+	token=$(curl -fsS --cacert "$GIT_SSL_CAINFO" -H 'Content-Type: application/json' -d '{"uid": "writer", "password": "writer-secret"}' \
+		https://192.168.65.90/acs/api/v1/auth/login | jq -r .token)
+	DCOS_ACS_TOKEN=$token compose remote --set web.privileged=true
+	refused 'grant writer dcos:host:privileged' compose production apply
+	DCOS_ACS_TOKEN=$token compose remote --set web.privileged --set web.environment.VERSION=2
+	ship
+	compose exec web env | grep -x VERSION=2
+}
+
+run_tests
