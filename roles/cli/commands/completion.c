@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "roles/cli/commands/wrapper.h"
 #include "roles/cli/complete.h"
 #include "roles/cli/help.h"
 
@@ -88,6 +89,7 @@ static int cmd_man(struct cli *c UNUSED, struct err *e UNUSED)
 const struct command completion_commands[] = {
 	/* words        args               min max  flags  fn              help */
 	{ "completion", "<bash|zsh|fish>", 1,  1,   NULL,  cmd_completion, "Print a completion script: source <(dcos completion bash)" },
+	{ "wrapper",    "<user@server>",   1,  1,   NULL,  wrapper_cmd,    "Print a script that runs dcos over ssh, for macOS and Windows" },
 	{ "__complete", "<word>...",       0,  256, NULL,  cmd_complete,   "Print completions of the last word, for the shell scripts" },
 	{ "__man",      "",                0,  0,   NULL,  cmd_man,        "Print the manual page, for the build" },
 	CMD_END,
