@@ -235,7 +235,7 @@ static int start(const char *role, const char *intro, bool networks, int argc, c
 int doctor_main(int argc, char **argv)
 {
 	return start("doctor",
-		     "Checks this machine and its node, and suggests a fix for each problem. "
+		     "Checks this machine and its node, and suggests a fix for each problem.\n"
 		     "Only --deploy changes anything.",
 		     false, argc, argv);
 }
