@@ -113,4 +113,12 @@ test_behind_nat_install_names_the_flag() {
 	not grep NAT "$WORK/said"
 }
 
+test_a_master_on_its_public_address_names_the_private_one() {
+	server s2
+	on s2 dcos-node install master | grep -o 'dcos-node install --ip .*' >"$WORK/advice"
+	on s2 sh -ec "$(<"$WORK/advice")" | grep '^10.9.0.12 is a master'
+	on s2 ufw status | grep 10.9.0.0/24
+	eventually 10 on s2 dcos status
+}
+
 run_tests
