@@ -66,12 +66,15 @@ void verdicts_warn_after_restore(struct cli *c, const char *name)
 		if (!w.project[0] || verdicts_await(c, &w, &a, &rows, &ignored) != 0)
 			return;
 	}
-	dom_each(rows, row)
-		if (verdicts_row_is(row, "failing") || dom_true(row, "pending"))
+	dom_each(rows, row) {
+		const bool may_start = dom_true(row, "pending") ||
+				       cstr_eq(dom_text(row, "evidence", ""), "missing");
+		if (may_start || verdicts_row_is(row, "failing"))
 			(void)fprintf(stderr, "%s%s does not work %s: %s; see `dcos explain %s`\n",
-				      dom_true(row, "pending") ? "" : "Warning: ", row->key,
-				      dom_true(row, "pending") ? "yet" : "after the restore",
+				      may_start ? "" : "Warning: ", row->key,
+				      may_start ? "yet" : "after the restore",
 				      dom_text(row, "reason", ""), dom_text(row, "app", ""));
+	}
 }
 
 int verdicts_print(struct cli *c, const char *project, struct err *e)

@@ -44,6 +44,15 @@ END
 	not said schema
 }
 
+test_a_service_that_is_stopped_in_its_start_is_reported() {
+	in_shop
+	echo 'services: {web: {healthcheck: {test: "false", interval: 2s, retries: 2}}}' >slow.yaml
+	COMPOSE_FILE+=:slow.yaml TAG=2 refused 'stopped web before that had come up, so the database db may be half migrated' up
+	eventually 10 has_problem
+	up --force-recreate
+	eventually 10 not has_problem
+}
+
 test_without_a_point_the_way_back_is_a_backup() {
 	in_shop
 	STEP='ALTER TABLE orders ADD lost int' THEN=false not up

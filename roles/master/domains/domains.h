@@ -29,7 +29,7 @@ void domains_write_secret(const struct domains *d, struct buf *out);
 void domains_follow(struct domains *d, void (*fn)(void *arg), void *arg);
 
 struct site_visits;
-/* On the leader: what the app's visitors got. NULL if no edge has reported any. */
+/* On the leader: what the app's visitors got. NULL if it had none, or is stopped. */
 const struct site_visits *domains_visits(const struct domains *d, const char *app);
 
 struct problem_list;

@@ -6,6 +6,7 @@
 #include "net/json.h"
 #include "roles/master/domains/domains_int.h"
 #include "roles/master/marathon/marathon.h"
+#include "roles/master/marathon/model.h"
 #include "roles/master/mesos/busy.h"
 #include "roles/master/problems/site_health.h"
 #include "roles/master/quorum/at_leader.h"
@@ -26,6 +27,13 @@ void domain_traffic_forget(struct domains *d, int64_t before_us)
 	map_each(&d->traffic, entry)
 		if (((const struct app_traffic *)entry->value)->heard_us < before_us)
 			free(map_remove_c(&d->traffic, entry->key));
+}
+
+/* Visitors of a stopped app get 503, and that is no fault. */
+static bool should_serve(const struct domains *d, const char *id)
+{
+	const struct app *app = app_find(d->master->marathon, id);
+	return app && app->spec && app->spec->instances > 0;
 }
 
 static void add_report(struct domains *d, yyjson_val *row)
@@ -51,7 +59,10 @@ static void add_report(struct domains *d, yyjson_val *row)
 	t->heard_us = loop_now_us(l);
 	const struct visit_report report = { answers, errors, json_num(row, "doubtful", 0),
 					     json_num(row, "unanswered", 0) };
-	site_visits_note(&t->visits, report, t->heard_us);
+	if (should_serve(d, app))
+		site_visits_note(&t->visits, report, t->heard_us);
+	else
+		t->visits = (struct site_visits){ 0 };
 }
 
 static void post_traffic(struct http_req *r)
@@ -116,7 +127,7 @@ void domain_traffic_get(struct http_req *r)
 const struct site_visits *domains_visits(const struct domains *d, const char *app)
 {
 	const struct app_traffic *t = map_find_c(&d->traffic, app);
-	return t ? &t->visits : NULL;
+	return t && should_serve(d, app) ? &t->visits : NULL;
 }
 
 /* clang-format off */

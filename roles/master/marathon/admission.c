@@ -12,11 +12,12 @@ void admission_require(struct app *app, bool is_required)
 	app->needs_admission = is_required;
 }
 
+/* A withheld instance keeps waiting, or it would replace the old one just before a rollback. */
 bool admission_is_due(const struct instance *i)
 {
 	const struct app *app = i->app;
-	return app->needs_admission && i->admission != ADMISSION_GRANTED && i->visible_us == 0 &&
-	       app_replaced_version(app) && instance_current(i, app->spec) &&
+	return (app->needs_admission || i->is_withheld) && i->admission != ADMISSION_GRANTED &&
+	       i->visible_us == 0 && app_replaced_version(app) && instance_current(i, app->spec) &&
 	       !outcomes_undone_by(app->ma, app->deployment->id);
 }
 

@@ -112,6 +112,16 @@ bool app_was_left_unready(const struct app *app)
 	return i && i->check_count > 0 && i->checks[0].cause;
 }
 
+bool instance_may_migrate(const struct instance *i)
+{
+	const struct app *app = i->app;
+	bool has_come_up = i->visible_us != 0 || i->has_answered || listens_on_loopback(i);
+	bool twin_has_crashed = app->failure.unix_us > i->staged_us;
+	if (!instance_running(i) || (twin_has_crashed && loop_unix_us(app->ma->loop) - i->started_us < STAYS_US))
+		return false;
+	return !has_come_up || (app->spec && app->spec->run_once);
+}
+
 bool app_update_hangs(const struct app *app)
 {
 	for (size_t k = 0; app_replaced_version(app) && !app->spec->run_once && k < app->instance_count; k++) {

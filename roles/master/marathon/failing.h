@@ -17,6 +17,8 @@ int64_t app_mended_us(const struct app *app);
 void app_note_vain(struct app *app, const struct instance *i);       /* it ended soon, or was never healthy */
 /* Whether its new instances have failed for so long that clients should stop waiting. */
 bool app_is_stuck(const struct app *app);
+/* Whether it is a step that runs, or a program that is still starting and not about to crash. */
+bool instance_may_migrate(const struct instance *i);
 /* Whether an instance of an update has run for a while, and does not serve. */
 bool app_update_hangs(const struct app *app);
 /* Whether the app has no deployment, and a check has failed for all of an instance's readySeconds. */

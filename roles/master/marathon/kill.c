@@ -3,6 +3,7 @@
 #include "roles/master/marathon/kill.h"
 
 #include "net/base/log.h"
+#include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
 
@@ -17,19 +18,12 @@ void send_kill(const struct instance *i)
 			sched_client_kill_within(&i->app->ma->client, i->members[k].task_id, i->agent_id, grace_us);
 }
 
-/* Such a program may be migrating its database. */
-static bool is_starting(const struct instance *i)
-{
-	bool is_step = i->app->spec && i->app->spec->run_once;
-	return instance_running(i) && (is_step || (i->visible_us == 0 && !i->has_answered));
-}
-
 void kill_instance(struct instance *i)
 {
 	struct marathon *ma = i->app->ma;
 	if (!i->killing) {
 		LOG(INFO, "killing task", "task=%s agent=%s", i->task_id, i->agent_id);
-		if (is_starting(i))
+		if (instance_may_migrate(i))
 			i->app->cut_short_us = MAX(i->app->cut_short_us, i->started_us);
 		i->killing = true;
 		records_put_instance(ma, i);

@@ -859,7 +859,14 @@ static void unblock_migration(struct release_driver *d)
 
 static void driver_on_rested(struct loop_timer *t)
 {
-	think(container_of(t, struct release_driver, pause));
+	struct release_driver *d = container_of(t, struct release_driver, pause);
+	if (!judging_yields(d->projects, d->release)) {
+		think(d);
+		return;
+	}
+	driver_end_release(d->slot, d->release, RELEASE_CANCELLED, "a rollback has replaced it");
+	slot_save(d->slot);
+	driver_stop(d);
 }
 
 static void save_state(struct release_driver *d)

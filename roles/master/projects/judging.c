@@ -3,6 +3,7 @@
 
 #include "net/base/time.h"
 #include "roles/compose/release/migrations.h"
+#include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/verdicts/verdicts.h"
 
@@ -213,6 +214,34 @@ static void warn_if_worse(struct project_slot *slot, struct release *release, co
 	add_warning(slot, release, text);
 }
 
+/* A service that the release has started beside a database, and that was killed before it came up. */
+static const char *find_interrupted(const struct projects *ps, const struct release *release)
+{
+	int64_t created_us = 0;
+	(void)time_parse_iso(str_of(release->created), &created_us);
+	dom_each(dom_first(release->schemas) ? release->services : NULL, row) {
+		const struct app *app = app_find(ps->master->marathon, dom_text(row, "app", ""));
+		if (app && app->cut_short_us > created_us && !dom_find(release->schemas, row->key))
+			return row->key;
+	}
+	return NULL;
+}
+
+static void warn_of_interruption(struct project_slot *slot, struct release *release)
+{
+	const struct release *earlier = project_record_find(slot->record, release->number - 1);
+	const char *service = earlier && earlier->state == RELEASE_CANCELLED
+				      ? find_interrupted(slot->projects, earlier)
+				      : NULL;
+	if (!service)
+		return;
+	AUTO_FREE char *text =
+		xasprintf("%s of release %lld was stopped before it had come up, so the database "
+			  "%s may be half migrated; see `dcos-node help updates`",
+			  service, (long long)earlier->number, earlier->schemas->first->key);
+	add_warning(slot, release, text);
+}
+
 bool judging_after(struct project_slot *slot, struct release *release, int64_t *since_us)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -232,6 +261,7 @@ bool judging_after(struct project_slot *slot, struct release *release, int64_t *
 	dom_each(release->services, row)
 		if (expected_to_work(slot, release, row))
 			warn_if_worse(slot, release, row->key, watch_of(slot->projects, row));
+	warn_of_interruption(slot, release);
 	*since_us = 0;
 	return true;
 }
@@ -247,19 +277,30 @@ const char *judging_progress(const struct projects *ps, const struct release *re
 	return NULL;
 }
 
+bool judging_yields(const struct projects *ps, const struct release *release)
+{
+	const struct release *next = release->next;
+	bool hangs = false;
+	if (!next || next->kind != RELEASE_ROLLBACK || next->state != RELEASE_WAITING ||
+	    release->replaces_data || release->withdrawn)
+		return false;
+	dom_each(release->replaced, id) {
+		const struct app *app = app_find(ps->master->marathon, id->text);
+		if (app && app->spec && app->spec->run_once && app->instance_count > 0)
+			return false;
+		hangs |= app && app_update_hangs(app);
+	}
+	return hangs;
+}
+
 /* A migration that is cut off may have changed only rows, which no comparison of schemas shows. */
 void judging_note_migration(const struct projects *ps, struct release *release,
 			    const struct dom *schemas)
 {
-	const struct dom *before = MOVE(release->schemas);
-	int64_t created_us = 0;
-	release->migrated = migrations_find_changed(before, schemas);
-	(void)time_parse_iso(str_of(release->created), &created_us);
-	dom_each(release->migrated ? NULL : release->services, row) {
-		const struct app *app = app_find(ps->master->marathon, dom_text(row, "app", ""));
-		if (!app || app->cut_short_us <= created_us || dom_find(before, row->key))
-			continue;
-		release->interrupted = row->key;
-		release->migrated = before->first->key;
-	}
+	assert(dom_first(release->schemas));
+	release->migrated = migrations_find_changed(release->schemas, schemas);
+	release->interrupted = release->migrated ? NULL : find_interrupted(ps, release);
+	if (release->interrupted)
+		release->migrated = release->schemas->first->key;
+	release->schemas = NULL;
 }

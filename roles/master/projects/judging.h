@@ -26,6 +26,8 @@ bool judging_after(struct project_slot *s, struct release *release, int64_t *sin
 /* For which answer a strict release waits, or NULL. */
 const char *judging_progress(const struct projects *ps, const struct release *release,
 			     struct arena *a);
+/* Whether the release hangs, and a rollback waits behind it. */
+bool judging_yields(const struct projects *ps, const struct release *release);
 /* After a failure: compares the schemas, and notes a service that was stopped in its start. */
 void judging_note_migration(const struct projects *ps, struct release *release,
 			    const struct dom *schemas);

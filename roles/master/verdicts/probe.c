@@ -15,6 +15,7 @@ struct site_probe {
 	const char *url, *next_url;
 	struct dom *cookies; /* name -> value */
 	int redirects;
+	bool is_plain; /* the site has insisted on HTTP */
 	struct http_call *call;
 	struct loop_timer timeout;
 	size_t body_bytes;
@@ -77,6 +78,8 @@ static void probe_on_head(struct http_call *c, const struct http_answer *a)
 	if (next && p->redirects++ < REDIRECTS_MAX) {
 		take_cookies(p, &a->headers);
 		p->next_url = next;
+		if (cstr_eq(next, p->url))
+			p->is_plain = str_starts(location, STR("http:"));
 		return;
 	}
 	p->answer.status = a->status;
@@ -132,9 +135,9 @@ static void ask(struct site_probe *p, const char *url)
 	static const struct http_call_events events = { .head = probe_on_head,
 							.body = probe_on_body,
 							.done = probe_on_done };
-	const char *const headers[] = { "User-Agent: dcos-probe",   "Accept: text/html,*/*",
-					"X-Forwarded-Proto: https", "Connection: close",
-					cookie_header(p),           NULL };
+	const char *scheme = p->is_plain ? "X-Forwarded-Proto: http" : "X-Forwarded-Proto: https";
+	const char *const headers[] = { "User-Agent: dcos-probe", "Accept: text/html,*/*", scheme,
+					"Connection: close",      cookie_header(p),        NULL };
 	const struct http_call_spec spec = {
 		.method = GET,
 		.url = p->order.site->has_tls

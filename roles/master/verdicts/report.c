@@ -8,17 +8,21 @@
 #define RECORD_US (10 * SEC) /* a shorter failure is a restart */
 #define CALM_US   MINUTE     /* without a crash ends a period, though the problem stays listed */
 
-/* Visitors of a stopped app get 503, and that is no fault. */
-static const struct site_visits *visits_of(const struct verdicts *v, const struct app *app)
-{
-	return app && app->spec && app->spec->instances > 0
-		       ? domains_visits(v->master->domains, app->id)
-		       : NULL;
-}
-
 /* ---- problems ---- */
 
-/* Marathon lists missing and crashing instances itself, with their causes. */
+/* Marathon lists missing instances itself, except those that have ended with success. */
+static bool is_alarming(const struct watched_service *s, const struct app *app,
+			struct service_verdict v)
+{
+	if (v.evidence == EVIDENCE_VISITORS)
+		return true;
+	if (!s || s->project->is_quiet)
+		return false;
+	if (v.evidence == EVIDENCE_MISSING)
+		return s->project->is_regular && app_wanted(app) == 0 && !app_has_failed(app);
+	return v.evidence == EVIDENCE_PROBE && v.site->asked_us - v.site->since_us >= ALARM_US;
+}
+
 static void add_site_problem(struct verdicts *v, const struct app *app, struct problem_list *l)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -26,12 +30,9 @@ static void add_site_problem(struct verdicts *v, const struct app *app, struct p
 	struct service_facts f = { .now_us = loop_now_us(v->master->node.loop) };
 	if (s)
 		f = watched_service_facts(s, &a);
-	f.visits = visits_of(v, app);
+	f.visits = domains_visits(v->master->domains, app->id);
 	const struct service_verdict verdict = verdict_of(&f);
-	const bool probe_alarms = s && verdict.evidence == EVIDENCE_PROBE &&
-				  !s->project->is_quiet &&
-				  verdict.site->asked_us - verdict.site->since_us >= ALARM_US;
-	if (!probe_alarms && verdict.evidence != EVIDENCE_VISITORS)
+	if (!is_alarming(s, app, verdict))
 		return;
 	struct problem *p =
 		problems_add(l, PROBLEM_SITE_ERRORS, app->id, "%s", verdict_say(&a, &f, verdict));
@@ -94,7 +95,7 @@ static void write_service(struct jw *w, const char *name, struct watched_service
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct service_facts f = watched_service_facts(s, &a);
 	f.watched_us = watched_us;
-	f.visits = visits_of(s->project->all, watched_app(s));
+	f.visits = domains_visits(s->project->all->master->domains, s->app);
 	const struct service_verdict v = verdict_of(&f);
 	jw_obj(w, name);
 	jw_str(w, "app", s->app);

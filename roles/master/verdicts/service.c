@@ -7,6 +7,7 @@
 #include "roles/master/domains/domains.h"
 #include "roles/master/marathon/admission.h"
 #include "roles/master/marathon/problems.h"
+#include "roles/master/mesos/maintenance.h"
 #include "roles/master/verdicts/verdicts_int.h"
 
 #define STARTING_US  (5 * MINUTE) /* or the service's readySeconds, if those are more */
@@ -71,9 +72,10 @@ static void instance_on_answer(void *arg, const struct site_answer *a)
 	ask_next_site(w);
 }
 
+/* An agent that has not registered may belong to the cluster of which this one is a restore. */
 void watched_instance_ask(struct watched_instance *w)
 {
-	if (w->probe)
+	if (w->probe || mesos_agent_level(master_of(w->service)->mesos, w->agent_id) == 0)
 		return;
 	w->round_us = watched_now_us(w->service);
 	w->site_at = 0;
@@ -122,6 +124,7 @@ static struct watched_instance *instance_watch(struct watched_service *s, const 
 	yyjson_val *definition = NULL;
 	*w = (struct watched_instance){ .service = s, .arena = ARENA_INIT_LASTING };
 	(void)json_parse_in(&scratch, str_of(spec->json), &definition, NULL); /* it was before */
+	w->agent_id = arena_strdup(&w->arena, i->agent_id);
 	w->ip = arena_strdup(&w->arena, i->ips[0]);
 	w->started_us = watched_now_us(s) - age_us_of(s, i->started_us);
 	w->sites = sites_read(&w->arena, definition);
@@ -249,6 +252,9 @@ struct service_facts watched_service_facts(struct watched_service *s, struct are
 	if (!app)
 		return f;
 	f.instances = marathon_condition_of(app);
+	if (f.instances.wanted == 0 && s->usual[0] != 0 && app->spec->port_count > 0 &&
+	    !app->spec->run_once)
+		f.instances.wanted = app->spec->instances; /* a site's work is never done */
 	if (cstr_eq(s->config, app->spec->last_config_change_at))
 		f.steady_us = MIN(f.now_us - s->ready_us, age_us_of(s, app->failure.unix_us));
 	for (size_t k = 0; k < app->instance_count; k++) {

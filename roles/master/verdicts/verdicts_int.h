@@ -10,7 +10,7 @@
 struct watched_instance {
 	struct watched_service *service;
 	struct arena arena;
-	const char *ip;
+	const char *agent_id, *ip;
 	struct probed_sites sites; /* of the instance's own version */
 	struct site_facts *facts;  /* one for each site */
 	struct site_probe *probe;  /* NULL between rounds */

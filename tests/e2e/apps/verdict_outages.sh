@@ -46,12 +46,12 @@ test_outages_are_reported_and_listed_and_oddities_are_not() {
 
 test_a_trial_passes_only_what_it_has_seen_to_work() {
 	site wiki
-	STATUS=500 refused 'Trial failed.*wiki.test/ answers 500 at /cgi-bin/page' up --try
-	LIFE=30 refused 'Trial failed.*keeps crashing' up --try
+	STATUS=500 refused 'Trial failed, so wiki is unchanged: wiki.test/ answers 500 at /cgi-bin/page' up --try
+	LIFE=30 refused 'Trial failed, so wiki is unchanged: web has stopped' up --try
 	WORD=new up --try
 	said 'Trial passed'
 	STATUS=500 site mute
-	STATUS=500 WORD=new refused 'Trial not judged.*x-dcos.probe.path' up --try
+	STATUS=500 WORD=new refused 'Trial not judged, so mute is unchanged: nothing shows' up --try
 }
 
 run_tests

@@ -32,6 +32,12 @@ test_no_visitor_sees_a_broken_strict_release() {
 	done
 	not wait $!
 	said 'rolled back.*GET / answered 500 at /cgi-bin/page'
+	STATUS=503 up &
+	eventually 10 progress_is 'may be starting'
+	dcos compose cancel &
+	while kill -0 $! 2>/dev/null; do answers blog /cgi-bin/page 200; done
+	wait $!
+	wait
 	STATUS=401 up
 	not said Warning
 	eventually 10 answers blog /cgi-bin/page 401
