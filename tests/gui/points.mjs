@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Updates in the page. For tests/e2e/gui/gui_points.sh. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { finish, dcos, wait } from './journey.mjs';
 import { task } from './owner.mjs';
 
@@ -15,6 +15,18 @@ task('a rollback states the loss, and returns the data', 'projects/wiki', async 
 		dcos('compose', '-p', 'wiki', 'exec', '-T', 'web', 'cat', '/data/page').trim(),
 		'old',
 	);
+});
+
+task('a release waits until an import is cancelled', 'projects/wiki', async (hands) => {
+	const importer = spawn('dcos', ['volume', 'import', '--yes', '/wiki/data']);
+	await hands.see('wiki: an import');
+	spawn('dcos', ['compose', '-p', 'wiki', 'env', 'set', 'V=3'], { stdio: 'ignore' });
+	await hands.see('Waits for an import');
+	await hands.look('operations');
+	await hands.press('Cancel an import');
+	await hands.confirm('Stop it');
+	await hands.released('wiki');
+	importer.kill();
 });
 
 const wiki = (...words) => dcos('compose', '-p', 'wiki', ...words).trim();

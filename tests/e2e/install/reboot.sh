@@ -47,6 +47,22 @@ test_unavoidable_downtime_is_named_and_needs_a_yes() {
 	on s1 dcos node reboot status | grep 'No reboot'
 }
 
+awaits() { on s1 dcos node reboot status 2>&1 | grep "$1"; }
+lists() { on s1 dcos status | grep "$1"; }
+
+test_a_reboot_waits_for_work_that_replaces_data() {
+	on s1 dcos compose -p diary -f - up -d <<<'{services: {web: {image: "mhausenblas/simpleservice:0.3.0"}}}'
+	eventually 30 test -e "$WORK/go" | on s1 dcos volume import --yes /diary/pages &
+	eventually 10 lists 'running.*an import'
+	on s1 dcos node reboot --all --yes
+	sleep 35 # longer than the check of a node may take
+	awaits 'would interrupt an import of /diary'
+	on s1 dcos node reboot cancel
+	touch "$WORK/go"
+	not wait $!
+	on s1 dcos compose -p diary down --purge
+}
+
 test_all_nodes_reboot_in_turn_and_no_request_fails() {
 	on s1 dcos-node install token server | on s2 dcos-node install server "${LOCAL[@]}" --masters 10.9.0.11 --join -
 	on s1 dcos-node install token master |

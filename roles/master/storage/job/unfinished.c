@@ -33,10 +33,18 @@ static bool shares_group(const struct replacement *r, const volume_Volume *v)
 	return false;
 }
 
+static bool spans_parts(const struct replacement *later, size_t count, const volume_Volume *v)
+{
+	for (size_t i = 0; i < count; i++)
+		if (shares_group(&later[i], v))
+			return true;
+	return false;
+}
+
 int unfinished_mark(struct volume_job *j, const struct replacement *all, size_t count, size_t next,
 		    struct volume_list *out_marked)
 {
-	for (const struct replacement *r = all + next + 1; r < all + count; r++)
+	for (const struct replacement *r = all + next; r < all + count; r++)
 		volume_each(&r->volumes, v) {
 			const keyval_Op unless_marked = {
 				.key = key_of(j, v),
@@ -44,7 +52,7 @@ int unfinished_mark(struct volume_job *j, const struct replacement *all, size_t 
 				.has_if_revision = true,
 			};
 			keyval_Answer answer;
-			if (!shares_group(&all[next], v))
+			if (!shares_group(&all[next], v) || !spans_parts(all + next + 1, count - next - 1, v))
 				continue;
 			if (change(j, unless_marked, &answer) != 0)
 				return j->err.code;

@@ -8,7 +8,7 @@
 
 #include "roles/master/storage/job/job.h"
 
-/* Before all[next] is installed: marks the later volumes of its groups. */
+/* Before all[next] is installed: marks the rest of each of its groups that has later parts. */
 int unfinished_mark(struct volume_job *j, const struct replacement *all, size_t count, size_t next,
 		    struct volume_list *out_marked);
 /* Removes the marks of these volumes, if they have any. Keeps j->err unless it fails. */

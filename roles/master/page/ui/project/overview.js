@@ -8,6 +8,7 @@ import { mayNotOpenTerminal } from '../access.js';
 import { appActions } from '../actions.js';
 import { Table } from '../table.js';
 import { Problems, useProblems } from '../problems.js';
+import { Work } from '../work.js';
 import { lazy } from '../remedies.js';
 import { runNow } from '../views/jobs.js';
 import { Connections } from './connections.js';
@@ -140,6 +141,7 @@ export default function Overview({ project, members: services }) {
 	const [origin, note] = originOf(project);
 	return html`
 		<${Problems} list=${problems ?? []} />
+		<${Work} project=${id} />
 		<ul class="cards" aria-label="Summary">
 			<${Tile} to=${projectLink(id, 'releases')} icon="commit" name=${current ? `Release ${current.number}` : 'Release'} value=${current ? titleOf(current) : 'None yet'}>
 				${current && html`<${Since} at=${Date.parse(current.created)} /> ago${signatureOf(current)}`}<//>

@@ -20,6 +20,7 @@ import {
 import { mayNotCreate, mayNotSee } from '../access.js';
 import { Table } from '../table.js';
 import { Problems, useProblems } from '../problems.js';
+import { Work } from '../work.js';
 import { listVolumes, isOriginal, standbysOf } from '../volumes.js';
 import { Starts } from '../project/starts.js';
 import {
@@ -183,6 +184,7 @@ function Overview({ typed }) {
 	const content = () => html`
 		${stored.error?.status >= 500 && html`<${Problem} error=${stored.error} />`}
 		<${Problems} list=${problems.filter((p) => p.severity !== 'notice')} />
+		<${Work} />
 		${all[0].length === 0 && !find && html`<${Welcome} />`}
 		${projects.length > 0 && html`<${Projects} list=${projects} />`}
 		${find && projects.length + others.length === 0 && html`<${Empty}>Nothing matches the filter.<//>`}
