@@ -216,35 +216,11 @@ static int read_inputs(struct release_driver *d, const struct project_record *re
 
 /* ---- the record ---- */
 
-static struct dom *copy_to(struct project_slot *s, const struct dom *t)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	return dom_json_read(&s->arena, dom_json_value(&a, t));
-}
-
-static const char *keep(struct project_slot *s, const char *text)
-{
-	return arena_strdup(&s->arena, text);
-}
-
 static const char *keep_reason(struct project_slot *s, const char *reason)
 {
 	char cut[LIMIT_RELEASE_REASON_BYTES];
 	(void)str_put(cut, sizeof(cut), str_of(reason));
 	return keep(s, cut);
-}
-
-static const char *time_now(struct project_slot *s)
-{
-	char now[32];
-	time_iso(loop_unix_us(s->projects->master->node.loop), now);
-	return keep(s, now);
-}
-
-static void share_part(struct release *release, const struct release *other,
-		       enum release_part_role role)
-{
-	release->parts[role] = other ? other->parts[role] : NULL;
 }
 
 void driver_end_release(struct project_slot *s, struct release *release, enum release_state state,
@@ -472,6 +448,9 @@ static void driver_on_schemas(void *arg, const struct dom *result)
 	const struct dom *schemas = dom_find(result, "schemas");
 	d->schema_job = NULL;
 	if (d->need == ROLLOUT_ENDED) {
+		dom_each(d->release->schemas, service)
+			if (!dom_find(schemas, service->key))
+				d->unanswered = service->key;
 		judging_note_migration(d->projects, d->release, schemas);
 		conclude(d);
 	} else {
@@ -618,94 +597,6 @@ static void answer_only(struct release_driver *d, int status, const struct proje
 	driver_stop(d);
 }
 
-static bool has_part(const struct project_record *record, const struct release *release,
-		     enum release_part_role role, const struct release_part *part)
-{
-	const char *id = release->parts[role];
-	return cstr_eq(dom_text(dom_find(record->parts, id), "sum", ""), part->sum);
-}
-
-/* Whether the request would only repeat the standing release. */
-static bool repeats(const struct release_driver *d, const struct project_record *record)
-{
-	const struct release *standing = project_record_standing(record);
-	if (!d->rollout->idle || d->rollout->plan->adopts || project_record_first_pending(record) ||
-	    !standing || standing->state != RELEASE_SUCCEEDED ||
-	    project_record_number(standing) != d->standing)
-		return false;
-	if (d->in.kind == RELEASE_ROLLBACK)
-		return d->restores == d->standing ||
-		       (d->restores == standing->restores &&
-			has_part(record, standing, PART_VARIABLES, &d->outputs[NEW_VARIABLES]));
-	return has_part(record, standing, PART_VARIABLES, &d->outputs[NEW_VARIABLES]) &&
-	       (d->in.kind == RELEASE_VARIABLES ||
-		(has_part(record, standing, PART_SOURCE, &d->outputs[NEW_SOURCE]) &&
-		 cstr_eq(standing->commit, json_str(d->in.order, "commit", NULL))));
-}
-
-/* Records what runs as a release of its own, so that a rollback can return to it. */
-static void adopt(struct release_driver *d, struct project_slot *s)
-{
-	const struct release *standing = project_record_standing(s->record);
-	struct release *release = project_record_add(s->record, RELEASE_ADOPTED, RELEASE_SUCCEEDED);
-	struct dom *services = release->services = dom_new(&s->arena, DOM_MAP);
-	yyjson_val *app;
-	size_t i, n;
-	d->adopted = release;
-	release->created = time_now(s);
-	release->ended = time_now(s);
-	release->changed = true;
-	share_part(release, standing, PART_VARIABLES);
-	slot_attach(s, release, PART_RESULT, &d->outputs[NEW_ADOPTED]);
-	yyjson_arr_foreach(d->rollout->plan->to.apps, i, n, app) {
-		const char *service = members_service(d->in.group, d->in.name, app);
-		if (!service || members_is_one_off(app))
-			continue;
-		const struct dom *known = standing ? dom_find(standing->services, service) : NULL;
-		struct dom *row =
-			dom_put(services, arena_strdup(&s->arena, service), copy_to(s, known));
-		dom_remove(row, dom_find(row, "digest"));
-		dom_put_text(row, "app", keep(s, json_str(app, "id", "")));
-		dom_put_text(row, "image", keep(s, json_str(app, "container.docker.image", "")));
-		if (json_at(app, "failing") || json_int(app, "ended.exitCode", 0) != 0)
-			release->state = RELEASE_FAILED;
-	}
-}
-
-/* How a release was asked for, where its kind does not tell; or NULL. */
-static const char *via_of(yyjson_val *request)
-{
-	if (json_at(request, "source"))
-		return NULL;
-	if (json_at(request, "edit"))
-		return json_bool(request, "onlyImages", false) ? "images" : "edit";
-	return json_at(request, "cloneOf")   ? "clone"
-	       : json_at(request, "domains") ? "domains"
-					     : NULL;
-}
-
-static struct release *add_release(struct release_driver *d, struct project_slot *s)
-{
-	const struct release *like =
-		project_record_find(s->record, d->restores != 0 ? d->restores : d->standing);
-	struct release *release = project_record_add(s->record, d->in.kind, RELEASE_WAITING);
-	release->created = time_now(s);
-	release->user = keep(s, d->req->uid);
-	release->via = via_of(yyjson_doc_get_root(d->body));
-	release->is_pushed = json_at(d->in.order, "inherited");
-	release->commit =
-		keep(s, json_str(d->in.order, "commit",
-				 like && d->in.kind != RELEASE_FILES ? like->commit : NULL));
-	release->author = keep(s, json_str(d->in.order, "author", NULL));
-	release->message = keep(s, json_str(d->in.order, "message", NULL));
-	release->restores = d->restores;
-	overlap_classify(release, d->in.order);
-	slot_attach(s, release, PART_ORDER, &d->outputs[NEW_ORDER]);
-	if (d->in.kind == RELEASE_FILES)
-		slot_attach(s, release, PART_SOURCE, &d->outputs[NEW_SOURCE]);
-	return release;
-}
-
 /* Only --force replaces releases that wait. A correction replaces one that is failing. */
 static void make_way(struct release_driver *d, struct project_slot *s)
 {
@@ -739,7 +630,7 @@ static void admit(struct release_driver *d)
 		fail(d, &e);
 		return;
 	}
-	if (repeats(d, s->record)) {
+	if (admission_repeats(d, s->record)) {
 		answer_only(d, 200, s->record, project_record_standing(s->record));
 		return;
 	}
@@ -759,8 +650,8 @@ static void admit(struct release_driver *d)
 		return;
 	}
 	if (is_fresh && d->rollout->plan->adopts)
-		adopt(d, s);
-	struct release *release = add_release(d, s);
+		admission_adopt(d, s);
+	struct release *release = admission_add_release(d, s);
 	const bool begins = is_fresh && release_claim_ask(s, release, d->in.order);
 	if (begins) {
 		take_turn(d, s, release);

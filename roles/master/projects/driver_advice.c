@@ -35,5 +35,12 @@ static const char *advice_for_removed(struct release_driver *d)
 const char *driver_advice(struct release_driver *d)
 {
 	const char *advice = advice_on_data(d);
-	return advice[0] ? advice : advice_for_removed(d);
+	if (!advice[0])
+		advice = advice_for_removed(d);
+	if (!d->unanswered)
+		return advice;
+	return arena_printf(
+		&d->arena,
+		". The database %s did not answer, so whether its schema has changed is unknown%s",
+		d->unanswered, advice);
 }

@@ -2,6 +2,7 @@
 /* What the two halves of a driver share: driver.c on the loop, and driver_work.c on a worker. */
 #pragma once
 
+#include "net/base/time.h"
 #include "roles/compose/release/derive.h"
 #include "roles/master/projects/job.h"
 #include "roles/master/projects/projects_int.h"
@@ -38,8 +39,9 @@ struct release_driver {
 	struct loop_timer pause;
 	struct digest_search *digests;
 	struct project_job *schema_job;
-	int64_t asked_us;  /* when the last such job began */
-	int64_t judged_us; /* see judging_before */
+	const char *unanswered; /* a database whose schema could not be compared, or NULL */
+	int64_t asked_us;       /* when the last such job began */
+	int64_t judged_us;      /* see judging_before */
 
 	/* The worker's, while it runs. */
 	struct work work;
@@ -60,6 +62,36 @@ struct release_driver {
 	enum rollout_need need;
 	struct err failure;
 };
+
+/* These three return what lasts as long as the slot. */
+static inline struct dom *copy_to(struct project_slot *s, const struct dom *t)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	return dom_json_read(&s->arena, dom_json_value(&a, t));
+}
+
+static inline const char *keep(struct project_slot *s, const char *text)
+{
+	return arena_strdup(&s->arena, text);
+}
+
+static inline const char *time_now(struct project_slot *s)
+{
+	char now[32];
+	time_iso(loop_unix_us(s->projects->master->node.loop), now);
+	return keep(s, now);
+}
+
+static inline void share_part(struct release *release, const struct release *other,
+			      enum release_part_role role)
+{
+	release->parts[role] = other ? other->parts[role] : NULL;
+}
+
+/* admission.c */
+bool admission_repeats(const struct release_driver *d, const struct project_record *record);
+void admission_adopt(struct release_driver *d, struct project_slot *s);
+struct release *admission_add_release(struct release_driver *d, struct project_slot *s);
 
 /* Steps the rollout. Sets `need` and `outputs`, or `failure`. */
 void driver_work(struct work *w);

@@ -7,6 +7,8 @@
  *   sources.c    shows the files of a release
  *   tokens.c     deploy tokens
  *   driver.c     one release, from its plan to its outcome
+ *   admission.c  adds a request to the record
+ *   driver_send.c  the requests of a rollout
  *   driver_work.c  what a driver does on a worker
  *   updates.c    automatic updates, trials for the page, and abandoned copies
  *   release_claims.c  what a release holds, and waits for

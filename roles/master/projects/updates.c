@@ -33,6 +33,7 @@ struct update_watch {
 	bool has_problems;
 	int64_t compare_us;   /* when the services of a cancelled release have settled; or 0 */
 	int64_t lease_end_us; /* 0 unless the project is a trial's copy */
+	char *original;       /* of that copy; heap */
 	bool is_left;         /* the copy's removal has failed */
 	struct project_job *job;
 	enum update_job kind;
@@ -114,6 +115,21 @@ static bool claim_window(struct update_watch *w)
 	return !board_ask(board_of(w), &c, loop_now_us(loop_of(w->updates)));
 }
 
+/* A person's trial or proof claims the original for as long as its command keeps the copy. */
+static void claim_original(struct update_watch *copy)
+{
+	const struct claim c = {
+		.project = copy->original, .work = copy->id, .kind = CLAIM_TRIES, .title = "a trial"
+	};
+	if (!is_doing(map_find_c(&copy->updates->watches, copy->original), JOB_WINDOW))
+		board_put(board_of(copy), &c, CLAIM_HELD, loop_now_us(loop_of(copy->updates)));
+}
+
+static void leave_original(struct update_watch *copy)
+{
+	board_end(board_of(copy), board_find(board_of(copy), copy->original, copy->id));
+}
+
 /* ---- jobs ---- */
 
 static void note_verdict(struct dom *run, const struct dom *result)
@@ -146,6 +162,7 @@ static void watch_on_result(void *arg, const struct dom *result)
 		LOG(WARN, "a job of a project has failed", "project=%s error=\"%s\"", w->id,
 		    dom_text(result, "error", ""));
 	if (w->kind == JOB_DISCARD) {
+		leave_original(w);
 		w->is_left = dom_find(result, "error");
 		w->lease_end_us = loop_now_us(loop_of(w->updates)) + SHORT_JOB_US;
 		return;
@@ -346,6 +363,8 @@ static void watch_free(struct update_watch *w)
 	project_job_cancel(w->job);
 	end_claim(w);
 	forget_trial(w);
+	leave_original(w);
+	free(w->original);
 	free(w->id);
 	free(w);
 }
@@ -363,10 +382,17 @@ void updates_note(struct project_updates *u, const char *id, const struct projec
 		update_problems_exist(record, unix_s(u)) || release_claims_have_stopped(record);
 	if (!is_doing(w, JOB_WINDOW) && w->next.action != UPDATE_OPEN)
 		end_claim(w);
-	if (!dom_true(record->settings, "clone.trial"))
+	if (!dom_true(record->settings, "clone.trial")) {
 		w->lease_end_us = 0;
-	else if (w->lease_end_us == 0)
+		leave_original(w);
+	} else if (w->lease_end_us == 0) {
 		w->lease_end_us = loop_now_us(loop_of(u)) + TRIAL_LEASE_US;
+		free(w->original);
+		w->original = xstrdup(dom_text(record->settings, "clone.of", ""));
+		if (map_find_c(&u->projects->slots,
+			       id)) /* else its command may have died long ago */
+			claim_original(w);
+	}
 	if (awaits_time(w))
 		loop_timer_start(loop_of(u), &u->look, 0, updates_on_look);
 }
@@ -374,8 +400,10 @@ void updates_note(struct project_updates *u, const char *id, const struct projec
 void updates_renew_lease(struct project_updates *u, const char *id)
 {
 	struct update_watch *w = map_find_c(&u->watches, id);
-	if (w && w->lease_end_us != 0)
-		w->lease_end_us = loop_now_us(loop_of(u)) + TRIAL_LEASE_US;
+	if (!w || w->lease_end_us == 0)
+		return;
+	w->lease_end_us = loop_now_us(loop_of(u)) + TRIAL_LEASE_US;
+	claim_original(w);
 }
 
 struct project_updates *updates_new(struct projects *ps)

@@ -52,7 +52,8 @@ int unfinished_mark(struct volume_job *j, const struct replacement *all, size_t 
 				.has_if_revision = true,
 			};
 			keyval_Answer answer;
-			if (!shares_group(&all[next], v) || !spans_parts(all + next + 1, count - next - 1, v))
+			if (!shares_group(&all[next], v) ||
+			    !spans_parts(all + next + 1, count - next - 1, v))
 				continue;
 			if (change(j, unless_marked, &answer) != 0)
 				return j->err.code;
