@@ -78,7 +78,7 @@ class Observers:
             if turn % 5 == 0:
                 background(self.get, f"/backup{turn}.zip")
             if self.record.run.service == "polls":  # most clients leave before there is news
-                for seconds in 20, 25, 30, 60:
+                for seconds in 20, 25, 35 if turn % 4 else 60:
                     background(self.get, f"{SCRIPT}/poll", seconds)
             time.sleep(VISIT_SECONDS)
 

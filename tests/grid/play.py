@@ -14,6 +14,8 @@ from project import Project, Stuck
 from rules import RULES
 
 SIDE_BY_SIDE = int(os.environ.get("SIDE_BY_SIDE", "12"))
+# Builds take turns, and get only the processor time that the services leave.
+BUILT_AT_ONCE = (SIDE_BY_SIDE + 1) // 2
 CHOSEN = {name: RULES[name] for name in os.environ.get("RULES", "").split() or RULES}
 printing = threading.Lock()
 
@@ -26,8 +28,8 @@ def attempt(project: Project, step: Callable[[Project], None]) -> None:
         project.stuck = str(why)
 
 
-def each(function: Callable, items: list) -> list:
-    with ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
+def each(function: Callable, items: list, at_once: int = SIDE_BY_SIDE) -> list:
+    with ThreadPoolExecutor(at_once) as pool:
         return list(pool.map(function, items))
 
 
@@ -91,7 +93,10 @@ def main() -> bool:
         projects = [Project(run) for run in saved[first : first + SIDE_BY_SIDE]]
         play_together(projects)
         results += map(judge, projects)
-    return all(results + each(play_alone, [run for run in runs if not run.needs_backup]))
+    others = [run for run in runs if not run.needs_backup]
+    results += each(play_alone, [run for run in others if run.source == "image"])
+    results += each(play_alone, [run for run in others if run.source != "image"], BUILT_AT_ONCE)
+    return all(results)
 
 
 sys.exit(0 if main() else 1)

@@ -10,7 +10,7 @@ import outages
 from outages import Span, Visit, clock
 from plan import HTTP_TROUBLES, LOSSES, Run
 
-VISIT_SECONDS = 2
+VISIT_SECONDS = 3
 WATCH_SECONDS = 120  # of an outage
 HARM_SECONDS = 60  # twice the time in which a strict release returns
 PAGES = ("front", "other")

@@ -3,10 +3,11 @@
 # What the app's two scripts share. SERVICE and DATA are values of plan.py.
 
 # Trouble comes from outside, with a variable, or with the image.
-trouble() { cat /tmp/trouble 2>/dev/null || echo "${TROUBLE:-$FLAW}"; }
+TROUBLE=${TROUBLE:-$FLAW}
+[ ! -s /tmp/trouble ] || read -r TROUBLE </tmp/trouble
 
 # A sealed copy cannot reach the observers.
-tell() { timeout 3 wget -qO- "$OBSERVERS/$1" 2>/dev/null; }
+tell() { timeout 10 wget -qO- "$OBSERVERS/$1" 2>/dev/null; }
 
 sql() {
 	case $DATA in
@@ -43,5 +44,5 @@ table() { # VERB NAME [WORD]
 # Pages fail along with orders. That spares each page a query of its own.
 take_order() {
 	table add orders "$1" || { touch /tmp/sick && return 1; }
-	rm -f /tmp/sick
+	[ ! -e /tmp/sick ] || rm -f /tmp/sick
 }

@@ -10,7 +10,7 @@ answer() { # STATUS [HEADER]
 }
 
 page=${PATH_INFO:-/}
-case $(trouble):$page in
+case $TROUBLE:$page in
 500-behind:/ | 500-behind:/health) ;;
 500:* | 500-front:/ | 500-behind:*) answer 500 ;;
 hangs:*) exec sleep 200 ;;

@@ -40,13 +40,14 @@ const BYTES = { text: bytes, look: { inBytes: true } };
 // prettier-ignore
 export const TRAFFIC = [
 	{ title: 'Requests a minute',        figure: 'requests', onlyWith: 'requests', text: amount, perMinute: true },
-	{ title: 'Errors (5xx) a minute',    figure: 'errors',   onlyWith: 'requests', text: amount, perMinute: true, look: { kind: 'bad' } },
+	{ title: 'Errors a minute',          figure: 'errors',   onlyWith: 'requests', text: amount, perMinute: true, look: { kind: 'bad' } },
 	{ title: 'Latency, 95th percentile', figure: 'p95',      onlyWith: 'requests', text: latency, needs: 'p95' },
 ];
 
 /** @type {Chart[]} */
 // prettier-ignore
 export const RESOURCES = [
+	{ title: 'Seconds failing a minute', figure: 'failingSeconds', onlyWith: 'failingSeconds', text: amount, perMinute: true, look: { kind: 'bad' } },
 	{ title: 'CPUs per container',      figure: 'cpus',        needs: 'samples',     text: cpus },
 	{ title: 'Slowed by the CPU limit', figure: 'throttled',   needs: 'samples',     ...SHARE, onlyWith: 'throttled' },
 	{ title: 'Memory peak',             figure: 'memoryPeak',  needs: 'memoryPeak',  ...BYTES, limitedBy: 'memoryLimit' },
@@ -89,6 +90,7 @@ function marksOf({ releases }, points, logged) {
 	const where = (figure, mark) =>
 		points.filter((p) => p[figure]).map(({ time }) => ({ time, ...mark }));
 	return [
+		...where('serverOffSeconds', { text: 'the server went off', label: 'server off', kind: 'bad' }),
 		...where('oomKills', { text: 'killed for memory', kind: 'bad' }),
 		...releases.map((r) => ({ time: Date.parse(r.created) / 1000, text: `release ${r.number}` })),
 		...logged,
