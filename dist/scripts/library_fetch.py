@@ -202,6 +202,7 @@ class Fetcher:
         for newer in [] if self.library.npm else successors(self.library, self.store):
             if all(self.has(file) for file in newer.files):
                 return newer
+        self.failures += [f"no successor can be listed: {error}" for error in LIST_ERRORS]
         return None
 
     def fetch(self) -> Release:
