@@ -12,6 +12,8 @@
 #define OVERDUE_US   (30 * SEC) /* a visitor who still waits counts as having left */
 #define MEMORY_SLOTS 2048
 #define CREDIT_MAX   8
+#define SLOW_COST    4
+#define HASH_FACTOR  31
 
 /* A slot belongs to one key. Other keys wear its credit down, so a crawler displaces no busy page. */
 struct edge_memory {
@@ -29,6 +31,13 @@ static void remember(struct edge_memory *table, uint32_t key)
 		*m = (struct edge_memory){ key, 1 };
 }
 
+static void remember_as_slow(uint32_t key)
+{
+	struct edge_memory *m = &prompt_targets[key % MEMORY_SLOTS];
+	const int32_t credit = m->key == key ? m->credit : 0;
+	*m = (struct edge_memory){ key, MAX(credit - SLOW_COST, -CREDIT_MAX) };
+}
+
 static bool recalls(const struct edge_memory *table, uint32_t key)
 {
 	return table[key % MEMORY_SLOTS].key == key && table[key % MEMORY_SLOTS].credit > 0;
@@ -39,9 +48,24 @@ static uint32_t site_key(const struct edge_conn *c)
 	return map_hash(c->svc->app, strlen(c->svc->app));
 }
 
+/* "/orders/7?page=2" is the same as "/orders/a8?page=last", but not as "/orders/7?wait=1". */
 static uint32_t target_key(const struct edge_conn *c, uint32_t site)
 {
-	return site + c->idempotent + map_hash(c->target.p, c->target.len);
+	uint32_t key = site + c->idempotent, before_word = key;
+	bool skips_word = false;
+	for (size_t i = 0; i < c->target.len; i++) {
+		const uint8_t byte = (uint8_t)c->target.p[i];
+		if (byte == '/' || byte == '?' || byte == '&' || byte == '=') {
+			before_word = key = key * HASH_FACTOR + byte;
+			skips_word = byte == '=';
+		} else if (byte >= '0' && byte <= '9') {
+			key = before_word;
+			skips_word = true;
+		} else if (!skips_word) {
+			key = key * HASH_FACTOR + byte;
+		}
+	}
+	return key;
 }
 
 /* "/orders/7?full" lies in "/orders". */
@@ -59,7 +83,7 @@ static void learn(const struct edge_conn *c, int status, int64_t wait_us)
 	if (wait_us < PROMPT_US)
 		remember(prompt_targets, target);
 	else if (wait_us >= SLOW_US)
-		prompt_targets[target % MEMORY_SLOTS] = (struct edge_memory){ target, -CREDIT_MAX };
+		remember_as_slow(target);
 	if (status < 400) {
 		remember(good_sections, site);
 		remember(good_sections, section_key(c, site));

@@ -20,6 +20,7 @@ static const struct {
 	[BLAME_PULL]           = { "pullFailed",    "{app} was not stopped: {output}" },
 	[BLAME_STANDBY]        = { "standbyFailed", "{app} was not stopped, as its standby fails with the new image: {output}" },
 	[BLAME_DEADLINE]       = { "deadline",      "{app} was not deployed within {seconds} s" },
+	[BLAME_SITE]           = { "siteFailed",    "the change has broken {app}: {output}" },
 };
 
 static const char *const kinds[] = {

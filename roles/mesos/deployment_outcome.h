@@ -19,6 +19,7 @@ enum deployment_cause_code {
 	BLAME_PULL,
 	BLAME_STANDBY,
 	BLAME_DEADLINE,
+	BLAME_SITE,
 };
 
 /* Each text may be NULL. */

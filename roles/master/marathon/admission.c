@@ -4,6 +4,12 @@
 #include "roles/master/marathon/outcomes.h"
 #include "roles/master/marathon/rollback.h"
 #include "roles/master/mesos/withhold.h"
+#include "roles/mesos/deployment_outcome.h"
+
+bool admission_applies(const struct app *app)
+{
+	return app_replaced_version(app) && !outcomes_undone_by(app->ma, app->deployment->id);
+}
 
 void admission_require(struct app *app, bool is_required)
 {
@@ -17,8 +23,7 @@ bool admission_is_due(const struct instance *i)
 {
 	const struct app *app = i->app;
 	return (app->needs_admission || i->is_withheld) && i->admission != ADMISSION_GRANTED &&
-	       i->visible_us == 0 && app_replaced_version(app) && instance_current(i, app->spec) &&
-	       !outcomes_undone_by(app->ma, app->deployment->id);
+	       i->visible_us == 0 && admission_applies(app) && instance_current(i, app->spec);
 }
 
 void admission_grant(struct instance *i)
@@ -57,4 +62,26 @@ void admission_route(struct app *app)
 					    withholds);
 		i->is_withheld = withholds;
 	}
+}
+
+void admission_hold_deployment(struct marathon *ma, struct deployment *d, bool is_held)
+{
+	d->is_held = is_held;
+	step_soon(ma);
+}
+
+bool admission_delays_end(struct marathon *ma, struct deployment *d)
+{
+	const bool delays = d->is_held && !d->for_good && d->step + 1 == d->step_count;
+	if (delays && d->complete_us == 0)
+		d->complete_us = loop_now_us(ma->loop);
+	return delays;
+}
+
+void admission_refuse_deployment(struct deployment *d, const struct app *broken, const char *why)
+{
+	const struct deployment_cause cause = { .code = BLAME_SITE,
+						.app = broken->id,
+						.output = why };
+	rollback_fail_deployment(broken->ma, d, &cause);
 }

@@ -124,9 +124,12 @@ bool instance_may_migrate(const struct instance *i)
 
 bool app_update_hangs(const struct app *app)
 {
+	const struct deployment *d = app->deployment;
+	if (d && d->complete_us != 0 && loop_now_us(app->ma->loop) - d->complete_us > HANGS_US)
+		return true;
 	for (size_t k = 0; app_replaced_version(app) && !app->spec->run_once && k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
-		if (instance_current(i, app->spec) && instance_running(i) && !i->visible &&
+		if (instance_current(i, app->spec) && (instance_ready(i) || i->has_answered) && !i->visible &&
 		    loop_unix_us(app->ma->loop) - i->started_us > HANGS_US)
 			return true;
 	}

@@ -19,7 +19,7 @@ void app_note_vain(struct app *app, const struct instance *i);       /* it ended
 bool app_is_stuck(const struct app *app);
 /* Whether it is a step that runs, or a program that is still starting and not about to crash. */
 bool instance_may_migrate(const struct instance *i);
-/* Whether an instance of an update has run for a while, and does not serve. */
+/* Whether an instance of an update has come up, and has been kept from serving for a while. */
 bool app_update_hangs(const struct app *app);
 /* Whether the app has no deployment, and a check has failed for all of an instance's readySeconds. */
 bool app_was_left_unready(const struct app *app);

@@ -13,6 +13,7 @@
 void rollback_blame(struct marathon *ma, const struct update_fault *fault);
 /* The same for an instance that has ended. */
 void rollback_fail(struct app *app, const char *task_id, const char *why);
+void rollback_fail_deployment(struct marathon *ma, struct deployment *d, const struct deployment_cause *cause);
 /* Starts the rollback of a blamed deployment. If that is impossible, the blame is dropped. */
 void rollback_start(struct marathon *ma, struct deployment *d);
 /* Adds to the change what restores the deployment's apps, except those changed since. */

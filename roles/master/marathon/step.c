@@ -303,7 +303,7 @@ static bool step_deployment(const struct cluster_facts *f, struct marathon *ma, 
 		if (!d->announced)
 			event_deployment(ma, "deployment_info", d, true);
 		d->announced = true;
-		if (move == DEPLOYMENT_WAITS)
+		if (move == DEPLOYMENT_WAITS || admission_delays_end(ma, d))
 			return false;
 		event_deployment(ma, "deployment_step_success", d, true);
 		end_step(ma, d);

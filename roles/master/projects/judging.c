@@ -64,8 +64,9 @@ static void list_services(struct watched_project *p, const struct project_record
 		if (is_new)
 			recall_answers(s, row->key, record->settings);
 		if (!s->is_listed)
-			s->is_released = s->may_migrate = false;
+			s->is_released = s->is_front = s->may_migrate = false;
 		s->is_listed = true;
+		s->is_front |= dom_lists(release->guarded, s->app) && !release->replaces_data;
 		if (release->state != RELEASE_DEPLOYING || !dom_lists(release->replaced, s->app))
 			continue;
 		s->is_released = true;
@@ -142,11 +143,11 @@ static void note_before(struct project_slot *slot, struct release *release, cons
 	const bool works = f.site_count > 0 && v.state != SERVICE_FAILING && !v.is_pending;
 	if (works && !is_slow)
 		dom_put_text(release->answering, NULL, dom_text(row, "app", ""));
-	if (!is_strict || !s->is_released)
+	if (!is_strict)
 		return;
 	if (json_bool(yyjson_obj_get(json_at(order, "answering"), row->key), "", works))
 		dom_put_text(release->guarded, NULL, dom_text(row, "app", ""));
-	if (v.state != SERVICE_WORKING)
+	if (v.state != SERVICE_WORKING && s->is_released)
 		add_warning(slot, release,
 			    arena_printf(&a,
 					 "a new version of %s cannot be compared with the old: %s",
@@ -196,9 +197,8 @@ static void warn_if_worse(struct project_slot *slot, struct release *release, co
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct service_facts f = facts_of_sites(s, &a);
 	const struct service_verdict v = verdict_of(&f);
-	const bool is_proxy_error = v.evidence == EVIDENCE_STARTING && v.site->answer.status != 0 &&
-				    v.site->answer.status != 503;
-	if (v.evidence != EVIDENCE_DOUBTFUL && v.evidence != EVIDENCE_PROBE && !is_proxy_error)
+	const bool is_unavailable = v.evidence == EVIDENCE_STARTING && v.site->answer.status != 0;
+	if (v.evidence != EVIDENCE_DOUBTFUL && v.evidence != EVIDENCE_PROBE && !is_unavailable)
 		return;
 	const char *text =
 		release->kind == RELEASE_ROLLBACK
@@ -214,12 +214,12 @@ static void warn_if_worse(struct project_slot *slot, struct release *release, co
 	add_warning(slot, release, text);
 }
 
-/* A service that the release has started beside a database, and that was killed before it came up. */
+/* A service that the release has started, and that was killed before it came up. */
 static const char *find_interrupted(const struct projects *ps, const struct release *release)
 {
 	int64_t created_us = 0;
 	(void)time_parse_iso(str_of(release->created), &created_us);
-	dom_each(dom_first(release->schemas) ? release->services : NULL, row) {
+	dom_each(release->services, row) {
 		const struct app *app = app_find(ps->master->marathon, dom_text(row, "app", ""));
 		if (app && app->cut_short_us > created_us && !dom_find(release->schemas, row->key))
 			return row->key;
@@ -227,18 +227,18 @@ static const char *find_interrupted(const struct projects *ps, const struct rele
 	return NULL;
 }
 
-static void warn_of_interruption(struct project_slot *slot, struct release *release)
+void judging_warn_of_interruption(struct project_slot *slot, struct release *release)
 {
 	const struct release *earlier = project_record_find(slot->record, release->number - 1);
-	const char *service = earlier && earlier->state == RELEASE_CANCELLED
-				      ? find_interrupted(slot->projects, earlier)
-				      : NULL;
-	if (!service)
+	const struct release *ended =
+		earlier && earlier->state == RELEASE_CANCELLED ? earlier : release;
+	const char *service = find_interrupted(slot->projects, ended);
+	if (!service || release->migrated || ended->state == RELEASE_SUCCEEDED)
 		return;
 	AUTO_FREE char *text =
-		xasprintf("%s of release %lld was stopped before it had come up, so the database "
-			  "%s may be half migrated; see `dcos-node help updates`",
-			  service, (long long)earlier->number, earlier->schemas->first->key);
+		xasprintf("%s was stopped before it had come up. If it migrates a database at its "
+			  "start, that may be half migrated; see `dcos-node help updates`",
+			  service);
 	add_warning(slot, release, text);
 }
 
@@ -261,7 +261,6 @@ bool judging_after(struct project_slot *slot, struct release *release, int64_t *
 	dom_each(release->services, row)
 		if (expected_to_work(slot, release, row))
 			warn_if_worse(slot, release, row->key, watch_of(slot->projects, row));
-	warn_of_interruption(slot, release);
 	*since_us = 0;
 	return true;
 }
@@ -272,7 +271,7 @@ const char *judging_progress(const struct projects *ps, const struct release *re
 	dom_each(dom_first(release->guarded) ? release->services : NULL, row) {
 		const char *wait = watch_of(ps, row) ? guard_say_wait(watch_of(ps, row), a) : NULL;
 		if (wait)
-			return arena_printf(a, "asking the new version of %s: %s", row->key, wait);
+			return arena_printf(a, "probing %s: %s", row->key, wait);
 	}
 	return NULL;
 }

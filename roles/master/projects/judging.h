@@ -28,6 +28,8 @@ const char *judging_progress(const struct projects *ps, const struct release *re
 			     struct arena *a);
 /* Whether the release hangs, and a rollback waits behind it. */
 bool judging_yields(const struct projects *ps, const struct release *release);
+/* At its end: warns if it, or the cancelled release before it, was undone while a service started. */
+void judging_warn_of_interruption(struct project_slot *s, struct release *release);
 /* After a failure: compares the schemas, and notes a service that was stopped in its start. */
 void judging_note_migration(const struct projects *ps, struct release *release,
 			    const struct dom *schemas);

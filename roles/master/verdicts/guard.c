@@ -15,11 +15,10 @@ static struct watched_instance *find_predecessor(const struct watched_service *s
 	return NULL;
 }
 
-static bool is_acceptable(const struct watched_instance *w)
+static struct service_verdict verdict_on(const struct watched_instance *w)
 {
 	const struct service_facts f = watched_instance_facts(w);
-	const struct service_verdict v = verdict_of(&f);
-	return v.state != SERVICE_FAILING && !v.is_pending;
+	return verdict_of(&f);
 }
 
 /* If the old version fails too, the cause lies elsewhere, and a rollback would mend nothing. */
@@ -32,7 +31,9 @@ static void judge_failing(struct instance *i, struct watched_instance *w,
 		w->failed_us = watched_now_us(w->service);
 	if (old && (old->probe || old->round_us < w->failed_us))
 		watched_instance_ask(old);
-	else if (old && !is_acceptable(old))
+	else if (old && verdict_on(old).is_pending)
+		return;
+	else if (old && verdict_on(old).state == SERVICE_FAILING)
 		admission_grant(i);
 	else
 		admission_refuse(i,
@@ -43,14 +44,11 @@ static void judge_failing(struct instance *i, struct watched_instance *w,
 static void judge(struct watched_service *s, struct instance *i)
 {
 	struct watched_instance *w = map_find_c(&s->instances, i->task_id);
-	if (!w || is_acceptable(w)) {
-		admission_grant(i);
-		return;
-	}
-	const struct service_facts f = watched_instance_facts(w);
-	const struct service_verdict v = verdict_of(&f);
-	if (v.state == SERVICE_FAILING)
+	const struct service_verdict v = w ? verdict_on(w) : (struct service_verdict){ 0 };
+	if (w && v.state == SERVICE_FAILING)
 		judge_failing(i, w, v.site);
+	else if (!v.is_pending)
+		admission_grant(i);
 }
 
 void guard_step(struct watched_service *s)
@@ -67,13 +65,92 @@ void guard_step(struct watched_service *s)
 	}
 }
 
+/* ---- services behind a site, such as a program behind the project's own proxy ---- */
+
+/* Returns whether the instance has answered well since the deployment became complete. */
+static bool judge_front(struct watched_instance *w, struct deployment *d)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct service_facts f = watched_instance_facts(w);
+	if (w->round_us < d->complete_us) {
+		for (size_t k = 0; k < w->sites.count; k++) {
+			w->facts[k].asked_us = 0;
+			w->facts[k].starts_by_us = d->complete_us + STARTING_US;
+		}
+		watched_instance_ask(w);
+		return false;
+	}
+	const struct service_verdict v = verdict_of(&f);
+	if (v.state == SERVICE_FAILING)
+		admission_refuse_deployment(d, watched_app(w->service), verdict_say(&a, &f, v));
+	else if (v.is_pending && f.now_us - w->rested_us > SEC)
+		watched_instance_ask(w); /* its health check may fail by now */
+	return v.state != SERVICE_FAILING && !v.is_pending && !w->probe;
+}
+
+static bool judge_fronts(const struct watched_project *p, struct deployment *d)
+{
+	bool are_well = true;
+	map_each(&p->services, service) {
+		const struct watched_service *s = service->value;
+		map_each(&s->instances, instance) {
+			struct watched_instance *w = instance->value;
+			if (s->is_front && w->failed_us == 0) /* else its old version failed too */
+				are_well &= judge_front(w, d);
+		}
+	}
+	return are_well;
+}
+
+/* The deployment of a service that a guarded site may depend on, or NULL. */
+static struct deployment *find_hidden_change(const struct watched_project *p)
+{
+	struct deployment *found = NULL;
+	size_t fronts = 0, own = 0;
+	map_each(&p->services, entry) {
+		const struct watched_service *s = entry->value;
+		const struct app *app = s->is_released ? watched_app(s) : NULL;
+		fronts += s->is_front;
+		if (app && admission_applies(app) && app->spec->rolls_back && (!found || own > 0)) {
+			found = app->deployment;
+			own = s->is_front;
+		}
+	}
+	return fronts > own ? found : NULL;
+}
+
+void guard_step_project(struct watched_project *p)
+{
+	struct marathon *ma = p->all->master->marathon;
+	struct deployment *d = p->held ? deployment_find(ma, p->held) : NULL;
+	if (!d) {
+		d = find_hidden_change(p);
+		free(p->held);
+		p->held = d ? xstrdup(d->id) : NULL;
+		if (d)
+			admission_hold_deployment(ma, d, true);
+	} else if (d->is_held && d->complete_us != 0 && judge_fronts(p, d)) {
+		admission_hold_deployment(ma, d, false);
+	}
+}
+
+void guard_leave_project(struct watched_project *p)
+{
+	struct marathon *ma = p->all->master->marathon;
+	struct deployment *d = p->held ? deployment_find(ma, p->held) : NULL;
+	if (d)
+		admission_hold_deployment(ma, d, false);
+}
+
 const char *guard_say_wait(const struct watched_service *s, struct arena *a)
 {
 	const struct app *app = watched_app(s);
 	for (size_t k = 0; app && k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
 		const struct watched_instance *w = map_find_c(&s->instances, i->task_id);
-		if (!w || !admission_is_due(i) || !instance_ready(i))
+		if (!w || !instance_ready(i) ||
+		    !(admission_is_due(i) ||
+		      (s->is_front && s->project->held && verdict_on(w).is_pending)))
 			continue;
 		const struct service_facts f = watched_instance_facts(w);
 		return verdict_say(a, &f, verdict_of(&f));

@@ -140,9 +140,7 @@ static void ask(struct site_probe *p, const char *url)
 					"Connection: close",      cookie_header(p),        NULL };
 	const struct http_call_spec spec = {
 		.method = GET,
-		.url = p->order.site->has_tls
-			       ? arena_printf(&p->arena, "https://%s", sites_name(url))
-			       : url,
+		.url = sites_inner_url(&p->arena, p->order.site, url),
 		.addr = &p->order.to,
 		.headers = headers,
 		.tls = p->order.tls,

@@ -97,6 +97,8 @@ static void write_service(struct jw *w, const char *name, struct watched_service
 	f.watched_us = watched_us;
 	f.visits = domains_visits(s->project->all->master->domains, s->app);
 	const struct service_verdict v = verdict_of(&f);
+	if (v.evidence == EVIDENCE_UNASKED)
+		watched_service_ask(s, SEC);
 	jw_obj(w, name);
 	jw_str(w, "app", s->app);
 	jw_str(w, "verdict", verdict_state_name(v.state));

@@ -34,6 +34,8 @@ enum site_grade verdict_grade(const struct site_facts *s)
 	if (a->loops)
 		return s->usual / 100 == 2 ? GRADE_WRONG : GRADE_INCOMPARABLE;
 	const bool was_open = s->usual != 0 && s->usual < 400;
+	if (a->status == 404 && s->site->is_named && !was_open)
+		return GRADE_INCOMPARABLE;
 	return a->status >= 400 && was_open && is_exacting ? GRADE_WRONG : GRADE_GOOD;
 }
 
@@ -62,17 +64,24 @@ int verdict_learn(const struct site_facts *s)
 
 static enum service_evidence judge_site(const struct service_facts *f, const struct site_facts *s)
 {
-	if (s->site->is_foreign)
+	const bool is_other_protocol =
+		s->site->has_tls && s->usual == 0 && s->asked_us != 0 && s->answer.status == 0;
+	if (s->site->is_foreign || is_other_protocol)
 		return f->has_own_check ? EVIDENCE_RUNS : EVIDENCE_FOREIGN;
 	if (s->asked_us == 0)
 		return EVIDENCE_UNASKED;
 	const enum site_grade grade = verdict_grade(s);
+	const int64_t watch_end_us = f->now_us - f->steady_us + f->watched_us;
+	const bool is_stale =
+		f->watched_us > 0 && s->asked_us < watch_end_us && watch_end_us <= f->now_us;
 	if (grade == GRADE_GOOD)
-		return EVIDENCE_ANSWERS;
+		return is_stale ? EVIDENCE_UNASKED : EVIDENCE_ANSWERS;
 	if (grade == GRADE_INCOMPARABLE)
 		return EVIDENCE_INCOMPARABLE;
 	if (s->asked_us < s->starts_by_us)
 		return EVIDENCE_STARTING;
+	if (grade == GRADE_SILENT && s->usual == 0 && s->site->is_tried)
+		return EVIDENCE_INCOMPARABLE;
 	const bool may_unpack = s->site->is_tried && s->answer.status == 404;
 	return s->asked_us - s->since_us < (may_unpack ? UNPACKING_US : CONFIRM_US)
 		       ? EVIDENCE_DOUBTFUL
@@ -184,9 +193,8 @@ const char *verdict_say(struct arena *a, const struct service_facts *f, struct s
 		return f->instances.out_of_memory ? "the service runs out of memory"
 						  : "the service keeps crashing";
 	case EVIDENCE_VISITORS:
-		return "most of its requests at an edge end with a status of 500 or more, or get "
-		       "no "
-		       "answer";
+		return "most of its requests at an edge end with a status of 500 or more, "
+		       "or get no answer";
 	default:
 		return arena_printf(a, "%lld of %lld instances are ready",
 				    (long long)f->instances.ready, (long long)f->instances.wanted);

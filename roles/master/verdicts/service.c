@@ -7,10 +7,10 @@
 #include "roles/master/domains/domains.h"
 #include "roles/master/marathon/admission.h"
 #include "roles/master/marathon/problems.h"
+#include "roles/master/marathon/records.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/verdicts/verdicts_int.h"
 
-#define STARTING_US  (5 * MINUTE) /* or the service's readySeconds, if those are more */
 #define REGULAR_US   MINUTE
 #define SUSPECTED_US (20 * SEC)
 #define AGAIN_MIN_US (250 * MSEC)
@@ -139,16 +139,26 @@ static struct watched_instance *instance_watch(struct watched_service *s, const 
 	return w;
 }
 
+/* A new leader may find an update under way. */
+static struct watched_instance *instance_watch_old(struct watched_service *s,
+						   const struct instance *i)
+{
+	struct spec *old = NULL;
+	(void)records_version(i->app->ma, s->app, i->version, &old, &(struct err){ 0 });
+	struct watched_instance *w = old ? instance_watch(s, i, old) : NULL;
+	spec_free(old);
+	return w;
+}
+
 /* NULL unless the instance runs, and its version is known. */
 static struct watched_instance *instance_open(struct watched_service *s, const struct instance *i)
 {
 	struct watched_instance *w = map_find_c(&s->instances, i->task_id);
-	const struct spec *spec =
-		instance_current(i, i->app->spec) ? i->app->spec : i->app->fallback.spec;
 	if (!instance_running(i) || i->killing || i->ip_count == 0)
 		return NULL;
-	if (!w && spec && spec->port_count > 0 && instance_current(i, spec))
-		w = instance_watch(s, i, spec);
+	if (!w && i->port_count > 0)
+		w = instance_current(i, i->app->spec) ? instance_watch(s, i, i->app->spec)
+						      : instance_watch_old(s, i);
 	for (size_t k = 0; w && k < w->sites.count; k++)
 		w->facts[k].usual = s->usual[k];
 	return w;

@@ -4,6 +4,7 @@
 #include "net/http/http.h"
 #include "net/http/redirect.h"
 #include "roles/compose/translate/probe_labels.h"
+#include "roles/discovery/edge_rewrite.h"
 #include "roles/discovery/edge_rules.h"
 
 #define SCHEME "http://"
@@ -31,6 +32,24 @@ static const char *url_of(struct arena *a, struct str host, struct str path)
 			buf_putc(&url, path.p[i]);
 	}
 	return arena_str(a, buf_view(&url));
+}
+
+const char *sites_inner_url(struct arena *a, const struct probed_site *site, const char *url)
+{
+	AUTO_BUF struct buf rewritten = BUF_INIT;
+	const char *name = sites_name(url), *target = sites_path(url);
+	const char *query = target + strcspn(target, "?");
+	struct str path = str_n(target, (size_t)(query - target)), strip = str_of(site->strip);
+	size_t fixed;
+	strip.len -= str_ends(strip, STR("/"));
+	if (edge_rewrite_check(str_of(site->rewrite), &(struct err){ 0 }) == 0 &&
+	    edge_rewrite_apply(site->rewrite, path, &rewritten, &fixed) == EDGE_CHANGED)
+		path = buf_view(&rewritten);
+	if (str_starts(path, strip))
+		path = str_from(path, strip.len);
+	return arena_printf(a, "http%s://%.*s%s" STR_FMT "%s", site->has_tls ? "s" : "",
+			    (int)(target - name), name, str_starts(path, STR("/")) ? "" : "/",
+			    STR_ARG(path), query);
 }
 
 /* ---- definitions ---- */
@@ -70,6 +89,8 @@ static struct probed_site read_site(struct arena *a, const struct site_labels *l
 		.root = root,
 		.url = url_of(a, str_of(host), str_of(path ? path : root)),
 		.text = is_first ? arena_strdup(a, json_str(l->all, PROBE_TEXT_LABEL, NULL)) : NULL,
+		.strip = first_word(a, label_of(l, "HTTP_BACKEND_PROXYPASS_PATH")),
+		.rewrite = arena_strdup(a, label_of(l, "REWRITE_PATH")),
 		.is_named = path,
 		.is_tried = cstr_eq(l->prefix, PROBE_TRIED_SITE),
 		.has_tls = edge_label_true(str_of(label_of(l, "TLS_PASSTHROUGH"))) ||

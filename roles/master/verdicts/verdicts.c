@@ -23,6 +23,7 @@ static void project_free(struct watched_project *p)
 		service_free(entry->value);
 	map_fini(&p->services);
 	free(p->id);
+	free(p->held);
 	free(p);
 }
 
@@ -33,6 +34,7 @@ static void project_step(struct watched_project *p)
 		guard_step(entry->value);
 		report_history(entry->value);
 	}
+	guard_step_project(p);
 }
 
 static void verdicts_on_time(struct loop_timer *t)
@@ -98,8 +100,10 @@ void verdicts_sweep(struct watched_project *p)
 		(void)map_put_c(&v->services, s->app, s);
 	}
 	project_step(p);
-	if (map_count(&p->services) == 0)
+	if (map_count(&p->services) == 0) {
+		guard_leave_project(p);
 		project_free(p);
+	}
 	loop_timer_start(v->master->node.loop, &v->timer, 0, verdicts_on_time);
 }
 

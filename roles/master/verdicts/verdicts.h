@@ -37,6 +37,7 @@ struct watched_project {
 	bool is_quiet;       /* a clone, or closed for maintenance: the probe raises no problem */
 	bool is_deploying;
 	bool has_learned;
+	char *held; /* the id of the deployment whose end the guard has held up, or NULL */
 };
 
 struct watched_service {
@@ -44,6 +45,7 @@ struct watched_service {
 	char *app;
 	int usual[VERDICTS_SITES_MAX]; /* as in site_facts */
 	bool is_guarded;  /* by a strict release; it lasts until the deployment's end */
+	bool is_front;    /* its sites must survive a strict release of other services */
 	bool is_released; /* a pending release replaces its instances */
 	bool may_migrate; /* so new instances are asked before they are ready */
 	bool is_listed;   /* for the caller of verdicts_sweep */

@@ -6,6 +6,8 @@
 #include "roles/master/verdicts/probe.h"
 #include "roles/master/verdicts/verdicts.h"
 
+#define STARTING_US (5 * MINUTE) /* or the service's readySeconds, if those are more */
+
 /* A running instance of a service with sites. A round asks those sites one after the other. */
 struct watched_instance {
 	struct watched_service *service;
@@ -35,6 +37,9 @@ struct service_facts watched_instance_facts(const struct watched_instance *w);
 /* ---- guard.c ---- */
 
 void guard_step(struct watched_service *s);
+/* Keeps a deployment from ending until the guarded sites have answered with all its changes. */
+void guard_step_project(struct watched_project *p);
+void guard_leave_project(struct watched_project *p);
 
 /* ---- report.c ---- */
 

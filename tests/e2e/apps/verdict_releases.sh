@@ -67,4 +67,21 @@ test_a_site_with_a_volume_stays_open_and_a_rollback_does_not_wait() {
 	eventually 10 answers shop /cgi-bin/page 200
 }
 
+test_strict_guards_a_program_behind_the_projects_own_proxy() {
+	site proxied
+	# shellcheck disable=SC2016
+	script page 'printf "Status: $(wget -qO- http://app/status || echo 502) Said\r\n\r\n"'
+	cat >compose.override.yaml <<'END'
+services:
+  app: {image: $BOX, stop_signal: SIGKILL, expose: [80], command: "sh -c 'echo $APP >/tmp/status; exec httpd -f -h /tmp'"}
+END
+	APP=200 up
+	eventually 10 dcos compose probe
+	dcos compose strict on
+	APP=500 refused 'rolled back: the change has broken' up
+	eventually 10 answers proxied /cgi-bin/page 200
+	APP=201 up
+	not said Warning
+}
+
 run_tests

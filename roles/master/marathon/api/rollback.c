@@ -121,18 +121,22 @@ int rollback_add(struct change *c, const struct deployment *d, struct err *e)
 
 /* ---- automatic rollback ---- */
 
-static void blame(struct app *app, struct deployment_cause cause)
+void rollback_fail_deployment(struct marathon *ma, struct deployment *d, const struct deployment_cause *cause)
 {
 	AUTO_BUF struct buf why = BUF_INIT;
-	struct deployment *d = app->deployment;
 	if (d->for_good || d->blame)
 		return;
-	cause.app = app->id;
-	deployment_cause_say(&why, &cause, NULL);
-	d->cause = deployment_cause_dup(&cause);
+	deployment_cause_say(&why, cause, NULL);
+	d->cause = deployment_cause_dup(cause);
 	d->blame = xstrdup(buf_cstr(&why));
-	d->blamed_us = loop_now_us(app->ma->loop);
-	step_soon(app->ma);
+	d->blamed_us = loop_now_us(ma->loop);
+	step_soon(ma);
+}
+
+static void blame(struct app *app, struct deployment_cause cause)
+{
+	cause.app = app->id;
+	rollback_fail_deployment(app->ma, app->deployment, &cause);
 }
 
 void rollback_fail(struct app *app, const char *task_id, const char *why)

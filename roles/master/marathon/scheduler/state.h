@@ -104,6 +104,8 @@ struct deployment {
 	struct deployment_cause *cause;         /* owned: what `blame` puts into words */
 	int64_t blamed_us;                      /* loop time */
 	bool for_good;                          /* the rollback failed and is not retried */
+	bool is_held;                           /* its last step must not end (../admission.h) */
+	int64_t complete_us;                    /* loop time since which only that keeps it; 0: not so */
 	bool has_waiters;                       /* some app waits for others rather than for its step */
 	bool has_grace;                         /* its kills use grace_s; not stored, so only under this leader */
 	int64_t grace_s;

@@ -54,6 +54,8 @@ TEST(verdict, a_site_is_compared_with_its_last_working_state)
 		{ &plain, 200, { .status = 302, .loops = true },      11,  "probe" },
 		{ &plain, 200, { .status = 200, .lacks_text = true }, 11,  "probe" },
 		{ &named, 200, { .status = 404 },                     11,  "probe" },
+		{ &named, 0,   { .status = 404 },                     11,  "incomparable" },
+		{ &tried, 0,   { .status = 0 },                       300, "incomparable" },
 		{ &tried, 404, { .status = 404 },                     1,   "answers" },
 		{ &tried, 302, { .status = 400 },                     11,  "probe" },
 		{ &tried, 200, { .status = 404 },                     59,  "doubtful" },
@@ -80,6 +82,28 @@ TEST(verdict, a_slow_start_does_not_shorten_the_patience_with_errors)
 	struct site_facts s = answering(&plain, 200, (struct site_answer){ .status = 503 }, 60);
 	verdict_note_answer(&s, &(struct site_answer){ .status = 500 }, 61 * SEC, 61 * SEC);
 	EQ_STR(evidence(running(&s)), "doubtful");
+}
+
+TEST(verdict, a_watched_site_must_answer_after_the_watch)
+{
+	struct site_facts s = answering(&tried, 200, (struct site_answer){ .status = 200 }, 1);
+	struct service_facts f = running(&s);
+	f.watched_us = 35 * SEC;
+	f.now_us = f.steady_us = 36 * SEC;
+	EQ_STR(evidence(f), "unasked");
+	verdict_note_answer(&s, &(struct site_answer){ .status = 200 }, f.now_us, f.now_us);
+	EQ_STR(evidence(f), "answers");
+}
+
+TEST(verdict, the_probe_changes_a_path_as_the_edge_does)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct probed_site stripped = { .strip = "/api/", .rewrite = "" };
+	const struct probed_site rewritten = { .strip = "",
+					       .rewrite = "^/a/(.*) /b/$1",
+					       .has_tls = true };
+	EQ_STR(sites_inner_url(&a, &stripped, "http://x.test/api?q"), "http://x.test/?q");
+	EQ_STR(sites_inner_url(&a, &rewritten, "http://x.test/a/c?q"), "https://x.test/b/c?q");
 }
 
 TEST(verdict, a_worker_must_run_and_keep_running)
