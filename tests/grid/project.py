@@ -297,7 +297,7 @@ class Project:
         if self.run.place == "shared":
             self.call(f"dcos compose -p {self.name}-next down --purge")
         if self.run.data == "protected":
-            self.call("compose unprotect")
+            self.call("compose unprotect --yes")
         self.call("compose down --purge -v")
         if self.run.place == "catalogue":
             self.call(f"dcos package uninstall postgresql --app-id /{self.name}/db --yes --wait")

@@ -299,6 +299,15 @@ static void print_events(struct project *p, int64_t from_sec, const struct perio
 
 /* ---- periods ---- */
 
+/* If the period fills most of the time shown, the median is the period's own figure. */
+static void print_slowness(struct project *p, double ms, double usual_ms)
+{
+	printf("  slow: the 95th percentile was %s", latency_text(p, ms));
+	if (2 * usual_ms < ms)
+		printf("; it is usually %s", latency_text(p, usual_ms));
+	puts("");
+}
+
 static void print_troubles(struct project *p, const struct period *period, yyjson_val *f)
 {
 	if (period->troubles & PERIOD_SERVER_OFF)
@@ -313,8 +322,7 @@ static void print_troubles(struct project *p, const struct period *period, yyjso
 		       "answer\n",
 		       count_text(p, f, "errors"), count_text(p, f, "requests"));
 	if (period->troubles & PERIOD_SLOW)
-		printf("  slow: the 95th percentile was %s; it is usually %s\n",
-		       latency_text(p, json_num(f, "p95", 0)), latency_text(p, period->usual_ms));
+		print_slowness(p, json_num(f, "p95", 0), period->usual_ms);
 	if (period->troubles & PERIOD_OOM)
 		printf("  processes killed for memory: %s; the peak was %s\n",
 		       count_text(p, f, "oomKills"), peak_text(p, f));
