@@ -40,6 +40,10 @@ class Run(NamedTuple):
         return self.data not in ("none", "files", "sqlite")
 
     @property
+    def is_costly(self) -> bool:
+        return self.source != "image" or self.data in ("postgres", "mariadb", "protected")
+
+    @property
     def needs_backup(self) -> bool:
         return self.path in ("restore", "proof")
 

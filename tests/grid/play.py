@@ -15,7 +15,7 @@ from rules import RULES
 
 SIDE_BY_SIDE = int(os.environ.get("SIDE_BY_SIDE", "12"))
 # Builds take turns, and get only the processor time that the services leave.
-BUILT_AT_ONCE = (SIDE_BY_SIDE + 1) // 2
+COSTLY_AT_ONCE = (SIDE_BY_SIDE + 2) // 3
 CHOSEN = {name: RULES[name] for name in os.environ.get("RULES", "").split() or RULES}
 printing = threading.Lock()
 
@@ -94,8 +94,8 @@ def main() -> bool:
         play_together(projects)
         results += map(judge, projects)
     others = [run for run in runs if not run.needs_backup]
-    results += each(play_alone, [run for run in others if run.source == "image"])
-    results += each(play_alone, [run for run in others if run.source != "image"], BUILT_AT_ONCE)
+    results += each(play_alone, [run for run in others if not run.is_costly])
+    results += each(play_alone, [run for run in others if run.is_costly], COSTLY_AT_ONCE)
     return all(results)
 
 

@@ -46,6 +46,7 @@ class Project:
         self.observers = Observers(self.name, self.record)
         self.is_pushed = run.path == "push" or run.source == "dockerfile"
         self.backed_up = 0.0  # when the last backup began
+        self.good = 0  # the number of the release before the change
         self.stuck = ""
         self.dir.mkdir()
         self.say(f"# {run}")
@@ -172,7 +173,11 @@ class Project:
             background(self.observers.use_site)
         if not wait_until(lambda: self.record.orders, 180):
             raise Stuck("the first version takes no order")
+        if self.run.has_database_server:  # whose first start can be a real outage on a busy machine
+            wait_until(lambda: not alarms(self.record.looks[-1][1]), CALM_SECONDS)
+            del self.record.looks[:-1]
         self.switch_on_guards()
+        self.good = self.releases()[-1]["number"]
         time.sleep(USUAL_SECONDS)
 
     # ---- the paths ----
@@ -204,10 +209,10 @@ class Project:
     def by_rollback(self) -> None:
         """The user does not wait for the end of a release that is in trouble."""
         update = background(self.type_in, self.write(2, self.run.trouble))
-        wait_until(lambda: self.releases()[1:] or not update.is_alive(), COMMAND_SECONDS, 5)
+        wait_until(lambda: self.releases()[self.good :] or not update.is_alive(), COMMAND_SECONDS, 5)
         update.join(None if self.run.trouble == "none" else 20)
         self.record.rolled_back = time.time()
-        self.type_in("compose rollback 1 --yes")
+        self.type_in(f"compose rollback {self.good} --yes")
         update.join()
 
     def by_trial(self) -> None:
@@ -221,7 +226,7 @@ class Project:
         began = time.time()
         self.by_up()
         time.sleep(10)
-        if self.type_in("compose rollback 1 --with-data --yes"):
+        if self.type_in(f"compose rollback {self.good} --with-data --yes"):
             self.record.given_up = began, time.time()
 
     def harm_data(self) -> None:
