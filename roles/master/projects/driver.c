@@ -317,6 +317,7 @@ static void finish(struct release_driver *d)
 	}
 	driver_end_release(d->slot, d->release, r->outcome, r->reason);
 	put_reason_with_ids(d);
+	judging_warn_of_interruption(d->slot, d->release);
 	if (r->failed_tasks->first)
 		d->release->failed_tasks = copy_to(d->slot, r->failed_tasks);
 	project_record_skip_steps(d->slot->record, d->release, r->withheld);
