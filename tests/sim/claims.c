@@ -218,5 +218,8 @@ TEST(claims, a_repair_passes_a_backup_which_then_knows_of_it)
 	TRUE(board_find(b, "/shop", "backup")->was_passed);
 	FALSE(board_find(b, "/blog", "export")->was_passed);
 	EQ_INT(answer_after(0, CLAIM_REPLACES, release), CLAIM_WAIT);
+	const struct claim patient = { .project = "/blog", .work = "up", .kind = CLAIM_DEPLOYS };
+	TRUE(board_ask(b, &patient, HOUR));
+	FALSE(board_ask(b, &patient, HOUR + 10 * MINUTE));
 	board_free(b);
 }

@@ -63,9 +63,11 @@ void claims_lead(struct master *m, bool leads)
 		(void)kv_each(txn, &keyval_rows, STR(NOTE_KEYS "/"), add_interrupted, m, NULL);
 }
 
-void claims_forget_old(struct master *m)
+void claims_tick(struct master *m)
 {
 	claim_each(m->claims, c) {
+		if (c->state == CLAIM_WAITING && c->events && c->events->may_ask)
+			c->events->may_ask(c);
 		if (c->state != CLAIM_INTERRUPTED ||
 		    loop_now_us(m->node.loop) - c->since_us < SHOWN_US)
 			continue;
@@ -135,6 +137,7 @@ static void write_claim(struct master *m, struct jw *w, const struct claim *c)
 	jw_str(w, "kind", claim_kind_name(c->kind));
 	jw_str(w, "state", states[c->state]);
 	jw_time(w, "since", loop_unix_us(l) - (loop_now_us(l) - c->since_us));
+	jw_str(w, "operation", c->is_job ? c->work : NULL);
 	jw_str(w, "user", c->user);
 	jw_str(w, "waitsFor", other ? other->title : NULL);
 	jw_str(w, "cancel", c->has_stopped_services ? NULL : c->cancel);

@@ -20,7 +20,8 @@
 void claims_lead(struct master *m, bool leads);
 /* Stores or deletes the note of a held claim. A project has one note. */
 void claims_note(struct master *m, const struct claim *c, bool is_running);
-void claims_forget_old(struct master *m); /* notes of interrupted work */
+/* Call every few seconds: waits run out, and interrupted work is forgotten. */
+void claims_tick(struct master *m);
 
 /* What a node's reboot or upgrade has to wait for, as a sentence; or NULL. */
 const char *claims_delay_reboot(struct master *m, struct arena *a);

@@ -7,6 +7,7 @@ enum claim_rule {
 	RUN,
 	WAIT,
 	YIELD,   /* wait, unless the wanted work is urgent */
+	BRIEFLY, /* the same, for CLAIM_PATIENCE_US at most */
 	BOUNDED, /* wait, until either claim is CLAIM_PATIENCE_US old */
 	CANCEL,  /* run; a person's work cancels a timer's */
 };
@@ -20,9 +21,9 @@ static const struct {
 	/* wanted                  held:   reads    sends    deploys  moves  replaces tries */
 	[CLAIM_READS]    = { "reads",    { WAIT,    RUN,     BOUNDED, WAIT,  WAIT,    RUN } },
 	[CLAIM_SENDS]    = { "sends",    { RUN,     RUN,     RUN,     WAIT,  WAIT,    RUN } },
-	[CLAIM_DEPLOYS]  = { "deploys",  { YIELD,   RUN,     RUN,     YIELD, WAIT,    CANCEL } },
+	[CLAIM_DEPLOYS]  = { "deploys",  { BRIEFLY, RUN,     RUN,     YIELD, WAIT,    CANCEL } },
 	[CLAIM_MOVES]    = { "moves",    { WAIT,    WAIT,    RUN,     WAIT,  WAIT,    CANCEL } },
-	[CLAIM_REPLACES] = { "replaces", { YIELD,   YIELD,   YIELD,   YIELD, WAIT,    CANCEL } },
+	[CLAIM_REPLACES] = { "replaces", { YIELD,   YIELD,   BRIEFLY, YIELD, WAIT,    CANCEL } },
 	[CLAIM_TRIES]    = { "tries",    { RUN,     RUN,     WAIT,    WAIT,  WAIT,    WAIT } },
 	[CLAIM_HALTS]    = { "halts",    { RUN,     RUN,     CANCEL,  RUN,   RUN,     CANCEL } },
 	[CLAIM_REBOOTS]  = { "reboots",  { BOUNDED, BOUNDED, RUN,     WAIT,  WAIT,    RUN } },
@@ -42,9 +43,14 @@ enum claim_answer claim_decide(const struct claim *other, const struct claim *wa
 	const enum claim_rule rule = table[wanted->kind].beside[other->kind];
 	if (rule == CANCEL && other->is_automatic && !wanted->is_automatic)
 		return CLAIM_CANCEL_OTHER;
+	if (wanted->kind == CLAIM_HALTS && other->family == CLAIM_OF_RELEASES &&
+	    other->state == CLAIM_WAITING)
+		return CLAIM_CANCEL_OTHER; /* it would start the services again */
+	const bool yields =
+		rule == YIELD || (rule == BRIEFLY && now_us - wanted->since_us < CLAIM_PATIENCE_US);
 	const bool is_late = now_us - MIN(other->since_us, wanted->since_us) >= CLAIM_PATIENCE_US;
-	const bool waits = rule == WAIT || (rule == YIELD && !wanted->is_urgent) ||
-			   (rule == BOUNDED && !is_late);
+	const bool waits =
+		rule == WAIT || (yields && !wanted->is_urgent) || (rule == BOUNDED && !is_late);
 	return waits && other->state == CLAIM_HELD ? CLAIM_WAIT : CLAIM_RUN;
 }
 

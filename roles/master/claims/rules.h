@@ -35,7 +35,7 @@ struct claim;
 struct claim_events { /* each may be NULL */
 	/* Another claim of the project has changed, so ask again, but not within this call. */
 	void (*may_ask)(const struct claim *c);
-	/* Must end the claim. Required for automatic work. */
+	/* Must end the claim. Required for releases and automatic work. */
 	void (*cancelled)(const struct claim *c, const struct claim *by);
 };
 
@@ -51,6 +51,7 @@ struct claim {
 	const char *user, *cancel; /* either may be NULL; cancel: a command */
 	const struct claim_events *events;
 	void *owner;
+	bool is_job;     /* on volumes; `work` is its id */
 	int64_t release; /* its number, in the family of releases */
 
 	/* board.c */

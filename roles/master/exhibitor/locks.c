@@ -9,14 +9,14 @@
 #define LOCKS_MAX 64                     /* one bit each in a mask */
 #define CLAIMS_MAX 10000                 /* over all locks */
 
-struct claim {
+struct lock_claim {
 	const char *name, *id;
 };
 
 struct lock {
 	const char *path;
 	int64_t max;                     /* number of concurrent holders */
-	struct claim *claims;            /* oldest first */
+	struct lock_claim *claims;            /* oldest first */
 	size_t count;
 	uint64_t needs;                  /* locks whose holders wait for this one */
 };
@@ -38,7 +38,7 @@ static bool add_claim(void *arg, const struct znode *n)
 	struct lock *l = &x->locks[x->count];
 	/* A hidden id is replaced by the claim's name. */
 	struct str id = exhibitor_may_read(x->req, n) ? n->data : n->name;
-	l->claims[l->count++] = (struct claim){ arena_str(x->arena, n->name), arena_str(x->arena, id) };
+	l->claims[l->count++] = (struct lock_claim){ arena_str(x->arena, n->name), arena_str(x->arena, id) };
 	return true;
 }
 
@@ -50,7 +50,7 @@ static const char *sequence(const char *name)
 
 static int by_sequence(const void *a, const void *b)
 {
-	return strcmp(sequence(((const struct claim *)a)->name), sequence(((const struct claim *)b)->name));
+	return strcmp(sequence(((const struct lock_claim *)a)->name), sequence(((const struct lock_claim *)b)->name));
 }
 
 static int find(struct analysis *x, const char *path, struct znode *out, struct err *e)
@@ -78,7 +78,7 @@ static int add_lock(struct analysis *x, const char *path, int64_t max, struct er
 			       "more than %d locks or %d lock requests: analyze fewer at a time",
 			       LOCKS_MAX, CLAIMS_MAX);
 	struct lock *l = &x->locks[x->count];
-	*l = (struct lock){ .path = path, .max = max, .claims = arena_array(x->arena, struct claim, (size_t)n.stat.children) };
+	*l = (struct lock){ .path = path, .max = max, .claims = arena_array(x->arena, struct lock_claim, (size_t)n.stat.children) };
 	rc = tree_each_child(x->txn, n.id, add_claim, x, e);
 	qsort(l->claims, l->count, sizeof(*l->claims), by_sequence);
 	x->count++;

@@ -5,7 +5,8 @@
 #include "roles/compose/translate/rules.h"
 #include "roles/master/marathon/model.h"
 
-#define PROJECT_BEGAN_KEYS "dcos/projects/began" /* and the group; a version, as in rules.h */
+#define PROJECT_BEGAN_KEYS  "dcos/projects/began"   /* and the group; a version, as in rules.h */
+#define PROJECT_RECORD_KEYS "dcos/projects/records" /* likewise; each project has one */
 
 /* Every rule holds for an app outside a project. */
 bool project_rule_holds(const struct app *app, enum compose_rule rule);

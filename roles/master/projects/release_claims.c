@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/projects/release_claims.h"
 
-#include "roles/master/marathon/model.h"
+#include "roles/master/marathon/failing.h"
 #include "roles/master/projects/update_rules.h"
 #include "roles/master/storage/storage.h"
 
@@ -40,16 +40,22 @@ static void release_on_may_ask(const struct claim *c)
 
 static void release_on_cancelled(const struct claim *c, const struct claim *by)
 {
-	AUTO_FREE char *reason = xasprintf("the automatic update gave way to %s", by->title);
+	AUTO_FREE char *reason =
+		xasprintf("the %s gave way to %s",
+			  c->is_automatic ? "automatic update" : "waiting release", by->title);
 	struct projects *ps = c->owner;
 	struct project_slot *s = NULL;
 	struct release *release = NULL;
 	if (slot_open(ps, c->project, NULL, &s, &(struct err){ 0 }) == 0)
 		release = project_record_find(s->record, c->release);
-	if (release && project_record_is_pending(release))
-		ps->on_cancel(s, release, reason);
-	else
+	if (!release || !project_record_is_pending(release)) {
 		board_end(board_of(ps), find(ps, c->project, c->release));
+		return;
+	}
+	for (struct release *later = release->next; later; later = later->next)
+		if (later->state == RELEASE_WAITING)
+			ps->on_cancel(s, later, reason);
+	ps->on_cancel(s, release, reason);
 }
 
 /* The claim as far as the record tells it. */
@@ -88,6 +94,28 @@ static void put(struct projects *ps, const struct project_record *record,
 
 /* ---- waiting ---- */
 
+static bool has_service_down(const struct project_slot *s)
+{
+	const struct release *standing = project_record_standing(s->record);
+	dom_each(standing ? standing->services : NULL, service) {
+		const struct app *app =
+			app_find(s->projects->master->marathon, dom_text(service, "app", ""));
+		if (!app || !app->spec || app_fails(app) ||
+		    (app->spec->instances == 0 && dom_number(service, "instances", 0) > 0))
+			return true;
+	}
+	return false;
+}
+
+/* A rollback in the queue hurries the releases ahead of it too. */
+static bool is_repair(const struct project_slot *s, const struct release *release)
+{
+	for (const struct release *r = release; r; r = r->next)
+		if (r->kind == RELEASE_ROLLBACK && project_record_is_pending(r))
+			return true;
+	return has_service_down(s);
+}
+
 bool release_claim_ask(struct project_slot *s, const struct release *release, yyjson_val *order)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -96,13 +124,15 @@ bool release_claim_ask(struct project_slot *s, const struct release *release, yy
 	    json_bool(order, "withData", false))
 		c.kind = CLAIM_REPLACES;
 	else
-		c.is_urgent = json_bool(order, "force", false) || release->kind == RELEASE_ROLLBACK;
+		c.is_urgent = json_bool(order, "force", false) || is_repair(s, release);
 	return !board_ask(board_of(s->projects), &c, now_of(s->projects));
 }
 
 bool release_claim_may_plan(struct project_slot *s, const struct release *release)
 {
-	const struct claim *c = release_claim_find(s, release);
+	struct claim *c = release_claim_find(s, release);
+	if (c && c->kind == CLAIM_DEPLOYS)
+		c->is_urgent |= is_repair(s, release);
 	return !c || !board_ask(board_of(s->projects), c, now_of(s->projects));
 }
 

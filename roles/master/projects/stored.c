@@ -26,7 +26,6 @@
 #include "roles/master/marathon/project_rules.h"
 #include "roles/master/projects/projects_int.h"
 
-#define RECORD_KEYS "dcos/projects/records"
 #define BRIEF_KEYS  "dcos/projects/briefs"
 #define PART_KEYS   "dcos/projects/parts"
 #define BUSY_KEYS   "dcos/projects/busy"
@@ -147,7 +146,8 @@ int stored_read_record(const struct projects *ps, const char *id, struct arena *
 		return err_set(e, ps->trouble.code, "%s", ps->trouble.text);
 	if (store_read(ps->master->store, &txn, e) != 0)
 		return e->code;
-	int rc = table_get(txn, &scratch, arena_printf(&scratch, RECORD_KEYS "%s", id), &item, e);
+	int rc = table_get(txn, &scratch, arena_printf(&scratch, PROJECT_RECORD_KEYS "%s", id),
+			   &item, e);
 	if (rc == 0)
 		rc = unseal(ps->key, id, "record", pb_bytes_view(item.value), &scratch, &json, e);
 	if (rc != 0) /* after a restore without keys, the project begins anew */
@@ -195,7 +195,8 @@ static int list_ids(const struct projects *ps, struct str prefix, struct dom *ou
 
 int stored_list(const struct projects *ps, bool only_busy, struct dom *out_ids, struct err *e)
 {
-	return list_ids(ps, only_busy ? STR(BUSY_KEYS "/") : STR(RECORD_KEYS "/"), out_ids, e);
+	return list_ids(ps, only_busy ? STR(BUSY_KEYS "/") : STR(PROJECT_RECORD_KEYS "/"), out_ids,
+			e);
 }
 
 int stored_list_closed(const struct projects *ps, struct dom *out_ids, struct err *e)
@@ -283,7 +284,7 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c,
 		return err_set(e, E_TOOBIG, "the list of the project's releases is too large");
 	if (delete_strays(ps, c, record, e) != 0)
 		return e->code;
-	change(c, xasprintf(RECORD_KEYS "%s", id), buf_view(&sealed));
+	change(c, xasprintf(PROJECT_RECORD_KEYS "%s", id), buf_view(&sealed));
 	change(c, xasprintf(PROJECT_IMAGE_KEYS "%s", id), buf_view(&digests));
 	change(c, xasprintf(PROJECT_BEGAN_KEYS "%s", id),
 	       str_of(arena_printf(&a, "%u",
@@ -302,10 +303,10 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c,
 
 void stored_delete_record(struct stored_changes *c, const struct project_record *record)
 {
-	static const char *const prefixes[] = { RECORD_KEYS,        BRIEF_KEYS,
-						PROJECT_IMAGE_KEYS, PROJECT_CLONE_KEYS,
-						BUSY_KEYS,          CLOSED_KEYS,
-						PROJECT_BEGAN_KEYS, PROJECT_PIN_KEYS };
+	static const char *const prefixes[] = { PROJECT_RECORD_KEYS, BRIEF_KEYS,
+						PROJECT_IMAGE_KEYS,  PROJECT_CLONE_KEYS,
+						BUSY_KEYS,           CLOSED_KEYS,
+						PROJECT_BEGAN_KEYS,  PROJECT_PIN_KEYS };
 	const char *id = record->id;
 	stored_delete_parts(c, id, record->parts);
 	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)

@@ -8,10 +8,12 @@
 #include "net/base/log.h"
 #include "roles/master/claims/claims.h"
 #include "roles/master/kv/table.h"
+#include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/project_rules.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/logged.h"
 
+#define UNREADY_US      (30 * SEC)
 #define BACKUP_WAITS_US HOUR /* then it saves the other projects */
 
 /* clang-format off */
@@ -64,6 +66,7 @@ static struct claim claim_of(struct storage_op *op, const char *project)
 		.user = op->uid,
 		.cancel = arena_printf(&op->call_arena, "dcos volume cancel %s", op->progress.id),
 		.owner = op,
+		.is_job = true,
 		.since_us = op->begun_us,
 	};
 }
@@ -153,11 +156,16 @@ struct volume_use {
 static bool is_project(struct storage_op *op, const char *group)
 {
 	AUTO_TXN struct kv_txn *txn = NULL;
-	const char *key = arena_printf(&op->call_arena, PROJECT_BEGAN_KEYS "%s", group);
+	const char *key = arena_printf(&op->call_arena, PROJECT_RECORD_KEYS "%s", group);
 	struct err e = { 0 };
 	keyval_Item item;
 	return store_read(op->storage->master->store, &txn, &e) == 0 &&
 	       table_get(txn, &op->call_arena, key, &item, &e) == 0;
+}
+
+static bool is_of_services(const volume_Volume *v)
+{
+	return !select_is_spare(v) && (v->state != volume_Volume_State_NEW || v->users_count > 0);
 }
 
 /* Of the call's volumes, without the project whose claim the job has inherited. */
@@ -167,7 +175,7 @@ static struct volume_use *list_uses(struct storage_op *op, struct arena *a)
 					     .count = op->call.volumes_count };
 	struct volume_use *uses = NULL;
 	volume_each(&volumes, v)
-		for (size_t i = 0; !select_is_spare(v) && i <= v->users_count; i++) {
+		for (size_t i = 0; is_of_services(v) && i <= v->users_count; i++) {
 			const char *id =
 				i < v->users_count ? v->users[i] : volume_owner(a, v->name);
 			const char *project = id[0] == '/' && id[1] ? path_parent(a, id) : "/";
@@ -182,13 +190,33 @@ static struct volume_use *list_uses(struct storage_op *op, struct arena *a)
 	return uses;
 }
 
+/* Whether a service runs without serving, and no one-time step may be migrating. */
+static bool hangs(struct storage_op *op, const char *project)
+{
+	struct master *m = op->storage->master;
+	size_t count = 0;
+	struct app **apps = apps_within(m->marathon, &op->call_arena, project, &count);
+	bool any = false;
+	for (size_t i = 0; i < count; i++)
+		for (size_t k = 0; apps[i]->spec && k < apps[i]->instance_count; k++) {
+			const struct instance *one = apps[i]->instances[k];
+			if (apps[i]->spec->run_once)
+				return false;
+			any |= instance_running(one) && !one->visible &&
+			       loop_unix_us(m->node.loop) - one->started_us > UNREADY_US;
+		}
+	return any;
+}
+
 static struct claim wanted_on(struct storage_op *op, const char *project)
 {
 	struct claim c = claim_of(op, project);
 	if (op->operation->type == volume_Operation_Type_BACKUP_CREATE && !is_full_backup(op))
 		c.kind = CLAIM_SENDS; /* a base backup fits any release, as its log follows */
-	/* A release may wait for the very volume that is lost or not there yet. */
-	c.is_urgent = op->operation->force;
+	/* A release may wait for this very data. */
+	const struct claim *other = board_obstacle(board_of(op), &c, now_of(op));
+	c.is_urgent = other && other->kind == CLAIM_DEPLOYS &&
+		      (op->operation->force || hangs(op, project));
 	for (size_t i = 0; i < op->call.volumes_count; i++)
 		c.is_urgent |= op->call.volumes[i].state != volume_Volume_State_READY;
 	return c;

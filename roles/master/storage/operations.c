@@ -219,18 +219,23 @@ bool storage_op_is_keeper(const volume_Operation *o)
 
 static int check_room(const struct storage *s, const volume_Operation *next, struct err *e)
 {
-	size_t running = 0;
+	size_t running = 0, queued = 0;
 	map_each(&s->operations, row) {
 		const struct storage_op *op = row->value;
+		queued += !op->progress.done && job_claims_need_store(op->operation);
 		running += op->running && !storage_op_is_keeper(op->operation);
 	}
 	/* The leader repeats its own orders, so those do not queue. */
 	const bool queues = job_claims_need_store(next) && job_claims_store_is_busy(s);
-	if (queues && next->type == volume_Operation_Type_BACKUP_CREATE &&
-	    (next->scheduled || next->volume))
-		return err_set(e, E_CONFLICT, "another backup is being made or verified");
-	if (running >= LIMIT_VOLUME_JOBS && (queues || !job_claims_need_store(next)) &&
-	    !storage_op_is_keeper(next) && next->type != volume_Operation_Type_BACKUP_CANCEL)
+	const bool is_own = next->type == volume_Operation_Type_BACKUP_CREATE &&
+			    (next->scheduled || next->volume);
+	if (queues && (is_own || queued >= LIMIT_VOLUME_JOBS / 4))
+		return err_set(e, E_CONFLICT,
+			       "a backup is being made or verified; try again when it is done");
+	if (running >= LIMIT_VOLUME_JOBS && !job_claims_need_store(next) &&
+	    next->type != volume_Operation_Type_TAKEOVER &&
+	    next->type != volume_Operation_Type_CANCEL && !storage_op_is_keeper(next) &&
+	    next->type != volume_Operation_Type_BACKUP_CANCEL)
 		return err_set(e, E_CONFLICT,
 			       "%zu operations on volumes are in progress; try again later",
 			       running);

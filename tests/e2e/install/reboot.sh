@@ -52,6 +52,7 @@ lists() { on s1 dcos status | grep "$1"; }
 
 test_a_reboot_waits_for_work_that_replaces_data() {
 	on s1 dcos compose -p diary -f - up -d <<<'{services: {web: {image: "mhausenblas/simpleservice:0.3.0"}}}'
+	on s1 dcos volume create /diary/pages
 	eventually 30 test -e "$WORK/go" | on s1 dcos volume import --yes /diary/pages &
 	eventually 10 lists 'running.*an import'
 	on s1 dcos node reboot --all --yes

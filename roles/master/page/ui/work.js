@@ -7,7 +7,7 @@ import { Act, Ask, Since, openDialog, refresh, usePoll } from './parts.js';
 const POLL_MS = 5000;
 const SHOWN_MAX = 20;
 
-/** @typedef {Record<'title' | 'state' | 'since', string> & Partial<Record<'project' | 'user' | 'waitsFor' | 'cancel', string>>} Claim */
+/** @typedef {Record<'title' | 'kind' | 'state' | 'since', string> & Partial<Record<'project' | 'user' | 'waitsFor' | 'operation', string>>} Claim */
 
 /** @param {Claim} c @param {string} job */
 const askToCancel = (c, job) =>
@@ -27,7 +27,7 @@ function workItem(c) {
 			: c.state === 'waiting'
 				? `Waits for ${c.waitsFor ?? 'its turn'}`
 				: 'Runs';
-	const job = /^dcos volume cancel (.+)/.exec(c.cancel ?? '')?.[1];
+	const job = c.operation;
 	return html`<li><span class="dot ${c.state === 'running' ? 'busy' : 'wait'}"></span>
 		<div><b>${c.project?.slice(1) ?? 'Cluster'}: ${c.title}</b>${c.user && ` by ${c.user}`}
 			<div>${state} <span class="quiet"><${Since} at=${Date.parse(c.since)} /></span></div></div>
@@ -38,7 +38,9 @@ function workItem(c) {
 export function Work({ project }) {
 	/** @type {Claim[]} */
 	const all = usePoll(() => get('/dcos/v1/problems'), POLL_MS).value?.work ?? [];
-	const list = all.filter((c) => !project || c.project === project);
+	const list = all
+		.filter((c) => !project || c.project === project)
+		.filter((c) => c.kind !== 'deploys' || c.state !== 'running'); // its project shows that
 	if (list.length === 0) return null;
 	return html`<section><h2>Operations <span class="quiet">${list.length}</span></h2>
 		<ul class="card problems">${list.slice(0, SHOWN_MAX).map(workItem)}</ul></section>`;
