@@ -117,19 +117,35 @@ static struct str cut_run(struct str *rest, bool of_digits)
 	return run;
 }
 
-/* A number with three more digits is a date or a build's number, and no later version. */
+/* "-pg17" and "-alpine3.21" name a variant. "-r2" and "-ls140" count builds, and "-rc1" candidates. */
+static bool begins_variant(struct str text)
+{
+	return text.len > 1 && text.p[0] == '-' && !str_eq_c(text, "-r") &&
+	       !str_eq_c(text, "-ls") && !str_starts(text, STR("-rc"));
+}
+
+/* A date or a build's number is no later version: 2021 after the major 10, or 20.04 after 5.1. */
+static bool is_other_scheme(struct str theirs, struct str ours, bool is_first)
+{
+	return theirs.len >= ours.len + (is_first ? 2 : 3) ||
+	       (theirs.len > ours.len && theirs.p[0] == '0');
+}
+
 static bool is_higher(struct str tag, struct str own, bool same_major)
 {
 	int order = 0;
 	for (bool is_first = true; tag.len > 0 || own.len > 0; is_first = false) {
 		uint64_t theirs, ours;
-		if (!str_eq(cut_run(&tag, false), cut_run(&own, false)))
+		const struct str text = cut_run(&own, false);
+		if (!str_eq(cut_run(&tag, false), text))
 			return false;
+		if (begins_variant(text))
+			return order > 0 && str_eq(tag, own);
 		const struct str a = cut_run(&tag, true), b = cut_run(&own, true);
 		if (str_eq(a, b))
 			continue;
-		if ((is_first && same_major) || a.len >= b.len + 3 || !str_u64(a, &theirs) ||
-		    !str_u64(b, &ours))
+		if ((is_first && same_major) || is_other_scheme(a, b, is_first) ||
+		    !str_u64(a, &theirs) || !str_u64(b, &ours))
 			return false;
 		order = order != 0 ? order : (theirs > ours) - (theirs < ours);
 	}
