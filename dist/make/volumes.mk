@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-PACKAGES_test += restic rsync
+PACKAGES_test += restic rsync sqlite3
 PACKAGES_test += xfsprogs            # a store with reflinks, in tests/durability/shared_room.sh
 PACKAGES_test += btrfs-progs         # second copies of volumes
 PACKAGES_test += postgresql          # tests/lib/postgres.sh makes an image of it
@@ -26,7 +26,7 @@ test-durability: $(CONDA_DATABASES) $(D)/peers/gosu
 test-deep: test-durability
 bench bench-volumes bench-second_copy: $(D)/programs/image.tar
 deep-inputs test-apps test-gui bench bench-updates: $(D)/programs/postgres17/.ready $(D)/programs/postgres18/.ready
-deep-inputs: $(D)/servers/mariadb/index.json
+deep-inputs test-apps: $(D)/servers/mariadb/index.json $(D)/servers/redis/index.json
 
 # Unpacked only, as installing them would start a server on this machine.
 test-vm-nfs: all $(D)/.packages-test $(D)/.packages-vm

@@ -12,12 +12,15 @@
 #include "roles/agent/disk_pulse.h"
 #include "roles/agent/pools.h"
 #include "roles/agent/sealed_spec.h"
+#include "roles/mesos/databases.h"
 #include "roles/runtime/container/freezer.h"
 #include "store/features.h"
 
 #define PLACE_US      (30 * SEC)
 #define LAST_ROUND_US (30 * SEC)
 #define COPIES_LEVEL  5 /* older agents mount no pool and keep no lease */
+
+#define PROCESSES_ASKED 64 /* of a container, for their names */
 
 /* In agent->copiers until both its process and its socket have ended. */
 struct copier_child {
@@ -163,7 +166,8 @@ int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, stru
 static bool runs_inside(const volume_Ask *work)
 {
 	return work->verb == volume_Ask_Verb_DUMP || work->verb == volume_Ask_Verb_CONSOLE ||
-	       work->verb == volume_Ask_Verb_BASE || work->verb == volume_Ask_Verb_UNBLOCK;
+	       work->verb == volume_Ask_Verb_BASE || work->verb == volume_Ask_Verb_UNBLOCK ||
+	       work->verb == volume_Ask_Verb_FLUSH;
 }
 
 static char *dump_command(const struct container *c)
@@ -175,11 +179,45 @@ static char *dump_command(const struct container *c)
 	return NULL;
 }
 
+/* NULL unless the container runs a database that keeps writes in memory. */
+static const char *flush_script(const struct container *c)
+{
+	AUTO_FREE char *cgroup = container_cgroup(c->agent, c->id);
+	AUTO_FREE pid_t *pids = NULL;
+	const size_t count = cgroup ? cgroup_pids(&c->agent->cgroups, cgroup, &pids) : 0;
+	for (size_t i = 0; i < MIN(count, (size_t)PROCESSES_ASKED); i++) {
+		AUTO_FREE char *path = xasprintf("/proc/%d/comm", (int)pids[i]);
+		AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+		char line[32];
+		const ssize_t n = fd < 0 ? 0 : read(fd, line, sizeof(line));
+		const struct database_engine *engine =
+			n > 1 ? databases_by_command(str_n(line, (size_t)n - 1)) : NULL;
+		if (engine && engine->flush)
+			return engine->flush;
+	}
+	return NULL;
+}
+
+static void set_flush_command(struct arena *a, const struct container *c, dcos_ContainerSpec *spec)
+{
+	const mesos_v1_CommandInfo *own = c->info->command;
+	const char *script = flush_script(c);
+	const char *const shell[] = { "/bin/sh", "-c", script ? script : "", "sh",
+				      own && own->value ? own->value : "" };
+	const size_t count = own ? own->arguments_count : 0;
+	spec->argv = memcpy(arena_array(a, char *, ARRAY_LEN(shell) + count), shell, sizeof(shell));
+	spec->argv_count = ARRAY_LEN(shell);
+	for (size_t i = 0; i < count; i++)
+		spec->argv[spec->argv_count++] = own->arguments[i];
+}
+
 static bool is_meant(const struct container *c, const volume_Ask *work)
 {
 	if (c->terminal || work->sources_count != 1 ||
 	    !volume_is_used_by(work->sources[0], c->info))
 		return false;
+	if (work->verb == volume_Ask_Verb_FLUSH)
+		return !c->session && flush_script(c);
 	return work->verb == volume_Ask_Verb_DUMP
 		       ? dump_command(c) != NULL
 		       : !c->session && !c->kill_wanted && cstr_eq(c->task_id, work->task);
@@ -187,7 +225,7 @@ static bool is_meant(const struct container *c, const volume_Ask *work)
 
 static struct container *find_host(const struct agent *a, const volume_Ask *work, struct err *e)
 {
-	bool declared = work->verb != volume_Ask_Verb_DUMP;
+	bool declared = work->verb != volume_Ask_Verb_DUMP && work->verb != volume_Ask_Verb_FLUSH;
 	map_each(&a->by_container, row) {
 		struct container *c = row->value;
 		if (!is_meant(c, work))
@@ -226,6 +264,8 @@ static int start_inside(struct copier_child *k, struct str place, struct err *e)
 		return err_set(e, E_CLOSED, "its task has just restarted; try again");
 	if (k->work->verb == volume_Ask_Verb_DUMP && set_dump_command(&k->arena, c, &spec, e) != 0)
 		return e->code;
+	if (k->work->verb == volume_Ask_Verb_FLUSH)
+		set_flush_command(&k->arena, c, &spec);
 	spec.has_session = spec.session = true;
 	if (pb_write(dcos_ContainerSpec_fields, &spec, &bytes, e) != 0)
 		return e->code;
@@ -326,7 +366,8 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 		return e->code;
 	if (ask->verb == volume_Ask_Verb_RECOVER && sealed_spec_write(a, f->arena, ask, e) != 0)
 		return e->code;
-	if (ask->verb == volume_Ask_Verb_UPGRADE &&
+	if ((ask->verb == volume_Ask_Verb_UPGRADE || ask->verb == volume_Ask_Verb_REHEARSE ||
+	     ask->verb == volume_Ask_Verb_TRY_IMAGE) &&
 	    sealed_spec_write_both(a, f->arena, ask, e) != 0)
 		return e->code;
 	if (ask->verb == volume_Ask_Verb_MIRROR)

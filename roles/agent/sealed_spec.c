@@ -25,6 +25,16 @@ static int confine(struct agent *a, struct arena *arena, const struct image *ima
 	return 0;
 }
 
+static void add_own_command(struct arena *arena, const struct image *image, dcos_ContainerSpec *s)
+{
+	const struct image_strings parts[] = { image->config.entrypoint, image->config.cmd };
+	s->argv = arena_array(arena, char *, parts[0].count + parts[1].count + 1);
+	s->argv_count = 0;
+	for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+		for (size_t k = 0; k < parts[i].count; k++)
+			s->argv[s->argv_count++] = parts[i].rows[k];
+}
+
 int sealed_spec_write(struct agent *a, struct arena *arena, volume_Ask *ask, struct err *e)
 {
 	AUTO_BUF struct buf bytes = BUF_INIT;
@@ -56,6 +66,8 @@ int sealed_spec_write(struct agent *a, struct arena *arena, volume_Ask *ask, str
 	};
 	if (confine(a, arena, &image, &s, e) != 0)
 		return e->code;
+	if (ask->upgrade)
+		add_own_command(arena, &image, &s);
 	if (ask->background)
 		build_spec_give_way(&s);
 	if (pb_write(dcos_ContainerSpec_fields, &s, &bytes, e) != 0)

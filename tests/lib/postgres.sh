@@ -40,7 +40,7 @@ build_postgres() { # [FLAG...]
 }
 
 use_postgres() { # MAJOR: conda-forge's, from here on
-	POSTGRES_PREFIX=$E2E_TOP/build/deps/programs/postgres$1
+	POSTGRES_PREFIX=$(realpath "$E2E_TOP/build/deps/programs/postgres$1") # its programs contain that path
 	. "$E2E_TOP/tests/lib/postgres.sh"
 }
 push_upgrade() { # MAJOR: an image that can convert a database

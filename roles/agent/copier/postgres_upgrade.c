@@ -5,6 +5,8 @@
  * new data directory, which then replaces the old one in the copy.
  * Both containers are without a network, and share only a directory with their sockets. Their entry
  * points do not run, so neither do init scripts.
+ *
+ * REHEARSE and TRY_IMAGE work on a copy that is thrown away, while the service still runs.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -25,6 +27,7 @@
 #include "roles/runtime/host/dir_tree.h"
 
 #define SILENT_US     DAY /* a dump prints nothing, and can be cancelled */
+#define TRY_US        (15 * MINUTE)
 #define VERSION_BYTES 16
 
 /* clang-format off */
@@ -48,7 +51,40 @@ static const char prelude[] =
 	"  done\n"
 	"}\n";
 
-/* Prints a line when it serves, and ends when it reads one. */
+/* Extensions need these settings. A config_file that the service mounts is not here. */
+static const char settings_script[] =
+	"initdb -V; pg_dumpall -V; psql -V\n"
+	"for word; do\n"
+	"  shift\n"
+	"  case ${word#--} in\n"
+	"  config[_-]file=*) [ ! -r \"${word#*=}\" ] || set -- \"$@\" \"--${word#--}\" ;;\n"
+	"  shared[_-]preload[_-]libraries=* | cron.database_name=*) set -- \"$@\" \"--${word#--}\" ;;\n"
+	"  esac\n"
+	"done\n"
+	"for name in shared_preload_libraries cron.database_name; do\n"
+	"  value=$(postgres -D \"$OLD\" \"$@\" -C $name 2>/dev/null) || continue\n"
+	"  echo \"$name='$value'\"\n"
+	"done >/shared/settings\n";
+
+/*
+ * A new version that serves beside the unchanged old files has begun an empty database. An image that
+ * has the old version too may run it briefly before a conversion, or for good.
+ */
+static const char try_script[] =
+	"unset PGHOST PGDATABASE PGOPTIONS\n"
+	"rm -f \"$OLD/postmaster.pid\"\n"
+	"version=$(cat \"$OLD/PG_VERSION\")\n"
+	"\"$@\" >/dev/null 2>&1 &\n"
+	"data=${PGDATA:-$OLD} n=0\n"
+	"serves() { case $(cat \"$data/postmaster.pid\") in *ready*) ;; *) return 1 ;; esac; }\n"
+	"until serves && [ \"$(cat \"$data/PG_VERSION\")\" != \"$version\" ]; do\n"
+	"  ! serves || [ $((n += 1)) -lt 150 ] || exit 0\n"
+	"  kill -0 $!\n"
+	"  sleep 0.2\n"
+	"done\n"
+	"[ \"$(cat \"$OLD/PG_VERSION\")\" != \"$version\" ]\n";
+
+/* Prints a line when it serves, and ends when it reads one. The old image may lack a new library. */
 static const char old_script[] =
 	"rm -f \"$OLD/postmaster.pid\"\n"
 	"echo 'local all all trust' >/shared/hba\n"
@@ -56,10 +92,13 @@ static const char old_script[] =
 	"  \"hba_file='/shared/hba'\" \"ident_file='/dev/null'\" dynamic_shared_memory_type=mmap \\\n"
 	"  fsync=off full_page_writes=off autovacuum=off jit=off wal_level=logical \\\n"
 	"  max_replication_slots=1000 max_prepared_transactions=100 \\\n"
-	"  max_logical_replication_workers=0 max_locks_per_transaction=1024 \\\n"
+	"  max_worker_processes=0 max_logical_replication_workers=0 max_locks_per_transaction=1024 \\\n"
 	"  log_min_messages=fatal \"log_line_prefix=''\" >/shared/conf\n"
-	"echo \"COPY (SELECT rolname FROM pg_authid WHERE oid = 10) TO '/shared/user'\" |\n"
-	"  postgres --single -D \"$OLD\" --config_file=/shared/conf template1 >/dev/null\n"
+	"single() { postgres --single -D \"$OLD\" --config_file=/shared/conf template1 >/dev/null; }\n"
+	"cat /shared/conf >/shared/plain\n"
+	"cat /shared/settings >>/shared/conf\n"
+	"single 2>/dev/null || cat /shared/plain >/shared/conf\n"
+	"echo \"COPY (SELECT rolname FROM pg_authid WHERE oid = 10) TO '/shared/user'\" | single\n"
 	"serve \"$OLD\" 1\n"
 	"lost=$(sql -c \"SELECT 'prepared transactions' FROM pg_prepared_xacts\n"
 	"  UNION SELECT 'subscriptions' FROM pg_subscription\n"
@@ -96,18 +135,20 @@ static const char new_script[] =
 	"initdb -D /new -U \"$PGUSER\" -A trust --no-sync -E \"$(old 'pg_encoding_to_char(encoding)')\" \\\n"
 	"  --lc-collate=\"$(old datcollate)\" --lc-ctype=\"$(old datctype)\" ${sums:+-k} \\\n"
 	"  ${icu:+--locale-provider=$provider --$provider-locale=$icu} >/dev/null\n"
+	"cat /shared/settings >>/shared/conf\n"
 	"serve /new 2 '--wal_level=minimal --max_wal_senders=0 --max_wal_size=128MB'\n"
 	"server=$!\n"
 	"exists=$(sql -c \"SELECT format('CREATE ROLE %I;', session_user)\")\n"
-	"{ pg_dumpall -p 1 2>/shared/complaint && : >/shared/dumped; } | {\n"
+	"{ pg_dumpall -p 1 ${REHEARSES:+--schema-only} 2>/shared/complaint && : >/shared/dumped; } | {\n"
 	"  while IFS= read -r line && [ \"$line\" != \"$exists\" ]; do\n"
 	"    printf '%s\\n' \"$line\"\n"
 	"  done >/shared/head\n"
+	"  PGOPTIONS=${PGOPTIONS% -c search_path=*}\n" /* scripts of extensions read the default */
 	"  sql -f /shared/head -f - >/dev/null\n"
 	"}\n"
 	"[ -e /shared/dumped ] || fail \"$(cat /shared/complaint)\"\n"
 	"sql -p 1 -c 'SELECT datname FROM pg_database WHERE datallowconn' >/shared/databases\n"
-	"while IFS= read -r PGDATABASE; do\n"
+	"while [ -z \"$REHEARSES\" ] && IFS= read -r PGDATABASE; do\n"
 	"  sql -p 1 -f /inventory.sql -c '\\echo end' >/shared/before &\n"
 	"  sql -c ANALYZE -f /inventory.sql -c '\\echo end' >/shared/after\n"
 	"  wait $!\n"
@@ -133,7 +174,9 @@ struct major_upgrade {
 	const char *old_path, *new_path; /* of the data directories in the volume: "" or "/a/b" */
 	dcos_ContainerSpec old_spec, new_spec;
 	struct cgroup_host cgroups;
+	char *copy;             /* the path of the files that may be changed; NULL: none yet */
 	const char *user_files; /* lines */
+	unsigned long old_major, new_major;
 	unsigned runs;
 };
 
@@ -144,31 +187,58 @@ static char *in_stage(const struct major_upgrade *v, const char *name)
 
 /* ---- the containers ---- */
 
+/* A script's arguments are the image's own command, and for the settings those of the service too. */
+static void set_command(const struct major_upgrade *v, const char *script, char *old,
+			dcos_ContainerSpec *s)
+{
+	const volume_Upgrade *u = v->work->upgrade;
+	const bool rehearses = v->work->verb == volume_Ask_Verb_REHEARSE;
+	char *const shell[] = {
+		"/bin/sh",
+		"-c",
+		arena_printf(v->arena, "OLD=$1 REHEARSES=$2; shift 2\n%s%s", prelude, script),
+		"sh",
+		old,
+		rehearses ? "yes" : ""
+	};
+	char **argv =
+		arena_array(v->arena, char *, ARRAY_LEN(shell) + s->argv_count + u->args_count);
+	pb_size_t count = ARRAY_LEN(shell);
+	memcpy(argv, shell, sizeof(shell));
+	for (size_t i = 0; i < s->argv_count; i++)
+		argv[count++] = s->argv[i];
+	for (size_t i = 0; script == settings_script && i < u->args_count; i++)
+		argv[count++] = u->args[i];
+	s->argv = argv;
+	s->argv_count = count;
+}
+
 static int start(struct major_upgrade *v, const dcos_ContainerSpec *image, const char *script,
 		 struct inside_program *p, struct err *e)
 {
 	struct arena *a = v->arena;
 	dcos_ContainerSpec s = *image;
 	char *old = arena_printf(a, "%s%s", s.mounts->target, v->old_path);
-	char *argv[] = { "/bin/sh", "-c", arena_printf(a, "OLD=$1\n%s%s", prelude, script), "sh",
-			 old };
 	s.user = arena_printf(a, "%u:%u", (unsigned)v->owner.st_uid, (unsigned)v->owner.st_gid);
 	const char *users = arena_printf(a, "postgres:x:%s::/:\n", s.user);
 	dcos_ContainerMount mounts[] = {
 		*s.mounts,
 		{ .source = in_stage(v, "new"), .target = "/new" },
 		{ .source = in_stage(v, "shared"), .target = "/shared" },
+		{ .source = in_stage(v, "shared"), .target = "/var/run/postgresql" },
 		{ .target = "/etc/passwd", .secret = pb_bytes_put(a, str_of(users)) },
 		{ .target = "/inventory.sql", .secret = pb_bytes_put(a, str_of(inventory_sql)) },
 		/* Only for the old server: the user's settings may name files that it lacks. */
 		{ .target = arena_printf(a, "%s/" POSTGRES_OWN_CONF, old),
 		  .secret = pb_bytes_put(a, STR("\n")) },
 	};
-	mounts[0].source = v->work->paths[v->work->paths_count - 1];
+	/* Until a conversion's stage is filled, the scripts read the volume itself. */
+	mounts[0].read_only = mounts[0].has_read_only = !v->copy;
+	if (v->copy && !mounts[0].within)
+		mounts[0].source = v->copy;
 	s.mounts = mounts;
 	s.mounts_count = ARRAY_LEN(mounts) - (image != &v->old_spec);
-	s.argv = argv;
-	s.argv_count = ARRAY_LEN(argv);
+	set_command(v, script, old, &s);
 	s.has_takes_input = s.takes_input = true;
 	s.writable = in_stage(v, arena_printf(a, "%u", v->runs++));
 	return inside_start_sealed(p, &v->cgroups, &s, e);
@@ -216,25 +286,106 @@ static int make_directory(const struct major_upgrade *v, const char *name, struc
 								  : 0;
 }
 
+static int ask_versions(struct major_upgrade *v, struct err *e)
+{
+	AUTO_INSIDE struct inside_program program = { 0 };
+	AUTO_BUF struct buf version = BUF_INIT;
+	const pb_msgdesc_t *fields = dcos_ContainerSpec_fields;
+	struct str said;
+	if (fstat(v->dir, &v->owner) != 0)
+		return err_sys(e, "read the data directory");
+	if (data_dir_read(v->dir, "PG_VERSION", 0, VERSION_BYTES, &version, e) != 0 ||
+	    pb_read(v->arena, fields, pb_bytes_view(v->work->old_spec), &v->old_spec, e) != 0 ||
+	    pb_read(v->arena, fields, pb_bytes_view(v->work->spec), &v->new_spec, e) != 0 ||
+	    make_directory(v, "new", e) != 0 || make_directory(v, "shared", e) != 0 ||
+	    inside_seal(&v->new_spec, &v->cgroups, e) != 0 ||
+	    start(v, &v->new_spec, "postgres -V", &program, e) != 0 ||
+	    inside_read(&program, MINUTE, &said, e) != 0)
+		return e->code;
+	const char *text = arena_str(v->arena, said);
+	v->old_major = strtoul(buf_cstr(&version), NULL, 10);
+	v->new_major = strtoul(text + strcspn(text, "0123456789"), NULL, 10);
+	return finish(&program, STR(""), e) != 0 ? err_wrap(e, "the new image") : 0;
+}
+
 static int prepare(struct major_upgrade *v, struct err *e)
 {
 	AUTO_INSIDE struct inside_program check = { 0 };
-	const pb_msgdesc_t *fields = dcos_ContainerSpec_fields;
 	AUTO_BUF struct buf files = BUF_INIT;
+	if (v->new_major < v->old_major)
+		return err_set(e, E_INVALID,
+			       "the files are of PostgreSQL %lu, and the image has the older "
+			       "version %lu; choose an image of version %lu or later",
+			       v->old_major, v->new_major, v->old_major);
 	if (data_dir_user_files(v->dir, &files) != 0)
 		return err_set(e, E_TOOBIG,
 			       "the data directory has files of your own that would be lost: large "
 			       "ones, symlinks, deep directories, or too many; move them out");
 	v->user_files = arena_strdup(v->arena, buf_cstr(&files));
-	if (fstat(v->dir, &v->owner) != 0)
-		return err_sys(e, "read the data directory");
-	if (pb_read(v->arena, fields, pb_bytes_view(v->work->old_spec), &v->old_spec, e) != 0 ||
-	    pb_read(v->arena, fields, pb_bytes_view(v->work->spec), &v->new_spec, e) != 0 ||
-	    find_new_path(v, e) != 0 || make_directory(v, "new", e) != 0 ||
-	    make_directory(v, "shared", e) != 0 || inside_seal(&v->new_spec, &v->cgroups, e) != 0 ||
-	    start(v, &v->new_spec, "initdb -V; pg_dumpall -V; psql -V", &check, e) != 0)
+	if (find_new_path(v, e) != 0 || start(v, &v->new_spec, settings_script, &check, e) != 0)
 		return e->code;
 	return finish(&check, STR(""), e) != 0 ? err_wrap(e, "the new image") : 0;
+}
+
+/* ---- an image that may convert the files itself ---- */
+
+/* Whoever has upgraded by hand may have left the directories of both versions in the volume. */
+static bool has_own_directory(struct major_upgrade *v)
+{
+	AUTO_FD int volume = open(v->work->paths[0], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	AUTO_BUF struct buf version = BUF_INIT;
+	struct err e = { 0 };
+	return find_new_path(v, &e) == 0 &&
+	       data_dir_read(volume, arena_printf(v->arena, ".%s/PG_VERSION", v->new_path), 0,
+			     VERSION_BYTES, &version, &e) == 0 &&
+	       strtoul(buf_cstr(&version), NULL, 10) == v->new_major;
+}
+
+static char *describe_mismatch(struct major_upgrade *v)
+{
+	const char *remedy = "choose an image of the files' version, or undo the upgrade with "
+			     "`dcos compose rollback --with-data`";
+	if (v->new_major > v->old_major)
+		remedy = "run `dcos compose up -d --upgrade-postgres`";
+	return arena_printf(v->arena,
+			    "PostgreSQL %lu cannot read the files that version %lu has written; %s",
+			    v->new_major, v->old_major, remedy);
+}
+
+static void set_variable(struct arena *a, dcos_ContainerSpec *s, const char *name,
+			 const char *value)
+{
+	if (!value || !value[0])
+		return;
+	char **env = arena_array(a, char *, s->env_count + 1U);
+	pb_size_t count = 0;
+	for (size_t i = 0; i < s->env_count; i++)
+		if (!cstr_starts(s->env[i], name) || s->env[i][strlen(name)] != '=')
+			env[count++] = s->env[i];
+	env[count++] = arena_printf(a, "%s=%s", name, value);
+	s->env = env;
+	s->env_count = count;
+}
+
+static int try_image(struct major_upgrade *v, struct err *e)
+{
+	AUTO_INSIDE struct inside_program server = { 0 };
+	const volume_Upgrade *u = v->work->upgrade;
+	dcos_ContainerMount *mount = v->new_spec.mounts;
+	struct str said;
+	mount->target = u->mount;
+	if (u->subpath && v->old_path[0] && cstr_starts(v->old_path + 1, u->subpath)) {
+		mount->within = v->copy;
+		mount->source = u->subpath;
+		v->old_path += strlen(u->subpath) + 1;
+	}
+	set_variable(v->arena, &v->new_spec, "PGDATA", u->data_dir);
+	set_variable(v->arena, &v->new_spec, "POSTGRES_USER", u->user);
+	if (data_dir_detach(v->copy, e) != 0 ||
+	    start(v, &v->new_spec, try_script, &server, e) != 0 ||
+	    inside_read(&server, TRY_US, &said, e) != 0)
+		return e->code;
+	return finish(&server, STR(""), e);
 }
 
 /* ---- afterwards ---- */
@@ -335,25 +486,38 @@ static int exchange_directories(struct major_upgrade *v, struct err *e)
 	return 0;
 }
 
+static int work_on_copy(struct major_upgrade *v, struct err *e)
+{
+	const volume_Ask *work = v->work;
+	const size_t last = work->verb == volume_Ask_Verb_UPGRADE ? 1 : 0;
+	if (work->sources_count != last + 1 ||
+	    !cstr_starts(work->sources[last], VOLUME_DIR_INCOMING))
+		return err_set(e, E_MALFORMED, "only a staged copy is converted");
+	v->copy = work->paths[last];
+	if (work->verb == volume_Ask_Verb_TRY_IMAGE)
+		return try_image(v, e);
+	if (work->verb == volume_Ask_Verb_REHEARSE)
+		return dump_and_restore(v, e);
+	return fill_stage(v, e) != 0 || dump_and_restore(v, e) != 0 ? e->code
+								    : exchange_directories(v, e);
+}
+
 int copier_upgrade(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_BUF struct buf version = BUF_INIT;
 	AUTO_FREE char *path = NULL;
 	AUTO_FD int dir = -1;
-	if (data_dir_open(work->paths[0], &path, &dir, e) != 0 ||
-	    data_dir_read(dir, "PG_VERSION", 0, VERSION_BYTES, &version, e) != 0)
+	const bool tries = work->verb == volume_Ask_Verb_TRY_IMAGE;
+	if (data_dir_open(work->paths[0], &path, &dir, e) != 0)
 		return e->code;
-	if (strtoul(buf_cstr(&version), NULL, 10) == work->upgrade->major)
-		return channel_answer(c, &(volume_Piece){ .end = true }, e);
 	struct major_upgrade v = { .arena = &a, .work = work, .dir = dir, .old_path = path + 1 };
-	if (prepare(&v, e) != 0 || channel_confirm(c, e) != 0 || channel_await(c, e) != 0)
+	if (ask_versions(&v, e) != 0)
 		return e->code;
-
-	if (work->sources_count != 2 || !cstr_starts(work->sources[1], VOLUME_DIR_INCOMING))
-		return err_set(e, E_MALFORMED, "only a staged copy is converted");
-	if (fill_stage(&v, e) != 0 || dump_and_restore(&v, e) != 0 ||
-	    exchange_directories(&v, e) != 0)
+	if (v.old_major == v.new_major || (tries && has_own_directory(&v)))
+		return channel_answer(c, &(volume_Piece){ .end = true }, e);
+	if ((!tries && prepare(&v, e) != 0) ||
+	    channel_answer(c, &(volume_Piece){ .warning = describe_mismatch(&v) }, e) != 0 ||
+	    channel_await(c, e) != 0 || work_on_copy(&v, e) != 0)
 		return e->code;
 	return channel_confirm(c, e);
 }

@@ -14,6 +14,7 @@
 #include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/schemas.h"
 #include "roles/cli/compose/trial_checks.h"
+#include "roles/cli/compose/trial_data.h"
 #include "roles/cli/compose/try_update.h"
 #include "roles/compose/release/trial_rules.h"
 
@@ -106,6 +107,17 @@ static int check_only_images_change(struct project *p, const struct dom *order, 
 	return 0;
 }
 
+/* Nobody watches an automatic update, so it needs a way back for all data. */
+static int check_all_is_saved(struct project *p, struct err *e)
+{
+	const char *left_out = data_list_left_out(&p->facts, trial_data_list(p), data_is_in_points);
+	if (!left_out)
+		return 0;
+	return err_set(e, E_CONFLICT,
+		       "a restore point would leave out %.300s; update by hand, " TRIAL_DATA_ADVICE,
+		       left_out);
+}
+
 /* -> {verdict, reason} */
 static int job_try(struct project *p, struct dom *order, struct dom *result, struct err *e)
 {
@@ -113,12 +125,16 @@ static int job_try(struct project *p, struct dom *order, struct dom *result, str
 						[TRIAL_FAILED] = VERDICT_FAILED,
 						[TRIAL_NOT_JUDGED] = VERDICT_NOT_JUDGED };
 	struct trial_outcome outcome;
+	/* A user of the page names the release that they have seen. */
+	const bool is_automatic = dom_true(order, "onlyImages") && !dom_find(order, "basedOn");
 	dom_each(project_order(p), member)
 		dom_put_text(order, member->key, arena_strdup(order->arena, member->text));
 	if (deployed_load_order(p, order, e) != 0 || project_survey(p, e) != 0)
 		return e->code;
 	if (dom_true(order, "onlyImages") &&
 	    (complete_update(p, order, e) != 0 || check_only_images_change(p, order, e) != 0))
+		return e->code;
+	if (is_automatic && check_all_is_saved(p, e) != 0)
 		return e->code;
 	if (try_update_stored(p, order, &outcome, e) != 0)
 		return e->code;

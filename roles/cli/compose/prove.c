@@ -4,6 +4,7 @@
 #include "net/dom_json.h"
 #include "roles/cli/compose/proof_turn.h"
 #include "roles/cli/compose/trial_checks.h"
+#include "roles/cli/compose/trial_data.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/trial_rules.h"
@@ -220,7 +221,7 @@ static bool compare_unsaved(struct project_trial *t, const struct dom *restored,
 static struct dom *list_previous(struct project_trial *t, const struct proved_backup *b,
 				 const struct dom *restored)
 {
-	struct dom *all = list_saved(t, b->previous);
+	struct dom *all = list_saved(t, t->flags.force ? NULL : b->previous);
 	dom_each(all, database) {
 		if (!dom_find(restored, database->key))
 			dom_remove(all, database);
@@ -267,6 +268,43 @@ static bool check_databases(struct project_trial *t, const struct proved_backup 
 		trial_say("  the database %s is readable (tables with rows: %s)", database->key,
 			  dom_text(database, "filled", ""));
 	return check_not_premature(t, saved);
+}
+
+static bool is_recorded(const struct cli_flags *f)
+{
+	return !f->backup && !f->backup_store;
+}
+
+static bool compare_with_last_pass(struct project_trial *t, struct dom *contents)
+{
+	AUTO_ANSWER struct answer last = { 0 };
+	const char *id = t->original->to.group;
+	AUTO_FREE char *path = client_path(KEYS_PATH PROOFS_KEY_PASSED, id, "");
+	struct err e = { 0 };
+	if (client_call(t->copy.cli, GET, path, NULL, (const int[]){ 404, 0 }, &last, &e) != 0)
+		return trial_give_up(t, &e);
+	const struct dom *passed =
+		is_recorded(&t->flags) ? dom_json_read(t->arena, answer_json(&last)) : NULL;
+	const char *when =
+		arena_printf(t->arena, "in the backup %s", dom_text(passed, "backup", ""));
+	const char *advice = arena_printf(t->arena,
+					  "restore an earlier backup, or if that is meant, run "
+					  "`dcos backup prove %s --accept-loss`",
+					  id);
+	return trial_data_count(t, contents) &&
+	       trial_data_compare(t, t->flags.force ? contents : dom_find(passed, "contents"),
+				  contents, when, advice);
+}
+
+static int store_pass(const struct project_trial *t, const struct proved_backup *b,
+		      struct dom *contents, struct err *e)
+{
+	AUTO_ANSWER struct answer stored = { 0 };
+	AUTO_FREE char *path = client_path(KEYS_PATH PROOFS_KEY_PASSED, t->original->to.group, "");
+	struct dom *passed = dom_new(t->arena, DOM_MAP);
+	dom_put_text(passed, "backup", b->id);
+	dom_put(passed, "contents", contents);
+	return client_call(t->original->cli, PUT, path, project_json(passed), NULL, &stored, e);
 }
 
 /* The backup is not to blame if the project needs the outside, or if no copy fits on the disk. */
@@ -326,12 +364,19 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	if (!uses_any(&p, b->volumes) && !uses_any(&p, dom_json_read(&p.facts, p.to.volumes)))
 		return 0;
 	const char *group = arena_printf(&p.facts, PROOFS_GROUP "%s", parent);
+	const char *left_out = data_list_left_out(&p.facts, trial_data_list(&p), data_is_in_clones);
+	struct dom *contents = dom_new(&p.facts, DOM_MAP);
 	const bool may_start = trial_open(&t, &p, group) && check_room_and_logs(&t, b);
 	const bool has_started = may_start && start_on_backup(&t, b);
-	if (has_started && check_images(&t) && check_databases(&t, b) && test)
+	if (has_started && check_images(&t) && check_databases(&t, b) &&
+	    compare_with_last_pass(&t, contents) && test)
 		(void)trial_run_test(&t, test, NULL);
 	if (t.verdict == TRIAL_PASSED && b->lacking_image) /* it may be another project's */
 		(void)trial_stop(&t, TRIAL_NOT_JUDGED, "%s", b->lacking_image);
+	const bool has_good_volumes = t.verdict == TRIAL_PASSED;
+	if (has_good_volumes && left_out)
+		(void)trial_stop(&t, TRIAL_NOT_JUDGED,
+				 "the copy has run without %s; " TRIAL_DATA_ADVICE, left_out);
 	trial_close(&t);
 	if (may_start && !has_started && t.verdict == TRIAL_FAILED &&
 	    fails_on_present_data(&p, group))
@@ -344,7 +389,11 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	    is_of_earlier_release(&p, b))
 		trial_say("The project has changed since this backup; " PROVE_ANEW);
 	counts[t.verdict]++;
-	return c->flags.backup || c->flags.backup_store ? 0 : store_verdict(&t, b, e);
+	if (!is_recorded(&c->flags))
+		return 0;
+	if (has_good_volumes && !c->interrupted && store_pass(&t, b, contents, e) != 0)
+		return e->code;
+	return store_verdict(&t, b, e);
 }
 
 /* ---- the command ---- */
@@ -451,6 +500,8 @@ static int cmd_prove(struct cli *c, struct err *e)
 	if (c->flags.name && c->argc == 0)
 		return err_set(e, E_USAGE,
 			       "--test names a service of one project; name that project");
+	if (c->flags.force && c->argc == 0)
+		return err_set(e, E_USAGE, "--accept-loss is for one project; name that project");
 	c->flags.steady_us = STEADY_US;
 	if (proof_turn_take(&turn, c, e) != 0 || choose_backup(c, &a, &backup, e) != 0 ||
 	    client_get(c, COMPOSE_API "/projects?brief=true", &projects, e) != 0)
@@ -476,6 +527,7 @@ static int cmd_prove(struct cli *c, struct err *e)
 
 /* clang-format off */
 static const struct flag prove_flags[] = {
+	{ "accept-loss",  FLAG_BOOL,     FLAG_AT(force),   NULL, 0, 0,   NULL, "the rows that earlier backups had were deleted on purpose" },
 	{ "backup",       FLAG_STRING,   FLAG_AT(backup),  NULL, 0, 0,   NULL, "id of the backup (default: the newest)" },
 	{ "test",         FLAG_STRING,   FLAG_AT(name),    NULL, 0, 0,   NULL, "also run this service on the copy" },
 	{ "wait-timeout", FLAG_DURATION, FLAG_AT(wait_us), "6h", 0, DAY, NULL, "for a copy to be restored and started" },

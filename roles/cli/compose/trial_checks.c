@@ -154,31 +154,38 @@ static const char in_each_database[] = "set -e\n"
 				       "--set=ON_ERROR_STOP=1 --set=VERBOSITY=terse\n"
 				       "done\n";
 
-static bool has_postgres(struct arena *a, struct str processes)
+bool trial_find_engine(struct project_trial *t, struct project *p,
+		       const struct service_instance *one, const struct database_engine **out)
 {
-	for (yyjson_val *row; processes.len > 0;) {
-		if (json_parse_in(a, str_cut(&processes, '\n'), &row, NULL) != 0)
+	const struct tool_call ps = { .words = { "ps" }, .as_service = true };
+	struct err e = { 0 };
+	const char *text = "";
+	if (instances_run_tool(p, one, &ps, &text, &e) != 0)
+		return trial_give_up(t, &e);
+	for (struct str rest = str_of(text); rest.len > 0;) {
+		yyjson_val *row;
+		if (json_parse_in(t->arena, str_cut(&rest, '\n'), &row, NULL) != 0)
 			continue;
-		struct str words = str_of(json_str(row, "command", ""));
-		const struct str program = str_cut(&words, ' ');
-		if (str_eq_c(program, "postgres") || str_ends(program, STR("/postgres")))
-			return true;
+		const struct database_engine *engine =
+			databases_by_command(str_of(json_str(row, "command", "")));
+		if (engine && engine->count)
+			*out = engine;
 	}
-	return false;
+	return true;
 }
 
 static bool ask_instance(struct project_trial *t, struct project *p,
 			 const struct service_instance *one, const char *script, struct dom *out)
 {
-	const struct tool_call ps = { .words = { "ps" }, .as_service = true };
+	const struct database_engine *engine = NULL;
 	struct tool_call shell = { .program = "/bin/sh",
 				   .words = { "-c", as_superuser, await_login, script },
 				   .as_service = true };
 	struct err e = { 0 };
 	const char *text = "";
-	if (instances_run_tool(p, one, &ps, &text, &e) != 0)
-		return trial_give_up(t, &e);
-	if (!has_postgres(t->arena, str_of(text)))
+	if (!trial_find_engine(t, p, one, &engine))
+		return false;
+	if (engine != &database_engines[ENGINE_POSTGRES])
 		return true;
 	if (instances_run_tool(p, one, &shell, NULL, &e) != 0)
 		return trial_stop(t, TRIAL_NOT_JUDGED,

@@ -2,7 +2,9 @@
 /* The steps of a trial that look at the copy. They return as those of trial.h do. */
 #pragma once
 
+#include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/trial.h"
+#include "roles/mesos/databases.h"
 
 /* Whether the original's servers have memory for its services once more, if the user may see that. */
 bool trial_check_memory(struct project_trial *t);
@@ -10,6 +12,9 @@ bool trial_check_memory(struct project_trial *t);
 void trial_ask_original(struct project_trial *t);
 /* Waits until each service of the copy works, and has run for steady_us without a crash. */
 bool trial_check_services(struct project_trial *t, int64_t steady_us);
+/* Sets *out if the instance runs the server of a SQL database. */
+bool trial_find_engine(struct project_trial *t, struct project *p,
+		       const struct service_instance *one, const struct database_engine **out);
 /*
  * Runs a script of psql in each database of each PostgreSQL of `p`, the copy or the original. The
  * script prints one JSON object with a `name`, which is added to `out` as SERVICE/NAME.

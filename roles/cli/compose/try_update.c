@@ -5,6 +5,7 @@
 
 #include "net/dom_json.h"
 #include "roles/cli/compose/trial_checks.h"
+#include "roles/cli/compose/trial_data.h"
 #include "roles/compose/release/trial_rules.h"
 #include "roles/terminal/amounts.h"
 
@@ -25,6 +26,7 @@ struct update_trial {
 	bool has_disk;          /* with the files. If not, the leader has checked the memory */
 	yyjson_val *running;    /* the original's release */
 	struct dom *collations; /* of the copy's databases before the update */
+	struct dom *contents;   /* of the copy before the update */
 	struct dom *pins;       /* the images that have been tried */
 };
 
@@ -74,7 +76,8 @@ static bool start_running_release(struct update_trial *u)
 	if (pin_images(t, u->running, NULL, dom_new(t->arena, DOM_MAP)) &&
 	    (!u->has_disk || trial_check_memory(t)) && trial_release(t, trial_first_order(t)) &&
 	    trial_check_services(t, 0) &&
-	    trial_ask_databases(t, &t->copy, collation_script, u->collations))
+	    trial_ask_databases(t, &t->copy, collation_script, u->collations) &&
+	    trial_data_count(t, u->contents))
 		return true;
 	if (t->verdict == TRIAL_FAILED)
 		(void)trial_stop(t, TRIAL_NOT_JUDGED,
@@ -103,25 +106,39 @@ static bool update_copy(struct update_trial *u)
 	       pin_images(t, t->release, p->to.services, u->pins);
 }
 
+static bool check_contents(struct update_trial *u)
+{
+	struct project_trial *t = &u->trial;
+	struct dom *now = dom_new(t->arena, DOM_MAP);
+	return trial_data_count(t, now) &&
+	       trial_data_compare(t, u->contents, now, "before the update",
+				  "if that is meant, deploy without a trial");
+}
+
 static bool check_collations(struct update_trial *u)
 {
+	AUTO_BUF struct buf names = BUF_INIT, repairs = BUF_INIT;
 	struct project_trial *t = &u->trial;
 	struct dom *now = dom_new(t->arena, DOM_MAP);
 	if (u->collations->first && !trial_ask_databases(t, &t->copy, collation_script, now))
 		return false;
-	dom_each(now, database)
-		if (dom_true(database, "stale") &&
-		    !dom_true(dom_find(u->collations, database->key), "stale"))
-			return trial_stop(t, TRIAL_FAILED,
-					  "the collation version of the database %s changes, so "
-					  "its indexes of text may be wrong. Choose a tag with the "
-					  "same distribution as before; "
-					  "or deploy without a trial, and at once run `REINDEX "
-					  "DATABASE \"%s\"` and `ALTER DATABASE \"%s\" REFRESH "
-					  "COLLATION VERSION` in psql",
-					  database->key, dom_text(database, "name", ""),
-					  dom_text(database, "name", ""));
-	return true;
+	dom_each(now, database) {
+		const char *name = dom_text(database, "name", "");
+		if (!dom_true(database, "stale") ||
+		    dom_true(dom_find(u->collations, database->key), "stale"))
+			continue;
+		buf_printf(&names, "%s%s", names.len > 0 ? " and of " : "", database->key);
+		buf_printf(&repairs,
+			   "%s in %s `REINDEX DATABASE \"%s\"` and `ALTER DATABASE \"%s\" REFRESH "
+			   "COLLATION VERSION`",
+			   repairs.len > 0 ? "," : "", database->key, name, name);
+	}
+	return names.len == 0 ||
+	       trial_stop(t, TRIAL_FAILED,
+			  "the collation version of the database %s changes, so indexes of text "
+			  "may be wrong. Choose a tag with the same distribution as before; or "
+			  "deploy without a trial, and at once run with psql%s",
+			  buf_cstr(&names), buf_cstr(&repairs));
 }
 
 /* A push has lost its stand-ins by now. Its release has them, but not the test's own files. */
@@ -195,6 +212,7 @@ static int judge(struct project *p, struct dom *order, bool has_disk, struct tri
 				  .has_disk = has_disk,
 				  .running = current_release(p),
 				  .collations = dom_new(&p->facts, DOM_MAP),
+				  .contents = dom_new(&p->facts, DOM_MAP),
 				  .pins = dom_new(&p->facts, DOM_MAP) };
 	struct project_trial *t = &u.trial;
 	if (project_require_stored(p, e) != 0)
@@ -212,9 +230,10 @@ static int judge(struct project *p, struct dom *order, bool has_disk, struct tri
 	if (project_release(p, order, true, e) != 0) /* a refusal should come before a long trial */
 		return e->code;
 
+	const char *left_out = data_list_left_out(&p->facts, trial_data_list(p), data_is_in_clones);
 	if (trial_open(t, p, arena_printf(&p->facts, "%s-trial", p->to.group)) &&
 	    check_original_unchanged(&u) && start_running_release(&u) && update_copy(&u) &&
-	    check_collations(&u) && (!test || run_test(&u, test)))
+	    check_contents(&u) && check_collations(&u) && (!test || run_test(&u, test)))
 		report_way_back(&u);
 	trial_close(t);
 	if (t->verdict != TRIAL_PASSED || !check_original_unchanged(&u)) {
@@ -227,7 +246,8 @@ static int judge(struct project *p, struct dom *order, bool has_disk, struct tri
 	dom_each(u.pins, pin)
 		dom_put_text(dom_open(order, "images", DOM_MAP), pin->key, pin->text);
 	*out = (struct trial_outcome){ .verdict = TRIAL_PASSED };
-	trial_say("Trial passed");
+	trial_say("Trial passed%s%s", left_out ? ", but was tried without " : "",
+		  left_out ? left_out : "");
 	return 0;
 }
 

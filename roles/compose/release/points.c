@@ -4,6 +4,7 @@
 #include "net/base/time.h"
 #include "net/dom_json.h"
 #include "roles/compose/release/add_step.h"
+#include "roles/compose/release/data_list.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
@@ -190,21 +191,10 @@ static const char *list_volumes(struct release_plan *p, const struct dom *point)
 static void warn_of_left_out(struct release_plan *p, const struct dom *point)
 {
 	struct dom *places = dom_new(&p->compose.arena, DOM_MAP);
-	yyjson_val *v;
-	size_t i, n;
-	yyjson_arr_foreach(p->to.volumes, i, n, v)
-		if (holds_project_data(p, v))
-			dom_put_bool(places, json_str(v, "name", ""), true);
-	dom_each(p->apps, app)
-		dom_each(dom_at(app, "container.volumes"), row) {
-			const char *place =
-				dom_text(row, "external.name", dom_text(row, "hostPath", NULL));
-			if (place && !is_in_project(p, place) &&
-			    cstr_eq(dom_text(row, "mode", ""), "RW"))
-				dom_put_bool(places, place, true);
-		}
-	dom_each(dom_find(point, "volumes"), name)
-		dom_remove(places, dom_find(places, name->text));
+	const struct dom *volumes = dom_json_read(places->arena, p->to.volumes);
+	for (const struct data_entry *d = data_list(p->to.group, p->apps, volumes); d; d = d->next)
+		if (!dom_lists(dom_find(point, "volumes"), d->name))
+			dom_put_bool(places, d->name, true);
 	if (places->first)
 		compose_warn(&p->compose, NULL, "the restore point leaves out %s",
 			     plan_list_keys(p, places));
@@ -231,6 +221,13 @@ static bool log_reaches_now(yyjson_val *volume)
 	       (cstr_eq(state, "FOLLOWING") || cstr_eq(state, "IDLE"));
 }
 
+/* A release that has passed a trial gets an automatic point of all volumes, even at the cost of a pause. */
+static bool follows_trial(const struct release_plan *p)
+{
+	return plan_asks(p, "stopFirst") && !json_at(p->in->order, "saveData") &&
+	       !dom_true(p->to.clone, "trial");
+}
+
 static struct dom *new_point(struct release_plan *p, bool copies)
 {
 	struct dom *point = copy_into(&p->compose.arena, p->in->point);
@@ -245,7 +242,7 @@ static struct dom *new_point(struct release_plan *p, bool copies)
 		if (!holds_project_data(p, v) || !cstr_eq(json_str(v, "kind", "NAMED"), "NAMED") ||
 		    foreign_user(p, v))
 			continue;
-		if (!copies && !log_state(v) && !json_at(v, "subvolume"))
+		if (!copies && !follows_trial(p) && !log_state(v) && !json_at(v, "subvolume"))
 			continue;
 		dom_put_text(dom_open(point, "volumes", DOM_LIST), NULL, name);
 		dom_put(dom_open(point, "users", DOM_MAP), name,
@@ -263,7 +260,7 @@ static void choose_saved(struct release_plan *p)
 	if (!p->in->point || plan_asks(p, "withData") || (!is_asked && !migrations_are_possible(p)))
 		return;
 	p->point = new_point(p, copies);
-	if (copies)
+	if (copies || follows_trial(p))
 		warn_of_left_out(p, p->point);
 }
 
@@ -312,7 +309,7 @@ struct plan_step *plan_save_point(struct release_plan *p)
 		add_step_for_point(p, "POINT_SAVE", p->point, "the data was not saved");
 	dom_put(step->body, "sources", sources);
 	dom_put_text(step->body, "kept_point", points_to_keep(p));
-	dom_put_bool(step->body, "no_pause", dom_true(p->point, "automatic"));
+	dom_put_bool(step->body, "no_pause", dom_true(p->point, "automatic") && !follows_trial(p));
 	step->is_optional = dom_true(p->point, "automatic");
 	step->advice = "Nothing was deployed; `up --no-save-data` deploys without a copy";
 	return step;
@@ -351,6 +348,10 @@ static void state_loss(struct release_plan *p, const struct dom *point, const st
 		     "all services stop, and everything written to %s since %.19sZ, when release "
 		     "%lld began, is lost. Today's files stay in the trash for 7 days",
 		     list_volumes(p, point), dom_text(point, "time", ""), before);
+	if (has_copies(point))
+		compose_warn(&p->compose, NULL,
+			     "the restore point also lacks earlier writes that a service had only "
+			     "in memory or in unlogged tables");
 	if (before > number_at(point, "of") + 1)
 		compose_warn(&p->compose, NULL,
 			     "release %lld had failed by then, and may have changed that data",

@@ -5,7 +5,12 @@
  *
  *     check -> remove the service -> save the other volumes -> convert -> the new definitions
  *                                            `-------- failed ----`-----> the old definition
+ *
+ * The agent asks the files and the image for their versions. A well-known tag only lets a dry run
+ * give the same answer before any image is pulled.
  */
+#include "roles/compose/release/postgres.h"
+
 #include "net/dom_json.h"
 #include "roles/compose/release/add_step.h"
 #include "roles/compose/release/plan_int.h"
@@ -60,6 +65,42 @@ static const struct dom *mount_of(const struct dom *app, const char *volume)
 	return NULL;
 }
 
+static struct dom *describe(const struct dom *old, const struct dom *app, const struct dom *mount)
+{
+	struct dom *upgrade = dom_new(app->arena, DOM_MAP);
+	dom_put_text(upgrade, "old_image", dom_text(old, IMAGE, ""));
+	dom_put_text(upgrade, "image", dom_text(app, IMAGE, ""));
+	dom_put_number(upgrade, "major", major_of(app));
+	dom_put_text(upgrade, "mount", dom_text(mount, "containerPath", ""));
+	dom_put_text(upgrade, "subpath", dom_text(mount, "subPath", NULL));
+	dom_put_text(upgrade, "data_dir", dom_text(app, "env.PGDATA", NULL));
+	dom_put_text(upgrade, "user", dom_text(app, "env.POSTGRES_USER", NULL));
+	if (dom_find(app, "args"))
+		dom_put(upgrade, "args", dom_copy(dom_find(app, "args")));
+	return upgrade;
+}
+
+/* The definition that runs, or else the last released one. */
+static struct dom *present_definition(const struct release_plan *p, const struct dom *app)
+{
+	const struct compose_target released = { .apps = json_at(p->in->standing.result, "apps") };
+	const char *id = dom_text(app, "id", "");
+	yyjson_val *running = compose_find_app(&p->to, id);
+	return dom_json_read(app->arena, running ? running : compose_find_app(&released, id));
+}
+
+/* Where a new image gets the volume with the service's data directory, or NULL. */
+static const struct dom *inherited_mount(const struct release_plan *p, const struct dom *old,
+					 const struct dom *app)
+{
+	const char *volume = dom_text(data_mount(old), "external.name", NULL);
+	if (!volume || !compose_has_volume(&p->to, volume) || dom_true(app, "runOnce") ||
+	    cstr_eq(dom_text(old, IMAGE, ""), dom_text(app, IMAGE, "")))
+		return NULL;
+	const struct dom *mount = mount_of(app, volume);
+	return cstr_eq(dom_text(mount, "mode", ""), "RO") ? NULL : mount;
+}
+
 static void add_upgrade(struct release_plan *p, struct dom *old, const struct dom *app,
 			const struct dom *mount)
 {
@@ -73,17 +114,12 @@ static void add_upgrade(struct release_plan *p, struct dom *old, const struct do
 			     plan_service_in(app));
 	p->upgrades = dom_new(&p->compose.arena, DOM_MAP);
 	struct dom *row = dom_open(p->upgrades, dom_text(mount, "external.name", ""), DOM_MAP);
-	struct dom *upgrade = dom_open(row, "upgrade", DOM_MAP);
 	dom_put(row, "old", old);
-	dom_put_text(upgrade, "old_image", dom_text(old, IMAGE, ""));
-	dom_put_text(upgrade, "image", dom_text(app, IMAGE, ""));
-	dom_put_number(upgrade, "major", major_of(app));
-	dom_put_text(upgrade, "mount", dom_text(mount, "containerPath", ""));
-	dom_put_text(upgrade, "subpath", dom_text(mount, "subPath", NULL));
-	dom_put_text(upgrade, "data_dir", dom_text(app, "env.PGDATA", NULL));
-	compose_warn(&p->compose, NULL,
-		     "%s is down while the volume %s is converted to PostgreSQL %u",
-		     plan_service_in(app), row->key, major_of(app));
+	dom_put(row, "upgrade", describe(old, app, mount));
+	compose_warn(&p->compose, NULL, "%s is down while the volume %s is converted to %s",
+		     plan_service_in(app), row->key,
+		     major_of(app) ? arena_printf(app->arena, "PostgreSQL %u", major_of(app))
+				   : "the new PostgreSQL");
 }
 
 /* Another image of such a name may convert the files itself, or have a build's number as its tag. */
@@ -118,18 +154,27 @@ static void object(struct release_plan *p, const struct dom *old, const struct d
 		compose_warn(&p->compose, NULL, "%s", text);
 }
 
+static void add_upgrades_of_other_tags(struct release_plan *p)
+{
+	dom_each(p->apps, app) {
+		struct dom *old = present_definition(p, app);
+		const struct dom *mount = inherited_mount(p, old, app);
+		if (!mount || (major_of(old) != 0 && major_of(app) != 0))
+			continue;
+		add_upgrade(p, old, app, mount);
+		dom_put_number(dom_find(p->upgrades->first, "upgrade"), "major", 0);
+	}
+}
+
 void plan_find_upgrades(struct release_plan *p)
 {
-	const struct compose_target released = { .apps = json_at(p->in->standing.result, "apps") };
 	if (plan_asks(p, "restoreData") || plan_asks(p, "withData"))
 		return;
 	dom_each(p->apps, app) {
-		const char *id = dom_text(app, "id", "");
 		if (major_of(app) == 0)
 			continue;
-		yyjson_val *running = compose_find_app(&p->to, id);
-		struct dom *old = dom_json_read(
-			app->arena, running ? running : compose_find_app(&released, id));
+		const bool running = compose_find_app(&p->to, dom_text(app, "id", ""));
+		struct dom *old = present_definition(p, app);
 		if (p->in->kind == RELEASE_ROLLBACK) {
 			const bool runs_newer = major_of(old) > major_of(app);
 			if (runs_newer || !running)
@@ -147,12 +192,39 @@ void plan_find_upgrades(struct release_plan *p)
 		else
 			object(p, old, app);
 	}
+	if (plan_asks(p, "upgradePostgres") && !p->upgrades)
+		add_upgrades_of_other_tags(p);
 	const bool has_begun = dom_find(p->in->point, "volumes");
 	if (plan_asks(p, "upgradePostgres") && !p->upgrades && !has_begun)
 		compose_fail(&p->compose, NULL,
 			     "no PostgreSQL gets a tag with a higher major version on the same "
 			     "volume; leave out --upgrade-postgres, or first roll back a release "
 			     "that has failed with the new tag");
+}
+
+/* Another PGDATA or subpath asks for another database. The check runs only the new image. */
+void postgres_add_checks(struct release_plan *p)
+{
+	dom_each(p->in->record && !plan_asks(p, "force") ? p->apps : NULL, app) {
+		const struct dom *old = present_definition(p, app),
+				 *mount = inherited_mount(p, old, app);
+		const char *volume = dom_text(mount, "external.name", "");
+		if (!mount || dom_find(p->upgrades, volume) || dom_at(app, "env.PGDATA.secret") ||
+		    !cstr_eq(dom_text(old, "env.PGDATA", ""), dom_text(app, "env.PGDATA", "")) ||
+		    !cstr_eq(dom_text(data_mount(old), "subPath", ""),
+			     dom_text(mount, "subPath", "")))
+			continue;
+		struct dom *check = dom_new(app->arena, DOM_MAP);
+		dom_put_text(check, "type", "CHECK_POSTGRES");
+		dom_put_text(check, "volume", volume);
+		dom_put(check, "upgrade", describe(app, app, mount));
+		struct plan_step *step = add_step_on_volumes(
+			p, check,
+			arena_printf(app->arena, "the image of %s does not open %s",
+				     plan_service_in(app), volume));
+		step->is_check = true;
+		step->advice = "Nothing was stopped; --force skips this check";
+	}
 }
 
 static struct plan_step *add_conversion(struct release_plan *p, bool only_checks)
@@ -191,7 +263,7 @@ void plan_upgrade_postgres(struct release_plan *p)
 	const struct dom *old = dom_find(p->upgrades->first, "old");
 	yyjson_val *running = compose_find_app(&p->to, dom_text(old, "id", ""));
 	if (running) {
-		(void)add_conversion(p, true);
+		add_conversion(p, true)->advice = "Nothing was stopped";
 		add_step_to_check_stop(p, running, true);
 		add_step_to_stop(p, running, NULL);
 	}

@@ -449,13 +449,16 @@ static int in_copy(struct rollout *r)
 	const struct plan_step *step = r->steps;
 	if (!r->has_answer)
 		return ask(r, "GET", r->operation);
-	if (json_str(r->answer, "error", "")[0])
+	if (json_str(r->answer, "error", "")[0] &&
+	    (!step->is_check || json_bool(r->answer, "damaged", false)))
 		return fail_step(r, arena_printf(&r->latest, "%s: %s", step->failure,
 						 json_str(r->answer, "error", "")));
 	if (!json_bool(r->answer, "done", false))
 		return look_again(
-			r, with_names(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")),
-						  "", "copying the data")));
+			r,
+			with_names(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")), "",
+					       step->is_check ? "checking the data"
+							      : "copying the data")));
 	dom_put_text(r->state, "leaves", arena_strdup(&r->arena, step->leaves));
 	dom_put_bool(r->state, "copied", dom_find(r->state, "leaves"));
 	r->steps = step->next;
@@ -494,7 +497,7 @@ static int in_step(struct rollout *r)
 					    json_str(r->answer, "id", ""));
 		return enter(r, COPY);
 	}
-	if (is_ok(r) || (step->is_optional && step->kind == STEP_REQUEST))
+	if (is_ok(r) || step->is_check || (step->is_optional && step->kind == STEP_REQUEST))
 		return take_step(r, step);
 	return fail_step(r, complaint(r));
 }

@@ -20,6 +20,7 @@ struct plan_step {
 	const char *restarts; /* an app's id */
 	const char *outdates; /* a task whose failure no longer counts */
 	bool is_optional;     /* its failure does not end the release */
+	bool is_check;        /* an operation that ends the release only if the data is at fault */
 
 	const char *failure, *advice; /* the words before and after its error */
 	struct plan_step *rescue;     /* taken before the release fails */

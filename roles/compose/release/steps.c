@@ -7,6 +7,7 @@
 #include "roles/compose/load/model.h"
 #include "roles/compose/release/add_step.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/release/postgres.h"
 
 static const char *path_of(struct release_plan *p, const char *list, yyjson_val *app,
 			   const char *rest)
@@ -113,6 +114,7 @@ void plan_make_steps(struct release_plan *p)
 		add_step_to_apply(p, release_plan_path(p, ""));
 		return;
 	}
+	postgres_add_checks(p);
 	if (!p->upgrades)
 		(void)plan_save_point(p);
 	compose_model_add_needed(&p->compose, needed);

@@ -26,6 +26,7 @@ static const enum may actions[_volume_Operation_Type_ARRAYSIZE] = {
 	[volume_Operation_Type_PROTECT]   = MAY_UPDATE,
 	[volume_Operation_Type_UNPROTECT] = MAY_UPDATE,
 	[volume_Operation_Type_TAKEOVER]  = MAY_UPDATE,
+	[volume_Operation_Type_EXAMINE]   = MAY_UPDATE,
 };
 /* clang-format on */
 
@@ -141,6 +142,10 @@ static bool permits(struct http_req *r, const volume_Operation *o)
 		return permits_pairs(r, o);
 	if (is_about_point(o))
 		return permits_point(r, o);
+	/* Marathon's dry run has let the release's user mount that volume and run that image. */
+	if (o->type == volume_Operation_Type_CHECK_POSTGRES &&
+	    claims_of_request(((struct storage *)r->arg)->master, r))
+		return true;
 	if (!may)
 		return access_permits(door_of(r), r, SUPERUSER, MAY_FULL);
 	return permits_word(r, o->volume, may) && (!o->to || permits_word(r, o->to, may));
@@ -174,7 +179,8 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 				    out->node || out->sources_count > LIMIT_VOLUME_DUPLICATES))
 		return err_set(e, E_INVALID, "the operation takes only a point and 1 to %d sources",
 			       LIMIT_VOLUME_DUPLICATES);
-	if (out->type == volume_Operation_Type_UPGRADE &&
+	if ((out->type == volume_Operation_Type_UPGRADE ||
+	     out->type == volume_Operation_Type_CHECK_POSTGRES) &&
 	    (!out->volume || !out->upgrade || !out->upgrade->mount))
 		return err_set(e, E_INVALID,
 			       "the operation needs a volume, and an upgrade with a mount");

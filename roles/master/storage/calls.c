@@ -49,6 +49,17 @@ static int call_found(struct storage_op *op, volume_Answer *out UNUSED, struct e
 	return rc;
 }
 
+static int call_examined(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	volume_Piece found;
+	if (pb_read(&op->arena, volume_Piece_fields, pb_bytes_view(op->call.data), &found, e) != 0)
+		return e->code;
+	op->progress.findings = found.findings;
+	op->progress.findings_count = found.findings_count;
+	op->progress.files = found.files;
+	return 0;
+}
+
 static int call_transfer(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
 {
 	op->progress.transfers = true;
@@ -614,6 +625,7 @@ static const struct {
 	[volume_Call_Verb_CLAIM]         = { job_claims_announce,      true },
 	[volume_Call_Verb_AWAITED]       = { job_claims_awaited,       false },
 	[volume_Call_Verb_MAY_PRUNE]     = { job_claims_may_prune,     false },
+	[volume_Call_Verb_EXAMINED]      = { call_examined,            false },
 };
 /* clang-format on */
 static_assert(ARRAY_LEN(verbs) == _volume_Call_Verb_ARRAYSIZE, "a row for each verb");

@@ -43,7 +43,7 @@ schema_is() { [ "$(inside web cat /data/schema)" = "$1" ]; }
 copy_runs() { dcos marathon app list --json | jq -e 'any(.id == "/shop-trial/shop/web")'; }
 nothing_is_left() {
 	dcos marathon app list --json | jq -e 'all(.id | startswith("/shop/"))'
-	dcos volume list --json | jq -e 'map(.name) == ["/shop/data"]'
+	dcos volume list --json | jq -e 'map(select(.point | not).name) == ["/shop/data"]'
 	dcos compose -p shop --group /shop-trial releases --json | jq -e 'length == 0'
 }
 

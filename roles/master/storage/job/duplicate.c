@@ -23,8 +23,10 @@ static int duplicate_fill(struct volume_job *j, struct replacement *r)
 					    .bytes = source->used_bytes,
 					    .own_archive = true };
 		struct remote_copier stage;
+		const char *target =
+			j->operation->point ? "a restore point" : r->volumes.rows[i].name;
 		leader_say(j, "Copying %s to %s", source->name,
-			   j->operation->point ? "a restore point" : r->volumes.rows[i].name);
+			   j->operation->upgrade ? "try the new image" : target);
 		if (remote_open(j, r->to, unpack, &stage) != 0 ||
 		    remote_relay(&d->base.archive, &stage) != 0)
 			return j->err.code;

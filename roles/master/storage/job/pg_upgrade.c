@@ -42,7 +42,7 @@ static int upgrade_fill(struct volume_job *j, struct replacement *r)
 				   .dirs = &v->dir,
 				   .dirs_count = 1 };
 	struct remote_copier stage, upgrade;
-	leader_say(j, "Converting %s to PostgreSQL %u", v->name, j->operation->upgrade->major);
+	leader_say(j, "Converting %s to the new PostgreSQL", v->name);
 	if (leader_await(j, volume_Call_Verb_STOP, &r->volumes) != 0 ||
 	    remote_open(j, r->to, empty, &stage) != 0)
 		return j->err.code;
@@ -74,6 +74,52 @@ static int check_room(struct volume_job *j, const volume_Volume *database)
 	return leader_order(j, volume_Call_Verb_LOCK, &all, NULL);
 }
 
+static int open_trial(struct volume_job *j, volume_Volume *v, char *source,
+		      struct remote_copier *out)
+{
+	const bool converts = j->operation->type == volume_Operation_Type_UPGRADE;
+	const volume_Ask ask = { .verb = converts ? volume_Ask_Verb_REHEARSE
+						  : volume_Ask_Verb_TRY_IMAGE,
+				 .upgrade = j->operation->upgrade,
+				 .sources = &source,
+				 .sources_count = 1 };
+	return remote_open(j, job_node_of(v), ask, out);
+}
+
+static int try_stage(struct volume_job *j, struct replacement *r)
+{
+	struct remote_copier trial;
+	r->sources = arena_new(j->arena, char *);
+	if (r->fill(j, r) != 0)
+		return j->err.code;
+	leader_say(j, "Trying the new PostgreSQL on a copy of %s", r->volumes.rows->name);
+	return open_trial(j, r->volumes.rows, r->sources[0], &trial) != 0 ? j->err.code
+									  : remote_end(&trial);
+}
+
+/* The service keeps running, and the copy ends with the job. */
+static int try_on_copy(struct volume_job *j, volume_Volume *v)
+{
+	const struct volume_list one = { .rows = v, .count = 1 };
+	return duplicate_each(j, one, one, try_stage);
+}
+
+/* E_CORRUPT: the versions differ, and the image has not shown that it converts the files itself. */
+int pg_upgrade_check_image(struct volume_job *j)
+{
+	const volume_Operation *o = j->operation;
+	struct remote_copier check;
+	volume_Volume v;
+	if (point_find_volume(j, o->volume, &v) != 0 ||
+	    pull(j, job_node_of(&v), o->upgrade->image) != 0 ||
+	    open_trial(j, &v, v.dir, &check) != 0)
+		return j->err.code = E_UNSUPPORTED;
+	remote_close(&check);
+	if (check.first.end || try_on_copy(j, &v) == 0)
+		return 0;
+	return err_set(&j->err, E_CORRUPT, "%s", check.first.warning);
+}
+
 int pg_upgrade_volume(struct volume_job *j)
 {
 	const volume_Operation *o = j->operation;
@@ -90,9 +136,17 @@ int pg_upgrade_volume(struct volume_job *j)
 	    open_upgrade(j, &v, NULL, &check) != 0)
 		return j->err.code;
 	remote_close(&check);
+	if (check.first.end && o->dry_run && o->upgrade->major == 0)
+		return err_set(
+			&j->err, E_INVALID,
+			"the new image has the major version of %s; leave out --upgrade-postgres",
+			v.name);
 	if (check.first.end) /* under an earlier leader */
 		return 0;
 	if (check_room(j, &v) != 0)
 		return j->err.code;
-	return o->dry_run ? 0 : replace_run(j, &r);
+	if (!o->dry_run)
+		return replace_run(j, &r);
+	const bool can_rehearse = check.first.warning; /* agents of 0.5.0 send none */
+	return can_rehearse ? try_on_copy(j, &v) : 0;
 }

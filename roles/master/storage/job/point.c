@@ -82,6 +82,7 @@ static int keep_snapshot(struct volume_job *j, const struct volume_list *volumes
 		return err_set(&j->err, E_UNSUPPORTED, "%s is not on btrfs", volumes->rows->name);
 	volume_each(volumes, v)
 		borrow.sources[borrow.sources_count++] = v->dir;
+	remote_flush(j, volumes);
 	if (remote_open(j, node, borrow, &snapshot) != 0)
 		return j->err.code;
 	const volume_Ask ask = { .verb = volume_Ask_Verb_KEEP,

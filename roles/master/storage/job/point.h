@@ -7,7 +7,7 @@
 
 #include "roles/master/storage/job/job.h"
 
-job_fn point_save, point_restore, pg_upgrade_volume;
+job_fn point_save, point_restore, pg_upgrade_volume, pg_upgrade_check_image;
 /* Like replace_run_all, but the new files join the operation's point, and nothing stops. */
 int point_keep_all(struct volume_job *j, struct replacement *all, size_t count);
 /* The copy of this volume in the operation's point, or NULL. */

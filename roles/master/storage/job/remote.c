@@ -8,6 +8,7 @@
 #include "roles/master/storage/job/job.h"
 
 #define CLOSE_US SEC
+#define FLUSH_US (3 * MINUTE)
 
 static int ask_node(struct volume_job *j, struct job_node node, volume_Ask *ask, struct arena *a,
 		    volume_Piece *out)
@@ -80,6 +81,25 @@ void remote_close(struct remote_copier *c)
 	c->job->err = before;
 }
 
+void remote_flush(struct volume_job *j, const struct volume_list *volumes)
+{
+	const struct err before = j->err;
+	volume_each(volumes, v) {
+		const volume_Ask flush = { .verb = volume_Ask_Verb_FLUSH,
+					   .sources = &v->dir,
+					   .sources_count = 1,
+					   .patience_us = FLUSH_US };
+		if (v->state != volume_Volume_State_READY || v->users_count == 0)
+			continue;
+		const int rc = remote_ask(j, job_node_of(v), flush);
+		if (rc != 0 && rc != E_NOTFOUND && rc != E_UNSUPPORTED)
+			leader_say(j,
+				   "The copy of %s lacks what its database has only in memory: %s",
+				   v->name, j->err.text);
+	}
+	j->err = before;
+}
+
 int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
 		    struct remote_copier *out)
 {
@@ -91,6 +111,7 @@ int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
 		pack.sources[pack.sources_count++] = select_source(j->arena, v);
 		freezes |= !v->follows;
 	}
+	remote_flush(j, volumes);
 	if (remote_open(j, job_node_of(volumes->rows), pack, out) != 0)
 		return j->err.code;
 	if (select_is_live(volumes->rows) && leader_await(j, volume_Call_Verb_HOLD, volumes) != 0)

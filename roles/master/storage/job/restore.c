@@ -2,6 +2,7 @@
 /* Restores volumes from backups, snapshots and the WAL. */
 #include "net/base/array.h"
 #include "net/base/time.h"
+#include "roles/master/storage/job/examine.h"
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
@@ -83,8 +84,7 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 			return j->err.code;
 		if (j->operation->force)
 			leader_say(j, "%s is not checked, as you gave --force", copy->name);
-		else if (select_is_database(copy) &&
-			 pg_check_stage(j, copy, r->to, r->sources[i]) != 0)
+		else if (examine_stage(j, copy, r->to, r->sources[i]) != 0)
 			return j->err.code;
 	}
 	return 0;
@@ -235,6 +235,13 @@ static void say_restored(struct volume_job *j, const struct saved_copies *from,
 		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
 			   r->to.name, from->origins[index]->id,
 			   amounts_age(a, time_unix_us() - from->origins[index]->unix_us));
+	if (log->base && index == 0 && restored_us(from) < j->recovered_us &&
+	    j->operation->at_us == 0)
+		leader_say(
+			j,
+			"These rows may be newer than the code: the cluster knows no release from "
+			"after its own backup. If `dcos compose releases` lacks one, deploy it "
+			"again");
 	replace_say_sequel(j, v);
 }
 

@@ -12,6 +12,7 @@
 #include "roles/master/backup/take.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/proofs.h"
 #include "roles/terminal/amounts.h"
 
@@ -140,7 +141,10 @@ static int save_archive(struct saving *s, volume_Volume *v, struct remote_copier
 	if (shelf_put(&s->shelf, &s->backup, v->file, produce_volume, archive, &v->sha256) != 0)
 		return j->err.code;
 	v->used_bytes = s->backup.bytes - before;
-	leader_say(j, "Saved %s (%s)", v->name, amounts_bytes(j->arena, v->used_bytes));
+	if (volume_is_anchor(v->name))
+		leader_say(j, "Left out: the paths of the server for which %s stands", v->name);
+	else
+		leader_say(j, "Saved %s (%s)", v->name, amounts_bytes(j->arena, v->used_bytes));
 	return 0;
 }
 
@@ -389,6 +393,31 @@ static struct volume_list list_without_base(const struct saving *s)
 	return out;
 }
 
+static bool has_passed_for(struct volume_job *j, const volume_Backup *b, const char *app)
+{
+	const char *slash = strrchr(app, '/');
+	char *key = arena_printf(j->arena, PROOFS_KEY_PASSED "%.*s", slash ? (int)(slash - app) : 0,
+				 app);
+	keyval_Answer answer;
+	yyjson_val *proof;
+	struct err e = { 0 };
+	if (master_client_kv(&j->client, &(keyval_Call){ .get = key }, j->arena, &answer, &e) != 0)
+		return false;
+	return answer.items_count > 0 &&
+	       json_parse_in(j->arena, pb_bytes_view(answer.items->value), &proof, &e) == 0 &&
+	       cstr_eq(json_str(proof, "backup", ""), b->id);
+}
+
+/* Whether it is the last backup on which a project that still has its volumes has passed a proof. */
+static bool is_last_proved(struct volume_job *j, const volume_Backup *b)
+{
+	volume_each(&j->all, v)
+		for (size_t i = 0; i < v->users_count; i++)
+			if (has_passed_for(j, b, v->users[i]))
+				return true;
+	return false;
+}
+
 /*
  * The newest backup of each volume that could not be saved stays, however old it is. So does the
  * newest base backup of each database, without which its log is useless.
@@ -415,7 +444,7 @@ static int prune(struct saving *s)
 		bool abandoned = rc == E_NOTFOUND && strcmp(*ids, yesterday) < 0;
 		bool needed = alike && cross_off(&unsaved, &old);
 		needed |= is_ours && cross_off_bases(&without_base, &old);
-		if (!abandoned && (!alike || ++kept <= keep || needed))
+		if (!abandoned && (!alike || ++kept <= keep || needed || is_last_proved(j, &old)))
 			continue;
 		if (shelf_delete(&s->shelf, *ids) != 0)
 			return j->err.code;

@@ -124,7 +124,8 @@ TEST(points, only_a_higher_major_version_on_the_same_volume_is_refused)
 		{ "{}", "postgres:17ab03c", "/p/db", false },
 		{ "{'force':true}", "postgres:17", "/p/db", false },
 		{ "{'upgradePostgres':true}", "postgres:17", "/p/db", false },
-		{ "{'upgradePostgres':true}", "postgres:latest", "/p/db", true },
+		{ "{'upgradePostgres':true}", "postgres:latest", "/p/db", false },
+		{ "{'upgradePostgres':true}", "postgres:15.1", "/p/db", true },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct point_case c;

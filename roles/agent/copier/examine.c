@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the databases in a volume, and brings their files up to date before a copy. */
+#include <fcntl.h>
+
+#include "roles/agent/copier/copier.h"
+#include "roles/agent/copier/data_dir.h"
+#include "roles/agent/copier/inside.h"
+#include "roles/agent/copier/sqlite.h"
+#include "roles/agent/copier/walk.h"
+#include "roles/mesos/databases.h"
+
+#define FINDINGS_MAX      64
+#define SQLITE_PAGE_BYTES 512 /* at least */
+#define FLUSH_US          (2 * MINUTE)
+
+struct examination {
+	struct arena *arena;
+	const volume_Ask *work;
+	int volume; /* borrowed */
+	volume_Piece result;
+};
+
+static bool cannot_be_sqlite(void *arg UNUSED, const char *path UNUSED, const struct stat *st)
+{
+	return st->st_size == 0 || st->st_size % SQLITE_PAGE_BYTES != 0;
+}
+
+static const struct database_engine *engine_of(const struct walk_entry *entry)
+{
+	char head[sizeof(SQLITE_MAGIC)];
+	if (entry->fd >= 0 && pread(entry->fd, head, sizeof(head), 0) == sizeof(head) &&
+	    memcmp(head, SQLITE_MAGIC, sizeof(head)) == 0)
+		return &database_engines[ENGINE_SQLITE];
+	return databases_by_file(entry->record.path);
+}
+
+/* Whether RECOVER would open this data directory, and needs nothing from elsewhere. */
+static bool is_recoverable(const struct examination *x, const char *marker)
+{
+	AUTO_BUF struct buf segments = BUF_INIT, tablespaces = BUF_INIT;
+	AUTO_FREE char *path = NULL;
+	AUTO_FD int dir = -1;
+	if (data_dir_open(x->work->paths[0], &path, &dir, &(struct err){ 0 }) != 0 ||
+	    !cstr_eq(marker, arena_printf(x->arena, "%s%s", path,
+					  database_engines[ENGINE_POSTGRES].marker)))
+		return false;
+	data_dir_list(dir, "pg_wal", 1, &segments);
+	data_dir_list(dir, "pg_tblspc", 1, &tablespaces);
+	return segments.len > 0 && tablespaces.len == 0 &&
+	       faccessat(dir, "standby.signal", F_OK, 0) != 0 &&
+	       faccessat(dir, "recovery.signal", F_OK, 0) != 0;
+}
+
+static int examine_entry(void *arg, struct walk_entry *entry, struct err *e UNUSED)
+{
+	struct examination *x = arg;
+	if (!S_ISREG(entry->st.st_mode))
+		return 0;
+	x->result.files++;
+	const struct database_engine *engine = engine_of(entry);
+	if (!engine || x->result.findings_count == FINDINGS_MAX)
+		return 0;
+	volume_Finding *f = &x->result.findings[x->result.findings_count++];
+	*f = (volume_Finding){ .kind = (char *)engine->name,
+			       .path = arena_strdup(x->arena, entry->record.path + strlen("./")) };
+	if (x->result.findings_count == FINDINGS_MAX)
+		f->reason =
+			"the volume has too many databases, so those that follow are left out too";
+	else if (engine == &database_engines[ENGINE_SQLITE])
+		sqlite_examine(x->arena, x->volume, x->work->stage, f);
+	else if (engine == &database_engines[ENGINE_POSTGRES] &&
+		 is_recoverable(x, entry->record.path))
+		f->state = volume_Finding_State_RECOVERABLE;
+	else
+		f->reason = "only its service can open it";
+	return 0;
+}
+
+int copier_examine(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (work->paths_count != 1)
+		return err_set(e, E_MALFORMED, "one volume must be named");
+	AUTO_FD int volume = open(work->paths[0], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct examination x = {
+		&a, work, volume, { .findings = arena_array(&a, volume_Finding, FINDINGS_MAX) }
+	};
+	if (walk_tree(work->paths[0], cannot_be_sqlite, examine_entry, &x, e) != 0)
+		return e->code;
+	return channel_answer(c, &x.result, e);
+}
+
+int copier_flush(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_INSIDE struct inside_program script = { 0 };
+	dcos_ContainerSpec spec;
+	struct str said;
+	if (inside_spec(&a, work, &spec, e) != 0 || inside_start(&script, work, &spec, e) != 0 ||
+	    inside_read(&script, FLUSH_US, &said, e) != 0)
+		return e->code;
+	if (said.len > 0)
+		return err_set(e, E_MALFORMED, "the database's answer makes no sense");
+	return inside_wait(&script, e) != 0 ? e->code : channel_confirm(c, e);
+}

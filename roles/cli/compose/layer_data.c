@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/cli/compose/layer_data.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+
+#include "net/dom_json.h"
+#include "roles/cli/client_int.h"
+#include "roles/cli/volumes.h"
+#include "roles/compose/release/data_list.h"
+#include "roles/compose/release/plan.h"
+#include "roles/runtime/container/parcel.h"
+#include "roles/runtime/host/dir_tree.h"
+
+#define SEARCH_US (5 * SEC) /* a container that hangs must not hold up its repair */
+#define SCRATCH   "/tmp"
+
+const char *layer_data_find(struct project *p, const struct service_instance *one)
+{
+	const struct tool_call call = { .words = { "database" },
+					.as_service = true,
+					.timeout_us = SEARCH_US };
+	const int64_t usual_us = p->cli->timeout_us;
+	const char *text = "";
+	p->cli->timeout_us = SEARCH_US;
+	if (one->number == 1)
+		(void)instances_run_tool(p, one, &call, &text, &(struct err){ 0 });
+	p->cli->timeout_us = usual_us;
+	const char *path = arena_str(&p->facts, str_n(text, strcspn(text, "\n")));
+	if (path[0] != '/' || data_list_excludes(dom_find(p->services, one->service), path) ||
+	    data_list_excludes(dom_json_read(&p->facts, one->app), path))
+		return NULL;
+	return path;
+}
+
+/* ---- copying the files ---- */
+
+static int open_scratch(int *out_fd, struct err *e)
+{
+	char path[] = SCRATCH "/dcos-XXXXXX";
+	*out_fd = mkostemp(path, O_CLOEXEC);
+	return *out_fd < 0 || unlink(path) != 0 ? err_sys(e, "create a file in " SCRATCH) : 0;
+}
+
+/* The caller closes *out_fd, also after an error. */
+static int fetch(struct project *p, const struct service_instance *one, const char *path,
+		 int *out_fd, struct err *e)
+{
+	const struct tool_call pack = { .words = { "pack", "plain", path },
+					.as_service = true,
+					.out_fd = out_fd };
+	if (open_scratch(out_fd, e) != 0 || instances_run_tool(p, one, &pack, NULL, e) != 0)
+		return e->code;
+	return lseek(*out_fd, 0, SEEK_SET) != 0 ? err_sys(e, "read the copy") : 0;
+}
+
+static int operate(struct project *p, volume_Operation o, int fd, struct err *e)
+{
+	const bool was_quiet = p->cli->flags.quiet;
+	p->cli->flags.quiet = true;
+	const int rc = cli_volumes_run(p->cli, &o, fd, NULL, e);
+	p->cli->flags.quiet = was_quiet;
+	return rc;
+}
+
+/* The service's other volumes are on its present server. */
+static int import(struct project *p, const struct service_instance *one, const char *volume, int fd,
+		  struct err *e)
+{
+	const volume_Operation o = { .type = volume_Operation_Type_IMPORT,
+				     .volume = (char *)volume,
+				     .node = (char *)json_str(one->task, "slaveId", NULL) };
+	return operate(p, o, fd, e);
+}
+
+/* Only the database's own files: its directory may hold the whole program, and mounts. */
+static int pack_database(struct project *p, const struct service_instance *one, const char *path,
+			 const char *directory, int fd, struct err *e)
+{
+	static const char *const suffixes[] = { "", "-wal", "-journal" };
+	for (size_t i = 0; i < ARRAY_LEN(suffixes); i++) {
+		AUTO_FD int file = -1;
+		const int rc =
+			fetch(p, one, arena_printf(&p->facts, "%s%s", path, suffixes[i]), &file, e);
+		if (rc == E_IO && i > 0)
+			continue;
+		if (rc != 0 ||
+		    parcel_unpack(file, &(struct parcel_target){ .path = directory }, e) != 0)
+			return e->code;
+	}
+	if (parcel_pack(arena_printf(&p->facts, "%s/.", directory), false, fd, e) != 0)
+		return e->code;
+	return lseek(fd, 0, SEEK_SET) != 0 ? err_sys(e, "read the copy") : 0;
+}
+
+static int put_in_trash(struct project *p, const struct service_instance *one, const char *path,
+			const char *volume, struct err *e)
+{
+	AUTO_FD int fd = -1;
+	const volume_Operation removal = { .type = volume_Operation_Type_REMOVE,
+					   .volume = (char *)volume };
+	char directory[] = SCRATCH "/dcos-XXXXXX";
+	if (compose_has_volume(&p->to, volume))
+		return err_set(e, E_CONFLICT, "the volume %s exists", volume);
+	if (!mkdtemp(directory))
+		return err_sys(e, "create a directory in " SCRATCH);
+	const bool failed = open_scratch(&fd, e) || pack_database(p, one, path, directory, fd, e) ||
+			    import(p, one, volume, fd, e) || operate(p, removal, -1, e);
+	(void)dir_tree_remove(directory, &(struct err){ 0 });
+	return failed ? e->code : 0;
+}
+
+/* ---- the guard ---- */
+
+/* The innermost mount of the new files that holds the path, or NULL. */
+static const struct dom *new_mount(struct project *p, const char *service, const char *path)
+{
+	const struct dom *found = NULL;
+	dom_each(dom_find(dom_find(p->services, service), "volumes"), mount) {
+		const char *target = compose_path(&p->compose, "/", dom_text(mount, "target", ""));
+		if (cstr_starts(path, target) && strchr("/", path[strlen(target)]) &&
+		    strlen(target) > strlen(dom_text(found, "target", "")))
+			found = mount;
+	}
+	return found;
+}
+
+/* NULL unless the mount is of a whole volume of the cluster. */
+static const char *volume_of(struct project *p, const struct service_instance *one,
+			     const struct dom *mount)
+{
+	struct compose *c = &p->compose;
+	const char *key = dom_text(mount, "source", NULL);
+	if (!cstr_eq(dom_text(mount, "type", ""), "volume") || dom_at(mount, "volume.subpath"))
+		return NULL;
+	if (!key)
+		return compose_volume_for(c, json_str(one->app, "id", ""),
+					  compose_path(c, "/", dom_text(mount, "target", "")) + 1);
+	const struct dom *declared = dom_find(dom_find(c->model, "volumes"), key);
+	return dom_find(declared, "driver_opts") ? NULL : compose_volume_name(c, &p->to, declared);
+}
+
+static int take_over(struct project *p, const struct service_instance *one, const char *directory,
+		     const char *volume, struct err *e)
+{
+	AUTO_FD int fd = -1;
+	if (fetch(p, one, arena_printf(&p->facts, "%s/.", directory), &fd, e) != 0 ||
+	    import(p, one, volume, fd, e) != 0)
+		return err_wrap(
+			e, "nothing was deployed, as the database in %s of %s cannot be copied",
+			directory, one->service);
+	compose_warn(&p->compose, NULL,
+		     "the new volume %s has taken over %s of %s, with its database; what the old "
+		     "container writes from now on is lost",
+		     volume, directory, one->service);
+	return 0;
+}
+
+static bool is_refused(const struct project *p, const struct dom *order)
+{
+	return json_bool(answer_json(&p->stored), "strict", false) && !dom_find(order, "restore") &&
+	       !p->cli->flags.force && !p->cli->flags.yes;
+}
+
+static int guard(struct project *p, const struct dom *order, const struct service_instance *one,
+		 const char *path, struct err *e)
+{
+	const struct dom *mount = new_mount(p, one->service, path);
+	const char *volume = volume_of(p, one, mount);
+	const char *trash = arena_printf(&p->facts, "%s.discarded", json_str(one->app, "id", ""));
+	struct err why = { E_BUSY, "another release is under way" };
+	if (volume && !compose_has_volume(&p->to, volume)) {
+		const int rc = take_over(p, one, dom_text(mount, "target", ""), volume, e);
+		if (rc == 0 || !p->cli->flags.force)
+			return rc;
+	}
+	if (!volume && is_refused(p, order))
+		return err_set(
+			e, E_CONFLICT,
+			"the project is strict, and this release would discard the database %.200s "
+			"of %s, which is in no volume; mount a new named volume at its directory, "
+			"list the path in the service's label " DATA_LIST_LABEL
+			", add --yes, or push with -o force",
+			path, one->service);
+	/* An import would wait for the release that this one may have to repair. */
+	const bool is_idle =
+		json_at(yyjson_arr_get_last(json_at(answer_json(&p->stored), "releases")), "ended");
+	const char *sequel =
+		is_idle && put_in_trash(p, one, path, trash, &why) == 0
+			? arena_printf(&p->facts,
+				       "For 7 days, `dcos volume restore %s` brings its files back",
+				       trash)
+			: arena_printf(&p->facts, "It was not saved: %s", why.text);
+	compose_warn(&p->compose, NULL,
+		     "this release discards the database %s in the container of %s, as any restart "
+		     "would. %s",
+		     path, one->service, sequel);
+	return 0;
+}
+
+static bool is_replaced(struct project *p, yyjson_val *plan, const struct service_instance *one)
+{
+	const struct compose_target changes = { .apps = json_at(plan, "changes") };
+	yyjson_val *change = compose_find_app(&changes, json_str(one->app, "id", ""));
+	return (change && !release_plan_only_scales(change)) ||
+	       dom_lists(dom_json_read(&p->facts, json_at(plan, "restarts")), one->service);
+}
+
+/* A clone's data is a copy, and `remote --volume ''` lets pushes keep nothing. */
+static bool may_lose_data(const struct project *p, const struct dom *order)
+{
+	yyjson_val *record = p->is_stored ? answer_json(&p->stored) : NULL;
+	return json_at(record, "releases.0") && !json_at(record, "clone") &&
+	       (!dom_true(p->stand_ins, "isDockerfile") || dom_at(order, "inherited.volumes"));
+}
+
+int layer_data_guard(struct project *p, const struct dom *order, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct err ignored = { 0 }; /* the release itself reports a refusal */
+	if (!may_lose_data(p, order) ||
+	    client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(order),
+			NULL, &a, &ignored) != 0)
+		return 0;
+	yyjson_val *plan = json_at(answer_json(&a), "plan");
+	if (json_bool(plan, "refused", false) ||
+	    (!json_at(plan, "changes.0") && !json_at(plan, "restarts.0")) ||
+	    project_survey(p, &ignored) != 0)
+		return 0;
+	struct dom *named = p->named;
+	p->named = dom_new(&p->facts, DOM_LIST); /* the plan may replace other services too */
+	const struct service_instance *one = instances_running(p);
+	p->named = named;
+	for (; one && !p->cli->interrupted; one = one->next) {
+		const char *path = is_replaced(p, plan, one) ? layer_data_find(p, one) : NULL;
+		if (path && guard(p, order, one, path, e) != 0)
+			return e->code;
+	}
+	return p->cli->interrupted ? err_set(e, E_CONFLICT, "nothing was deployed") : 0;
+}

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/cli/compose/trial_data.h"
+
+#include "net/dom_json.h"
+#include "roles/cli/compose/layer_data.h"
+#include "roles/cli/compose/trial_checks.h"
+#include "roles/cli/volumes.h"
+
+static struct data_entry *list_mounted(struct project *p, struct arena *a)
+{
+	struct dom *apps = dom_new(a, DOM_LIST);
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app)
+		if (project_service_of(p, app))
+			dom_put(apps, NULL, dom_json_read(a, app));
+	return data_list(p->to.group, apps, dom_json_read(a, p->to.volumes));
+}
+
+const struct data_entry *trial_data_list(struct project *p)
+{
+	struct data_entry *list = list_mounted(p, &p->facts);
+	for (const struct service_instance *one = instances_running(p); one; one = one->next) {
+		const char *path = layer_data_find(p, one);
+		if (path)
+			data_list_add(&p->facts, &list, DATA_LAYER,
+				      arena_printf(&p->facts, "%s:%s", one->service, path));
+	}
+	return list;
+}
+
+/* ---- counting ---- */
+
+static struct database_size size_of(const struct dom *row)
+{
+	return (struct database_size){ (int64_t)dom_number(row, "filled", 0),
+				       (int64_t)dom_number(row, "rows", 0) };
+}
+
+static void add_size(struct dom *row, struct database_size size)
+{
+	dom_put_number(row, "filled", (double)(size_of(row).filled + size.filled));
+	dom_put_number(row, "rows", (double)(size_of(row).rows + size.rows));
+}
+
+/* A volume's SQLite files count together, since programs rename them, and keep queues beside them. */
+static void count_volume(struct project_trial *t, const char *name, struct dom *row)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	const volume_Operation o = { .type = volume_Operation_Type_EXAMINE,
+				     .volume = (char *)name };
+	struct err e = { 0 };
+	if (cli_volumes_run(t->copy.cli, &o, -1, &a, &e) != 0) {
+		dom_put_text(row, "unchecked", arena_strdup(t->arena, e.text));
+		return;
+	}
+	dom_put_number(row, "files", json_num(answer_json(&a), "files", 0));
+	dom_each(dom_json_read(t->arena, json_at(answer_json(&a), "findings")), f) {
+		const char *state = dom_text(f, "state", "");
+		if (!cstr_eq(dom_text(f, "kind", ""), database_engines[ENGINE_SQLITE].name))
+			continue;
+		if (cstr_eq(state, "INTACT"))
+			add_size(row, size_of(f));
+		else
+			dom_put_text(row, cstr_eq(state, "DAMAGED") ? "damage" : "unchecked",
+				     arena_printf(t->arena, "the SQLite database %s: %s",
+						  dom_text(f, "path", ""),
+						  dom_text(f, "reason", "")));
+	}
+}
+
+static bool count_server(struct project_trial *t, const struct service_instance *one,
+			 struct dom *out)
+{
+	const struct database_engine *engine = NULL;
+	struct err e = { 0 };
+	const char *text = "";
+	if (!trial_find_engine(t, &t->copy, one, &engine))
+		return false;
+	if (!engine)
+		return true;
+	const struct tool_call shell = { .program = "/bin/sh",
+					 .words = { "-c", engine->count },
+					 .as_service = true };
+	if (instances_run_tool(&t->copy, one, &shell, &text, &e) != 0)
+		dom_put_text(dom_open(out, arena_printf(t->arena, "the database %s", one->service),
+				      DOM_MAP),
+			     "unchecked", arena_strdup(t->arena, e.text));
+	for (struct str rest = str_of(text); rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n');
+		uint64_t filled, rows;
+		if (!str_u64(str_cut(&line, ' '), &filled) ||
+		    !str_u64(str_cut(&line, ' '), &rows) || MAX(filled, rows) > INT32_MAX)
+			continue;
+		const char *key = arena_printf(t->arena, "the database %s/" STR_FMT, one->service,
+					       STR_ARG(line));
+		add_size(dom_open(out, key, DOM_MAP),
+			 (struct database_size){ (int64_t)filled, (int64_t)rows });
+	}
+	return true;
+}
+
+bool trial_data_count(struct project_trial *t, struct dom *out)
+{
+	struct err e = { 0 };
+	if (project_survey(&t->copy, &e) != 0)
+		return trial_give_up(t, &e);
+	for (const struct data_entry *d = list_mounted(&t->copy, t->arena); d; d = d->next)
+		if (d->place == DATA_OWN_VOLUME)
+			count_volume(t, d->name,
+				     dom_open(out,
+					      arena_printf(t->arena, "the volume %s",
+							   strrchr(d->name, '/') + 1),
+					      DOM_MAP));
+	for (const struct service_instance *one = instances_running(&t->copy); one; one = one->next)
+		if (one->number == 1 && !count_server(t, one, out))
+			return false;
+	return true;
+}
+
+/* ---- comparing ---- */
+
+static struct database_size total_of(const struct dom *all)
+{
+	struct database_size total = { 0 };
+	dom_each(all, row) {
+		total.filled += size_of(row).filled;
+		total.rows += size_of(row).rows;
+	}
+	return total;
+}
+
+/* Why the volume, or the database's whole service, was not counted; or NULL. */
+static const char *why_unchecked(const struct dom *all, const char *key)
+{
+	const char *whole = arena_str(all->arena, str_n(key, strcspn(key, "/")));
+	return dom_text(dom_find(all, whole), "unchecked", NULL);
+}
+
+static void report(const struct dom *old, const struct dom *row)
+{
+	if (dom_find(row, "unchecked"))
+		trial_say("  %s is not checked: %s", row->key, dom_text(row, "unchecked", ""));
+	else if (dom_find(row, "damage"))
+		trial_say("  %s is damaged: %s", row->key, dom_text(row, "damage", ""));
+	else if (dom_number(old, "files", 0) > 0 && dom_number(row, "files", 0) == 0)
+		trial_say("  %s has become empty", row->key);
+	else if (dom_find(row, "filled"))
+		trial_say("  %s was counted (%stables with rows: %lld)", row->key,
+			  dom_find(row, "files") ? "SQLite " : "", (long long)size_of(row).filled);
+}
+
+bool trial_data_compare(struct project_trial *t, const struct dom *before, const struct dom *now,
+			const char *when, const char *advice)
+{
+	dom_each(now, row) {
+		const struct dom *old = dom_find(before, row->key);
+		if (dom_find(row, "damage") && !dom_find(old, "damage"))
+			return trial_stop(t, TRIAL_FAILED, "%s is damaged: %s; %s", row->key,
+					  dom_text(row, "damage", ""), advice);
+		report(old, row);
+	}
+	dom_each(before, old) {
+		const struct dom *row = dom_find(now, old->key);
+		if (!databases_have_vanished(size_of(old), size_of(row)))
+			continue;
+		if (why_unchecked(now, old->key))
+			return trial_stop(t, TRIAL_NOT_JUDGED,
+					  "%s had rows %s, and cannot be counted now: %s", old->key,
+					  when, why_unchecked(now, old->key));
+		if (row || databases_have_vanished(total_of(before), total_of(now)))
+			return trial_stop(
+				t, TRIAL_FAILED,
+				"%s has lost most of its rows (counted: %lld, %s %lld); %s",
+				old->key, (long long)size_of(row).rows, when,
+				(long long)size_of(old).rows, advice);
+		trial_say("  %s is gone, and had rows %s", old->key, when);
+	}
+	return true;
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/release/data_list.h"
+
+#include "net/base/parse.h"
+#include "roles/mesos/anchor_volume.h"
+
+static bool is_within(const char *path, struct str directory)
+{
+	directory.len -= str_ends(directory, STR("/"));
+	return str_starts(str_of(path), directory) && strchr("/", path[directory.len]);
+}
+
+bool data_list_excludes(const struct dom *app, const char *path)
+{
+	for (struct str rest = str_of(dom_text(app, "labels." DATA_LIST_LABEL, "")), item;
+	     parse_item(&rest, &item);)
+		if (item.len > 0 && is_within(path, item))
+			return true;
+	return false;
+}
+
+void data_list_add(struct arena *a, struct data_entry **list, enum data_place place,
+		   const char *name)
+{
+	for (; *list; list = &(*list)->next)
+		if (cstr_eq((*list)->name, name))
+			return;
+	*list = arena_new(a, struct data_entry);
+	**list = (struct data_entry){ .place = place, .name = name };
+}
+
+/* Sockets, devices, and what every server has by itself. */
+static bool is_of_system(const char *path)
+{
+	static const char *const places[] = {
+		"/dev",  "/etc/localtime", "/etc/ssl/certs", "/etc/timezone",       "/lib/modules",
+		"/proc", "/run",           "/sys",           "/usr/share/zoneinfo", "/var/run"
+	};
+	for (size_t i = 0; i < ARRAY_LEN(places); i++)
+		if (is_within(path, str_of(places[i])))
+			return true;
+	return str_ends(str_of(path), STR(".sock"));
+}
+
+static bool is_in_group(const char *id, const char *group)
+{
+	const size_t len = strlen(group);
+	return cstr_starts(id, group) && id[len] == '/' &&
+	       id[len + 1 + strcspn(id + len + 1, "/:")] != '/';
+}
+
+static const char *source_of(const struct dom *mount)
+{
+	return dom_text(mount, "external.name", dom_text(mount, "hostPath", ""));
+}
+
+static bool is_declared_no_data(const struct dom *apps, const char *name)
+{
+	dom_each(apps, app)
+		dom_each(dom_at(app, "container.volumes"), mount)
+			if (cstr_eq(source_of(mount), name) &&
+			    data_list_excludes(app, dom_text(mount, "containerPath", "")))
+				return true;
+	return false;
+}
+
+static enum data_place place_of_volume(const char *group, const struct dom *apps,
+				       const struct dom *volume)
+{
+	const struct dom *users = dom_find(volume, "users");
+	bool has_service = false;
+	if (!cstr_eq(dom_text(volume, "kind", "NAMED"), "NAMED"))
+		return DATA_PACKAGE;
+	dom_each(users, user)
+		if (!is_in_group(user->text, group))
+			return DATA_SHARED_VOLUME;
+	dom_each(apps, app)
+		has_service |= dom_lists(users, dom_text(app, "id", ""));
+	return has_service || !dom_first(users) ? DATA_OWN_VOLUME : DATA_PACKAGE;
+}
+
+static void add_mount(struct data_entry **list, const char *group, const struct dom *mount)
+{
+	const char *name = source_of(mount);
+	if (!dom_find(mount, "external")) {
+		if (name[0] == '/' && !is_of_system(name))
+			data_list_add(mount->arena, list, DATA_SERVER_PATH, name);
+	} else if (!cstr_eq(dom_text(mount, "external.provider", "dcos"), "dcos")) {
+		data_list_add(mount->arena, list, DATA_EXTERNAL, name);
+	} else if (!is_in_group(name, group)) {
+		data_list_add(mount->arena, list, DATA_SHARED_VOLUME, name);
+	}
+}
+
+struct data_entry *data_list(const char *group, const struct dom *apps, const struct dom *volumes)
+{
+	struct data_entry *list = NULL;
+	dom_each(volumes, v) {
+		const char *name = dom_text(v, "name", ""), *state = dom_text(v, "state", "");
+		const bool is_live = cstr_eq(state, "READY") || cstr_eq(state, "UNREACHABLE") ||
+				     cstr_eq(state, "MISSING");
+		if (is_live && is_in_group(name, group) && !volume_is_anchor(name) &&
+		    !dom_find(v, "standby_of") && !is_declared_no_data(apps, name))
+			data_list_add(apps->arena, &list, place_of_volume(group, apps, v), name);
+	}
+	dom_each(apps, app)
+		dom_each(dom_at(app, "container.volumes"), mount)
+			if (cstr_eq(dom_text(mount, "mode", ""), "RW") &&
+			    !is_declared_no_data(apps, source_of(mount)))
+				add_mount(&list, group, mount);
+	return list;
+}
+
+const char *data_list_left_out(struct arena *a, const struct data_entry *list,
+			       bool (*covers)(enum data_place place))
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	for (; list; list = list->next)
+		if (!covers(list->place))
+			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", list->name);
+	return names.len > 0 ? arena_str(a, buf_view(&names)) : NULL;
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Where a project keeps data. Pure. */
+#pragma once
+
+#include "net/dom.h"
+
+#define DATA_LIST_LABEL "DCOS_NO_DATA" /* of a service: paths in its container, with commas */
+
+enum data_place {
+	DATA_OWN_VOLUME,
+	DATA_SHARED_VOLUME, /* named outside of the project, or used by another project */
+	DATA_PACKAGE,       /* the volume of an app in the project's group that is no service */
+	DATA_SERVER_PATH,
+	DATA_EXTERNAL, /* NFS and other drivers */
+	DATA_LAYER,    /* a database in a container's own files; only the container can tell */
+};
+
+struct data_entry {
+	struct data_entry *next;
+	enum data_place place;
+	const char *name;
+};
+
+/* `apps` are the definitions of the services, and `volumes` the cluster's list. In the arena of `apps`. */
+struct data_entry *data_list(const char *group, const struct dom *apps, const struct dom *volumes);
+/* Appends an entry, unless the list has that name. */
+void data_list_add(struct arena *a, struct data_entry **list, enum data_place place,
+		   const char *name);
+/* Whether the labels of this app or service say that the path holds no data. */
+bool data_list_excludes(const struct dom *app, const char *path);
+
+static inline bool data_is_in_points(enum data_place place)
+{
+	return place == DATA_OWN_VOLUME;
+}
+
+static inline bool data_is_in_clones(enum data_place place)
+{
+	return place == DATA_OWN_VOLUME || place == DATA_SHARED_VOLUME;
+}
+
+/* The names of the entries that are not covered, with commas; or NULL. */
+const char *data_list_left_out(struct arena *a, const struct data_entry *list,
+			       bool (*covers)(enum data_place place));

@@ -1,0 +1,56 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Data outside of volumes is named, and no release deletes it silently.
+# shellcheck disable=SC2016
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/volumes.sh
+exec </dev/null
+
+e2e_cluster=1
+start_cluster --agents 1 --public-agents 0 >/dev/null
+BOX=master.mesos:5000/album/box:1
+push_box >/dev/null 2>&1
+
+write_database() {
+	sleep 1 # the container's start is known only to the second
+	inside web sh -c 'echo SQLite format 3 >/bin/app.db; echo order >/bin/app.db-wal'
+}
+
+test_a_database_in_the_container_goes_to_the_trash_or_into_a_new_volume() {
+	project diary <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
+	up
+	write_database
+	up --force-recreate
+	said 'discards the database /bin/app.db.*`dcos volume restore /diary/web.discarded`'
+	dcos volume restore --yes /diary/web.discarded
+	grep -x order "$(files_of /diary/web.discarded)/app.db-wal"
+
+	write_database
+	dcos compose strict on
+	refused 'would discard the database /bin/app.db of web' up --force-recreate
+	inside web busybox chown 7 /bin /bin/app.db
+	echo '{services: {web: {volumes: ["rows:/bin"]}}, volumes: {rows: }}' >compose.override.yaml
+	up
+	said 'the new volume /diary/rows has taken over /bin'
+	inside web cat /bin/app.db-wal | grep -x order
+	[ "$(inside web stat -c %u /bin /bin/app.db | xargs)" = '7 7' ]
+}
+
+test_a_path_of_the_server_stops_automatic_updates_and_proofs() {
+	mkdir "$WORK/photos"
+	project album <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['conf:/conf', '$WORK/photos:/photos']}}, volumes: {conf: }}"
+	up
+	dcos backup schedule --store "$WORK/backups" --passphrase-file "$WORK/pass" --now
+	refused "not judged: the copy has run without $WORK/photos" dcos backup prove /album
+	dcos-node image build -t "$BOX" -e NEW=1 --cmd '["sleep", "100000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"
+	dcos compose auto-update on --after 0s --allow dcos:host:files
+	refused "would leave out $WORK/photos" dcos compose auto-update now
+
+	echo 'services: {web: {labels: {DCOS_NO_DATA: /photos}}}' >compose.override.yaml
+	up
+	dcos backup create
+	dcos backup prove /album
+}
+
+run_tests

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/release/data_list.h"
+
+#include "net/dom_json.h"
+#include "roles/mesos/databases.h"
+#include "tests/lib/test.h"
+
+static const struct dom *parse(struct arena *a, const char *quoted)
+{
+	char *text = arena_strdup(a, quoted);
+	yyjson_val *v = NULL;
+	for (char *p = text; (p = strchr(p, '\''));)
+		*p = '"';
+	EQ_INT(json_parse_in(a, str_of(text), &v, NULL), 0);
+	return dom_json_read(a, v);
+}
+
+TEST(data_list, sockets_caches_and_what_is_only_read_are_no_data)
+{
+	static const char apps[] =
+		"[{'id':'/p/web','labels':{'DCOS_NO_DATA':'/x, /cache/'},'container':{'volumes':["
+		"{'containerPath':'/cache','hostPath':'/srv/cache','mode':'RW'},"
+		"{'containerPath':'/cached','hostPath':'/srv/photos','mode':'RW'},"
+		"{'containerPath':'/a','hostPath':'/srv/read','mode':'RO'},"
+		"{'containerPath':'/b','hostPath':'/run/dbus','mode':'RW'},"
+		"{'containerPath':'/c','external':{'name':'/named'},'mode':'RW'},"
+		"{'external':{'name':'nas:/d','provider':'nfs'},'mode':'RW'}]}}]";
+	static const char volumes[] = "[{'name':'/p/own','state':'READY','users':['/p/web']},"
+				      "{'name':'/p/both','state':'READY','users':['/q/web']},"
+				      "{'name':'/p/db:data','state':'READY','kind':'APP'},"
+				      "{'name':'/p/old:data','state':'TRASH','kind':'APP'},"
+				      "{'name':'/q/db:data','state':'READY','kind':'APP'}]";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct data_entry *list = data_list("/p", parse(&a, apps), parse(&a, volumes));
+	EQ_STR(list->name, "/p/own");
+	EQ_STR(data_list_left_out(&a, list, data_is_in_clones), "/p/db:data, /srv/photos, nas:/d");
+	EQ_STR(data_list_left_out(&a, list, data_is_in_points),
+	       "/p/both, /p/db:data, /srv/photos, /named, nas:/d");
+}
+
+TEST(data_list, only_the_loss_of_most_rows_counts)
+{
+	static const struct {
+		struct database_size before, now;
+		bool has_vanished;
+	} rows[] = {
+		{ { 0, 0 }, { 0, 0 }, false },      { { 1, 1 }, { 0, 0 }, true },
+		{ { 3, 90 }, { 1, 90 }, false },    /* merged tables */
+		{ { 9, 1500 }, { 8, 500 }, false }, /* a queue has drained */
+		{ { 2, 1020 }, { 1, 20 }, true },   /* only the list of migrations is left */
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		EQ_INT(databases_have_vanished(rows[i].before, rows[i].now), rows[i].has_vanished);
+}
