@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import random
+import re
 import signal
 import sys
 import time
@@ -31,6 +32,7 @@ class Team(Project):
         self.ends_hung = seed % 10 == 5
         self.random = random.Random(seed)
         self.point: tuple[int, int, list[str]] | None = None  # the releases around it, and its rows
+        self.backup: tuple[str, list[str]] | None = None  # its id and its rows
 
     def one_in(self, n: int) -> bool:
         return self.random.randrange(n) == 0
@@ -209,6 +211,20 @@ class Team(Project):
         self.insist(self.compose("exec", self.now.commit.site, "sh", "-c", script))
         time.sleep(HANG_SECONDS)
 
+    def back_up(self) -> None:
+        """A backup is of all projects, so it meets whatever the other seeds are doing."""
+        result = self.insist(["dcos", "backup", "create"])
+        self.backup = (re.findall(r"^Backup (\S+) is in", result.said, re.M)[0], self.rows)
+        self.judge(result, [self.now])
+
+    def restore_backup(self) -> None:
+        while not self.backup:
+            self.back_up()
+            self.check_rows()
+        backup, self.rows = self.backup
+        words = ["dcos", "backup", "restore", "--yes", f"/{self.name}/data", "--backup", backup]
+        self.judge(self.insist(words), [self.now])
+
     # ---- whole runs ----
 
     def play_seed(self) -> None:
@@ -217,6 +233,7 @@ class Team(Project):
             if not self.now.is_down:
                 steps += [self.edit, self.edit, self.update, self.update, self.down, self.clone]
                 steps += [self.switch_maintenance] + [self.build] * (3 if self.is_built else 0)
+                steps += [self.back_up, self.restore_backup] * 2
             self.random.choice(steps)()
             self.check_rows()
         if self.ends_hung and not self.now.is_down:

@@ -25,6 +25,7 @@ set_up() {
 	dcos package install --yes --wait marathon-lb
 	curl -fsS -o "$GIT_SSL_CAINFO" http://192.168.65.90/ca/dcos-ca.crt
 	dcos security enable strict
+	dcos backup schedule --store "a1:$WORK/backups" --passphrase-file "$WORK/passphrase" --cron '0 0 29 2 *' --keep 1000
 }
 
 e2e_cluster=1
