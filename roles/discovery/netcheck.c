@@ -384,6 +384,9 @@ static void check_name_server(const struct node *n, struct finding *f)
 	else if (!answers("198.51.100.1") && !answers(n->ip) && !master_of_up_answers(n))
 		found(f, CHECK_FAIL, "`dcos node log NODE --component dns` says why; dcos-node services restart dns",
 		      "the role `dns` runs, but answers neither at 198.51.100.1 nor at %s", n->ip);
+	else if (resolv_conf_is_of_vpn(RESOLV_CONF) && sock_lookup_wait("ready.spartan", 0, &(struct sock_addr){ 0 }, &(struct err){ 0 }) != 0)
+		found(f, CHECK_WARN, "see \"Beside a VPN\" in `dcos-node help networks-dns`",
+		      "a VPN keeps " RESOLV_CONF ", so only containers resolve the cluster's names");
 	else if (resolv_conf_is_ours(RESOLV_CONF) && resolved_hides_names())
 		found(f, CHECK_WARN, "remove `resolve` and the [...] after it from `hosts:` in /etc/nsswitch.conf",
 		      "programs ask systemd-resolved, which does not find the cluster's names");

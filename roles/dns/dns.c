@@ -16,6 +16,7 @@
 #include "roles/node/identity/role_identity.h"
 #include "roles/node/machine/authorities.h"
 #include "roles/node/machine/outside_names.h"
+#include "roles/node/machine/versions.h"
 #include "roles/node/masters/leader_client.h"
 #include "roles/node/machine/public_ip.h"
 #include "roles/node/identity/own_user.h"
@@ -125,9 +126,20 @@ static const struct own_user dns_user = {
 	.rights = { .files = { { OUTSIDE_NAMES_FILE, true } }, .jobs = { role_identity_token_job } },
 };
 
+/* Whether `install` took all upstreams from the machine. Only root may be able to read that. */
+static bool has_detected_upstreams(const struct dns *d)
+{
+	char last[256];
+	return cstr_eq(d->config.common.config, CONF_DIR "/dns.conf") &&
+	       !installed_setting("install", "upstream", last, sizeof(last)) &&
+	       installed_setting("install", "resolvers", last, sizeof(last)) &&
+	       str_ends(str_of(d->config.upstream), str_of(last));
+}
+
 static int start(struct dns *d, struct err *e)
 {
 	const char *listen = d->config.listen ? d->config.listen : default_listen;
+	const bool detected = has_detected_upstreams(d);
 	rnd_seed_os(&d->order);
 	d->forwarder = forwarder_new(d->node.loop, FORWARD_TIMEOUT_US);
 	int rc = audience_check_flag(d->config.clients, e);
@@ -145,7 +157,7 @@ static int start(struct dns *d, struct err *e)
 		rc = start_mesos_dns(d, e);
 	if (rc != 0)
 		return rc;
-	d->upstreams = upstream_watch_start(&d->node, d->forwarder);
+	d->upstreams = upstream_watch_start(&d->node, d->forwarder, detected);
 	records_view_start(&d->names, &d->node, "dns", on_names);
 	if (node_master_count(&d->node) > 0 && !keeper_runs())
 		view_follower_start(&d->node);

@@ -30,7 +30,7 @@ struct upstream_watch {
 	struct loop_timer timer;
 	struct upstream_probe probes[FORWARD_UPSTREAMS_MAX];
 	uint32_t given, chosen, pending, working, looping; /* sets of upstreams */
-	bool has_worked;
+	bool has_worked, were_detected, given_fail;
 	char *reported; /* the file's text; NULL: there is no file */
 
 	/* As of the last round. */
@@ -44,7 +44,7 @@ static bool choose(struct upstream_watch *w)
 	AUTO_BUF struct buf servers = BUF_INIT;
 	const uint32_t before = w->chosen;
 	w->chosen = w->given;
-	if ((w->given & ~w->looping) == 0)
+	if ((w->given & ~w->looping) == 0 || (w->were_detected && w->given_fail))
 		resolv_conf_machine_servers(&servers);
 	for (struct str rest = buf_view(&servers), one; parse_item(&rest, &one);) {
 		AUTO_FREE char *address = str_dup(one);
@@ -91,6 +91,7 @@ static void watch_on_look(struct loop_timer *t);
 
 static void end_round(struct upstream_watch *w)
 {
+	w->given_fail = !(w->given & w->working);
 	const bool changed = choose(w);
 	w->has_worked |= w->working != 0;
 	w->failures = forwarder_failures(w->forwarder);
@@ -171,11 +172,12 @@ bool upstream_watch_catches(struct upstream_watch *w, const char *name)
 	return false;
 }
 
-struct upstream_watch *upstream_watch_start(struct node *n, struct forwarder *f)
+struct upstream_watch *upstream_watch_start(struct node *n, struct forwarder *f, bool were_detected)
 {
 	struct upstream_watch *w = xcalloc(1, sizeof(*w));
 	w->node = n;
 	w->forwarder = f;
+	w->were_detected = were_detected;
 	w->given = forwarder_defaults(f);
 	w->reported = outside_names_trouble(n);
 	w->has_worked = w->reported != NULL;

@@ -13,8 +13,12 @@
 #include "roles/node/node.h"
 
 struct upstream_watch;
-/* Borrows both. Call it when the forwarder has the given upstreams. */
-struct upstream_watch *upstream_watch_start(struct node *n, struct forwarder *f);
+/*
+ * Borrows both. Call it when the forwarder has the given upstreams. If those `were_detected` and
+ * not named by the operator, the machine's present name servers also stand in for silent ones.
+ */
+struct upstream_watch *upstream_watch_start(struct node *n, struct forwarder *f,
+					    bool were_detected);
 void upstream_watch_free(struct upstream_watch *w);
 /* Whether a client asks for the name of a probe, which then must not be forwarded. w may be NULL. */
 bool upstream_watch_catches(struct upstream_watch *w, const char *name);

@@ -74,6 +74,7 @@ test_a_vpn_that_starts_later_makes_no_loop() {
 	kill "$(<"$WORK/vpn.pid")"
 	on s1 sh -c "echo nameserver $INTERNET >/etc/resolv.conf"
 	eventually 10 on s1 grep 198.51.100.1 /etc/resolv.conf
+	eventually 10 resolves
 	start_vpn
 	vpn_asks 198.51.100.1
 	eventually 10 resolves

@@ -19,6 +19,7 @@
 #define MARK "# Written by dcos-node while its name server answers. The file of before: "
 #define RESOLVED_VARLINK "/run/systemd/resolve/io.systemd.Resolve"
 #define RESOLVED_WAIT_MS 1000
+#define LINK_LOCAL 0xa9fe                /* 169.254.0.0/16, as for caches */
 #define TAILSCALE_SERVER 0x64646464u     /* 100.100.100.100; at boot, its file may precede its tunnel */
 
 void resolv_conf_text(struct str before, const char *servers, const char *search, struct buf *out)
@@ -60,19 +61,19 @@ static bool is_loopback6(const struct sock_addr *server)
 	return server->sa.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&server->in6.sin6_addr);
 }
 
-/* A VPN's name server is behind a tunnel, or at an address that its client has added to `lo`. */
+/* Only a name server on this machine can watch the file. A VPN client gives it an address of its own. */
 static bool is_vpn_server(const struct sock_addr *server)
 {
 	struct way way;
 	if (sock_addr_ip4(server) == TAILSCALE_SERVER)
 		return true;
 	if (sock_addr_ip4(server) >> 24 == IN_LOOPBACKNET || is_loopback6(server) || is_our_server(server) ||
-	    !way_find(server, &way))
+	    sock_addr_ip4(server) >> 16 == LINK_LOCAL || !way_find(server, &way) || !way.is_local)
 		return false;
 	AUTO_FREE char *uplink = uplink_name();
 	if (way.link_flags & IFF_POINTOPOINT)
 		return !uplink || !cstr_starts(way.link, uplink);
-	return (way.link_flags & IFF_LOOPBACK) && way.is_local;
+	return way.link_flags & IFF_LOOPBACK;
 }
 
 bool resolv_conf_is_of_vpn(const char *path)
