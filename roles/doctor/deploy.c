@@ -56,7 +56,7 @@ static const struct deploy_step {
 	[STEP_CLUSTER] = { "cluster", 0, { "ls" },
 		"the cluster answers dcos-node " DCOS_NODE_VERSION,
 		"run this as root on a master, or after `dcos cluster setup`" },
-	[STEP_PULL] = { "pull", AFTER(CLUSTER), { "up", "--wait", "--wait-timeout=8m", "db" },
+	[STEP_PULL] = { "pull", AFTER(CLUSTER), { "up", "--wait", "--wait-timeout=8m", "--pull=always", "db" },
 		DATABASE " was pulled, and is healthy",
 		"the nodes must reach Docker Hub or their --registry-mirror: `dcos-node help images`" },
 	[STEP_QUERY] = { "database", AFTER(PULL), { "exec", "-T", "db", "sh", "-c", (QUERY) },
@@ -153,8 +153,10 @@ static void run_step(struct sample_project *p, enum step_id id, struct finding *
 	for (const char *const *word = step->words; *word; word++)
 		argv[count++] = *word;
 	argv[count] = id == STEP_NAME ? p->outside_name : NULL;
-	if (id == STEP_REMOVE)
+	if (id == STEP_REMOVE) {
+		(void)signal(SIGINT, SIG_IGN);
 		interrupted = false;
+	}
 	if (interrupted) {
 		found(f, CHECK_FAIL, "", "interrupted");
 	} else if ((p->passed & step->needs) != step->needs) {
