@@ -8,6 +8,7 @@
 
 #include "net/base/spawn.h"
 #include "roles/install/supervisor.h"
+#include "roles/node/machine/boot.h"
 #include "store/features.h"
 
 #define FOREGROUND_LEVEL 7
@@ -15,7 +16,7 @@
 
 static pid_t supervisor;
 
-int foreground_check(const struct settings *s, enum machine_kind k, struct err *e)
+int foreground_check(const struct settings *s, struct err *e)
 {
 	enum machine_kind before;
 	if (!s->start)
@@ -28,8 +29,7 @@ int foreground_check(const struct settings *s, enum machine_kind k, struct err *
 	if (supervisor_ask(GET, "/services", NULL, NULL) != E_CLOSED)
 		return err_set(e, E_BUSY,
 			       "this machine's roles already run; stop them with `dcos-node "
-			       "services stop`, then start the %s again",
-			       machine_kind_word(k));
+			       "services stop`, then repeat this command");
 	return 0;
 }
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `master --all-roles` and `agent --all-roles`: an installation that leaves the init system and
- * the firewall alone. The supervisor (supervisor.h) runs as a child of the command, and ends with it.
+ * `master --all-roles` and `agent --all-roles`: an installation that starts no role at boot, and
+ * leaves the firewall alone. The supervisor (supervisor.h) runs as a child of the command, and ends with it.
  * The files are those of `install`, so `dcos`, `services`, `upgrade` and `uninstall` work as usual.
  */
 #pragma once
 
 #include "roles/install/settings.h"
 
-int foreground_check(const struct settings *s, enum machine_kind k, struct err *e);
+int foreground_check(const struct settings *s, struct err *e);
 /* Record who runs the services. `install master` or `install agent` hands them to the init system. */
 int foreground_choose(const struct settings *s, struct err *e);
 int foreground_start(struct err *e);

@@ -136,6 +136,10 @@ static int start_and_wait(struct err *e)
 static int wait_ready(const struct settings *s, enum machine_kind k, bool again, struct err *e)
 {
 	int rc = services_wait_ready(services_patience(), e);
+	while (rc == E_TIMEOUT && s->all_roles && !s->masters && !again) {       /* no administrator yet */
+		(void)fprintf(stderr, "Still waiting: %s\n", e->text);
+		rc = services_wait_ready(services_patience(), e);
+	}
 	int64_t end = time_now_us() + (again && s->join && has_master(k) ? HEARS_US : 0);
 	while (rc == 0 && !machine_removed() && time_now_us() < end)
 		(void)usleep(50000);
@@ -476,7 +480,7 @@ static void print_agent_command(const struct settings *s)
 		return;
 	}
 	printf("\nAs root on each agent, within a day (add --public for an agent that takes visitors):\n\n"
-	       "  echo %.*s | dcos-node agent --all-roles%s --masters %s --join -",
+	       "  echo %.*s | setsid -f dcos-node agent --all-roles%s --masters %s --join -",
 	       (int)strcspn(token, "\n"), token, s->firewall ? " --firewall" : "", s->address);
 	print_shared_flags(s);
 }
@@ -486,11 +490,16 @@ static void print_all_roles(const struct settings *s, enum machine_kind k)
 	AUTO_FREE char *nodes = settings_nodes(s);
 	printf("  firewall       must admit %sall ports from %s and from containers;\n"
 	       "                 --firewall opens ufw or firewalld; for others, see `dcos-node help firewall`\n",
-	       k == MACHINE_PUBLIC_AGENT ? "ports 80 and 443, and " : "",
+	       k != MACHINE_AGENT ? "ports 80 and 443, and " : "",
 	       nodes[0] ? nodes : "the nodes (--cluster-network)");
+	if (has_master(k) && networks_is_private(s->address))
+		printf("  from outside   ssh -L 8443:%s:443 root@THIS-SERVER, then https://localhost:8443\n", s->address);
+	if (s->firewall)
+		host_firewall_test(s, k);
 	if (has_master(k))
 		print_agent_command(s);
-	printf("The roles run until this command ends. `dcos-node install %s%s` makes them start at boot.\n",
+	printf("The roles run until this command ends; without `setsid -f`, a logout ends it.\n"
+	       "`dcos-node install %s%s` makes them start at boot.\n",
 	       machine_kind_word(k), k == MACHINE_PUBLIC_AGENT ? " --public" : "");
 }
 
@@ -643,7 +652,7 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 		return err_set(e, E_DENIED, "%s needs root; use sudo", s->all_roles ? "--all-roles" : "installing");
 	if (machine_has_original())
 		return err_set(e, E_CONFLICT, HAS_ORIGINAL);
-	if (s->all_roles && foreground_check(s, k, e) != 0)
+	if (s->all_roles && foreground_check(s, e) != 0)
 		return e->code;
 	s->names_kind = word != NULL;
 	note_kept_cluster(s, k);

@@ -173,7 +173,6 @@ int certificate_renew(enum machine_kind k, const char *address, bool *out_renewe
 
 /* ---- machine.c: this machine's services, under systemd or else our supervisor ---- */
 bool machine_installed(enum machine_kind *out);
-#define FOREGROUND_MARK CONF_DIR "/all-roles"             /* no units: see foreground.h */
 bool machine_is_foreground(void);
 bool machine_uses_systemd(void);
 bool machine_has_original(void);                          /* DC/OS itself is installed */

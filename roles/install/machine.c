@@ -12,12 +12,16 @@
 #include "roles/install/aliases.h"
 #include "roles/install/supervisor.h"
 #include "roles/node/identity/clone.h"
+#include "roles/node/machine/boot.h"
+#include "roles/node/machine/resolv_conf.h"
 #include "roles/node/node.h"
 #include "roles/node/notify.h"
 
 #define WANTS_DIR    UNIT_DIR "/dcos.target.wants"
 #define TARGET       UNIT_DIR "/dcos.target"
 #define AT_BOOT_LINK UNIT_DIR "/multi-user.target.wants/dcos.target"
+#define NAMES_UNIT   "/dcos-restore-resolvconf.service"
+#define NAMES_LINK   UNIT_DIR "/multi-user.target.wants" NAMES_UNIT
 #define INIT_SCRIPT  "/etc/init.d/dcos-node"
 #define TMPFILES     "/etc/tmpfiles.d/dcos-node.conf"
 #define OUTDATED     RUN_DIR "/outdated"
@@ -106,7 +110,7 @@ static int remove_unless_wanted(const char *path, unsigned kinds, struct err *e)
 static int remove_other_units(unsigned kinds, struct err *e)
 {
 	glob_t found = { 0 };
-	int rc = 0;
+	int rc = remove_file(NAMES_LINK, e);
 	if (glob(UNIT_DIR "/dcos-*.service", 0, NULL, &found) == 0)
 		for (size_t i = 0; i < found.gl_pathc && rc == 0; i++)
 			rc = remove_unless_wanted(found.gl_pathv[i], kinds, e);
@@ -160,10 +164,23 @@ static int provide_edge_dir(struct err *e)
 	return rc == 0 ? file_write_text(TMPFILES, 0644, "d " EDGE_DIR "\n", e) : rc;
 }
 
+/* After a power cut, resolv.conf names a server that nothing starts. */
+static int write_names_unit(struct err *e)
+{
+	static const char text[] =
+		UNIT_MARK "[Unit]\nDescription=DC/OS: Restore this machine's name servers\nBefore=network.target\n\n"
+		"[Service]\nType=oneshot\nRemainAfterExit=yes\n"
+		"ExecStart=-/bin/sh -c 'grep -q \"by dcos-node\" " RESOLV_CONF " && mv " RESOLV_CONF RESOLV_CONF_BEFORE " " RESOLV_CONF "'\n";
+	int rc = node_mkdirs(UNIT_DIR "/multi-user.target.wants", 0755, e);
+	if (rc == 0)
+		rc = file_write_text(UNIT_DIR NAMES_UNIT, 0644, text, e);
+	return rc == 0 ? link_replace(UNIT_DIR NAMES_UNIT, NAMES_LINK, e) : rc;
+}
+
 int machine_write_services(enum machine_kind k, struct err *e)
 {
 	if (machine_is_foreground())
-		return 0;
+		return systemd_runs() ? write_names_unit(e) : 0;
 	int rc = node_mkdirs(WANTS_DIR, 0755, e);
 	if (rc == 0)
 		rc = remove_other_units(k, e);

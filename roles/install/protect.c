@@ -16,7 +16,7 @@ void protect_network(struct settings *s, enum machine_kind k)
 {
 	AUTO_FREE char *given = settings_role_flag(s->role_flags, ENCRYPTION);
 	const bool founds = !s->join && !s->restore && access(STATE_DIR "/identity", F_OK) != 0;
-	if (!has_edge(k) || !founds || given || !netcheck_has_wireguard())
+	if (!(has_edge(k) || s->all_roles) || !founds || given || !netcheck_has_wireguard())
 		return;
 	AUTO_FREE char *others = s->role_flags;
 	s->role_flags = others && others[0] ? xasprintf(ENCRYPTION "=on\n%s", others)
@@ -71,7 +71,7 @@ void protect_print_network(const struct settings *s, enum machine_kind k)
 		       "netcheck`, and keep\n"
 		       "                 apps away until it passes: dcos node deactivate %s\n",
 		       s->address);
-	else if (!has_edge(k))
+	else if (!has_edge(k) && !(s->all_roles && has_master(k)))
 		return;
 	else if (!netcheck_has_wireguard())
 		printf("  encryption     none for apps' traffic between machines: this kernel has "

@@ -59,6 +59,10 @@ static int end_boot(struct node *n, struct str to_end, char out_id[BOOT_ID_MAX],
 	char version[PACKAGE_ID_MAX];
 	if (!version_running(n->config->state_dir, version))
 		return err_set(e, E_UNSUPPORTED, "it was not set up by `dcos-node install`");
+	if (access(FOREGROUND_MARK, F_OK) == 0)
+		return err_set(e, E_UNSUPPORTED,
+			       "its roles would not start at boot; first run `dcos-node install "
+			       "master` or `dcos-node install agent` there");
 	int rc = boot_read_id(out_id, e);
 	if (rc != 0 || reboot_job.running)
 		return rc;

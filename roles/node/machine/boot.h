@@ -17,3 +17,6 @@ int boot_read_id(char out[BOOT_ID_MAX], struct err *e);
  */
 int boot_ask(struct node *n, struct str to_end, struct buf *out, struct err *e);
 void boot_serve(struct node *n, struct rpc_req *req, struct str payload); /* MACHINE_BOOT */
+
+/* The roles were started with --all-roles, and nothing starts them at boot. */
+#define FOREGROUND_MARK CONF_DIR "/all-roles"

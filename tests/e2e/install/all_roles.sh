@@ -15,7 +15,7 @@ site_answers() { curl -fsS -m 3 -H 'Host: sise.example.com' "http://$(public_ip 
 start() { # SERVER COMMAND
 	on "$1" rm -f roles.log
 	on "$1" setsid -f sh -c "exec >roles.log 2>&1; $2; echo status \$?"
-	eventually 20 has_started "$1" roles.log
+	eventually 50 has_started "$1" roles.log
 	on "$1" cat roles.log
 }
 
@@ -26,16 +26,16 @@ test_the_master_prints_a_password_and_the_command_of_the_agents() {
 	kill -HUP "$(<"$WORK/names.pid")"
 	for host in s1 s2 s3; do server $host; done
 	on s1 bash -ec "$(section 'On the master' | sed 's,--firewall,& --registry-mirror http://mirror.example.com:5000,')"
-	eventually 20 has_started s1 master.log
+	eventually 50 has_started s1 master.log
 	on s1 cat master.log | tee "$WORK/printed"
 	grep "Log in as 'admin'" "$WORK/printed"
-	grep 'must admit all ports from 10.9.0.0/24' "$WORK/printed"
+	grep 'must admit .* all ports from 10.9.0.0/24' "$WORK/printed"
 	on s1 test ! -e /etc/systemd/system/dcos.target
 }
 
 test_agents_join_by_that_command_and_the_printed_rules() {
 	local command
-	command=$(grep 'dcos-node agent' "$WORK/printed")
+	command=$(grep 'dcos-node agent' "$WORK/printed" | sed 's/setsid -f //') # `start` does that
 	start s2 "${command/ --firewall/}"
 	on s2 ufw status | not grep 10.9.0.0
 	on s2 bash -eo pipefail -c 'grep "^  ufw " roles.log | sh -e'
@@ -85,6 +85,14 @@ test_an_upgrade_keeps_the_command_running() {
 	on s3 pgrep -f '^dcos-node agent --all-roles'
 	on s3 test ! -e /etc/systemd/system/dcos.target
 	site_answers
+}
+
+test_a_reboot_is_refused_and_a_power_cut_leaves_outside_names() {
+	on s1 dcos node reboot --yes 10.9.0.13
+	eventually 10 on s1 sh -c 'dcos status | grep "would not start at boot"'
+	server_cut s3
+	server s3
+	on s3 getent hosts mirror.example.com
 }
 
 test_install_hands_the_roles_to_systemd() {
