@@ -511,6 +511,7 @@ static int build_in_order(struct project *p, const struct dom *service, struct d
 	if (!p->cli->flags.dry_run)
 		return build_one(p, builder, &image->text, e);
 	printf("%s would be built\n", service->key);
+	(void)fflush(stdout); /* a push reports the last line as its error */
 	return 0;
 }
 

@@ -75,7 +75,9 @@ static void write_row(struct buf *out, const char *label, const struct dom *item
 static void write_image(const struct service_facts *f)
 {
 	struct dom *parts = new_list(f);
-	if (f->builder)
+	if (dom_at(f->builder, "build.dockerfile_inline"))
+		dom_put_text(parts, NULL, "built from dockerfile_inline");
+	else if (f->builder)
 		ADD(parts, "built from %s",
 		    shown_path(f->review, dockerfile_of(f->review, f->builder)));
 	if (f->program.stage.len > 0)
