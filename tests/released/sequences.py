@@ -175,7 +175,9 @@ def compare(release, seed, project, start):
             continue
         fits = [one for one in CORRECTIONS[release] if one(steps[n], outcomes[n - 1], old, new)]
         if not fits:
-            print(f"{project.name}: {differing(old, new)} differ after {steps[: n + 1]}\n{old}\n{new}")
+            print(
+                f"{project.name}: {differing(old, new)} differ after {steps[: n + 1]}\n{old}\n{new}"
+            )
             return False
         print(f"{project.name}: step {n} {fits[0].__name__}")
         if fits != [repeats_no_seed]:  # the two projects have parted
@@ -188,7 +190,9 @@ def play_build(release, seed):
     starts = {"upgraded": sequence(seed)[1]}
     if release == list(CORRECTIONS)[-1]:
         starts["new"] = 0
-    return all(compare(release, seed, Project(f"seed{seed}-{kind}"), n) for kind, n in starts.items())
+    return all(
+        compare(release, seed, Project(f"seed{seed}-{kind}"), n) for kind, n in starts.items()
+    )
 
 
 def main(phase, release, seeds):

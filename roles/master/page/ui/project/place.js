@@ -67,7 +67,9 @@ const TABS = [
 
 /** @param {{ project: Project, shown: typeof TABS[0] }} props */
 function Navigation({ project, shown }) {
-	const allowed = TABS.filter((t) => !(t.secret && mayNotChange(project)) && (!t.git || project.git));
+	const allowed = TABS.filter(
+		(t) => !(t.secret && mayNotChange(project)) && (!t.git || project.git),
+	);
 	const tabs = allowed
 		.filter((t, i) => t.within !== allowed[i - 1]?.within)
 		.map((t) => [t.within, projectLink(project.id, t.path), t.within === shown.within]);

@@ -27,7 +27,13 @@ const awaitsPush = ({ git }) =>
 	!git?.repository && Boolean(git?.deployments?.some((d) => !d.preview && d.deployed));
 
 /** @param {{ project: Project, file: File, edits: Edits, done: () => void, close: () => void }} props */
-function Save({ project, file, edits: { text = file.text, version, files, profiles }, done, close }) {
+function Save({
+	project,
+	file,
+	edits: { text = file.text, version, files, profiles },
+	done,
+	close,
+}) {
 	const [{ now }, bind] = useFields({ now: awaitsPush(project) });
 	const lists = Object.entries({ files, profiles }).filter(([, typed]) => typed !== undefined);
 	async function run() {
@@ -70,7 +76,8 @@ function Editor({ project, file }) {
 	/** @type {(name: keyof Edits, stored: string) => object} */
 	const bind = (name, stored) => ({
 		value: edits[name] ?? stored,
-		onInput: (/** @type {string} */ typed) => setEdits({ version: file.version, ...edits, [name]: typed }),
+		onInput: (/** @type {string} */ typed) =>
+			setEdits({ version: file.version, ...edits, [name]: typed }),
 	});
 	const files = file.whole
 		? html`<p class="hint">The project runs from its Dockerfile, so this is its whole Compose file.</p>`
@@ -92,7 +99,9 @@ export default function Production({ project }) {
 		file.chosen
 			? html`<${Editor} ...${{ project, file }} />`
 			: html`<p class="hint">The first push chooses between Compose files and a lone Dockerfile. Run <code>git push -o dry-run</code> to see the plan, and then load this page again.</p>`;
-	const deploy = awaitsPush(project) && html`<${Act} run=${() => openDialog(Apply, { project })}>Deploy again…<//>`;
+	const deploy =
+		awaitsPush(project) &&
+		html`<${Act} run=${() => openDialog(Apply, { project })}>Deploy again…<//>`;
 	return html`${git?.notApplied && !hasFailed && html`<p class="problem" role="alert"><b>The file was not applied: </b><${Words} text=${plainly(git.notApplied)} /></p>`}
 		<${Section} title="Production file" note="Each commit is deployed with this Compose file. Keep secrets in Variables." actions=${deploy}>
 			<${Loaded} from=${state}>${content}<//><//>
