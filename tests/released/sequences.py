@@ -65,7 +65,7 @@ def differing(old, new):
 
 
 def repeats_no_seed(step, before, old, new):
-    return step.endswith("push") and differing(old, new) == {"seeded"} and not new["seeded"]
+    return differing(old, new) == {"seeded"} and "seed is not run again" in new["said"]
 
 
 def deploys_a_committed_value(step, before, old, new):

@@ -24,7 +24,7 @@ static const char script[] =
 	"# A terminal would change the bytes of a pipe, and Git Bash would change paths.\n"
 	"if [ -t 0 ] && [ -t 1 ]; then terminal=-t; else terminal=-T; fi\n"
 	"export MSYS_NO_PATHCONV=1\n"
-	"exec ssh $terminal -o LogLevel=ERROR -- \"${DCOS_SERVER:-$server}\" \"$line\"\n";
+	"exec ssh $terminal -e none -o LogLevel=ERROR -- \"${DCOS_SERVER:-$server}\" \"$line\"\n";
 /* clang-format on */
 
 int wrapper_cmd(struct cli *c, struct err *e UNUSED)

@@ -25,7 +25,8 @@ static const char *const scripts[] = {
 	[DATABASE_MYSQL] = READ_PARTS
 		"case $host in *:*) port=${host#*:} host=${host%:*}; esac\n"
 		"said=$(MYSQL_PWD=$password \"$(command -v mariadb || echo mysql)\" --no-defaults --connect-timeout=3 --host=\"${host:-$0}\" "
-		"--port=\"${port:-3306}\" --user=\"${user:-${MARIADB_USER:-${MYSQL_USER:-root}}}\" ${name:+\"--database=$name\"} -e 'DO 1' 2>&1) && echo " WORKS "\n"
+		"--port=\"${port:-3306}\" --user=\"${user:-${MARIADB_USER:-${MYSQL_USER:-root}}}\" "
+		"${name:+\"--database=$name\"} -e 'DO 1' 2>&1) && echo " WORKS "\n"
 		"case $said in *'ERROR 104'[459]*) echo " REFUSED "; esac\n",
 };
 /* clang-format on */
@@ -95,7 +96,7 @@ static const char *choose(struct project *p, const struct database_login *old,
 		return today->account;
 	if (cstr_eq(of_old, WORKS) && cstr_eq(of_today, REFUSED))
 		return "";
-	return cstr_eq(old->account, today->account) ? NULL : "";
+	return cstr_eq(old->account, today->account) ? NULL : "?";
 }
 
 int database_logins_job(struct project *p, struct dom *input, struct dom *result, struct err *e)

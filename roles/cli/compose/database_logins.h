@@ -7,6 +7,6 @@
 /*
  * The leader's job: {restores} -> {logins}. That map has the logins (release/passwords.h) that differ
  * between that release and today. The value is today's account if only today's login works, and ""
- * if the earlier one should return. A new password that no database has judged is left out.
+ * if only the earlier one works. Otherwise it is "?" for another account, and absent for the same one.
  */
 int database_logins_job(struct project *p, struct dom *input, struct dom *result, struct err *e);

@@ -299,7 +299,7 @@ static int change(struct project *p, const struct dom *patch, struct answer *out
 	else
 		(void)fprintf(
 			stderr,
-			"The next push applies this change, or `%s production apply` does now\n",
+			"The next commit applies this change, or `%s production apply` does now\n",
 			project_command(p));
 	return 0;
 }
@@ -453,8 +453,11 @@ static int store_production(struct project *p, yyjson_val *shown, const char *pa
 		buf_printf(&text, "%.*s\n", (int)(line.len - str_ends(line, STR("\r"))), line.p);
 	}
 	struct dom *patch = common_settings(p);
+	/* To look at the file in an editor is not to approve of another user's text. */
+	const bool adopts =
+		json_at(shown, "editor") && cstr_eq(p->cli->command, "compose production set");
 	const bool has_files = dom_first(dom_find(patch, "files"));
-	if (!cstr_eq(buf_cstr(&text), json_str(shown, "text", "")) || json_at(shown, "editor")) {
+	if (!cstr_eq(buf_cstr(&text), json_str(shown, "text", "")) || adopts) {
 		struct dom *file = dom_open(patch, "production", DOM_MAP);
 		dom_put_text(file, "text", buf_cstr(&text));
 		dom_put_bool(file, "whole", json_bool(shown, "whole", false) && !has_files);

@@ -27,6 +27,9 @@ static void write_sources(struct buf *out, yyjson_val *project)
 	write_list(out, "Domain", json_at(project, "domains"));
 	yyjson_obj_foreach(json_at(project, "standIns"), i, n, path, value)
 		buf_printf(out, "Stand-in %s\n", yyjson_get_str(path));
+	if (json_at(project, "production.editor"))
+		buf_printf(out, "Limited to the rights of %s\n",
+			   json_str(project, "production.editor", ""));
 }
 
 void production_print(yyjson_val *project)
@@ -34,9 +37,6 @@ void production_print(yyjson_val *project)
 	AUTO_BUF struct buf sources = BUF_INIT;
 	const char *text = json_str(project, "production.text", "");
 	write_sources(&sources, project);
-	if (json_at(project, "production.editor"))
-		buf_printf(&sources, "Last changed by %s\n",
-			   json_str(project, "production.editor", ""));
 	(void)fputs(buf_cstr(&sources), stderr);
 	(void)fputs(text, stdout);
 }

@@ -83,6 +83,18 @@ static bool is_of_dockerfile(struct compose *c)
 	return cstr_eq(dom_text(c->variables, COMPOSE_PRODUCTION_VARIABLE, ""), path);
 }
 
+static void add_services(struct compose *c, const struct compose_source *source, struct dom *inputs)
+{
+	c->collects = true;
+	if (compose_source_load(c, source, "project") != 0)
+		return;
+	struct dom *names = dom_open(inputs, "services", DOM_LIST);
+	dom_each(dom_find(c->model, "services"), service)
+		dom_put_text(names, NULL, service->key);
+	dom_each(c->inactive, service)
+		dom_put_text(names, NULL, service->key);
+}
+
 void source_inputs_write(yyjson_val *source, yyjson_val *shell, struct jw *w, const char *key)
 {
 	AUTO_COMPOSE struct compose c;
@@ -106,5 +118,7 @@ void source_inputs_write(yyjson_val *source, yyjson_val *shell, struct jw *w, co
 	add_env_sums(&c, dom_open(inputs, "envSums", DOM_MAP));
 	dom_put_bool(inputs, "dockerfile", is_of_dockerfile(&c));
 	add_others(&c, source, inputs);
+	if (dom_first(dom_find(inputs, "activeProfiles")))
+		add_services(&c, &opened, inputs);
 	jw_raw(w, key, str_of(dom_json_text(&c.arena, inputs)));
 }

@@ -13,6 +13,7 @@
  *     profiles, activeProfiles  from the flag or the shell; and from the env files too
  *     envSums                   path -> SHA-256, of the env files that were found
  *     dockerfile                whether a push has deployed a lone Dockerfile
+ *     services                  all, if a profile is active and the files load
  *     projectDirectory
  *     others                    path -> "file" or "directory": what else was read or mounted
  *

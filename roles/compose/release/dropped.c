@@ -50,6 +50,11 @@ static void check_volumes(struct release_plan *p, const struct dom *old, const s
 				"with the chosen Dockerfile, no service would mount %s; `dcos "
 				"volume export` and `import` copy its data" OR_FORCE,
 				name);
+		else if (!plan_definition(p, dom_text(old, "id", "")))
+			report(p, arena_printf(old->arena,
+					       "no service would mount the volume %s of the "
+					       "removed service %s",
+					       name, plan_service_in(old)));
 		else
 			plan_take_away(
 				p, "no service would mount the volume %s, which %s has at %s", name,
@@ -58,14 +63,16 @@ static void check_volumes(struct release_plan *p, const struct dom *old, const s
 }
 
 /* Stored values and the URLs of packages reach a service as secrets. */
-static void check_variables(struct release_plan *p, const struct dom *old, const struct dom *new)
+static void check_variables(struct release_plan *p, const struct dom *old,
+			    const struct dom *planned)
 {
 	struct dom *lost = dom_new(old->arena, DOM_MAP);
-	dom_each(new ? dom_find(old, "env") : NULL, variable) {
+	dom_each(planned ? dom_find(old, "env") : NULL, variable) {
 		const char *secret = dom_text(variable, "secret", NULL);
 		if (secret &&
 		    (dom_find(p->compose.stored, variable->key) || cstr_starts(secret, "url-")) &&
-		    !cstr_eq(dom_text(dom_find(dom_find(new, "env"), variable->key), "secret", ""),
+		    !cstr_eq(dom_text(dom_find(dom_find(planned, "env"), variable->key), "secret",
+				      ""),
 			     secret))
 			dom_put_bool(lost, variable->key, true);
 	}
@@ -111,15 +118,15 @@ void dropped_check(struct release_plan *p)
 				       source, command_of(p)));
 	read_running(p, replaced, staying);
 	dom_each(replaced, old) {
-		const struct dom *new = plan_definition(p, dom_text(old, "id", ""));
-		if (!new &&is_guarded(p) && !dom_true(old, "runOnce"))
+		const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
+		if (!planned && is_guarded(p) && !dom_true(old, "runOnce"))
 			compose_obstruct(
 				&p->compose, NULL,
 				"the chosen Dockerfile would end the service %s; return to the "
 				"Compose files with `%s remote --dockerfile ''`" OR_FORCE,
 				plan_service_in(old), command_of(p));
 		check_volumes(p, old, staying);
-		check_variables(p, old, new);
+		check_variables(p, old, planned);
 	}
 	dom_each(plan_sites_of(replaced), site)
 		if (!dom_find(p->sites, site->key))

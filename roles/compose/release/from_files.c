@@ -469,13 +469,14 @@ void plan_define_variables(struct release_plan *p)
 			     "stay as they are; " COMPOSE_NEEDS_DIRECTORY);
 	if (!c->model)
 		return;
-	aim_at_running(p, c, &p->to);
 	dom_each(c->inactive, service)
 		if (plan_app_of(p, service->key))
 			compose_warn(c, NULL,
 				     "%s stays as it is, because the last `up` did not have its "
 				     "profile",
 				     service->key);
+	plan_skip_inherited_steps(p);
+	aim_at_running(p, c, &p->to);
 	if (!p->to.services->first)
 		return;
 	define_affected(p);

@@ -275,16 +275,24 @@ static struct dom *choose_logins(struct release_plan *p, const struct dom *newer
 				    *today = logins_with(p, newer->arena, newer);
 	const struct dom *makers = find_makers(p, earlier, newer);
 	struct dom *kept = dom_new(newer->arena, DOM_MAP), *refused = dom_copy(kept);
+	struct dom *doubted = dom_copy(kept), *proven = dom_copy(kept);
 	dom_each(makers, login) {
 		const bool stays = plan_returns_code(p) &&
 				   wants_today(p, passwords_find_login(earlier, login->key),
 					       passwords_find_login(today, login->key));
+		const char *answer = answer_for(p, login->key);
 		dom_each(login, variable) {
-			if (stays || answer_for(p, login->key))
-				dom_put_text(stays ? kept : refused, variable->key, variable->text);
+			dom_put_text(kept, variable->key, stays ? variable->text : NULL);
+			if (answer)
+				dom_put_bool(stays                  ? proven
+					     : cstr_eq(answer, "?") ? doubted
+								    : refused,
+					     variable->key, true);
 			dom_put_bool(of_logins, variable->key, true);
 		}
 	}
+	remove_all(doubted, proven);
+	remove_all(kept, doubted);
 	remove_all(kept, refused);
 	return_partial_logins(makers, kept);
 	return kept;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/passwords.h"
 
+#include <ctype.h>
 #include <string.h>
 
-#include "net/http/http.h"
 #include "net/limits.h"
 
 /* Programs that keep their users beside their data, so that a variable does not change a password. */
@@ -44,10 +44,17 @@ struct str passwords_find(const char *name, const char *value)
 
 static const char *decoded(struct arena *a, struct str text)
 {
-	struct str plain = text;
-	if (text.len == 0)
-		return "";
-	return arena_str(a, url_decode(a, text, false, &plain) ? plain : text);
+	char *plain = arena_array(a, char, text.len + 1), *to = plain;
+	for (size_t i = 0; i < text.len; i++) {
+		const unsigned char *p = (const unsigned char *)text.p + i;
+		if (p[0] != '%' || i + 2 >= text.len || !isxdigit(p[1]) || !isxdigit(p[2])) {
+			*to++ = text.p[i];
+			continue;
+		}
+		*to++ = (char)strtoul((char[]){ text.p[i + 1], text.p[i + 2], 0 }, NULL, 16);
+		i += 2;
+	}
+	return plain;
 }
 
 static void read_url(struct arena *a, const char *url, struct database_login *out)

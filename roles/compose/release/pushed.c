@@ -10,6 +10,7 @@
  *     envFiles   those of the last release; absent if that was a push
  *     committed  whether that release took its env files as its commit has them
  *     profiles   those that only an earlier release has asked for
+ *     services   those in that release's files, if they are known
  *     switchesTo the file that replaces the source of the last push
  *     editor     a user whose rights must cover the release too
  *     repeated   whether the running commit is deployed again, perhaps with more rights
@@ -162,22 +163,41 @@ static bool is_only_inherited(struct release_plan *p, const struct dom *service)
 	return own && !dom_lists(own, "") && json_at(p->in->order, "inherited.profiles.0");
 }
 
-/* After `rm` or `down`, only the file can show that a service is meant to keep running. */
+static bool is_down(struct release_plan *p)
+{
+	dom_each(dom_find(p->compose.model, "services"), service)
+		if (json_int(plan_app_of(p, service->key), "instances", 0) > 0)
+			return false;
+	return true;
+}
+
+/* After `down` or `stop`, only the file can show that a service is meant to keep running. */
 static bool may_have_finished(struct release_plan *p, const struct dom *service)
 {
-	static const char *const lasting[] = { "ports", "expose", "healthcheck", "x-dcos.schedule",
+	static const char *const lasting[] = { "ports", "expose", "healthcheck",
 					       "deploy.restart_policy" };
+	const struct dom *known = inherited(p, "services");
 	const char *restart = dom_text(service, "restart", "");
 	yyjson_val *app = plan_app_of(p, service->key);
-	if (cstr_eq(restart, "always") || cstr_eq(restart, "unless-stopped"))
+	if (cstr_eq(restart, "always") || cstr_eq(restart, "unless-stopped") ||
+	    dom_at(service, "x-dcos.schedule") ||
+	    (!app && known->first && !dom_lists(known, service->key)))
 		return false;
 	if (json_int(app, "instances", 0) > 0)
 		return json_int(app, "ended.exitCode", -1) == 0 &&
 		       json_int(app, "tasksRunning", 0) == 0;
 	for (size_t i = 0; i < ARRAY_LEN(lasting); i++)
-		if (dom_at(service, lasting[i]))
+		if (dom_at(service, lasting[i]) && (app || is_down(p)))
 			return false;
 	return true;
+}
+
+/* A release that builds on the files of a push leaves out what that push has left out. */
+static bool is_spent(struct release_plan *p, const struct dom *service)
+{
+	if (p->in->kind == RELEASE_VARIABLES || p->in->is_edit)
+		return yyjson_obj_get(json_at(p->in->standing.variables, "spent"), service->key);
+	return is_only_inherited(p, service) && may_have_finished(p, service);
 }
 
 /* A step that a deployed service requires, such as its migration, belongs to that service's release. */
@@ -187,7 +207,7 @@ void plan_skip_inherited_steps(struct release_plan *p)
 	struct dom *services = dom_find(c->model, "services"),
 		   *wanted = dom_new(&c->arena, DOM_LIST);
 	dom_each(services, service)
-		if (!is_only_inherited(p, service) || !may_have_finished(p, service))
+		if (!is_spent(p, service))
 			dom_put_text(wanted, NULL, service->key);
 	for (const struct dom *name = wanted->first; name; name = name->next) /* it grows */
 		dom_each(dom_find(dom_find(services, name->text), "depends_on"), on)
@@ -201,6 +221,7 @@ void plan_skip_inherited_steps(struct release_plan *p)
 			     "profile; to run it at each push, run `%s remote --profile %s`",
 			     service->key, command_of(p),
 			     dom_text(dom_first(dom_find(service, "profiles")), "", ""));
+		dom_put_bool(dom_open(p->variables, "spent", DOM_MAP), service->key, true);
 		dom_remove(services, service);
 		dom_put(c->inactive, service->key, service);
 	}

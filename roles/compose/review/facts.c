@@ -8,7 +8,7 @@
 #define LINE_COLUMNS 100
 #define LABEL        "    %-11s"
 
-struct service_facts {
+struct new_service {
 	const struct review *review;
 	const struct dom *service;
 	const struct dom *builder; /* the service that builds its image, or NULL */
@@ -43,7 +43,7 @@ static const struct dom *builder_of(struct compose *c, const struct dom *service
 	return NULL;
 }
 
-static struct dom *new_list(const struct service_facts *f)
+static struct dom *new_list(const struct new_service *f)
 {
 	return dom_new(f->review->arena, DOM_LIST);
 }
@@ -72,7 +72,7 @@ static void write_row(struct buf *out, const char *label, const struct dom *item
 	buf_putc(out, '\n');
 }
 
-static void write_image(const struct service_facts *f)
+static void write_image(const struct new_service *f)
 {
 	struct dom *parts = new_list(f);
 	if (dom_at(f->builder, "build.dockerfile_inline"))
@@ -133,7 +133,7 @@ static bool can_mask(const struct compose *c)
 	return true;
 }
 
-static void add_program(const struct service_facts *f, struct buf *line, const struct dom *words,
+static void add_program(const struct new_service *f, struct buf *line, const struct dom *words,
 			struct str of_image)
 {
 	if (!dom_is(words, DOM_LIST))
@@ -148,7 +148,7 @@ static void add_program(const struct service_facts *f, struct buf *line, const s
 	}
 }
 
-static void write_command(const struct service_facts *f)
+static void write_command(const struct new_service *f)
 {
 	AUTO_BUF struct buf line = BUF_INIT;
 	const struct dom *entrypoint = dom_find(f->service, "entrypoint");
@@ -172,7 +172,7 @@ static void write_command(const struct service_facts *f)
 
 /* ---- the other rows ---- */
 
-static void write_ports(const struct service_facts *f)
+static void write_ports(const struct new_service *f)
 {
 	struct dom *ports = new_list(f), *sites = new_list(f);
 	const unsigned exposed =
@@ -199,7 +199,7 @@ static void write_ports(const struct service_facts *f)
 }
 
 /* Returns whether the service stays down after a crash. */
-static bool write_restart(const struct service_facts *f)
+static bool write_restart(const struct new_service *f)
 {
 	const char *schedule = dom_text(f->service, "x-dcos.schedule", NULL);
 	const char *policy = dom_text(f->service, "restart", "no");
@@ -213,7 +213,7 @@ static bool write_restart(const struct service_facts *f)
 	       !dom_true(f->app, "everyNode");
 }
 
-static void write_mounts(const struct service_facts *f)
+static void write_mounts(const struct new_service *f)
 {
 	struct dom *mounts = new_list(f);
 	dom_each(dom_find(f->service, "volumes"), mount) {
@@ -234,7 +234,7 @@ static void write_mounts(const struct service_facts *f)
 		  "none; each new version discards what is written outside of a VOLUME");
 }
 
-static void write_variables(const struct service_facts *f)
+static void write_variables(const struct new_service *f)
 {
 	struct dom *given = new_list(f), *fixed = new_list(f), *empty = new_list(f);
 	dom_each(dom_at(f->service, "x-dcos.packages"), variable)
@@ -273,11 +273,11 @@ static void write_service(const struct review *r, const struct compose_target *t
 			  const struct dom *service, struct buf *unrestarted, struct buf *out)
 {
 	AUTO_COMPOSE struct compose alone = *r->compose;
-	struct service_facts f = { .review = r,
-				   .service = service,
-				   .out = out,
-				   .app = translate_one(&alone, *to, service),
-				   .builder = builder_of(r->compose, service) };
+	struct new_service f = { .review = r,
+				 .service = service,
+				 .out = out,
+				 .app = translate_one(&alone, *to, service),
+				 .builder = builder_of(r->compose, service) };
 	if (f.builder)
 		f.dockerfile = str_of(dom_text(f.builder, "build.dockerfile_inline",
 					       review_read(r, dockerfile_of(r, f.builder))));

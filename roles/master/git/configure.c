@@ -169,7 +169,8 @@ static void note_editor(const struct git_change *c, struct dom *record)
 	const bool is_administrator = access_sees(door, c->req, SUPERUSER_RID, MAY_FULL);
 	if (is_administrator && json_at(c->patch, "production"))
 		dom_remove(record, dom_find(record, "editor"));
-	else if (!is_administrator && (json_at(c->patch, "production") || json_at(c->patch, "set")))
+	else if (!is_administrator &&
+		 (yyjson_is_obj(json_at(c->patch, "production")) || json_at(c->patch, "set")))
 		dom_put_text(record, "editor", c->req->uid);
 }
 

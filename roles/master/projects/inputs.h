@@ -2,6 +2,7 @@
 /* What a project's current release was made from. */
 #pragma once
 
+#include "net/json.h"
 #include "roles/master/projects/projects.h"
 
 /* As in compose/load/source_inputs.h, in the arena. NULL if the release has no files, or many. */

@@ -48,6 +48,29 @@ test_a_push_keeps_the_files_profiles_and_variables_of_up() {
 	inside web env | grep -x MODE=debug
 }
 
+test_an_inherited_profile_starts_new_services_and_repeats_no_seed() {
+	project seeded <<-END
+		x-app: &app {$QUICK, environment: [KEY], volumes: ['./page:/page:ro', 'data:/data']}
+		volumes: {data: }
+		services:
+		  web: *app
+		  seed: {<<: *app, profiles: [all], healthcheck: {disable: true}, command: "sh -c 'echo sample >>/data/rows'"}
+	END
+	echo one >page
+	dcos compose --profile all up -d
+	eventually 10 eval 'dcos compose ps -a seed | grep -i exited'
+	connect
+	echo '  worker: {<<: *app, profiles: [all]}' >>compose.yaml
+	echo two >page
+	ship
+	said 'seed is not run again'
+	dcos compose env set KEY=new
+	dcos compose -p seeded rm -f seed
+	ship
+	said 'seed is not run again'
+	[ "$(inside worker cat /data/rows)" = sample ]
+}
+
 test_a_committed_value_replaces_only_a_committed_one() {
 	project keys <<<"services: {web: {$QUICK, environment: [KEY]}}"
 	echo KEY=live >.env

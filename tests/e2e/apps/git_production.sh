@@ -121,9 +121,11 @@ test_an_edit_gives_no_right() {
 	token=$(curl -fsS --cacert "$GIT_SSL_CAINFO" -H 'Content-Type: application/json' -d '{"uid": "writer", "password": "writer-secret"}' \
 		https://192.168.65.90/acs/api/v1/auth/login | jq -r .token)
 	DCOS_ACS_TOKEN=$token compose remote --set web.privileged=true
+	VISUAL=true compose production edit
 	refused 'grant writer dcos:host:privileged' compose production apply
 	DCOS_ACS_TOKEN=$token compose remote --set web.privileged --set web.environment.VERSION=2
 	ship
+	eval "$(said 'production set -' | cut -d'`' -f2)" 2>&1 | grep -x -- '- Limited to the rights of writer'
 	compose exec web env | grep -x VERSION=2
 }
 

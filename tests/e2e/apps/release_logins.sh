@@ -13,7 +13,7 @@ push_postgres >/dev/null 2>&1
 ask() { inside web psql -XAt -h db -c "$1" shop; }
 ship() { # CODE USER PASSWORD
 	echo "$1" >code
-	printf '%s\n' "PGUSER=$2" "PGPASSWORD=$3" >.env
+	printf '%s\n' PGHOST=127.0.0.1 "PGUSER=$2" "PGPASSWORD=$3" >.env
 	up
 }
 runs() { [ "$(inside web cat /code) $(ask 'SELECT user')" = "$*" ]; } # CODE USER
@@ -32,6 +32,7 @@ services:
     entrypoint: sleep 100000
     healthcheck: {test: "true"}
     env_file: .env
+    environment: {PGHOST: db}
     volumes: ["./code:/code:ro"]
 volumes: {rows: }
 END

@@ -214,6 +214,7 @@ static int list_of(struct git_job *j, const struct forge_checks *form, const cha
 static int read_jobs(struct git_job *j, const struct forge *f, const char *commit,
 		     struct dom *results, struct err *e)
 {
+	struct dom *all = dom_new(&j->arena, DOM_MAP);
 	yyjson_val *runs = NULL, *run, *jobs = NULL;
 	size_t i, n;
 	if (list_of(j, f->runs, commit, &runs, e) != 0)
@@ -223,8 +224,10 @@ static int read_jobs(struct git_job *j, const struct forge *f, const char *commi
 			    arena_printf(&j->arena, "%lld", (long long)json_int(run, "id", 0)),
 			    &jobs, e) != 0)
 			return e->code;
-		forge_read_checks(f->jobs, jobs, results);
+		dom_each(dom_json_read(&j->arena, json_at(jobs, f->jobs->list_at)), job)
+			dom_put(dom_open(all, f->jobs->list_at, DOM_LIST), NULL, job);
 	}
+	forge_read_checks(f->jobs, dom_json_value(&j->arena, all), results);
 	return 0;
 }
 
@@ -234,14 +237,11 @@ static struct dom *read_checks(struct git_job *j, const char *commit, struct err
 	const struct forge *f = forge_find(setting(j, "forge"));
 	struct dom *results = dom_new(&j->arena, DOM_MAP);
 	for (size_t i = 0; i < ARRAY_LEN(f->checks) && f->checks[i].before; i++) {
-		struct dom *with_jobs = dom_copy(results);
 		yyjson_val *answer = NULL;
 		struct err e = { 0 };
 		if (list_of(j, &f->checks[i], commit, &answer, &e) == 0)
 			forge_read_checks(&f->checks[i], answer, results);
-		else if (i > 0 && f->runs && read_jobs(j, f, commit, with_jobs, &e) == 0)
-			results = with_jobs;
-		else
+		else if (i == 0 || !f->runs || read_jobs(j, f, commit, results, &e) != 0)
 			*trouble = e;
 	}
 	return results;

@@ -101,6 +101,8 @@ static void take_settings(struct git_heir *h, struct dom *inherited)
 		dom_put_text(h->flags, NULL,
 			     arena_printf(h->flags->arena, "--profile=%s", profile->text));
 	}
+	if (dom_find(h->inputs, "services"))
+		dom_put(inherited, "services", dom_copy(dom_find(h->inputs, "services")));
 	dom_each(h->is_preview ? NULL : dom_find(h->inputs, "envFiles"), file)
 		if (is_supplied(h, file->text))
 			add_path(h, "env-file", file->text);

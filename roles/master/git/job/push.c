@@ -144,9 +144,10 @@ static int apply(struct git_job *j, bool forces, struct err *e)
 				       .forces = forces,
 				       .is_repeated = true };
 	if (!cstr_eq(task.commit, commit_in_effect(production)))
-		return err_set(e, E_CONFLICT,
-			       "the project does not run its last pushed commit; run `git push`, "
-			       "which needs no new commit");
+		return err_set(
+			e, E_CONFLICT,
+			"the project does not run its last pushed commit, as after a rollback; "
+			"push the commit that should run, which `dcos compose releases` shows");
 	if (git_run(j, GIT_WORDS("cat-file", "-e", task.commit), NULL, e) != 0)
 		return err_set(e, E_CONFLICT,
 			       "the leading master does not have the commit; run `git push`, which "

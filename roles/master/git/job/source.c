@@ -187,9 +187,25 @@ static void explain_settings(struct git_job *j, const struct git_call *call, boo
 			"A preview gets no package of production. Give it another URL with `dcos "
 			"compose previews on -e`, or make the database a service of the production "
 			"file");
+	if (!is_preview && dom_find(call->inherited, "editor"))
+		git_leader_say(j,
+			       "%s has last changed the production file, so that user's rights "
+			       "limit this deployment. "
+			       "An administrator who approves of the file ends that with `%s "
+			       "production show | %s production set -`",
+			       dom_text(call->inherited, "editor", ""), command_of(call),
+			       command_of(call));
 	if (!is_preview && (is_whole || dom_find(settings, "production")))
 		git_leader_say(j, "The production file applies; `%s production show` prints it",
 			       command_of(call));
+}
+
+/* Whether `up` without -f could find other files. 0.5.0 would inherit a needless -f, and refuse it. */
+static bool has_rival(struct git_job *j, const struct git_estate *from)
+{
+	return find_compose_file(j, "") ||
+	       (compose_rule_holds_for(from->project, COMPOSE_RULE_LASTING_SOURCE) &&
+		(find_compose_file(j, ".override") || find_in_tree(j, ".env")));
 }
 
 int git_source_choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
@@ -217,7 +233,7 @@ int git_source_choose(struct git_job *j, const struct git_estate *from, const st
 	if (!is_whole)
 		return text ? git_checkout_write(j, OVERRIDE_PATH, text, e) : 0;
 	dom_put_text(dom_open(call->stand_ins, "files", DOM_MAP), WHOLE_NAME, text);
-	if (dom_find(settings, "dockerfile") || find_compose_file(j, ""))
+	if (is_edited || dom_find(settings, "dockerfile") || has_rival(j, from))
 		dom_put_text(call->words, NULL,
 			     "--file=" WHOLE_NAME); /* without the commit's override */
 	return 0;

@@ -114,9 +114,20 @@ const char *forge_own_branch(const struct forge *f, yyjson_val *pull)
 		       : NULL;
 }
 
-static bool is_cancelled(const char *result)
+/* A job of that name that ran at the same time is another workflow's, and replaces nothing. */
+static bool was_replaced(const struct forge_checks *form, yyjson_val *answer, yyjson_val *check)
 {
-	return cstr_eq(result, "cancelled") || cstr_eq(result, "canceled");
+	const char *end = json_str(check, "completed_at", NULL);
+	yyjson_val *other;
+	size_t i, n;
+	if (!end || !cstr_eq(json_str(check, form->result_at, ""), "cancelled"))
+		return false;
+	yyjson_arr_foreach(json_at(answer, form->list_at), i, n, other)
+		if (yyjson_equals(json_at(other, form->name_at), json_at(check, form->name_at)) &&
+		    cstr_eq(json_str(other, form->result_at, ""), "success") &&
+		    strcmp(json_str(other, "started_at", ""), end) >= 0)
+			return true;
+	return false;
 }
 
 void forge_read_checks(const struct forge_checks *form, yyjson_val *answer, struct dom *results)
@@ -130,8 +141,7 @@ void forge_read_checks(const struct forge_checks *form, yyjson_val *answer, stru
 		/* Older versions of Gitea and Forgejo report a skipped job as a success. */
 		if (cstr_eq(json_str(check, "description", ""), "Has been skipped"))
 			result = "skipped";
-		if (!known || is_cancelled(known) ||
-		    (cstr_eq(known, "success") && !is_cancelled(result)))
+		if ((!known || cstr_eq(known, "success")) && !was_replaced(form, answer, check))
 			dom_put_text(results, name, result);
 	}
 }

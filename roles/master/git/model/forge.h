@@ -39,7 +39,8 @@ const char *forge_api(struct arena *a, const struct forge *f, const char *url);
 bool forge_has_signed(const struct forge *f, const char *secret, struct str proof, struct str body);
 /* The branch of a pull request; NULL if that is in a fork. */
 const char *forge_own_branch(const struct forge *f, yyjson_val *pull);
-/* Adds name -> result for the checks in that answer. Of checks with one name, all that were not cancelled must succeed. */
+/* Adds name -> result for the checks in that answer. Of checks with one name, all must succeed,
+ * except a cancelled run that a later run has replaced. */
 void forge_read_checks(const struct forge_checks *form, yyjson_val *answer, struct dom *results);
 /*
  * The result of the check with this name, or NULL. Failing that, `tests` stands for all checks such

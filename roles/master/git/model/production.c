@@ -5,6 +5,7 @@
 #include "net/yaml_dom.h"
 #include "roles/compose/load/canon.h"
 #include "roles/compose/load/override.h"
+#include "roles/compose/load/short_form.h"
 #include "roles/compose/translate/target.h"
 
 #define PRE_START     "pre-start"
@@ -62,7 +63,7 @@ static void add_database(struct dom *service, const char *text)
 }
 
 /* The step gets the variables, volumes and databases of `web`. */
-static void add_pre_start(struct dom *services, struct dom *web, const char *command)
+static void add_pre_start(struct dom *services, const struct dom *web)
 {
 	static const char *const shared[] = { "env_file", "environment", "volumes",
 					      "secrets",  "networks",    "depends_on" };
@@ -73,11 +74,20 @@ static void add_pre_start(struct dom *services, struct dom *web, const char *com
 	if (dom_at(web, "x-dcos.packages"))
 		dom_put(dom_open(step, "x-dcos", DOM_MAP), "packages",
 			dom_copy(dom_at(web, "x-dcos.packages")));
-	struct dom *words = dom_open(step, "entrypoint", DOM_LIST);
-	dom_put_text(step, "image", "${COMPOSE_PROJECT_NAME}-web");
+	dom_put_text(step, "image", dom_text(web, "image", "${COMPOSE_PROJECT_NAME}-web"));
+}
+
+/* Gives the step its command, and lets `web` wait for the step. */
+static void start_after(struct dom *services, const char *command)
+{
+	struct dom *words =
+		dom_open(dom_open(services, PRE_START, DOM_MAP), "entrypoint", DOM_LIST);
+	struct dom *needed = dom_open(dom_open(services, "web", DOM_MAP), "depends_on", DOM_MAP);
 	dom_put_text(words, NULL, "/bin/sh");
 	dom_put_text(words, NULL, "-c");
-	dom_put_text(words, NULL, literal(step->arena, command));
+	dom_put_text(words, NULL, literal(words->arena, command));
+	dom_put_text(dom_open(needed, PRE_START, DOM_MAP), "condition",
+		     "service_completed_successfully");
 }
 
 /* load/source_inputs.c recognises this file by its first lines. */
@@ -96,9 +106,8 @@ static struct dom *describe_dockerfile(struct arena *a, const struct dom *settin
 	dom_each(dom_find(settings, "databases"), database)
 		add_database(web, database->text);
 	if (dom_find(settings, "preStart")) {
-		add_pre_start(services, web, dom_text(settings, "preStart", ""));
-		dom_put_text(dom_open(dom_open(web, "depends_on", DOM_MAP), PRE_START, DOM_MAP),
-			     "condition", "service_completed_successfully");
+		add_pre_start(services, web);
+		start_after(services, dom_text(settings, "preStart", ""));
 	}
 	add_build(dom_open(web, "build", DOM_MAP), settings);
 	dom_put_text(web, "restart", "unless-stopped");
@@ -260,13 +269,33 @@ static void remove_named(struct dom *map, yyjson_val *names)
 }
 
 /* The user may have given `web` more than the settings know, such as a database. */
-static void follow_pre_start(struct dom *services, yyjson_val *patch)
+static void follow_pre_start(struct compose *c, struct dom *file, yyjson_val *command)
 {
-	const char *command = json_str(patch, "preStart", NULL);
-	if (yyjson_is_null(json_at(patch, "preStart")))
-		dom_remove(services, dom_find(services, PRE_START));
-	else if (command && !dom_find(services, PRE_START) && dom_find(services, "web"))
-		add_pre_start(services, dom_find(services, "web"), command);
+	struct dom *services = dom_find(file, "services"), *more = dom_new(&c->arena, DOM_MAP);
+	if (yyjson_is_null(command))
+		override_set(c, file, true, PRE_START, "");
+	if (!yyjson_is_str(command) || !dom_find(services, "web"))
+		return;
+	if (!dom_find(services, PRE_START))
+		add_pre_start(services, dom_find(services, "web"));
+	start_after(dom_open(more, "services", DOM_MAP), yyjson_get_str(command));
+	override_merge(c, file, more);
+}
+
+/* In one form, and with the step only if `file` has it, so that only a flag's own keys differ. */
+static struct dom *derive_like(struct compose *c, const struct dom *file, const struct dom *given,
+			       bool is_whole)
+{
+	struct dom *settings = dom_copy(given);
+	dom_remove(settings, dom_find(settings, "preStart"));
+	dom_put_text(settings, "preStart", dom_at(file, "services." PRE_START) ? "" : NULL);
+	struct dom *derived = derive(c, settings, is_whole);
+	dom_each(dom_find(derived, "services"), service) {
+		struct dom *variables = dom_find(service, "environment");
+		if (variables && !variables->tag)
+			short_form_variables(c, variables);
+	}
+	return derived;
 }
 
 /* Takes out what the old settings had put in. A setting that is given again is put in again. */
@@ -276,15 +305,22 @@ static void edit(struct compose *c, struct dom *file, const struct dom *before,
 	const bool is_whole = dom_true(after, "production.whole");
 	struct dom *settings = dom_copy(after);
 	remove_named(dom_find(settings, "set"), json_at(patch, "set"));
-	const struct dom *old = derive(c, before, is_whole), *new = derive(c, settings, is_whole);
+	const struct dom *old = derive_like(c, file, before, is_whole),
+			 *new = derive_like(c, file, settings, is_whole);
 	remove_named(settings, patch);
-	const struct dom *bare = derive(c, settings, is_whole);
+	const struct dom *bare = derive_like(c, file, settings, is_whole);
 	dom_replace(c->notes,
 		    dom_new(&c->arena, DOM_LIST)); /* of settings that the file has replaced */
-	follow_pre_start(is_whole ? dom_find(file, "services") : NULL, patch);
 	override_subtract(file, override_difference(old, new));
 	override_merge(c, file, override_difference(new, old));
 	override_merge(c, file, override_difference(new, bare));
+	follow_pre_start(c, file, is_whole ? json_at(patch, "preStart") : NULL);
+	/* The default name is in `bare` too. */
+	if (is_whole && json_str(patch, "dockerfile", NULL) &&
+	    dom_at(new, "services.web.build.dockerfile"))
+		override_set(
+			c, file, true, "web.build.dockerfile",
+			dom_json_text(&c->arena, dom_at(new, "services.web.build.dockerfile")));
 	dom_each(dom_json_read(&c->arena, json_at(patch, "set")), change)
 		if (change->text)
 			override_set(c, file, is_whole, change->key, change->text);

@@ -188,7 +188,7 @@ TEST(git_checks, a_job_is_found_under_the_names_that_forges_give_it)
 		{ { { "CI / tests (push)", "success", "Has been skipped" }, { "CI / lint (push)", "success" } }, "skipped" },
 		{ { { "tests (3.12)", "success" }, { "tests (3.13)", "cancelled" } }, "cancelled" },
 		{ { { "tests", "cancelled" }, { "tests", "success" } }, "success" },
-		{ { { "tests", "success" }, { "tests", "cancelled" } }, "success" },
+		{ { { "tests", "success" }, { "tests", "cancelled" } }, "cancelled" },
 		{ { { "CI / tests-old (push)", "success" }, { "unit tests", "success" } }, NULL },
 	};
 	/* clang-format on */
@@ -199,6 +199,8 @@ TEST(git_checks, a_job_is_found_under_the_names_that_forges_give_it)
 			struct dom *check =
 				dom_open(dom_open(answer, "statuses", DOM_LIST), NULL, DOM_MAP);
 			dom_put_text(check, "context", rows[i].checks[k][0]);
+			dom_put_text(check, "started_at", k == 0 ? "10:00" : "10:05");
+			dom_put_text(check, "completed_at", k == 0 ? "10:04" : "10:09");
 			dom_put_text(check, "status", rows[i].checks[k][1]);
 			dom_put_text(check, "description", rows[i].checks[k][2]);
 		}

@@ -145,6 +145,29 @@ TEST(production, a_dockerfile_gets_its_build_its_step_and_its_package)
 	EQ_STR(dom_text(production_build(&a, text), "dockerfile", ""), "docker/Dockerfile");
 }
 
+TEST(production, a_flag_leaves_the_other_edits_alone)
+{
+	static const char *const steps[] = {
+		("production: {whole: true, text: 'services: {web: {build: ., image: app, "
+		 "environment: [PORT=9]}}'}"),
+		"set: {web.environment.A: a}",
+		"set: {web.environment.A: b}",
+		"preStart: one",
+		"preStart: two",
+	};
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct dom *settings = dom_new(&a, DOM_MAP);
+	for (size_t i = 0; i < ARRAY_LEN(steps); i++)
+		EQ_INT(change(settings, steps[i], &(struct err){ 0 }), 0);
+	const struct dom *file =
+		dom_first(yaml_dom_read(&a, NULL, str_of(production_text(&a, settings, true)),
+					&(unsigned){ 0 }, &(struct err){ 0 }));
+	EQ_STR(dom_text(file, "services.web.environment.PORT", ""), "9");
+	EQ_STR(dom_json_text(&a, dom_at(file, "services.pre-start")),
+	       "{\"environment\":{\"PORT\":\"9\",\"A\":\"b\"},\"image\":\"app\",\"entrypoint\":[\"/"
+	       "bin/sh\",\"-c\",\"two\"]}");
+}
+
 TEST(production, a_release_shows_that_it_came_from_a_dockerfile)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
