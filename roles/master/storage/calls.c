@@ -116,15 +116,21 @@ void storage_cancel_steps(struct storage *s, const char *work)
 }
 
 /* The permission for one volume does not allow cancelling a backup of all volumes. */
-static bool is_meant(const struct storage_op *other, const struct volume_list *named)
+static bool is_meant(struct arena *a, const struct storage_op *other,
+		     const struct volume_list *named)
 {
+	const struct volume_list wanted = { .rows = other->call.volumes,
+					    .count = other->call.volumes_count };
 	volume_Operation_Type type = other->operation->type;
 	bool of_backups = type >= volume_Operation_Type_BACKUP_CREATE &&
 			  type <= volume_Operation_Type_BACKUP_PAUSE;
 	if (!named)
 		return of_backups || type == volume_Operation_Type_BACKUP_PROVE;
 	volume_each(named, v)
-		if (map_find_c(&other->storage->locks, select_key(v)) == other)
+		if (map_find_c(&other->storage->locks, select_key(v)) == other ||
+		    (!storage_op_is_keeper(other->operation) &&
+		     other->call.verb == volume_Call_Verb_LOCK &&
+		     select_matching(a, &wanted, v->id, NULL).count > 0))
 			return !of_backups;
 	return false;
 }
@@ -137,7 +143,8 @@ static int call_cancel(struct storage_op *op, volume_Answer *out, struct err *e)
 		named = select_matching(&op->call_arena, &named, op->operation->volume, NULL);
 	map_each(&op->storage->operations, row) {
 		struct storage_op *other = row->value;
-		if (other->progress.done || !is_meant(other, by_volume ? &named : NULL))
+		if (other->progress.done ||
+		    !is_meant(&op->call_arena, other, by_volume ? &named : NULL))
 			continue;
 		found = true;
 		storage_op_cancel(other);
@@ -580,6 +587,8 @@ static int call_resume(struct storage_op *op, volume_Answer *out UNUSED, struct 
 
 static int call_unlock(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
 {
+	if (op->call.any) /* it will read nothing more */
+		op->unread = NULL;
 	storage_op_unlock(op);
 	return 0;
 }

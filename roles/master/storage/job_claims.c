@@ -2,7 +2,8 @@
 /*
  * The claims of jobs. A job claims the projects of the volumes that it locks, until it unlocks them.
  * A job that reads in several rounds announces all its volumes first, and each project stays claimed
- * until its last volume has a snapshot. A job gets the claims of one call together or not at all.
+ * until its last volume has a snapshot, or with a dump command until the dumps are done.
+ * A job gets the claims of one call together or not at all.
  */
 #include "net/base/array.h"
 #include "net/base/log.h"
@@ -76,8 +77,19 @@ static bool changes_data(const struct claim *c)
 	return c->state == CLAIM_HELD && (c->kind == CLAIM_REPLACES || c->kind == CLAIM_MOVES);
 }
 
+static void warn_if_passed(struct storage_op *op, struct claim *c)
+{
+	if (c->was_passed)
+		storage_op_say(op, arena_printf(&op->call_arena,
+						"Warning: %s was changed meanwhile, so this "
+						"copy may not fit its release",
+						c->project));
+	c->was_passed = false;
+}
+
 static void end_claim(struct storage_op *op, struct claim *c)
 {
+	warn_if_passed(op, c);
 	if (changes_data(c))
 		claims_note(op->storage->master, c, false);
 	board_end(board_of(op), c);
@@ -151,6 +163,7 @@ int job_claims_may_prune(struct storage_op *op, volume_Answer *out UNUSED, struc
 struct volume_use {
 	struct volume_use *next;
 	const char *project, *volume_id, *key;
+	bool has_dump, is_read;
 };
 
 static bool is_project(struct storage_op *op, const char *group)
@@ -161,6 +174,15 @@ static bool is_project(struct storage_op *op, const char *group)
 	keyval_Item item;
 	return store_read(op->storage->master->store, &txn, &e) == 0 &&
 	       table_get(txn, &op->call_arena, key, &item, &e) == 0;
+}
+
+static bool has_dump_command(struct storage_op *op, const char *id)
+{
+	const struct app *app = app_find(op->storage->master->marathon, id);
+	yyjson_val *json = NULL;
+	return app && app->spec &&
+	       json_parse_in(&op->call_arena, str_of(app->spec->json), &json, NULL) == 0 &&
+	       json_at(json, "labels." VOLUME_DUMP_LABEL);
 }
 
 static bool is_of_services(const volume_Volume *v)
@@ -183,8 +205,11 @@ static struct volume_use *list_uses(struct storage_op *op, struct arena *a)
 			    (op->inherited && board_find(board_of(op), project, op->inherited)))
 				continue;
 			struct volume_use *use = arena_new(a, struct volume_use);
-			*use = (struct volume_use){ uses, project, arena_strdup(a, v->id),
-						    arena_strdup(a, select_key(v)) };
+			*use = (struct volume_use){ .next = uses,
+						    .project = project,
+						    .volume_id = arena_strdup(a, v->id),
+						    .key = arena_strdup(a, select_key(v)) };
+			use->has_dump = is_full_backup(op) && has_dump_command(op, id);
 			uses = use;
 		}
 	return uses;
@@ -294,7 +319,7 @@ int job_claims_announce(struct storage_op *op, volume_Answer *out, struct err *e
 		wait_for(op, other, out);
 		return 0;
 	}
-	op->unread = op->call.any ? NULL : list_uses(op, &op->arena);
+	op->unread = list_uses(op, &op->arena);
 	for (const struct volume_use *use = op->unread; use; use = use->next)
 		take(op, use->project);
 	return 0;
@@ -303,7 +328,7 @@ int job_claims_announce(struct storage_op *op, volume_Answer *out, struct err *e
 static const struct volume_use *find_unread(const struct storage_op *op, const char *project)
 {
 	const struct volume_use *use = op->unread;
-	while (use && !cstr_eq(use->project, project))
+	while (use && (!cstr_eq(use->project, project) || (use->is_read && !use->has_dump)))
 		use = use->next;
 	return use;
 }
@@ -313,7 +338,7 @@ int job_claims_awaited(struct storage_op *op, volume_Answer *out, struct err *e 
 	claim_each(board_of(op), c) {
 		const struct volume_use *use =
 			c->state == CLAIM_WAITING ? find_unread(op, c->project) : NULL;
-		if (use && !out->awaited)
+		if (use && !use->is_read && !out->awaited)
 			out->awaited = (char *)use->volume_id;
 	}
 	return 0;
@@ -324,11 +349,8 @@ void job_claims_cross_off(struct storage_op *op)
 	const struct volume_list volumes = { .rows = op->call.volumes,
 					     .count = op->call.volumes_count };
 	volume_each(&volumes, v)
-		for (struct volume_use **at = &op->unread; *at;)
-			if (cstr_eq((*at)->key, select_key(v)))
-				*at = (*at)->next;
-			else
-				at = &(*at)->next;
+		for (struct volume_use *use = op->unread; use; use = use->next)
+			use->is_read |= cstr_eq(use->key, select_key(v));
 }
 
 void job_claims_snapshot(struct storage_op *op)
@@ -338,12 +360,7 @@ void job_claims_snapshot(struct storage_op *op)
 	claim_each(board_of(op), c) {
 		if (!is_on_project(op, c) || c->kind != CLAIM_READS || find_unread(op, c->project))
 			continue;
-		if (c->was_passed)
-			storage_op_say(op,
-				       arena_printf(&op->call_arena,
-						    "Warning: %s was changed meanwhile, so this "
-						    "copy may not fit its release",
-						    c->project));
+		warn_if_passed(op, c);
 		struct claim sends = *c;
 		sends.kind = CLAIM_SENDS;
 		board_put(board_of(op), &sends, c->state, now_of(op));

@@ -116,7 +116,7 @@ struct storage_op {
 	int64_t begun_us, ended_us;
 
 	const char *inherited;     /* the `work` of the release whose step it is, or NULL */
-	struct volume_use *unread; /* announced, and not locked yet; in the arena */
+	struct volume_use *unread; /* what it has announced; in the arena */
 	bool only_sends;           /* the snapshots of the volumes that it has locked */
 
 	struct child child;

@@ -41,22 +41,6 @@ test_a_release_and_a_backup_wait_and_name_the_command_that_cancels() {
 	is_at_rest
 }
 
-test_a_stop_cancels_a_waiting_release_and_no_backup_keeps_the_project_down() {
-	cd "$WORK/shop"
-	tc qdisc add dev dcos0-a2 root tbf rate 160kbit burst 64kb latency 200ms
-	trap 'tc qdisc del dev dcos0-a2 root; wait; eventually 10 dcos backup list' EXIT
-	run_backup &
-	eventually 10 is_running reads
-	VERSION=9 up &
-	eventually 10 work 'any(.state == "waiting")'
-	dcos compose stop
-	not wait $!
-	said 'gave way to the stop of /shop/web'
-	VERSION=3 up
-	not said 'waiting for a backup'
-	serves '3 first old'
-}
-
 test_an_export_feeds_an_import_of_the_same_project() {
 	dcos volume export /shop/data | dcos volume import --yes /shop/copy --node a2
 }

@@ -70,12 +70,11 @@ int leader_claim(struct volume_job *j, const struct volume_list *volumes)
 	return volumes->count > 0 ? leader_order(j, volume_Call_Verb_CLAIM, volumes, NULL) : 0;
 }
 
-int leader_claim_briefly(struct volume_job *j, const struct volume_list *volumes)
+void leader_end_claims(struct volume_job *j)
 {
-	volume_Call call = call_about(volume_Call_Verb_CLAIM, volumes);
-	volume_Answer answer;
-	call.any = true;
-	return call_patiently(j, &call, BUSY_US, &answer);
+	const volume_Call call = { .verb = volume_Call_Verb_UNLOCK, .any = true };
+	(void)leader_call(j, &call, j->arena,
+			  &(volume_Answer){ 0 }); /* or the next call fails too */
 }
 
 int leader_reserve(struct volume_job *j, const struct volume_list *volumes, char *agent_id,

@@ -317,12 +317,11 @@ static int write_backup(struct saving *s)
 		   amounts_bytes(j->arena, b->bytes));
 	save_volumes(s);
 	volume_each(&s->saved, v) {
-		const struct volume_list one = watch_only(v);
-		/* A dump needs its service, so it waits for a release that has begun meanwhile. */
-		if (!is_base_only(s) && leader_claim_briefly(j, &one) == 0)
+		if (!is_base_only(s))
 			save_dump(s, v);
 		leader_unlock(j); /* ends its copiers */
 	}
+	leader_end_claims(j);
 	s->written = shelf_put(&s->shelf, b, BACKUP_MANIFEST_FILE, produce_manifest, s, &sum) == 0;
 	return s->written ? 0 : j->err.code;
 }
