@@ -39,6 +39,9 @@ test_a_Compose_file_for_laptops_does_not_replace_a_lone_Dockerfile() {
 	said 'command +httpd -f -p \$PORT'
 	said 'site +notes.example.com to port 3000'
 	said 'variables +WORD'
+	echo 'services: {web: {environment: [DEBUG=1]}}' >compose.override.yaml
+	ship
+	said 'Nothing to change'
 	echo 'services: {web: {build: ., environment: [WORD=development]}}' >compose.yaml
 	ship
 	said 'compose.yaml is not used'
@@ -90,10 +93,12 @@ services:
   web: {image: '$BOX', $QUICK, command: npm run dev, ports: ['8000:80'], volumes: ['.:/app'], depends_on: [mail]}
   mail: {image: '$BOX', $QUICK}
 END
+	echo '# key = -----BEGIN PRIVATE KEY-----' >sample.conf # no reason to refuse the mount
 	connect
 	commit
 	refused 'git push -o dry-run' compose production show
-	refused 'nothing restarts web, mail' push -o dry-run dcos main
+	refused 'builds and starts nothing' push -o dry-run dcos main
+	said 'nothing restarts web, mail'
 	compose production show | grep -x 'Applies to compose.yaml'
 	printf '\xef\xbb\xbf%s\r\n' 'services: {mail: !reset null, web: {command: httpd -f, x-dcos: {remove: [volumes./app]}}}' |
 		compose production set -
