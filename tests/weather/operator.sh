@@ -16,7 +16,7 @@ look() {
 		LIMIT=10 log_in "$host" sh -c 'dcos status --json && dcos marathon task list --json /shop/chat' >"$WORK/look" 2>"$WORK/look.err" || continue
 		echo "$host" >"$WORK/terminal"
 		jq -sc '.[0][] | select(.severity != "notice")' "$WORK/look" >"$WORK/problems"
-		jq -sc --arg struck "$(struck_address)" '{who: "look", end: now, $struck, instances: .[1] | map(.id)}' "$WORK/look" >>"$WORK/weather.log"
+		jq -sc --arg struck "$(struck_address)" '{who: "look", end: now, $struck, clean: .[0] | all(.severity == "notice"), instances: .[1] | map(.id)}' "$WORK/look" >>"$WORK/weather.log"
 		tell_news "$(jq -r '"\n  \(.code) \(.object): \(.cause)"' "$WORK/problems" | grep . || echo '  No problems.')"
 		return
 	done

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# The seven rules of the weather. The last three are applied by operator.sh as it works.
+# The eight rules of the weather. The last three are applied by operator.sh as it works.
 #
 #   one truth               no acknowledged order is missing or doubled, beyond what a remedy announced
 #   open means serving      no server stays open, or ready, while it cannot serve and another one can
 #   success lasts           the effect of a command that returned 0 is there, also after a reboot
 #   nobody waits            no connection stays open to an instance that was given up
+#   no silent outage        after visitors have failed for a minute, status is not clean, and `explain` lists that time
 #   "No problems" is true   without a problem the site works, backups work, and the layout survives what the manual says
 #   remedies work           a printed command succeeds and ends its problem
 #   it heals                after the fault and its remedies, no problem and no alert remains
@@ -16,7 +17,7 @@ broken() { # RULE DETAILS: ends the round
 	exit 1
 }
 
-verdict() { python3 -BS tests/weather/verdicts.py "$@"; } # NAME SINCE
+verdict() { PYTHONPATH=tests/lib python3 -BS tests/weather/verdicts.py "$@"; } # NAME SINCE
 
 # For `eventually`: the observers have news only every two seconds, and each try is costly.
 slowly() { "$@" || { sleep 2; return 1; }; }
@@ -75,7 +76,12 @@ names_dead_address() {
 	look && jq -se --arg ip "$(struck_address)" '.[0] | any(.code == "address-dead" and .object == $ip)' "$WORK/look"
 }
 
-judge() { # SINCE
+outages_are_explained() { dcos compose explain --since "$((EPOCHSECONDS - ${1%.*} + 60))s" | verdict outages_are_explained "$1"; } # SINCE
+
+judge() { # SINCE FAULT
+	must 'no silent outage' verdict outages_are_reported "$1"
+	# These faults take the history along, or keep the visitors from reaching anything that could count them.
+	[[ $2 =~ ^(disk-|public-cut|new-address|dead-log|setting-) ]] || must 'no silent outage' eventually 10 slowly outages_are_explained "$1"
 	! has_failover || must 'the database is sound' database_is_sound postgres
 	must 'one truth' stored_orders_are_true
 	must 'open means serving' verdict open_means_serving "$1"

@@ -3,7 +3,7 @@
 
 The test adds lines of its own to $WORK/weather.log:
 
-    {"who": "look", "end": TIME, "instances": [the chat's tasks], "struck": the public address of the fault's target}
+    {"who": "look", "end": TIME, "clean": no problem, "instances": [the chat's tasks], "struck": the public address of the fault's target}
     {"who": "cut", "end": TIME}                     the target has lost its private network
     {"who": "loss", "start": TIME, "end": TIME}     the loss of orders from that time was announced
     {"who": "takeover", "start": TIME, "end": TIME} a copy of the uploads as of `start` took over at `end`
@@ -18,6 +18,8 @@ import sys
 import time
 from collections import Counter
 from pathlib import Path
+
+import outages
 
 WORK = Path(os.environ["WORK"])
 # The product aims at 10 and 2 seconds. A busy machine needs more, and the faults of this kind last for minutes.
@@ -104,6 +106,28 @@ def open_means_serving():
                     f"{first['address']} was open and failed each {who} from {clock(first['start'])} "
                     f"to {clock(last['start'])}, while another server served: {last['error']}"
                 )
+
+
+def find_outages():
+    attempts = lines_of("visitor") + lines_of("buyer")
+    return outages.find((a["end"], "error" not in a) for a in attempts)
+
+
+def outages_are_reported():
+    """A master that has just started needs some seconds to hear from its agents."""
+    clean_looks, last, answers_since = [], SINCE, SINCE
+    for look in lines_of("look"):
+        if look["end"] - last > GRACE_SECONDS:
+            answers_since = look["end"]
+        last = look["end"]
+        if look["clean"] and last - answers_since > outages.PART_SECONDS:
+            clean_looks.append(last)
+    return outages.unreported(find_outages(), clean_looks)
+
+
+def outages_are_explained():
+    """The output of `dcos compose explain` comes on stdin."""
+    return outages.unexplained(find_outages(), sys.stdin.read())
 
 
 def nobody_waits():

@@ -38,7 +38,7 @@ play() { # FAULT TARGET MOMENT REPAIR
 	operate
 	moment_finish "$3"
 	operate
-	judge "$since"
+	judge "$since" "$1"
 }
 
 weather_case() { # NAME COMMAND...
