@@ -13,6 +13,8 @@ gitea_IMAGE = git bash
 jupyterhub_IMAGE = node-configurable-http-proxy
 jupyterhub5_IMAGE = $(jupyterhub_IMAGE)
 mariadb_IMAGE = mariadb-server
+mediawiki_IMAGE = apache2-bin libapache2-mod-php php-cli php-intl php-mbstring php-mysql php-xml
+mediawiki143_IMAGE = $(mediawiki_IMAGE)
 node-red_IMAGE = nodejs
 redis_IMAGE = redis-server
 wordpress_IMAGE = wordpress apache2 libapache2-mod-php findutils
@@ -33,7 +35,15 @@ $(APP_PROGRAMS)/jupyterhub $(APP_PROGRAMS)/jupyterhub5:
 $(APP_PROGRAMS)/node-red:
 	@$(call say,FETCH,$(@F))
 	$(Q)npm install --silent --ignore-scripts --no-audit --prefix $@.new node-red@4.0 && mv $@.new $@
-$(patsubst %,$(D)/servers/%/index.json,gitea jupyterhub jupyterhub5 node-red traefik): $(D)/servers/%/index.json: | $(APP_PROGRAMS)/%
+mediawiki_SUITE = bookworm
+mediawiki143_SUITE = trixie
+$(APP_PROGRAMS)/mediawiki $(APP_PROGRAMS)/mediawiki143:
+	@$(call say,FETCH,$(@F))
+	$(Q)rm -rf $@.new $@.debs && dist/scripts/debian-files $@.debs $($(@F)_SUITE) mediawiki mediawiki-classes
+	$(Q)cp -r $(APP_SOURCES)/mediawiki $@.new && mkdir -p $@.new/var/www && mv $@.debs/usr/share/mediawiki $@.new/var/www/html
+	$(Q)cd $@.new/var/www/html && rm -rf LocalSettings.php config images extensions*
+	$(Q)rm -r $@.debs && mv $@.new $@
+$(patsubst %,$(D)/servers/%/index.json,gitea jupyterhub jupyterhub5 mediawiki mediawiki143 node-red traefik): $(D)/servers/%/index.json: | $(APP_PROGRAMS)/%
 
 $(APP_IMAGES): $(D)/servers/%/index.json: | $(D)/.packages-test
 	@$(call say,IMAGE,$*)

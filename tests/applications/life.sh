@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Takes the application APP through its life on installed servers. After each stage, a user logs in and reads back
-# all that was written. STAGES="NAME..." runs only these stages after the set-up.
+# all that was written, and no outage may have been silent. STAGES="NAME..." runs only these stages after the set-up.
 #
 # An application is a folder with project/, in the shape that its makers publish, and user.sh:
 #
@@ -9,6 +9,7 @@
 #   SERVICE         the service that has the variable TZ
 #   OWN_STAGES      further stages on one server, as functions stage_NAME
 #   CLONE_FLAGS     an array of further flags for its clone
+#   VISITED         the page that a visitor keeps asking for, if not /
 #   CALLS_OUT       set if the set-up makes it call the listener of stages.sh
 #   app_start       the first `up`
 #   app_set_up      what its manual says to do next
@@ -40,5 +41,6 @@ run_stage() { # NAME [CHECK]
 run_stage install
 run_stage https
 for stage in set_up ${STAGES:-$ONE_SERVER ${OWN_STAGES:-} $THREE_SERVERS}; do
-	run_stage "$stage" "application_works $stage"
+	run_stage "$stage" "application_works $stage; no_silent_outage $stage"
+	[ "$stage" != set_up ] || daemon visitor keep_visiting
 done

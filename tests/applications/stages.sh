@@ -29,6 +29,27 @@ application_works() { # WORD
 	has_all_words
 }
 
+visit() {
+	if curl -sfL -m 15 -o /dev/null --cacert "$WORK/authority.pem" "https://$SITE${VISITED:-/}"; then
+		echo "$EPOCHREALTIME served"
+		return
+	fi
+	echo "$EPOCHREALTIME failed"
+	! COMMAND_SECONDS=10 dcos status --json | jq -e 'all(.severity == "notice" or (.code | test("^(backup|image)-")))' >/dev/null ||
+		echo "$EPOCHREALTIME clean"
+}
+
+keep_visiting() { while sleep 4; do visit >>"$WORK/visited" & done; }
+
+# During a restore and an undo, the user has stopped the site.
+no_silent_outage() { # STAGE
+	if grep -qs failed "$WORK/visited" && [[ $1 != restore && $1 != undo ]]; then
+		eventually 10 outages_were_told
+	fi
+	: >"$WORK/visited"
+}
+outages_were_told() { dcos compose explain | PYTHONPATH=tests/lib python3 -B tests/applications/silence.py "$WORK/visited"; }
+
 variables() { dcos compose exec -T "$SERVICE" env; }
 
 # An application with CALLS_OUT asks $LISTENER for the path that is its own app's id.
