@@ -209,7 +209,9 @@ class Project:
     def by_rollback(self) -> None:
         """The user does not wait for the end of a release that is in trouble."""
         update = background(self.type_in, self.write(2, self.run.trouble))
-        wait_until(lambda: self.releases()[self.good :] or not update.is_alive(), COMMAND_SECONDS, 5)
+        wait_until(
+            lambda: self.releases()[self.good :] or not update.is_alive(), COMMAND_SECONDS, 5
+        )
         update.join(None if self.run.trouble == "none" else 20)
         self.record.rolled_back = time.time()
         self.type_in(f"compose rollback {self.good} --yes")
