@@ -16,29 +16,29 @@
 #define HASH_FACTOR  31
 
 /* A slot belongs to one key. Other keys wear its credit down, so a crawler displaces no busy page. */
-struct edge_memory {
+struct target_slot {
 	uint32_t key;
 	int32_t credit; /* below 0: the target was slow lately */
 };
-static struct edge_memory prompt_targets[MEMORY_SLOTS], good_sections[MEMORY_SLOTS];
+static struct target_slot prompt_targets[MEMORY_SLOTS], good_sections[MEMORY_SLOTS];
 
-static void remember(struct edge_memory *table, uint32_t key)
+static void remember(struct target_slot *table, uint32_t key)
 {
-	struct edge_memory *m = &table[key % MEMORY_SLOTS];
+	struct target_slot *m = &table[key % MEMORY_SLOTS];
 	if (m->key == key || m->credit < 0)
 		m->credit = MIN(m->credit + 1, CREDIT_MAX);
 	else if (--m->credit <= 0)
-		*m = (struct edge_memory){ key, 1 };
+		*m = (struct target_slot){ key, 1 };
 }
 
 static void remember_as_slow(uint32_t key)
 {
-	struct edge_memory *m = &prompt_targets[key % MEMORY_SLOTS];
+	struct target_slot *m = &prompt_targets[key % MEMORY_SLOTS];
 	const int32_t credit = m->key == key ? m->credit : 0;
-	*m = (struct edge_memory){ key, MAX(credit - SLOW_COST, -CREDIT_MAX) };
+	*m = (struct target_slot){ key, MAX(credit - SLOW_COST, -CREDIT_MAX) };
 }
 
-static bool recalls(const struct edge_memory *table, uint32_t key)
+static bool recalls(const struct target_slot *table, uint32_t key)
 {
 	return table[key % MEMORY_SLOTS].key == key && table[key % MEMORY_SLOTS].credit > 0;
 }

@@ -244,6 +244,13 @@ static void print_done(const char *runs)
 	(void)fprintf(stderr, "Done: %s.\n", runs);
 }
 
+static void print_release_warnings(struct project *p, yyjson_val *release)
+{
+	dom_each(dom_json_read(&p->facts, json_at(release, "warnings")), warning)
+		compose_warn(&p->compose, NULL, "%s", warning->text);
+	(void)project_report(p, &(struct err){ 0 }); /* it has only warnings */
+}
+
 /* `release` has state, reason and failedTasks, and a number if it is stored. */
 static int show_outcome(struct release_watch *w, yyjson_val *release, struct err *e)
 {
@@ -269,15 +276,14 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 			printf("This is release %lld of %s\n", number, p->name);
 		print_sites(w);
 		(void)fflush(stdout);
-		dom_each(dom_json_read(&p->facts, json_at(release, "warnings")), warning)
-			compose_warn(&p->compose, NULL, "%s", warning->text);
-		(void)project_report(p, &(struct err){ 0 }); /* it has only warnings */
+		print_release_warnings(p, release);
 		return 0;
 	}
 	yyjson_arr_foreach(json_at(release, "failedTasks"), i, n, task)
 		cli_task_last_words(p->cli, json_str(task, "", ""));
 	if (n > 0 && state == RELEASE_FAILED)
 		report_others(p, json_str(release, "failedTasks.0", ""));
+	print_release_warnings(p, release);
 	if (number > 0)
 		(void)fprintf(stderr, "Release %lld %s: ", number,
 			      state == RELEASE_CANCELLED ? "was cancelled" : "has failed");

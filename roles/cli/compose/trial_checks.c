@@ -106,7 +106,11 @@ static const char *advise_on_unknown(const struct project_trial *t, const struct
 		return NULL;
 	if (dom_true(row, "pending"))
 		return "try again";
-	return t->has_test ? NULL : "name a page that works as x-dcos.probe.path, or add a test";
+	if (t->has_test)
+		return NULL;
+	return cstr_eq(dom_text(row, "evidence", ""), "unaskable")
+		       ? "add a healthcheck or a test"
+		       : "name a page that works as x-dcos.probe.path, or add a test";
 }
 
 bool trial_check_services(struct project_trial *t, int64_t steady_us)

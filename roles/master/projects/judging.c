@@ -117,9 +117,9 @@ static int64_t ask_once(struct project_slot *slot, const struct release *release
 }
 
 /* The release's own steps judge the instances. */
-static struct service_facts facts_of_sites(struct watched_service *s, struct arena *a)
+static struct verdict_facts facts_of_sites(struct watched_service *s, struct arena *a)
 {
-	struct service_facts f = watched_service_facts(s, a);
+	struct verdict_facts f = watched_service_facts(s, a);
 	f.instances = (struct app_condition){ .wanted = 1, .ready = 1 };
 	return f;
 }
@@ -137,7 +137,7 @@ static void note_before(struct project_slot *slot, struct release *release, cons
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct watched_service *s = watch_of(slot->projects, row);
-	const struct service_facts f = facts_of_sites(s, &a);
+	const struct verdict_facts f = facts_of_sites(s, &a);
 	const struct service_verdict v = verdict_of(&f);
 	const bool is_slow = watched_service_is_asking(s);
 	const bool works = f.site_count > 0 && v.state != SERVICE_FAILING && !v.is_pending;
@@ -195,7 +195,7 @@ static void warn_if_worse(struct project_slot *slot, struct release *release, co
 			  struct watched_service *s)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const struct service_facts f = facts_of_sites(s, &a);
+	const struct verdict_facts f = facts_of_sites(s, &a);
 	const struct service_verdict v = verdict_of(&f);
 	const bool is_unavailable = v.evidence == EVIDENCE_STARTING && v.site->answer.status != 0;
 	if (v.evidence != EVIDENCE_DOUBTFUL && v.evidence != EVIDENCE_PROBE && !is_unavailable)
@@ -252,7 +252,7 @@ bool judging_after(struct project_slot *slot, struct release *release, int64_t *
 		struct watched_service *s = expected_to_work(slot, release, row);
 		if (!s)
 			continue;
-		const struct service_facts f = facts_of_sites(s, &a);
+		const struct verdict_facts f = facts_of_sites(s, &a);
 		if (watched_service_is_asking(s) || verdict_of(&f).is_pending) {
 			watched_service_ask(s, SEC);
 			return false;

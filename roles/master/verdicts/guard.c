@@ -17,7 +17,7 @@ static struct watched_instance *find_predecessor(const struct watched_service *s
 
 static struct service_verdict verdict_on(const struct watched_instance *w)
 {
-	const struct service_facts f = watched_instance_facts(w);
+	const struct verdict_facts f = watched_instance_facts(w);
 	return verdict_of(&f);
 }
 
@@ -71,7 +71,7 @@ void guard_step(struct watched_service *s)
 static bool judge_front(struct watched_instance *w, struct deployment *d)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const struct service_facts f = watched_instance_facts(w);
+	const struct verdict_facts f = watched_instance_facts(w);
 	if (w->round_us < d->complete_us) {
 		for (size_t k = 0; k < w->sites.count; k++) {
 			w->facts[k].asked_us = 0;
@@ -152,7 +152,7 @@ const char *guard_say_wait(const struct watched_service *s, struct arena *a)
 		    !(admission_is_due(i) ||
 		      (s->is_front && s->project->held && verdict_on(w).is_pending)))
 			continue;
-		const struct service_facts f = watched_instance_facts(w);
+		const struct verdict_facts f = watched_instance_facts(w);
 		return verdict_say(a, &f, verdict_of(&f));
 	}
 	return NULL;

@@ -27,7 +27,7 @@ static void add_site_problem(struct verdicts *v, const struct app *app, struct p
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct watched_service *s = map_find_c(&v->services, app->id);
-	struct service_facts f = { .now_us = loop_now_us(v->master->node.loop) };
+	struct verdict_facts f = { .now_us = loop_now_us(v->master->node.loop) };
 	if (s)
 		f = watched_service_facts(s, &a);
 	f.visits = domains_visits(v->master->domains, app->id);
@@ -53,7 +53,7 @@ void report_history(struct watched_service *s)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct node *n = &s->project->all->master->node;
-	struct service_facts f = watched_service_facts(s, &a);
+	struct verdict_facts f = watched_service_facts(s, &a);
 	f.instances.relapses &= f.steady_us < CALM_US;
 	if (verdict_of(&f).state != SERVICE_FAILING) {
 		s->failing_us = 0;
@@ -72,7 +72,7 @@ void report_history(struct watched_service *s)
 
 /* ---- the API ---- */
 
-static void write_sites(struct jw *w, const struct service_facts *f)
+static void write_sites(struct jw *w, const struct verdict_facts *f)
 {
 	jw_arr(w, "sites");
 	for (const struct site_facts *s = f->sites; s && s < f->sites + f->site_count; s++) {
@@ -93,7 +93,7 @@ static void write_service(struct jw *w, const char *name, struct watched_service
 			  int64_t watched_us)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct service_facts f = watched_service_facts(s, &a);
+	struct verdict_facts f = watched_service_facts(s, &a);
 	f.watched_us = watched_us;
 	f.visits = domains_visits(s->project->all->master->domains, s->app);
 	const struct service_verdict v = verdict_of(&f);

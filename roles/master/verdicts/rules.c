@@ -62,7 +62,7 @@ int verdict_learn(const struct site_facts *s)
 		       : s->usual;
 }
 
-static enum service_evidence judge_site(const struct service_facts *f, const struct site_facts *s)
+static enum service_evidence judge_site(const struct verdict_facts *f, const struct site_facts *s)
 {
 	const bool is_other_protocol =
 		s->site->has_tls && s->usual == 0 && s->asked_us != 0 && s->answer.status == 0;
@@ -90,7 +90,7 @@ static enum service_evidence judge_site(const struct service_facts *f, const str
 
 /* ---- the service ---- */
 
-static enum service_evidence judge_instances(const struct service_facts *f)
+static enum service_evidence judge_instances(const struct verdict_facts *f)
 {
 	const struct app_condition *c = &f->instances;
 	const bool has_problem = problem_of_app(c) != PROBLEM_NONE;
@@ -107,7 +107,7 @@ static enum service_evidence judge_instances(const struct service_facts *f)
  * Where the probe knows a last working state, it decides about the failures that may be those of
  * scanners and long polls. A site that has begun to answer well since its last visitor has recovered.
  */
-static bool visitors_fail(const struct service_facts *f)
+static bool visitors_fail(const struct verdict_facts *f)
 {
 	const struct site_facts *s = f->site_count > 0 ? &f->sites[0] : NULL;
 	const bool was_asked = s && s->asked_us != 0;
@@ -120,7 +120,7 @@ static bool visitors_fail(const struct service_facts *f)
 	return site_health_fails(&f->visits->of[view], mended_us, f->now_us);
 }
 
-struct service_verdict verdict_of(const struct service_facts *f)
+struct service_verdict verdict_of(const struct verdict_facts *f)
 {
 	struct service_verdict v = { .evidence = judge_instances(f) };
 	for (size_t i = 0; i < f->site_count && f->instances.wanted > 0; i++) {
@@ -178,7 +178,7 @@ static const char *say_site(struct arena *a, struct service_verdict v)
 					       : text;
 }
 
-const char *verdict_say(struct arena *a, const struct service_facts *f, struct service_verdict v)
+const char *verdict_say(struct arena *a, const struct verdict_facts *f, struct service_verdict v)
 {
 	if (v.site)
 		return say_site(a, v);

@@ -40,7 +40,7 @@ void verdict_note_answer(struct site_facts *s, const struct site_answer *a, int6
 /* The status with which later answers are to be compared. */
 int verdict_learn(const struct site_facts *s);
 
-struct service_facts {
+struct verdict_facts {
 	int64_t now_us;
 	struct app_condition instances;
 	int64_t steady_us;  /* for how long they have run without a crash */
@@ -81,11 +81,11 @@ struct service_verdict {
 	const struct site_facts *site; /* among the facts, if the evidence is a site's; else NULL */
 };
 
-struct service_verdict verdict_of(const struct service_facts *f);
+struct service_verdict verdict_of(const struct verdict_facts *f);
 
 const char *verdict_state_name(enum service_state state);
 const char *verdict_evidence_name(enum service_evidence evidence);
 /* The evidence as a sentence. */
-const char *verdict_say(struct arena *a, const struct service_facts *f, struct service_verdict v);
+const char *verdict_say(struct arena *a, const struct verdict_facts *f, struct service_verdict v);
 /* "500", "200 without the expected text", or "nothing"; with the path at the end of redirects. */
 const char *verdict_say_answer(struct arena *a, const struct site_facts *s);

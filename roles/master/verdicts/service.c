@@ -82,9 +82,9 @@ void watched_instance_ask(struct watched_instance *w)
 	ask_next_site(w);
 }
 
-struct service_facts watched_instance_facts(const struct watched_instance *w)
+struct verdict_facts watched_instance_facts(const struct watched_instance *w)
 {
-	return (struct service_facts){ .now_us = watched_now_us(w->service),
+	return (struct verdict_facts){ .now_us = watched_now_us(w->service),
 				       .instances = { .wanted = 1, .ready = 1 },
 				       .has_own_check = w->sites.has_own_check,
 				       .sites = w->facts,
@@ -94,7 +94,7 @@ struct service_facts watched_instance_facts(const struct watched_instance *w)
 static bool is_due(const struct watched_instance *w)
 {
 	const struct watched_service *s = w->service;
-	const struct service_facts f = watched_instance_facts(w);
+	const struct verdict_facts f = watched_instance_facts(w);
 	const struct service_verdict v = verdict_of(&f);
 	const struct site_visits *visits = domains_visits(master_of(s)->domains, s->app);
 	const int64_t age_us = f.now_us - w->started_us, rest_us = f.now_us - w->rested_us;
@@ -253,10 +253,10 @@ bool watched_service_is_asking(const struct watched_service *s)
 	return false;
 }
 
-struct service_facts watched_service_facts(struct watched_service *s, struct arena *a)
+struct verdict_facts watched_service_facts(struct watched_service *s, struct arena *a)
 {
 	const struct app *app = watched_app(s);
-	struct service_facts f = { .now_us = watched_now_us(s) };
+	struct verdict_facts f = { .now_us = watched_now_us(s) };
 	struct site_facts *sites = NULL;
 	size_t cap = 0;
 	if (!app)

@@ -73,7 +73,7 @@ void verdicts_sweep(struct watched_project *p);
 void watched_service_ask(struct watched_service *s, int64_t age_us);
 bool watched_service_is_asking(const struct watched_service *s);
 /* Without visits. The sites are in the arena, and valid for this turn. */
-struct service_facts watched_service_facts(struct watched_service *s, struct arena *a);
+struct verdict_facts watched_service_facts(struct watched_service *s, struct arena *a);
 
 /* ---- guard.c ---- */
 

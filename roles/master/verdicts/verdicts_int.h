@@ -32,7 +32,7 @@ void watched_service_step(struct watched_service *s);
 void watched_service_forget_instances(struct watched_service *s);
 void watched_instance_ask(struct watched_instance *w); /* unless a round is under way */
 /* As if the service had only this instance, and that were ready. */
-struct service_facts watched_instance_facts(const struct watched_instance *w);
+struct verdict_facts watched_instance_facts(const struct watched_instance *w);
 
 /* ---- guard.c ---- */
 

@@ -13,7 +13,7 @@ start_edge_cluster >/dev/null 2>&1
 
 problem_of() { { dcos status --json || true; } | jq -er ".[] | select(.object == \"/$1/web\" and .severity != \"notice\") | .cause"; }
 visit_in_vain() { # SITE PATH
-	while [ ! -e "$WORK/enough" ]; do PATIENCE=3 status_of "$@" >/dev/null; sleep 1; done
+	while [ ! -e "$WORK/enough" ]; do PATIENCE=3 status_of "$1" "$2?id=$SECONDS" >/dev/null; sleep 1; done
 }
 explains() { dcos compose -p "$1" explain | grep -- "$2"; }
 
@@ -23,7 +23,7 @@ test_outages_are_reported_and_listed_and_oddities_are_not() {
 	STATUS=500 site odd
 	LIFE=12 site crashing
 	for name in lonely polled odd; do dcos compose -p $name probe on; done
-	answers hung /cgi-bin/page 200
+	answers hung '/cgi-bin/page?id=0' 200
 	set_status hung 0
 	set_status lonely 500
 	visit_in_vain hung /cgi-bin/page &
@@ -52,6 +52,25 @@ test_a_trial_passes_only_what_it_has_seen_to_work() {
 	said 'Trial passed'
 	STATUS=500 site mute
 	STATUS=500 WORD=new refused 'Trial not judged, so mute is unchanged: nothing shows' up --try
+}
+
+test_a_rollback_lets_a_service_start_and_a_deadline_warns() {
+	project slow <<'END'
+services:
+  web:
+    image: $BOX
+    init: true
+    command: sh -c 'sleep ${TAKES:-0}; echo >/data/${TAKES:-0}; echo >/tmp/up; sleep 100000'
+    volumes: [/data]
+    healthcheck: {test: test -e /tmp/up, interval: 2s, start_period: "${MAY:-10m}"}
+END
+	up
+	TAKES=20 up &
+	eventually 10 progress_is healthy
+	dcos compose rollback
+	wait $!
+	inside web test -e /data/20
+	TAKES=1000 MAY=1s refused 'may be half migrated' up
 }
 
 run_tests

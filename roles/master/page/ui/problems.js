@@ -157,7 +157,8 @@ async function loadProblems(query) {
 
 /** @returns {Listed[] | undefined} */
 export const useProblems = (query = '?words=compose') =>
-	usePoll(() => loadProblems(query), POLL_MS, [useCalm(changes.nodes + changes.apps)]).value?.problems;
+	usePoll(() => loadProblems(query), POLL_MS, [useCalm(changes.nodes + changes.apps)]).value
+		?.problems;
 
 /** A lost server is one problem, although the cluster lists its master apart. @param {Listed[]} list */
 function byServer(list) {

@@ -18,14 +18,14 @@ static struct site_facts answering(const struct probed_site *site, int usual, st
 	return s;
 }
 
-static struct service_facts running(const struct site_facts *s)
+static struct verdict_facts running(const struct site_facts *s)
 {
-	return (struct service_facts){ .instances = { .wanted = 1, .ready = 1 },
+	return (struct verdict_facts){ .instances = { .wanted = 1, .ready = 1 },
 				       .sites = s,
 				       .site_count = s != NULL };
 }
 
-static const char *evidence(struct service_facts f)
+static const char *evidence(struct verdict_facts f)
 {
 	return verdict_evidence_name(verdict_of(&f).evidence);
 }
@@ -87,7 +87,7 @@ TEST(verdict, a_slow_start_does_not_shorten_the_patience_with_errors)
 TEST(verdict, a_watched_site_must_answer_after_the_watch)
 {
 	struct site_facts s = answering(&tried, 200, (struct site_answer){ .status = 200 }, 1);
-	struct service_facts f = running(&s);
+	struct verdict_facts f = running(&s);
 	f.watched_us = 35 * SEC;
 	f.now_us = f.steady_us = 36 * SEC;
 	EQ_STR(evidence(f), "unasked");
@@ -108,7 +108,7 @@ TEST(verdict, the_probe_changes_a_path_as_the_edge_does)
 
 TEST(verdict, a_worker_must_run_and_keep_running)
 {
-	struct service_facts f = running(NULL);
+	struct verdict_facts f = running(NULL);
 	EQ_STR(evidence(f), "runs");
 	f.watched_us = 35 * SEC;
 	EQ_STR(evidence(f), "young");
@@ -125,7 +125,7 @@ TEST(verdict, a_worker_must_run_and_keep_running)
 static const char *after_a_minute_of(struct visit_report r, const struct site_facts *s)
 {
 	struct site_visits visits = { 0 };
-	struct service_facts f = running(s);
+	struct verdict_facts f = running(s);
 	for (; f.now_us < MINUTE; f.now_us += 10 * SEC)
 		site_visits_note(&visits, r, f.now_us);
 	f.visits = &visits;
@@ -159,7 +159,7 @@ TEST(verdict, no_sequence_of_answers_makes_an_error_a_success_or_the_usual)
 		for (int n = 1, rest = sequence; n <= LENGTH; n++, rest /= KINDS) {
 			const struct site_answer a = { .status = statuses[rest % KINDS] };
 			const bool is_good = a.status == 200 || a.status == 404;
-			const struct service_facts f = running(&s);
+			const struct verdict_facts f = running(&s);
 			verdict_note_answer(&s, &a, n * MINUTE, n * MINUTE);
 			s.usual = verdict_learn(&s);
 			has_worked |= is_good;
