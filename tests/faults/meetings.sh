@@ -50,6 +50,8 @@ overlap() {
 		eventually 10 work 'any(.state == "waiting")'
 	fi
 	[ "$twist" != logout ] || as_ann dcos auth logout
+	# An export would wait five minutes for its client.
+	[ "$first-$twist" != export-logout ] || work '.[] | select(.user == "ann").cancel' | tail -1 | xargs sh -c
 	[ -z "${PAUSED:-}" ] || resume_agent
 	touch go
 	[ "$twist" != election ] || kill_leader
