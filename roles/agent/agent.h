@@ -87,6 +87,7 @@ struct agent {
 	struct operations *operations;   /* reservations and volumes */
 	struct volume_reporter *volume_reporter;     /* NULL until recovery is done */
 	struct pool_tender *pools;
+	struct loop_timer trial_room;    /* see trial_room.h */
 	struct disk_pulse *pulse;        /* NULL until a volume here is protected */
 	struct map permits;              /* see interim.h */
 	struct cut_off *cut_off;         /* likewise */

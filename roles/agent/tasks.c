@@ -15,6 +15,7 @@
 #include "roles/agent/gc.h"
 #include "roles/agent/nested/parent.h"
 #include "roles/agent/sandbox.h"
+#include "roles/agent/trial_room.h"
 #include "roles/agent/volume_report.h"
 #include "roles/mesos/task_status.h"
 #include "roles/node/access/acls.h"
@@ -413,6 +414,7 @@ static bool queue(struct task *t, const mesos_v1_TaskStatus *s, bool reported)
 	if (s->state == mesos_v1_TaskState_TASK_RUNNING && t->state != s->state) {
 		opening_watch(t);
 		tally_start(t);
+		trial_room_watch(t->agent, t->info);
 	}
 	t->state = s->state;
 	t->terminal = task_state_terminal(s->state);

@@ -6,6 +6,12 @@
 
 enum disk_space { DISK_SPACE_AMPLE, DISK_SPACE_LOW, DISK_SPACE_NONE };
 
+/* What copies and trials leave free. */
+static inline int64_t disk_space_reserve(int64_t total_bytes)
+{
+	return MIN(total_bytes / 20, (int64_t)GIB);
+}
+
 /* Low is below a tenth, or 20 GiB of a large disk; full is below a tenth of that. */
 static inline enum disk_space disk_space_of(int64_t free_bytes, int64_t total_bytes)
 {

@@ -34,6 +34,23 @@ test_a_trial_without_memory_is_not_judged() {
 	never_stopped
 }
 
+test_a_trial_ends_before_it_fills_the_disk() {
+	in_shop
+	mount -o remount,size=600M "$DISK"
+	cat >step.yaml <<END
+services:
+  step:
+    image: $POSTGRES_IMAGE
+    command: sh -c 'while busybox head -c 10000000 /dev/zero >>/grown/file; do sleep 0.3; done'
+    volumes: [/grown]
+  later: {image: $POSTGRES_IMAGE, command: id, depends_on: {step: {condition: service_completed_successfully}}}
+END
+	not up --try -f compose.yaml -f step.yaml
+	said 'Trial.*[Dd]isk'
+	not said 'No space left'
+	never_stopped
+}
+
 test_without_room_nothing_stops() {
 	in_shop
 	mount -o "remount,size=$(($(du -sm "$DISK" | cut -f1) + 20))M" "$DISK"

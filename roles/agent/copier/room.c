@@ -18,7 +18,7 @@ int room_check(int fd, int64_t bytes, struct err *e)
 	if (fstatvfs(fd, &s) != 0 || s.f_blocks == 0)
 		return 0; /* some network file systems do not tell */
 	long long free_bytes = (long long)s.f_bavail * (long long)s.f_frsize;
-	long long reserve = MIN((long long)s.f_blocks * (long long)s.f_frsize / 20, GIB);
+	long long reserve = disk_space_reserve((int64_t)(s.f_blocks * s.f_frsize));
 	if (bytes <= free_bytes - reserve)
 		return 0;
 	return err_set(e, E_NOSPACE,
