@@ -40,7 +40,8 @@ static const char count_mysql[] =
 	"names=$(sql -e 'SHOW DATABASES')\n"
 	"printf '%s\\n' \"$names\" | while IFS= read -r name; do\n"
 	"  case $name in information_schema | mysql | performance_schema | sys) continue ;; esac\n"
-	"  tables=$(sql -D \"$name\" -e \"SELECT concat('UNION ALL SELECT count(*) FROM (SELECT 1 FROM \\`', replace(table_name, '\\`', '\\`\\`'), '\\` LIMIT " DATABASE_ROWS_COUNTED ") r')\n"
+	"  tables=$(sql -D \"$name\" -e \"SELECT concat('UNION ALL SELECT count(*) FROM (SELECT 1 FROM \\`',"
+	" replace(table_name, '\\`', '\\`\\`'), '\\` LIMIT " DATABASE_ROWS_COUNTED ") r')\n"
 	"    FROM information_schema.tables WHERE table_schema = database() AND table_type NOT LIKE '%VIEW' AND coalesce(engine, '') <> 'MEMORY'\")\n"
 	"  printf '%s\\n' \"SELECT concat_ws(' ', sum(n > 0), sum(n), database()) FROM (SELECT 0 n $tables) t\" | sql --binary-mode -D \"$name\"\n"
 	"done\n";
