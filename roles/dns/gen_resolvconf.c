@@ -17,12 +17,14 @@
 #include "roles/node/node.h"
 #include "roles/node/machine/resolv_conf.h"
 #include "roles/node/machine/versions.h"
+#include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
 
 #define ASK_EVERY (2 * SEC)
 #define FIRST_EVERY (100 * MSEC)      /* the name server may be starting, too */
 #define FIRST_MAX (3 * SEC)
 #define SILENCES_MAX 2
+#define YIELDING_LEVEL 7              /* clusters that began earlier replace a VPN's file like any other */
 
 struct resolvconf_config {
 	struct node_config common;      /* first */
@@ -36,7 +38,7 @@ static const struct flag own_flags[] = {
 	/* name      type         field         default       min max    env              help */
 	{ "file",    FLAG_STRING, AT(file),     RESOLV_CONF,  0,  0,     NULL,            FLAG_UNDER("Names") "path of the resolv.conf to manage" },
 	{ "manage",  FLAG_BOOL,   AT(manage),   "true",       0,  0,     NULL,            "false leaves that file alone" },
-	{ "replace-vpn", FLAG_BOOL, AT(replace_vpn), "false", 0,  0,     NULL,            "also replace a file that names a VPN's name server" },
+	{ "replace-vpn", FLAG_BOOL, AT(replace_vpn), "false", 0,  0,     NULL,            "replace a VPN's file each time that the VPN writes it" },
 	{ "server",  FLAG_LIST,   AT(servers),  NULL,         0,  0,     NULL,            "address of the name server (repeat); default 198.51.100.1, .2 and .3" },
 	{ "search",  FLAG_STRING, AT(search),   NULL,         0,  0,     NULL,            "domains to try for short names, separated by blanks" },
 	{ "port",    FLAG_PORT,   AT(port),     "53",         1,  65535, "DCOS_DNS_PORT", "its port" },
@@ -89,17 +91,26 @@ static void on_answer(struct loop_fd *watch, int events)
 		loop_timer_start(rc->node.loop, &rc->timer, 0, on_first);
 }
 
+static int take(const struct resolvconf *rc, struct err *e)
+{
+	const struct resolvconf_config *c = &rc->config;
+	const uint32_t level = safe_defaults_level(&rc->node);
+	char upstream[256];
+	if (c->replace_vpn || (level > 0 && level < YIELDING_LEVEL))
+		return resolv_conf_take(c->file, servers_of(rc), c->search, e);
+	const bool is_known = installed_setting("dns", "upstream", upstream, sizeof(upstream));
+	return resolv_conf_offer(c->file, servers_of(rc), c->search, is_known ? upstream : NULL, e);
+}
+
 static void decide(struct resolvconf *rc)
 {
 	struct err e = { 0 };
 	bool ours = resolv_conf_is_ours(rc->config.file);
 	rc->silences = rc->answered ? 0 : rc->silences + 1;
-	const bool yields = !ours && rc->config.manage && !rc->config.replace_vpn && resolv_conf_is_of_vpn(rc->config.file);
-	if (yields) {
-		if (rc->silences == SILENCES_MAX)        /* the VPN may forward to us */
-			(void)resolv_conf_give_back(rc->config.file, &e);
+	if (rc->silences == SILENCES_MAX && rc->config.manage && resolv_conf_is_of_vpn(rc->config.file)) {
+		(void)resolv_conf_give_back(rc->config.file, &e);        /* the VPN may forward to us */
 	} else if (rc->answered && !ours && rc->config.manage) {
-		if (resolv_conf_take(rc->config.file, servers_of(rc), rc->config.search, &e) == 0)
+		if (take(rc, &e) == 0 && resolv_conf_is_ours(rc->config.file))
 			LOG(INFO, "resolv.conf now uses this node's name server", "file=%s", rc->config.file);
 	} else if (ours && rc->silences >= SILENCES_MAX) {
 		if (resolv_conf_give_back(rc->config.file, &e) == 0)

@@ -24,15 +24,8 @@ static void add_servers(const struct plan *p, const char *path, struct buf *out)
 char *machine_upstreams(const struct plan *p, const char *given)
 {
 	AUTO_BUF struct buf own = BUF_INIT, all = BUF_INIT;
-	const bool ours = resolv_conf_is_ours(RESOLV_CONF);
-	const char *path = ours ? RESOLV_CONF RESOLV_CONF_BEFORE : RESOLV_CONF;
+	const char *path = resolv_conf_machine_file(p->config->resolv_conf);
 	add_servers(p, path, &own);
-	if ((ours || p->config->resolv_conf) && cstr_eq(buf_cstr(&own), RESOLVED_STUB ":53") &&
-	    access(RESOLVED_CONF, F_OK) == 0) {
-		path = RESOLVED_CONF;
-		buf_reset(&own);
-		add_servers(p, path, &own);
-	}
 	if (own.len == 0 || !resolv_conf_is_needed(given))
 		return NULL;
 	buf_puts(&all, given ? given : "");
@@ -56,15 +49,15 @@ int resolv_conf_check(const struct plan *p, struct err *e)
 		return err_set(e, E_CONFLICT, "--resolv-conf: " RESOLV_CONF " points to another cluster; stop that "
 			       "one first. The previous file is " RESOLV_CONF RESOLV_CONF_BEFORE);
 	if (resolv_conf_is_of_vpn(RESOLV_CONF))
-		(void)fputs("warning: a VPN manages " RESOLV_CONF ", so only containers resolve the cluster's names\n", stderr);
+		(void)fputs("warning: a VPN manages " RESOLV_CONF ", so this machine needs --upstream to resolve the cluster's names\n", stderr);
 	return 0;
 }
 
 int resolv_conf_point(const struct plan *p, struct err *e)
 {
-	if (resolv_conf_is_ours(RESOLV_CONF) || resolv_conf_is_of_vpn(RESOLV_CONF))
+	if (resolv_conf_is_ours(RESOLV_CONF))
 		return 0;
-	return resolv_conf_take(RESOLV_CONF, p->nodes[0].ip, NULL, e);
+	return resolv_conf_offer(RESOLV_CONF, p->nodes[0].ip, NULL, p->config->upstream, e);
 }
 
 int resolv_conf_restore_old(const struct plan *p, struct err *e)

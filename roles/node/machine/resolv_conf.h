@@ -3,9 +3,6 @@
  * Points /etc/resolv.conf at our name server while that is running. The previous file or symlink is
  * saved beside it and restored later. Programs such as dhclient or NetworkManager may still
  * overwrite the file; their version then becomes the saved one.
- *
- * A VPN's file is never replaced. Its client would take our name server for the machine's, and
- * forget the real one.
  */
 #pragma once
 
@@ -26,10 +23,17 @@ void resolv_conf_text(struct str before, const char *servers, const char *search
 bool resolv_conf_is_needed(const char *upstreams);
 /* Whether we wrote the file. */
 bool resolv_conf_is_ours(const char *path);
-/* Whether the file names a name server of a VPN. */
+/* Whether the file was written by a VPN client that watches it. */
 bool resolv_conf_is_of_vpn(const char *path);
+/* The file with the name servers that this machine would use without us. */
+const char *resolv_conf_machine_file(bool will_be_taken);
 /* Append the name servers that this machine would use without us, one per line. */
 void resolv_conf_machine_servers(struct buf *out);
 int resolv_conf_take(const char *path, const char *servers, const char *search, struct err *e);
+/*
+ * Like resolv_conf_take, but replaces a VPN's file only once, which makes the VPN forward to us.
+ * If our `upstreams` (NULL: the machine's) include the VPN, that would be a loop, so the file stays.
+ */
+int resolv_conf_offer(const char *path, const char *servers, const char *search, const char *upstreams, struct err *e);
 /* Restore the saved file. Succeeds if there is nothing to restore. */
 int resolv_conf_give_back(const char *path, struct err *e);

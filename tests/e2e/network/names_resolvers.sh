@@ -141,5 +141,21 @@ test_case 'systemd-resolved with name servers of its own: netcheck names the rem
 	not warned
 	on m1 dcos-node uninstall --purge
 '
+
+test_case 'systemd-resolved that is installed later, and knows no name server, makes no loop' '
+	stop systemd-resolved
+	stop NetworkManager
+	on m1 sh -ec "sed -i /^DNS=/d /etc/systemd/resolved.conf; rm -r /run/systemd/resolve /etc/resolv.conf
+		echo nameserver 10.9.0.254 >/etc/resolv.conf"
+	install_master
+	start_resolved
+	eventually 20 on m1 test -e /run/systemd/resolve/stub-resolv.conf
+	on m1 ln -sf ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
+	eventually 20 ours
+	eventually 20 both
+	install_master
+	[ "$(on m1 grep ^upstream /opt/mesosphere/etc/dns.conf)" = "upstream = 10.9.0.254" ]
+	on m1 dcos-node uninstall --purge
+'
 kill $upstream
 machines_end
