@@ -155,6 +155,7 @@ static void run_step(struct sample_project *p, enum step_id id, struct finding *
 	argv[count] = id == STEP_NAME ? p->outside_name : NULL;
 	if (id == STEP_REMOVE) {
 		(void)signal(SIGINT, SIG_IGN);
+		(void)signal(SIGHUP, SIG_IGN);
 		interrupted = false;
 	}
 	if (interrupted) {
