@@ -138,6 +138,7 @@ static int wait_ready(const struct settings *s, enum machine_kind k, bool again,
 	int rc = services_wait_ready(services_patience(), e);
 	while (rc == E_TIMEOUT && s->all_roles && !s->masters && !again) {       /* no administrator yet */
 		(void)fprintf(stderr, "Still waiting: %s\n", e->text);
+		*e = (struct err){ 0 };
 		rc = services_wait_ready(services_patience(), e);
 	}
 	int64_t end = time_now_us() + (again && s->join && has_master(k) ? HEARS_US : 0);
