@@ -6,6 +6,10 @@
 
 #include "net/sock.h"
 
+/* These addresses are unassigned, so they select the default routes. */
+#define ANYWHERE  0xc0000201 /* 192.0.2.1 */
+#define ANYWHERE6 "2001:db8::1"
+
 struct way {
 	struct sock_addr source;
 	char link[IF_NAMESIZE]; /* the interface that has the source address */
@@ -13,4 +17,6 @@ struct way {
 	bool is_local;          /* the destination is an address of this machine */
 };
 
-bool way_find(const struct sock_addr *to, struct way *out); /* false: there is no route */
+/* Both return false if there is no route. way_find lists all interfaces, and so takes longer. */
+bool way_source(const struct sock_addr *to, struct sock_addr *out);
+bool way_find(const struct sock_addr *to, struct way *out);

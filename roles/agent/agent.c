@@ -42,6 +42,7 @@
 #include "roles/agent/usage.h"
 #include "roles/agent/volume_report.h"
 #include "roles/node/access/access.h"
+#include "roles/node/access/exposure.h"
 #include "roles/roles.h"
 #include "roles/runtime/network/forwarding.h"
 
@@ -169,6 +170,7 @@ static int listen_http(struct agent *a, struct err *e)
 	a->routes.rows[a->routes.count - 1].guard = guard_calls;
 	driver_serve(a);
 	a->door = access_attach(&a->node, &a->routes, "mesos-agent");
+	exposure_watch(a->door->access, 0);
 	access_use_acls(a->door->access, a->acls);
 	access_use_principals(a->door->access, agent_auth_principal, a);
 	int rc = sock_addr_parse(&at, a->node.ip, a->config.port, e);

@@ -12,6 +12,7 @@
 
 #include "net/base/parse.h"
 #include "net/linux/netlink.h"
+#include "net/linux/way.h"
 #include "net/sock.h"
 #include "net/tls/tls.h"
 #include "roles/discovery/edge_bundle.h"
@@ -34,7 +35,6 @@
 #define DOCKER_CONFIG CONF_DIR "/docker_credentials"
 #define DOCKER_CONFIG_OWN "/etc/mesosphere/docker_credentials"    /* written by the operator */
 #define NO_PROXY      ".mesos,.thisdcos.directory,.dcos.directory,.zk,127.0.0.1,localhost"
-#define ANYWHERE      0xc0000201    /* 192.0.2.1 is unassigned, so it selects the default route */
 
 #define AT(field) offsetof(struct settings, field)
 const struct flag settings_flags[] = {

@@ -18,6 +18,7 @@
 #include "roles/log/logs/log_forward.h"
 #include "roles/log/log_int.h"
 #include "roles/node/access/access.h"
+#include "roles/node/access/exposure.h"
 #include "roles/node/identity/role_identity.h"
 #include "roles/node/identity/server_cert.h"
 #include "roles/node/machine/custom_checks.h"
@@ -182,7 +183,7 @@ static int start(struct logs *lg, struct err *e)
 	http_routes_add(&lg->routes, task_log_routes, lg);
 	http_routes_add(&lg->scrape_routes, scrape_routes, lg);
 	if (rc == 0) {
-		access_attach(&lg->node, &lg->routes, "dcos-log");
+		exposure_watch(access_attach(&lg->node, &lg->routes, "dcos-log")->access, 0);
 		access_attach(&lg->node, &lg->scrape_routes, "dcos-metrics");
 		rc = sock_addr_parse(&a, lg->node.ip, lg->config.http_port, e);
 	}

@@ -52,6 +52,7 @@
 #include "roles/master/zookeeper/zookeeper.h"
 #include "roles/mesos/logged.h"
 #include "roles/node/access/callers.h"
+#include "roles/node/access/exposure.h"
 #include "roles/node/machine/boot.h"
 #include "roles/node/machine/switch.h"
 #include "roles/node/identity/clone.h"
@@ -430,6 +431,8 @@ static int listen_all(struct master *m, struct listeners *ls, struct err *e)
 	status_routes_add(&ls->adminrouter_routes, &ls->mesos_routes, m->status);
 	exhibitor_routes_add(&ls->exhibitor_routes, m->exhibitor);
 	mesos_serve_drivers(m->mesos, &ls->mesos_routes);
+	const unsigned fronts = cstr_eq(m->config.adminrouter_ip, "0.0.0.0") ? EXPOSURE_FRONT4 : 0;
+	exposure_watch(iam_access(m->iam), m->config.edge_dir ? EXPOSURE_FRONT4 | EXPOSURE_FRONT6 : fronts);
 	access_guard(&ls->mesos_routes, iam_door(m->iam, IAM_MESOS));
 	access_guard(&ls->marathon_routes, iam_door(m->iam, IAM_MARATHON));
 	access_guard(&ls->metronome_routes, iam_door(m->iam, IAM_METRONOME));

@@ -20,7 +20,7 @@ static enum problem_code code_of(const char *name)
 		PROBLEM_COMPONENT_DOWN, PROBLEM_LOGS_WAITING, PROBLEM_IMAGE_AT_RISK,
 		PROBLEM_IMAGE_LOST,     PROBLEM_PORT_TAKEN,   PROBLEM_MASTER_REMOVED,
 		PROBLEM_DISK_FAILED,    PROBLEM_LINK_BROKEN,  PROBLEM_APP_OUT_OF_MEMORY,
-		PROBLEM_NAMES_FAIL,
+		PROBLEM_NAMES_FAIL,     PROBLEM_PORTS_PUBLIC,
 	};
 	for (size_t i = 0; i < ARRAY_LEN(of_nodes); i++)
 		if (cstr_eq(problem_rules[of_nodes[i]].code, name))
@@ -77,13 +77,14 @@ void reported_find_problems(struct reported_problems *all, int64_t now_us, struc
 			free(map_remove_c(&all->by_key, entry->key));
 			continue;
 		}
-		if (problem_rules[told->code].kind == ABOUT_APP &&
+		const bool is_exposure = told->code == PROBLEM_PORTS_PUBLIC;
+		if ((problem_rules[told->code].kind == ABOUT_APP || is_exposure) &&
 		    problems_find(l, told->code, told->object))
-			continue; /* Marathon knows of something worse */
+			continue; /* the leader knows of this, or of something worse */
 		struct problem *p = problems_add(l, told->code, told->object, "%s", told->cause);
 		if (p->rule->kind == ABOUT_NODE)
 			p->node = p->object;
-		else if (p->rule->kind == ABOUT_CLUSTER)
+		else if (p->rule->kind == ABOUT_CLUSTER && !is_exposure)
 			p->lacks_room = true; /* a drained node may have the other copy */
 	}
 }

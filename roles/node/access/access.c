@@ -72,6 +72,7 @@ void access_free(struct access *a)
 	insiders_fini(&a->insiders);
 	map_fini(&a->vouched);
 	members_fini(&a->strangers.members);
+	problem_report_stop(&a->strangers.report);
 	free(a);
 }
 

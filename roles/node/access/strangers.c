@@ -2,6 +2,7 @@
 #include "roles/node/access/strangers.h"
 
 #include "net/base/parse.h"
+#include "net/linux/uplink.h"
 #include "net/linux/way.h"
 #include "roles/node/machine/private_ip.h"
 #include "roles/node/masters/known_leader.h"
@@ -26,17 +27,34 @@ bool strangers_is_public(const char *address)
 	return !is_among(NOT_PUBLIC, address);
 }
 
-/* DC/OS' overlay has public addresses, and a container may call before the view lists it. */
-static bool comes_from_inside(const struct sock_addr *peer)
+static bool leads_to_containers(const char *link)
 {
-	static const char *const links[] = { "m-", "ucr-br", "vtep1024", "dcos-wg" };
+	static const char *const ours[] = { "m-", "ucr-br", "vtep1024", "dcos-wg" };
+	AUTO_FREE char *uplink = uplink_name();
+	for (size_t i = 0; i < ARRAY_LEN(ours); i++)
+		if (cstr_starts(link, ours[i]))
+			return !cstr_eq(link, uplink);
+	return false;
+}
+
+/* DC/OS' overlay has public addresses, and a container may call before the view lists it. */
+static bool comes_from_inside(struct strangers *s, const struct sock_addr *peer, int64_t now_us)
+{
+	char own[SOCK_ADDR_TEXT], other[SOCK_ADDR_TEXT];
 	struct way way;
-	if (!way_find(peer, &way))
+	if (!way_source(peer, &way.source))
 		return false;
-	for (size_t i = 0; i < ARRAY_LEN(links); i++)
-		if (cstr_starts(way.link, links[i]))
-			return true;
-	return way.is_local;
+	sock_addr_host(&way.source, own);
+	sock_addr_host(peer, other);
+	if (cstr_eq(own, other))
+		return true;
+	if ((now_us < s->outer_until_us && cstr_eq(own, s->outer_address)) || !way_find(peer, &way))
+		return false;
+	if (way.is_local || leads_to_containers(way.link))
+		return true;
+	sock_addr_host(&way.source, s->outer_address);
+	s->outer_until_us = now_us + SEC;
+	return false;
 }
 
 bool strangers_are_refused(struct strangers *s, const struct node *n)
@@ -61,7 +79,8 @@ bool strangers_refuse_peer(struct strangers *s, const struct node *n, const stru
 	sock_addr_host(peer, address);
 	return strangers_is_public(address) && strangers_are_refused(s, n) &&
 	       !is_among(n->config->open_to, address) && !is_among(s->invited, address) &&
-	       !members_have(&s->members, n, address) && !comes_from_inside(peer);
+	       !members_have(&s->members, n, address) &&
+	       !comes_from_inside(s, peer, loop_now_us(n->loop));
 }
 
 bool strangers_refuse_request(struct strangers *s, const struct node *n, const struct http_req *r)

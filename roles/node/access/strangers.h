@@ -7,6 +7,7 @@
 #pragma once
 
 #include "roles/node/access/members.h"
+#include "roles/node/masters/problem_report.h"
 
 #define STRANGERS_LEVEL 7
 
@@ -14,6 +15,14 @@ struct strangers { /* zeroed: ready */
 	struct cluster_members members;
 	const char *invited;    /* borrowed; further ranges, or NULL */
 	uint32_t cluster_level; /* 0: not known yet */
+
+	char outer_address[SOCK_ADDR_TEXT]; /* our own, on the way to the last stranger */
+	int64_t outer_until_us;
+
+	/* For exposure.h. */
+	struct problem_report report;
+	struct access *access; /* borrowed */
+	unsigned fronts;
 };
 
 struct access;

@@ -15,6 +15,7 @@
 #include "net/linux/netlink.h"
 #include "net/linux/nl_msg.h"
 #include "net/linux/uplink.h"
+#include "net/linux/way.h"
 #include "roles/node/machine/program_output.h"
 #include "roles/runtime/network/docker_policy.h"
 
@@ -25,8 +26,7 @@
 #define CARRIER_US    (5 * MSEC)
 #define OPERSTATE_UP  6 /* IF_OPER_UP; IFF_RUNNING also covers "unknown" */
 #define PREFIX        30
-#define IP_HEAD_BYTES 20         /* the test's packets have no options */
-#define ANYWHERE      0xc0000201 /* 192.0.2.1 is unassigned, so it selects the default route */
+#define IP_HEAD_BYTES 20 /* the test's packets have no options */
 #define OWN_NETNS     "/proc/thread-self/ns/net"
 #define FAR_END       "eth0"
 #define NAMES_PORT    53

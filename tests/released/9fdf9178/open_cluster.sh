@@ -71,4 +71,17 @@ test_an_older_cluster_stays_open_and_warns_until_it_gets_the_flag() {
 	refused open-to lists_apps
 }
 
+test_the_warning_stays_while_another_role_or_the_flag_admits_everybody() {
+	on s1 cat old/identity/token >"$WORK/token"
+	SERVERS_PUBLIC_ONLY=1 server s3
+	put s3 "$WORK/token"
+	start s3 agent --masters $MASTER --join-token-file token
+	names() { dcos status --json | jq -r '.[] | select(.code == "ports-public")' | grep "role '$1'"; }
+	eventually 20 names agent
+	server_kill s3
+	stop_master
+	start s1 master --state-dir old --open-to 0.0.0.0/0
+	eventually 20 names master
+}
+
 run_tests
