@@ -20,7 +20,7 @@ COMMON_FILES = $(notdir $(wildcard tests/released/*.sh))
 ALL_RUNS = $(foreach r,$(RELEASES),$(addprefix $(r)/,$(COMMON_FILES) $(notdir $(wildcard tests/released/$(r)/*.sh))))
 DEEP_RUNS = $(foreach r,$(filter-out $(lastword $(RELEASES)),$(RELEASES)),$(r)/mixed.sh $(r)/takeover.sh) \
 	86a8e349/permissive.sh 69f58262/moves.sh 69f58262/permissive.sh 69f58262/protected.sh 69f58262/without_btrfs.sh \
-	69f58262/projects.sh 9fdf9178/production.sh
+	69f58262/projects.sh 9fdf9178/host_names.sh 9fdf9178/production.sh
 runs = $(1:%=$(B)/released/%)
 $(B)/released/%.sh: dist/make/released.mk FORCE
 	$(Q)mkdir -p $(@D) && echo 'E2E_NAME=$(*F)-$(*D) RELEASED=$(call released,$(*D))' \
