@@ -114,8 +114,9 @@ static int write_all(struct kv_txn *txn, const struct kv_table *const *tables, s
 {
 	struct fsm_meta meta = { .config = BUF_INIT };
 	int rc = fsm_read_meta(txn, &meta, e);
-	struct snapshot_head h = { .magic = SNAP_MAGIC, .version = SNAP_VERSION, .index = meta.index, .term = meta.term,
+	struct snapshot_head h = { .version = SNAP_VERSION, .index = meta.index, .term = meta.term,
 			       .config_index = meta.config_index, .config_bytes = (uint32_t)meta.config.len };
+	memcpy(h.magic, SNAP_MAGIC, sizeof(h.magic));
 	h.crc = head_crc(&h, buf_view(&meta.config));
 	*out = (struct snap_head){ .index = meta.index, .term = meta.term, .config_index = meta.config_index, .config = meta.config };
 	struct dump_head head = { .format = STATE_FORMAT, .index = meta.index, .term = meta.term };
