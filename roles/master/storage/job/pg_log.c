@@ -413,7 +413,7 @@ static int64_t log_round(void *keeper)
 	if (k->w.record->ending || k->w.is.schedule_us == 0)
 		return 0;
 	const char *obstacle = find_obstacle(k);
-	k->wants_base = false;
+	k->wants_base = j->outdated = false;
 	if (!k->w.is.app && k->w.primary->users_count > 0) {
 		report(k, OF_STORE, protect_Replica_State_TROUBLED,
 		       "several services or instances use the volume");
@@ -424,7 +424,8 @@ static int64_t log_round(void *keeper)
 	} else if (obstacle) {
 		report(k, OF_STORE, protect_Replica_State_TROUBLED, obstacle);
 	} else if (keep_log(k) != 0) {
-		report(k, OF_STORE, protect_Replica_State_TROUBLED, j->err.text);
+		if (!j->outdated) /* else the standby's keeper has merely written first */
+			report(k, OF_STORE, protect_Replica_State_TROUBLED, j->err.text);
 		close_store(k);
 		return RETRY_US;
 	}
