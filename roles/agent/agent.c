@@ -23,6 +23,7 @@
 #include "roles/agent/no_outbound.h"
 #include "roles/agent/pools.h"
 #include "roles/agent/pulls.h"
+#include "roles/agent/trial_room.h"
 #include "roles/node/machine/pkgpanda.h"
 #include "roles/runtime/command.h"
 #include "roles/agent/executors.h"
@@ -206,6 +207,7 @@ static void on_identity(struct node *n)
 		exit(node_die("agent", &e));     /* a supervisor restarts us; tasks keep running */
 	copiers_recover(a);
 	a->volume_reporter = volume_report_start(a);
+	trial_room_start(a);
 	interim_start(a);
 	register_start(a);
 	a->cut_off = cut_off_start(a);

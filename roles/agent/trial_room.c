@@ -44,8 +44,13 @@ static void room_on_due(struct loop_timer *t)
 	}
 }
 
+void trial_room_start(struct agent *a)
+{
+	loop_timer_start(a->node.loop, &a->trial_room, 0, room_on_due);
+}
+
 void trial_room_watch(struct agent *a, const mesos_v1_TaskInfo *task)
 {
 	if (is_of_trial(task))
-		loop_timer_start(a->node.loop, &a->trial_room, 0, room_on_due);
+		trial_room_start(a);
 }

@@ -92,6 +92,8 @@ static int turn_on(struct project *p, struct dom *order, const struct dom *last_
 	if (f->since)
 		dom_put_number(order, "waitSeconds", (double)wait_s);
 	dom_put_text(order, "cron", f->cron);
+	if (f->abandon_volumes)
+		dom_put_bool(order, "partial", true);
 	if (call(p, POST, COMPOSE_API "/tokens", "", token, &made, e) != 0)
 		return e->code;
 	dom_put_text(order, "token", dom_text(made, "token", ""));
@@ -166,6 +168,8 @@ static void print_state(struct project *p, const struct dom *state)
 		       dom_text(state, "cron", ""), time_at(state, "window"));
 	else
 		printf("%s is not updated automatically\n", p->name);
+	if (dom_true(state, "partial"))
+		puts("Updates go on even if their restore point leaves out some data");
 	if (dom_first(dom_find(state, "images")))
 		rows_print_table(dom_find(state, "images"), "<SERVICE|<IMAGE|<TAG|<UPDATE|<HIGHEST",
 				 "Service|Image|Tag|Update|Highest");
@@ -184,6 +188,8 @@ int compose_cmd_auto_update(struct cli *c, struct err *e)
 	struct dom *state = NULL;
 	if ((c->flags.cron || c->flags.since || c->flags.compose.allow) && !cstr_eq(action, "on"))
 		return err_set(e, E_USAGE, "--cron, --after and --allow are settings; add `on`");
+	if (c->flags.abandon_volumes && !cstr_eq(action, "on"))
+		return err_set(e, E_USAGE, "--partial is a setting; add `on`");
 	if (project_open_stored(&p, c, false, e) != 0)
 		return e->code;
 	if (!questions_are_known(&p))

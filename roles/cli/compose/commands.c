@@ -217,6 +217,7 @@ static const struct flag token_flags[] = {
 static const struct flag auto_update_flags[] = {
 	VALUE("cron", cron, "when the window opens, in UTC (default '0 3 * * 2')"),
 	VALUE("after", since, "how long a new image waits (default 3days)"),
+	SWITCH("partial", abandon_volumes, "update although a restore point leaves out some data"),
 	VALUES("allow", compose.allow, "as for a deploy token (repeat)"), FLAG_JSON, PROJECT, FLAG_END,
 };
 static const struct flag token_list_flags[] = { SWITCH("all", all, "those of all projects"), FORMAT, PROJECT, FLAG_END };

@@ -2,6 +2,7 @@
 #include "roles/cli/compose/layer_data.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 
 #include "net/dom_json.h"
@@ -12,10 +13,21 @@
 #include "roles/runtime/container/parcel.h"
 #include "roles/runtime/host/dir_tree.h"
 
-#define SEARCH_US (5 * SEC) /* a container that hangs must not hold up its repair */
-#define SCRATCH   "/tmp"
+#define SEARCH_US    (5 * SEC) /* a container that hangs must not hold up its repair */
+#define TIMEOUTS_MAX 2         /* a whole server may hang */
+#define SCRATCH      "/tmp"
 
-const char *layer_data_find(struct project *p, const struct service_instance *one)
+/* The search enters no mounted directory, but sees a file that is mounted by itself. */
+static bool is_mounted(struct project *p, const struct dom *app, const char *path)
+{
+	dom_each(dom_at(app, "container.volumes"), mount)
+		if (cstr_eq(compose_path(&p->compose, "/", dom_text(mount, "containerPath", "")),
+			    path))
+			return true;
+	return false;
+}
+
+const char *layer_data_find(struct project *p, const struct service_instance *one, struct err *why)
 {
 	const struct tool_call call = { .words = { "database" },
 					.as_service = true,
@@ -23,12 +35,14 @@ const char *layer_data_find(struct project *p, const struct service_instance *on
 	const int64_t usual_us = p->cli->timeout_us;
 	const char *text = "";
 	p->cli->timeout_us = SEARCH_US;
-	if (one->number == 1)
-		(void)instances_run_tool(p, one, &call, &text, &(struct err){ 0 });
+	const int rc = one->number == 1 ? instances_run_tool(p, one, &call, &text, why) : 0;
 	p->cli->timeout_us = usual_us;
+	if (rc != E_TIMEOUT && rc != E_DENIED) /* a container that has ended has no files to lose */
+		*why = (struct err){ 0 };
+	const struct dom *app = dom_json_read(&p->facts, one->app);
 	const char *path = arena_str(&p->facts, str_n(text, strcspn(text, "\n")));
 	if (path[0] != '/' || data_list_excludes(dom_find(p->services, one->service), path) ||
-	    data_list_excludes(dom_json_read(&p->facts, one->app), path))
+	    data_list_excludes(app, path) || is_mounted(p, app, path))
 		return NULL;
 	return path;
 }
@@ -146,9 +160,11 @@ static int take_over(struct project *p, const struct service_instance *one, cons
 	AUTO_FD int fd = -1;
 	if (fetch(p, one, arena_printf(&p->facts, "%s/.", directory), &fd, e) != 0 ||
 	    import(p, one, volume, fd, e) != 0)
-		return err_wrap(
-			e, "nothing was deployed, as the database in %s of %s cannot be copied",
-			directory, one->service);
+		return err_set(e, e->code,
+			       "nothing was deployed, as the database in %.100s of %s cannot be "
+			       "copied: %.200s; "
+			       "to deploy without it, add --force, or push with -o force",
+			       directory, one->service, arena_strdup(&p->facts, e->text));
 	compose_warn(&p->compose, NULL,
 		     "the new volume %s has taken over %s of %s, with its database; what the old "
 		     "container writes from now on is lost",
@@ -214,6 +230,49 @@ static bool may_lose_data(const struct project *p, const struct dom *order)
 	       (!dom_true(p->stand_ins, "isDockerfile") || dom_at(order, "inherited.volumes"));
 }
 
+static int guard_replaced(struct project *p, const struct dom *order, yyjson_val *plan,
+			  struct err *e)
+{
+	struct dom *named = p->named;
+	p->named = dom_new(&p->facts, DOM_LIST); /* the plan may replace other services too */
+	const struct service_instance *one = instances_running(p);
+	p->named = named;
+	for (int timeouts = 0; one && !p->cli->interrupted; one = one->next) {
+		struct err why = { E_TIMEOUT, "other containers have not answered" };
+		if (one->number != 1 || !is_replaced(p, plan, one))
+			continue;
+		const char *path = timeouts < TIMEOUTS_MAX ? layer_data_find(p, one, &why) : NULL;
+		timeouts += why.code == E_TIMEOUT;
+		if (why.code != 0)
+			compose_warn(&p->compose, NULL, "%s was not searched for a database: %s",
+				     one->service, why.text);
+		else if (path && guard(p, order, one, path, e) != 0)
+			return e->code;
+	}
+	return p->cli->interrupted ? err_set(e, E_CONFLICT, "nothing was deployed") : 0;
+}
+
+static void guard_on_fatal_signal(struct loop *l UNUSED, int signo, void *arg UNUSED)
+{
+	(void)signal(signo, SIG_DFL);
+	(void)raise(signo);
+}
+
+/*
+ * A session catches this signal for good. So it is blocked if it was ignored, as under nohup.
+ * Returns whether it would have ended the process.
+ */
+static bool preserve_signal(int signo)
+{
+	struct sigaction before;
+	sigset_t set;
+	if (sigaction(signo, NULL, &before) != 0)
+		return false;
+	if (before.sa_handler == SIG_IGN && sigemptyset(&set) == 0 && sigaddset(&set, signo) == 0)
+		(void)sigprocmask(SIG_BLOCK, &set, NULL);
+	return before.sa_handler == SIG_DFL;
+}
+
 int layer_data_guard(struct project *p, const struct dom *order, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -227,14 +286,12 @@ int layer_data_guard(struct project *p, const struct dom *order, struct err *e)
 	    (!json_at(plan, "changes.0") && !json_at(plan, "restarts.0")) ||
 	    project_survey(p, &ignored) != 0)
 		return 0;
-	struct dom *named = p->named;
-	p->named = dom_new(&p->facts, DOM_LIST); /* the plan may replace other services too */
-	const struct service_instance *one = instances_running(p);
-	p->named = named;
-	for (; one && !p->cli->interrupted; one = one->next) {
-		const char *path = is_replaced(p, plan, one) ? layer_data_find(p, one) : NULL;
-		if (path && guard(p, order, one, path, e) != 0)
-			return e->code;
-	}
-	return p->cli->interrupted ? err_set(e, E_CONFLICT, "nothing was deployed") : 0;
+	const bool ends_on_term = preserve_signal(SIGTERM),
+		   ends_on_hangup = preserve_signal(SIGHUP);
+	const int rc = guard_replaced(p, order, plan, e);
+	if (ends_on_term)
+		loop_signal(p->cli->loop, SIGTERM, guard_on_fatal_signal, NULL);
+	if (ends_on_hangup)
+		loop_signal(p->cli->loop, SIGHUP, guard_on_fatal_signal, NULL);
+	return rc;
 }

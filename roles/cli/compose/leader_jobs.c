@@ -113,9 +113,11 @@ static int check_all_is_saved(struct project *p, struct err *e)
 	const char *left_out = data_list_left_out(&p->facts, trial_data_list(p), data_is_in_points);
 	if (!left_out)
 		return 0;
-	return err_set(e, E_CONFLICT,
-		       "a restore point would leave out %.300s; update by hand, " TRIAL_DATA_ADVICE,
-		       left_out);
+	return err_set(
+		e, E_CONFLICT,
+		"a restore point would leave out %.160s; " TRIAL_DATA_ADVICE
+		". To update without a way back for that data, run `%s auto-update on --partial`",
+		left_out, project_command(p));
 }
 
 /* -> {verdict, reason} */
@@ -127,6 +129,8 @@ static int job_try(struct project *p, struct dom *order, struct dom *result, str
 	struct trial_outcome outcome;
 	/* A user of the page names the release that they have seen. */
 	const bool is_automatic = dom_true(order, "onlyImages") && !dom_find(order, "basedOn");
+	const bool is_partial = dom_true(order, "partial");
+	dom_remove(order, dom_find(order, "partial"));
 	dom_each(project_order(p), member)
 		dom_put_text(order, member->key, arena_strdup(order->arena, member->text));
 	if (deployed_load_order(p, order, e) != 0 || project_survey(p, e) != 0)
@@ -134,7 +138,7 @@ static int job_try(struct project *p, struct dom *order, struct dom *result, str
 	if (dom_true(order, "onlyImages") &&
 	    (complete_update(p, order, e) != 0 || check_only_images_change(p, order, e) != 0))
 		return e->code;
-	if (is_automatic && check_all_is_saved(p, e) != 0)
+	if (is_automatic && !is_partial && check_all_is_saved(p, e) != 0)
 		return e->code;
 	if (try_update_stored(p, order, &outcome, e) != 0)
 		return e->code;

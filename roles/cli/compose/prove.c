@@ -307,6 +307,18 @@ static int store_pass(const struct project_trial *t, const struct proved_backup 
 	return client_call(t->original->cli, PUT, path, project_json(passed), NULL, &stored, e);
 }
 
+static void name_left_out(struct project_trial *t, const char *left_out)
+{
+	if (t->flags.abandon_volumes)
+		trial_say("  the copy has run without %s", left_out);
+	else
+		(void)trial_stop(
+			t, TRIAL_NOT_JUDGED,
+			"the copy has run without %s; " TRIAL_DATA_ADVICE
+			". To judge the other data alone, run `dcos backup prove %s --partial`",
+			left_out, t->original->to.group);
+}
+
 /* The backup is not to blame if the project needs the outside, or if no copy fits on the disk. */
 static bool fails_on_present_data(struct project *p, const char *group)
 {
@@ -320,7 +332,7 @@ static bool fails_on_present_data(struct project *p, const char *group)
 
 /* Only a pass ends the problem of a failure. */
 static int store_verdict(const struct project_trial *t, const struct proved_backup *b,
-			 struct err *e)
+			 bool has_good_volumes, struct err *e)
 {
 	AUTO_ANSWER struct answer last = { 0 }, stored = { 0 };
 	AUTO_FREE char *path =
@@ -330,7 +342,7 @@ static int store_verdict(const struct project_trial *t, const struct proved_back
 	char now[32];
 	if (client_call(c, GET, path, NULL, (const int[]){ 404, 0 }, &last, e) != 0)
 		return e->code;
-	if (t->verdict == TRIAL_NOT_JUDGED &&
+	if (t->verdict == TRIAL_NOT_JUDGED && !has_good_volumes &&
 	    cstr_eq(json_str(answer_json(&last), "verdict", ""), PROOFS_FAILED))
 		return 0;
 	time_iso(time_unix_us(), now);
@@ -375,8 +387,7 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 		(void)trial_stop(&t, TRIAL_NOT_JUDGED, "%s", b->lacking_image);
 	const bool has_good_volumes = t.verdict == TRIAL_PASSED;
 	if (has_good_volumes && left_out)
-		(void)trial_stop(&t, TRIAL_NOT_JUDGED,
-				 "the copy has run without %s; " TRIAL_DATA_ADVICE, left_out);
+		name_left_out(&t, left_out);
 	trial_close(&t);
 	if (may_start && !has_started && t.verdict == TRIAL_FAILED &&
 	    fails_on_present_data(&p, group))
@@ -393,7 +404,7 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 		return 0;
 	if (has_good_volumes && !c->interrupted && store_pass(&t, b, contents, e) != 0)
 		return e->code;
-	return store_verdict(&t, b, e);
+	return store_verdict(&t, b, has_good_volumes, e);
 }
 
 /* ---- the command ---- */
@@ -529,6 +540,7 @@ static int cmd_prove(struct cli *c, struct err *e)
 static const struct flag prove_flags[] = {
 	{ "accept-loss",  FLAG_BOOL,     FLAG_AT(force),   NULL, 0, 0,   NULL, "the rows that earlier backups had were deleted on purpose" },
 	{ "backup",       FLAG_STRING,   FLAG_AT(backup),  NULL, 0, 0,   NULL, "id of the backup (default: the newest)" },
+	{ "partial",      FLAG_BOOL,     FLAG_AT(abandon_volumes), NULL, 0, 0, NULL, "pass although some data cannot be in the copy" },
 	{ "test",         FLAG_STRING,   FLAG_AT(name),    NULL, 0, 0,   NULL, "also run this service on the copy" },
 	{ "wait-timeout", FLAG_DURATION, FLAG_AT(wait_us), "6h", 0, DAY, NULL, "for a copy to be restored and started" },
 	{ "weekly",       FLAG_STRING,   FLAG_AT(value),   NULL, 0, 0,   NULL, "on or off: only set whether the cluster does this weekly" },

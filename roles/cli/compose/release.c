@@ -534,9 +534,10 @@ int project_release(struct project *p, struct dom *order, bool only_checks, stru
 	dom_put_number(order, "steadySeconds", (double)c->flags.steady_us / SEC);
 	if (c->flags.grace)
 		dom_put_number(order, "stopSeconds", strtod(c->flags.grace, NULL));
-	if (questions_ask(p, order, e) != 0 ||
-	    (!only_checks && !c->flags.dry_run && layer_data_guard(p, order, e) != 0))
+	if (questions_ask(p, order, e) != 0)
 		return e->code;
+	if (!only_checks && !c->flags.dry_run && layer_data_guard(p, order, e) != 0)
+		return cli_wait_result(c, e->code);
 	progress_init(&w.progress);
 	int rc = p->is_stored ? release_on_master(&w, e) : release_here(&w, e);
 	progress_fini(&w.progress);

@@ -98,7 +98,7 @@ static const struct order_member of_pull[] = { PLACE, IMAGES("pulled"), { .name 
 static const struct order_member of_settings[] = { PLACE, SWITCH("strict"), SWITCH("maintenance"), SWITCH("probe"), SWITCH("saveData"), { .name = NULL } };
 static const struct order_member of_updates[] = {
 	PLACE, TEXT("action", LIMIT_RELEASE_TEXT_BYTES), TEXT("cron", LIMIT_RELEASE_TEXT_BYTES), COUNT("waitSeconds"), TEXT("token", TOKEN_BYTES),
-	{ .name = NULL },
+	SWITCH("partial"), { .name = NULL },
 };
 static const struct order_member of_token[] = {
 	TEXT("name", LIMIT_RELEASE_TEXT_BYTES), COUNT("expiresSeconds"),

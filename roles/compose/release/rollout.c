@@ -443,16 +443,28 @@ static int fail_step(struct rollout *r, const char *cause)
 	return enter(r, STEP);
 }
 
+/* The release may repair what has kept the check from running, so it goes on with a warning. */
+static int skip_check(struct rollout *r, const char *cause)
+{
+	dom_put_text(dom_open(r->state, "unchecked", DOM_LIST), NULL,
+		     arena_printf(&r->arena,
+				  "the new image was not checked against the database in %s: %s",
+				  dom_text(r->steps->body, "volume", ""), cause));
+	r->steps = r->steps->next;
+	return enter(r, STEP);
+}
+
 /* Nothing is saved before the copy is done, so a new leader plans and copies again. */
 static int in_copy(struct rollout *r)
 {
 	const struct plan_step *step = r->steps;
 	if (!r->has_answer)
 		return ask(r, "GET", r->operation);
-	if (json_str(r->answer, "error", "")[0] &&
-	    (!step->is_check || json_bool(r->answer, "damaged", false)))
-		return fail_step(r, arena_printf(&r->latest, "%s: %s", step->failure,
-						 json_str(r->answer, "error", "")));
+	const char *error = json_str(r->answer, "error", "");
+	if (error[0] && step->is_check && !json_bool(r->answer, "damaged", false))
+		return skip_check(r, error);
+	if (error[0])
+		return fail_step(r, arena_printf(&r->latest, "%s: %s", step->failure, error));
 	if (!json_bool(r->answer, "done", false))
 		return look_again(
 			r,
@@ -497,7 +509,9 @@ static int in_step(struct rollout *r)
 					    json_str(r->answer, "id", ""));
 		return enter(r, COPY);
 	}
-	if (is_ok(r) || step->is_check || (step->is_optional && step->kind == STEP_REQUEST))
+	if (step->is_check)
+		return skip_check(r, complaint(r));
+	if (is_ok(r) || (step->is_optional && step->kind == STEP_REQUEST))
 		return take_step(r, step);
 	return fail_step(r, complaint(r));
 }

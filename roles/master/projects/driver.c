@@ -767,6 +767,12 @@ static void save_state(struct release_driver *d)
 	release_claim_applied(d->slot, d->release);
 	if (d->release->point && dom_find(d->release->rollout, "unsaved"))
 		points_drop_copies(d->release, dom_text(d->release->rollout, "unsaved", ""));
+	dom_each(dom_find(d->release->rollout, "unchecked"), warning) {
+		if (!d->release->warnings)
+			d->release->warnings = dom_new(&d->slot->arena, DOM_LIST);
+		if (!dom_lists(d->release->warnings, warning->text))
+			dom_put_text(d->release->warnings, NULL, warning->text);
+	}
 	if (d->outputs[NEW_RESULT].id[0])
 		slot_attach(d->slot, d->release, PART_RESULT, &d->outputs[NEW_RESULT]);
 	stored_part_fini(&d->outputs[NEW_RESULT]);

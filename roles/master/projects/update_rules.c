@@ -83,6 +83,8 @@ int update_rules_turn_on(struct project_record *record, yyjson_val *request, int
 	dom_put_text(state, "cron", arena_strdup(record->arena, cron));
 	dom_put_text(state, "token", arena_strdup(record->arena, token));
 	dom_put_number(state, "waitSeconds", wait_s);
+	if (json_at(request, "partial"))
+		dom_put_bool(state, "partial", json_bool(request, "partial", false));
 	drop(state, "checked");
 	if (dom_true(state, "run.ended"))
 		drop(state, "run");
@@ -92,7 +94,8 @@ int update_rules_turn_on(struct project_record *record, yyjson_val *request, int
 
 void update_rules_turn_off(struct project_record *record)
 {
-	static const char *const keys[] = { "cron", "waitSeconds", "token", "window", "run" };
+	static const char *const keys[] = { "cron",    "waitSeconds", "token",
+					    "partial", "window",      "run" };
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		drop(state_of(record), keys[i]);
 }
@@ -227,6 +230,8 @@ struct dom *update_rules_open(struct project_record *record, int64_t now_s)
 	dom_open(order, "edit", DOM_MAP);
 	dom_put_bool(order, "onlyImages", true);
 	dom_put_bool(order, "saveData", true);
+	if (dom_true(state, "partial"))
+		dom_put_bool(order, "partial", true);
 	return order;
 }
 

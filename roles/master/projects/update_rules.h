@@ -4,6 +4,7 @@
  * setting `updates` of the record, with times in Unix seconds:
  *
  *     cron, waitSeconds, token   only while automatic updates are on
+ *     partial           likewise: a restore point may leave out some data
  *     window            when the next one opens; it moves on when its work is done
  *     checked, error    the last check, and why some of it could not run
  *     images            that check's rows (cli/compose/outdated.h), with Since: the first sighting
@@ -28,7 +29,7 @@ struct update_step {
 
 /* For a project without a running job. */
 struct update_step update_rules_next(const struct project_record *record);
-/* Takes `cron`, `waitSeconds` and `token` from a request. */
+/* Takes `cron`, `waitSeconds`, `partial` and `token` from a request. */
 int update_rules_turn_on(struct project_record *record, yyjson_val *request, int64_t now_s,
 			 struct err *e);
 void update_rules_turn_off(struct project_record *record);

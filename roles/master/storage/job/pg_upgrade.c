@@ -111,13 +111,21 @@ int pg_upgrade_check_image(struct volume_job *j)
 	struct remote_copier check;
 	volume_Volume v;
 	if (point_find_volume(j, o->volume, &v) != 0 ||
-	    pull(j, job_node_of(&v), o->upgrade->image) != 0 ||
-	    open_trial(j, &v, v.dir, &check) != 0)
+	    pull(j, job_node_of(&v), o->upgrade->image) != 0)
+		return j->err.code = E_UNSUPPORTED;
+	const int rc = open_trial(j, &v, v.dir, &check);
+	if (rc == E_NOTFOUND) /* the volume holds no PostgreSQL */
+		return 0;
+	if (rc != 0)
 		return j->err.code = E_UNSUPPORTED;
 	remote_close(&check);
 	if (check.first.end || try_on_copy(j, &v) == 0)
 		return 0;
-	return err_set(&j->err, E_CORRUPT, "%s", check.first.warning);
+	return err_set(
+		&j->err, E_CORRUPT, "%s%s", check.first.warning,
+		j->err.code == E_NOSPACE
+			? ". The disk has no room to try whether the image converts them itself"
+			: "");
 }
 
 int pg_upgrade_volume(struct volume_job *j)
