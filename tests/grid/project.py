@@ -22,7 +22,7 @@ MASTER = "192.168.65.90"
 COMMAND_SECONDS = 900
 USUAL_SECONDS = 30  # of good traffic before the change
 CALM_SECONDS = 40  # longer than a version lives that crashes later
-UNCOVERED = r"app\.db|left out|leaves out|/srv/"  # a refusal with these words names data
+UNCOVERED = r"app\.db|left out|leaves? out|run without|/srv/"  # such a refusal names data
 
 
 class Stuck(Exception):

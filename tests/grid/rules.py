@@ -71,12 +71,21 @@ def no_silent_outage(r: Record) -> Iterator[str]:
     yield from outages.unexplained(r.outages(), r.explained)
 
 
+def must_stop_update(run: Run, cause: str) -> bool:
+    """An automatic update has to raise an alert for data that no restore point holds."""
+    if (run.place, run.data) == ("layer", "sqlite"):
+        return "an update would discard the database" in cause
+    is_outside = run.place in ("named", "absolute", "shared", "catalogue")
+    return is_outside and "a restore point would leave out" in cause
+
+
 def no_false_alarm(r: Record) -> Iterator[str]:
     if r.run.trouble != "none":
         return
-    yield from r.failures
+    yield from (f for f in r.failures if r.run.place != "layer" or not must_stop_update(r.run, f))
     yield from re.findall(r"Warning:.*\bweb\b.*(?:answer|fail|crash).*", r.said)
-    first = {p["code"]: (at, p) for at, problems in reversed(r.looks) for p in alarms(problems)}
+    seen = [(at, p) for at, problems in reversed(r.looks) for p in alarms(problems)]
+    first = {p["code"]: (at, p) for at, p in seen if not must_stop_update(r.run, p["cause"])}
     for code, (at, problem) in first.items():
         yield f"status had {code} of {problem['object']} at {clock(at)}: {problem['cause']}"
 
@@ -113,7 +122,7 @@ def nothing_vanishes(r: Record) -> Iterator[str]:
 
 
 def passed_is_true(r: Record) -> Iterator[str]:
-    if not r.passed or "tried without" in r.passed:
+    if not r.passed or re.search("tried without|has run without", r.passed):
         return
     if not r.works or r.events["crash"]:
         yield "the copy has passed, and the real service fails"

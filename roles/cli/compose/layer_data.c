@@ -262,14 +262,17 @@ static void guard_on_fatal_signal(struct loop *l UNUSED, int signo, void *arg UN
  * A session catches this signal for good. So it is blocked if it was ignored, as under nohup.
  * Returns whether it would have ended the process.
  */
-static bool preserve_signal(int signo)
+static bool preserve_signal(struct loop *l, int signo)
 {
 	struct sigaction before;
 	sigset_t set;
 	if (sigaction(signo, NULL, &before) != 0)
 		return false;
-	if (before.sa_handler == SIG_IGN && sigemptyset(&set) == 0 && sigaddset(&set, signo) == 0)
+	if (before.sa_handler == SIG_IGN && sigemptyset(&set) == 0 && sigaddset(&set, signo) == 0) {
+		loop_signal(l, signo, guard_on_fatal_signal,
+			    NULL); /* its first handler unblocks it */
 		(void)sigprocmask(SIG_BLOCK, &set, NULL);
+	}
 	return before.sa_handler == SIG_DFL;
 }
 
@@ -286,8 +289,8 @@ int layer_data_guard(struct project *p, const struct dom *order, struct err *e)
 	    (!json_at(plan, "changes.0") && !json_at(plan, "restarts.0")) ||
 	    project_survey(p, &ignored) != 0)
 		return 0;
-	const bool ends_on_term = preserve_signal(SIGTERM),
-		   ends_on_hangup = preserve_signal(SIGHUP);
+	const bool ends_on_term = preserve_signal(p->cli->loop, SIGTERM),
+		   ends_on_hangup = preserve_signal(p->cli->loop, SIGHUP);
 	const int rc = guard_replaced(p, order, plan, e);
 	if (ends_on_term)
 		loop_signal(p->cli->loop, SIGTERM, guard_on_fatal_signal, NULL);

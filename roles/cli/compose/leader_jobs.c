@@ -107,11 +107,25 @@ static int check_only_images_change(struct project *p, const struct dom *order, 
 	return 0;
 }
 
-/* Nobody watches an automatic update, so it needs a way back for all data. */
-static int check_all_is_saved(struct project *p, struct err *e)
+static bool outlasts_update(enum data_place place)
 {
-	const char *left_out = data_list_left_out(&p->facts, trial_data_list(p), data_is_in_points);
-	if (!left_out)
+	return place != DATA_LAYER;
+}
+
+/* Nobody watches an automatic update, so it needs a way back for all data. */
+static int check_all_is_saved(struct project *p, bool is_partial, struct err *e)
+{
+	const struct data_entry *list = trial_data_list(p);
+	const char *lost = data_list_left_out(&p->facts, list, outlasts_update);
+	const char *left_out = data_list_left_out(&p->facts, list, data_is_in_points);
+	if (lost)
+		return err_set(
+			e, E_CONFLICT,
+			"an update would discard the database %.200s; mount a new named volume "
+			"at its directory, or list its path in the service's label " DATA_LIST_LABEL
+			", and deploy that by hand",
+			lost);
+	if (!left_out || is_partial)
 		return 0;
 	return err_set(
 		e, E_CONFLICT,
@@ -138,7 +152,7 @@ static int job_try(struct project *p, struct dom *order, struct dom *result, str
 	if (dom_true(order, "onlyImages") &&
 	    (complete_update(p, order, e) != 0 || check_only_images_change(p, order, e) != 0))
 		return e->code;
-	if (is_automatic && !is_partial && check_all_is_saved(p, e) != 0)
+	if (is_automatic && check_all_is_saved(p, is_partial, e) != 0)
 		return e->code;
 	if (try_update_stored(p, order, &outcome, e) != 0)
 		return e->code;

@@ -37,15 +37,46 @@ test_a_database_in_the_container_goes_to_the_trash_or_into_a_new_volume() {
 	[ "$(inside web stat -c %u /bin /bin/app.db | xargs)" = '7 7' ]
 }
 
+test_a_mounted_database_is_not_refused_and_the_search_leaves_signals_alone() {
+	local pid status=0
+	touch "$WORK/app.db"
+	project ledger <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['$WORK/app.db:/bin/app.db']}}"
+	up
+	dcos compose strict on
+	write_database
+	nohup dcos compose up --force-recreate >"$WORK/said" 2>&1 &
+	pid=$!
+	eventually 30 said 'Restarting web'
+	kill -HUP "$pid"
+	eventually 30 said 'Following the logs'
+	kill "$pid"
+	wait "$pid" || status=$?
+	[ "$status" = 143 ]
+}
+
+test_a_version_check_that_cannot_run_warns() {
+	project stock <<<"{services: {db: {image: '$BOX', stop_signal: SIGKILL, volumes: ['rows:/var/lib/postgresql/data']}}, volumes: {rows: }}"
+	up
+	inside db sh -c 'cd /var/lib/postgresql/data; mkdir global; echo 16 >PG_VERSION; : >global/pg_control'
+	dcos-node image build -t "${BOX}b" --cmd '["sleep", "100000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"
+	sed -i 's/box:1/&b/' compose.yaml
+	up
+	said 'not checked against the database in /stock/rows'
+}
+
 test_a_path_of_the_server_stops_automatic_updates_and_proofs() {
 	mkdir "$WORK/photos"
 	project album <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['conf:/conf', '$WORK/photos:/photos']}}, volumes: {conf: }}"
 	up
 	dcos backup schedule --store "$WORK/backups" --passphrase-file "$WORK/pass" --now
 	refused "not judged: the copy has run without $WORK/photos" dcos backup prove /album
+	dcos backup prove /album --partial
 	dcos-node image build -t "$BOX" -e NEW=1 --cmd '["sleep", "100000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"
 	dcos compose auto-update on --after 0s --allow dcos:host:files
 	refused "would leave out $WORK/photos" dcos compose auto-update now
+	dcos compose -p album auto-update on --partial
+	dcos compose auto-update now | grep 'tried without'
+	dcos compose auto-update | grep ': deployed'
 
 	echo 'services: {web: {labels: {DCOS_NO_DATA: /photos}}}' >compose.override.yaml
 	up
