@@ -13,6 +13,7 @@
 
 #define KEYS_PATH  "/kv/v1/keys/"
 #define STEADY_US  (5 * SEC)
+#define WATCH_US   (10 * SEC)
 #define PROVE_ANEW "run `dcos backup create`, and prove that backup"
 
 static const char count_script[] = PROOFS_CENSUS_SQL(20);
@@ -139,7 +140,7 @@ static bool start_on_backup(struct project_trial *t, const struct proved_backup 
 	dom_put_text(order, "fromBackup", b->id);
 	dom_put_text(order, "fromStore", b->store);
 	return trial_release(t, order) &&
-	       (trial_check_services(t, 0) || excuse_earlier_release(t, b));
+	       (trial_check_services(t, WATCH_US) || excuse_earlier_release(t, b));
 }
 
 /* The project's databases as a backup has noted them, by SERVICE/NAME. */
@@ -325,7 +326,7 @@ static bool fails_on_present_data(struct project *p, const char *group)
 	struct project_trial control;
 	trial_say("Starting the current release on a sealed copy of today's data, to compare");
 	if (trial_open(&control, p, group) && trial_release(&control, trial_first_order(&control)))
-		(void)trial_check_services(&control, 0);
+		(void)trial_check_services(&control, WATCH_US);
 	trial_close(&control);
 	return control.verdict != TRIAL_PASSED;
 }
