@@ -10,6 +10,7 @@
 #include "roles/cli/client_int.h"
 #include "roles/cli/compose/json_report.h"
 #include "roles/cli/compose/layer_data.h"
+#include "roles/cli/compose/old_leader.h"
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/compose/questions.h"
 #include "roles/cli/progress.h"
@@ -30,6 +31,7 @@ struct release_watch {
 	bool only_checks;            /* nothing is shown but refusals */
 	yyjson_val *plan;            /* that has been shown; in the project's `facts` */
 	const struct dom *variables; /* that a new release stores or removes; or NULL */
+	const struct dom *answers;   /* of old_leader_ask_sites */
 	int64_t start_us, end_us;
 	struct progress progress;
 };
@@ -276,6 +278,7 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 			printf("This is release %lld of %s\n", number, p->name);
 		print_sites(w);
 		(void)fflush(stdout);
+		old_leader_compare_sites(p, w->answers, w->plan);
 		print_release_warnings(p, release);
 		return 0;
 	}
@@ -538,6 +541,9 @@ int project_release(struct project *p, struct dom *order, bool only_checks, stru
 		return e->code;
 	if (!only_checks && !c->flags.dry_run && layer_data_guard(p, order, e) != 0)
 		return cli_wait_result(c, e->code);
+	w.answers = only_checks ? NULL : old_leader_ask_sites(p, order);
+	if (w.answers && c->interrupted)
+		return err_set(e, E_CONFLICT, "nothing was deployed");
 	progress_init(&w.progress);
 	int rc = p->is_stored ? release_on_master(&w, e) : release_here(&w, e);
 	progress_fini(&w.progress);

@@ -239,8 +239,7 @@ static void project_get(struct http_req *r)
 	jw_int(&w, "began", began_of(record));
 	if (dom_true(record->settings, "saveData"))
 		jw_bool(&w, "saveData", true);
-	if (dom_true(record->settings, "probe"))
-		jw_bool(&w, "probe", true);
+	jw_bool(&w, "probe", dom_true(record->settings, "probe"));
 	expiry_write(((struct projects *)r->arg)->master, r->uid, &w);
 	write_json(&w, "pulled", dom_json_value(&r->arena, record->pulled));
 	write_json(&w, "pulledAt",
