@@ -10,6 +10,7 @@ servers_start
 
 compose() { on s1 dcos compose -p notes "$@"; }
 is_measured() { compose explain --json | jq -e '.services["/notes/web"].total.samples > 0'; }
+has_no_outage() { on s1 dcos status --json | jq -es '.[0] | all(.code | test("^(app|node)-") | not)'; }
 explains() { compose explain | grep "$1"; }
 
 test_a_restart_of_the_log_role_is_no_outage() {
@@ -26,6 +27,8 @@ test_a_power_cut_is_listed() {
 	on s1 sync -f /var/lib
 	server_cut s1
 	server s1
+	eventually 20 has_no_outage
+	compose top web | grep PID
 	eventually 20 compose probe
 	eventually 10 explains 'a server of the service was off'
 }

@@ -114,14 +114,7 @@ def find_outages():
 
 
 def outages_are_reported():
-    """A master that has just started needs some seconds to hear from its agents."""
-    clean_looks, last, answers_since = [], SINCE, SINCE
-    for look in lines_of("look"):
-        if look["end"] - last > GRACE_SECONDS:
-            answers_since = look["end"]
-        last = look["end"]
-        if look["clean"] and last - answers_since > outages.PART_SECONDS:
-            clean_looks.append(last)
+    clean_looks = [look["end"] for look in lines_of("look") if look["clean"]]
     return outages.unreported(find_outages(), clean_looks)
 
 

@@ -10,6 +10,8 @@
 #include "roles/terminal/remedies.h"
 #include "roles/terminal/term.h"
 
+#define SETTLING_PAUSE_US (250 * MSEC)
+
 static enum colour colour_of(const char *severity)
 {
 	if (cstr_eq(severity, "critical"))
@@ -102,14 +104,28 @@ static int print_if_lost(struct cli *c, struct err *e)
 	return 0;
 }
 
+/* A new leader says for at most 35 seconds that its list is settling. */
+static int fetch_problems(struct cli *c, struct answer *a, struct err *e)
+{
+	const bool for_scripts = c->flags.json || names_are_ids();
+	const char *path = for_scripts ? PROBLEMS_PATH : PROBLEMS_PATH "?words=compose";
+	while (client_call(c, GET, path, NULL, (const int[]){ 404, 0 }, a, e) == 0) {
+		const char *worst = json_str(answer_json(a), "problems.0.severity", "notice");
+		if (!json_bool(answer_json(a), "settling", false) || !cstr_eq(worst, "notice"))
+			return 0;
+		answer_fini(a);
+		*a = (struct answer){ 0 };
+		client_pause(c, SETTLING_PAUSE_US);
+	}
+	return e->code;
+}
+
 static int cmd_status(struct cli *c, struct err *e)
 {
 	if (c->flags.if_lost)
 		return print_if_lost(c, e);
 	AUTO_ANSWER struct answer a = { 0 };
-	const bool for_scripts = c->flags.json || names_are_ids();
-	int rc = client_call(c, GET, for_scripts ? PROBLEMS_PATH : PROBLEMS_PATH "?words=compose",
-			     NULL, (const int[]){ 404, 0 }, &a, e);
+	const int rc = fetch_problems(c, &a, e);
 	if (rc == 0 && a.status == 404)
 		return err_set(
 			e, E_NOTFOUND,

@@ -27,6 +27,8 @@
 /* A long list costs more, so it is built less often. */
 #define PER_PROBLEM_US 600
 #define LOOK_MAX_US    (8 * SEC)
+#define SETTLING_US    (35 * SEC) /* longer than the patience with a disconnected node */
+#define CALM_US        SEC        /* for the news of an agent to reach its apps */
 
 struct cluster_status {
 	struct master *master;        /* borrowed */
@@ -37,10 +39,33 @@ struct cluster_status {
 	struct visitors visitors;
 	struct no_majority no_majority;
 	int64_t looked_us, cost_us; /* of the last look */
+	int64_t led_us;             /* since when it leads; 0 once the list has settled */
+	int64_t doubted_us;         /* the last look that suspected an outage; 0: none */
 	uint64_t looked_index;      /* of the replicated state then */
 	struct loop_timer timer;    /* runs while this master leads */
 	struct loop_timer watch;    /* runs on every master */
 };
+
+static bool suspects_outage(const struct problem_list *l)
+{
+	map_each(&l->by_key, entry) {
+		const struct problem *p = entry->value;
+		if (p->listed_us == 0 && (p->rule == &problem_rules[PROBLEM_NODE_DISCONNECTED] ||
+					  p->rule == &problem_rules[PROBLEM_NODE_LOST] ||
+					  p->rule == &problem_rules[PROBLEM_APP_DOWN]))
+			return true;
+	}
+	return false;
+}
+
+/* A new leader cannot tell an election from a power cut until its agents have reported. */
+static void note_settling(struct cluster_status *s)
+{
+	if (suspects_outage(&s->problems))
+		s->doubted_us = s->looked_us;
+	if (s->looked_us - s->doubted_us >= CALM_US || s->looked_us - s->led_us >= SETTLING_US)
+		s->led_us = 0;
+}
 
 static void look(struct cluster_status *s)
 {
@@ -61,6 +86,8 @@ static void look(struct cluster_status *s)
 	s->looked_us = loop_now_us(loop);
 	s->cost_us = time_now_us() - began_us;
 	s->looked_index = store_applied(s->master->store);
+	if (s->led_us != 0)
+		note_settling(s);
 }
 
 /* A script sees the effect of its last command, unless looks would take a fifth of the leader's time. */
@@ -160,6 +187,8 @@ static void get_problems(struct http_req *r)
 			problems_write_one(&w, &s->problems, p, WORDS_OF_DCOS);
 	}
 	jw_end(&w);
+	if (s->led_us != 0)
+		jw_bool(&w, "settling", true);
 	claims_write(s->master, r, &w);
 	if (access_sees(iam_door(s->master->iam, IAM_ADMINROUTER), r, "dcos:superuser", MAY_FULL))
 		proofs_write(s->master, &w);
@@ -247,6 +276,8 @@ void status_lead(struct cluster_status *s, bool leads)
 	spare_nodes_fini(&s->spare_nodes);
 	alerts_stop(s->alerts);
 	visitors_stop(&s->visitors);
+	s->led_us = loop_now_us(s->master->node.loop);
+	s->looked_us = 0;
 	if (leads)
 		loop_timer_start(s->master->node.loop, &s->timer, 0, status_on_time);
 }
