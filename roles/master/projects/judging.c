@@ -6,10 +6,14 @@
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/verdicts/verdicts.h"
+#include "roles/mesos/proofs.h"
 
 /* A warning is not worth a long wait for a site that hangs. */
 #define WAIT_US        (5 * SEC)
+#define HANG_US        (4 * SEC)
 #define STRICT_WAIT_US (20 * SEC)
+
+#define UPDATE_OF_COPY 2 /* the number of that release in a trial */
 
 /* ---- records ---- */
 
@@ -83,6 +87,12 @@ void judging_note(struct projects *ps, const char *id, const struct project_reco
 	p->is_regular = dom_true(settings, "probe");
 	p->is_quiet = dom_find(settings, "clone") || dom_true(settings, "maintenance");
 	p->is_deploying = project_record_first_pending(record);
+	if (!dom_true(settings, "clone.trial") || cstr_starts(id, PROOFS_GROUP "/"))
+		p->links = LINKS_IGNORED;
+	else if (!project_record_find(record, UPDATE_OF_COPY))
+		p->links = LINKS_LEARNED;
+	else
+		p->links = p->is_deploying ? LINKS_IGNORED : LINKS_COMPARED;
 	release_each(record, release)
 		if (release == standing || release->state == RELEASE_DEPLOYING)
 			list_services(p, record, release);
@@ -197,8 +207,19 @@ static void warn_if_worse(struct project_slot *slot, struct release *release, co
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct verdict_facts f = facts_of_sites(s, &a);
 	const struct service_verdict v = verdict_of(&f);
-	const bool is_unavailable = v.evidence == EVIDENCE_STARTING && v.site->answer.status != 0;
-	if (v.evidence != EVIDENCE_DOUBTFUL && v.evidence != EVIDENCE_PROBE && !is_unavailable)
+	if (v.site && watched_service_is_asking(s) && f.now_us - v.site->asked_us >= HANG_US) {
+		add_warning(slot, release,
+			    arena_printf(&a,
+					 "%s has not answered GET %s within %d s, and may "
+					 "still be starting; `%s probe` asks again",
+					 name, sites_path(v.site->site->url), (int)(HANG_US / SEC),
+					 project_record_command(&a, slot->record)));
+		return;
+	}
+	const bool is_unavailable =
+		v.site && v.evidence == EVIDENCE_STARTING && v.site->answer.status != 0;
+	if (!v.site ||
+	    (v.evidence != EVIDENCE_DOUBTFUL && v.evidence != EVIDENCE_PROBE && !is_unavailable))
 		return;
 	const char *text =
 		release->kind == RELEASE_ROLLBACK

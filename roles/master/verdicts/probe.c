@@ -19,6 +19,7 @@ struct site_probe {
 	struct http_call *call;
 	struct loop_timer timeout;
 	size_t body_bytes;
+	struct buf body;
 	struct buf tail; /* of the body, in which the text may have begun */
 	struct site_answer answer;
 };
@@ -29,6 +30,7 @@ void site_probe_cancel(struct site_probe *p)
 		return;
 	http_call_cancel(p->call);
 	loop_timer_stop(&p->timeout);
+	buf_fini(&p->body);
 	buf_fini(&p->tail);
 	arena_fini(&p->arena);
 	free(p);
@@ -37,10 +39,8 @@ void site_probe_cancel(struct site_probe *p)
 static void probe_on_end(struct loop_timer *t)
 {
 	struct site_probe *p = container_of(t, struct site_probe, timeout);
-	const struct site_probe_order order = p->order;
-	const struct site_answer answer = p->answer;
+	p->order.done(p->order.arg, p->answer, &(struct site_page){ p->url, buf_view(&p->body) });
 	site_probe_cancel(p);
-	order.done(order.arg, &answer);
 }
 
 static void end_within(struct site_probe *p, int64_t us)
@@ -75,6 +75,8 @@ static void probe_on_head(struct http_call *c, const struct http_answer *a)
 	const char *next = a->status / 100 == 3
 				   ? sites_follow(&p->arena, p->order.site, p->url, location)
 				   : NULL;
+	if (next && p->order.is_elsewhere(p->order.arg, next))
+		next = NULL;
 	if (next && p->redirects++ < REDIRECTS_MAX) {
 		take_cookies(p, &a->headers);
 		p->next_url = next;
@@ -109,6 +111,8 @@ static void probe_on_body(struct http_call *c, struct str piece)
 		p->answer.lacks_text = false;
 		end_within(p, BODY_US);
 	}
+	if (p->order.keeps_body && !p->next_url)
+		buf_str(&p->body, piece);
 	p->body_bytes += piece.len;
 	if (p->body_bytes > PAGE_BYTES) {
 		http_call_pause(c, true);
@@ -155,7 +159,9 @@ static void ask(struct site_probe *p, const char *url)
 struct site_probe *site_probe_start(const struct site_probe_order *order)
 {
 	struct site_probe *p = xmalloc(sizeof(*p));
-	*p = (struct site_probe){ .order = *order, .arena = ARENA_INIT, .tail = BUF_INIT };
+	*p = (struct site_probe){
+		.order = *order, .arena = ARENA_INIT, .body = BUF_INIT, .tail = BUF_INIT
+	};
 	p->cookies = dom_new(&p->arena, DOM_MAP);
 	end_within(p, TIMEOUT_US);
 	ask(p, order->site->url);

@@ -8,13 +8,21 @@
 #include "net/http/http.h"
 #include "roles/master/verdicts/rules.h"
 
+struct site_page {
+	const char *url; /* after the redirects */
+	struct str body; /* empty without keeps_body */
+};
+
 struct site_probe;
 struct site_probe_order {
 	struct loop *loop;
 	struct tls_ctx *tls;            /* for a site with TLS */
 	const struct probed_site *site; /* borrowed until the end */
 	struct sock_addr to;
-	void (*done)(void *arg, const struct site_answer *a); /* the probe is freed before */
+	bool keeps_body;
+	bool (*is_elsewhere)(void *arg, const char *url); /* another site serves this URL */
+	/* The probe frees itself afterwards. */
+	void (*done)(void *arg, struct site_answer a, const struct site_page *page);
 	void *arg;
 };
 

@@ -41,34 +41,67 @@ struct app *watched_app(const struct watched_service *s)
 
 /* ---- rounds ---- */
 
-static void instance_on_answer(void *arg, const struct site_answer *a);
+/* The edge gives a request to the site with the longest path. */
+static bool instance_is_elsewhere(void *arg, const char *url)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct watched_instance *w = arg;
+	const size_t own_len = strlen(w->sites.rows[w->site_at].root);
+	map_each(&w->service->project->services, service) {
+		const struct watched_service *s = service->value;
+		map_each(&s->instances, instance) {
+			const struct watched_instance *other = instance->value;
+			for (size_t k = 0; s != w->service && k < other->sites.count; k++)
+				if (strlen(other->sites.rows[k].root) > own_len &&
+				    sites_follow(&a, &other->sites.rows[k], url, str_of(url)))
+					return true;
+		}
+	}
+	return false;
+}
 
-static void ask_next_site(struct watched_instance *w)
+static void instance_on_answer(void *arg, struct site_answer a, const struct site_page *page);
+
+static bool start_probe(struct watched_instance *w, const struct probed_site *site)
 {
 	struct verdicts *all = w->service->project->all;
 	struct site_probe_order order = { .loop = all->master->node.loop,
 					  .tls = all->tls,
+					  .site = site,
+					  .keeps_body = w->service->project->links == LINKS_LEARNED,
+					  .is_elsewhere = instance_is_elsewhere,
 					  .done = instance_on_answer,
 					  .arg = w };
+	if (site->is_foreign ||
+	    sock_addr_parse(&order.to, w->ip, site->port, &(struct err){ 0 }) != 0)
+		return false;
+	w->probe = site_probe_start(&order);
+	all->probes++;
+	return true;
+}
+
+static void ask_next_site(struct watched_instance *w)
+{
 	for (; w->site_at < w->sites.count; w->site_at++) {
-		order.site = &w->sites.rows[w->site_at];
-		if (order.site->is_foreign ||
-		    sock_addr_parse(&order.to, w->ip, order.site->port, &(struct err){ 0 }) != 0)
+		if (!start_probe(w, &w->sites.rows[w->site_at]))
 			continue;
 		w->probe_us = watched_now_us(w->service);
-		w->probe = site_probe_start(&order);
-		all->probes++;
+		w->tour = tour_new(w->service->project, &w->sites.rows[w->site_at]);
 		return;
 	}
 	w->rested_us = watched_now_us(w->service);
 }
 
-static void instance_on_answer(void *arg, const struct site_answer *a)
+static void instance_on_answer(void *arg, struct site_answer a, const struct site_page *page)
 {
 	struct watched_instance *w = arg;
 	w->probe = NULL;
 	w->service->project->all->probes--;
-	verdict_note_answer(&w->facts[w->site_at++], a, w->probe_us, watched_now_us(w->service));
+	const struct probed_site *link = w->tour ? tour_next(w, &a, page) : NULL;
+	if (link && start_probe(w, link))
+		return;
+	tour_free(MOVE(w->tour));
+	verdict_note_answer(&w->facts[w->site_at++], &a, w->probe_us, watched_now_us(w->service));
 	ask_next_site(w);
 }
 
@@ -174,6 +207,7 @@ static void forget_unseen(struct watched_service *s)
 		}
 		s->project->all->probes -= w->probe != NULL;
 		site_probe_cancel(w->probe);
+		tour_free(w->tour);
 		arena_fini(&w->arena);
 		free(map_remove_c(&s->instances, entry->key));
 	}

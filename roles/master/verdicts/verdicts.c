@@ -22,6 +22,7 @@ static void project_free(struct watched_project *p)
 	map_each(&p->services, entry)
 		service_free(entry->value);
 	map_fini(&p->services);
+	arena_fini(&p->arena);
 	free(p->id);
 	free(p->held);
 	free(p);
@@ -66,7 +67,7 @@ struct watched_project *verdicts_project(struct verdicts *v, const char *id)
 	if (p)
 		return p;
 	p = xmalloc(sizeof(*p));
-	*p = (struct watched_project){ .all = v, .id = xstrdup(id) };
+	*p = (struct watched_project){ .all = v, .id = xstrdup(id), .arena = ARENA_INIT };
 	(void)map_put_c(&v->projects, id, p);
 	return p;
 }

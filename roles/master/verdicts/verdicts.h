@@ -7,6 +7,7 @@
  *   report.c     problems, the history and the API
  *   guard.c      admits or rejects the new instances of a strict release
  *   service.c    one service: when its instances are probed, and its facts
+ *   tour.c       the links of a front page, in a trial
  */
 #pragma once
 
@@ -38,6 +39,10 @@ struct watched_project {
 	bool is_deploying;
 	bool has_learned;
 	char *held; /* the id of the deployment whose end the guard has held up, or NULL */
+
+	enum { LINKS_IGNORED, LINKS_LEARNED, LINKS_COMPARED } links; /* by the next probe */
+	struct dom *working_links; /* a site's URL -> list of URLs; or NULL */
+	struct arena arena;        /* of those */
 };
 
 struct watched_service {

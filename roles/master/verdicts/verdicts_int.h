@@ -16,6 +16,7 @@ struct watched_instance {
 	struct probed_sites sites; /* of the instance's own version */
 	struct site_facts *facts;  /* one for each site */
 	struct site_probe *probe;  /* NULL between rounds */
+	struct site_tour *tour;    /* of the site that is being asked; or NULL */
 	size_t site_at;
 	int64_t started_us, probe_us;
 	int64_t round_us, rested_us; /* the last round's beginning and end; 0: none */
@@ -33,6 +34,15 @@ void watched_service_forget_instances(struct watched_service *s);
 void watched_instance_ask(struct watched_instance *w); /* unless a round is under way */
 /* As if the service had only this instance, and that were ready. */
 struct verdict_facts watched_instance_facts(const struct watched_instance *w);
+
+/* ---- tour.c ---- */
+
+/* NULL if only the site's front page is to be asked. */
+struct site_tour *tour_new(const struct watched_project *p, const struct probed_site *site);
+void tour_free(struct site_tour *t); /* NULL ok */
+/* Takes an answer, and returns what to ask next. NULL: *a has become the answer of the whole site. */
+const struct probed_site *tour_next(struct watched_instance *w, struct site_answer *a,
+				    const struct site_page *page);
 
 /* ---- guard.c ---- */
 

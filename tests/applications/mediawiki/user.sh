@@ -52,8 +52,6 @@ update() {
 }
 
 stage_failed_trial() {
-	type_in tee compose.override.yaml <<<"services: {mediawiki: {x-dcos: {domain: $SITE, probe: {path: '$VISITED'}}}}"
-	dcos compose up -d
 	refused 'Trial failed' update --try | grep 'answers 500'
 	has_version 1.39
 }

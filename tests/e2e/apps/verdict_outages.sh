@@ -10,6 +10,8 @@ exec </dev/null
 
 e2e_cluster=1
 start_edge_cluster >/dev/null 2>&1
+RECEIVERS=$PWD/tests/lib/alert_receivers.py
+e2e_before_end() { [ ! -e "$WORK/receivers.pid" ] || kill "$(<"$WORK/receivers.pid")"; }
 
 problem_of() { { dcos status --json || true; } | jq -er ".[] | select(.object == \"/$1/web\" and .severity != \"notice\") | .cause"; }
 visit_in_vain() { # SITE PATH
@@ -52,6 +54,44 @@ test_a_trial_passes_only_what_it_has_seen_to_work() {
 	said 'Trial passed'
 	STATUS=500 site mute
 	STATUS=500 WORD=new refused 'Trial not judged, so mute is unchanged: nothing shows' up --try
+}
+
+# shellcheck disable=SC2016
+test_a_trial_follows_the_links_that_worked_before() {
+	site linked
+	script index.cgi 'printf "Status: 200 OK\r\n\r\n"; for to in broken once page; do echo "<a href=/cgi-bin/$to>"; done'
+	script broken 'printf "Status: 500 Said\r\n\r\n"'
+	script once '[ "$STATUS" = 200 ] && mkdir /tmp/used || exec /site/cgi-bin/broken; printf "Status: 200 OK\r\n\r\n"'
+	script page 'printf "Status: $STATUS Said\r\n\r\n"'
+	up
+	STATUS=500 refused 'Trial failed, so linked is unchanged: linked.test/ answers 500 at /cgi-bin/page' up --try
+	STATUS=404 up --try
+	not inside web test -e /tmp/used
+}
+
+test_a_redirect_to_another_service_is_not_followed() {
+	site split
+	cat >compose.override.yaml <<'END'
+services:
+  login: {image: $BOX, stop_signal: SIGKILL, command: httpd -f, x-dcos: {domain: "split.test:80/cgi-bin/page", edge: {ACME: false}}}
+END
+	up
+	dcos compose probe | grep 'web  *working  *split.test/ answers 302'
+}
+
+test_a_release_that_hangs_warns_and_alerts() {
+	mkdir "$WORK/got"
+	openssl req -x509 -newkey ed25519 -nodes -subj /CN=receivers -keyout "$WORK/got/key.pem" -out "$WORK/got/cert.pem"
+	/usr/bin/python3 "$RECEIVERS" 192.168.65.1 "$WORK/got" >"$WORK/receivers.log" 2>&1 &
+	echo $! >"$WORK/receivers.pid"
+	site stuck
+	eventually 10 dcos alert add http://192.168.65.1:8900/stuck --group /stuck
+	STATUS=0 up
+	said 'web has not answered GET /'
+	up
+	set_status stuck 500
+	not dcos compose probe
+	eventually 40 grep 'stuck.test/ answers 500' "$WORK/got/stuck"
 }
 
 test_a_rollback_lets_a_service_start_and_a_deadline_warns() {
