@@ -221,19 +221,15 @@ task('variables change, by keyboard alone', 'projects', async ({ page, look, see
 		assert.ok(env.includes(line), line);
 });
 
-task(
-	'a new project is strict',
-	'projects/shop/settings',
-	async ({ press, confirm, see }) => {
-		assert.match(dcos('compose', '-p', 'shop', 'strict'), /is strict/);
-		await press('Turn off…');
-		await confirm('Turn off');
-		await see('Turn on…');
-		assert.match(dcos('compose', '-p', 'shop', 'strict'), /is not strict/);
-		await press('Turn on…');
-		await confirm('Turn on');
-	},
-);
+task('a new project is strict', 'projects/shop/settings', async ({ press, confirm, see }) => {
+	assert.match(dcos('compose', '-p', 'shop', 'strict'), /is strict/);
+	await press('Turn off…');
+	await confirm('Turn off');
+	await see('Turn on…');
+	assert.match(dcos('compose', '-p', 'shop', 'strict'), /is not strict/);
+	await press('Turn on…');
+	await confirm('Turn on');
+});
 
 task('a change ships, shows its difference, and is rolled back', 'projects/shop', async (hands) => {
 	const { follow, look, see, press, confirm, released } = hands;

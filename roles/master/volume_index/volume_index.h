@@ -45,10 +45,10 @@ struct volume_index {
 	struct master *master;
 	bool loaded;
 	bool has_gaps; /* the masters were restored, and an absent agent may have newer volumes */
-	struct map homes;   /* name -> volume_Home, owned */
-	struct map reports; /* agent id -> struct agent_volumes, owned */
-	struct map holds;   /* name, or id of a reservation -> its holder */
-	struct map full;    /* a set with the same keys */
+	struct map homes;      /* name -> volume_Home, owned */
+	struct map reports;    /* agent id -> struct agent_volumes, owned */
+	struct map holds;      /* name, or id of a reservation -> its holder */
+	struct map full;       /* a set with the same keys */
 	struct map unrestored; /* likewise */
 	/* Likewise, of protected volumes; `switchable` ones can leave a node without downtime: */
 	struct map unadmitted, switchable;
