@@ -6,6 +6,7 @@
 #include "roles/install/install.h"
 
 #include "roles/install/name_ports.h"
+#include "roles/install/old_consoles.h"
 #include "roles/install/scripts.h"
 #include "roles/install/settings.h"
 #include "roles/install/supervisor.h"
@@ -25,11 +26,13 @@ static pid_t pid_of(const struct service *s)
 	return 0;
 }
 
-static int restart_one(const struct service *s, struct err *e)
+static int restart_one(const struct service *s, size_t old_consoles, struct err *e)
 {
 	struct name_ports ports = { .count = 0 };
 	if (strcmp(s->role, "dns") == 0)
 		name_ports_hold(&ports, pid_of(s));
+	if (strcmp(s->role, "agent") == 0)
+		old_consoles_await(old_consoles);
 	int rc = service_restart(s, e);
 	if (rc == 0)
 		rc = services_wait_ready(services_patience(), e);
@@ -45,13 +48,14 @@ static int restart_in_turn(struct err *e)
 {
 	struct service_state states[SERVICES_MAX];
 	size_t count = 0;
+	const size_t old_consoles = old_consoles_count();
 	int rc = services_states(states, &count, e);
 	for (size_t i = 0; i < count && rc == 0; i++)
 		if (!states[i].ready)
 			rc = service_restart(states[i].service, e);
 	for (size_t i = 0; i < count && rc == 0; i++)
 		if (states[i].ready && !service_is_edge(states[i].service))
-			rc = restart_one(states[i].service, e);
+			rc = restart_one(states[i].service, old_consoles, e);
 	return rc == 0 ? services_wait_ready(services_patience(), e) : rc;
 }
 
