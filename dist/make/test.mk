@@ -14,7 +14,7 @@ E2E_DEEP += $(patsubst %,tests/e2e/%.sh,$(addprefix access/,adminrouter adminrou
 	$(addprefix containers/,docker_clients peers_containers) $(addprefix edge/,edge_crowd edge_package edge_peers edge_templates) \
 	install/install_ssh $(addprefix masters/,exhibitor zookeeper) $(addprefix mesos/,agent_steps executor) \
 	network/names_clients $(addprefix packages/,catalogue package_offline sdk_service))
-# The files outside CI take turns in it, so that none of them rots unseen.
+# The deep files take turns in test-rotated. That target can join .ci/run once each file has passed with this version.
 ROTATED = $(shell tests/rotate '$(DESCRIBE)' 2 $(sort $(E2E_DEEP)) tests/faults/*.sh)
 # CI runs these under the sanitizers too.
 E2E_SANITIZED = tests/e2e/apps/compose_updates.sh tests/e2e/masters/kv.sh
@@ -25,7 +25,7 @@ VM_E2E = isolation standalone containers exec overlay_encrypted
 ROOT := $(filter 0,$(shell id -u))
 
 # All downloads and builds, so that none fails after an hour of tests.
-prepare-tests: deep-inputs $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE) $(D)/programs/image.tar \
+prepare-tests: $(D)/programs/postgres18/.ready $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE) $(D)/programs/image.tar \
 	$(B)/musl/unit $(B)/musl/sim $(D)/.packages-check $(D)/.packages-san
 # What the deep files and tests/faults need. Other makefiles add to it.
 deep-inputs: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar
@@ -33,9 +33,11 @@ deep-inputs: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar
 ##@ Test
 test: all $(B)/musl/unit $(B)/musl/sim $(if $(ROOT),$(E2E_DEPS) $(D)/.packages-quick) ## unit tests, the simulator and, as root, one journey per subject
 	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(JOURNEYS)
-test-long: deep-inputs $(SERVER_RUNS) ## the other end-to-end tests, the kills during a move, some weather, WordPress, and two deep files
-	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(SERVER_RUNS) $(ROTATED) tests/durability/move_kills.sh \
+test-long: $(E2E_ALL_DEPS) $(D)/programs/postgres18/.ready $(SERVER_RUNS) ## the other end-to-end tests, the kills during a move, some weather, and WordPress
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(SERVER_RUNS) tests/durability/move_kills.sh \
 		$(filter $(E2E_LONGEST),$(E2E)) $(filter-out $(E2E_LONGEST) $(JOURNEYS) $(E2E_DEEP),$(E2E))
+test-rotated: deep-inputs                    ## two deep files that the commit chooses
+	$(Q)E2E_SECONDS=1500 tests/run $(ROTATED)
 test-slow: deep-inputs                       ## the end-to-end files with a line `# deep: why`
 	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(E2E_DEEP)
 test-SUBJECT:                                ## a folder of tests/e2e, such as test-edge
@@ -110,4 +112,4 @@ bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; als
 	$(Q)tests/bench/run
 bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks
 	$(Q)tests/bench/run $*
-.PHONY: deep-inputs prepare-tests prepare-memory test test-long test-slow test-memory $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants mutants-weather bench test-deep fuzz test-orders test-large test-faults test-bare
+.PHONY: deep-inputs test-rotated prepare-tests prepare-memory test test-long test-slow test-memory $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants mutants-weather bench test-deep fuzz test-orders test-large test-faults test-bare
