@@ -266,6 +266,7 @@ static int build_env(struct arena *a, const struct command_input *in, dcos_Conta
 	if (!out->cgroup)
 		env_default(&v, "HOME", in->home ? in->home : "/");      /* otherwise set by container.c */
 	out->env = arena_array(a, char *, map_count(&v.map) + 1);
+	out->env_count = 0;
 	map_each(&v.map, row)
 		out->env[out->env_count++] = row->value;
 	map_fini(&v.map);
