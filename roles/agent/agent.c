@@ -239,6 +239,7 @@ int agent_main(int argc, char **argv)
 	protect_host(a);
 	identity_start(&a->node, on_identity);
 	code = node_run(&a->node);
+	copiers_stop(a);
 	cut_off_stop(MOVE(a->cut_off));
 	statsd_stop(MOVE(a->statsd));
 	pulls_fini(a);

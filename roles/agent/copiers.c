@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <sys/wait.h>
 
+#include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/agent/checks.h"
 #include "roles/agent/containers.h"
@@ -18,6 +19,7 @@
 
 #define PLACE_US      (30 * SEC)
 #define LAST_ROUND_US (30 * SEC)
+#define REAPED_US     (10 * SEC)
 #define COPIES_LEVEL  5 /* older agents mount no pool and keep no lease */
 
 #define PROCESSES_ASKED 64 /* of a container, for their names */
@@ -401,6 +403,36 @@ void copiers_close(struct agent *a, const char *job, const char *session)
 		if (!k->exited && (!job || cstr_eq(job, k->work->job)) &&
 		    (!session || cstr_eq(session, row->key)))
 			(void)kill(-k->child.pid, SIGKILL);
+	}
+}
+
+struct reaper_wait {
+	const struct cgroup_host *host;
+	const char *nested; /* the cgroup of all that has entered one container */
+	int64_t end_us;
+};
+
+static void await_reaper(void *arg, const char *name)
+{
+	const struct reaper_wait *w = arg;
+	AUTO_FREE char *group = xasprintf("%s/%s", w->nested, name);
+	while (cstr_starts(name, "dump-") && !cgroup_empty(w->host, group) &&
+	       time_now_us() < w->end_us)
+		(void)usleep(10 * MSEC);
+}
+
+void copiers_stop(struct agent *a)
+{
+	struct reaper_wait w = { .host = &a->cgroups, .end_us = time_now_us() + REAPED_US };
+	copiers_close(a, NULL, NULL);
+	if (!a->config.isolate)
+		return;
+	map_each(&a->by_container, row) {
+		AUTO_FREE char *group = container_cgroup(a, row->key);
+		AUTO_FREE char *nested = xasprintf("%s/mesos", group);
+		w.nested = nested;
+		if (!freezer_is_frozen(&a->cgroups, group))
+			cgroup_each_child(&a->cgroups, nested, await_reaper, &w);
 	}
 }
 
