@@ -17,10 +17,11 @@
 static bool has_rebooted(const struct logs *lg)
 {
 	AUTO_FREE char *path = node_path(&lg->node, "metrics/boot"), *before = NULL;
+	AUTO_FREE char *dir = node_path(&lg->node, "metrics");
 	char now[BOOT_ID_MAX];
 	struct err e = { 0 };
 	(void)file_read(path, &before, &(struct err){ 0 }); /* absent at the first start */
-	if (boot_read_id(now, &e) != 0 ||
+	if (boot_read_id(now, &e) != 0 || node_mkdirs(dir, 0700, &e) != 0 ||
 	    (!cstr_eq(before, now) && file_write_text(path, 0600, now, &e) != 0))
 		LOG(WARN, "the history will not show when this machine was off", "error=\"%s\"",
 		    e.text);
