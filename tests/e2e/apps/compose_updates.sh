@@ -55,7 +55,7 @@ test_postgres_keeps_its_rows_in_a_new_major_version() {
 	start_shop
 	sql 'INSERT INTO orders VALUES (7)'
 	push_upgrade 18
-	up --upgrade-postgres
+	dcos compose up --wait --wait-timeout 600s --upgrade-postgres
 	eventually 10 sql_is "SELECT current_setting('server_version_num')::int / 10000, id FROM orders" '18|7'
 }
 
