@@ -73,7 +73,7 @@ test_case 'containers and nodes reach the networks that the machine reaches, but
 	ip -n far route add 192.168.65.0/24 via 203.0.113.1
 	not ip netns exec far curl -sS -m 0.5 http://192.168.65.90:5050/health
 	nft delete chain ip dcos-up-dcos0 enter
-	ip netns exec far curl -sSf -m 10 http://192.168.65.90:5050/health
+	ip netns exec far curl -sS -m 10 http://192.168.65.90:5050/health | grep -e --open-to    # it arrives, from a public address
 	kill $server
 	ip link del far0
 	ip netns del far
