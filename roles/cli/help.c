@@ -3,6 +3,7 @@
 #include "roles/cli/help.h"
 
 #include "net/base/log.h"
+#include "roles/cli/help_sections.h"
 #include "roles/cli/plugin.h"
 #include "roles/terminal/markdown.h"
 #include "roles/terminal/term.h"
@@ -28,6 +29,7 @@ const struct global_option global_options[] = {
 /* ---- two columns ---- */
 
 struct help_entry {
+	const char *name;        /* as a section names it */
 	char *left;              /* heap */
 	const char *right;
 };
@@ -37,10 +39,10 @@ struct list_of {
 	size_t count;
 };
 
-static void list_add(struct list_of *l, char *left, const char *right)
+static void list_add(struct list_of *l, const char *name, char *left, const char *right)
 {
 	assert(l->count < ROWS_MAX);
-	l->rows[l->count++] = (struct help_entry){ left, right };
+	l->rows[l->count++] = (struct help_entry){ name, left, right };
 }
 
 static int by_left(const void *a, const void *b) { return strcmp(((const struct help_entry *)a)->left, ((const struct help_entry *)b)->left); }
@@ -67,8 +69,7 @@ static void wrap(struct buf *out, const char *text, size_t at, size_t columns)
 	buf_putc(out, '\n');
 }
 
-/* Writes the list and frees its names. */
-static void list_write(struct list_of *l, struct buf *out, size_t columns)
+static size_t list_width(const struct list_of *l)
 {
 	size_t left = 0;
 	for (size_t i = 0; i < l->count; i++) {
@@ -76,6 +77,14 @@ static void list_write(struct list_of *l, struct buf *out, size_t columns)
 		if (width <= LEFT_MAX)
 			left = MAX(left, width);
 	}
+	return left;
+}
+
+/* Writes a list that has entries under its title, and empties it. `left` is the width of the first column. */
+static void list_write(struct list_of *l, const char *title, size_t left, struct buf *out, size_t columns)
+{
+	if (l->count > 0)
+		buf_printf(out, "\n%s:\n", title);
 	for (size_t i = 0; i < l->count; i++) {
 		struct help_entry *row = &l->rows[i];
 		size_t width = text_width(row->left);
@@ -87,6 +96,63 @@ static void list_write(struct list_of *l, struct buf *out, size_t columns)
 		free(row->left);
 	}
 	l->count = 0;
+}
+
+/* ---- sections ---- */
+
+static bool has_sections(const struct help_section *table, const char *of)
+{
+	while (table->of && !cstr_eq(table->of, of))
+		table++;
+	return table->of != NULL;
+}
+
+/* Moves the entries that the section names from one list to another, in the section's order. */
+static void take_section(struct list_of *from, const struct help_section *section, struct list_of *to)
+{
+	for (struct str rest = str_of(section->names); rest.p;) {
+		struct str name = str_cut(&rest, ' ');
+		size_t kept = 0;
+		for (size_t i = 0; i < from->count; i++) {
+			const struct help_entry row = from->rows[i];
+			if (str_eq(name, str_of(row.name)))
+				list_add(to, row.name, row.left, row.right);
+			else
+				from->rows[kept++] = row;
+		}
+		from->count = kept;
+	}
+}
+
+/* Writes only the names, as a paragraph, and empties the list. */
+static void list_write_names(struct list_of *l, const char *title, struct buf *out, size_t columns)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	for (size_t i = 0; i < l->count; i++) {
+		buf_printf(&names, "%s%s", i > 0 ? ", " : "", l->rows[i].name);
+		free(l->rows[i].left);
+	}
+	l->count = 0;
+	buf_printf(out, "\n%s:\n  ", title);
+	wrap(out, buf_cstr(&names), 2, columns);
+}
+
+/* Writes the sections that the table has for `of`, then the remaining entries under `rest`. Empties the list. */
+static void list_write_sections(struct list_of *l, const struct help_section *table, const char *of, const char *rest,
+				struct buf *out, size_t columns)
+{
+	const size_t left = list_width(l);
+	AUTO_FREE struct list_of *part = xcalloc(1, sizeof(*part));
+	for (const struct help_section *section = table; section->of; section++) {
+		if (!cstr_eq(section->of, of))
+			continue;
+		take_section(l, section, part);
+		if (section->is_brief)
+			list_write_names(part, section->title, out, columns);
+		else
+			list_write(part, section->title, left, out, columns);
+	}
+	list_write(l, rest, left, out, columns);
 }
 
 /* ---- flags ---- */
@@ -110,12 +176,27 @@ static char *flag_left(const struct flag *f)
 
 /* ---- commands ---- */
 
-static void add_commands(struct list_of *l, const char *begin, size_t skip)
+/* Adds all commands whose words start with `begin`. */
+static void add_commands(struct list_of *l, const char *begin)
 {
-	for (const struct command *row = cli_next(NULL); row; row = cli_next(row))
-		if (cstr_starts(row->words, begin) && row->fn && !command_hidden(row))
-			list_add(l, xasprintf("%s%s%s", row->words + skip, row->args[0] ? " " : "", row->args), row->help);
-	qsort(l->rows, l->count, sizeof(l->rows[0]), by_left);
+	for (const struct command *row = cli_next(NULL); row; row = cli_next(row)) {
+		if (!cstr_starts(row->words, begin) || !row->fn || command_hidden(row))
+			continue;
+		const char *name = row->words + strlen(begin);
+		list_add(l, name, xasprintf("%s%s%s", name, row->args[0] ? " " : "", row->args), row->help);
+	}
+}
+
+/* Adds the commands and groups that have just one word after `begin`. */
+static void add_next_words(struct list_of *l, const char *begin)
+{
+	for (const struct command *row = cli_next(NULL); row; row = cli_next(row)) {
+		if (!cstr_starts(row->words, begin) || command_hidden(row))
+			continue;
+		const char *name = row->words + strlen(begin);
+		if (!strchr(name, ' '))
+			list_add(l, name, xstrdup(name), row->help);
+	}
 }
 
 static void usage_line(const struct command *row, struct buf *out)
@@ -128,11 +209,15 @@ static void write_below(const char *words, struct buf *out, size_t columns)
 {
 	AUTO_FREE char *begin = xasprintf("%s ", words);
 	struct list_of l = { .count = 0 };
-	add_commands(&l, begin, strlen(begin));
+	const bool is_by_task = has_sections(help_command_sections, words);
+	if (is_by_task)
+		add_next_words(&l, begin);
+	else
+		add_commands(&l, begin);
 	if (l.count == 0)
 		return;
-	buf_puts(out, "\nCommands:\n");
-	list_write(&l, out, columns);
+	qsort(l.rows, l.count, sizeof(l.rows[0]), by_left);
+	list_write_sections(&l, help_command_sections, words, is_by_task ? "Other commands" : "Commands", out, columns);
 	buf_printf(out, "\nRun `dcos help %s <command>` for details.\n", words);
 }
 
@@ -141,11 +226,9 @@ static void write_flags(const struct command *row, struct buf *out, size_t colum
 	struct list_of l = { .count = 0 };
 	for (const struct flag *f = row->flags; f && f->name; f++)
 		if (f->help)
-			list_add(&l, flag_left(f), f->help);
-	if (l.count == 0)
-		return;
-	buf_puts(out, "\nFlags:\n");
-	list_write(&l, out, columns);
+			list_add(&l, f->name, flag_left(f), f->help);
+	const char *rest = has_sections(help_flag_sections, row->words) ? "Other flags" : "Flags";
+	list_write_sections(&l, help_flag_sections, row->words, rest, out, columns);
 }
 
 bool help_words(char *const *words, int count, struct buf *out, size_t columns)
@@ -176,7 +259,7 @@ static void add_plugins(struct list_of *l, struct arena *a)
 	for (size_t i = 0; i < count; i++)
 		for (size_t k = 0; k < all[i].count && l->count < ROWS_MAX; k++) {
 			const struct plugin_command *c = &all[i].commands[k];
-			list_add(l, xstrdup(c->name), c->description ? c->description : arena_printf(a, "Command of package %s", all[i].name));
+			list_add(l, c->name, xstrdup(c->name), c->description ? c->description : arena_printf(a, "Command of package %s", all[i].name));
 		}
 }
 
@@ -184,19 +267,17 @@ void help_top(struct buf *out, size_t columns)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct list_of l = { .count = 0 };
-	buf_puts(out, "Usage: dcos [options] <command> [<args>]\n\nCommand line utility for the datacenter operating system.\n\nCommands:\n");
-	for (const struct command *row = cli_next(NULL); row; row = cli_next(row))
-		if (!strchr(row->words, ' ') && !command_hidden(row))
-			list_add(&l, xstrdup(row->words), row->help);
+	buf_puts(out, "Usage: dcos [options] <command> [<args>]\n\nRun Compose projects and DC/OS services on your cluster.\n");
+	add_next_words(&l, "");
 	add_plugins(&l, &a);
 	qsort(l.rows, l.count, sizeof(l.rows[0]), by_left);
-	list_write(&l, out, columns);
-	buf_puts(out, "\nOptions:\n");
+	list_write_sections(&l, help_command_sections, "", "Other commands", out, columns);
 	for (const struct global_option *o = global_options; o->word; o++)
 		if (o->help)
-			list_add(&l, xstrdup(o->word), o->help);
-	list_write(&l, out, columns);
-	buf_puts(out, "\nRun `dcos help <command>` or `dcos <command> --help` for details.\n");
+			list_add(&l, o->word, xstrdup(o->word), o->help);
+	list_write(&l, "Options", list_width(&l), out, columns);
+	buf_puts(out, "\nRun `dcos help <command>` or `dcos <command> --help` for details.\n"
+		 "`dcos help index` lists the pages of the manual.\n");
 }
 
 /* ---- all commands, for man and for the manual ---- */

@@ -71,7 +71,7 @@ static int cmd_rollback(struct cli *c, struct err *e)
 
 static const struct flag up_flags[] = {
 	SWITCH("detach", compose.detach, "end when all is up; do not follow the logs"),
-	SWITCH("d", compose.detach, NULL), SWITCH("wait", wait, "the same"),
+	SWITCH("d", compose.detach, NULL), SWITCH("wait", wait, "the same as --detach"),
 	WAITING,
 	VALUES("domain", compose.domains, "[SERVICE=]HOST[:PORT]: a public name, kept until SERVICE="),
 	VALUE("clone-of", compose.clone_of, "deploy these files as a clone of that project"),

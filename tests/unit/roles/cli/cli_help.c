@@ -2,6 +2,7 @@
 /* What `dcos help` says of the rows of the command tables, and what completion makes of them. */
 #include "roles/cli/complete.h"
 #include "roles/cli/help.h"
+#include "roles/cli/help_sections.h"
 #include "tests/lib/test.h"
 
 static void says(size_t columns, int count, char **words, const char *want)
@@ -63,6 +64,81 @@ TEST(cli_help, the_top_lists_groups_and_options_and_nothing_hidden)
 	HAS(buf_cstr(&out), "\n  --version  Print the versions");
 	TRUE(strstr(buf_cstr(&out), "__") == NULL);
 	TRUE(strstr(buf_cstr(&out), "marathon app") == NULL);
+}
+
+static const char *help_of(struct buf *out, const char *words)
+{
+	AUTO_FREE char *copy = xstrdup(words);
+	char *list[4], *rest = copy;
+	int count = 0;
+	while (words[0] && rest)
+		list[count++] = strsep(&rest, " ");
+	if (count == 0)
+		help_top(out, 100);
+	else
+		TRUE(help_words(list, count, out, 100));
+	return buf_cstr(out);
+}
+
+static bool lists(const char *help, const char *name)
+{
+	static const char *const forms[][2] = { { "\n  ", " " }, { "\n  ", "," }, { ", ", "," }, { " ", "\n" }, { "--", " " }, { "--", "=" } };
+	for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
+		AUTO_FREE char *entry = xasprintf("%s%s%s", forms[i][0], name, forms[i][1]);
+		if (strstr(help, entry))
+			return true;
+	}
+	return false;
+}
+
+TEST(cli_help, long_lists_begin_with_the_daily_work)
+{
+	AUTO_BUF struct buf top = BUF_INIT;
+	AUTO_BUF struct buf compose = BUF_INIT;
+	AUTO_BUF struct buf up = BUF_INIT;
+	HAS(help_of(&top, ""), ".\n\nEvery day:\n  compose ");
+	HAS(help_of(&compose, "compose"), ".\n\nEvery day:\n  up ");
+	HAS(buf_cstr(&compose), "\nAs in Docker:\n  build, config, ");
+	HAS(help_of(&up, "compose up"), ".\n\nEvery day:\n  -d, --detach ");
+}
+
+TEST(cli_help, sections_hide_no_command_and_no_flag)
+{
+	AUTO_BUF struct buf top = BUF_INIT;
+	AUTO_BUF struct buf compose = BUF_INIT;
+	AUTO_BUF struct buf up = BUF_INIT;
+	AUTO_BUF struct buf missing = BUF_INIT;
+	help_of(&top, "");
+	help_of(&compose, "compose");
+	help_of(&up, "compose up");
+	for (const struct command *row = cli_next(NULL); row; row = cli_next(row)) {
+		const bool is_compose = cstr_starts(row->words, "compose ");
+		struct str rest = str_from(str_of(row->words), is_compose ? strlen("compose ") : 0);
+		AUTO_FREE char *word = str_dup(str_cut(&rest, ' '));
+		if (!command_hidden(row) && !lists(buf_cstr(is_compose ? &compose : &top), word))
+			buf_printf(&missing, "%s\n", row->words);
+		for (const struct flag *f = row->flags; cstr_eq(row->words, "compose up") && f->name; f++)
+			if (f->help && !lists(buf_cstr(&up), f->name))
+				buf_printf(&missing, "--%s\n", f->name);
+	}
+	EQ_STR(buf_cstr(&missing), "");
+}
+
+TEST(cli_help, sections_name_only_what_exists)
+{
+	const struct help_section *const tables[] = { help_command_sections, help_flag_sections };
+	AUTO_BUF struct buf unknown = BUF_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(tables); i++)
+		for (const struct help_section *section = tables[i]; section->of; section++) {
+			AUTO_BUF struct buf help = BUF_INIT;
+			help_of(&help, section->of);
+			for (struct str rest = str_of(section->names); rest.p;) {
+				AUTO_FREE char *name = str_dup(str_cut(&rest, ' '));
+				if (!lists(buf_cstr(&help), name))
+					buf_printf(&unknown, "%s: %s\n", section->of, name);
+			}
+		}
+	EQ_STR(buf_cstr(&unknown), "");
 }
 
 TEST(cli_help, the_manual_page_has_every_command_and_no_bare_hyphen)
