@@ -26,6 +26,8 @@ struct cli_flags {
 	char *provider, *issuer, *base_url, *client_id, *client_secret;      /* of an identity provider */
 	char *user_claim, *groups_claim, *create_users, *scopes;
 	char *format, *group, *severity, *from, *to, *headers;                  /* of an alert receiver */
+	char *alert_url, *heartbeat_url;     /* of `safeguards on` */
+	bool calm;
 	int64_t for_us;
 	bool wide, try_now, if_lost;
 	char *build_args, *stage, *builder;  /* of `image build` */
@@ -130,7 +132,7 @@ extern const struct command app_commands[], apply_commands[], auth_commands[], c
 	pod_commands[], quota_commands[], search_commands[], secrets_commands[], security_commands[], service_commands[], signal_commands[],
 	ssh_commands[], task_commands[], trace_commands[], backup_commands[], volume_commands[];
 
-extern const struct command compose_commands[], git_commands[], prove_commands[];
+extern const struct command compose_commands[], git_commands[], prove_commands[], safeguards_commands[];
 /* Docker has a project's flags before the verb: `compose -f x up`. This puts the verb first. */
 void compose_reorder_words(char **words, int count);
 
