@@ -70,6 +70,8 @@ static const char *cause_of(const struct cut_off *c)
 {
 	if (has_failed_disk(c->agent))
 		return "its disk takes no writes";
+	if (link_watch_misses_a_peer(c->links))
+		return "its containers cannot reach another node";
 	return c->agent->registered && blind_us(c) > 0 ? "its lb is down" : "it is cut off";
 }
 
@@ -168,6 +170,7 @@ static standing_Question question_of(const struct cut_off *c, struct arena *aren
 		.blind_us = blind_us(c),
 		.disk_failed = has_failed_disk(a),
 	};
+	q.unreached = link_watch_unreached(c->links, arena, &q.unreached_count);
 	for (size_t i = 0; i < all.copies_count; i++)
 		if (!all.copies[i].trash && is_in_use(a, all.copies[i].dir))
 			q.dirs[q.dirs_count++] = all.copies[i].dir;
@@ -247,17 +250,18 @@ static void note_apps_if_alone(const struct cut_off *c, const standing_Question 
 static void ask_masters(struct cut_off *c)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_BUF struct buf body = BUF_INIT;
 	const struct node *n = &c->agent->node;
-	const standing_Question q = question_of(c, &a);
+	standing_Question q = question_of(c, &a);
 	c->had_volumes |= q.dirs_count > 0;
 	note_apps_if_alone(c, &q);
-	if ((!c->is_server && !c->had_volumes) ||
-	    pb_write(standing_Question_fields, &q, &body, NULL) != 0)
+	if (!c->is_server && !c->had_volumes)
 		return;
 	const struct known_masters all = masters_in_view(n->view, &a);
 	for (const dcos_ViewMaster *m = all.rows; m && m < all.rows + all.count; m++) {
-		if (cstr_eq(m->ip, n->ip))
+		AUTO_BUF struct buf body = BUF_INIT;
+		q.asked = m->ip;
+		if (cstr_eq(m->ip, n->ip) ||
+		    pb_write(standing_Question_fields, &q, &body, NULL) != 0)
 			continue;
 		ask_at(c, m->ip, m->public_ip, buf_view(&body));
 		if (c->is_server) /* it may be cut off from the leader alone */
@@ -287,7 +291,8 @@ static void cut_off_on_time(struct loop_timer *t)
 	/* `lb` reads the instances from the view, which is a file. */
 	if (c->is_server && presence_works(INSTALLED_STATE_DIR, "lb") && !has_failed_disk(c->agent))
 		c->news_us = loop_now_us(l);
-	if (is_in_touch(c) && blind_us(c) == 0) {
+	const bool misses_a_peer = c->is_server && link_watch_misses_a_peer(c->links);
+	if (is_in_touch(c) && blind_us(c) == 0 && !misses_a_peer) {
 		standing_in_touch(&c->standing, loop_now_us(l));
 		c->had_volumes = false;
 	} else if (c->agent->info.id &&

@@ -5,12 +5,14 @@
 #include <net/if.h>
 
 #include "net/base/file.h"
+#include "roles/agent/link_packets.h"
 #include "roles/discovery/overlay.h"
 #include "roles/node/masters/problem_report.h"
 
 /* Beats are counted instead of time, so a machine that was paused blames no link. */
 #define BEAT_US      (5 * SEC)
 #define BROKEN_BEATS 6 /* longer than an agent needs to notice that it has lost the leader */
+#define BLOCK_BEATS  4 /* of an overlay that fails although the peer answers outside of it */
 #define DETOUR_BEATS 8 /* a detour that carries nothing is tried for so long */
 #define DIRECT_BEATS 4 /* and then the direct way; `lb` needs two to follow */
 #define PROBES_MAX   4
@@ -31,6 +33,9 @@ struct link_probe {
 	struct link_attempt direct, in_overlay;
 	unsigned vain_beats; /* in a row, in which both have failed */
 	bool needs_detour;
+	struct link_packets packets;
+	int overlay_failures; /* beats in a row in which it has carried no full packet */
+	bool is_narrow;       /* in the last of them, it has carried small ones */
 };
 
 struct link_watch {
@@ -93,24 +98,25 @@ static void probe_fini(struct link_probe *p)
 {
 	attempt_end(&p->direct);
 	attempt_end(&p->in_overlay);
+	(void)link_packets_take(&p->packets);
 	free(p->agent_id);
 	*p = (struct link_probe){ 0 };
 }
 
-/* Returns false unless the leader is in touch with both ends. */
+/* Returns false unless the leader is in touch with the peer, as far as this agent knows. */
 static bool find_peer(const struct agent *a, const char *id, struct arena *arena,
 		      dcos_ViewAgent *out)
 {
 	AUTO_TXN struct kv_txn *txn = NULL;
 	struct str row;
-	return a->registered && view_begin(a->node.view, &txn, NULL) == 0 &&
+	return view_begin(a->node.view, &txn, NULL) == 0 &&
 	       view_get(txn, dcos_ViewTable_VIEW_AGENT, str_of(id), &row, NULL) == 0 &&
 	       pb_read(arena, dcos_ViewAgent_fields, row, out, NULL) == 0 && out->active &&
 	       !out->suspect && !out->lost && !out->from_backup && out->ip &&
 	       !cstr_eq(out->ip, a->node.ip);
 }
 
-/* Replaces a node's address by that of its end of the tunnel. */
+/* Replaces a node's address by that of its end of the tunnel, unless that has failed. */
 static bool find_tunnel_end(struct view *view, const char *ip, struct sock_addr *to)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
@@ -119,7 +125,8 @@ static bool find_tunnel_end(struct view *view, const char *ip, struct sock_addr 
 	dcos_ViewOverlay row;
 	if (to->sa.sa_family != AF_INET || view_begin(view, &txn, NULL) != 0 ||
 	    view_get(txn, dcos_ViewTable_VIEW_OVERLAY, str_of(ip), &value, NULL) != 0 ||
-	    pb_read(&arena, dcos_ViewOverlay_fields, value, &row, NULL) != 0)
+	    pb_read(&arena, dcos_ViewOverlay_fields, value, &row, NULL) != 0 ||
+	    (row.error && !row.only_ipv6))
 		return false;
 	to->in.sin_port =
 		htons(OVERLAY_PORT); /* a firewall may block the agent's on all interfaces */
@@ -137,6 +144,34 @@ static void choose_way(struct link_probe *p)
 		p->needs_detour = p->vain_beats++ % (DETOUR_BEATS + DIRECT_BEATS) < DETOUR_BEATS;
 	else
 		p->vain_beats = 0;
+	p->needs_detour &= p->direct.is_silent;
+}
+
+/*
+ * Pings may be filtered, so a handshake counts for a peer that answers none. Silence counts only
+ * while both ends stay with the leader. A narrow link also ends that connection, but proves that
+ * the peer lives.
+ */
+static void judge_overlay(struct link_probe *p, bool is_registered)
+{
+	const struct link_answers got = link_packets_take(&p->packets);
+	p->is_narrow = got.small && !got.full;
+	const bool is_silent = p->in_overlay.is_silent && !got.full && !got.has_no_tunnel;
+	p->overlay_failures =
+		p->is_narrow || (is_silent && is_registered) ? p->overlay_failures + 1 : 0;
+}
+
+static void try_overlay(const struct agent *a, struct link_probe *p, const char *ip,
+			const struct sock_addr *node)
+{
+	const char *device = if_nametoindex(OVERLAY_WG_DEVICE) ? OVERLAY_WG_DEVICE : OVERLAY_DEVICE;
+	struct sock_addr end = *node;
+	attempt_end(&p->in_overlay);
+	p->in_overlay.is_silent = false;
+	if (!find_tunnel_end(a->node.view, ip, &end))
+		return;
+	attempt_begin(&p->in_overlay, a->node.loop, &end, device);
+	link_packets_send(&p->packets, device, &end, p->overlay_failures > 0 ? node : NULL);
 }
 
 /* Counts the last attempts, and begins the next ones. Adds the peer to `detours` if it needs one. */
@@ -150,17 +185,16 @@ static void probe_step(const struct agent *a, struct link_probe *p, struct buf *
 		probe_fini(p);
 		return;
 	}
-	const bool failed = p->direct.is_silent && peer.reregistered_us == p->reregistered_us;
+	const bool both_stayed = a->registered && peer.reregistered_us == p->reregistered_us;
 	p->reregistered_us = peer.reregistered_us;
-	p->failures = failed ? p->failures + 1 : 0;
+	p->failures = p->direct.is_silent && both_stayed ? p->failures + 1 : 0;
+	if (!both_stayed && !p->is_narrow)
+		p->overlay_failures = 0;
 	choose_way(p);
 	attempt_begin(&p->direct, a->node.loop, &to, "");
 	if (p->needs_detour)
 		buf_printf(detours, "%s\n", peer.ip);
-	if (find_tunnel_end(a->node.view, peer.ip, &to))
-		attempt_begin(&p->in_overlay, a->node.loop, &to,
-			      if_nametoindex(OVERLAY_WG_DEVICE) ? OVERLAY_WG_DEVICE
-								: OVERLAY_DEVICE);
+	try_overlay(a, p, peer.ip, &to);
 }
 
 /* ---- all peers in turn ---- */
@@ -237,10 +271,12 @@ static void link_watch_on_beat(struct loop_timer *t)
 	AUTO_BUF struct buf detours = BUF_INIT;
 	struct link_watch *w = container_of(t, struct link_watch, timer);
 	loop_timer_start_lazy(w->agent->node.loop, t, BEAT_US, link_watch_on_beat);
-	for (struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++)
-		if (!p->direct.is_silent)
+	for (struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++) {
+		judge_overlay(p, w->agent->registered);
+		if (!(p->direct.is_silent && w->agent->registered) && p->overlay_failures == 0)
 			probe_fini(p);
-	for (int i = 0; i < PEERS_A_BEAT && w->agent->registered && w->agent->info.id; i++)
+	}
+	for (int i = 0; i < PEERS_A_BEAT && w->agent->info.id; i++)
 		add_next_peer(w);
 	for (struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++)
 		if (p->agent_id)
@@ -248,12 +284,61 @@ static void link_watch_on_beat(struct loop_timer *t)
 	tell_lb(w, buf_cstr(&detours));
 }
 
+/* A broken link gets the time to find a detour. */
+static bool is_blocked(const struct link_probe *p)
+{
+	return p->overlay_failures >= (p->failures > 0 ? BROKEN_BEATS : BLOCK_BEATS);
+}
+
+char **link_watch_unreached(const struct link_watch *w, struct arena *a, pb_size_t *out_count)
+{
+	char **ips = arena_array(a, char *, PROBES_MAX);
+	dcos_ViewAgent peer;
+	*out_count = 0;
+	for (const struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++)
+		if (is_blocked(p) && find_peer(w->agent, p->agent_id, a, &peer))
+			ips[(*out_count)++] = peer.ip;
+	return ips;
+}
+
+bool link_watch_misses_a_peer(const struct link_watch *w)
+{
+	for (const struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++)
+		if (is_blocked(p))
+			return true;
+	return false;
+}
+
+/* If the peer is silent outside of the overlay too, the problem is link-broken. */
+static void report_blocked(struct link_watch *w)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	AUTO_BUF struct buf peers = BUF_INIT;
+	dcos_ViewAgent peer;
+	bool is_narrow = true;
+	for (const struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++) {
+		if (!is_blocked(p) || p->failures > 0 ||
+		    !find_peer(w->agent, p->agent_id, &arena, &peer))
+			continue;
+		buf_printf(&peers, "%s%s", peers.len > 0 ? ", " : "", peer.ip);
+		is_narrow &= p->is_narrow;
+	}
+	if (peers.len > 0)
+		problem_report_add(&w->problems, "tunnel-blocked", w->agent->node.hostname,
+				   arena_printf(&arena,
+						"its containers cannot reach those of %s: %s",
+						buf_cstr(&peers),
+						is_narrow ? "the network drops large packets"
+							  : "the tunnel carries nothing"));
+}
+
 static void link_watch_on_look(struct problem_report *r)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	AUTO_BUF struct buf peers = BUF_INIT;
-	const struct link_watch *w = container_of(r, struct link_watch, problems);
+	struct link_watch *w = container_of(r, struct link_watch, problems);
 	dcos_ViewAgent peer;
+	report_blocked(w);
 	for (const struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++)
 		if (p->failures >= BROKEN_BEATS && p->direct.is_silent &&
 		    find_peer(w->agent, p->agent_id, &arena, &peer))

@@ -9,6 +9,9 @@
  *
  * If the peer is silent in the overlay too, `lb` sends the containers' packets through the leader
  * until the peer answers directly. A firewall that blocks only the agent's port causes no detour.
+ *
+ * A link counts only if the overlay carries full packets (link_packets.h). If it does not although
+ * the peer answers directly, the problem is tunnel-blocked.
  */
 #pragma once
 
@@ -16,3 +19,7 @@
 
 struct link_watch *link_watch_start(struct agent *a);
 void link_watch_stop(struct link_watch *w);
+/* Whether the overlay has long carried no full packet to some peer, by any way. */
+bool link_watch_misses_a_peer(const struct link_watch *w);
+/* The addresses of those peers. */
+char **link_watch_unreached(const struct link_watch *w, struct arena *a, pb_size_t *out_count);

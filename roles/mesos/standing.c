@@ -82,3 +82,19 @@ bool standing_should_yield(const struct standing_app *apps, size_t count)
 	map_fini(&projects);
 	return worse || (any && !better);
 }
+
+unsigned standing_score(const struct standing_app *apps, size_t count)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct map projects = { 0 };
+	unsigned score = 0;
+	for (size_t i = 0; i < count; i++)
+		add_app(&a, &projects, &apps[i]);
+	for (size_t i = 0; i < count; i++) {
+		const struct project_fitness *p = map_find(&projects, project_of(apps[i].id));
+		if (apps[i].is_site && apps[i].here)
+			score += p->here - LACKS_DATA;
+	}
+	map_fini(&projects);
+	return score;
+}

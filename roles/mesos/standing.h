@@ -10,9 +10,10 @@
  *   none, or the leader has not lost it      runs on
  *   it is out, and other servers do better   closes its edge, for STANDING_LEASE_US at a time
  *   without `lb` it has lost track of a site   closes its edge likewise, if the server that it asked has an `lb`
+ *   its overlay reaches less than that server's   closes its edge likewise
  *   a volume is given to another node        stops the containers that use the volume
  *
- * So an outage of the masters closes no edge, and the server of the leader that answers stays open.
+ * So an outage of the masters closes no edge, and a server closes only for one that serves better.
  * Each question also reports what the agent has done, which a restore waits for.
  */
 #pragma once
@@ -48,3 +49,8 @@ struct standing_app {
  * top-level group. An app that runs on neither side is broken or stopped, and counts for nothing.
  */
 bool standing_should_yield(const struct standing_app *apps, size_t count);
+/*
+ * How well a server serves the sites, if `here` are the apps that its overlay reaches, and `there`
+ * all that run. Servers compare this one number, so the best of them never yields.
+ */
+unsigned standing_score(const struct standing_app *apps, size_t count);

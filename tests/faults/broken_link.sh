@@ -64,4 +64,31 @@ test_the_problem_ends_with_its_cause() {
 	eventually 15 dcos status
 }
 
+blocked_are() { # CAUSE NODES
+	problems
+	json "[.problems[] | select(.code == \"tunnel-blocked\" and (.cause | endswith(\"$1\"))).object[-3:]] | sort | join(\" \") == \"$2\""
+}
+drop_between_a1_and_a2() { # CONDITION
+	nft "table bridge pair { chain frames { type filter hook forward priority 0; iifname dcos0-a1 oifname dcos0-a2 $1 drop; }; }"
+}
+
+test_a_link_counts_only_if_the_overlay_carries_full_packets() {
+	drop_between_a1_and_a2 'udp dport 64000'
+	eventually 15 blocked_are 'the tunnel carries nothing' '111 112'
+	ended link-broken
+	nft delete table bridge pair
+	drop_between_a1_and_a2 'ip length gt 1400'
+	eventually 15 blocked_are 'the network drops large packets' '111 112'
+	nft delete table bridge pair
+	eventually 15 dcos status
+}
+
+test_neither_filtered_pings_nor_a_node_without_a_tunnel_is_a_blocked_link() {
+	nsenter --net="$WORK/state/a2/netns" sysctl net.ipv4.icmp_echo_ignore_all=1
+	signal STOP '.node == "a3" and .role == "lb"'
+	trap "signal CONT '.node == \"a3\" and .role == \"lb\"'" EXIT
+	nsenter --net="$WORK/state/a3/netns" ip link delete vtep1024
+	for _ in {1..25}; do ended tunnel-blocked; done # nothing may happen, so there is no event to wait for
+}
+
 run_tests

@@ -2,6 +2,7 @@
 #include "roles/master/marathon/sides.h"
 
 #include "roles/master/marathon/model.h"
+#include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/standing.h"
 
 #define NEW_LEADER_US (30 * SEC)
@@ -40,6 +41,34 @@ bool marathon_sides_favour_others(struct marathon *ma, const char *agent_id, cha
 	}
 	map_fini(&on_agent);
 	return standing_should_yield(apps, n);
+}
+
+/* No site needs a standby. */
+static bool may_serve(const struct app *app)
+{
+	const struct spec *s = app->spec;
+	return s && !s->run_once &&
+	       !(s->mounts.count > 0 &&
+		 volume_index_is_standby(app->ma->master->volumes, s->mounts.rows[0].name));
+}
+
+unsigned marathon_sides_score(struct marathon *ma, const struct map *unreached)
+{
+	AUTO_FREE struct standing_app *apps = xcalloc(map_count(&ma->apps) + 1, sizeof(*apps));
+	size_t n = 0;
+	map_each(&ma->apps, row) {
+		const struct app *app = row->value;
+		if (!may_serve(app))
+			continue;
+		apps[n] = sides_of(app, "", false);
+		for (size_t k = 0; k < app->instance_count; k++) {
+			const struct instance *i = app->instances[k];
+			apps[n].here |= instance_ready(i) && i->agent_ip &&
+					!map_find_c(unreached, i->agent_ip);
+		}
+		n++;
+	}
+	return standing_score(apps, n);
 }
 
 /* A new leader sees all instances become ready, so at first only their launch counts. */

@@ -7,5 +7,7 @@
 /* Applies standing_should_yield (roles/mesos/standing.h) to an agent that says it runs these apps. */
 bool marathon_sides_favour_others(struct marathon *ma, const char *agent_id, char *const *app_ids,
 				  size_t count);
+/* Applies standing_score to a server whose overlay does not reach this set of addresses. */
+unsigned marathon_sides_score(struct marathon *ma, const struct map *unreached);
 /* Whether some site is served only by instances that have become ready within the last age_us. */
 bool marathon_sides_site_is_newer(struct marathon *ma, int64_t age_us);

@@ -62,6 +62,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(NODE_OLD,          "node-old",           NODE,    "release",  NOTICE,   0,        "upgrade it: `dcos-node help upgrades`") \
 	X(NODE_LACKS_TLS,    "node-lacks-tls",     NODE,    "release",  WARNING,  0,        "upgrade it: `dcos-node help upgrades`") \
 	X(LINK_BROKEN,       "link-broken",        NODE,    "links",    WARNING,  0,        "containers take a detour, but host ports and copies of volumes cannot; check their firewalls and routes: `dcos-node help firewall`") \
+	X(TUNNEL_BLOCKED,    "tunnel-blocked",     NODE,    "overlay",  CRITICAL, 0,        "let UDP port 64000 and packets of the interface's full size pass between them: `dcos-node help firewall`") \
 	X(TUNNEL_FAILED,     "tunnel-failed",      NODE,    "tunnel",   WARNING,  30 * SEC, "run `dcos-node netcheck` on it") \
 	X(NAMES_FAIL,        "outside-names-fail", NODE,    "names",    WARNING,  30 * SEC, "repair its network, or name a working name server there: `dcos-node install --upstream ADDRESS`") \
 	X(PORT_TAKEN,        "port-not-published", NODE,    "ports",    WARNING,  0,        "stop the program that `ss -lntup` shows there, or publish another port") \
@@ -72,6 +73,8 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(DISK_FILLING,      "disk-filling",       NODE,    "disk",     WARNING,  0,        "free space on it: `dcos-node help recovery-disk`") \
 	X(DISK_FULL,         "disk-full",          NODE,    "disk",     CRITICAL, 0,        "free space on it: `dcos-node help recovery-disk`") \
 	X(DISK_FAILED,       "disk-failed",        NODE,    "writes",   CRITICAL, 0,        "look at `dmesg` there, and repair the disk or reset the [machine|server]") \
+	X(NO_PROCESSES,      "processes-exhausted", NODE,   "processes", CRITICAL, 5 * SEC, "restart the [app|service] that has taken them, and limit its processes: `dcos-node help servers-resources`") \
+	X(NO_MEMORY,         "memory-exhausted",   NODE,    "memory",   WARNING,  30 * SEC, "limit the memory of the [app|service] that has taken it, or add memory: `dcos-node help servers-resources`") \
 	X(REBOOT_STOPPED,    "reboot-stopped",     NODE,    "reboot",   WARNING,  0,        "fix that and repeat `dcos node reboot`, or run `dcos node reboot cancel`") \
 	X(UPGRADE_STOPPED,   "upgrade-stopped",    NODE,    "upgrade",  WARNING,  0,        "fix that and repeat `dcos-node upgrade FILE --all`, or run `dcos-node upgrade --all --cancel`") \
 	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \

@@ -27,6 +27,7 @@ struct fence_request {
 	struct http_req *req;
 	struct proof_signer signer;
 	standing_Question question;
+	bool asked_has_edge; /* the server that was asked, which may have forwarded the question */
 };
 
 /* ---- reports ---- */
@@ -43,23 +44,28 @@ static void keep_report(struct storage *s, const char *agent_id, struct str ques
 	struct fence_report *report = xcalloc(1, sizeof(*report));
 	report->arena = (struct arena)ARENA_INIT;
 	report->heard_us = loop_now_us(s->master->node.loop);
+	report->was_connected = mesos_volumes_peer(s->master->mesos, agent_id) != NULL;
 	(void)pb_read(&report->arena, standing_Question_fields, question, &report->said, NULL);
 	report_free(map_put_c(&s->cut_off, agent_id, report));
+}
+
+static bool is_fresh(const struct storage *s, const struct fence_report *report)
+{
+	return report && loop_now_us(s->master->node.loop) - report->heard_us < STANDING_LEASE_US;
 }
 
 const struct fence_report *fence_report(struct storage *s, const char *agent_id)
 {
 	const struct fence_report *report = map_find_c(&s->cut_off, agent_id);
-	const bool counts =
-		report && !mesos_volumes_peer(s->master->mesos, agent_id) &&
-		loop_now_us(s->master->node.loop) - report->heard_us < STANDING_LEASE_US;
+	const bool counts = is_fresh(s, report) && !report->was_connected &&
+			    !mesos_volumes_peer(s->master->mesos, agent_id);
 	return counts ? report : NULL;
 }
 
 void fence_trim(struct storage *s)
 {
 	map_each(&s->cut_off, row)
-		if (!fence_report(s, row->key))
+		if (!is_fresh(s, row->value))
 			report_free(map_remove_c(&s->cut_off, row->key));
 }
 
@@ -125,6 +131,28 @@ static standing_Answer answer_for(struct storage *s, struct http_req *r, const s
 	return a;
 }
 
+/* A link is broken if either end says so. */
+static unsigned score_of(struct storage *s, const char *server_ip)
+{
+	struct map unreached = { 0 };
+	map_each(&s->cut_off, row) {
+		struct fence_report *report = row->value;
+		const char *host, *ip;
+		if (!is_fresh(s, report) ||
+		    !mesos_agent_address(s->master->mesos, row->key, &host, &ip))
+			continue;
+		for (size_t i = 0; i < report->said.unreached_count; i++) {
+			if (cstr_eq(ip, server_ip))
+				(void)map_put_c(&unreached, report->said.unreached[i], report);
+			else if (cstr_eq(report->said.unreached[i], server_ip))
+				(void)map_put_c(&unreached, ip, report);
+		}
+	}
+	const unsigned score = marathon_sides_score(s->master->marathon, &unreached);
+	map_fini(&unreached);
+	return score;
+}
+
 /* A removed agent must learn that it is out, so its revoked key still counts here. */
 static bool speaks_for(const struct proof_signer *signer, const struct agent_absence *agent)
 {
@@ -145,16 +173,21 @@ static void reply(struct storage *s, struct fence_request *f)
 		http_reply_message(r, 403, "No agent has registered with this id and key");
 		return;
 	}
-	if (!mesos_volumes_peer(s->master->mesos, q->agent_id)) {
+	const bool is_connected = mesos_volumes_peer(s->master->mesos, q->agent_id) != NULL;
+	if (!agent.gone && (!is_connected || q->unreached_count > 0))
+		keep_report(s, q->agent_id, r->body);
+	if (!is_connected) {
 		answer = answer_for(s, r, q, &agent);
-		if (!agent.gone)
-			keep_report(s, q->agent_id, r->body);
 	} else if (q->blind_us > 0) {
 		/* A failed disk may have caused an election, after which only launches are known. */
 		const int64_t unseen_us = q->blind_us + (q->disk_failed ? START_US : 0);
 		answer.out = true;
 		answer.yield = str_eq(r->target, STR(VIA_SERVER)) &&
 			       marathon_sides_site_is_newer(s->master->marathon, unseen_us);
+	}
+	if (!answer.out && q->unreached_count > 0 && q->asked) {
+		answer.out = true;
+		answer.yield = f->asked_has_edge && score_of(s, agent.ip) < score_of(s, q->asked);
 	}
 	(void)pb_write(standing_Answer_fields, &answer, &out, NULL); /* smaller than the question */
 	http_reply(r, 200, "application/x-protobuf", buf_view(&out));
@@ -227,7 +260,11 @@ void fence_serve(struct http_req *r)
 		return;
 	}
 	offer_detour(s->master, r, f);
-	if (s->master->config.edge_dir && presence_works(s->master->config.common.state_dir, "lb"))
+	const bool has_edge = s->master->config.edge_dir &&
+			      presence_works(s->master->config.common.state_dir, "lb");
+	f->asked_has_edge =
+		at_leader_was_forwarded(r) ? str_eq(r->target, STR(VIA_SERVER)) : has_edge;
+	if (has_edge)
 		r->target = STR(VIA_SERVER);
 	if (!at_leader(s->master, r, fence_serve))
 		return;

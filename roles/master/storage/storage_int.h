@@ -87,10 +87,11 @@ struct protected_volume {
 	int64_t read_only_until_us;
 };
 
-/* The last question of an agent that is cut off. */
+/* The last question of an agent that is cut off, or whose overlay is. */
 struct fence_report {
 	struct arena arena;
 	standing_Question said;
+	bool was_connected;
 	int64_t heard_us; /* loop time */
 };
 

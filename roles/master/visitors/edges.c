@@ -8,6 +8,7 @@
 #include "roles/master/quorum/quorum.h"
 #include "roles/node/machine/public_ip.h"
 
+#define PADDING_BYTES    1500
 #define ANSWER_US        (3 * SEC)
 #define ANSWER_BYTES_MAX ((size_t)(64 * KIB))
 
@@ -103,7 +104,9 @@ static void question_on_answer(struct http_call *c, const struct http_answer *a,
 static void ask(struct edge_question *q, struct loop *loop, const char *ip)
 {
 	static const struct http_call_events events = { .done = question_on_answer };
-	static const char *const headers[] = { "Connection: close", NULL };
+	/* An edge that gets no full packet serves no visitor. */
+	AUTO_FREE char *padding = xasprintf("DCOS-Padding: %0*d", PADDING_BYTES, 0);
+	const char *const headers[] = { "Connection: close", padding, NULL };
 	AUTO_FREE char *url = xasprintf("http://%s/_dcos/ready", ip);
 	const struct http_call_spec spec = {
 		.method = GET,

@@ -108,6 +108,25 @@ TEST(standing, a_server_steps_aside_only_while_it_is_cut_off)
 	TRUE(asides > 0);
 }
 
+TEST(standing, a_server_scores_by_the_sites_that_its_overlay_can_serve)
+{
+	static const struct {
+		int web, db, worker;
+		unsigned score;
+	} rows[] = {
+		{ BOTH, BOTH, BOTH, 2 },  { BOTH, BOTH, NOWHERE, 2 }, { BOTH, BOTH, THERE, 1 },
+		{ BOTH, THERE, BOTH, 0 }, { THERE, BOTH, BOTH, 0 },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const struct standing_app apps[] = { app("/shop/web", rows[i].web),
+						     app("/shop/db", rows[i].db),
+						     app("/shop/worker", rows[i].worker),
+						     app("/blog/web", BOTH) };
+		EQ_INT(standing_score(apps, 3), rows[i].score);
+		EQ_INT(standing_score(apps, 4), rows[i].score + 2);
+	}
+}
+
 TEST(standing, the_edge_follows_an_order_until_it_ends_or_is_withdrawn)
 {
 	struct err e = { 0 };
