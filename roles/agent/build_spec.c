@@ -6,6 +6,7 @@
 #include "net/base/file.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/agent/build_caches.h"
+#include "roles/agent/host/gauges.h"
 #include "roles/mesos/build_task.h"
 #include "roles/mesos/capability.h"
 #include "roles/node/machine/authorities.h"
@@ -71,10 +72,7 @@ int build_spec_equip(struct container *c, dcos_ContainerSpec *s, struct err *e)
 /* Two thirds of what is available. The rest keeps the other tasks' files in memory. */
 static int64_t spare_memory_bytes(void)
 {
-	static const char field[] = "MemAvailable:";
-	AUTO_FREE char *text = NULL;
-	const char *at = file_read("/proc/meminfo", &text, NULL) == 0 ? strstr(text, field) : NULL;
-	const int64_t available = at ? strtoll(at + strlen(field), NULL, 10) * KIB : 0;
+	const int64_t available = gauges_available_memory_bytes();
 	return MAX(available / 3 * 2, MEMORY_BYTES_MIN);
 }
 

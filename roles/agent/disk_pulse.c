@@ -21,13 +21,24 @@
 
 struct disk_pulse {
 	struct agent *agent;
-	const char *path;
+	const char *path, *new_path;
 	struct loop_timer timer;
 	struct problem_report problems;
 	struct rpc_call report;
-	atomic_bool writing, was_refused;
+	atomic_bool writing, was_refused, found_no_room;
 	int64_t missed, refused, told, idle; /* beats */
 };
+
+/* Is not synced: on a busy disk that would take far longer than a database's commit. */
+static bool has_no_room(const char *path)
+{
+	static const char block[4 * KIB];
+	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	const bool failed = fd < 0 || write(fd, block, sizeof(block)) < 0;
+	const bool is_full = failed && (errno == ENOSPC || errno == EDQUOT);
+	(void)unlink(path); /* else the next beat empties it */
+	return is_full;
+}
 
 /* On a thread of its own, as the loop's workers may be busy or stuck. A full disk has not failed. */
 static void *pulse_write(void *pulse)
@@ -36,6 +47,7 @@ static void *pulse_write(void *pulse)
 	AUTO_FD int fd = open(p->path, O_WRONLY | O_CREAT | O_DSYNC | O_CLOEXEC, 0600);
 	const bool failed = fd < 0 || write(fd, "\n", 1) < 0;
 	atomic_store(&p->was_refused, failed && (errno == EROFS || errno == EIO));
+	atomic_store(&p->found_no_room, has_no_room(p->new_path));
 	atomic_store(&p->writing, false);
 	return NULL;
 }
@@ -114,6 +126,7 @@ void disk_pulse_wake(struct agent *a)
 		a->pulse->agent = a;
 		a->pulse->path =
 			arena_printf(&a->arena, "%s/pulse", volume_files_top(a, &a->arena, NULL));
+		a->pulse->new_path = arena_printf(&a->arena, "%s.new", a->pulse->path);
 		problem_report_start(&a->pulse->problems, &a->node, pulse_on_look);
 	}
 	a->pulse->idle = 0;
@@ -124,6 +137,11 @@ void disk_pulse_wake(struct agent *a)
 bool disk_pulse_has_failed(const struct agent *a)
 {
 	return a->pulse && has_failed(a->pulse);
+}
+
+bool disk_pulse_found_no_room(const struct agent *a)
+{
+	return a->pulse && a->pulse->idle <= IDLE_BEATS && atomic_load(&a->pulse->found_no_room);
 }
 
 bool disk_pulse_keeps_out(const struct agent *a)

@@ -35,6 +35,7 @@
 #include "roles/agent/network.h"
 #include "roles/agent/operations.h"
 #include "roles/agent/host/fstab.h"
+#include "roles/agent/host/protect.h"
 #include "roles/agent/host/withheld.h"
 #include "roles/agent/tenancy.h"
 #include "roles/agent/volume_leases.h"
@@ -433,6 +434,7 @@ static int build_spec(struct container *c, struct err *e)
 		rc = log_rules_build(arena, a->config.log_bytes, a->config.log_files, s, e);
 	if (rc == 0)
 		rc = tenant_limits_apply(c, s, e);
+	protect_neighbours(a, s->limits);
 	return rc != 0 ? rc : build_checks(c, image, s, e);
 }
 

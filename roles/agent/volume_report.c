@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/volume_report.h"
 
-#include <sys/statvfs.h>
-
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/operations.h"
+#include "roles/agent/supply_watch.h"
 #include "roles/agent/volume_leases.h"
-#include "roles/mesos/disk_space.h"
 
 #define SOON_US     (2 * SEC)
 #define USUAL_US    (30 * SEC)
@@ -22,7 +20,7 @@ struct volume_reporter {
 	struct map measuring; /* the next `sizes`; the worker has it while the timer is stopped */
 	struct map reported;  /* dir -> int64_t, owned: the bytes in the last report */
 	int64_t begun_us, rested_us;
-	enum disk_space space; /* in the last report */
+	struct supply_watch *supplies; /* owned */
 };
 
 struct volume_files volume_report_files(struct agent *a, struct arena *arena)
@@ -86,7 +84,7 @@ static void send_report(struct volume_reporter *r)
 	}
 	remember_sizes(r, &report);
 	report.leases = volume_leases_list(r->agent, &arena, &report.leases_count);
-	r->space = disk_space_of(report.free_bytes, report.total_bytes);
+	supply_watch_fill(r->supplies, &f, &report);
 	if (leader && pb_write(volume_Report_fields, &report, &out, NULL) == 0)
 		rpc_send(leader, dcos_Method_VOLUME_REPORT, buf_view(&out));
 }
@@ -141,9 +139,6 @@ static void reporter_on_due(struct loop_timer *t)
 		else
 			LOG(WARN, "cannot empty the trash", "error=\"%s\"", e.text);
 	}
-	if (r->space != DISK_SPACE_AMPLE ||
-	    disk_space_of(report.free_bytes, report.total_bytes) != DISK_SPACE_AMPLE)
-		send_report(r);
 	r->begun_us = loop_now_us(l);
 	if (map_count(&r->measuring) + map_count(&r->sizes) > 0)
 		work_submit(l, &r->work, reporter_measure, reporter_on_measured);
@@ -163,18 +158,20 @@ void volume_report_send(struct agent *a)
 
 void volume_report_space(struct agent *a)
 {
-	struct volume_reporter *r = a->volume_reporter;
-	struct statvfs fs;
-	if (r && statvfs(a->config.work_dir, &fs) == 0 &&
-	    disk_space_of((int64_t)(fs.f_bavail * fs.f_frsize),
-			  (int64_t)(fs.f_blocks * fs.f_frsize)) != r->space)
-		send_report(r);
+	if (a->volume_reporter)
+		supply_watch_look(a->volume_reporter->supplies);
+}
+
+static void reporter_on_supplies(struct agent *a)
+{
+	send_report(a->volume_reporter);
 }
 
 struct volume_reporter *volume_report_start(struct agent *a)
 {
 	struct volume_reporter *r = xcalloc(1, sizeof(*r));
 	r->agent = a;
+	r->supplies = supply_watch_start(a, reporter_on_supplies);
 	loop_timer_start(a->node.loop, &r->timer, SOON_US, reporter_on_due);
 	return r;
 }

@@ -7,7 +7,7 @@
 struct volume_reporter *volume_report_start(struct agent *a);
 /* Call after registering and whenever the volumes change. */
 void volume_report_send(struct agent *a);
-/* Reports if the disk has filled up or has room again, so that a task is replaced elsewhere. */
+/* Reports if a supply has run out or is back, so that a task is replaced elsewhere. */
 void volume_report_space(struct agent *a);
 /* What the task's volumes held when they were last measured. Touches no disk. */
 int64_t volume_report_bytes_of(const struct agent *a, const mesos_v1_TaskInfo *task);

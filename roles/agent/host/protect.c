@@ -3,17 +3,14 @@
 
 #include <sys/sysinfo.h>
 
-#include "net/base/file.h"
 #include "net/base/log.h"
+#include "roles/agent/host/gauges.h"
+#include "roles/node/safe_defaults.h"
 
 #define SPARED_BYTES (512 * MIB)
 #define SPARED_PART  4 /* of the processes, and of a small machine's memory */
-
-static int64_t kernel_limit(const char *path)
-{
-	AUTO_FREE char *text = NULL;
-	return file_read(path, &text, NULL) == 0 ? strtoll(text, NULL, 10) : INT32_MAX;
-}
+#define SHARE_PART   3 /* of the tasks' processes; so two instances that leak leave some too */
+#define SHARE_LEVEL  7
 
 static void limit(const struct agent *a, enum cgroup_ctl ctl, const char *v1_file,
 		  const char *v2_file, int64_t value)
@@ -32,11 +29,21 @@ void protect_host(const struct agent *a)
 	if (!a->config.protect_host || !a->config.isolate || sysinfo(&machine) != 0)
 		return;
 	int64_t bytes = (int64_t)machine.totalram * machine.mem_unit;
-	int64_t pids = MIN(kernel_limit("/proc/sys/kernel/pid_max"),
-			   kernel_limit("/proc/sys/kernel/threads-max"));
+	int64_t pids = gauges_kernel_processes();
 	limit(a, CGROUP_MEMORY, "memory.limit_in_bytes", "memory.max",
 	      bytes - MIN(SPARED_BYTES, bytes / SPARED_PART));
 	limit(a, CGROUP_PIDS, "pids.max", "pids.max", pids - pids / SPARED_PART);
 	/* Half the default weight: on busy processors, the services get twice as much as all tasks. */
 	limit(a, CGROUP_CPU, "cpu.shares", "cpu.weight", a->cgroups.v1[CGROUP_CPU][0] ? 512 : 50);
+}
+
+void protect_neighbours(const struct agent *a, dcos_ContainerLimits *l)
+{
+	if (!l || l->has_pids_max || !a->config.protect_host ||
+	    safe_defaults_level(&a->node) < SHARE_LEVEL)
+		return;
+	const int64_t all =
+		cgroup_read_number(&a->cgroups, a->config.common.cgroup, CGROUP_PIDS, "pids.max");
+	l->pids_max = all / SHARE_PART;
+	l->has_pids_max = l->pids_max > 0;
 }

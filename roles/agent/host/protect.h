@@ -10,3 +10,5 @@
 
 /* Limits the parent cgroup of all containers. Logs the limits that the kernel lacks. */
 void protect_host(const struct agent *a);
+/* Keeps a container without a limit of its own from taking all processes. l may be NULL. */
+void protect_neighbours(const struct agent *a, dcos_ContainerLimits *l);

@@ -3,15 +3,14 @@
 
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/disk_space.h"
+#include "roles/mesos/supplies.h"
 #include "store/features.h"
 
 #define NEW_LEADER_US (3 * SEC)
 
 static bool is_full(const struct agent_volumes *disk)
 {
-	return disk &&
-	       disk_space_of(disk->report.free_bytes, disk->report.total_bytes) == DISK_SPACE_NONE;
+	return disk && supply_find_used_up(&disk->report, NULL);
 }
 
 bool avoid_agent(const struct master *m, const struct agent_standing *agent)

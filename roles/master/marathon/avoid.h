@@ -9,7 +9,7 @@
 #include "roles/master/marathon/scheduler/strikes.h"
 #include "roles/master/mesos/maintenance.h"
 
-/* Whether all apps and jobs prefer other agents: its launches or tunnel fail, or its disk is full. */
+/* Whether all apps and jobs prefer other agents: its launches or tunnel fail, or a supply is used up. */
 bool avoid_agent(const struct master *m, const struct agent_standing *agent);
 /* A new leader does not know yet whether this agent has room, or whether a better one will return. */
 bool avoid_for_a_moment(const struct master *m, const char *agent_id);

@@ -8,6 +8,7 @@
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/storage/loss_facts.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/supplies.h"
 
 /* A master is known by its address, and the agent of the same server by its host name. */
 static void name_voter(void *facts, const struct agent_standing *agent)
@@ -47,6 +48,17 @@ static void add_plan(void *arg, const struct agent_standing *agent)
 	(void)map_put_c(&plans->by_id, agent->id, p);
 }
 
+static bool has_supplied_peer(struct master *m, const struct map *plans, const char *agent_id)
+{
+	map_each(plans, entry) {
+		const struct agent_volumes *has = volume_index_report(m->volumes, entry->key);
+		if (!cstr_eq(entry->key, agent_id) &&
+		    !(has && supply_find_used_up(&has->report, NULL)))
+			return true;
+	}
+	return false;
+}
+
 /* A lost node's apps need the same room as those of a drained one. */
 static void gather_apps(struct master *m, struct problem_list *problems, struct http_req *r,
 			struct arena *a, struct loss_facts *f)
@@ -59,6 +71,7 @@ static void gather_apps(struct master *m, struct problem_list *problems, struct 
 		const struct drain_plan *p = entry->value;
 		struct agent_standing agent;
 		(void)mesos_standing(m->mesos, p->agent_id, &agent); /* it was just listed */
+		const bool has_peer = has_supplied_peer(m, &plans.by_id, p->agent_id);
 		for (size_t i = 0; i < p->count; i++) {
 			const struct drain_row *row = &p->rows[i];
 			if (row->is.is_standby || !marathon_shows(m->marathon, r, row->app->id))
@@ -69,7 +82,7 @@ static void gather_apps(struct master *m, struct problem_list *problems, struct 
 				.id = row->app->id,
 				.runs_elsewhere = row->is.ready_elsewhere > 0,
 				.has_volume = departure_is_bound(row->is.spec),
-				.has_room = row->is.room > 0,
+				.has_room = row->is.room > 0 && has_peer,
 				.has_image = !problems_find(problems, PROBLEM_IMAGE_ONE_NODE,
 							    row->app->id),
 			};

@@ -4,6 +4,7 @@
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/mesos/supplies.h"
 
 /* Free space changes all the time. Less than this part more must not overturn a plan's choice. */
 #define NOTABLE_PART 16
@@ -105,12 +106,13 @@ static bool consider(void *arg, const mesos_v1_AgentInfo *info,
 		return true;
 	bool fits = check_disks(c, info, &c->refusal) == 0 &&
 		    check_fit(c, info, free_, &c->refusal) == 0;
-	bool is_roomier = has->report.free_bytes - c->best_bytes > c->best_bytes / NOTABLE_PART;
+	const int64_t room = supply_find_used_up(&has->report, NULL) ? 0 : has->report.free_bytes;
+	bool is_roomier = room - c->best_bytes > c->best_bytes / NOTABLE_PART;
 	bool better = !c->best || (fits != c->best_fits ? fits : is_roomier);
 	if (better && (fits || call->any)) {
 		c->best = id;
 		c->best_fits = fits;
-		c->best_bytes = has->report.free_bytes;
+		c->best_bytes = room;
 	}
 	return true;
 }

@@ -3,6 +3,7 @@
 
 #include "roles/master/marathon/volumes.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/mesos/supplies.h"
 
 /* The files that would move from one node to the node of their copies. */
 struct takeover_fit {
@@ -49,6 +50,23 @@ static const char *misfit_of(struct storage *s, struct arena *a, const struct vo
 	return fit.misfit.code != 0 ? arena_strdup(a, fit.misfit.text) : NULL;
 }
 
+/* A takeover writes files and starts processes, whatever room is reserved for it. */
+static const char *shortage_at_copy(struct storage *s, struct arena *a,
+				    const struct volume_list *all, const volume_Volume *v)
+{
+	const char *agent_id = copy_agent_of(s, v), *host, *ip;
+	protect_Supply lacks;
+	volume_each(all, other)
+		if (select_is_live(other) && cstr_eq(other->standby_of, v->name))
+			agent_id = other->agent_id;
+	const struct agent_volumes *has =
+		agent_id ? volume_index_report(&s->index, agent_id) : NULL;
+	if (!has || !supply_find_used_up(&has->report, &lacks) ||
+	    !mesos_agent_address(s->master->mesos, agent_id, &host, &ip))
+		return NULL;
+	return arena_printf(a, "%s has run out of %s", host, supply_name(lacks.kind));
+}
+
 /* A standby is recorded once it is whole, but a copy of files as soon as its node is chosen. */
 static bool has_whole_copy(const struct storage *s, const volume_Volume *v)
 {
@@ -77,6 +95,7 @@ void loss_facts_of_storage(struct storage *s, struct arena *a, struct loss_facts
 	volume_each(&all, v) {
 		if (v->state != volume_Volume_State_READY || v->standby_of || v->follows)
 			continue;
+		const char *shortage = shortage_at_copy(s, a, &all, v);
 		f->volumes[f->volume_count++] = (struct loss_volume){
 			.node = v->node,
 			.name = v->name,
@@ -85,7 +104,7 @@ void loss_facts_of_storage(struct storage *s, struct arena *a, struct loss_facts
 			.is_database = v->protection == protect_Record_Method_POSTGRES,
 			.is_leased = v->failover,
 			.fails_over = volume_index_fails_over(&s->index, select_key(v)),
-			.misfit = misfit_of(s, a, &all, v),
+			.misfit = shortage ? shortage : misfit_of(s, a, &all, v),
 		};
 	}
 }

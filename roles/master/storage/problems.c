@@ -2,8 +2,8 @@
 /* Finds what puts data at risk. */
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/storage/job/fallbacks.h"
+#include "roles/master/storage/shortages.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/disk_space.h"
 #include "roles/terminal/amounts.h"
 
 #define OVERDUE_US       (6 * HOUR)
@@ -276,25 +276,6 @@ static void check_together(struct problem_list *l, const struct volume_list *all
 	map_fini(&last);
 }
 
-static void check_disk(struct storage *s, struct problem_list *l, const char *agent_id,
-		       const volume_Report *report)
-{
-	const char *host, *ip;
-	enum disk_space space = disk_space_of(report->free_bytes, report->total_bytes);
-	/* Once listed, it needs half as much again, so that it does not come and go. */
-	if (disk_space_of(report->free_bytes / 3 * 2, report->total_bytes) == DISK_SPACE_AMPLE ||
-	    !mesos_agent_address(s->master->mesos, agent_id, &host, &ip))
-		return;
-	if (space == DISK_SPACE_AMPLE && !problems_had(l, PROBLEM_DISK_FILLING, host))
-		return;
-	bool full = space == DISK_SPACE_NONE;
-	problems_add(l, full ? PROBLEM_DISK_FULL : PROBLEM_DISK_FILLING, host,
-		     full ? "its disk has %s of %s free, so new [tasks|containers] avoid it"
-			  : "its disk has %s of %s free",
-		     amounts_bytes(&l->arena, report->free_bytes),
-		     amounts_bytes(&l->arena, report->total_bytes));
-}
-
 static void check_trash(struct storage *s, struct problem_list *l, const char *agent_id,
 			const volume_Report *report)
 {
@@ -453,7 +434,9 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 	}
 	map_each(&s->index.reports, row) {
 		const struct agent_volumes *agent = row->value;
-		check_disk(s, l, row->key, &agent->report);
+		const char *host, *ip;
+		if (mesos_agent_address(m->mesos, row->key, &host, &ip))
+			shortages_find_problems(l, host, &agent->report);
 		check_trash(s, l, row->key, &agent->report);
 	}
 	if (!m->node.rehearsal) { /* it makes no backups */

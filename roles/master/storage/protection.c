@@ -14,6 +14,7 @@
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/logged.h"
+#include "roles/mesos/supplies.h"
 #include "store/features.h"
 
 #define LOOK_US    (250 * MSEC)
@@ -417,6 +418,7 @@ static protect_Site *site_of(struct storage *s, struct arena *a, const volume_Vo
 				.leaving = standing.draining || standing.drained,
 				.task = (char *)standby_running_task(m->marathon, app, v->agent_id),
 				.free_bytes = has ? has->report.free_bytes : 0 };
+	site->has_lacks = has && supply_find_used_up(&has->report, &site->lacks);
 	return site;
 }
 

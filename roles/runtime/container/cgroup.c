@@ -428,6 +428,11 @@ int cgroup_write(const struct cgroup_host *h, const char *path, enum cgroup_ctl 
 	return old ? write_file(name, text, e) : write_v2(h, path, file, text, e);
 }
 
+int64_t cgroup_read_number(const struct cgroup_host *h, const char *path, enum cgroup_ctl ctl, const char *file)
+{
+	return read_number(h->v1[ctl][0] ? h->v1[ctl] : h->v2, path, file, 0);
+}
+
 void cgroup_copy_limits(const struct cgroup_host *h, const char *path, const char *from)
 {
 	static const struct { enum cgroup_ctl ctl; const char *v1, *v2; } files[] = {

@@ -82,6 +82,8 @@ int cgroup_add(const struct cgroup_host *h, const char *path, enum cgroup_ctl ct
  */
 int cgroup_write(const struct cgroup_host *h, const char *path, enum cgroup_ctl ctl, const char *v1_file, const char *v2_file,
 		 const char *text, struct err *e);
+/* Reads a file that has one name in both cgroup versions. 0 if it is missing or says "max". */
+int64_t cgroup_read_number(const struct cgroup_host *h, const char *path, enum cgroup_ctl ctl, const char *file);
 
 /* Lists the processes directly in the group; the caller frees *out. A missing group has none. */
 size_t cgroup_pids(const struct cgroup_host *h, const char *path, pid_t **out);

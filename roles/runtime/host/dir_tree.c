@@ -52,6 +52,7 @@ static int empty_dir(int fd, dev_t dev, int depth, struct err *e)
 
 static void add_entry(struct dir_tree_usage *u, const struct stat *st)
 {
+	u->files++;
 	u->bytes += (int64_t)st->st_blocks * 512 /
 		    (S_ISDIR(st->st_mode) ? 1 : (int64_t)MAX(st->st_nlink, (nlink_t)1));
 	if (st->st_mtime > 0 && st->st_mtime < INT64_MAX / SEC - 1) /* a task can set any time */

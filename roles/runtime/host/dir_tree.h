@@ -7,7 +7,7 @@
 /* Removes a directory tree without following symlinks or crossing mounts. */
 int dir_tree_remove(const char *path, struct err *e);
 struct dir_tree_usage {
-	int64_t bytes;
+	int64_t bytes, files;
 	int64_t written_us; /* the newest change of contents, by the wall clock */
 };
 struct dir_tree_usage dir_tree_measure(const char *path); /* blocking call */
