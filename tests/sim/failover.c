@@ -6,6 +6,7 @@
  *
  *   - Only the server on the volume's home acknowledges commits.
  *   - A server that serves has every acknowledged commit, unless all disks that had to keep it went back.
+ *   - A full disk moves the database only to a disk with room, at most once, and asks nobody.
  *   - When the faults end, commits are acknowledged and a standby is in sync, if need be after the
  *     operator has chosen the copy with more log.
  */
@@ -46,6 +47,7 @@ struct sim_server {
 
 struct sim_node {
 	bool on, cut; /* cut: from the leader, but perhaps not from the others */
+	bool is_full; /* its disk; at worst, its servers still write */
 	int away_ticks;
 	uint64_t connection;
 	struct sim_server volume, copy; /* the volume's directory, and the standby volume's */
@@ -60,8 +62,8 @@ struct sim_keeper {
 	struct failover_facts facts;
 	uint64_t watched, primary_run;
 	uint64_t mark_lsn, mark_epoch, mark_run;
-	int64_t heard_us, known_us, stalled_us;
-	bool holds, swaps;
+	int64_t heard_us, known_us, stalled_us, starved_us;
+	bool holds, swaps, flees;
 };
 
 struct late_order {
@@ -82,6 +84,7 @@ struct failover_world {
 	/* Replicated: */
 	struct failover_record record;
 	int home, standby, successor;
+	bool has_fled;                /* from a full disk, lately */
 	struct failover_record saved; /* in a backup that has the same copies; epoch 0: none */
 
 	/* The leader's: */
@@ -251,6 +254,7 @@ static struct failover_copy look_at(struct failover_world *w, int n, bool primar
 	return (struct failover_copy){
 		.lost = node->away_ticks > LOST_TICKS ? BECAUSE_NODE_LOST : BECAUSE_NONE,
 		.leaving = w->leaving == n ? BECAUSE_DRAIN : BECAUSE_NONE,
+		.lacks = node->is_full && is_connected(w, n) ? BECAUSE_NO_BYTES : BECAUSE_NONE,
 		.answers = answering(w, n, primary) != NULL,
 		.run = s->run,
 		.end = is_connected(w, n) ? end_of(&s->files) : (struct failover_end){ 0 },
@@ -291,6 +295,10 @@ static void look(struct failover_world *w)
 		!f->primary.lost && (!f->connected || (home->volume.runs && home->volume.hangs));
 	k->stalled_us = f->unresponsive && f->standby.answers ? k->stalled_us + 5 * SEC : 0;
 	f->stalled_us = k->stalled_us;
+	k->starved_us = f->primary.lacks && f->standby.answers ? k->starved_us + 2 * SEC : 0;
+	f->starved_us = k->starved_us;
+	f->starved_lately = w->has_fled;
+	f->switch_failed = f->primary.lacks && chance(w, 3);
 	f->silent_us = w->now_us - k->heard_us;
 	f->away_us =
 		(w->now_us - k->known_us) * 20; /* so that standbys are given up within a run */
@@ -303,7 +311,13 @@ static void look(struct failover_world *w)
 	const bool needs_reason =
 		d.step == FAILOVER_ASK || d.step == FAILOVER_PROMOTE || d.step == FAILOVER_SWITCH;
 	CHECK(w, needs_reason == (d.reason != BECAUSE_NONE), "a step and its reason disagree");
+	if (d.reason == BECAUSE_NO_BYTES) {
+		CHECK(w, d.step != FAILOVER_ASK, "a full disk waits for the operator");
+		CHECK(w, !w->nodes[standby].is_full, "the database flees to a full disk");
+		CHECK(w, !w->has_fled, "the database flees again");
+	}
 	k->step = d.step;
+	k->flees = d.reason == BECAUSE_NO_BYTES;
 	if (k->step > FAILOVER_ASK)
 		tell(w, "step", (int)k->step);
 }
@@ -490,6 +504,7 @@ static void keep(struct failover_world *w)
 		return;
 	case PHASE_RECORD:
 		record_step(w, FAILOVER_PROMOTE);
+		w->has_fled |= k->flees;
 		k->phase = PHASE_INSTALL;
 		return;
 	case PHASE_INSTALL:
@@ -605,6 +620,8 @@ static void disturb(struct failover_world *w)
 	if (chance(w, 2 * rarity))
 		node->copy.runs = false;
 	node->volume.hangs ^= chance(w, node->volume.hangs ? 20 : 300);
+	node->is_full ^= chance(w, node->is_full ? 30 : 100);
+	w->has_fled &= !chance(w, 200);
 	if (chance(w, rarity))
 		elect(w);
 	w->apart[n] |= chance(w, rarity);

@@ -22,7 +22,7 @@ test_protect_shows_its_plan_and_restarts_nothing() {
 	dcos backup schedule --store "$(node_of /shop/rows):$WORK/store" --passphrase-file "$WORK/pass"
 	dcos compose protect --yes
 	sql_is 'SELECT pg_postmaster_start_time()' "$started"
-	sql_is 'SELECT sync_state, ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)' 'sync|t'
+	sql_is "SELECT sync_state, ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid) WHERE application_name <> 'dcos'" 'sync|t'
 	dcos volume list
 	dcos status | tee "$WORK/status"
 	grep '/shop/rows .*standby .*in sync' "$WORK/status"

@@ -121,6 +121,24 @@ static enum failover_step towards_sync(const struct failover_record *r,
 	return f->replayed_lsn >= f->mark_lsn ? FAILOVER_SYNC : FAILOVER_WAIT;
 }
 
+/*
+ * A machine that has run out of a supply is not lost, so its database moves only to a better one,
+ * and only without a loss. Otherwise nobody is asked: the primary may still serve its readers.
+ */
+static bool flees_shortage(const struct failover_record *r, const struct failover_facts *f)
+{
+	const bool is_better = !f->standby.lacks && !f->standby.leaving && !f->starved_lately;
+	return f->starved_us >= FAILOVER_STARVED_US && is_better &&
+	       without_primary(r, f, f->primary.lacks).step == FAILOVER_PROMOTE;
+}
+
+static struct failover_decision leave_shortage(const struct failover_facts *f)
+{
+	const bool is_orderly = f->primary.answers && f->near && !f->locked && !f->switch_failed;
+	return (struct failover_decision){ .step = is_orderly ? FAILOVER_SWITCH : FAILOVER_PROMOTE,
+					   .reason = f->primary.lacks };
+}
+
 static struct failover_decision with_both(const struct failover_record *r,
 					  const struct failover_facts *f)
 {
@@ -136,6 +154,8 @@ static struct failover_decision with_both(const struct failover_record *r,
 		return just(FAILOVER_UNSYNC);
 	if (f->waits_for != 0 && !waits)
 		return just(FAILOVER_RELEASE);
+	if (flees_shortage(r, f))
+		return leave_shortage(f);
 	if (!f->streams && !f->standby_stays && f->away_us > FAILOVER_REBUILD_US)
 		return just(FAILOVER_DROP);
 	if (!f->streams || !f->standby.answers)
@@ -152,6 +172,7 @@ struct failover_decision failover_decide(const struct failover_record *r,
 	assert(r->has_standby || !r->in_sync);
 	assert(r->epoch > 0);
 	assert(f->unresponsive || f->stalled_us == 0);
+	assert(f->primary.lacks || f->starved_us == 0);
 	if (is_known(r->promoted))
 		return after_promotion(r, f);
 	if (f->waits_for > r->epoch) /* the masters were restored from a backup */
@@ -167,7 +188,9 @@ struct failover_decision failover_decide(const struct failover_record *r,
 				       f->connected ? BECAUSE_DATABASE_HUNG : BECAUSE_NODE_HUNG);
 	if (!f->admitted) /* a server that runs was admitted by an earlier leader */
 		return f->primary.answers ? just(FAILOVER_ADMIT) : before_start(r, f);
-	return f->primary.answers ? with_both(r, f) : just(FAILOVER_WAIT);
+	if (f->primary.answers)
+		return with_both(r, f);
+	return flees_shortage(r, f) ? leave_shortage(f) : just(FAILOVER_WAIT);
 }
 
 struct failover_record failover_apply(struct failover_record r, enum failover_step step,

@@ -26,7 +26,8 @@
 #define FAILOVER_SILENT_US  (3 * SEC)    /* commits wait this long for a standby that is not lost */
 #define FAILOVER_RETURN_US  (15 * SEC)   /* for the other copy's agent, after both were away */
 #define FAILOVER_STALLED_US (25 * SEC)   /* for a primary that shows no work */
-#define FAILOVER_REPEAT_US  HOUR         /* a second hang within this time follows the database */
+#define FAILOVER_STARVED_US (6 * SEC)    /* for a primary whose server has run out of a supply */
+#define FAILOVER_REPEAT_US  HOUR         /* a cause that returns so soon follows the database */
 #define FAILOVER_REBUILD_US (5 * MINUTE) /* for a standby's node, which may be rebooting */
 
 /* Two copies of one database lie on one line of timelines, so their ends can be compared. */
@@ -45,9 +46,10 @@ struct failover_record {
 struct failover_copy {
 	enum takeover_reason lost;    /* why it cannot run where it is, if so */
 	enum takeover_reason leaving; /* DRAIN or UPDATE, if so */
-	bool answers;                 /* its server runs */
-	uint64_t run;                 /* of that server */
-	struct failover_end end;      /* of its log; the standby's is read before the primary's */
+	enum takeover_reason lacks; /* NO_BYTES to NO_MEMORY, if its machine has run out of that */
+	bool answers;               /* its server runs */
+	uint64_t run;               /* of that server */
+	struct failover_end end;    /* of its log; the standby's is read before the primary's */
 };
 
 struct failover_facts {
@@ -64,6 +66,10 @@ struct failover_facts {
 	bool unresponsive;  /* the primary should run, but neither answers nor refuses the keeper */
 	int64_t stalled_us; /* for so long, the standby has seen it complete no write either */
 	bool hung_lately;   /* that has caused a takeover within FAILOVER_REPEAT_US */
+
+	int64_t starved_us; /* for so long, its machine has lacked a supply and probes have failed */
+	bool starved_lately; /* the same lack has caused a takeover within FAILOVER_REPEAT_US */
+	bool switch_failed;  /* a moment ago */
 
 	/* By the primary's server: */
 	uint64_t waits_for; /* the epoch of the standby that commits wait for; 0: none */

@@ -26,6 +26,7 @@
  * `now` is read before `lsn`, so the log up to `lsn` has every commit that was acknowledged by then.
  * The replay of a segment switch jumps to the segment's end, while the primary may still be writing the
  * padding. The standby would seem to be ahead of its primary, so its `lsn` is then what it has received.
+ * A primary whose network drops full packets must count as silent, before its standby is out of sync.
  */
 /* clang-format off */
 #define STATE_SQL \
@@ -39,6 +40,7 @@
 	"'replayed', replayed - '0/0'," \
 	"'commit', " US_OF("pg_last_xact_replay_timestamp()") "," \
 	"'loaded', " US_OF("pg_conf_load_time()") "," \
+	"'padding', CASE WHEN NOT r THEN repeat(' ', 1500) END," \
 	"'here', current_database()," \
 	"'free', (SELECT min(datname::text) FROM pg_database WHERE datname IN ('postgres', 'template1')" \
 	"         AND datallowconn AND datconnlimit <> -2 AND oid NOT IN (SELECT objid FROM pg_locks" \

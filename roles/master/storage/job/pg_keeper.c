@@ -71,10 +71,22 @@ static enum takeover_reason loss_of(const volume_Volume *v, const protect_Site *
 	return !v || v->state == volume_Volume_State_MISSING ? BECAUSE_FILES_MISSING : BECAUSE_NONE;
 }
 
+static enum takeover_reason lack_of(const protect_Site *site)
+{
+	static const enum takeover_reason reasons[] = {
+		[protect_Supply_Kind_BYTES] = BECAUSE_NO_BYTES,
+		[protect_Supply_Kind_INODES] = BECAUSE_NO_INODES,
+		[protect_Supply_Kind_PROCESSES] = BECAUSE_NO_PROCESSES,
+		[protect_Supply_Kind_MEMORY] = BECAUSE_NO_MEMORY,
+	};
+	return site->has_lacks ? reasons[site->lacks.kind] : BECAUSE_NONE;
+}
+
 static struct failover_copy ask_server(struct standby_keeper *k, struct pg_console *c,
 				       const volume_Volume *v, const protect_Site *site)
 {
 	struct failover_copy copy = { .lost = loss_of(v, site),
+				      .lacks = lack_of(site),
 				      .leaving = site->leaving ? BECAUSE_DRAIN : BECAUSE_NONE };
 	if (!v)
 		pg_console_close(c);
@@ -173,7 +185,8 @@ static void gather(struct standby_keeper *k)
 		f->standby.leaving = BECAUSE_UPDATE;
 	if (w->is.update == protect_Watch_Update_SWITCHOVER)
 		f->primary.leaving = BECAUSE_UPDATE;
-	if (time_now_us() < k->switch_after_us)
+	f->switch_failed = time_now_us() < k->switch_after_us;
+	if (f->switch_failed)
 		f->primary.leaving = BECAUSE_NONE;
 	if (!f->primary.lost && w->is.app_fails && f->admitted && !f->primary.answers)
 		f->primary.lost = BECAUSE_CRASHES;
@@ -192,8 +205,9 @@ static void gather(struct standby_keeper *k)
 		k->heard_us = now_us;
 		pg_lockout_gather(k->job, w, &k->primary, f);
 	}
-	const bool is_there = is_gated ? f->standby.end.timeline != 0
-				       : w->is.standby->connected && !w->is.standby->leaving;
+	const bool should_leave = w->is.standby->leaving || (f->standby.lacks && w->is.agents > 2);
+	const bool is_there =
+		is_gated ? f->standby.end.timeline != 0 : w->is.standby->connected && !should_leave;
 	f->standby_stays = f->standby.leaving && k->w.is.agents <= 2;
 	if (is_there || !r->has_standby || !f->connected)
 		k->known_us = now_us;
@@ -386,7 +400,9 @@ static int keep_up(struct standby_keeper *k)
 		return j->err.code;
 	if (k->facts.primary.answers) {
 		k->report.losses = r->has_standby ? pg_losses_keep(&k->losses, &k->primary) : NULL;
-		if ((!r->ending && pg_limit_slots(w, &k->primary) != 0) ||
+		/* A full disk takes no setting, which says nothing about the standby. */
+		const bool takes_settings = !r->ending && !k->facts.primary.lacks;
+		if ((takes_settings && pg_limit_slots(w, &k->primary) != 0) ||
 		    (w->is.schedule_us == 0 && pg_slot_drop(&k->primary, POSTGRES_LOG_SLOT) != 0))
 			return j->err.code;
 		const int rc =
@@ -428,7 +444,9 @@ static void report_without_stream(struct standby_keeper *k)
 		report(k, protect_Replica_State_STARTING, "the standby is catching up");
 		return;
 	}
-	if (k->facts.standby.answers)
+	if (k->facts.standby.lacks)
+		why = reason_words(k->facts.standby.lacks);
+	else if (k->facts.standby.answers)
 		why = arena_printf(
 			a, "the standby does not receive the log; see `dcos task log %s stderr`",
 			w->is.standby->task);
@@ -444,7 +462,9 @@ static void report_standby(struct standby_keeper *k, struct failover_decision d)
 	const struct failover_facts *f = &k->facts;
 	struct arena *a = k->job->arena;
 	const bool is_stopped = !w->is.primary->task && f->connected && !f->primary.answers;
-	k->report.primary_silent = f->unresponsive;
+	/* A new standby mends neither the primary's machine nor the way to it. */
+	const bool is_hindered = f->primary.lacks || k->stall.failed_probes > 0;
+	k->report.primary_silent = f->unresponsive || (is_hindered && d.step != FAILOVER_ASK);
 	if (d.step == FAILOVER_ASK)
 		report(k, protect_Replica_State_UNDECIDED,
 		       arena_printf(a, "%s%s%s", reason_words(d.reason), d.obstacle ? ", and " : "",

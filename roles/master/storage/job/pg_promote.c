@@ -283,9 +283,13 @@ static int switch_locked(struct volume_job *j, struct volume_watch *w, struct pg
 	if (pg_mirror_open(j, j->arena, w, true, &mirror) != 0 ||
 	    pg_mirror_pass(&mirror, false) != 0 || pg_mirror_pass(&mirror, false) != 0)
 		return j->err.code;
-	/* The checkpoints shorten the two shutdowns, for which clients wait. */
+	/*
+	 * The checkpoints shorten the two shutdowns, for which clients wait. On a full disk, a
+	 * checkpoint crashes the server.
+	 */
 	if (leader_await_images(j, &old, job_node_of(w->standby)) != 0 ||
-	    pg_console_run(primary, CHECKPOINT_US, "CHECKPOINT;") != 0 ||
+	    (!w->is.primary->has_lacks &&
+	     pg_console_run(primary, CHECKPOINT_US, "CHECKPOINT;") != 0) ||
 	    pg_console_run(standby, CHECKPOINT_US, "CHECKPOINT;") != 0 ||
 	    pg_copy_settings(primary, standby) != 0)
 		return j->err.code;

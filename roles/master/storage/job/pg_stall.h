@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Finds out whether a primary that does not answer its keeper still does work. Its agent may be at
- * fault, or its machine busy, so the standby is the witness: the primary works if its WAL arrives, or
- * if it completes a write that the standby asks for. A primary that refuses the keeper, as in crash
- * recovery, has answered.
+ * Finds out whether a primary does its clients' work. The keeper's own session is old and local, so
+ * the standby probes like a client: a new connection over the network, full packets both ways, and
+ * a new file in the data directory. A probe that fails may be the standby's fault, so it counts only
+ * together with a fact about the primary:
+ *
+ *   stalled   it is silent towards the keeper too, and sends no WAL. A refusal, as in crash
+ *             recovery, is an answer.
+ *   starved   its machine has run out of a supply.
  */
 #pragma once
 
@@ -13,8 +17,16 @@
 struct pg_stall {
 	int64_t looked_us, stalled_us;
 	uint64_t standby_lsn; /* when the stall began */
+
+	int64_t probe_after_us;
+	unsigned failed_probes;   /* in a row */
+	int64_t starved_since_us; /* of the first such probe during a shortage; 0: there is none */
+	int64_t starved_until_us; /* of the last */
 };
 
-/* Sets unresponsive, stalled_us and hung_lately, after the facts about both copies. */
+/*
+ * Sets the facts about hangs and shortages, after those about both copies. If the primary takes no
+ * new session, this closes the old one, and the primary no longer answers.
+ */
 void pg_stall_gather(struct volume_job *j, struct pg_stall *s, const struct volume_watch *w,
-		     const struct pg_console *primary, struct failover_facts *f);
+		     struct pg_console *primary, struct failover_facts *f);

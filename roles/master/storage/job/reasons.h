@@ -19,6 +19,10 @@
 	X(DRAIN,          "drain",          "its server is drained") \
 	X(UPDATE,         "update",         "its image is updated") \
 	X(COMMAND,        "command",        "a user has asked for it") \
+	X(NO_BYTES,       "disk-full",      "the disk of its server is full") \
+	X(NO_INODES,      "no-inodes",      "the disk of its server has no inodes left") \
+	X(NO_PROCESSES,   "no-processes",   "its server has run out of processes") \
+	X(NO_MEMORY,      "no-memory",      "its server has run out of memory") \
 	/* What keeps the standby from taking over: */ \
 	X(NOT_COMPARED,   "not-compared",   "its files cannot be compared with the standby's") \
 	X(NOT_IN_SYNC,    "not-in-sync",    "the standby may lack its last commits") \
