@@ -231,8 +231,8 @@ jq() {
 	local argument out status
 	for argument in "$@"; do
 		if [[ $argument =~ ^-[a-zA-Z]*e[a-zA-Z]*$ ]]; then
-			out=$(command jq "$@")
-			status=$?
+			status=0
+			out=$(command jq "$@") || status=$?
 			[ -z "$out" ] || printf '%s\n' "$out"
 			[ $status = 0 ] && [ -n "$out" ]
 			return

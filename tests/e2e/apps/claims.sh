@@ -118,7 +118,8 @@ test_an_automatic_update_gives_way_to_a_stop() {
 	dcos compose stop
 	not wait $!
 	said 'gave way to the stop of /shop/web'
-	is_at_rest
+	work 'all(.title != "an automatic update")'
+	eventually 40 is_at_rest # a copy that the update had ordered is listed until its removal
 	dcos marathon app show /shop/web | jq -e '.instances == 0'
 }
 
