@@ -17,6 +17,13 @@ task('a rollback states the loss, and returns the data', 'projects/wiki', async 
 	);
 });
 
+task('the tab Data says which copies include each place', 'projects/album/data', async (hands) => {
+	const row = hands.page.getByRole('table', { name: 'Places of data' }).getByRole('row');
+	await row.filter({ hasText: /data\s*A volume of the project(\s*Included){3}/ }).waitFor();
+	await row.filter({ hasText: /photos\s*A path of the server(\s*Left out){3}/ }).waitFor();
+	await hands.look('places');
+});
+
 task('a release waits until an import is cancelled', 'projects/wiki', async (hands) => {
 	const importer = spawn('dcos', ['volume', 'import', '--yes', '/wiki/data']);
 	await hands.see('wiki: an import');

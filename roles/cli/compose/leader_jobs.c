@@ -127,11 +127,12 @@ static int check_all_is_saved(struct project *p, bool is_partial, struct err *e)
 			lost);
 	if (!left_out || is_partial)
 		return 0;
+	const char *advice = data_list_advise_label(&p->facts, list);
 	return err_set(
 		e, E_CONFLICT,
-		"a restore point would leave out %.160s; " TRIAL_DATA_ADVICE
-		". To update without a way back for that data, run `%s auto-update on --partial`",
-		left_out, project_command(p));
+		"a restore point would leave out %.160s; %s. To update without a way back for "
+		"that data, run `%s auto-update on --partial`",
+		left_out, advice ? advice : TRIAL_DATA_ADVICE, project_command(p));
 }
 
 /* -> {verdict, reason} */

@@ -10,13 +10,25 @@ static bool is_within(const char *path, struct str directory)
 	return str_starts(str_of(path), directory) && strchr("/", path[directory.len]);
 }
 
-bool data_list_excludes(const struct dom *app, const char *path)
+static bool is_in_label(const struct dom *app, const char *label, const char *path)
 {
-	for (struct str rest = str_of(dom_text(app, "labels." DATA_LIST_LABEL, "")), item;
-	     parse_item(&rest, &item);)
+	const char *paths = dom_text(dom_find(dom_find(app, "labels"), label), "", "");
+	for (struct str rest = str_of(paths), item; parse_item(&rest, &item);)
 		if (item.len > 0 && is_within(path, item))
 			return true;
 	return false;
+}
+
+bool data_list_excludes(const struct dom *app, const char *path)
+{
+	return is_in_label(app, DATA_LIST_LABEL, path);
+}
+
+const struct data_entry *data_list_find(const struct data_entry *list, const char *name)
+{
+	while (list && !cstr_eq(list->name, name))
+		list = list->next;
+	return list;
 }
 
 void data_list_add(struct arena *a, struct data_entry **list, enum data_place place,
@@ -54,13 +66,22 @@ static const char *source_of(const struct dom *mount)
 	return dom_text(mount, "external.name", dom_text(mount, "hostPath", ""));
 }
 
-static bool is_declared_no_data(const struct dom *apps, const char *name)
+/* Whether a service mounts the volume or the server's path at a path that the label lists. */
+static bool is_declared(const struct dom *apps, const char *label, const char *name)
 {
 	dom_each(apps, app)
 		dom_each(dom_at(app, "container.volumes"), mount)
 			if (cstr_eq(source_of(mount), name) &&
-			    data_list_excludes(app, dom_text(mount, "containerPath", "")))
+			    is_in_label(app, label, dom_text(mount, "containerPath", "")))
 				return true;
+	return false;
+}
+
+static bool has_other_users(const char *group, const struct dom *volume)
+{
+	dom_each(dom_find(volume, "users"), user)
+		if (!is_in_group(user->text, group))
+			return true;
 	return false;
 }
 
@@ -71,15 +92,23 @@ static enum data_place place_of_volume(const char *group, const struct dom *apps
 	bool has_service = false;
 	if (!cstr_eq(dom_text(volume, "kind", "NAMED"), "NAMED"))
 		return DATA_PACKAGE;
-	dom_each(users, user)
-		if (!is_in_group(user->text, group))
-			return DATA_SHARED_VOLUME;
+	if (has_other_users(group, volume))
+		return DATA_SHARED_VOLUME;
 	dom_each(apps, app)
 		has_service |= dom_lists(users, dom_text(app, "id", ""));
 	return has_service || !dom_first(users) ? DATA_OWN_VOLUME : DATA_PACKAGE;
 }
 
-static void add_mount(struct data_entry **list, const char *group, const struct dom *mount)
+static enum data_place place_outside(const char *group, const struct dom *volumes, const char *name)
+{
+	dom_each(volumes, v)
+		if (cstr_eq(dom_text(v, "name", ""), name) && has_other_users(group, v))
+			return DATA_SHARED_VOLUME;
+	return DATA_NAMED_VOLUME;
+}
+
+static void add_mount(struct data_entry **list, const char *group, const struct dom *volumes,
+		      const struct dom *mount)
 {
 	const char *name = source_of(mount);
 	if (!dom_find(mount, "external")) {
@@ -88,7 +117,7 @@ static void add_mount(struct data_entry **list, const char *group, const struct 
 	} else if (!cstr_eq(dom_text(mount, "external.provider", "dcos"), "dcos")) {
 		data_list_add(mount->arena, list, DATA_EXTERNAL, name);
 	} else if (!is_in_group(name, group)) {
-		data_list_add(mount->arena, list, DATA_SHARED_VOLUME, name);
+		data_list_add(mount->arena, list, place_outside(group, volumes, name), name);
 	}
 }
 
@@ -99,15 +128,17 @@ struct data_entry *data_list(const char *group, const struct dom *apps, const st
 		const char *name = dom_text(v, "name", ""), *state = dom_text(v, "state", "");
 		const bool is_live = cstr_eq(state, "READY") || cstr_eq(state, "UNREACHABLE") ||
 				     cstr_eq(state, "MISSING");
-		if (is_live && is_in_group(name, group) && !volume_is_anchor(name) &&
-		    !dom_find(v, "standby_of") && !is_declared_no_data(apps, name))
+		const bool belongs =
+			is_in_group(name, group) || is_declared(apps, DATA_LIST_OWN_LABEL, name);
+		if (is_live && belongs && !volume_is_anchor(name) && !dom_find(v, "standby_of") &&
+		    !is_declared(apps, DATA_LIST_LABEL, name))
 			data_list_add(apps->arena, &list, place_of_volume(group, apps, v), name);
 	}
 	dom_each(apps, app)
 		dom_each(dom_at(app, "container.volumes"), mount)
 			if (cstr_eq(dom_text(mount, "mode", ""), "RW") &&
-			    !is_declared_no_data(apps, source_of(mount)))
-				add_mount(&list, group, mount);
+			    !is_declared(apps, DATA_LIST_LABEL, source_of(mount)))
+				add_mount(&list, group, volumes, mount);
 	return list;
 }
 
@@ -119,4 +150,15 @@ const char *data_list_left_out(struct arena *a, const struct data_entry *list,
 		if (!covers(list->place))
 			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", list->name);
 	return names.len > 0 ? arena_str(a, buf_view(&names)) : NULL;
+}
+
+const char *data_list_advise_label(struct arena *a, const struct data_entry *list)
+{
+	for (; list; list = list->next)
+		if (list->place == DATA_NAMED_VOLUME)
+			return arena_printf(a,
+					    "if only this project uses %.80s, list its path in the "
+					    "service's label " DATA_LIST_OWN_LABEL,
+					    list->name);
+	return NULL;
 }

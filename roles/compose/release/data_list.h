@@ -4,11 +4,14 @@
 
 #include "net/dom.h"
 
-#define DATA_LIST_LABEL "DCOS_NO_DATA" /* of a service: paths in its container, with commas */
+/* Labels of a service. Each lists paths in its container, with commas. */
+#define DATA_LIST_LABEL     "DCOS_NO_DATA"
+#define DATA_LIST_OWN_LABEL "DCOS_OWN_DATA" /* volumes that are named outside of the project */
 
 enum data_place {
 	DATA_OWN_VOLUME,
-	DATA_SHARED_VOLUME, /* named outside of the project, or used by another project */
+	DATA_NAMED_VOLUME,  /* named outside of the project, and not declared as its own */
+	DATA_SHARED_VOLUME, /* used by another project */
 	DATA_PACKAGE,       /* the volume of an app in the project's group that is no service */
 	DATA_SERVER_PATH,
 	DATA_EXTERNAL, /* NFS and other drivers */
@@ -28,6 +31,8 @@ void data_list_add(struct arena *a, struct data_entry **list, enum data_place pl
 		   const char *name);
 /* Whether the labels of this app or service say that the path holds no data. */
 bool data_list_excludes(const struct dom *app, const char *path);
+/* NULL if the list has no such entry. */
+const struct data_entry *data_list_find(const struct data_entry *list, const char *name);
 
 static inline bool data_is_in_points(enum data_place place)
 {
@@ -36,9 +41,17 @@ static inline bool data_is_in_points(enum data_place place)
 
 static inline bool data_is_in_clones(enum data_place place)
 {
-	return place == DATA_OWN_VOLUME || place == DATA_SHARED_VOLUME;
+	return place == DATA_OWN_VOLUME || place == DATA_NAMED_VOLUME ||
+	       place == DATA_SHARED_VOLUME;
+}
+
+static inline bool data_is_in_backups(enum data_place place)
+{
+	return data_is_in_clones(place) || place == DATA_PACKAGE;
 }
 
 /* The names of the entries that are not covered, with commas; or NULL. */
 const char *data_list_left_out(struct arena *a, const struct data_entry *list,
 			       bool (*covers)(enum data_place place));
+/* How to bring a volume that is named outside of the project into restore points; NULL without one. */
+const char *data_list_advise_label(struct arena *a, const struct data_entry *list);

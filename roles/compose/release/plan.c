@@ -206,6 +206,8 @@ void release_plan_body(const struct release_plan *p, struct buf *out)
 
 const char *release_plan_ask_sites(struct release_plan *p)
 {
+	if (plan_asks(p, "restoreData"))
+		return COMPOSE_MARATHON "/v2/apps";
 	return plan_claims_sites(p) ? COMPOSE_MARATHON "/v2/apps?label=HAPROXY_0_VHOST" : NULL;
 }
 
@@ -221,7 +223,7 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 			compose_warn(&p->compose, NULL, "%s",
 				     wording_names(&p->compose.arena, p->names,
 						   yyjson_get_str(warning)));
-	plan_check_sites(p, exposed);
+	plan_check_sites(p, plan_claims_sites(p) ? exposed : NULL);
 	if (p->in->kind != RELEASE_ROLLBACK)
 		plan_check_shared_files(p);
 	else if (yyjson_arr_size(p->changes) > 0 && !plan_asks(p, "restoreData"))
@@ -230,6 +232,7 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 	plan_check_losses(p);
 	plan_find_upgrades(p);
 	plan_choose_point(p);
+	plan_warn_of_clients(p, exposed);
 	p->compose.failed |= p->compose.is_obstructed;
 	if (!p->compose.failed)
 		plan_make_steps(p);

@@ -78,7 +78,7 @@ void release_plan_define(struct release_plan *p, yyjson_val *compared);
 /* The PUT that applies the plan; `query` is empty or begins with '&'. */
 const char *release_plan_path(struct release_plan *p, const char *query);
 void release_plan_body(const struct release_plan *p, struct buf *out);
-/* The request that lists the apps with sites, or NULL if the plan claims no new name. */
+/* The request for the other apps that matter: all for an undo, else those with sites; or NULL. */
 const char *release_plan_ask_sites(struct release_plan *p);
 /* `exposed` is the answer to that request, or NULL. */
 void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val *exposed);

@@ -8,6 +8,7 @@
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
+#include "roles/mesos/group_network.h"
 #include "roles/mesos/volume_names.h"
 
 #define RETRY_US HOUR /* between points that are further apart, the user must choose */
@@ -128,6 +129,19 @@ static bool is_in_project(const struct release_plan *p, const char *id)
 	       id[len + 1 + strcspn(id + len + 1, "/:")] != '/';
 }
 
+/* What the running services and the planned ones mount. */
+static const struct data_entry *list_data(struct release_plan *p)
+{
+	struct dom *apps = dom_copy(p->apps);
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app)
+		if (members_service(p->in->group, p->in->name, app) &&
+		    !plan_definition(p, json_str(app, "id", "")))
+			dom_put(apps, NULL, dom_json_read(apps->arena, app));
+	return data_list(p->to.group, apps, dom_json_read(apps->arena, p->to.volumes));
+}
+
 static bool holds_project_data(const struct release_plan *p, yyjson_val *volume)
 {
 	const char *name = json_str(volume, "name", "");
@@ -191,13 +205,14 @@ static const char *list_volumes(struct release_plan *p, const struct dom *point)
 static void warn_of_left_out(struct release_plan *p, const struct dom *point)
 {
 	struct dom *places = dom_new(&p->compose.arena, DOM_MAP);
-	const struct dom *volumes = dom_json_read(places->arena, p->to.volumes);
-	for (const struct data_entry *d = data_list(p->to.group, p->apps, volumes); d; d = d->next)
+	const struct data_entry *list = list_data(p);
+	const char *advice = p->restored_point ? NULL : data_list_advise_label(places->arena, list);
+	for (const struct data_entry *d = list; d; d = d->next)
 		if (!dom_lists(dom_find(point, "volumes"), d->name))
 			dom_put_bool(places, d->name, true);
 	if (places->first)
-		compose_warn(&p->compose, NULL, "the restore point leaves out %s",
-			     plan_list_keys(p, places));
+		compose_warn(&p->compose, NULL, "the restore point leaves out %s%s%s",
+			     plan_list_keys(p, places), advice ? "; " : "", advice ? advice : "");
 }
 
 /* ---- saving ---- */
@@ -235,12 +250,13 @@ static struct dom *new_point(struct release_plan *p, bool copies)
 	size_t i, n;
 	if (dom_find(point, "volumes"))
 		return point;
+	const struct data_entry *data = list_data(p);
 	dom_put_bool(point, "automatic", !copies);
 	dom_put_text(point, "converts", p->upgrades ? p->upgrades->first->key : NULL);
 	yyjson_arr_foreach(p->to.volumes, i, n, v) {
 		const char *name = json_str(v, "name", "");
-		if (!holds_project_data(p, v) || !cstr_eq(json_str(v, "kind", "NAMED"), "NAMED") ||
-		    foreign_user(p, v))
+		const struct data_entry *entry = data_list_find(data, name);
+		if (!entry || !data_is_in_points(entry->place) || !is_live(v) || foreign_user(p, v))
 			continue;
 		if (!copies && !follows_trial(p) && !log_state(v) && !json_at(v, "subvolume"))
 			continue;
@@ -362,6 +378,47 @@ static void state_loss(struct release_plan *p, const struct dom *point, const st
 			     "writes until %.19sZ",
 			     before, number_at(latest, "before"), dom_text(latest, "time", ""));
 	warn_of_left_out(p, point);
+}
+
+static bool share_network(yyjson_val *app, yyjson_val *other)
+{
+	yyjson_val *ours, *theirs;
+	size_t i, n, k, m;
+	yyjson_arr_foreach(json_at(app, "networks"), i, n, ours) {
+		const char *name = json_str(ours, "name", NULL);
+		yyjson_arr_foreach(json_at(other, "networks"), k, m, theirs)
+			if (group_network_is(name) && cstr_eq(name, json_str(theirs, "name", NULL)))
+				return true;
+	}
+	return false;
+}
+
+static bool loses_data(const struct release_plan *p, yyjson_val *app)
+{
+	dom_each(dom_find(p->restored_point, "users"), users)
+		if (dom_lists(users, json_str(app, "id", "")))
+			return true;
+	return false;
+}
+
+void plan_warn_of_clients(struct release_plan *p, yyjson_val *all)
+{
+	yyjson_val *app, *other;
+	size_t i, n, k, m;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		if (!plan_service_of(p, app) || !loses_data(p, app))
+			continue;
+		struct dom *clients = dom_new(&p->compose.arena, DOM_MAP);
+		yyjson_arr_foreach(json_at(all, "apps"), k, m, other)
+			if (!is_in_project(p, json_str(other, "id", "")) &&
+			    share_network(app, other))
+				dom_put_bool(clients, json_str(other, "id", ""), true);
+		if (clients->first)
+			compose_warn(&p->compose, NULL,
+				     "other projects share a network with %s, and lose what they "
+				     "have stored there since: %s",
+				     plan_service_of(p, app), plan_list_keys(p, clients));
+	}
 }
 
 static void ask_to_choose(struct release_plan *p, const struct dom *first, const struct dom *latest)

@@ -14,6 +14,7 @@
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/projects/began.h"
+#include "roles/master/projects/data_places.h"
 #include "roles/master/projects/expiry.h"
 #include "roles/master/projects/history.h"
 #include "roles/master/projects/loaded.h"
@@ -658,6 +659,13 @@ static void verdicts_get(struct http_req *r)
 		verdicts_reply(((struct projects *)r->arg)->verdicts, r, id);
 }
 
+static void data_get(struct http_req *r)
+{
+	const char *id = id_in_path(r);
+	if (serves(r, data_get) && admits(r, id, MAY_READ, data_get))
+		data_places_reply(((struct projects *)r->arg)->master, r, id);
+}
+
 static void tokens_call(struct http_req *r)
 {
 	const char *id = id_in_path(r);
@@ -674,6 +682,7 @@ static void all_tokens_get(struct http_req *r)
 /* clang-format off */
 const struct route project_routes[] = {
 	/* method path                               handler          permission  body                 help */
+	{ GET,    "/dcos/v1/compose/data/{*id}",     data_get,        PERMISSION, 0,                   "Where it keeps data, and which copies can cover each place" },
 	{ GET,    "/dcos/v1/compose/history/{*id}",  history_get,     PERMISSION, 0,                   "Its services' requests and resources. ?since= ?until= ?points=" },
 	{ GET,    "/dcos/v1/compose/projects",       projects_get,    PERMISSION, 0,                   "The stored projects, and the images of their releases. ?brief=" },
 	{ GET,    "/dcos/v1/compose/projects/{*id}", project_get,     PERMISSION, 0,                   "A project's releases. ?embed=variables" },

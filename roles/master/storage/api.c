@@ -56,26 +56,30 @@ static void reply(struct http_req *r, int status, const struct pb_json_type *typ
 	http_reply_json(r, status, &out);
 }
 
+void storage_write_volumes(struct storage *s, struct http_req *r, struct str word, struct buf *out)
+{
+	const char *comma = "";
+	struct volume_list all = inventory_list(s, &r->arena);
+	if (word.p)
+		all = select_matching(&r->arena, &all, arena_str(&r->arena, word), NULL);
+	buf_puts(out, "{\"volumes\":[");
+	volume_each(&all, v) {
+		if (!storage_shows(s, r, v->name))
+			continue;
+		buf_puts(out, comma);
+		(void)pb_json_write(out, &volume_Volume_json, v);
+		comma = ",";
+	}
+	buf_puts(out, "]}");
+}
+
 static void get_volumes(struct http_req *r)
 {
 	struct storage *s = r->arg;
 	AUTO_BUF struct buf out = BUF_INIT;
-	const char *comma = "";
 	if (!at_leader(s->master, r, get_volumes))
 		return;
-	struct str word = http_query(r, "volume");
-	struct volume_list all = inventory_list(s, &r->arena);
-	if (word.p)
-		all = select_matching(&r->arena, &all, arena_str(&r->arena, word), NULL);
-	buf_puts(&out, "{\"volumes\":[");
-	volume_each(&all, v) {
-		if (!storage_shows(s, r, v->name))
-			continue;
-		buf_puts(&out, comma);
-		(void)pb_json_write(&out, &volume_Volume_json, v);
-		comma = ",";
-	}
-	buf_puts(&out, "]}");
+	storage_write_volumes(s, r, http_query(r, "volume"), &out);
 	http_reply_json(r, 200, &out);
 }
 

@@ -25,5 +25,7 @@ void storage_cancel_steps(struct storage *s, const char *work);
 void storage_find_problems(struct master *m, struct problem_list *l);
 /* Whether the request's user may know of the volume with this name. */
 bool storage_shows(const struct storage *s, struct http_req *r, const char *volume);
+/* Appends {"volumes": […]} with those that the user may know of. `word` selects some, if word.p is set. */
+void storage_write_volumes(struct storage *s, struct http_req *r, struct str word, struct buf *out);
 
 extern const struct route storage_routes[]; /* arg: struct storage */

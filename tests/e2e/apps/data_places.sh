@@ -84,4 +84,31 @@ test_a_path_of_the_server_stops_automatic_updates_and_proofs() {
 	dcos backup prove /album
 }
 
+test_an_undo_returns_a_named_volume_on_request_and_names_other_projects() {
+	project crm <<END
+services:
+  web: {image: '$BOX', stop_signal: SIGKILL, environment: [V], networks: [back], volumes: ['conf:/conf', 'rows:/rows']}
+volumes: {conf: , rows: {name: crm-rows}}
+networks: {back: {name: back}}
+END
+	V=1 up
+	V=2 up --save-data
+	said 'leaves out /crm-rows; if only this project uses /crm-rows, list its path in .* DCOS_OWN_DATA'
+	curl -fsS http://192.168.65.90/dcos/v1/compose/data/crm |
+		jq -e '.data | map([.name, .backup, .restorePoint]) == [["/crm/conf", true, true], ["/crm-rows", true, false]]'
+
+	inside web sh -c 'echo old >/rows/row'
+	echo 'services: {web: {labels: {DCOS_OWN_DATA: /rows}}}' >compose.override.yaml
+	V=3 up --save-data
+	not said 'leaves out'
+	inside web sh -c 'echo new >/rows/row'
+	(
+		project report <<<"{services: {job: {image: '$BOX', stop_signal: SIGKILL, networks: [back]}}, networks: {back: {name: back, external: true}}}"
+		up
+	)
+	dcos compose rollback --with-data --yes 2 >"$WORK/said" 2>&1
+	said 'other projects share a network with web, .*: /report/job'
+	inside web cat /rows/row | grep -x old
+}
+
 run_tests

@@ -26,6 +26,9 @@ test_case 'a project with a restore point' '
 	inside web sh -c "echo old >/data/page"
 	V=2 up --save-data
 	inside web sh -c "echo new >/data/page"
+	project album <<<"{services: {web: {image: $BOX, init: true, volumes: [data:/data, $WORK/photos:/photos]}}, volumes: {data: {}}}"
+	up
 '
 e2e_cluster=1
+[ "$e2e_failed" = 0 ] || exit 1
 JOURNEYS=gui_points node tests/gui/points.mjs https://192.168.65.90 || e2e_failed=$((e2e_failed + 1))

@@ -1,18 +1,53 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A project's volumes, and how safe each is. */
+/* Where a project keeps data, and how safe each place is. */
 import { html } from '../lib.js';
-import { Section, Empty, Loaded } from '../parts.js';
+import { shownName } from '../names.js';
+import { Section, Empty, Loaded, State, usePoll } from '../parts.js';
+import { Table } from '../table.js';
 import { BackupLine } from '../views/backups.js';
 import { VolumeCard } from '../views/protection.js';
-import { useVolumes } from './model.js';
+import { COMPOSE, getIfAny, useVolumes } from './model.js';
+
+/** @typedef {{ name: string, place: string, backup: boolean, trial: boolean, restorePoint: boolean }} Place */
+
+const POLL_MS = 10000;
+/** @type {Record<string, string>} */
+const KINDS = {
+	volume: 'A volume of the project',
+	'named-volume': 'A volume with a name of its own',
+	'shared-volume': 'A volume that another project uses',
+	package: 'The volume of a package',
+	'server-path': 'A path of the server',
+	external: 'A network share',
+};
+
+/** @param {boolean} isCovered */
+const coverage = (isCovered) =>
+	html`<${State} of=${isCovered ? ['good', 'Included'] : ['wait', 'Left out']} />`;
+
+/** @type {import('./model.js').Column<Place>[]} */
+const COLUMNS = [
+	{ name: 'Place', kind: 'first', cell: (p) => (p.backup ? shownName(p.name) : p.name) },
+	{ name: 'Kind', cell: (p) => KINDS[p.place] },
+	{ name: 'Backups', cell: (p) => coverage(p.backup) },
+	{ name: 'Trials and proofs', cell: (p) => coverage(p.trial) },
+	{ name: 'Restore points', cell: (p) => coverage(p.restorePoint) },
+];
 
 /** @param {import('./model.js').TabProps} props */
 export default function Data({ project: { id } }) {
+	/** @type {Place[]} */
+	const places = usePoll(() => getIfAny(`${COMPOSE}/data${id}`), POLL_MS).value?.data ?? [];
 	/** @param {import('../volumes.js').Volume[]} all */
 	const cards = (all) =>
 		all.length === 0
 			? html`<${Empty} icon="shield" title="No stored data">The project has no volumes. Files outside of a volume end with their container.<//>`
 			: html`${all.map((v) => html`<${VolumeCard} key=${v.id} volume=${v} />`)}<${BackupLine} offersNow />`;
 	return html`<${Section} title="Data" note="Protection keeps a second copy on another server. A backup lets you return to an earlier state.">
-		<${Loaded} from=${useVolumes(id)}>${cards}<//><//>`;
+		<${Loaded} from=${useVolumes(id)}>${cards}<//><//>
+		${
+			places.length > 0 &&
+			html`<${Section} title="What each copy includes" note="A copy protects a place only once you have switched that kind of copy on.">
+				<${Table} label="Places of data" columns=${COLUMNS} rows=${places} id=${(/** @type {Place} */ p) => p.name} /><//>`
+		}`;
 }

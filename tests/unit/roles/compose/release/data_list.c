@@ -38,6 +38,27 @@ TEST(data_list, sockets_caches_and_what_is_only_read_are_no_data)
 	       "/p/both, /p/db:data, /srv/photos, /named, nas:/d");
 }
 
+TEST(data_list, a_label_makes_a_named_volume_the_projects_own_unless_another_project_uses_it)
+{
+	static const char apps[] =
+		"[{'id':'/p/web','labels':{'DCOS_OWN_DATA':'/a,/b'},'container':{'volumes':["
+		"{'containerPath':'/a','external':{'name':'/mine'},'mode':'RW'},"
+		"{'containerPath':'/b','external':{'name':'/both'},'mode':'RW'},"
+		"{'containerPath':'/c','external':{'name':'/theirs'},'mode':'RW'},"
+		"{'containerPath':'/d','external':{'name':'/unsaid'},'mode':'RW'}]}}]";
+	static const char volumes[] =
+		"[{'name':'/mine','state':'READY','users':['/p/web']},"
+		"{'name':'/both','state':'READY','users':['/p/web','/q/web']},"
+		"{'name':'/theirs','state':'READY','users':['/p/web','/q/web']},"
+		"{'name':'/unsaid','state':'READY','users':['/p/web']}]";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct data_entry *list = data_list("/p", parse(&a, apps), parse(&a, volumes));
+	EQ_INT(data_list_find(list, "/mine")->place, DATA_OWN_VOLUME);
+	EQ_STR(data_list_left_out(&a, list, data_is_in_points), "/both, /theirs, /unsaid");
+	EQ_STR(data_list_advise_label(&a, list), "if only this project uses /unsaid, list its path "
+						 "in the service's label DCOS_OWN_DATA");
+}
+
 TEST(data_list, only_the_loss_of_most_rows_counts)
 {
 	static const struct {

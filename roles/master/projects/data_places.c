@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/projects/data_places.h"
+
+#include "net/dom_json.h"
+#include "roles/compose/release/data_list.h"
+#include "roles/master/marathon/definition/ids.h"
+#include "roles/master/marathon/groups.h"
+#include "roles/master/storage/storage.h"
+#include "roles/mesos/group_network.h"
+
+static const char *const place_names[] = {
+	[DATA_OWN_VOLUME] = "volume",
+	[DATA_NAMED_VOLUME] = "named-volume",
+	[DATA_SHARED_VOLUME] = "shared-volume",
+	[DATA_PACKAGE] = "package",
+	[DATA_SERVER_PATH] = "server-path",
+	[DATA_EXTERNAL] = "external",
+	[DATA_LAYER] = "container",
+};
+
+static struct dom *parse(struct arena *a, struct str json)
+{
+	yyjson_val *value = NULL;
+	(void)json_parse_in(a, json, &value, NULL); /* this process has written it */
+	return dom_json_read(a, value);
+}
+
+static struct dom *list_services(struct master *m, struct arena *a, const char *project)
+{
+	struct dom *services = dom_new(a, DOM_LIST);
+	size_t count = 0;
+	struct app **apps = apps_within(m->marathon, a, project, &count);
+	for (size_t i = 0; i < count; i++) {
+		const struct spec *spec = apps[i]->spec;
+		if (!spec || !cstr_eq(path_parent(a, spec->id), project))
+			continue;
+		struct dom *app = parse(a, str_n(spec->json, spec->json_len));
+		if (dom_at(app, "labels." GROUP_LABEL_SERVICE))
+			dom_put(services, NULL, app);
+	}
+	return services;
+}
+
+void data_places_reply(struct master *m, struct http_req *r, const char *project)
+{
+	AUTO_BUF struct buf volumes = BUF_INIT, out = BUF_INIT;
+	struct jw w = jw_start(&out);
+	storage_write_volumes(m->storage, r, str_n(NULL, 0), &volumes);
+	const struct data_entry *list =
+		data_list(project, list_services(m, &r->arena, project),
+			  dom_find(parse(&r->arena, buf_view(&volumes)), "volumes"));
+	jw_obj(&w, NULL);
+	jw_arr(&w, "data");
+	for (; list; list = list->next) {
+		jw_obj(&w, NULL);
+		jw_str(&w, "name", list->name);
+		jw_str(&w, "place", place_names[list->place]);
+		jw_bool(&w, "backup", data_is_in_backups(list->place));
+		jw_bool(&w, "trial", data_is_in_clones(list->place));
+		jw_bool(&w, "restorePoint", data_is_in_points(list->place));
+		jw_end(&w);
+	}
+	jw_end(&w);
+	jw_end(&w);
+	http_reply_json(r, 200, &out);
+}
