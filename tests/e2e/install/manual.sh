@@ -91,7 +91,7 @@ test_case 'the job of the page "compose-ci" logs in by its variables, and rolls 
 '
 
 test_case 'each guide shows steps with their output, and two failures' '
-	guides=$(sed -n "/^## Guides/,/^## Reference/s/^- .*(\(.*md\)).*/\1/p" dist/docs/index.md)
+	guides=$(sed -n "/^## Guides/,/^## Further pages/s/^- .*(\(.*md\)).*/\1/p" dist/docs/index.md)
 	[ -n "$guides" ]
 	for guide in $guides; do
 		grep -Hx "\`\`\`console" "dist/docs/$guide"
@@ -160,14 +160,15 @@ test_case 'links between the pages lead somewhere' '
 	for link in $(grep -oh "](\([^)]*\))" dist/docs/*.md | tr -d "]()" | grep -v ^http); do ls "dist/docs/$link"; done
 '
 
-test_case 'the index lists every page, and messages name only pages that exist' '
+test_case 'the indexes list every page, the first one at most 30, and messages name only pages that exist' '
 	for page in dist/docs/*.md; do
 		case $page in
 		*/index.md) ;;
 		*/recovery-*) grep -F "$(basename "$page" .md)" dist/docs/recovery.md ;;
-		*) grep -F "(${page##*/})" dist/docs/index.md ;;
+		*) grep -F "(${page##*/})" dist/docs/index*.md ;;
 		esac
 	done
+	[ "$(grep -c "^- " dist/docs/index.md)" -le 32 ] # with the two other indexes
 	for topic in $(grep -rIohP "dcos-node help \K[a-z][a-z-]*" main.c roles dist/docs | sort -u); do ls "dist/docs/$topic.md"; done
 '
 
