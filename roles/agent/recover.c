@@ -22,6 +22,7 @@
 #include "roles/agent/nested/nested.h"
 #include "roles/agent/network.h"
 #include "roles/agent/operations.h"
+#include "roles/mesos/task_cause.h"
 
 /* ---- the agent itself ---- */
 
@@ -97,7 +98,7 @@ static void watch_supervisor(struct container *c)
 		container_never_began(c);
 	else if (!supervisor_lives(c) || child_watch(c->agent->node.loop, &c->supervisor, c->supervisor_pid, on_supervisor_exit, &e) != 0)
 		container_lost(c, mesos_v1_TaskStatus_Reason_REASON_EXECUTOR_TERMINATED,
-			       "Executor terminated while the agent was down");
+			       SAYS_ENDED_UNSEEN);
 	else
 		supervisor_expect(c);
 }

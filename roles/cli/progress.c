@@ -7,6 +7,7 @@
 #include "roles/cli/marathon.h"
 #include "roles/cli/tasks.h"
 #include "roles/cli/wording.h"
+#include "roles/compose/release/verdict.h"
 #include "roles/mesos/deployment_outcome.h"
 #include "roles/terminal/goes_on.h"
 #include "roles/terminal/term.h"
@@ -236,6 +237,19 @@ static int judge_actions(struct cli *c, struct wait *w, yyjson_val *deployment, 
 	return 0;
 }
 
+/* Maps the apps of a deployment's present step to their services. */
+static const struct dom *service_names(const struct cli *c, struct arena *a, yyjson_val *deployment)
+{
+	struct dom *names = dom_new(a, DOM_MAP);
+	yyjson_val *action;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(deployment, "currentActions"), i, n, action) {
+		const char *id = json_str(action, "app", "");
+		dom_put_text(names, id, cli_reword(c, id));
+	}
+	return names;
+}
+
 /* Polls the deployment. Sets w->over when it is no longer listed. */
 static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 {
@@ -249,7 +263,11 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 		return 0;
 	outcome_add_deployment(w->outcome, d);
 	buf_reset(&w->awaits);
-	cli_deployment_text(c, d, &w->awaits);
+	AUTO_ARENA struct arena texts = ARENA_INIT;
+	if (cli_words(c) == WORDS_OF_COMPOSE)
+		buf_puts(&w->awaits, verdict_on_deployment(&texts, d, service_names(c, &texts, d)).awaits);
+	else
+		cli_deployment_text(c, d, &w->awaits);
 	progress_say(&w->progress, buf_cstr(&w->awaits));
 	return judge_actions(c, w, d, e);
 }

@@ -466,7 +466,7 @@ static void print_page(const struct settings *s, enum machine_kind k)
 	if (closed)
 		protect_print_login(host);
 	if (has_edge(k))
-		printf("  without edge   https://%s:%d/\n", s->address, SERVER_ROUTER_TLS_PORT);
+		printf("  second way in  https://%s:%d/ has the page even if port 443 fails\n", s->address, SERVER_ROUTER_TLS_PORT);
 	print_address_advice(s, k);
 	if (!rehearsal_is_marked(STATE_DIR) && !s->all_roles)
 		printf("  more machines  dcos-node install token %s\n", has_edge(k) ? "server   (or: agent)" : "agent   (or: master)");

@@ -7,6 +7,7 @@
  * joint     what precedes the clause unless it is the first
  * template  has choices (words.h) and arguments (struct cause); causes.c defines the shared pieces.
  *           {s} is the plural of the last number, and {is} and {has} agree with {count}.
+ *           {some} says how many containers are meant, if the service has several.
  *           Clients of DC/OS rely on the first choices.
  */
 #pragma once
@@ -59,18 +60,18 @@
 	X(MUST_RESTORE,      "mustRestore",      WAIT,    "; ", "`dcos backup restore` brings it back, `dcos volume remove` gives it up") \
 	\
 	X(EARLIER_STEP,      "earlierStep",      WAIT,    "; ", "an earlier step of the deployment is not done") \
-	X(EXTERNAL_VOLUME,   "externalVolume",   WAIT,    "; ", SOME_MUST "wait until another [app's task|service] releases its external volume") \
-	X(DEPENDENCY,        "dependency",       WAIT,    "; ", SOME_MUST "wait until a dependency is back from a restore or move") \
-	X(IMAGE,             "image",            WAIT,    "; ", SOME_MUST "keep serving until the new image is pulled") \
-	X(LAUNCH,            "launch",           WAIT,    "; ", SOME_MUST "be launched") \
-	X(RUNNING,           "running",          WAIT,    "; ", SOME_MUST "become running") \
-	X(HEALTH,            "health",           WAIT,    "; ", SOME_MUST "become healthy") \
-	X(READINESS,         "readiness",        WAIT,    "; ", SOME_MUST "become ready") \
-	X(VISIBILITY,        "visibility",       WAIT,    "; ", SOME_MUST "be reachable by name [and virtual IP on every node|on every server]") \
-	X(OBSERVATION,       "observation",      WAIT,    "; ", SOME_MUST "stay ready for a while before old ones are stopped") \
-	X(REPLACEMENT,       "replacement",      WAIT,    "; ", SOME_MUST "be replaced by the new version") \
-	X(COMPLETION,        "completion",       WAIT,    "; ", SOME_MUST "finish") \
-	X(TERMINATION,       "termination",      WAIT,    "; ", SOME_MUST "end") \
+	X(EXTERNAL_VOLUME,   "externalVolume",   WAIT,    "; ", MUST("wait until another app's task releases its external volume", "waiting until another service releases its external volume")) \
+	X(DEPENDENCY,        "dependency",       WAIT,    "; ", MUST("wait until a dependency is back from a restore or move", "waiting until a dependency is back from a restore or move")) \
+	X(IMAGE,             "image",            WAIT,    "; ", MUST("keep serving until the new image is pulled", "the old version serves until the new image is pulled")) \
+	X(LAUNCH,            "launch",           WAIT,    "; ", MUST("be launched", "waiting for a container to start")) \
+	X(RUNNING,           "running",          WAIT,    "; ", MUST("become running", "the container is starting")) \
+	X(HEALTH,            "health",           WAIT,    "; ", MUST("become healthy", "waiting for the health check")) \
+	X(READINESS,         "readiness",        WAIT,    "; ", MUST("become ready", "waiting for the readiness check")) \
+	X(VISIBILITY,        "visibility",       WAIT,    "; ", MUST("be reachable by name and virtual IP on every node", "waiting until every server knows the new container")) \
+	X(OBSERVATION,       "observation",      WAIT,    "; ", MUST("stay ready for a while before old ones are stopped", "watching the new version before the old version stops")) \
+	X(REPLACEMENT,       "replacement",      WAIT,    "; ", MUST("be replaced by the new version", "the old version still runs")) \
+	X(COMPLETION,        "completion",       WAIT,    "; ", MUST("finish", "waiting for its command to finish")) \
+	X(TERMINATION,       "termination",      WAIT,    "; ", MUST("end", "waiting for a container to stop")) \
 	X(PULL_FAILED,       "pullFailed",       WAIT,    "; ", "the old version keeps serving: {output}") \
 	X(STANDBY_FIRST,     "standbyFirst",     WAIT,    "; ", "the old version keeps serving until its standby runs the new image") \
 	X(STANDBY_BEHIND,    "standbyBehind",    WAIT,    "; ", "the old version keeps serving until its standby has caught up and takes over") \

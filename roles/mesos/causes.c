@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/mesos/causes.h"
 
+#include <stdio.h>
+
 #include "net/base/array.h"
 #include "roles/mesos/words.h"
 
 #define ON_SOME   " on {count} of {total} [agents|servers]"
-#define SOME_MUST "{count} of {total} instance{s} {has} to "
 #define IS_SILENT "[machine|server] {host} does not answer"
+#define MUST(for_dcos, for_compose)                                                                \
+	"[{count} of {total} instance{s} {has} to " for_dcos "|" for_compose "{some}]"
 
 #define CAUSE_ROW(name, code, part, joint, template) { code, CAUSES_##part, joint, template },
 static const struct cause_row {
@@ -59,7 +62,12 @@ const char *causes_name(const struct dom *names, const char *app_id)
 /* Fills the hole with which `text` begins. Returns its length, or 0 if there is none. */
 static size_t fill_hole(struct buf *out, const char *text, struct cause *c, double *last_number)
 {
+	char some[64] = "";
+	if (c->total > 1)
+		(void)snprintf(some, sizeof(some), " (%.0f of %.0f containers)", c->count,
+			       c->total);
 	const char *const forms[][2] = {
+		{ "{some}", some },
 		{ "{s}", *last_number == 1 ? "" : "s" },
 		{ "{is}", c->count == 1 ? "is" : "are" },
 		{ "{has}", c->count == 1 ? "has" : "have" },
@@ -184,4 +192,32 @@ const char *causes_failing_or_waiting(struct arena *a, yyjson_val *app, const st
 const char *causes_since_retry(struct arena *a, yyjson_val *app, const struct dom *names)
 {
 	return say_sent(a, app, CAUSES_WAIT | CAUSES_DETAIL, names, "it was started again");
+}
+
+/* ---- progress ---- */
+
+/* Whether the cause adds nothing to the words "starting" or "stopping". */
+static bool goes_without_saying(const struct cause *c)
+{
+	if (c->code == DUE_LAUNCH || c->code == DUE_RUNNING || c->code == DUE_TERMINATION)
+		return c->total <= 1;
+	return c->code == DUE_UNLAUNCHED || c->code == DUE_OFFER || c->code == DUE_VISIBILITY;
+}
+
+const char *causes_action(struct arena *a, yyjson_val *action, const struct dom *names,
+			  const char **out_why)
+{
+	const char *kind = json_str(action, "action", "");
+	bool is_plain = !json_at(action, "failing"), stops = cstr_starts(kind, "Stop");
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(action, "waiting.causes"), i, n, row) {
+		const struct cause c = read_cause(row);
+		is_plain &= goes_without_saying(&c);
+		stops |= c.code == DUE_TERMINATION;
+	}
+	*out_why = is_plain && n > 0 ? NULL : causes_failing_or_waiting(a, action, names);
+	if (cstr_starts(kind, "Restart"))
+		return "Updating";
+	return stops ? "Stopping" : "Starting";
 }

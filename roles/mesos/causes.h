@@ -55,5 +55,12 @@ const char *causes_failing_or_waiting(struct arena *a, yyjson_val *app, const st
 /* For an app whose failure is from before it was tried again. Never NULL. */
 const char *causes_since_retry(struct arena *a, yyjson_val *app, const struct dom *names);
 
+/*
+ * What an action of a deployment does, for users of Compose: "Starting", "Stopping" or "Updating".
+ * *out_why is the cause of its wait, or NULL if that word says it all.
+ */
+const char *causes_action(struct arena *a, yyjson_val *action, const struct dom *names,
+			  const char **out_why);
+
 /* The app's service, or else its id. */
 const char *causes_name(const struct dom *names, const char *app_id);

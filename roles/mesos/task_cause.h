@@ -15,6 +15,7 @@
 #define SAYS_EXITED         "Command exited with status "
 #define SAYS_SIGNALLED      "Command terminated with signal "
 #define SAYS_IMAGE_VOLUMES  "The task starts again with a volume for its image"
+#define SAYS_ENDED_UNSEEN   "Executor terminated while the agent was down"
 #define SAYS_SECRET_BEFORE  "secret '"
 #define SAYS_SECRET_MISSING "' does not exist"
 

@@ -147,7 +147,8 @@ class Project:
                 one.get("progress", "stored") for one in self.releases() if "ended" not in one
             ]
             for sign in signs:
-                kind = sign.split()[0] + "".join(re.findall(r" stop| healthy", sign)[:1])
+                verb = re.findall(r"[A-Za-z]+", sign)[:1]
+                kind = "".join(verb + re.findall(r" copy| stop| health", sign)[:1])
                 seen.setdefault(kind, sign)
             time.sleep(0.1)
         return list(seen.values())[-1] if len(seen) > phase else ""

@@ -11,6 +11,7 @@
 #include "roles/cli/progress.h"
 #include "roles/compose/release/trial_rules.h"
 #include "roles/terminal/amounts.h"
+#include "roles/terminal/cron_words.h"
 #include "roles/terminal/goes_on.h"
 
 #define TOKEN_PREFIX  "auto-update-" /* ui/project/updates.js has it too */
@@ -162,10 +163,11 @@ static void print_state(struct project *p, const struct dom *state)
 {
 	const struct dom *run = dom_find(state, "run");
 	if (dom_find(state, "cron"))
-		printf("%s takes images that are %s old, at '%s'; the next window is at %s\n",
-		       p->name,
+		printf("Updates of %s run %s, once an image is %s old\nThe next window opens at "
+		       "%s\n",
+		       p->name, cron_words(&p->facts, dom_text(state, "cron", "")),
 		       amounts_age(&p->facts, (int64_t)dom_number(state, "waitSeconds", 0) * SEC),
-		       dom_text(state, "cron", ""), time_at(state, "window"));
+		       time_at(state, "window"));
 	else
 		printf("%s is not updated automatically\n", p->name);
 	if (dom_true(state, "partial"))

@@ -263,7 +263,7 @@ static void add_release_events(struct project *p, struct period_events *all, int
 		if (time_parse_iso(str_of(created), &at_us) && at_us >= from_sec * SEC &&
 		    at_us < until_sec * SEC)
 			add_event(p, all, created,
-				  arena_printf(&p->facts, "release %s begins (%s)",
+				  arena_printf(&p->facts, "release %s begins; its outcome: %s",
 					       count_text(p, release, "number"),
 					       json_str(release, "state", "")));
 	}

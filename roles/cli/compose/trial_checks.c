@@ -67,7 +67,8 @@ bool trial_check_memory(struct project_trial *t)
 		const double unused = unused_memory(t, tasks->key);
 		const double needed = unused < 0 ? 0 : used_memory(t, tasks->key, tasks);
 		if (needed == 0)
-			trial_say("  a server's free memory is unknown to this login");
+			trial_say("  the free memory of a server could not be read, so the copy "
+				  "may not fit");
 		else if (needed > unused)
 			return trial_stop(t, TRIAL_NOT_JUDGED,
 					  "the copy needs %s of memory on a server that has %s "

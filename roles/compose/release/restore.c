@@ -168,7 +168,8 @@ static void note_data(struct release_plan *p, const struct dom *app, yyjson_val 
 				     "there stays",
 				     dom_text(row, "containerPath", ""), plan_service_in(app));
 		else
-			compose_warn(&p->compose, NULL, "the data in %s is not rolled back", place);
+			compose_warn(&p->compose, NULL,
+				     "%s keeps its contents; only the code returns", place);
 		if (may_be_converted)
 			compose_warn(
 				&p->compose, NULL,

@@ -20,16 +20,6 @@ static const char *stuck_text(struct arena *a, const struct dom *names, const ch
 			    causes_name(names, id), why ? why : "", id);
 }
 
-/* "RestartApplication" is "restart". */
-static const char *verb_of(yyjson_val *action)
-{
-	static const char *const verbs[][2] = { { "Stop", "stop" }, { "Restart", "update" } };
-	for (size_t i = 0; i < ARRAY_LEN(verbs); i++)
-		if (cstr_starts(json_str(action, "action", ""), verbs[i][0]))
-			return verbs[i][1];
-	return "start";
-}
-
 struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deployment,
 					     const struct dom *names)
 {
@@ -37,20 +27,24 @@ struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deploy
 	struct release_verdict v = { 0 };
 	yyjson_val *action;
 	size_t i, n, said = 0;
-	buf_printf(&text, "step %lld of %lld", (long long)json_int(deployment, "currentStep", 1),
-		   (long long)json_int(deployment, "totalSteps", 1));
+	const long long steps = json_int(deployment, "totalSteps", 1);
+	if (steps > 1)
+		buf_printf(&text, "[%lld/%lld] ", (long long)json_int(deployment, "currentStep", 1),
+			   steps);
 	yyjson_arr_foreach(json_at(deployment, "currentActions"), i, n, action) {
 		const char *id = json_str(action, "app", "");
-		const char *why = causes_failing_or_waiting(a, action, names);
+		const char *why, *verb = causes_action(a, action, names, &why);
 		v.backs_off |= cstr_eq(json_str(action, "waitingForReason", ""), "Backoff");
 		if (!v.failure) {
 			v.task = arena_strdup(a, json_str(action, "failedTask", v.task));
 			v.failure = stuck_text(a, names, id, action);
 		}
 		if ((why || n <= APPS_SAID) && said++ < APPS_SAID)
-			buf_printf(&text, "%s %s %s%s%s", said > 1 ? ";" : ":", verb_of(action),
+			buf_printf(&text, "%s%s %s%s%s", said > 1 ? "; " : "", verb,
 				   causes_name(names, id), why ? ": " : "", why ? why : "");
 	}
+	if (said == 0)
+		buf_puts(&text, "Waiting for the next step");
 	if (said > APPS_SAID)
 		buf_printf(&text, "; and %zu more", said - APPS_SAID);
 	v.awaits = arena_strdup(a, buf_cstr(&text));

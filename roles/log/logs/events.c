@@ -3,6 +3,7 @@
 
 #include "roles/log/logs/scan.h"
 #include "roles/mesos/logged.h"
+#include "roles/mesos/task_cause.h"
 
 /*
  * {name} is replaced by that field of the line. A part in [brackets] is omitted if one of its
@@ -126,6 +127,8 @@ static struct str word_for(struct str fields, struct str name)
 {
 	struct str value = value_of(fields, str_eq_c(name, "lost") || str_eq_c(name, "phase") ? STR("state") : name);
 	bool translated = false;
+	if (str_eq_c(value, SAYS_ENDED_UNSEEN))
+		return STR("it ended while its server was off, or its agent was stopped");
 	for (size_t i = 0; i < ARRAY_LEN(words); i++) {
 		if (!str_eq_c(name, words[i].field))
 			continue;

@@ -186,8 +186,8 @@ test_run_takes_the_current_release_where_there_are_no_files() {
 	[ "$(OWN=mine dcos compose -p notes run -e OWN web sh -c 'echo $WORD $OWN $(stat -c %s /logo)')" = 'bonjour mine 2' ]
 	[ "$(dcos compose -p notes run report)" = live ]
 	[ "$(dcos compose -p trial run report)" = test ]
-	dcos compose -p notes rollback 3 2>&1 | not grep 'not rolled back'
-	dcos compose -p notes rollback 2 2>&1 | grep 'the data in /notes/rows is not rolled back'
+	dcos compose -p notes rollback 3 2>&1 | not grep 'keeps its contents'
+	dcos compose -p notes rollback 2 2>&1 | grep '/notes/rows keeps its contents'
 	[ "$(dcos compose -p notes run web sh -c 'echo $WORD')" = hello ]
 	refused wbe dcos compose -p notes run wbe
 	refused 'has no files of ntoes' dcos compose -p ntoes run web

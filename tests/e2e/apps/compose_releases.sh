@@ -59,7 +59,7 @@ END
 	by_name rollback
 	said 'Returning to release 2'
 	said 'what migrate has done since release 2, such as a migration, is not undone'
-	said 'the data in /shop/rows is not rolled back'
+	said '/shop/rows keeps its contents'
 	web_shows '1 blue one'
 	[ "$(dcos compose run --no-deps migrate cat /rows/steps | xargs)" = '1 1 2' ]
 	by_name rollback
@@ -408,7 +408,7 @@ test_an_interrupted_release_names_the_command_that_undoes_it() {
 	cd "$WORK/turns"
 	WORD=first up
 	WORD=never env --default-signal=INT dcos compose up -d >"$WORK/said" 2>&1 &
-	eventually 10 said 'has to become healthy'
+	eventually 10 said 'waiting for the health check'
 	kill -INT $!
 	not wait $!
 	eval "env -C / $(grep -o 'dcos compose -p turns rollback[^`]*' "$WORK/said")"

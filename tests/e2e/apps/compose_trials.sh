@@ -61,7 +61,7 @@ test_a_good_update_ships_the_tried_digest() {
 	BOX=${BOX%1}2 up --try
 	said '^paid'
 	said 'old version fails on the updated data'
-	not said 'memory is unknown'
+	not said 'could not be read'
 	schema_is 2
 	dcos marathon app show /shop/web | jq -e '.container.docker.image | contains("box:2@sha256:")'
 	nothing_is_left

@@ -62,7 +62,7 @@ test_a_version_that_has_written_stays_and_the_named_command_goes_back() {
 	with_uploads writes 'echo b >>/uploads/a'
 	IMAGE=$BROKEN refused '/writes/web was not rolled back' up
 	remedy=$(grep -o 'dcos compose -p writes rollback[^`]*' "$WORK/said")
-	$remedy 2>&1 | grep 'the data in /writes/uploads is not rolled back'
+	$remedy 2>&1 | grep '/writes/uploads keeps its contents'
 	dcos marathon app show /writes/web | jq -e '(.container.docker.image | startswith(env.BOX + "@")) and .tasksHealthy == 1'
 	dcos marathon group remove --force /writes
 }

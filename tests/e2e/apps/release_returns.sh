@@ -103,7 +103,7 @@ END
 	up
 	build broken
 	refused 'api was not rolled back, because it shares its image with worker' up
-	said '^step .*see /mail/api; node redis-2 does not answer'
+	said 'Updating api: .*see /mail/api; node redis-2 does not answer'
 	dcos marathon app show /mail/api | grep app:broken
 	eval "$(grep -o 'dcos compose -p mail rollback' "$WORK/said")"
 	[ "$(inside api cat /code) $(inside worker cat /code)" = 'good good' ]

@@ -106,7 +106,7 @@ services:
 END
 	up
 	TAKES=20 up &
-	eventually 10 progress_is healthy
+	eventually 10 progress_is 'waiting for the health check'
 	dcos compose rollback
 	wait $!
 	inside web test -e /data/20

@@ -32,6 +32,8 @@ TEST(log_events, lines_of_components_become_sentences)
 		{ "INFO  agent: task state task=web.1 state=TASK_RUNNING message=GET / answered 500 healthy=false",
 		  "web.1 runs, unhealthy: GET / answered 500" },
 		{ "INFO  agent: task state task=web.1 state=TASK_FAILED message=Command exited with status 3", "web.1 failed: Command exited with status 3" },
+		{ "INFO  agent: task state task=web.1 state=TASK_FAILED message=Executor terminated while the agent was down",
+		  "web.1 failed: it ended while its server was off, or its agent was stopped" },
 		{ "INFO  master: task ended task=web.1 state=TASK_FAILED message=\"Command exited with status 3\"", "" },
 		{ "INFO  master: task ended task=web.1 state=TASK_UNREACHABLE message=\"\"", "web.1 is unreachable" },
 		{ "INFO  master: deployment started id=d1 apps=1 steps=2", "deployment d1 begins" },

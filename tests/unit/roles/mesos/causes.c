@@ -52,7 +52,7 @@ TEST(causes, the_output_of_a_program_stays_as_it_is)
 	causes_add(&list, DUE_HEALTH, .count = 1, .total = 2);
 	causes_add(&list, DUE_ONLY_CHECK, .task = "shop_db.1", .output = OUTPUT);
 	says(&list, "1 of 2 instances has to become healthy: shop_db.1: " OUTPUT,
-	     "1 of 2 instances has to become healthy: " OUTPUT);
+	     "waiting for the health check (1 of 2 containers): " OUTPUT);
 }
 
 TEST(causes, a_reader_can_leave_out_the_failure_or_the_details)
@@ -65,6 +65,31 @@ TEST(causes, a_reader_can_leave_out_the_failure_or_the_details)
 	EQ_STR(causes_say(&list, CAUSES_FAILURE | CAUSES_WAIT, NULL),
 	       "a; b; 2 instances are waiting");
 	EQ_STR(causes_since_retry(&a, sent(&list), NULL), "2 instances are waiting for 3.0 s");
+}
+
+static void does(const char *kind, const char *causes, const char *verb, const char *why)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *said,
+		*action = arena_printf(
+			&a, "{\"action\":\"%sApplication\",\"waiting\":{\"causes\":[%s]}}", kind,
+			causes);
+	EQ_STR(causes_action(&a, parsed(&a, action), dom_new(&a, DOM_MAP), &said), verb);
+	EQ_STR(said ? said : "", why);
+}
+
+TEST(causes, progress_names_a_cause_only_if_the_verb_does_not_say_it)
+{
+#define ONE(code) "{\"code\":\"" code "\",\"count\":1,\"total\":1}"
+	does("Start", ONE("launch"), "Starting", "");
+	does("Scale", ONE("termination"), "Stopping", "");
+	does("Restart", ONE("termination"), "Updating", "");
+	does("Start", ONE("health"), "Starting", "waiting for the health check");
+	does("Start", ONE("running") ",{\"code\":\"taskMessage\",\"output\":\"Pulling\"}",
+	     "Starting", "the container is starting: Pulling");
+	does("Stop", "{\"code\":\"termination\",\"count\":2,\"total\":3}", "Stopping",
+	     "waiting for a container to stop (2 of 3 containers)");
+#undef ONE
 }
 
 TEST(causes, masters_of_other_versions_are_quoted)
