@@ -115,12 +115,29 @@ test_schedules() {
 	dcos compose down --purge
 }
 
+test_trials() {
+	follow compose-trials
+	dcos compose down -v --purge
+}
+
 test_databases() {
 	follow databases
 }
 
 test_backups() {
 	follow backups Steps 'A copy off site' 'Restore a project'
+}
+
+test_proofs() {
+	follow check-backup
+}
+
+test_getting_data_back() {
+	type_in sh -ec 'echo logo >logo.png; dcos compose cp logo.png web:/uploads/; rm logo.png'
+	dcos compose exec -T db psql -U postgres -c 'INSERT INTO orders VALUES (1), (2)' </dev/null
+	dcos backup create
+	dcos compose exec -T db psql -U postgres -c 'DROP TABLE orders' </dev/null
+	follow get-data-back
 }
 
 test_more_servers() {
