@@ -24,6 +24,8 @@ static void write_receiver(const struct cli_flags *f, const char *url, struct bu
 	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
 		if (texts[i][1])
 			jw_str(&w, texts[i][0], texts[i][1]);
+	if (f->calm)
+		jw_bool(&w, "calm", true);
 	jw_arr(&w, "headers");
 	for (struct str rest = str_of(f->headers); rest.p && rest.len > 0;)
 		jw_strn(&w, NULL, str_cut(&rest, '\n'));
@@ -182,6 +184,7 @@ static const struct flag add_flags[] = {
 	{ "format",   FLAG_STRING, FLAG_AT(format),   NULL, 0, 0, NULL, "json, slack, discord, teams, ntfy, alertmanager, email, heartbeat" },
 	{ "group",    FLAG_STRING, FLAG_AT(group),    NULL, 0, 0, NULL, "only problems of the apps and jobs in this group" },
 	{ "severity", FLAG_STRING, FLAG_AT(severity), NULL, 0, 0, NULL, "the least that is sent: warning (default) or critical" },
+	{ "calm",     FLAG_BOOL,   FLAG_AT(calm),     "false", 0, 0, NULL, "one message for a lost server; critical only if a person is needed" },
 	{ "header",   FLAG_LIST,   FLAG_AT(headers),  NULL, 0, 0, NULL, "NAME=VALUE to send with each message; repeat" },
 	{ "to",       FLAG_LIST,   FLAG_AT(to),       NULL, 0, 0, NULL, "recipient of the e-mail; repeat" },
 	{ "from",     FLAG_STRING, FLAG_AT(from),     NULL, 0, 0, NULL, "its sender (default: the login, or the first recipient)" },

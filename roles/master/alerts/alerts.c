@@ -7,7 +7,9 @@
 #include "net/limits.h"
 #include "net/protobuf/pb_util.h"
 #include "net/tls/tls.h"
+#include "roles/master/alerts/takeovers.h"
 #include "roles/master/kv/table.h"
+#include "roles/master/safeguards/defaults.h"
 #include "roles/node/machine/authorities.h"
 #include "roles/node/rehearsal.h"
 
@@ -273,6 +275,24 @@ static bool is_outdated(const struct alert_channel *ch)
 	return false;
 }
 
+/* A master without a leader has only one thing to say, and has waited long enough. */
+static void update_ledger(struct alert_channel *ch, const struct problem_list *problems,
+			  const struct alert_silence *silences)
+{
+	const struct master *m = ch->owner->master;
+	if (ch->owner->is_local || ch->receiver.format == ALERT_HEARTBEAT ||
+	    !(ch->receiver.is_calm || safeguards_hold_now(m, GUARD_CALM, NULL))) {
+		ledger_update(&ch->ledger, &ch->receiver, problems, silences);
+		return;
+	}
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct calm_facts facts = { problems, takeovers_list(m, &a), silences };
+	struct problem_list calm;
+	calm_list(&calm, &facts, &ch->receiver, &ch->ledger);
+	ledger_update(&ch->ledger, &ch->receiver, &calm, silences);
+	problems_fini(&calm);
+}
+
 static void channel_step(struct alert_channel *ch, const struct problem_list *problems)
 {
 	const struct alert_silence warm_up = { "", ch->quiet_until_us, ch->owner->silences };
@@ -285,7 +305,7 @@ static void channel_step(struct alert_channel *ch, const struct problem_list *pr
 	    (ch->owner->is_local || problems->unix_us < ch->quiet_until_us ||
 	     is_mute(ch->owner, now_us)))
 		return;
-	ledger_update(&ch->ledger, &ch->receiver, problems, &warm_up);
+	update_ledger(ch, problems, &warm_up);
 	channel_save(ch);
 	if (!channel_is_due(ch, now_us) || is_outdated(ch))
 		return;
@@ -310,6 +330,21 @@ bool alerts_are_open(const struct alerts *al)
 			return true;
 	}
 	return !al->loaded;
+}
+
+struct alert_coverage alerts_coverage(struct alerts *al, bool of_heartbeats)
+{
+	struct alert_coverage out = { 0 };
+	(void)alerts_load(al, &(struct err){ 0 }); /* else the receivers stay as they were */
+	map_each(&al->channels, entry) {
+		const struct alert_channel *ch = entry->value;
+		if ((ch->receiver.format == ALERT_HEARTBEAT) != of_heartbeats || ch->receiver.group)
+			continue;
+		out.count++;
+		out.working += ch->failure.code == 0;
+		out.calm += ch->receiver.is_calm;
+	}
+	return out;
 }
 
 void alerts_find_problems(const struct alerts *al, struct problem_list *l)

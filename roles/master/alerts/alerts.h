@@ -20,6 +20,11 @@ void alerts_step(struct alerts *al, const struct problem_list *problems);
 bool alerts_are_open(const struct alerts *al);
 /* This master no longer leads. */
 void alerts_stop(struct alerts *al);
+/* Counts the heartbeats, or else the receivers that hear of the whole cluster. */
+struct alert_coverage {
+	size_t count, working, calm;
+};
+struct alert_coverage alerts_coverage(struct alerts *al, bool of_heartbeats);
 /* Adds the receivers that cannot be reached. */
 void alerts_find_problems(const struct alerts *al, struct problem_list *l);
 

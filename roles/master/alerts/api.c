@@ -106,6 +106,8 @@ static int seal_receiver(struct http_req *r, const char **out_name, struct buf *
 	if (receiver.format == ALERT_TEAMS &&
 	    store_use_feature(al->master->store, 5, "alerts to Teams", e) != 0)
 		return e->code;
+	if (receiver.is_calm && store_use_feature(al->master->store, 7, "calm alerts", e) != 0)
+		return e->code;
 	*out_name = name;
 	return seal_write_by_key(key, str_of(name), r->body, sealed, e);
 }

@@ -2,6 +2,7 @@
 #include "roles/master/alerts/ledger.h"
 
 #include "net/limits.h"
+#include "roles/master/alerts/calm_rules.h"
 
 /* So many fit into the one value that stores them. */
 #define ALERTS_MAX (LIMIT_KV_VALUE_BYTES / 512)
@@ -62,8 +63,7 @@ void ledger_fini(struct alert_ledger *l)
 
 /* ---- beginnings ---- */
 
-static bool is_excused(const struct problem *p, const struct alert_silence *silences,
-		       int64_t now_us)
+bool ledger_excuses(const struct problem *p, const struct alert_silence *silences, int64_t now_us)
 {
 	for (const struct alert_silence *s = silences; s; s = s->next) {
 		bool named = !s->object[0] || cstr_eq(s->object, p->object) ||
@@ -109,7 +109,7 @@ static bool begin_due(struct alert_ledger *l, const struct alert_receiver *r,
 		const struct problem *p = problems->listed[i];
 		int64_t after_us = along && p->node ? 0 : ALERT_AFTER_US;
 		if (news_since_us(l, p) > problems->unix_us - after_us || !receiver_wants(r, p) ||
-		    is_excused(p, silences, problems->unix_us))
+		    ledger_excuses(p, silences, problems->unix_us))
 			continue;
 		begin(l, p);
 		any = true;
@@ -238,7 +238,7 @@ static const struct problem_rule *find_rule(const char *code)
 	for (size_t i = 0; i < PROBLEM_NONE; i++)
 		if (cstr_eq(problem_rules[i].code, code))
 			return &problem_rules[i];
-	return NULL;
+	return calm_rule_named(code);
 }
 
 void ledger_read(struct alert_ledger *l, struct str json)

@@ -43,6 +43,9 @@ struct alert_silence {
 	const struct alert_silence *next;
 };
 
+/* Whether a silence or planned work keeps the problem from beginning an alert. */
+bool ledger_excuses(const struct problem *p, const struct alert_silence *silences, int64_t now_us);
+
 void ledger_fini(struct alert_ledger *l);
 void ledger_update(struct alert_ledger *l, const struct alert_receiver *r,
 		   const struct problem_list *problems, const struct alert_silence *silences);

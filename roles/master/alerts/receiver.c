@@ -16,14 +16,15 @@ static int check_members(yyjson_val *root, struct err *e)
 	yyjson_val *key, *value;
 	size_t i, n;
 	yyjson_obj_foreach(root, i, n, key, value) {
-		bool good = yyjson_equals_str(key, "headers") && yyjson_is_arr(value);
+		bool good = (yyjson_equals_str(key, "headers") && yyjson_is_arr(value)) ||
+			    (yyjson_equals_str(key, "calm") && yyjson_is_bool(value));
 		for (size_t k = 0; k < ARRAY_LEN(texts); k++)
 			good |= yyjson_equals_str(key, texts[k]) && yyjson_is_str(value);
 		if (!good)
 			return err_set(e, E_INVALID,
 				       "the member \"%.40s\" is unknown or of the wrong type; a "
 				       "receiver has the texts url, format, group, severity, from "
-				       "and to, and the list headers",
+				       "and to, the switch calm, and the list headers",
 				       yyjson_get_str(key));
 	}
 	return 0;
@@ -90,6 +91,7 @@ static int read_filter(struct arena *a, yyjson_val *root, struct alert_receiver 
 	const char *severity = json_str(root, "severity", "warning"),
 		   *group = json_str(root, "group", "");
 	r->least = cstr_eq(severity, "critical") ? SEVERITY_CRITICAL : SEVERITY_WARNING;
+	r->is_calm = json_bool(root, "calm", false);
 	if (!cstr_eq(severity, severity_name(r->least)))
 		return err_set(e, E_INVALID,
 			       "no alerts have the severity '%.40s'; choose warning or critical",
@@ -183,6 +185,8 @@ void receiver_write(struct jw *w, const struct alert_receiver *r)
 	jw_str(w, "host", r->host);
 	jw_str(w, "group", r->group);
 	jw_str(w, "severity", severity_name(r->least));
+	if (r->is_calm)
+		jw_bool(w, "calm", true);
 }
 
 bool receiver_is_report(const struct problem_rule *rule)

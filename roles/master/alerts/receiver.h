@@ -26,10 +26,11 @@ struct alert_receiver {
 	const char **headers;
 	const char *group; /* only the apps and jobs in it; NULL: the whole cluster */
 	enum severity least;
+	bool is_calm;           /* by its own choice; see calm.h */
 	const char *from, **to; /* of an e-mail */
 };
 
-/* Reads {"url", "format", "group", "severity", "headers", "from", "to"} into the arena. */
+/* Reads {"url", "format", "group", "severity", "calm", "headers", "from", "to"} into `a`. */
 int receiver_read(struct arena *a, struct str json, struct alert_receiver *out, struct err *e);
 /* Writes the members that are no secrets. */
 void receiver_write(struct jw *w, const struct alert_receiver *r);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From conditions to messages, on a clock that the test moves. */
+#include "roles/master/alerts/calm.h"
 #include "roles/master/alerts/message.h"
 #include "tests/lib/test.h"
 
@@ -8,6 +9,7 @@ static struct alert_receiver receiver;
 static struct alert_ledger ledger;
 static struct problem_list list = { .unix_us = DAY };
 static const struct alert_silence *silences;
+static const struct calm_takeover *takeovers;
 static bool receiver_down;
 static int messages;
 static const char *last;
@@ -39,7 +41,11 @@ static void pass(int seconds, void (*find)(void))
 			find();
 		problems_settle(&list, &previous);
 		problems_fini(&previous);
-		ledger_update(&ledger, &receiver, &list, silences);
+		struct problem_list calm;
+		calm_list(&calm, &(struct calm_facts){ &list, takeovers, silences }, &receiver,
+			  &ledger);
+		ledger_update(&ledger, &receiver, receiver.is_calm ? &calm : &list, silences);
+		problems_fini(&calm);
 		if (ledger_has_news(&ledger) && !receiver_down)
 			deliver();
 	}
@@ -309,4 +315,140 @@ TEST(alerts, a_new_leader_ends_nothing_before_it_knows_the_cluster)
 	EQ_INT(messages, 1);
 	pass(10, NULL);
 	EQ_INT(messages, 2);
+}
+
+/* ---- calm receivers ---- */
+
+static void receive_calmly(void)
+{
+	receive_at("{\"url\": \"https://ntfy.example/topic\", \"calm\": true}");
+}
+
+static void power_cut(void)
+{
+	node_lost();
+	problems_add(&list, PROBLEM_MAJORITY_AT_RISK, "n1", "two of three vote")->node = "n1";
+	problems_add(&list, PROBLEM_STANDBY_BEHIND, "/shop/data", "there is none");
+}
+
+static void power_cut_with_site(void)
+{
+	power_cut();
+	problems_add(&list, PROBLEM_APP_DOWN, "/shop/web", "no instance")->node = "n1";
+}
+
+static void site_fails(void)
+{
+	problems_add(&list, PROBLEM_SITE_ERRORS, "/shop/web", "500");
+}
+
+static void take_over(void)
+{
+	static struct calm_takeover one = { "/shop/uploads",      "n1", "n2",
+					    "the last 9 seconds", 0,    NULL };
+	one.unix_us = list.unix_us;
+	takeovers = &one;
+}
+
+TEST(alerts, a_power_cut_that_heals_is_one_calm_warning_with_its_takeovers)
+{
+	receive_calmly();
+	pass(10, power_cut_with_site);
+	take_over();
+	pass(30, power_cut_with_site);
+	pass(600, power_cut);
+	EQ_INT(messages, 1);
+	HAS(last, "warning: n1 server-trouble\n"
+		  "/shop/uploads was taken over by n2; lost: the last 9 seconds\n"
+		  "majority-at-risk: two of three vote\n"
+		  "node-lost: no answer\n"
+		  "/shop/data standby-behind: there is none\n"
+		  "-> check that the machine is up");
+	pass(120, standby_missing);
+	EQ_INT(messages, 3);
+}
+
+TEST(alerts, a_takeover_is_told_calmly_although_its_server_is_back)
+{
+	receive_calmly();
+	pass(8, node_lost);
+	take_over();
+	pass(100, NULL);
+	EQ_INT(messages, 1);
+	HAS(last, "warning: n1 server-trouble\n/shop/uploads was taken over by n2");
+	pass(100, NULL);
+	EQ_STR(last, "resolved: n1 server-trouble\n");
+}
+
+TEST(alerts, a_site_that_stays_down_with_its_server_is_one_critical_message)
+{
+	receive_calmly();
+	pass(56, power_cut_with_site);
+	EQ_INT(messages, 0);
+	pass(600, power_cut_with_site);
+	EQ_INT(messages, 1);
+	TRUE(cstr_starts(last, "critical: n1 server-outage\n/shop/web app-down: no instance\n"));
+}
+
+TEST(alerts, a_calm_warning_turns_critical_when_a_site_follows_its_server)
+{
+	receive_calmly();
+	pass(100, power_cut);
+	pass(64, power_cut_with_site);
+	EQ_INT(messages, 2);
+	TRUE(cstr_starts(last, "critical: n1 server-outage\n"));
+}
+
+TEST(alerts, a_calm_receiver_hears_only_of_outages_that_last)
+{
+	receive_calmly();
+	pass(50, web_down);
+	pass(60, NULL);
+	EQ_INT(messages, 0);
+	pass(64, web_down);
+	TRUE(cstr_starts(last, "critical: /shop/web app-down\n"));
+}
+
+TEST(alerts, a_site_that_keeps_failing_is_critical_for_a_calm_receiver)
+{
+	receive_at("{\"url\": \"https://ntfy.example/t\", \"calm\": true, \"severity\": "
+		   "\"critical\"}");
+	pass(76, site_fails);
+	EQ_INT(messages, 1);
+	TRUE(cstr_starts(last, "critical: /shop/web site-down\n"));
+}
+
+TEST(alerts, planned_work_and_silences_stay_silent_for_a_calm_receiver)
+{
+	static const struct alert_silence shop = { "/shop", 2 * DAY, NULL };
+	receive_calmly();
+	pass(600, node_reboots);
+	EQ_INT(messages, 0);
+	pass(120, NULL);
+	silences = &shop;
+	pass(600, power_cut_with_site);
+	EQ_INT(messages, 1);
+	TRUE(cstr_starts(last, "warning: n1 server-trouble\n"));
+}
+
+TEST(alerts, a_calm_message_about_many_apps_fits_into_a_chat)
+{
+	receive_calmly();
+	pass(70, node_lost_with_apps);
+	EQ_INT(messages, 1);
+	HAS(last, "node-lost: no answer\n/app0 app-degraded");
+	HAS(last, "\nand more\n");
+}
+
+TEST(alerts, a_new_leader_does_not_repeat_a_calm_message)
+{
+	AUTO_BUF struct buf stored = BUF_INIT;
+	receive_calmly();
+	pass(70, power_cut);
+	ledger_write(&ledger, &stored);
+	ledger_fini(&ledger);
+	ledger = (struct alert_ledger){ 0 };
+	ledger_read(&ledger, buf_view(&stored));
+	pass(200, power_cut);
+	EQ_INT(messages, 1);
 }

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What other parts of the leader may know about volumes and backups. Results last for this turn. */
+#pragma once
+
+#include "roles/master/storage/job/select.h"
+#include "roles/master/storage/storage.h"
+
+struct volume_list summary_volumes(const struct master *m, struct arena *a);
+volume_Overview summary_backups(const struct master *m, struct arena *a);
+/* Whether it is a volume with a place of its own, that a service of the project uses. */
+bool summary_is_of_project(const volume_Volume *v, const char *project);
