@@ -30,7 +30,7 @@ export const wait = async (what, test, seconds = 40) => {
 	throw new Error('still not so: ' + what);
 };
 
-export const pages = ['projects', 'new', 'new/file', 'new/repository', 'backups', 'servers', 'dashboard', 'services', 'services/create', 'services/create?example=yes', 'jobs', 'jobs/create', 'deployments', 'tasks', 'nodes', 'nodes?as=map', 'catalog', 'catalog/marathon-lb', 'catalog/repositories', 'images', 'volumes', 'secrets', 'networking', 'networking/names', 'networking/networks', 'masters', 'alerts', 'metrics', 'frameworks', 'components', 'components/dcos-marathon.service', 'zookeeper/%2Fmesos', 'users'];
+export const pages = ['projects', 'new', 'new/file', 'new/repository', 'safeguards', 'backups', 'servers', 'dashboard', 'services', 'services/create', 'services/create?example=yes', 'jobs', 'jobs/create', 'deployments', 'tasks', 'nodes', 'nodes?as=map', 'catalog', 'catalog/marathon-lb', 'catalog/repositories', 'images', 'volumes', 'secrets', 'networking', 'networking/names', 'networking/networks', 'masters', 'alerts', 'metrics', 'frameworks', 'components', 'components/dcos-marathon.service', 'zookeeper/%2Fmesos', 'users'];
 export async function show(page, at) {
 	await page.goto(`${base}/#/${at}`);
 	await page.waitForFunction(() => document.querySelector('main')?.dataset.at === location.hash);     /* until then the last page stays */

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "roles/cli/commands/safeguards.h"
 #include "roles/cli/names.h"
 #include "roles/cli/protect.h"
 #include "roles/cli/wide.h"
@@ -144,6 +145,7 @@ static int cmd_status(struct cli *c, struct err *e)
 		print_work(json_at(answer_json(&a), "work"));
 		print_proofs(json_at(answer_json(&a), "proofs"));
 		cli_protect_print_all(c);
+		safeguards_print_pointer(c);
 	}
 	if (c->flags.json)
 		print_json(problems);
@@ -203,10 +205,16 @@ static const struct flag status_flags[] = {
 	FLAG_JSON,
 	FLAG_END,
 };
-static const struct flag history_flags[] = { FLAG_JSON, FLAG_END };
+static const struct flag json_flags[] = { FLAG_JSON, FLAG_END };
 const struct command status_commands[] = {
 	{ "status", "", 0, 0, status_flags, cmd_status, "Show what is wrong, and what to do" },
-	{ "marathon deployment history", "[<app-id>]", 0, 1, history_flags, cmd_history,
+	{ "safeguards", "", 0, 0, json_flags, safeguards_cmd_list,
+	  "List each protection with its state, cost and command" },
+	{ "safeguards on", "[<safeguard>...]", 0, 32, safeguards_on_flags, safeguards_cmd_on,
+	  "Switch the protections on, for existing and future projects" },
+	{ "safeguards off", "[<safeguard>...]", 0, 32, safeguards_off_flags, safeguards_cmd_off,
+	  "Switch them off, or let one project opt out" },
+	{ "marathon deployment history", "[<app-id>]", 0, 1, json_flags, cmd_history,
 	  "List the deployments that have ended, newest first" },
 	CMD_END,
 };

@@ -12,6 +12,7 @@
 #include "roles/cli/compose/database_logins.h"
 #include "roles/cli/compose/deployed.h"
 #include "roles/cli/compose/outdated.h"
+#include "roles/cli/compose/saved_wal.h"
 #include "roles/cli/compose/schemas.h"
 #include "roles/cli/compose/trial_checks.h"
 #include "roles/cli/compose/trial_data.h"
@@ -186,6 +187,7 @@ static const struct leader_job {
 	{ "memory", job_memory, false }, { "schemas", job_schemas, false },
 	{ "try", job_try, false },       { "unblock", job_unblock, false },
 	{ "update", job_update, false }, { "logins", database_logins_job, false },
+	{ "wal", saved_wal_job, false },
 };
 
 static int confine(const struct leader_job *job, struct err *e)

@@ -10,6 +10,7 @@
 #include "roles/master/marathon/offers.h"
 
 #include "net/base/log.h"
+#include "roles/master/marathon/apart.h"
 #include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/company.h"
 #include "roles/master/marathon/data_image.h"
@@ -270,7 +271,7 @@ static bool try_spot(struct launch *l, struct spot *spot, size_t at, const struc
 	struct launch_offer *lo = &l->offers[at];
 	struct instance *i = NULL;
 	if (lo->start_count >= INSTANCES_PER_OFFER || !is_offered_to(lo->offer, k->app) ||
-	    !cut_one(l, lo, k, &i)) {
+	    apart_awaits_other_agent(k->app, spot->agent_id) || !cut_one(l, lo, k, &i)) {
 		spread_refuse(k->spread, at);
 		return false;
 	}

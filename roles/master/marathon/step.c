@@ -8,6 +8,7 @@
 
 #include "net/base/log.h"
 #include "roles/master/marathon/admission.h"
+#include "roles/master/marathon/apart.h"
 #include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/events.h"
@@ -123,6 +124,7 @@ static struct app_facts gather(const struct cluster_facts *f, struct app *app)
 		.switches = standby_goes_first(app),
 		.standby_fails = standby_rejects_image(app),
 		.volume_held = decide_needs_holders(app) && app_volume_is_held(app),
+		.replaces_at_once = apart_replaces_at_once(app),
 		.doubts_loss = app->spec && app->spec->claim_count > 0 && mesos_mass_loss(app->ma->master->mesos),
 	};
 }

@@ -24,6 +24,7 @@
 #include "roles/master/metronome/of_apps.h"
 #include "roles/master/projects/began.h"
 #include "roles/master/projects/driver_int.h"
+#include "roles/master/projects/guarding.h"
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/release_claims.h"
 #include "roles/node/access/access.h"
@@ -521,6 +522,8 @@ static void record_plan(struct release_driver *d)
 	began_note(s->record, plan->to.began);
 	if (plan->to.clone)
 		dom_put(s->record->settings, "clone", copy_to(s, plan->to.clone));
+	(void)guarding_apply(d->projects->master,
+			     safeguards_read(d->projects->master, &s->arena, NULL), s->record);
 	if (dom_true(plan->to.clone, "trial"))
 		dom_put_text(s->record->settings, "trialToken", keep(s, token_of(d)));
 	if (d->in.kind != RELEASE_FILES)

@@ -14,6 +14,8 @@
  *     trial             the last trial for the page: {time, verdict, reason, log}
  *
  *     daily: CHECK        in the window: CHECK --> OPEN --> (trial, release) --> CONCLUDE
+ *
+ * With the setting `noticesImages`, the daily check also runs while automatic updates are off.
  */
 #pragma once
 

@@ -5,6 +5,7 @@
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/order.h"
 #include "roles/master/marathon/groups.h"
+#include "roles/master/projects/guarding.h"
 #include "roles/master/projects/job.h"
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/projects_int.h"
@@ -23,7 +24,7 @@
 #define JOBS_MAX      8
 #define TRIAL_WORK    "trial"
 
-enum update_job { JOB_CHECK, JOB_WINDOW, JOB_TRIAL, JOB_DISCARD, JOB_SCHEMAS };
+enum update_job { JOB_CHECK, JOB_WINDOW, JOB_TRIAL, JOB_DISCARD, JOB_SCHEMAS, JOB_WAL };
 
 /* What the leader remembers of a record, so that it reads only those with work or problems. */
 struct update_watch {
@@ -31,6 +32,7 @@ struct update_watch {
 	char *id;
 	struct update_step next;
 	bool has_problems;
+	int64_t wal_s;        /* see guarding_wal_due_s */
 	int64_t compare_us;   /* when the services of a cancelled release have settled; or 0 */
 	int64_t lease_end_us; /* 0 unless the project is a trial's copy */
 	char *original;       /* of that copy; heap */
@@ -171,6 +173,8 @@ static void watch_on_result(void *arg, const struct dom *result)
 		return;
 	if (w->kind == JOB_SCHEMAS)
 		note_schemas(w, s->record, result);
+	else if (w->kind == JOB_WAL)
+		guarding_note_wal(s->record, result, unix_s(w->updates));
 	else if (w->kind == JOB_CHECK)
 		update_rules_note_check(s->record, result, unix_s(w->updates));
 	else
@@ -182,7 +186,9 @@ static void watch_on_result(void *arg, const struct dom *result)
 static void start_job(struct update_watch *w, enum update_job kind, struct project_job_order order)
 {
 	assert(!w->job);
-	order.timeout_us = kind == JOB_WINDOW || kind == JOB_TRIAL ? TRIAL_US : SHORT_JOB_US;
+	order.timeout_us = kind == JOB_WINDOW || kind == JOB_TRIAL || kind == JOB_WAL
+				   ? TRIAL_US
+				   : SHORT_JOB_US;
 	order.done = order.done ? order.done : watch_on_result;
 	order.arg = w;
 	w->kind = kind;
@@ -268,6 +274,21 @@ static void compare_schemas(struct update_watch *w)
 		start_job(w, JOB_SCHEMAS, order);
 }
 
+static void look_for_databases(struct update_watch *w)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *token = own_client_root_token(w->updates->projects->master);
+	struct project_job_order order = { .record =
+						   projects_record(w->updates->projects, w->id, &a),
+					   .verb = "wal",
+					   .token = token };
+	w->wal_s = INT64_MAX; /* until the record has the result */
+	if (!order.record)
+		return;
+	order.input = dom_json_text(&a, dom_find(order.record->settings, "wal"));
+	start_job(w, JOB_WAL, order);
+}
+
 static void take_step(struct update_watch *w)
 {
 	const int64_t now_s = unix_s(w->updates);
@@ -281,7 +302,8 @@ static void take_step(struct update_watch *w)
 	if (w->next.due_s > now_s)
 		return;
 	if (w->next.action == UPDATE_CHECK) {
-		start_check(w, s->record, order.token);
+		AUTO_FREE char *root = own_client_root_token(w->updates->projects->master);
+		start_check(w, s->record, order.token ? order.token : root); /* it only reads */
 		return;
 	}
 	if (w->next.action == UPDATE_CONCLUDE)
@@ -312,6 +334,13 @@ static bool is_due(const struct update_watch *w)
 	       count_jobs(u, w->next.action == UPDATE_CHECK ? JOB_CHECK : JOB_WINDOW) == 0;
 }
 
+static bool wal_is_due(const struct update_watch *w)
+{
+	struct project_updates *u = w->updates;
+	return w->wal_s <= unix_s(u) && loop_now_us(loop_of(u)) >= u->settled_us &&
+	       !u->projects->master->node.rehearsal && count_jobs(u, JOB_WAL) == 0;
+}
+
 static void take_turn(struct update_watch *w)
 {
 	if (w->next.action == UPDATE_OPEN && !claim_window(w))
@@ -323,7 +352,8 @@ static void take_turn(struct update_watch *w)
 
 static bool awaits_time(const struct update_watch *w)
 {
-	return w->lease_end_us != 0 || w->compare_us != 0 || w->next.action != UPDATE_NOTHING;
+	return w->lease_end_us != 0 || w->compare_us != 0 || w->wal_s != INT64_MAX ||
+	       w->next.action != UPDATE_NOTHING;
 }
 
 static void updates_on_look(struct loop_timer *t)
@@ -337,6 +367,8 @@ static void updates_on_look(struct loop_timer *t)
 			discard_copy(w);
 		else if (!w->job && w->compare_us != 0 && w->compare_us <= loop_now_us(loop_of(u)))
 			compare_schemas(w);
+		else if (!w->job && wal_is_due(w))
+			look_for_databases(w);
 		else if (!w->job && is_due(w))
 			take_turn(w);
 	}
@@ -352,7 +384,9 @@ static struct update_watch *watch_open(struct project_updates *u, const char *id
 	if (w)
 		return w;
 	w = xmalloc(sizeof(*w));
-	*w = (struct update_watch){ .updates = u, .id = xstrdup(id), .next.due_s = INT64_MAX };
+	*w = (struct update_watch){
+		.updates = u, .id = xstrdup(id), .next.due_s = INT64_MAX, .wal_s = INT64_MAX
+	};
 	(void)map_put_c(&u->watches, id, w);
 	return w;
 }
@@ -377,6 +411,7 @@ void updates_note(struct project_updates *u, const char *id, const struct projec
 		return;
 	}
 	w->next = update_rules_next(record);
+	w->wal_s = guarding_wal_due_s(record);
 	w->compare_us = migrations_uncompared(record) ? loop_now_us(loop_of(u)) + LOOK_EVERY_US : 0;
 	w->has_problems =
 		update_problems_exist(record, unix_s(u)) || release_claims_have_stopped(record);

@@ -6,6 +6,7 @@
 #include "roles/master/alerts/alerts.h"
 #include "roles/master/claims/claims.h"
 #include "roles/master/iam/iam.h"
+#include "roles/master/marathon/api/rebalance.h"
 #include "roles/master/marathon/deployment_log.h"
 #include "roles/master/marathon/marathon.h"
 #include "roles/master/marathon/problems.h"
@@ -19,6 +20,7 @@
 #include "roles/master/status/no_majority.h"
 #include "roles/master/status/node_names.h"
 #include "roles/master/status/reported.h"
+#include "roles/master/status/safeguards_api.h"
 #include "roles/master/storage/proofs.h"
 #include "roles/master/visitors/visitors.h"
 
@@ -36,6 +38,8 @@ struct cluster_status {
 	struct alerts *alerts;        /* owned */
 	struct reported_problems reported;
 	struct spare_nodes spare_nodes;
+	struct rebalancer rebalancer;
+	struct safeguards_api safeguards;
 	struct visitors visitors;
 	struct no_majority no_majority;
 	int64_t looked_us, cost_us; /* of the last look */
@@ -104,6 +108,7 @@ static void status_on_time(struct loop_timer *t)
 	spare_nodes_step(&s->spare_nodes, s->master);
 	look(s);
 	alerts_step(s->alerts, &s->problems);
+	rebalancer_step(&s->rebalancer, s->master, &s->problems);
 	int64_t pause_us = MIN(LOOK_US + (int64_t)s->problems.count * PER_PROBLEM_US, LOOK_MAX_US);
 	loop_timer_start_lazy(s->master->node.loop, t, pause_us, status_on_time);
 }
@@ -249,6 +254,7 @@ void status_routes_add(struct http_routes *rs, struct http_routes *for_nodes,
 	http_routes_add(for_nodes, reported_routes, &s->reported);
 	http_routes_add(rs, status_routes, s);
 	http_routes_add(rs, alert_routes, s->alerts);
+	http_routes_add(rs, safeguard_routes, &s->safeguards);
 	http_routes_add(rs, address_hook_routes, &s->visitors);
 }
 
@@ -259,6 +265,7 @@ struct cluster_status *status_new(struct master *m)
 	struct cluster_status *s = xcalloc(1, sizeof(*s));
 	s->master = m;
 	s->alerts = alerts_new(m);
+	s->safeguards = (struct safeguards_api){ m, s->alerts };
 	s->visitors.master = m;
 	no_majority_init(&s->no_majority, m);
 	if (!m->config.only)
@@ -274,6 +281,7 @@ void status_lead(struct cluster_status *s, bool leads)
 	problems_init(&s->problems, 0);
 	loop_timer_stop(&s->timer);
 	spare_nodes_fini(&s->spare_nodes);
+	rebalancer_fini(&s->rebalancer);
 	alerts_stop(s->alerts);
 	visitors_stop(&s->visitors);
 	s->led_us = loop_now_us(s->master->node.loop);

@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * POST /v2/rebalance?id= moves instances that now have a better agent, for example after a node
- * returns. Instances never move automatically. One that should move is treated as an old version
+ * returns. Under the safeguard `rebalancing`, the leader does that for crowded sites by itself.
+ * An instance that should move is treated as an old version
  * (reconcile.c): its replacement is placed as usual, upgradeStrategy limits how many move at once,
  * and it is killed once DNS names and virtual IPs point to the new one.
  */
 #include "roles/master/marathon/api/rebalance.h"
 
+#include "net/base/log.h"
+#include "roles/master/marathon/apart.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/drain.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/records.h"
+#include "roles/master/marathon/roles.h"
 #include "roles/master/marathon/scheduler/departure.h"
 #include "roles/master/marathon/scheduler/spread.h"
 #include "roles/master/mesos/maintenance.h"
@@ -20,6 +24,8 @@
 #define MOVED "moved"                    /* an instance's `config` that matches no version */
 #define SURVIVING_AGENTS 3
 #define CROWDED_MAX 20                   /* sites that one search tests against all agents */
+#define STEADY_US (20 * SEC)             /* the better agent has been there for so long; less than the problem's patience */
+#define AGAIN_US (5 * MINUTE)            /* a site that comes back to its agent must not restart all the time */
 
 struct agents {
 	struct arena *arena;
@@ -161,13 +167,79 @@ void rebalance_find_problems(struct master *m, struct problem_list *l)
 		return;
 	mesos_each_agent(m->mesos, add_agent, &all);
 	struct spots *spots = spots_new(&a, all.spots, all.count);
-	for (size_t i = 0; all.known >= SURVIVING_AGENTS && i < count; i++)
-		if (look_at_app(&all, spots, crowded[i], NULL) > 0)
+	for (size_t i = 0; i < count; i++)
+		if ((all.known >= SURVIVING_AGENTS || apart_is_rebalanced(crowded[i])) && look_at_app(&all, spots, crowded[i], NULL) > 0)
 			(void)problems_add(l, PROBLEM_SITE_ONE_NODE, crowded[i]->id,
 					   "all %zu instances run on %s, so the loss of that [node|server] would interrupt the site",
 					   crowded[i]->instance_count, crowded[i]->instances[0]->host);
 	spots_fini(spots);
 	agents_fini(&all);
+}
+
+static void spread_site(struct app *app)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf moves = BUF_INIT;
+	struct agents all = { .arena = &a, .ma = app->ma };
+	struct jw w = jw_start(&moves);
+	mesos_each_agent(app->ma->master->mesos, add_agent, &all);
+	struct spots *spots = spots_new(&a, all.spots, all.count);
+	jw_arr(&w, NULL);
+	const size_t count = look_at_app(&all, spots, app, &w);
+	LOG(INFO, "a site is spread over the servers", "app=%s moves=%zu", app->id, count);
+	spots_fini(spots);
+	agents_fini(&all);
+}
+
+/* Only an app that starts a replacement first can move without a failed request. */
+static bool is_due(const struct rebalancer *r, struct problem_list *l, const struct app *app)
+{
+	const struct problem *p = is_crowded_site(app) ? problems_find(l, PROBLEM_SITE_ONE_NODE, app->id) : NULL;
+	return p && l->unix_us - p->since_us >= STEADY_US && !map_find_c(&r->moves, app->id) &&
+	       reconcile_health_floor(app->spec) > 0 && apart_is_rebalanced(app);
+}
+
+/* Marathon has declined the offers that apart_awaits_other_agent has kept a site from using. */
+static void end_wait_for_agents(struct marathon *ma)
+{
+	const int64_t late_us = loop_unix_us(ma->loop) - ma->master->elected_unix_us - APART_BOOT_US;
+	if (late_us < 0 || late_us > STEADY_US)
+		return;
+	list_each(&ma->queue, it) {
+		struct app *app = list_entry(it, struct app, queued);
+		if (!apart_is_stateless_site(app->spec) || app->deployment)
+			continue;
+		roles_ask(app);
+		app_touch(app);
+	}
+}
+
+void rebalancer_step(struct rebalancer *r, struct master *m, struct problem_list *l)
+{
+	const int64_t now_us = loop_now_us(m->node.loop);
+	if (!m->marathon)
+		return;
+	end_wait_for_agents(m->marathon);
+	map_each(&r->moves, entry)
+		if (now_us - *(const int64_t *)entry->value >= AGAIN_US)
+			free(map_remove_c(&r->moves, entry->key));
+	map_each(&m->marathon->apps, entry) {
+		struct app *app = entry->value;
+		if (!is_due(r, l, app))
+			continue;
+		int64_t *moved_us = xmalloc(sizeof(*moved_us));
+		*moved_us = now_us;
+		(void)map_put_c(&r->moves, app->id, moved_us);
+		spread_site(app);
+	}
+}
+
+void rebalancer_fini(struct rebalancer *r)
+{
+	map_each(&r->moves, entry)
+		free(entry->value);
+	map_fini(&r->moves);
+	*r = (struct rebalancer){ 0 };
 }
 
 static void rebalance(struct http_req *r)

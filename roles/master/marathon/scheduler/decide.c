@@ -286,7 +286,9 @@ struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
 		.unfinished = has_failed ? MAX(wanted.instances, (int64_t)1) : runs_left,
 		.unfinished_of = s ? s->instances : 0,
 		.unix_us = f->unix_us,
-		.lost_grace_us = is->doubts_loss ? WEEK : f->lost_grace_us,
+		.lost_grace_us = is->doubts_loss        ? WEEK
+				 : is->replaces_at_once ? 0
+							: f->lost_grace_us,
 		.may_stop = may_stop,
 		.arg = &c,
 	};

@@ -20,7 +20,8 @@ struct app_facts {
 	bool volume_held; /* a task of another app still has one of its exclusive volumes */
 	bool doubts_loss; /* it has such volumes, and many machines are silent that may still write */
 	bool switches;    /* its old instance stops only for the switchover to a standby */
-	bool standby_fails; /* with the new image, which would then fail on the app's data too */
+	bool replaces_at_once; /* a site has only lost instances, and does not wait for them */
+	bool standby_fails;    /* with the new image, which would then fail on the app's data too */
 };
 
 /* Why a deployment has to be rolled back. */

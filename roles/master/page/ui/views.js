@@ -14,6 +14,7 @@ export const views = [
 	{ path: 'new',         title: 'New project', within: 'projects',  load: () => import('./project/new.js') },
 	{ path: 'catalog',     title: 'Catalogue',   icon: 'catalog',     load: () => import('./views/catalog.js'), needs: packages },
 	{ path: 'domains',     title: 'Domains',     icon: 'link',        load: () => import('./views/domains.js') },
+	{ path: 'safeguards',  title: 'Safeguards',  icon: 'check',       load: () => import('./views/safeguards.js'), needs: may('administer the cluster') },
 	{ path: 'backups',     title: 'Backups',     icon: 'shield',      load: () => import('./views/backups.js'), needs: may('administer the cluster') },
 	{ path: 'servers',     title: 'Servers',     icon: 'nodes',       load: () => import('./views/servers.js'), needs: nodes },
 	{ path: 'alerts',      title: 'Alerts',      icon: 'bell',        load: () => import('./views/alerts.js'), needs: may('administer the cluster') },

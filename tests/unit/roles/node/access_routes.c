@@ -39,6 +39,7 @@
 #include "roles/master/projects/projects.h"
 #include "roles/master/reboot/reboot.h"
 #include "roles/master/status/reported.h"
+#include "roles/master/status/safeguards_api.h"
 #include "roles/master/status/status.h"
 #include "roles/master/secrets/secrets.h"
 #include "roles/master/storage/storage.h"
@@ -70,7 +71,7 @@ static struct route adminrouter_routes[128], agent_router_routes[128];
 #define INNER(table) { #table, table, false }
 static const struct { const char *name; const struct route *rows; bool front; } tables[] = {
 	FRONT(adminrouter_routes), FRONT(cosmos_routes), FRONT(explain_routes), FRONT(history_routes), FRONT(upgrade_routes),
-	FRONT(alert_routes), FRONT(reboot_routes), FRONT(status_routes), FRONT(storage_routes), FRONT(tenant_routes),
+	FRONT(alert_routes), FRONT(reboot_routes), FRONT(status_routes), FRONT(safeguard_routes), FRONT(storage_routes), FRONT(tenant_routes),
 	FRONT(address_hook_routes),
 	FRONT(git_routes), FRONT(iam_ca_routes), FRONT(iam_group_routes), FRONT(iam_routes), FRONT(keyval_routes),
 	FRONT(page_routes), FRONT(project_routes), FRONT(build_routes), FRONT(secret_store_routes), FRONT(domains_routes),

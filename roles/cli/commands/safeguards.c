@@ -1,0 +1,448 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The leader has the table (roles/master/safeguards/). Backups and alerts use their own commands. */
+#include "roles/cli/commands/safeguards.h"
+
+#include <stdio.h>
+
+#include "net/dom_json.h"
+#include "roles/cli/names.h"
+#include "roles/cli/volumes.h"
+#include "roles/terminal/goes_on.h"
+
+#define SAFEGUARDS_PATH "/dcos/v1/safeguards"
+#define LOOK_US         (500 * MSEC)
+#define AWAIT_US        (10 * MINUTE) /* for first base backups; they go on afterwards */
+#define NAME_COLUMNS    16
+#define TEXT_COLUMNS    80
+
+struct guard_order {
+	struct cli *cli;
+	struct arena *arena;
+	struct dom *list;   /* the leader's last answer */
+	struct dom *chosen; /* the names of the safeguards to switch */
+};
+
+static int exchange(struct guard_order *o, const struct dom *change, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	const int rc = client_call(o->cli, change ? POST : GET, SAFEGUARDS_PATH,
+				   dom_json_text(o->arena, change), NULL, &a, e);
+	if (rc == E_NOTFOUND)
+		return err_set(e, rc,
+			       "the masters are older than 0.6.0, and have no safeguards; see "
+			       "`dcos-node help upgrades`");
+	if (rc == 0)
+		o->list = dom_json_read(o->arena, answer_json(&a));
+	return rc;
+}
+
+#define guard_each(o, row) dom_each(dom_find((o)->list, "safeguards"), row)
+
+static bool has(const struct dom *row, const char *member, const char *text)
+{
+	return cstr_eq(dom_text(row, member, ""), text);
+}
+
+static const struct dom *row_named(const struct guard_order *o, const char *name)
+{
+	guard_each(o, row) if (has(row, "name", name)) return row;
+	return NULL;
+}
+
+/* ---- the list ---- */
+
+/* Prints the text beside the label, and breaks it between words. */
+static void print_beside(const char *label, const char *text)
+{
+	for (struct str rest = str_of(text); rest.len > 0; label = "") {
+		size_t len = MIN(rest.len, (size_t)TEXT_COLUMNS);
+		while (len < rest.len && len > 0 && rest.p[len] != ' ')
+			len--;
+		len = len > 0 ? len : rest.len;
+		printf("  %-*s" STR_FMT "\n", NAME_COLUMNS, label, STR_ARG(str_head(rest, len)));
+		rest = str_trim(str_from(rest, len));
+	}
+}
+
+static enum colour colour_of(const char *state)
+{
+	return cstr_eq(state, "on") ? COLOUR_GREEN : COLOUR_YELLOW;
+}
+
+static void print_list(const struct guard_order *o)
+{
+	struct table *t = table_new("<SAFEGUARD|<STATE|<PROTECTION|<COST");
+	table_colour(t, 1, colour_of);
+	guard_each(o, row) table_add(
+		t, (const char *[]){ dom_text(row, "name", ""), dom_text(row, "state", ""),
+				     dom_text(row, "title", ""), dom_text(row, "cost", "") });
+	table_print(t);
+	table_free(t);
+}
+
+static void print_gaps(const struct guard_order *o, bool of_choices, const char *heading)
+{
+	guard_each(o, row)
+	{
+		if (has(row, "state", "on") || has(row, "kind", "choice") != of_choices)
+			continue;
+		if (heading)
+			printf("\n%s\n", MOVE(heading));
+		printf("  %-*s%s\n", NAME_COLUMNS, dom_text(row, "name", ""),
+		       dom_text(row, "command", ""));
+		dom_each(dom_find(row, "notes"), note)
+			print_beside("", arena_printf(o->arena, "(%s)", note->text));
+	}
+}
+
+static void print_outcome(const struct guard_order *o)
+{
+	if (o->cli->flags.json) {
+		print_json(dom_json_value(o->arena, o->list));
+		return;
+	}
+	print_list(o);
+	print_gaps(o, false, "Still unprotected:");
+	print_gaps(o, true, "Your choice:");
+}
+
+int safeguards_cmd_list(struct cli *c, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct guard_order o = { .cli = c, .arena = &a };
+	if (exchange(&o, NULL, e) != 0)
+		return e->code;
+	print_outcome(&o);
+	if (!c->flags.json && !dom_true(o.list, "isChosen"))
+		puts("\n`dcos safeguards on` shows a plan, and switches all but the choices on.");
+	return 0;
+}
+
+void safeguards_print_pointer(struct cli *c)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct guard_order o = { .cli = c, .arena = &a };
+	if (!names_are_ids() && exchange(&o, NULL, &(struct err){ 0 }) == 0 &&
+	    !dom_true(o.list, "isChosen"))
+		puts("The safeguards are off; `dcos safeguards` lists them.\n");
+}
+
+/* ---- choosing ---- */
+
+static bool is_chosen(const struct guard_order *o, const char *name)
+{
+	return dom_lists(o->chosen, name);
+}
+
+static void choose(struct guard_order *o, const char *name, bool is_wanted)
+{
+	dom_each(o->chosen, one)
+		if (cstr_eq(one->text, name))
+			dom_remove(o->chosen, one);
+	if (is_wanted)
+		dom_put_text(o->chosen, NULL, name);
+}
+
+/* Without names, all that the verb can switch. */
+static int choose_named(struct guard_order *o, bool is_on, struct err *e)
+{
+	const struct cli *c = o->cli;
+	o->chosen = dom_new(o->arena, DOM_LIST);
+	if (exchange(o, NULL, e) != 0)
+		return e->code;
+	guard_each(o, row) if (c->argc == 0)
+		choose(o, dom_text(row, "name", ""),
+		       has(row, "kind", "default") || (is_on && has(row, "kind", "setting")));
+	for (int i = 0; i < c->argc; i++) {
+		const struct dom *row = row_named(o, c->args[i]);
+		if (!row)
+			return err_set(e, E_USAGE,
+				       "there is no safeguard '%s'; `dcos safeguards` lists them",
+				       c->args[i]);
+		if (has(row, "kind", "choice") || (!is_on && has(row, "kind", "setting")))
+			return err_set(e, E_USAGE, "%s has a command of its own; %s `%s`",
+				       c->args[i], is_on ? "run" : "see",
+				       is_on ? dom_text(row, "command", "")
+					     : "dcos-node help safeguards");
+		choose(o, c->args[i], true);
+	}
+	return 0;
+}
+
+static bool may_ask(const struct cli *c)
+{
+	return !c->flags.yes && !c->flags.dry_run && isatty(STDIN_FILENO);
+}
+
+static int ask(struct guard_order *o, const char *question, char **out, struct err *e)
+{
+	AUTO_FREE char *typed = NULL;
+	if (term_ask(question, false, &typed, e) != 0)
+		return e->code;
+	const struct str text = str_trim(str_of(typed));
+	*out = text.len > 0 ? arena_str(o->arena, text) : NULL;
+	return 0;
+}
+
+/* A safeguard that needs an address is chosen by getting one. */
+static int choose_by_address(struct guard_order *o, const char *name, const char *question,
+			     char **address, struct err *e)
+{
+	const struct dom *row = row_named(o, name);
+	const bool is_missing = is_chosen(o, name) && !*address && !has(row, "state", "on");
+	if (is_missing && may_ask(o->cli) && ask(o, question, address, e) != 0)
+		return e->code;
+	if (is_missing && !*address && o->cli->argc > 0)
+		return err_set(e, E_USAGE, "%s needs an address; run `%s`", name,
+			       dom_text(row, "command", ""));
+	choose(o, name, *address);
+	return 0;
+}
+
+static int choose_addresses(struct guard_order *o, struct err *e)
+{
+	struct cli_flags *f = &o->cli->flags;
+	const bool has_repository = f->restic;
+	if (choose_by_address(o, "off-site",
+			      "Repository for backups, such as s3:HOST/BUCKET (Enter skips)",
+			      &f->restic, e) != 0 ||
+	    (f->restic && !has_repository && !f->restic_env &&
+	     ask(o, "File with its credentials, as NAME=VALUE lines (Enter skips)", &f->restic_env,
+		 e) != 0))
+		return e->code;
+	if (choose_by_address(o, "alerts", "URL of a chat, webhook or mail server (Enter skips)",
+			      &f->alert_url, e) != 0 ||
+	    (f->alert_url && cstr_starts(f->alert_url, "smtp") && !f->to && may_ask(o->cli) &&
+	     ask(o, "Recipient of the e-mails", &f->to, e) != 0))
+		return e->code;
+	return choose_by_address(o, "heartbeat", "URL of an outside monitor (Enter skips)",
+				 &f->heartbeat_url, e);
+}
+
+/* A schedule that exists stays as it is, also if it is paused. */
+static void choose_backups(struct guard_order *o)
+{
+	struct cli_flags *f = &o->cli->flags;
+	const char *proposed = dom_text(o->list, "proposedStore", NULL), *home = getenv("HOME");
+	const bool are_needed = is_chosen(o, "backups") || is_chosen(o, "off-site") ||
+				is_chosen(o, "proofs") || is_chosen(o, "wal");
+	choose(o, "backups", f->backup_store || (proposed && are_needed));
+	choose(o, "proofs", is_chosen(o, "proofs") && !has(row_named(o, "proofs"), "state", "on"));
+	if (!proposed || !is_chosen(o, "backups"))
+		return;
+	if (!f->backup_store)
+		f->backup_store = (char *)proposed;
+	if (!f->passphrase_file)
+		f->passphrase_file =
+			arena_printf(o->arena, "%s/dcos-passphrase", home ? home : "/root");
+}
+
+static void print_plan(const struct guard_order *o)
+{
+	const struct cli_flags *f = &o->cli->flags;
+	puts("The plan, for existing and future projects:");
+	guard_each(o, row)
+	{
+		const char *name = dom_text(row, "name", "");
+		if (!is_chosen(o, name))
+			continue;
+		print_beside(name, dom_text(row, "plan", ""));
+		if (cstr_eq(name, "backups"))
+			print_beside("",
+				     arena_printf(o->arena, "The store is %s.", f->backup_store));
+		if (cstr_eq(name, "backups") && f->passphrase_file)
+			print_beside("", arena_printf(o->arena, "The passphrase is in %s.",
+						      f->passphrase_file));
+		dom_each(dom_find(row, "notes"), note)
+			print_beside("", arena_printf(o->arena, "(%s)", note->text));
+	}
+	puts("No service restarts now.");
+}
+
+/* ---- switching ---- */
+
+/* Runs another command of `dcos`. Its failure is printed, and the other safeguards go on. */
+static bool run(struct guard_order *o, char *group, char *verb, char *argument,
+		struct cli_flags flags)
+{
+	struct cli *c = o->cli;
+	const struct cli before = *c;
+	struct err e = { 0 };
+	int used;
+	c->flags = flags;
+	c->args = &argument;
+	c->argc = argument != NULL;
+	c->exit_code = 0;
+	const int rc = cli_find((char *[]){ group, verb }, 2, &used)->fn(c, &e);
+	const bool works = rc == 0 && c->exit_code == 0;
+	(void)fflush(stdout);
+	if (rc != 0)
+		(void)fprintf(stderr, "Error: %s\n", e.text);
+	c->flags = before.flags;
+	c->args = before.args;
+	c->argc = before.argc;
+	c->exit_code = before.exit_code || !works;
+	return works;
+}
+
+/* A first backup tests the store and the repository. A new repository that fails is not kept. */
+static void switch_backups_on(struct guard_order *o)
+{
+	const struct cli_flags *f = &o->cli->flags;
+	const bool had_repository = has(row_named(o, "off-site"), "state", "on");
+	const struct cli_flags schedule = { .backup_store = f->backup_store,
+					    .passphrase_file = f->passphrase_file,
+					    .restic = f->restic,
+					    .restic_env = f->restic_env,
+					    .try_now = true };
+	struct cli_flags local = schedule;
+	local.restic = "";
+	local.restic_env = NULL;
+	if ((is_chosen(o, "backups") || f->restic) &&
+	    !run(o, "backup", "schedule", NULL, schedule) && f->restic && !had_repository) {
+		puts("Going on without a copy off site.");
+		(void)run(o, "backup", "schedule", NULL, local);
+	}
+	if (is_chosen(o, "proofs"))
+		(void)run(o, "backup", "prove", NULL, (struct cli_flags){ .value = "on" });
+}
+
+/* Existing receivers stay. A new one that fails its test is not kept. */
+static void add_receiver(struct guard_order *o, char *url, struct cli_flags flags)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct err e = { 0 };
+	const char *name = flags.name;
+	if (!url || client_get(o->cli, "/dcos/v1/alerts", &a, &e) != 0)
+		return;
+	struct dom *taken = dom_new(o->arena, DOM_LIST);
+	dom_each(dom_json_read(o->arena, json_at(answer_json(&a), "receivers")), receiver)
+		dom_put_text(taken, NULL, dom_text(receiver, "name", ""));
+	for (int number = 2; dom_lists(taken, flags.name); number++)
+		flags.name = arena_printf(o->arena, "%s-%d", name, number);
+	if (run(o, "alert", "add", url, flags))
+		return;
+	AUTO_ANSWER struct answer removed = { 0 };
+	AUTO_FREE char *path = client_path("/dcos/v1/alerts/receivers", flags.name, "");
+	if (client_call(o->cli, DELETE, path, NULL, NULL, &removed, &e) == 0)
+		printf("Removed receiver %s again.\n", flags.name);
+}
+
+static int store_default(struct guard_order *o, bool is_on, struct err *e)
+{
+	struct dom *change = dom_new(o->arena, DOM_MAP);
+	guard_each(o,
+		   row) if (has(row, "kind", "default") && is_chosen(o, dom_text(row, "name", "")))
+		dom_put_bool(dom_open(change, "on", DOM_MAP), dom_text(row, "name", ""), is_on);
+	return exchange(o, change->first ? change : NULL, e);
+}
+
+static int await_databases(struct guard_order *o, struct err *e)
+{
+	const int64_t end_us = loop_now_us(o->cli->loop) + AWAIT_US;
+	if (has(row_named(o, "wal"), "state", "starting"))
+		puts("Looking for PostgreSQL, to save its WAL");
+	(void)fflush(stdout);
+	goes_on_note("the safeguards are on, and the first base backups continue");
+	while (has(row_named(o, "wal"), "state", "starting") && !o->cli->interrupted &&
+	       loop_now_us(o->cli->loop) < end_us) {
+		client_pause(o->cli, LOOK_US);
+		if (exchange(o, NULL, e) != 0)
+			return e->code;
+	}
+	goes_on_clear();
+	puts("");
+	print_outcome(o);
+	return 0;
+}
+
+static int switch_project(struct guard_order *o, bool is_on, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	const char *name = o->cli->flags.compose.project, *id = NULL;
+	struct dom *change = dom_new(o->arena, DOM_MAP);
+	if (o->cli->argc > 0)
+		return err_set(
+			e, E_USAGE,
+			"a project opts out of all safeguards at once; leave out the names, or "
+			"use a switch such as `dcos compose strict off`");
+	if (client_get(o->cli, "/dcos/v1/compose/projects?brief=true", &a, e) != 0)
+		return e->code;
+	dom_each(dom_json_read(o->arena, json_at(answer_json(&a), "projects")), project)
+		if (has(project, "name", name) &&
+		    (!id || strlen(dom_text(project, "id", "")) < strlen(id)))
+			id = dom_text(project, "id", "");
+	id = name[0] == '/' ? name : id;
+	if (!id)
+		return err_set(e, E_NOTFOUND,
+			       "there is no project %s; see `dcos compose ls`, or give the id of a "
+			       "future project, as /%s",
+			       name, name);
+	dom_put_bool(dom_open(change, "except", DOM_MAP), id, !is_on);
+	if (!o->cli->flags.dry_run && exchange(o, change, e) != 0)
+		return e->code;
+	printf("%s %s %s.\n", id, o->cli->flags.dry_run ? "would" : "will",
+	       is_on ? "follow the cluster's safeguards"
+		     : "go without the safeguards; its backups and a saved WAL continue");
+	return 0;
+}
+
+int safeguards_cmd_on(struct cli *c, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct guard_order o = { .cli = c, .arena = &a };
+	const struct cli_flags *f = &c->flags;
+	if (f->compose.project)
+		return switch_project(&o, true, e);
+	if (choose_named(&o, true, e) != 0 || choose_addresses(&o, e) != 0)
+		return e->code;
+	choose_backups(&o);
+	print_plan(&o);
+	if (f->dry_run)
+		return 0;
+	if (cli_volumes_confirm(c, e, "Switch these safeguards on?") != 0)
+		return e->code;
+	switch_backups_on(&o);
+	add_receiver(&o, f->alert_url,
+		     (struct cli_flags){ .name = "alerts", .to = f->to, .try_now = true });
+	add_receiver(
+		&o, f->heartbeat_url,
+		(struct cli_flags){ .name = "heartbeat", .format = "heartbeat", .try_now = true });
+	return store_default(&o, true, e) != 0 ? e->code : await_databases(&o, e);
+}
+
+int safeguards_cmd_off(struct cli *c, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct guard_order o = { .cli = c, .arena = &a };
+	if (c->flags.compose.project)
+		return switch_project(&o, false, e);
+	if (choose_named(&o, false, e) != 0)
+		return e->code;
+	puts("Projects return to the switches that they had. Backups, receivers and saved WALs "
+	     "stay.");
+	if (cli_volumes_confirm(c, e, "Switch %s off?",
+				c->argc == 1 ? c->args[0] : "these safeguards") != 0 ||
+	    store_default(&o, false, e) != 0)
+		return e->code;
+	print_list(&o);
+	return 0;
+}
+
+/* clang-format off */
+#define FLAG_ONE_PROJECT(help) { "project", FLAG_STRING, FLAG_AT(compose.project), NULL, 0, 0, NULL, help }
+const struct flag safeguards_on_flags[] = {
+	{ "restic",          FLAG_STRING, FLAG_AT(restic),          NULL,    0, 0, NULL, "restic repository that gets a copy of each backup" },
+	{ "restic-env",      FLAG_STRING, FLAG_AT(restic_env),      NULL,    0, 0, NULL, "file of NAME=VALUE lines with its credentials" },
+	{ "alert",           FLAG_STRING, FLAG_AT(alert_url),       NULL,    0, 0, NULL, "URL of a chat, webhook or mail server that gets alerts" },
+	{ "to",              FLAG_LIST,   FLAG_AT(to),              NULL,    0, 0, NULL, "recipient, if the alerts are e-mails; repeat" },
+	{ "heartbeat",       FLAG_STRING, FLAG_AT(heartbeat_url),   NULL,    0, 0, NULL, "URL of a monitor that calls you when requests stop" },
+	{ "store",           FLAG_STRING, FLAG_AT(backup_store),    NULL,    0, 0, NULL, "[NODE:]DIRECTORY of backups (at first: /var/backups/dcos)" },
+	{ "passphrase-file", FLAG_STRING, FLAG_AT(passphrase_file), NULL,    0, 0, NULL, "of the backups; written if missing (at first: ~/dcos-passphrase)" },
+	{ "dry-run",         FLAG_BOOL,   FLAG_AT(dry_run),         "false", 0, 0, NULL, "only show the plan" },
+	FLAG_ONE_PROJECT("only end this project's opt-out"),
+	FLAG_YES,
+	FLAG_END,
+};
+const struct flag safeguards_off_flags[] = { FLAG_ONE_PROJECT("only let this project opt out"), FLAG_YES, FLAG_END };
+/* clang-format on */

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/cli/compose/saved_wal.h"
+
+#include "roles/cli/volumes.h"
+#include "roles/mesos/anchor_volume.h"
+
+static bool is_candidate(const struct project *p, yyjson_val *v)
+{
+	const char *user = json_str(v, "users.0", ""), *slash = strrchr(user, '/');
+	return slash && str_eq_c(str_n(user, (size_t)(slash - user)), p->to.group) &&
+	       !cstr_eq(json_str(v, "state", ""), "TRASH") && !json_str(v, "standby_of", "")[0] &&
+	       !json_at(v, "follows") && !volume_is_anchor(json_str(v, "name", ""));
+}
+
+/* The plan looks at the files. E_NOTFOUND: they are not those of PostgreSQL. */
+static int protect_database(struct cli *c, const char *id, struct err *e)
+{
+	AUTO_ANSWER struct answer plan = { 0 };
+	volume_Operation o = { .type = volume_Operation_Type_PROTECT,
+			       .volume = (char *)id,
+			       .no_standby = true,
+			       .dry_run = true };
+	const int rc = cli_volumes_run(c, &o, -1, &plan, e);
+	if (!cstr_eq(json_str(answer_json(&plan), "method", NULL), "postgres"))
+		return E_NOTFOUND;
+	o.dry_run = false;
+	return rc != 0 || cli_volumes_run(c, &o, -1, NULL, e) != 0 ? E_IO : 0;
+}
+
+int saved_wal_job(struct project *p, struct dom *input, struct dom *result, struct err *e)
+{
+	AUTO_ANSWER struct answer all = { 0 };
+	struct arena *a = result->arena;
+	yyjson_val *v;
+	size_t i, n;
+	if (cli_volumes_get(p->cli, NULL, &all, e) != 0)
+		return e->code;
+	struct dom *done = dom_open(result, "done", DOM_LIST);
+	struct dom *left = dom_open(result, "left", DOM_MAP);
+	yyjson_arr_foreach(json_at(answer_json(&all), "volumes"), i, n, v) {
+		const char *id = arena_strdup(a, json_str(v, "id", ""));
+		const char *name = arena_strdup(a, json_str(v, "name", ""));
+		const char *method = json_str(v, "protection", "NONE");
+		struct err why = { 0 };
+		if (!is_candidate(p, v) ||
+		    (!cstr_eq(method, "NONE") && !cstr_eq(method, "POSTGRES")))
+			continue;
+		const bool was_done = dom_lists(dom_find(input, "done"), id);
+		const int rc = was_done || cstr_eq(method, "POSTGRES")
+				       ? 0
+				       : protect_database(p->cli, id, &why);
+		if (rc == 0)
+			dom_put_text(done, NULL, id);
+		else if (rc != E_NOTFOUND)
+			dom_put_text(left, name, arena_strdup(a, why.text));
+	}
+	return 0;
+}

@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/status/safeguard_states.h"
+
+#include "net/base/format.h"
+#include "net/dom_json.h"
+#include "roles/master/iam/table.h"
+#include "roles/master/kv/table.h"
+#include "roles/master/mesos/maintenance.h"
+#include "roles/master/projects/guarding.h"
+#include "roles/master/storage/summary.h"
+#include "roles/mesos/proofs.h"
+
+#define STORE_DIRECTORY "/var/backups/dcos"
+
+struct guard_survey {
+	struct master *master;
+	struct arena *arena;
+	struct alerts *alerts;
+	const char *uid;
+	const struct dom *defaults;
+	const struct project_record **projects;
+	struct volume_list volumes;
+	volume_Overview backups;
+	size_t servers;
+	const char *first_server;
+};
+
+/* How many of its subjects have a safeguard, and why the others do not. */
+struct guard_tally {
+	enum safeguard_id id;
+	size_t on, off;
+	bool is_starting;
+	struct dom *notes;
+	const char *command; /* NULL: that of the table */
+};
+
+PRINTF(2, 3)
+static void lacks(struct guard_tally *t, const char *why, ...)
+{
+	char text[KIB]; /* a long one is cut */
+	va_list ap;
+	va_start(ap, why);
+	(void)format_list(text, sizeof(text), why, ap);
+	va_end(ap);
+	dom_put_text(t->notes, NULL, arena_strdup(t->notes->arena, text));
+	t->off++;
+}
+
+static void count(struct guard_tally *t, bool is_on)
+{
+	t->on += is_on;
+	t->off += !is_on;
+}
+
+/* ---- backups ---- */
+
+static void find_backups(const struct guard_survey *s, struct guard_tally *t)
+{
+	const volume_Overview *b = &s->backups;
+	if (b->schedule && b->schedule->paused) {
+		lacks(t, "the schedule is paused");
+		t->command = "dcos backup schedule --resume";
+	} else if (b->schedule && b->status->error) {
+		lacks(t, "the last backup has failed: %s", b->status->error);
+		t->command = "dcos backup create";
+	} else {
+		count(t, b->schedule);
+	}
+}
+
+static void find_off_site(const struct guard_survey *s, struct guard_tally *t)
+{
+	const volume_Overview *b = &s->backups;
+	if (!b->schedule || !b->schedule->restic) {
+		count(t, false);
+	} else if (b->schedule->paused || !b->status->repository_id) {
+		lacks(t, "no backup is being sent to %s", b->schedule->restic);
+		t->command = b->schedule->paused ? "dcos backup schedule --resume"
+						 : "dcos backup create";
+	} else {
+		count(t, true);
+	}
+}
+
+static void find_proofs(const struct guard_survey *s, struct guard_tally *t)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct err e = { 0 };
+	keyval_Item item;
+	count(t, s->backups.schedule && store_read(s->master->store, &txn, &e) == 0 &&
+			 table_get(txn, s->arena, PROOFS_KEY_WEEKLY, &item, &e) == 0);
+}
+
+/* ---- projects ---- */
+
+static const char *of_project(const struct guard_survey *s, const struct project_record *p,
+			      const char *words)
+{
+	return arena_printf(s->arena, "%s %s", project_record_command(s->arena, p), words);
+}
+
+static void judge_wal(const struct guard_survey *s, const struct project_record *p,
+		      struct guard_tally *t)
+{
+	const struct dom *wal = dom_find(p->settings, "wal");
+	const size_t off = t->off;
+	if (!s->backups.schedule) {
+		lacks(t, "%s: no backups are scheduled", p->id);
+		return;
+	}
+	if (guarding_wal_is_pending(p)) {
+		t->is_starting = true;
+		return;
+	}
+	if (dom_find(wal, "error"))
+		lacks(t, "%s: %s", p->id, dom_text(wal, "error", ""));
+	volume_each(&s->volumes, v) {
+		const struct dom *left = dom_find(dom_find(wal, "left"), v->name);
+		if (!summary_is_of_project(v, p->id) || select_is_database(v))
+			continue;
+		if (left) {
+			lacks(t, "%s: %s", v->name, left->text);
+		} else if (dom_lists(dom_find(wal, "done"), v->id)) {
+			lacks(t, "%s was unprotected", v->name);
+			t->command = arena_printf(s->arena, "dcos volume protect --no-standby %s",
+						  remedy_word(s->arena, v->name));
+		}
+	}
+	t->on += t->off == off;
+}
+
+static void judge_project(const struct guard_survey *s, const struct project_record *p,
+			  struct guard_tally *t)
+{
+	const char *setting = safeguards[t->id].setting;
+	const bool holds = safeguards_hold(s->defaults, t->id, p->id);
+	const bool is_on = setting ? dom_true(p->settings, setting) : holds;
+	const char *misfit = t->id == GUARD_POINTS && !is_on ? guarding_misfit(s->master, p) : NULL;
+	if (is_on && t->id == GUARD_WAL) {
+		judge_wal(s, p, t);
+	} else if (is_on && t->id == GUARD_IMAGES && dom_at(p->settings, "updates.error")) {
+		lacks(t, "%s: %s", p->id, dom_text(p->settings, "updates.error", ""));
+		t->command = of_project(s, p, "auto-update check");
+	} else if (misfit) {
+		lacks(t, "%s: %s", p->id, misfit);
+	} else if (!is_on && holds) {
+		lacks(t, "%s has it off", p->id);
+		if (safeguards[t->id].words)
+			t->command = of_project(s, p, safeguards[t->id].words);
+	} else if (!is_on && safeguards_hold(s->defaults, t->id, NULL)) {
+		lacks(t, "%s has opted out", p->id);
+		t->command = arena_printf(s->arena, "dcos safeguards on --project %s", p->id);
+	} else {
+		count(t, is_on);
+	}
+}
+
+static void find_for_projects(const struct guard_survey *s, struct guard_tally *t)
+{
+	const bool holds = safeguards_hold(s->defaults, t->id, NULL);
+	for (const struct project_record **p = s->projects; *p; p++)
+		judge_project(s, *p, t);
+	if (!holds && t->on > 0)
+		lacks(t, "new projects do not get it");
+	else if (!s->projects[0])
+		count(t, holds && (t->id != GUARD_WAL || s->backups.schedule));
+}
+
+static void find_auto_updates(const struct guard_survey *s, struct guard_tally *t)
+{
+	for (const struct project_record **p = s->projects; *p; p++)
+		count(t, dom_at((*p)->settings, "updates.cron"));
+}
+
+static bool has_second_copy(const volume_Volume *v)
+{
+	for (size_t i = 0; i < v->replicas_count; i++)
+		if (v->replicas[i].kind == protect_Replica_Kind_STANDBY &&
+		    v->replicas[i].state != protect_Replica_State_UNWANTED)
+			return true;
+	return v->follows;
+}
+
+static void find_standby(const struct guard_survey *s, struct guard_tally *t)
+{
+	if (s->servers < 2) {
+		lacks(t, "the cluster has only one server");
+		t->command = "dcos-node install token server";
+		return;
+	}
+	for (const struct project_record **p = s->projects; *p; p++)
+		volume_each(&s->volumes, v) {
+			if (!summary_is_of_project(v, (*p)->id))
+				continue;
+			if (has_second_copy(v)) {
+				count(t, true);
+				continue;
+			}
+			lacks(t, "%s is only on %s", v->name, v->node);
+			t->command = of_project(s, *p, "protect");
+		}
+}
+
+/* ---- people ---- */
+
+static void find_receivers(const struct guard_survey *s, struct guard_tally *t)
+{
+	const struct alert_coverage c = alerts_coverage(s->alerts, t->id == GUARD_HEARTBEAT);
+	if (c.count == 0 || c.working > 0) {
+		count(t, c.working > 0);
+		return;
+	}
+	lacks(t, "the receiver takes no messages");
+	t->command = "dcos alert list";
+}
+
+static void find_calm(const struct guard_survey *s, struct guard_tally *t)
+{
+	const struct alert_coverage c = alerts_coverage(s->alerts, false);
+	const bool holds = safeguards_hold(s->defaults, GUARD_CALM, NULL);
+	t->on = holds ? 1 : c.calm;
+	t->off = holds ? 0 : c.count - c.calm;
+}
+
+static void find_second_factor(const struct guard_survey *s, struct guard_tally *t)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct err e = { 0 };
+	iam_User *users = NULL;
+	size_t user_count = 0;
+	if (store_read(s->master->store, &txn, &e) != 0 ||
+	    IAM_LIST(txn, &iam_users, iam_User, s->arena, &users, &user_count, &e) != 0)
+		lacks(t, "%s", e.text);
+	for (const iam_User *u = users; u && u < users + user_count; u++) {
+		const bool has_factor = u->factor && u->factor->sealed;
+		if (!u->password)
+			continue;
+		if (!has_factor && (!t->command || cstr_eq(u->uid, s->uid)))
+			t->command = arena_printf(s->arena, "dcos auth totp enable %s",
+						  remedy_word(s->arena, u->uid));
+		count(t, has_factor);
+	}
+}
+
+/* ---- the list ---- */
+
+/* Trials of pushes have no finder: only a commit's own files say whether it is tried. */
+static void (*const finders[GUARD_COUNT])(const struct guard_survey *s, struct guard_tally *t) = {
+	[GUARD_BACKUPS] = find_backups,
+	[GUARD_OFF_SITE] = find_off_site,
+	[GUARD_PROOFS] = find_proofs,
+	[GUARD_WAL] = find_for_projects,
+	[GUARD_POINTS] = find_for_projects,
+	[GUARD_STRICT] = find_for_projects,
+	[GUARD_PROBE] = find_for_projects,
+	[GUARD_ALERTS] = find_receivers,
+	[GUARD_HEARTBEAT] = find_receivers,
+	[GUARD_CALM] = find_calm,
+	[GUARD_IMAGES] = find_for_projects,
+	[GUARD_REBALANCING] = find_for_projects,
+	[GUARD_STANDBY] = find_standby,
+	[GUARD_AUTO_UPDATES] = find_auto_updates,
+	[GUARD_SECOND_FACTOR] = find_second_factor,
+};
+
+static const char *state_of(const struct guard_tally *t)
+{
+	if (!finders[t->id])
+		return "by file";
+	if (t->is_starting)
+		return "starting";
+	return t->on == 0 ? "off" : t->off > 0 ? "partly" : "on";
+}
+
+static void write_row(struct jw *w, const struct guard_survey *s, enum safeguard_id id)
+{
+	static const char *const kinds[] = { "default", "setting", "choice" };
+	const struct safeguard *g = &safeguards[id];
+	struct guard_tally t = { .id = id, .notes = dom_new(s->arena, DOM_LIST) };
+	if (finders[id])
+		finders[id](s, &t);
+	jw_obj(w, NULL);
+	jw_str(w, "name", g->name);
+	jw_str(w, "kind", kinds[g->kind]);
+	jw_str(w, "title", g->title);
+	jw_str(w, "state", state_of(&t));
+	if (g->kind == GUARD_IS_DEFAULT)
+		jw_bool(w, "isDefault", safeguards_hold(s->defaults, id, NULL));
+	jw_raw(w, "notes", str_of(dom_json_text(s->arena, t.notes)));
+	jw_str(w, "cost", g->cost);
+	jw_str(w, "plan", g->plan);
+	jw_str(w, "command",
+	       t.command    ? t.command
+	       : g->command ? g->command
+			    : arena_printf(s->arena, "dcos safeguards on %s", g->name));
+	jw_end(w);
+}
+
+static void count_server(void *arg, const struct agent_standing *agent)
+{
+	struct guard_survey *s = arg;
+	s->servers++;
+	if (agent->connected && (!s->first_server || strcmp(agent->host, s->first_server) < 0))
+		s->first_server = agent->host;
+}
+
+void safeguard_states_write(struct master *m, struct alerts *al, const char *uid, struct buf *out)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct guard_survey s = { .master = m,
+				  .arena = &a,
+				  .alerts = al,
+				  .uid = uid,
+				  .defaults = safeguards_read(m, &a, NULL),
+				  .projects = guarding_projects(m, &a),
+				  .volumes = summary_volumes(m, &a),
+				  .backups = summary_backups(m, &a) };
+	struct jw w = jw_start(out);
+	mesos_each_standing(m->mesos, count_server, &s);
+	jw_obj(&w, NULL);
+	jw_arr(&w, "safeguards");
+	for (enum safeguard_id id = 0; id < GUARD_COUNT; id++)
+		write_row(&w, &s, id);
+	jw_end(&w);
+	jw_arr(&w, "except");
+	dom_each(dom_find(s.defaults, "except"), project)
+		jw_str(&w, NULL, project->key);
+	jw_end(&w);
+	jw_bool(&w, "isChosen", s.defaults->first);
+	if (!s.backups.schedule && s.first_server)
+		jw_str(&w, "proposedStore",
+		       arena_printf(&a, "%s:" STORE_DIRECTORY, s.first_server));
+	jw_end(&w);
+}

@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds out how far each safeguard holds, from the settings that it stands for. */
+#pragma once
+
+#include "roles/master/alerts/alerts.h"
+
+/* Writes the answer of GET /dcos/v1/safeguards. uid: who asks; NULL in an open cluster. */
+void safeguard_states_write(struct master *m, struct alerts *al, const char *uid, struct buf *out);

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/status/safeguards_api.h"
+
+#include "net/dom_json.h"
+#include "roles/master/kv/call.h"
+#include "roles/master/marathon/definition/ids.h"
+#include "roles/master/mesos/maintenance.h"
+#include "roles/master/projects/guarding.h"
+#include "roles/master/quorum/at_leader.h"
+#include "roles/master/status/safeguard_states.h"
+#include "store/features.h"
+
+#define SAFEGUARDS_PATH "/dcos/v1/safeguards"
+#define STRICT_LEVEL    6 /* of agents */
+
+static void get_safeguards(struct http_req *r)
+{
+	const struct safeguards_api *api = r->arg;
+	AUTO_BUF struct buf out = BUF_INIT;
+	if (!at_leader(api->master, r, get_safeguards))
+		return;
+	safeguard_states_write(api->master, api->alerts, r->uid, &out);
+	http_reply_json(r, 200, &out);
+}
+
+static int check_name(const char *member, const char *name, struct err *e)
+{
+	const enum safeguard_id id = safeguard_named(name);
+	if (cstr_eq(member, "on") && (id == GUARD_COUNT || safeguards[id].kind != GUARD_IS_DEFAULT))
+		return err_set(
+			e, E_INVALID,
+			"'%.40s' is no part of the cluster's default; `dcos safeguards` lists "
+			"each safeguard with its command",
+			name);
+	if (cstr_eq(member, "except") && (name[0] != '/' || !name[1] || path_fault(name)))
+		return err_set(e, E_INVALID,
+			       "'%.200s' is not a project's id; write one such as /shop", name);
+	return 0;
+}
+
+/* The request has the shape of the default, and false removes a member. */
+static int merge(struct dom *defaults, const struct dom *request, struct err *e)
+{
+	static const char shape[] =
+		"send {\"on\": {SAFEGUARD: true or false}, \"except\": {PROJECT: true or false}}";
+	if (!dom_is(request, DOM_MAP))
+		return err_set(e, E_INVALID, "the request is no object; %s", shape);
+	dom_each(request, member) {
+		if (!dom_is(member, DOM_MAP) ||
+		    (!cstr_eq(member->key, "on") && !cstr_eq(member->key, "except")))
+			return err_set(e, E_INVALID, "'%.40s' is unknown or no object; %s",
+				       member->key, shape);
+		struct dom *stored = dom_open(defaults, member->key, DOM_MAP);
+		dom_each(member, one) {
+			if (!dom_is(one, DOM_BOOL))
+				return err_set(e, E_INVALID, "'%.40s' is no switch; %s", one->key,
+					       shape);
+			if (check_name(member->key, one->key, e) != 0)
+				return e->code;
+			dom_remove(stored, dom_find(stored, one->key));
+			if (dom_true(one, ""))
+				dom_put_bool(stored, one->key, true);
+		}
+	}
+	return 0;
+}
+
+struct old_server_search {
+	const struct mesos *mesos;
+	struct err *refusal;
+};
+
+static void check_server(void *arg, const struct agent_standing *agent)
+{
+	const struct old_server_search *s = arg;
+	if (agent->connected && mesos_agent_level(s->mesos, agent->id) < STRICT_LEVEL)
+		(void)err_set(
+			s->refusal, E_CONFLICT,
+			"the node %s is older than 0.5.0, and would not follow the safeguards; "
+			"see `dcos-node help upgrades`",
+			agent->host);
+}
+
+static int check_versions(struct master *m, const struct dom *defaults, struct err *e)
+{
+	if (!dom_first(dom_find(defaults, "on")))
+		return 0;
+	mesos_each_standing(m->mesos, check_server, &(struct old_server_search){ m->mesos, e });
+	return e->code != 0 ? e->code
+			    : store_use_feature(m->store, SAFEGUARDS_LEVEL, SAFEGUARDS_FEATURE, e);
+}
+
+/* A project that misses this, because the leader dies, catches up at its next release. */
+static void api_on_stored(struct call *c, const keyval_Answer *a, const struct err *failure)
+{
+	struct http_req *r = call_request(c);
+	struct master *m = ((const struct safeguards_api *)r->arg)->master;
+	struct err e = *failure;
+	if (e.code == 0 && (!a->changed->done || !m->leads))
+		(void)err_set(&e, E_CONFLICT,
+			      "the safeguards or the leading master changed meanwhile; try again");
+	if (e.code != 0 || guarding_apply_all(m, safeguards_read(m, &r->arena, NULL), &e) != 0)
+		http_reply_err(r, &e);
+	else
+		get_safeguards(r);
+}
+
+static void post_safeguards(struct http_req *r)
+{
+	struct master *m = ((const struct safeguards_api *)r->arg)->master;
+	struct err e = { 0 };
+	yyjson_val *request = NULL;
+	uint64_t revision;
+	if (!at_leader(m, r, post_safeguards))
+		return;
+	struct dom *defaults = safeguards_read(m, &r->arena, &revision);
+	if (json_parse_in(&r->arena, r->body, &request, &e) != 0 ||
+	    merge(defaults, dom_json_read(&r->arena, request), &e) != 0 ||
+	    check_versions(m, defaults, &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	struct call *c = call_new_for(m->keyval, r, api_on_stored);
+	keyval_Op *put = call_add_op(c, keyval_OpKind_PUT, SAFEGUARDS_KEY,
+				     str_of(dom_json_text(&r->arena, defaults)));
+	put->has_if_revision = true;
+	put->if_revision = revision;
+	call_start(c);
+}
+
+/* clang-format off */
+const struct route safeguard_routes[] = {
+	/* method path             handler          permission        body     help */
+	{ GET,    SAFEGUARDS_PATH, get_safeguards,  "dcos:superuser", 0,       "Each protection with its state, cost and command" },
+	{ POST,   SAFEGUARDS_PATH, post_safeguards, "dcos:superuser", 4 * KIB, "Change the cluster's default: {on, except}" },
+	ROUTE_END,
+};
+/* clang-format on */

@@ -1,0 +1,142 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# `dcos safeguards`: the list, the plan, and what holds afterwards. Each case needs those before it.
+# deep: it makes backups, and waits for the leader's look for databases
+# shellcheck disable=SC2016
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/volumes.sh
+. tests/lib/postgres.sh
+exec </dev/null
+
+got=$WORK/got hooks=http://192.168.65.1:8900
+mkdir -p "$got"
+e2e_cluster=1
+start_cluster --agents 1 --public-agents 0 --upstream 127.0.0.1:5399 \
+	--role-flag agent.registry-mirror=http://127.0.0.1:5999 >/dev/null
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=receivers \
+	-keyout "$got/key.pem" -out "$got/cert.pem" 2>/dev/null
+/usr/bin/python3 tests/lib/alert_receivers.py 192.168.65.1 "$got" 2>/dev/null &
+receivers=$!
+e2e_before_end() { kill $receivers; }
+push_box >/dev/null 2>&1
+push_postgres >/dev/null 2>&1
+
+guard() { dcos safeguards "$@" 2>&1 | tee "$WORK/said"; }
+switch_on() { guard on --store "$WORK/backups" --passphrase-file "$WORK/pass" "$@"; }
+row() { dcos safeguards --json | jq -c ".safeguards[] | select(.name == \"$1\")"; }
+are() { # STATE NAME...
+	local name
+	for name in "${@:2}"; do row "$name" | tee /dev/stderr | jq -e ".state == \"$1\"" || return; done
+}
+has_switches() { # PROJECT JSON
+	expect 200 GET "/dcos/v1/compose/projects/$1"
+	json "[.strict, .probe, .saveData // false] == $2"
+}
+notes() { # NAME
+	project "$1" <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data', './code:/code']}}, volumes: {data: }}"
+	echo first >code
+	up
+}
+
+test_a_cluster_that_never_ran_it_has_none() {
+	notes notes
+	dcos compose strict on
+	guard
+	said '^backups +off '
+	said '^strict +partly '
+	said '^  off-site +dcos safeguards on --restic REPOSITORY$'
+	has_switches notes '[true, false, false]'
+	script -qec 'dcos status' /dev/null | grep 'The safeguards are off'
+	not grep -i safeguards <(dcos status)
+}
+
+test_the_plan_changes_nothing() {
+	switch_on --dry-run
+	said '^  restore-points +Before each update, services pause'
+	refused 'use --yes' switch_on
+	refused 'there is no safeguard' guard on backup
+	refused 'dcos compose auto-update on' guard on auto-updates
+	refused 'heartbeat needs an address' guard on heartbeat
+	are off backups probe calm
+	[ ! -e "$WORK/pass" ]
+}
+
+test_bad_requests_are_refused() {
+	for body in '[]' '{"off": {}}' '{"on": {"backups": true}}' '{"on": {"calm": 1}}' '{"except": {"shop": true}}'; do
+		expect 422 POST /dcos/v1/safeguards "$body"
+	done
+}
+
+test_what_fails_its_test_is_not_kept_and_the_rest_holds() {
+	touch "$got/chat.down"
+	not switch_on --yes --alert $hooks/chat --restic /dev/null/repository
+	said 'Removed receiver alerts again'
+	said 'Going on without a copy off site'
+	are off alerts off-site heartbeat
+	are on backups proofs wal restore-points strict probe calm new-images rebalancing
+	has_switches notes '[true, true, true]'
+	not grep -i safeguards <(script -qec 'dcos status' /dev/null)
+}
+
+test_it_takes_the_addresses_later() {
+	rm "$got/chat.down"
+	guard on --yes --alert $hooks/chat --heartbeat $hooks/ping --restic "$WORK/off-site"
+	not said 'Still unprotected'
+	grep 'somebody has tested' "$got/chat"
+	restic -r "$WORK/off-site" -p "$WORK/pass" snapshots --json | jq -e 'length > 0'
+}
+
+test_a_bad_update_is_undone_with_one_command() {
+	cd "$WORK/notes"
+	inside web sh -c 'echo kept >/data/note'
+	echo second >code
+	up
+	inside web sh -c 'echo migrated >/data/note'
+	dcos compose rollback --with-data --yes
+	[ "$(inside web cat /data/note)" = kept ]
+	[ "$(volume /notes/data READY protection)" != SNAPSHOTS ]
+}
+
+test_a_future_database_saves_its_wal() {
+	start_shop
+	has_switches shop '[true, true, true]'
+	eventually 90 copy_is LOG FOLLOWING
+	eventually 20 are on wal
+	dcos volume unprotect --yes /shop/rows
+	guard on --yes wal
+	said '/shop/rows was unprotected'
+	are partly wal
+	dcos volume protect --no-standby --yes /shop/rows
+	are on wal
+}
+
+test_a_clone_gets_none() {
+	cd "$WORK/notes"
+	dcos compose clone notes copy
+	has_switches copy '[false, false, false]'
+	are on strict
+	dcos compose -p copy down -v --purge
+}
+
+test_a_project_opts_out_and_keeps_its_own_switches() {
+	guard off --project notes
+	has_switches notes '[true, false, false]'
+	row probe | jq -e '.state == "partly" and .notes == ["/notes has opted out"]'
+	guard on --project notes
+	has_switches notes '[true, true, true]'
+	cd "$WORK/notes"
+	dcos compose probe off
+	echo third >code
+	up
+	has_switches notes '[true, false, true]'
+}
+
+test_off_puts_the_switches_back() {
+	guard off --yes
+	has_switches shop '[false, false, false]'
+	are off calm rebalancing probe
+	are on backups alerts
+}
+
+run_tests
