@@ -27,8 +27,13 @@ const coverage = (isCovered) =>
 
 /** @type {import('./model.js').Column<Place>[]} */
 const COLUMNS = [
-	{ name: 'Place', kind: 'first', cell: (p) => (p.backup ? shownName(p.name) : p.name) },
-	{ name: 'Kind', cell: (p) => KINDS[p.place] },
+	{
+		name: 'Place',
+		kind: 'first',
+		width: '30%',
+		cell: (p) => (p.backup ? shownName(p.name) : html`<span title=${p.name}>${p.name}</span>`),
+	},
+	{ name: 'Kind', width: '25%', cell: (p) => KINDS[p.place] },
 	{ name: 'Backups', cell: (p) => coverage(p.backup) },
 	{ name: 'Trials and proofs', cell: (p) => coverage(p.trial) },
 	{ name: 'Restore points', cell: (p) => coverage(p.restorePoint) },

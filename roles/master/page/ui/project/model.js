@@ -44,6 +44,8 @@ import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../v
 
 export const COMPOSE = '/dcos/v1/compose';
 export const GIT = '/dcos/v1/git';
+/** Such a volume is empty. It only binds services to the server that has their paths. */
+const ANCHOR_ENDING = '.host-path';
 
 /** 501 is the answer while a master has a release without that API. @type {(path: string) => Promise<any>} */
 export const getIfAny = (path) =>
@@ -144,7 +146,10 @@ export const useVolumes = (id) =>
 	usePoll(
 		async () =>
 			(await listVolumes()).filter(
-				(v) => isOriginal(v) && [v.name, ...(v.users ?? [])].some((name) => groupOf(name) === id),
+				(v) =>
+					isOriginal(v) &&
+					!v.name.endsWith(ANCHOR_ENDING) &&
+					[v.name, ...(v.users ?? [])].some((name) => groupOf(name) === id),
 			),
 		VOLUMES_MS,
 	);
