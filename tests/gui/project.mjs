@@ -59,7 +59,7 @@ task(
 	async ({ page, look, follow, fill, press, confirm, released, see, row }) => {
 		assert.equal(
 			await page.getByRole('navigation', { name: 'Views' }).getByRole('link').count(),
-			7,
+			8,
 		);
 		await look('home-empty');
 		await follow('A Compose file');

@@ -9,6 +9,7 @@
 . tests/lib/postgres.sh
 exec </dev/null
 
+export GIT_CEILING_DIRECTORIES=$WORK # strict projects compare commits
 got=$WORK/got hooks=http://192.168.65.1:8900
 mkdir -p "$got"
 e2e_cluster=1

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The list of safeguards in the page, for tests/e2e/gui/gui_safeguards.sh. */
+import assert from 'node:assert/strict';
+import { accessible, dcos, finish, journey, narrow, show } from './journey.mjs';
+
+const listed = () => JSON.parse(dcos('safeguards', '--json')).safeguards;
+const stateOf = (name) => listed().find((row) => row.name === name).state;
+
+journey('the page has the list of the command, and switches the default', async (page) => {
+	await show(page, 'safeguards');
+	for (const { title } of listed()) await page.getByText(title).waitFor();
+	await accessible(page, 'the safeguards');
+
+	await page.getByRole('button', { name: 'Switch on…', exact: true }).click();
+	await page.getByRole('dialog').getByText('--no-save-data').waitFor();
+	await page.screenshot({ path: `${process.env.WORK}/plan.png` });
+	await page.getByRole('dialog').getByRole('button', { name: 'Switch on' }).click();
+	await page.getByRole('button', { name: 'Switch off probe' }).click();
+	assert.equal(stateOf('probe'), 'on');
+	await page.getByRole('dialog').getByRole('button', { name: 'Switch off' }).click();
+	await page.getByRole('button', { name: 'Switch on probe' }).waitFor();
+	assert.deepEqual([stateOf('probe'), stateOf('strict')], ['off', 'on']);
+	await page.screenshot({ path: `${process.env.WORK}/list.png`, fullPage: true });
+
+	await page.setViewportSize({ width: 390, height: 800 });
+	await narrow(page, 'the safeguards');
+});
+
+await finish();
