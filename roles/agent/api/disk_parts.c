@@ -6,6 +6,7 @@
 
 #include "net/json.h"
 #include "roles/agent/agent.h"
+#include "roles/agent/copier/pool.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/node/log_marks.h"
 #include "roles/node/machine/versions.h"
@@ -56,6 +57,19 @@ static bool contains(const struct disk_part *outer, const struct disk_part *inne
 	       cstr_starts(inner->path, outer->path) && inner->path[strlen(outer->path)] == '/';
 }
 
+/* The trash has only links to the files of a protected volume. */
+static int64_t bytes_of_trashed_pools(const struct agent *a)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	const char *volumes = arena_printf(&arena, "%s/volumes", a->config.work_dir);
+	int64_t bytes = 0;
+	struct stat st;
+	for (char **pool = pool_list(&arena, volumes); *pool; pool++)
+		if (pool_is_trash(*pool) && stat(arena_printf(&arena, "%s/disk", *pool), &st) == 0)
+			bytes += st.st_blocks * 512;
+	return bytes;
+}
+
 static void measure(const struct agent *a, struct disk_part *parts, size_t at)
 {
 	const char *const bases[] = { [AT_ROOT] = "",
@@ -69,6 +83,8 @@ static void measure(const struct agent *a, struct disk_part *parts, size_t at)
 		return;
 	p->device = st.st_dev;
 	p->bytes = dir_tree_bytes(p->path);
+	if (cstr_eq(kinds[at].below, "/volumes/" VOLUME_DIR_TRASH))
+		p->bytes += bytes_of_trashed_pools(a);
 	for (size_t i = 0; i < at; i++)
 		if (contains(p, &parts[i]))
 			p->bytes -= MIN(parts[i].bytes, p->bytes);

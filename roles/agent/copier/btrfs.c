@@ -6,6 +6,8 @@
 #include <linux/btrfs.h>
 #include <linux/fs.h>
 #include <linux/loop.h>
+#include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -17,6 +19,7 @@
 
 #define STEP_BYTES        (64 * MIB)
 #define UNALLOCATED_BYTES (256 * MIB) /* for a further chunk of metadata */
+#define SMALLEST_BYTES    (256 * MIB) /* to which the kernel shrinks a btrfs */
 #define OPTIONS           "loop,noatime,nodiscard,X-fstrim.notrim"
 
 /* The C libraries disagree on the type of a request. */
@@ -130,6 +133,8 @@ int btrfs_grow(const char *file, const char *top, int64_t least_bytes, struct er
 	struct statvfs fs;
 	struct stat st;
 	AUTO_FD int fd = open(file, O_RDWR | O_CLOEXEC), top_fd = open_dir(AT_FDCWD, top);
+	if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+		return 0; /* it is shrinking */
 	AUTO_FD int loop = open_device(top_fd, &device);
 	if (loop < 0 || fstat(fd, &st) != 0 || fstatvfs(top_fd, &fs) != 0)
 		return err_sys(e, "measure '%s'", top);
@@ -142,6 +147,27 @@ int btrfs_grow(const char *file, const char *top, int64_t least_bytes, struct er
 			 control(top_fd, BTRFS_IOC_RESIZE,
 				 &(struct btrfs_ioctl_vol_args){ .name = "max" }) != 0))
 		return err_sys(e, "enlarge '%s'", top);
+	return 0;
+}
+
+/* The file is cut last, so after a crash it is only larger than its file system. */
+int btrfs_shrink(const char *file, const char *top, struct err *e)
+{
+	struct btrfs_ioctl_dev_info_args device;
+	struct btrfs_ioctl_vol_args resize = { 0 };
+	struct stat st;
+	AUTO_FD int fd = open(file, O_RDWR | O_CLOEXEC), top_fd = open_dir(AT_FDCWD, top);
+	AUTO_FD int loop = flock(fd, LOCK_EX) == 0 ? open_device(top_fd, &device) : -1;
+	if (loop < 0 || fstat(fd, &st) != 0)
+		return err_sys(e, "measure '%s'", top);
+	const int64_t size =
+		MAX(in_steps((int64_t)device.bytes_used) + 2 * STEP_BYTES, (int64_t)SMALLEST_BYTES);
+	if (st.st_size - size < 2 * STEP_BYTES)
+		return 0;
+	(void)snprintf(resize.name, sizeof(resize.name), "%lld", (long long)size);
+	if (control(top_fd, BTRFS_IOC_RESIZE, &resize) != 0 || syncfs(top_fd) != 0 ||
+	    ftruncate(fd, size) != 0 || control(loop, LOOP_SET_CAPACITY, NULL) != 0)
+		return err_sys(e, "shrink '%s'", top);
 	return 0;
 }
 

@@ -16,6 +16,8 @@ bool btrfs_is_mounted(const char *top);
 int btrfs_mount(const char *file, const char *top, struct err *e);
 /* Keeps spare room in it, as far as the disk beneath allows. */
 int btrfs_grow(const char *file, const char *top, int64_t least_bytes, struct err *e);
+/* Gives nearly all its spare room back to the disk beneath. */
+int btrfs_shrink(const char *file, const char *top, struct err *e);
 
 /* Of subvolumes that are entries of `top`: */
 int btrfs_create(const char *top, const char *name, struct err *e);

@@ -13,6 +13,7 @@
 #include "net/base/file.h"
 #include "net/base/rnd.h"
 #include "roles/agent/copier/btrfs.h"
+#include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"
 
 #define BACKUP "backup"
@@ -258,11 +259,28 @@ static int sweep_subvolume(struct arena *a, const struct pool_place *at, struct 
 	return 0;
 }
 
+bool pool_is_trash(const char *pool)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *trash = join(&a, pool, "../../" VOLUME_DIR_TRASH);
+	size_t marks = 0, links = 0;
+	for (char **slot = pool_names(&a, trash); *slot; slot++) {
+		struct pool_place at;
+		const char *entry = read_link(&a, arena_printf(&a, "%s%s/data", trash, *slot), &at);
+		links += entry && access(mark_of(&a, pool, at.subvolume, entry), F_OK) == 0;
+	}
+	for (char **mark = pool_names(&a, join(&a, pool, "users")); *mark; mark++)
+		marks++;
+	return links > 0 && links == marks;
+}
+
 int pool_grow(const char *pool, int64_t least_bytes, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *top = join(&a, pool, "top");
-	return btrfs_is_mounted(top) ? btrfs_grow(join(&a, pool, "disk"), top, least_bytes, e) : 0;
+	if (!btrfs_is_mounted(top) || pool_is_trash(pool))
+		return 0;
+	return btrfs_grow(join(&a, pool, "disk"), top, least_bytes, e);
 }
 
 int pool_tidy(const char *pool, struct err *e)
@@ -275,7 +293,7 @@ int pool_tidy(const char *pool, struct err *e)
 	}
 	if (!btrfs_is_mounted(top))
 		return 0;
-	int rc = 0;
+	int rc = pool_is_trash(pool) ? btrfs_shrink(join(&a, pool, "disk"), top, e) : 0;
 	for (char **name = pool_names(&a, top); *name; name++)
 		if (cstr_starts(*name, POOL_LIVE "-") &&
 		    sweep_subvolume(&a, &(struct pool_place){ (char *)pool, top, *name }, e) != 0)

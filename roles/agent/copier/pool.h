@@ -55,6 +55,8 @@ int pool_borrow(struct arena *a, const struct pool_place *at, char **out_path, i
 int pool_prune(const char *top, const char *prefix, const char *kept, struct err *e);
 
 int pool_mount(const char *pool, struct err *e);
+/* Whether only the trash links into it. Such a pool shrinks, and keeps no spare room. */
+bool pool_is_trash(const char *pool);
 /* Keeps spare room, and room for least_bytes of files. */
 int pool_grow(const char *pool, int64_t least_bytes, struct err *e);
 /* Deletes what has no mark: entries, subvolumes, or the whole pool. */
