@@ -47,7 +47,7 @@ struct cli_flags {
 	char *since, *until, *level, *field, *task;  /* of logs and metrics */
 	char *index;                 /* list position of a package repository */
 	bool replace;
-	char *node, *backup, *backup_store, *passphrase_file, *cron, *restic, *restic_env;       /* of volumes and backups */
+	char *node, *backup, *backup_store, *passphrase_file, *cron, *history, *restic, *restic_env;       /* of volumes and backups */
 	int64_t keep;
 	char *at;
 	bool no_standby, failover;

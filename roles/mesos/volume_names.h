@@ -69,4 +69,5 @@ int64_t volume_pool_bytes(int64_t bytes);
 /* Whether `name` is the id of a backup, such as 20260131T030000Z. */
 bool volume_is_backup_id(const char *name);
 #define BACKUP_MANIFEST_FILE "backup.json"
+#define BACKUP_OFF_SITE_FILE "off-site.json"
 #define BACKUP_STATE_FILE    "cluster.backup"

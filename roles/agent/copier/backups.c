@@ -35,12 +35,12 @@ static int receive_file(struct copier_channel *c, int fd, const char *path, stru
 	return fsync(fd) != 0 ? err_sys(e, "write '%s'", path) : 0;
 }
 
-/* What a failed dump or archive has left. A backup writes one file at a time. */
-static void remove_partial(const char *dir)
+static void remove_files(const char *dir, const char *suffix)
 {
 	DIR *d = opendir(dir);
 	for (const struct dirent *de; d && (de = readdir(d));)
-		if (str_ends(str_of(de->d_name), STR(".partial")))
+		if (str_ends(str_of(de->d_name), str_of(suffix)) &&
+		    !cstr_eq(de->d_name, BACKUP_OFF_SITE_FILE))
 			(void)unlinkat(dirfd(d), de->d_name, 0);
 	if (d)
 		(void)closedir(d);
@@ -57,7 +57,7 @@ int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
 		return err_set(e, E_IO, "'%s' exists; give each cluster a store of its own",
 			       work->path);
 	if (volume_is_backup_id(strrchr(dir, '/') + 1))
-		remove_partial(dir);
+		remove_files(dir, ".partial"); /* a backup writes one file at a time */
 	AUTO_FD int fd = open(partial, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return err_sys(e, "create '%s'", partial);
@@ -146,7 +146,8 @@ int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	free(all);
 	AUTO_FREE char *mount_point = find_mount_point(work->path);
 	AUTO_FD int disk = mount_point ? open(mount_point, O_PATH | O_CLOEXEC) : -1;
-	if (work->bytes > 0 && room_check(disk, work->bytes, e) != 0)
+	if (work->bytes > 0 &&
+	    (work->background ? room_check_ample : room_check)(disk, work->bytes, e) != 0)
 		return e->code;
 	const volume_Piece first = { .mount_point = mount_point, .device = room_device(disk) };
 	if (channel_answer(c, &first, e) != 0 || channel_write(c, buf_view(&lines), e) != 0)
@@ -154,11 +155,24 @@ int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	return channel_end(c, e);
 }
 
+/* The rename comes first, so that no rest passes for a local backup. */
+static int keep_only_list(const char *dir, const char *manifest, struct err *e)
+{
+	AUTO_FREE char *list = xasprintf("%s/" BACKUP_OFF_SITE_FILE, dir);
+	if (rename(manifest, list) != 0 || file_sync_parent(list) != 0)
+		return err_sys(e, "create '%s'", list);
+	remove_files(dir, "");
+	return 0;
+}
+
 int copier_delete(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_FREE char *manifest = xasprintf("%s/" BACKUP_MANIFEST_FILE, work->path);
 	if (!volume_is_backup_id(strrchr(work->path, '/') + 1))
 		return err_set(e, E_INVALID, "'%s' is not a backup", work->path);
+	if (work->keeps_list)
+		return keep_only_list(work->path, manifest, e) != 0 ? e->code
+								    : channel_confirm(c, e);
 	if (unlink(manifest) != 0 &&
 	    errno != ENOENT) /* first, so that no rest passes for a backup */
 		return err_sys(e, "remove '%s'", manifest);

@@ -5,6 +5,7 @@
 
 #include "net/base/large.h"
 #include "roles/agent/copier/copier.h"
+#include "roles/agent/copier/room.h"
 #include "roles/agent/copier/scan.h"
 #include "roles/mesos/background.h"
 #include "roles/roles.h"
@@ -60,6 +61,10 @@ static int serve(struct copier_channel *c, struct err *e)
 		background_yield_disk();
 		(void)setpriority(PRIO_PROCESS, 0, PRIO_MAX);
 	}
+	const bool restores = work->verb == volume_Ask_Verb_UNPACK && work->own_archive;
+	if (!work->background && (restores || work->verb == volume_Ask_Verb_FILES ||
+				  work->verb == volume_Ask_Verb_EXAMINE))
+		room_open_reserve(work->bytes);
 	return verbs[work->verb](c, work, e);
 }
 

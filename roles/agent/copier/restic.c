@@ -13,6 +13,7 @@
 
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
+#include "net/base/time.h"
 #include "net/json.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
@@ -130,30 +131,105 @@ static int open_repository(struct arena *a, const char *known_id, const char **o
 }
 
 /* restic fails rather than wait when snapshots are added and forgotten at once. */
-static int lock_store(int how)
+static int lock_store(const char *store, int how)
 {
-	AUTO_FD int dir = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	AUTO_FD int dir = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return flock(dir, how) == 0 ? MOVE_FD(dir) : -1;
+}
+
+static const char *backup_in(yyjson_val *snapshot)
+{
+	const char *slash = strrchr(json_str(snapshot, "paths.0", ""), '/');
+	return slash ? slash + 1 : "";
+}
+
+/* Runs `words` with the snapshots' ids, unless there are none. */
+static int run_on(struct arena *a, const char *const *words, const struct buf *ids, struct err *e)
+{
+	size_t count = 0;
+	while (words[count])
+		count++;
+	const char **argv = arena_array(a, const char *, count + ids->len / 2 + 1);
+	memcpy(argv, words, count * sizeof(*argv));
+	for (struct str rest = buf_view(ids); rest.len > 0;)
+		argv[count++] = arena_str(a, str_cut(&rest, '\n'));
+	return ids->len > 0 ? run_restic(argv, NULL, NULL, e) : 0;
+}
+
+static int64_t time_of(yyjson_val *snapshot)
+{
+	int64_t unix_us;
+	return time_parse_iso(str_of(json_str(snapshot, "time", "")), &unix_us) ? unix_us : 0;
+}
+
+/* `restic restore latest` goes by dates, so older backups with later dates lose the tags for it. */
+static int make_latest(struct arena *a, const char *backup, struct err *e)
+{
+	AUTO_BUF struct buf ids = BUF_INIT;
+	yyjson_val *all, *snapshot;
+	int64_t own_us = INT64_MAX;
+	size_t i, n;
+	if (ask_restic(a, NO_LIMIT, WORDS("snapshots", "--json", "--tag=complete", "--tag=base"),
+		       &all, e) != 0)
+		return e->code;
+	yyjson_arr_foreach(all, i, n, snapshot)
+		if (cstr_eq(backup_in(snapshot), backup) && time_of(snapshot) != 0)
+			own_us = time_of(snapshot);
+	yyjson_arr_foreach(all, i, n, snapshot)
+		if (time_of(snapshot) > own_us)
+			buf_printf(&ids, "%s\n", json_str(snapshot, "id", ""));
+	return run_on(a, WORDS("tag", "--remove=complete,base"), &ids, e);
+}
+
+static bool is_spared(const volume_Ask *work, const char *backup)
+{
+	for (size_t i = 0; i < work->spared_count; i++)
+		if (cstr_eq(work->spared[i], backup))
+			return true;
+	return cstr_eq(strrchr(work->path, '/') + 1, backup);
+}
+
+/* restic's policy chooses, but cannot be told to spare a snapshot. */
+static int thin(struct arena *a, const volume_Ask *work, struct err *e)
+{
+	AUTO_BUF struct buf ids = BUF_INIT;
+	const volume_History h = work->history ? *work->history : (volume_History){ 0 };
+	const char *const *choose =
+		WORDS("forget", "--dry-run", "--json", "--tag", work->tag, "--group-by=tags",
+		      arena_printf(a, "--keep-last=%u", MAX(work->keep, work->keep_recent)),
+		      arena_printf(a, "--keep-daily=%u", h.daily),
+		      arena_printf(a, "--keep-weekly=%u", h.weekly),
+		      arena_printf(a, "--keep-monthly=%u", h.monthly));
+	yyjson_val *groups, *group, *snapshot;
+	size_t i, n, k, m;
+	if (ask_restic(a, NO_LIMIT, choose, &groups, e) != 0)
+		return e->code;
+	yyjson_arr_foreach(groups, i, n, group)
+		yyjson_arr_foreach(json_at(group, "remove"), k, m, snapshot)
+			if (!is_spared(work, backup_in(snapshot)))
+				buf_printf(&ids, "%s\n", json_str(snapshot, "id", ""));
+	/* After a release, the next backup frees the room. */
+	return run_on(a, work->store ? WORDS("forget") : WORDS("forget", "--prune"), &ids, e);
 }
 
 int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const char *keep = arena_printf(&a, "--keep-last=%u", work->keep);
 	const char *backup = strrchr(work->path, '/') + 1, *id = NULL;
 	struct err pruning = { 0 };
 	prepare(work);
 	if (chdir(work->path) != 0 || chdir("..") != 0)
 		return err_sys(e, "open '%s'", work->path);
-	AUTO_FD int shared = lock_store(LOCK_SH);
+	AUTO_FD int shared = lock_store(work->store ? work->store : ".", LOCK_SH);
 	if (open_repository(&a, work->repository_id, &id, e) != 0 ||
 	    run_restic(WORDS("backup", "--tag", work->tag, backup), NULL, NULL, e) != 0)
 		return e->code;
-	(void)flock(shared, LOCK_EX); /* without locks, pruning may fail and says so */
-	if (work->keep > 0)
-		(void)run_restic(
-			WORDS("forget", "--tag", work->tag, "--group-by=tags", keep, "--prune"),
-			NULL, NULL, &pruning);
+	/* Without locks, pruning may fail and says so. A release waits for no other upload. */
+	const bool is_alone = flock(shared, work->store ? LOCK_EX | LOCK_NB : LOCK_EX) == 0;
+	if (work->is_ahead && strstr(work->tag, ",complete"))
+		(void)make_latest(&a, backup, &pruning);
+	if ((work->keep > 0 || work->keep_recent > 0) && (is_alone || !work->store))
+		(void)thin(&a, work, &pruning);
 	const volume_Piece done = { .repository_id = (char *)id,
 				    .warning = pruning.code != 0 ? pruning.text : NULL };
 	return channel_answer(c, &done, e);
@@ -184,7 +260,7 @@ int copier_upload_history(const char *store, const volume_Ask *ask, struct err *
 	prepare(ask);
 	if (chdir(store) != 0)
 		return err_sys(e, "open '%s'", store);
-	AUTO_FD int lock = lock_store(LOCK_SH);
+	AUTO_FD int lock = lock_store(".", LOCK_SH);
 	const char *const *backup = CACHED_WORDS("backup", "--tag", ask->tag, "--exclude",
 						 POSTGRES_HEAD_FILE, "--exclude=*.next", ask->path);
 	int rc = run_restic_within(UPLOAD_MS, backup, NULL, NULL, e);
@@ -205,7 +281,7 @@ int copier_forget_history(const char *store, const volume_Ask *ask, struct err *
 	prepare(ask);
 	if (chdir(store) != 0)
 		return err_sys(e, "open '%s'", store);
-	AUTO_FD int lock = lock_store(LOCK_EX);
+	AUTO_FD int lock = lock_store(".", LOCK_EX);
 	if (ask_restic(&a, 4 * ANSWER_MS,
 		       WORDS("snapshots", "--json", "--no-lock", "--tag", ask->tag), &all, e) != 0)
 		return e->code;

@@ -6,6 +6,13 @@
 
 #include "roles/mesos/disk_space.h"
 
+static int64_t urgent_bytes = INT64_MAX; /* a copier is a process with one piece of work */
+
+void room_open_reserve(int64_t bytes)
+{
+	urgent_bytes = bytes;
+}
+
 uint64_t room_device(int fd)
 {
 	struct stat st;
@@ -19,6 +26,8 @@ int room_check(int fd, int64_t bytes, struct err *e)
 		return 0; /* some network file systems do not tell */
 	long long free_bytes = (long long)s.f_bavail * (long long)s.f_frsize;
 	long long reserve = disk_space_reserve((int64_t)(s.f_blocks * s.f_frsize));
+	if (urgent_bytes <= reserve / 2)
+		reserve /= 4;
 	if (bytes <= free_bytes - reserve)
 		return 0;
 	return err_set(e, E_NOSPACE,

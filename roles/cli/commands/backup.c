@@ -10,11 +10,14 @@
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "roles/cli/commands/newer_code.h"
+#include "roles/cli/commands/timeline.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
+#include "roles/mesos/backup_history.h"
 #include "roles/terminal/amounts.h"
 
 #define SECRETS_BYTES_MAX (16 * KIB)
+#define HISTORY_MAX       1000 /* of each kind, as for --keep */
 
 /* ---- flags ---- */
 
@@ -81,6 +84,30 @@ static int read_variables(struct arena *a, const char *file, volume_Operation *o
 	return 0;
 }
 
+static int read_history(const char *text, volume_History *out, struct err *e)
+{
+	for (struct str rest = cstr_eq(text, "none") ? STR("") : str_of(text); rest.len > 0;) {
+		struct str value = str_cut(&rest, ',');
+		const struct str name = str_trim(str_cut(&value, '='));
+		uint32_t *count = str_eq_c(name, "daily")     ? &out->daily
+				  : str_eq_c(name, "weekly")  ? &out->weekly
+				  : str_eq_c(name, "monthly") ? &out->monthly
+							      : NULL;
+		uint64_t number;
+		if (!count || !str_u64(str_trim(value), &number) || number > HISTORY_MAX) {
+			*out = (volume_History){ 0 };
+			break;
+		}
+		*count = (uint32_t)number;
+	}
+	if (backup_history_is_set(out) || cstr_eq(text, "none"))
+		return 0;
+	return err_set(e, E_USAGE,
+		       "'%s' is not a history; write one like daily=7,weekly=4,monthly=12 with "
+		       "numbers up to %d, or none",
+		       text, HISTORY_MAX);
+}
+
 static int run(struct cli *c, volume_Operation o, struct answer *out, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -118,7 +145,8 @@ static void add_row(struct table *t, yyjson_val *b)
 	table_add(t, (const char *[]){
 			     json_str(b, "id", ""),
 			     amounts_age(&a, time_unix_us() - json_int(b, "unix_us", 0)),
-			     kind_of(b),
+			     arena_printf(&a, "%s%s", kind_of(b),
+					  json_bool(b, "off_site", false) ? ", off site" : ""),
 			     amounts_bytes(&a, json_int(b, "bytes", 0)),
 			     arena_printf(&a, "%zu", yyjson_arr_size(json_at(b, "volumes"))),
 			     json_str(b, "lacking.0", ""),
@@ -184,8 +212,22 @@ static void print_snapshots(struct cli *c)
 	}
 }
 
+/* A project without backups still has its releases, restore points and trash. */
+static int list_for_project(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	const volume_Operation list = { .type = volume_Operation_Type_BACKUP_LIST };
+	const bool has_backups = run(c, list, &a, e) == 0;
+	if (!has_backups)
+		(void)fprintf(stderr, "Warning: the list lacks the backups: %s\n", e->text);
+	return timeline_print(c, c->args[0],
+			      has_backups ? json_at(answer_json(&a), "backups") : NULL, e);
+}
+
 static int cmd_list(struct cli *c, struct err *e)
 {
+	if (c->argc > 0)
+		return list_for_project(c, e);
 	AUTO_ANSWER struct answer a = { 0 };
 	struct json_list json = JSON_LIST_INIT;
 	yyjson_val *b;
@@ -419,6 +461,12 @@ static void print_schedule(yyjson_val *v)
 	printf("store     %s, the last %lld\n", json_str(v, "schedule.store", ""),
 	       (long long)json_int(v, "schedule.keep", 0));
 	printf("off site  %s\n", json_str(v, "schedule.restic", "no copy; see --restic"));
+	if (json_at(v, "schedule.history") && json_at(v, "schedule.restic"))
+		printf("history   %lld daily, %lld weekly, %lld monthly; older backups are only "
+		       "off site\n",
+		       (long long)json_int(v, "schedule.history.daily", 0),
+		       (long long)json_int(v, "schedule.history.weekly", 0),
+		       (long long)json_int(v, "schedule.history.monthly", 0));
 	if (json_bool(v, "schedule.paused", false))
 		puts("next      paused; `dcos backup schedule --resume` continues");
 	else
@@ -467,9 +515,12 @@ static int cmd_schedule(struct cli *c, struct err *e)
 	volume_Operation set = { .type = volume_Operation_Type_BACKUP_SCHEDULE,
 				 .cron = f->cron,
 				 .keep = (uint32_t)f->keep,
+				 .history = f->history ? &(volume_History){ 0 } : NULL,
 				 .restic = f->restic };
 	bool changes = f->backup_store || f->passphrase_file || f->cron || f->keep > 0 ||
-		       f->restic || f->restic_env || f->resume;
+		       f->restic || f->restic_env || f->history || f->resume;
+	if (f->history && read_history(f->history, set.history, e) != 0)
+		return e->code;
 	if (changes && f->pause)
 		return err_set(e, E_USAGE, "--pause takes no other settings");
 	if (f->pause)
@@ -514,6 +565,7 @@ static const struct flag schedule_flags[] = {
 	{ "keep",       FLAG_INT,    FLAG_AT(keep),       NULL,    1, 1000, NULL, "how many backups to keep (at first: 7)" },
 	{ "restic",     FLAG_STRING, FLAG_AT(restic),     NULL,    0, 0,    NULL, "restic repository that gets a copy; \"\": none" },
 	{ "restic-env", FLAG_STRING, FLAG_AT(restic_env), NULL,    0, 0,    NULL, "file of NAME=VALUE lines with its credentials" },
+	{ "history",    FLAG_STRING, FLAG_AT(history),    NULL,    0, 0,    NULL, "more to keep there: daily=7,weekly=4,monthly=12, or none" },
 	{ "now",        FLAG_BOOL,   FLAG_AT(try_now),    "false", 0, 0,    NULL, "also make a backup now" },
 	{ "pause",      FLAG_BOOL,   FLAG_AT(pause),      "false", 0, 0,    NULL, "stop making and deleting backups" },
 	{ "resume",     FLAG_BOOL,   FLAG_AT(resume),     "false", 0, 0,    NULL, "continue after a pause or a restore of the cluster" },
@@ -525,7 +577,7 @@ const struct command backup_commands[] = {
 	{ "backup",          "",           0,  0,  NULL,           NULL,         "Back up the cluster with its volumes and images" },
 	{ "backup cancel",   "",           0,  0,  NULL,           cmd_cancel,   "Stop a backup or restore that is in progress" },
 	{ "backup create",   "",           0,  0,  create_flags,   cmd_create,   "Make a backup now" },
-	{ "backup list",     "",           0,  0,  list_flags,     cmd_list,     "List the backups in a store" },
+	{ "backup list",     "[<project>]", 0, 1,  list_flags,     cmd_list,     "List the backups, or all that a project can return to" },
 	{ "backup remove",   "<backup>",   1,  1,  remove_flags,   cmd_remove,   "Delete a backup from its store" },
 	{ "backup restore",  "[<volume>...]", 0, 64, restore_flags, cmd_restore, "Restore volumes, a project's, or all that are lost" },
 	{ "backup schedule", "",           0,  0,  schedule_flags, cmd_schedule, "Show or set when and where backups are made" },

@@ -3,6 +3,7 @@
 #include "roles/cli/compose/auto_update.h"
 #include "roles/cli/compose/build_remote.h"
 #include "roles/cli/compose/explain.h"
+#include "roles/cli/compose/files.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/json_report.h"
 #include "roles/cli/compose/leader_jobs.h"
@@ -221,6 +222,7 @@ static const struct flag auto_update_flags[] = {
 	VALUES("allow", compose.allow, "as for a deploy token (repeat)"), FLAG_JSON, PROJECT, FLAG_END,
 };
 static const struct flag token_list_flags[] = { SWITCH("all", all, "those of all projects"), FORMAT, PROJECT, FLAG_END };
+static const struct flag files_flags[] = { VALUE("release", app_version, "the release's number (default: the current one)"), PROJECT, FLAG_END };
 static const struct flag releases_flags[] = { FORMAT, PROJECT, FLAG_END };
 static const struct flag traffic_flags[] = { SWITCH("traffic", long_form, "also show each release's requests, errors and latency"), FORMAT, PROJECT, FLAG_END };
 static const struct flag env_list_flags[] = { SWITCH("values", long_form, "also print the values"), FORMAT, PROJECT, FLAG_END };
@@ -251,6 +253,7 @@ const struct command compose_commands[] = {
 	{ "compose env unset", "<name>...", 1, 1000, release_flags, compose_cmd_env_unset, "Remove stored variables, and deploy that" },
 	{ "compose exec",    "<service> <cmd> [<args>]", 2, ARGS_COMMAND, exec_flags, compose_cmd_exec, "Run a command in a service's container" },
 	{ "compose explain", "", 0, 0, explain_flags, compose_cmd_explain, "Show when the services were slow or failing, and what happened" },
+	{ "compose files",   "<directory>", 1, 1, files_flags, compose_cmd_files, "Write the files of a release into a new directory" },
 	{ "compose images",  SERVICES, images_flags,  compose_cmd_images,  "List the services' images" },
 	{ "compose kill",    SERVICES, kill_flags,    compose_cmd_kill,    "Stop the services at once, or send them a signal" },
 	{ "compose logs",    SERVICES, logs_flags,    compose_cmd_logs,    "Show the services' output" },

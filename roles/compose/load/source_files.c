@@ -13,7 +13,8 @@
 
 struct source_listing {
 	struct compose *compose;
-	struct jw *w;
+	source_file_fn *fn;
+	void *arg;
 	struct map shown; /* relative paths; a file may have been both read and mounted */
 };
 
@@ -22,50 +23,67 @@ static const char *relative(struct compose *c, const char *path)
 	return compose_relative(c, c->cwd, compose_path(c, c->cwd, path));
 }
 
-static void write_file(struct source_listing *l, const char *path, yyjson_val *file)
+static void visit(struct source_listing *l, const char *path, yyjson_val *file)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct str content;
-	uint8_t sum[32];
-	char hex[2 * sizeof(sum) + 1];
+	const unsigned usual = S_IFREG | (json_bool(file, "executable", false) ? 0755 : 0644);
+	struct source_file f = { .mode = (unsigned)json_int(file, "mode", usual) };
 	if (!compose_fits(l->compose) ||
-	    compose_source_content(file, &a, &content, &(struct err){ 0 }) != 0)
-		return; /* a directory, or a file that was looked for in vain */
-	path = relative(l->compose, path);
-	if (map_put_c(&l->shown, path, l))
-		return;
-	if (content.len <= LIMIT_YAML_BYTES && str_is_text(content)) {
-		jw_strn(l->w, path, content);
-		return;
-	}
-	sha256(content.p, content.len, sum);
-	hex_encode(sum, sizeof(sum), hex);
-	jw_obj(l->w, path);
-	jw_int(l->w, "bytes", (int64_t)content.len);
-	jw_str(l->w, "sha256", hex);
-	jw_end(l->w);
+	    (!S_ISDIR(f.mode) &&
+	     compose_source_content(file, &a, &f.content, &(struct err){ 0 }) != 0))
+		return; /* it was looked for in vain */
+	f.path = relative(l->compose, path);
+	if (!map_put_c(&l->shown, f.path, l))
+		l->fn(l->arg, &f);
 }
 
-static void write_files(struct source_listing *l, yyjson_val *source)
+static void visit_all(struct compose *c, yyjson_val *source, source_file_fn *fn, void *arg)
 {
+	struct source_listing l = { .compose = c, .fn = fn, .arg = arg };
 	yyjson_val *path, *value, *row;
 	size_t i, n, k, m;
 	yyjson_obj_foreach(json_at(source, "files"), i, n, path, value)
-		write_file(l, yyjson_get_str(path), value);
+		visit(&l, yyjson_get_str(path), value);
 	yyjson_obj_foreach(json_at(source, "trees"), i, n, path, value)
 		yyjson_arr_foreach(value, k, m, row)
-			if (S_ISREG(json_int(row, "mode", 0)) && compose_fits(l->compose))
-				write_file(l,
-					   compose_path(l->compose, yyjson_get_str(path),
-							json_str(row, "path", "")),
-					   row);
+			if (compose_fits(c))
+				visit(&l,
+				      compose_path(c, yyjson_get_str(path),
+						   json_str(row, "path", "")),
+				      row);
+	map_fini(&l.shown);
+}
+
+void source_files_each(yyjson_val *source, source_file_fn *fn, void *arg)
+{
+	AUTO_COMPOSE struct compose c;
+	struct compose_source opened;
+	compose_source_open(&c, &opened, source);
+	visit_all(&c, source, fn, arg);
+}
+
+static void write_file(void *w, const struct source_file *f)
+{
+	uint8_t sum[32];
+	char hex[2 * sizeof(sum) + 1];
+	if (!S_ISREG(f->mode))
+		return;
+	if (f->content.len <= LIMIT_YAML_BYTES && str_is_text(f->content)) {
+		jw_strn(w, f->path, f->content);
+		return;
+	}
+	sha256(f->content.p, f->content.len, sum);
+	hex_encode(sum, sizeof(sum), hex);
+	jw_obj(w, f->path);
+	jw_int(w, "bytes", (int64_t)f->content.len);
+	jw_str(w, "sha256", hex);
+	jw_end(w);
 }
 
 void source_files_write(yyjson_val *source, yyjson_val *shell, struct jw *w, const char *key)
 {
 	AUTO_COMPOSE struct compose c;
 	struct compose_source opened;
-	struct source_listing l = { .compose = &c, .w = w };
 	compose_source_open(&c, &opened, source);
 	c.variables = dom_json_read(&c.arena, shell);
 	jw_obj(w, key);
@@ -74,10 +92,9 @@ void source_files_write(yyjson_val *source, yyjson_val *shell, struct jw *w, con
 		jw_str(w, NULL, relative(&c, path->text));
 	jw_end(w);
 	jw_obj(w, "files");
-	write_files(&l, source);
+	visit_all(&c, source, write_file, w);
 	jw_end(w);
 	jw_end(w);
-	map_fini(&l.shown);
 }
 
 /* ---- editing ---- */

@@ -5,6 +5,16 @@
 #include "net/dom.h"
 #include "net/json.h"
 
+/* Borrowed for one call. `path` is relative to the project's directory, and has no ".." inside. */
+struct source_file {
+	const char *path;
+	unsigned mode;
+	struct str content; /* ends with a NUL; of a link, its target */
+};
+typedef void source_file_fn(void *arg, const struct source_file *file);
+/* Passes each file, directory and link once. */
+void source_files_each(yyjson_val *source, source_file_fn *fn, void *arg);
+
 /*
  * Writes {composeFiles, files}. A binary or large file is {bytes, sha256} in place of its text.
  * `shell` has the variables of the release's shell, which may name the Compose files.

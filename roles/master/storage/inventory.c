@@ -8,6 +8,8 @@
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/storage_int.h"
 
+#define CLOCK_SKEW_US (5 * MINUTE) /* between two leaders */
+
 struct volume_census {
 	struct storage *storage;
 	struct marathon *marathon;
@@ -383,9 +385,34 @@ static void update_store_name(struct storage *s, struct arena *a, volume_Schedul
 		schedule->store = arena_printf(a, "%s%s", host, dir);
 }
 
-volume_Overview inventory_backups(struct storage *s, struct arena *a)
+/* Whether another agent has the store's address now, and no backup has tried that one yet. */
+static bool has_new_store(struct storage *s, struct arena *a, const volume_Overview *o)
+{
+	struct str rest = str_of(o->schedule->store);
+	const char *id;
+	return o->schedule->store_agent_id && o->status->good_us != 0 &&
+	       !mesos_volumes_peer(s->master->mesos, o->schedule->store_agent_id) &&
+	       mesos_volumes_find_agent(s->master->mesos, arena_str(a, str_cut(&rest, ':')), &id,
+					&(struct err){ 0 }) == 0 &&
+	       !cstr_eq(id, o->status->tried_agent_id);
+}
+
+/* A time in the future was written by a wrong clock, and says nothing about the last backup. */
+static int64_t find_due_us(struct storage *s, struct arena *a, const volume_Overview *o,
+			   const struct cron *cron)
 {
 	static const struct time_zone utc;
+	const int64_t now_us = loop_unix_us(s->master->node.loop), most_us = now_us + CLOCK_SKEW_US;
+	const int64_t since_us = o->schedule->since_us <= most_us ? o->schedule->since_us : 0;
+	const int64_t last_us = MAX(since_us, o->status->tried_us);
+	if (last_us == 0 || last_us > most_us)
+		return now_us;
+	const int64_t next_us = cron_next(cron, &utc, last_us / SEC) * SEC;
+	return has_new_store(s, a, o) ? MIN(next_us, now_us) : next_us;
+}
+
+volume_Overview inventory_backups(struct storage *s, struct arena *a)
+{
 	volume_Overview o = { .schedule = arena_new(a, volume_Schedule),
 			      .status = arena_new(a, volume_Status) };
 	struct cron cron;
@@ -403,8 +430,6 @@ volume_Overview inventory_backups(struct storage *s, struct arena *a)
 	update_store_name(s, a, o.schedule);
 	o.schedule->paused |= o.schedule->recovered_us != quorum_recovered_us(s->master->quorum);
 	if (!o.schedule->paused && cron_parse(str_of(o.schedule->cron), &cron, &e) == 0)
-		o.next_us = cron_next(&cron, &utc,
-				      MAX(o.schedule->since_us, o.status->tried_us) / SEC) *
-			    SEC;
+		o.next_us = find_due_us(s, a, &o, &cron);
 	return o;
 }

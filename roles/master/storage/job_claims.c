@@ -27,6 +27,7 @@ static const struct job_claim_rule {
 	[volume_Operation_Type_BACKUP_CREATE]  = { "a backup",            CLAIM_READS,    CLAIM_ALONE,    true },
 	[volume_Operation_Type_BACKUP_VERIFY]  = { "a backup's check",    CLAIM_READS,    CLAIM_ALONE,    true },
 	[volume_Operation_Type_BACKUP_REMOVE]  = { "a backup's removal",  CLAIM_READS,    CLAIM_ALONE,    true },
+	[volume_Operation_Type_MAKE_ROOM]      = { "a backup's check",    CLAIM_READS,    CLAIM_ALONE,    true },
 	[volume_Operation_Type_DUPLICATE]      = { "a copy",              CLAIM_READS,    CLAIM_ALONE,    false },
 	[volume_Operation_Type_POINT_SAVE]     = { "a restore point",     CLAIM_READS,    CLAIM_ALONE,    false },
 	[volume_Operation_Type_EXPORT]         = { "an export",           CLAIM_READS,    CLAIM_OF_PIPES, false },

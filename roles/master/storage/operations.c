@@ -14,9 +14,12 @@
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/mesos/backup_history.h"
 #include "roles/node/rehearsal.h"
+#include "store/features.h"
 
-#define ASK_US (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
+#define ASK_US        (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
+#define HISTORY_LEVEL 7           /* an older release would thin the repository to `keep` */
 
 static void storage_on_wake(struct loop_defer *d)
 {
@@ -206,6 +209,8 @@ static int check_rehearsal(const struct storage *s, const volume_Operation *o, s
 {
 	const bool writes = o->type == volume_Operation_Type_BACKUP_CREATE ||
 			    o->type == volume_Operation_Type_BACKUP_SCHEDULE ||
+			    o->type == volume_Operation_Type_SAVE_RELEASES ||
+			    o->type == volume_Operation_Type_MAKE_ROOM ||
 			    o->type == volume_Operation_Type_BACKUP_REMOVE;
 	return writes ? rehearsal_forbids(&s->master->node, "only reads backups", e) : 0;
 }
@@ -249,6 +254,9 @@ int storage_op_start_step(struct storage *s, const volume_Operation *operation, 
 		return err_set(e, E_BUSY,
 			       "the leading master is still starting; try again in a moment");
 	if (check_rehearsal(s, operation, e) != 0 || (!claim && check_room(s, operation, e) != 0))
+		return e->code;
+	if (backup_history_is_set(operation->history) &&
+	    store_use_feature(s->master->store, HISTORY_LEVEL, "a history of backups", e) != 0)
 		return e->code;
 	struct storage_op *op = xcalloc(1, sizeof(*op));
 	*op = (struct storage_op){ .storage = s,

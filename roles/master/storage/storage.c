@@ -106,6 +106,7 @@ static void storage_on_tick(struct loop_timer *t)
 	bounds_enforce(s);
 	strays_end(s);
 	start_due_backup(s);
+	own_saves_tick(s);
 	start_due_image_check(s);
 	loop_timer_start_lazy(l, t, TICK_US, storage_on_tick);
 }
@@ -165,6 +166,7 @@ void storage_lead(struct storage *s, bool leads)
 	map_fini(&s->used);
 	fence_clear(s);
 	proofs_stop(&s->proofs);
+	s->own_saves = (struct own_saves){ 0 };
 	free(MOVE(s->images_error));
 	if (leads)
 		begin(s);

@@ -5,6 +5,7 @@
  *   storage.c     leadership, agents' reports, the clock of scheduled backups
  *   api.c         HTTP
  *   problems.c    what is wrong with volumes and backups; protection_problems.c is its part
+ *   own_saves.c   what the leader orders between two backups
  *   calls.c       the calls of jobs; commit.c, choose.c and relay.c serve one each
  *   strays.c      second copies and leases that no record wants
  *   protection.c  protected volumes: their keepers, and the calls of those
@@ -25,6 +26,7 @@
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/storage/first_copy.h"
 #include "roles/master/storage/job/select.h"
+#include "roles/master/storage/own_saves.h"
 #include "roles/master/storage/proofs.h"
 #include "roles/master/storage/storage.h"
 #include "roles/master/volume_index/volume_index.h"
@@ -46,6 +48,7 @@ struct storage {
 	struct map cut_off;      /* agent id -> struct fence_report, owned */
 	struct node_tokens tokens;
 	struct weekly_proofs proofs;
+	struct own_saves own_saves;
 	struct map protected; /* id of a record -> struct protected_volume, owned */
 	struct loop_timer protected_look;
 	bool has_leases; /* then one of the next two is pending */

@@ -168,7 +168,7 @@ typedef int job_fn(struct volume_job *j);
 job_fn manage_create, manage_remove, manage_purge, manage_restore, manage_resize, manage_cancel;
 job_fn move_volume, move_evacuate;
 job_fn archive_export, archive_import, duplicate_volumes;
-job_fn save_backup, save_check_images;
+job_fn save_backup, save_releases, save_check_images;
 job_fn saved_list, saved_verify, saved_restore, saved_remove, saved_prove;
 job_fn schedule_set, schedule_pause;
 job_fn protect_volume, protect_end, protect_take_over, protect_keep, pg_keep_standby, pg_keep_log;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The job's entry point: `dcos-node master-job STATE_DIR LEADER ID`. */
 #include "roles/master/storage/job/examine.h"
+#include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/roles.h"
 
@@ -38,6 +39,8 @@ static job_fn *const operations[] = {
 	[volume_Operation_Type_UPGRADE]         = pg_upgrade_volume,
 	[volume_Operation_Type_EXAMINE]         = examine_volume,
 	[volume_Operation_Type_CHECK_POSTGRES]  = pg_upgrade_check_image,
+	[volume_Operation_Type_SAVE_RELEASES]   = save_releases,
+	[volume_Operation_Type_MAKE_ROOM]       = give_way_to_production,
 };
 /* clang-format on */
 static_assert(ARRAY_LEN(operations) == _volume_Operation_Type_ARRAYSIZE, "a row for each type");

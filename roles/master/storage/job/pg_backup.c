@@ -125,6 +125,7 @@ static int read_backups(struct log_pruning *p, uint32_t keep)
 {
 	struct volume_job *j = p->shelf->job;
 	uint32_t scheduled = 0;
+	int64_t earliest_us = INT64_MAX; /* a backup's date may be wrong */
 	size_t most = 0;
 	char **ids;
 	if (shelf_list(p->shelf, &ids) != 0)
@@ -140,8 +141,9 @@ static int read_backups(struct log_pruning *p, uint32_t keep)
 		if (rc != 0 || !cstr_eq(b->cluster_id, j->cluster_id))
 			continue;
 		p->count++;
+		earliest_us = MIN(earliest_us, b->unix_us);
 		if (b->scheduled && ++scheduled == keep)
-			p->floor_us = b->unix_us;
+			p->floor_us = earliest_us;
 	}
 	return 0;
 }

@@ -72,7 +72,7 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 		struct remote_copier stage;
 		if (replace_repeats(r, i))
 			continue;
-		if (from->origins[i]->id && !from->shelf->off_site &&
+		if (from->origins[i]->id && !from->shelf->off_site && !from->origins[i]->off_site &&
 		    cstr_eq(from->shelf->node.agent_id, r->to.agent_id))
 			unpack.path = shelf_path(from->shelf, from->origins[i]->id, copy->file);
 		if (remote_open(j, r->to, unpack, &stage) != 0 ||

@@ -3,24 +3,25 @@
  * Makes a backup. A volume that cannot be read does not keep the others from being saved: the backup
  * lists what it lacks, counts as failed, and never takes the place of a complete one.
  */
-#include <time.h>
-
 #include "net/base/array.h"
 #include "net/base/time.h"
 #include "net/protobuf/pb_json_volume.h"
 #include "roles/master/backup/blobs.h"
 #include "roles/master/backup/take.h"
+#include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/master/storage/job/store_rules.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/proofs.h"
 #include "roles/terminal/amounts.h"
 
-#define RELISTS_MAX 10
-#define ANSWER_US   MINUTE /* for a database that is starting or busy */
+#define RELISTS_MAX   10
+#define ANSWER_US     MINUTE /* for a database that is starting or busy */
 /* A dump may take this much beyond a multiple of its volume. */
-#define DUMP_BYTES  (64 * MIB)
-#define DUMP_FACTOR 10
+#define DUMP_BYTES    (64 * MIB)
+#define DUMP_FACTOR   10
+#define RELEASES_KEPT 3 /* snapshots of the state alone */
 
 struct saving {
 	struct volume_job *job;
@@ -32,18 +33,12 @@ struct saving {
 	struct err shortfall;  /* the first missing dump or base backup; the files are saved */
 	volume_Piece uploaded; /* the answer of the node that has copied it off site */
 	struct map frozen;     /* id of a saved volume -> how long it was frozen, in the arena */
+	char **spared;         /* the backups that the repository must keep, whatever their age */
+	pb_size_t spared_count, spared_cap;
 	int relisted;
 	bool written, off_site;
+	bool may_thin; /* so `spared` is complete */
 };
-
-static char *id_of_time(struct arena *a, int64_t unix_us)
-{
-	char id[32];
-	time_t seconds = unix_us / SEC;
-	struct tm utc;
-	(void)strftime(id, sizeof(id), "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &utc));
-	return arena_strdup(a, id);
-}
 
 static void note_lacking(struct saving *s, const char *what)
 {
@@ -294,15 +289,49 @@ static int claim_projects(struct saving *s)
 	return leader_claim(s->job, &wanted);
 }
 
+static const char *later_of(const char *a, const char *b)
+{
+	return !a || (b && strcmp(b, a) > 0) ? b : a;
+}
+
+/* Of all backups and saved releases. An empty store may have lost what the repository still has. */
+static const char *find_newest(struct saving *s)
+{
+	struct volume_job *j = s->job;
+	volume_SavedReleases releases = { 0 };
+	volume_Status status = { 0 };
+	struct shelf far;
+	char **ids = NULL;
+	if (shelf_list(&s->shelf, &ids) == 0) /* else writing fails too, and says why */
+		s->shelf.previous = ids[0];
+	const char *newest = s->shelf.previous;
+	if (!s->shelf.far ||
+	    schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0 ||
+	    schedule_load(j, VOLUME_KEY_RELEASES, volume_SavedReleases_fields, &releases) != 0 ||
+	    !status.repository_id)
+		return newest;
+	if (!newest && shelf_open_far(&s->shelf, &far) == 0)
+		newest = far.off_site->backups[0];
+	return cstr_eq(releases.repository_id, status.repository_id) ? later_of(newest, releases.id)
+								     : newest;
+}
+
 static void name_backup(struct saving *s)
 {
 	struct volume_job *j = s->job;
+	const char *newest = find_newest(s);
 	volume_Backup *b = &s->backup;
 	*b = (volume_Backup){ .cluster_id = j->cluster_id,
 			      .unix_us = time_unix_us(),
 			      .scheduled = j->operation->scheduled,
 			      .base_only = is_base_only(s) };
-	b->id = id_of_time(j->arena, b->unix_us);
+	b->id = store_rules_next_id(j->arena, b->unix_us, newest);
+}
+
+static bool is_ahead_of_clock(const struct saving *s)
+{
+	return strcmp(s->backup.id, store_rules_id_at(s->job->arena, s->backup.unix_us + MINUTE)) >
+	       0;
 }
 
 static int write_backup(struct saving *s)
@@ -338,16 +367,10 @@ static const char *series_of(const volume_Backup *b)
 	return b->scheduled ? "scheduled" : "manual";
 }
 
-/* 0: all. A restore may be reading an old backup, and a restored cluster keeps those it came from. */
+/* 0: all. */
 static uint32_t count_to_keep(const struct saving *s)
 {
-	const volume_Schedule *schedule = &s->shelf.schedule;
-	bool active = s->shelf.scheduled && !schedule->paused &&
-		      schedule->recovered_us == s->job->recovered_us;
-	const struct err before = s->job->err;
-	active = active && leader_order(s->job, volume_Call_Verb_MAY_PRUNE, NULL, NULL) == 0;
-	s->job->err = before;
-	return active ? schedule->keep : 0;
+	return schedule_may_delete(&s->shelf) ? s->shelf.schedule.keep : 0;
 }
 
 /* Removes from `wanted` the volumes that a backup holds. Returns whether there were any. */
@@ -392,29 +415,53 @@ static struct volume_list list_without_base(const struct saving *s)
 	return out;
 }
 
-static bool has_passed_for(struct volume_job *j, const volume_Backup *b, const char *app)
+static void spare(struct saving *s, const char *id)
 {
+	ARRAY_GROW_IN(s->job->arena, s->spared, s->spared_count, s->spared_cap, 8);
+	s->spared[s->spared_count++] = (char *)id;
+}
+
+static bool is_spared(const struct saving *s, const char *id)
+{
+	for (size_t i = 0; i < s->spared_count; i++)
+		if (cstr_eq(s->spared[i], id))
+			return true;
+	return false;
+}
+
+/* The last backup on which the app's project has passed a proof. */
+static int spare_last_proved(struct saving *s, const char *app)
+{
+	struct volume_job *j = s->job;
 	const char *slash = strrchr(app, '/');
 	char *key = arena_printf(j->arena, PROOFS_KEY_PASSED "%.*s", slash ? (int)(slash - app) : 0,
 				 app);
 	keyval_Answer answer;
 	yyjson_val *proof;
 	struct err e = { 0 };
-	if (master_client_kv(&j->client, &(keyval_Call){ .get = key }, j->arena, &answer, &e) != 0)
-		return false;
-	return answer.items_count > 0 &&
-	       json_parse_in(j->arena, pb_bytes_view(answer.items->value), &proof, &e) == 0 &&
-	       cstr_eq(json_str(proof, "backup", ""), b->id);
+	const int rc = master_client_kv(&j->client, &(keyval_Call){ .get = key }, j->arena, &answer,
+					&j->err);
+	if (rc == 0 && answer.items_count > 0 &&
+	    json_parse_in(j->arena, pb_bytes_view(answer.items->value), &proof, &e) == 0)
+		spare(s, json_str(proof, "backup", ""));
+	return rc == E_NOTFOUND || rc == E_INVALID ? 0 : rc;
 }
 
-/* Whether it is the last backup on which a project that still has its volumes has passed a proof. */
-static bool is_last_proved(struct volume_job *j, const volume_Backup *b)
+static int spare_proved(struct saving *s)
 {
-	volume_each(&j->all, v)
+	volume_each(&s->job->all, v)
 		for (size_t i = 0; i < v->users_count; i++)
-			if (has_passed_for(j, b, v->users[i]))
-				return true;
-	return false;
+			if (spare_last_proved(s, v->users[i]) != 0)
+				return s->job->err.code;
+	return 0;
+}
+
+/* Such a backup leaves the store only once it is verified off site; see give_way.h. */
+static bool is_in_history(const struct saving *s, const volume_Backup *b)
+{
+	struct shelf far;
+	return s->shelf.far && s->shelf.schedule.history && b->scheduled &&
+	       shelf_open_far(&s->shelf, &far) == 0 && off_site_snapshot(far.off_site, b->id);
 }
 
 /*
@@ -424,14 +471,16 @@ static bool is_last_proved(struct volume_job *j, const volume_Backup *b)
 static int prune(struct saving *s)
 {
 	struct volume_job *j = s->job;
-	const char *yesterday = id_of_time(j->arena, s->backup.unix_us - DAY);
+	const char *yesterday = store_rules_id_at(j->arena, s->backup.unix_us - DAY);
 	struct volume_list unsaved = list_unsaved(s), without_base = list_without_base(s);
 	uint32_t kept = s->written;
 	char **ids;
 	const uint32_t keep = count_to_keep(s);
+	s->spared_count = 0;
+	s->may_thin = keep > 0;
 	if (keep == 0)
 		return 0;
-	if (shelf_list(&s->shelf, &ids) != 0)
+	if (spare_proved(s) != 0 || shelf_list(&s->shelf, &ids) != 0)
 		return j->err.code;
 	for (; *ids; ids++) {
 		volume_Backup old;
@@ -443,7 +492,10 @@ static int prune(struct saving *s)
 		bool abandoned = rc == E_NOTFOUND && strcmp(*ids, yesterday) < 0;
 		bool needed = alike && cross_off(&unsaved, &old);
 		needed |= is_ours && cross_off_bases(&without_base, &old);
-		if (!abandoned && (!alike || ++kept <= keep || needed || is_last_proved(j, &old)))
+		if (needed)
+			spare(s, *ids);
+		if (!abandoned && (!alike || ++kept <= keep || is_spared(s, *ids) || old.off_site ||
+				   is_in_history(s, &old)))
 			continue;
 		if (shelf_delete(&s->shelf, *ids) != 0)
 			return j->err.code;
@@ -456,9 +508,19 @@ static int upload(struct saving *s)
 {
 	struct volume_job *j = s->job;
 	volume_Ask ask = { .path = shelf_path(&s->shelf, s->backup.id, NULL),
-			   .keep = list_unsaved(s).count == 0 ? count_to_keep(s) : 0 };
-	if (!s->shelf.scheduled || !s->shelf.schedule.restic)
+			   .spared = s->spared,
+			   .spared_count = s->spared_count,
+			   .is_ahead = is_ahead_of_clock(s) };
+	if (!s->shelf.far)
 		return 0;
+	const uint32_t keep = s->may_thin && list_unsaved(s).count == 0 ? count_to_keep(s) : 0;
+	/* An older agent knows only `keep`, by which it would delete the history. */
+	if (keep > 0 && s->shelf.schedule.history && cstr_eq(series_of(&s->backup), "scheduled")) {
+		ask.history = s->shelf.schedule.history;
+		ask.keep_recent = keep;
+	} else {
+		ask.keep = keep;
+	}
 	ask.tag = arena_printf(j->arena, "%s,%s%s", j->cluster_id, series_of(&s->backup),
 			       s->backup.lacking_count == 0 && !is_base_only(s) ? ",complete" : "");
 	/* restic counts each set of tags by itself, so these displace no base backup. */
@@ -510,6 +572,8 @@ static int record(const struct saving *s, struct err *outcome)
 		status.unpruned = s->uploaded.warning;
 	if (j->operation->scheduled)
 		status.tried_us = time_unix_us();
+	if (s->shelf.scheduled && s->shelf.node.agent_id && !is_base_only(s))
+		status.tried_agent_id = s->shelf.node.agent_id;
 	if (s->shelf.scheduled && is_base_only(s) && (outcome->code != 0 || status.good_us == 0)) {
 		status.error = outcome->code != 0 ? outcome->text : NULL;
 	} else if (s->shelf.scheduled && !is_base_only(s)) {
@@ -517,13 +581,6 @@ static int record(const struct saving *s, struct err *outcome)
 		status.good_us = outcome->code == 0 ? s->backup.unix_us : status.good_us;
 	}
 	return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
-}
-
-static void find_previous(struct saving *s)
-{
-	char **ids = NULL;
-	if (shelf_list(&s->shelf, &ids) == 0) /* else writing fails too, and says why */
-		s->shelf.previous = ids[0];
 }
 
 static int save(struct saving *s)
@@ -534,12 +591,16 @@ static int save(struct saving *s)
 	    schedule_secrets(j, &s->shelf.schedule, &s->secrets) != 0 ||
 	    (s->shelf.scheduled && schedule_follow_store(&s->shelf) != 0))
 		return j->err.code;
-	master_client_pause(&j->client, SEC); /* so that its id differs from that of the last one */
+	master_client_pause(&j->client, SEC); /* so that its id can be its time */
+	if (!is_base_only(s) && schedule_may_delete(&s->shelf))
+		give_way_to_backup(&s->shelf);
 	if (claim_projects(s) != 0)
 		return j->err.code;
 	name_backup(s);
 	(void)prune(s); /* so that a lower --keep makes room in a full store */
-	find_previous(s);
+	if (is_ahead_of_clock(s))
+		leader_say(j, "An earlier backup is dated in the future, so this one gets the next "
+			      "id after it; check the clock");
 	if (write_backup(s) != 0)
 		return j->err.code;
 	leader_say(j, "Backup %s is in %s", b->id, shelf_name(&s->shelf));
@@ -550,6 +611,8 @@ static int save(struct saving *s)
 		return j->err.code;
 	if (sending.code != 0)
 		return err_set(&j->err, sending.code, "%s", sending.text);
+	if (s->off_site && schedule_may_delete(&s->shelf) && give_way_to_repository(&s->shelf) != 0)
+		return j->err.code;
 	if (b->lacking_count > 0)
 		return err_set(&j->err, E_IO, "the backup %s is incomplete: %s", b->id,
 			       b->lacking[0]);
@@ -572,6 +635,58 @@ int save_backup(struct volume_job *j)
 		return rc;
 	j->err = outcome;
 	return outcome.code;
+}
+
+/* ---- the state alone, after a release ---- */
+
+/* Its tags lack the cluster's plain id, by which every version finds the backups. */
+static int send_state(struct saving *s, char *store)
+{
+	struct volume_job *j = s->job;
+	volume_Backup *b = &s->backup;
+	char *sum;
+	if (shelf_put(&s->shelf, b, BACKUP_STATE_FILE, produce_state, s, &b->state_sha256) != 0 ||
+	    shelf_put(&s->shelf, b, BACKUP_MANIFEST_FILE, produce_manifest, s, &sum) != 0)
+		return j->err.code;
+	const volume_Ask ask = { .path = shelf_path(&s->shelf, b->id, NULL),
+				 .store = store,
+				 .tag = arena_printf(j->arena, "release,release-%s", j->cluster_id),
+				 .keep = RELEASES_KEPT };
+	return off_site_upload(&s->shelf, &s->secrets, ask, &s->uploaded);
+}
+
+static int clear_shelf(const struct shelf *shelf)
+{
+	char **ids;
+	int rc = shelf_list(shelf, &ids);
+	for (; rc == 0 && *ids; ids++)
+		rc = shelf_delete(shelf, *ids);
+	return rc;
+}
+
+int save_releases(struct volume_job *j)
+{
+	struct saving s = { .job = j };
+	if (shelf_open(j, &s.shelf) != 0 || schedule_check_store(&s.shelf) != 0 ||
+	    schedule_secrets(j, &s.shelf.schedule, &s.secrets) != 0)
+		return j->err.code;
+	if (!s.shelf.far || s.shelf.schedule.recovered_us != j->recovered_us)
+		return err_set(&j->err, E_CONFLICT,
+			       "no active schedule has a repository; see `dcos backup schedule`");
+	name_backup(&s);
+	char *store = s.shelf.dir;
+	s.shelf.dir = arena_printf(j->arena, "%s/.releases", store);
+	s.shelf.previous = NULL;
+	if (clear_shelf(&s.shelf) != 0)
+		return j->err.code;
+	const struct err sending = send_state(&s, store) != 0 ? j->err : (struct err){ 0 };
+	(void)clear_shelf(&s.shelf); /* or the next job does */
+	if (sending.code != 0)
+		return err_set(&j->err, sending.code, "%s", sending.text);
+	const volume_SavedReleases saved = { .sum = j->operation->releases,
+					     .id = s.backup.id,
+					     .repository_id = s.uploaded.repository_id };
+	return schedule_store(j, VOLUME_KEY_RELEASES, volume_SavedReleases_fields, &saved);
 }
 
 int save_check_images(struct volume_job *j)

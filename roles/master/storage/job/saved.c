@@ -98,13 +98,7 @@ int saved_list(struct volume_job *j)
 
 static int verify(const struct shelf *shelf, const volume_Backup *b)
 {
-	int rc = shelf_check(shelf, b->id, BACKUP_STATE_FILE, b->state_sha256);
-	for (size_t i = 0; rc == 0 && i < b->volumes_count; i++) {
-		const volume_Volume *v = &b->volumes[i];
-		rc = shelf_check(shelf, b->id, v->file, v->sha256);
-		if (rc == 0 && v->dump_file)
-			rc = shelf_check(shelf, b->id, v->dump_file, v->dump_sha256);
-	}
+	const int rc = shelf_check_files(shelf, b);
 	if (rc == 0 && b->lacking_count > 0)
 		return err_set(&shelf->job->err, E_IO, "the backup %s is incomplete: %s", b->id,
 			       b->lacking[0]);
@@ -240,6 +234,11 @@ int saved_remove(struct volume_job *j)
 			       "there is no such backup in %s; see `dcos backup list`",
 			       shelf_name(&shelf));
 	const bool is_readable = shelf_read(&shelf, id, &backup) == 0; /* a damaged one goes too */
+	if (is_readable && backup.off_site)
+		return err_set(&j->err, E_CONFLICT,
+			       "the backup %s is only off site, and takes no room in the store; to "
+			       "keep fewer there, see `dcos backup schedule --help`",
+			       id);
 	if (is_readable && shelf.scheduled && part_with_logs(&shelf, ids, &backup) != 0)
 		return j->err.code;
 	if (shelf_delete(&shelf, id) != 0)

@@ -6,6 +6,7 @@
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/shelf.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/backup_history.h"
 #include "roles/mesos/proofs.h"
 #include "store/cluster_id.h"
 
@@ -125,6 +126,22 @@ static int locate_store(struct shelf *shelf, bool anew)
 	return 0;
 }
 
+int schedule_check_store(struct shelf *s)
+{
+	return locate_store(s, false);
+}
+
+bool schedule_may_delete(const struct shelf *s)
+{
+	struct volume_job *j = s->job;
+	const struct err before = j->err;
+	const bool may = s->scheduled && !s->schedule.paused &&
+			 s->schedule.recovered_us == j->recovered_us &&
+			 leader_order(j, volume_Call_Verb_MAY_PRUNE, NULL, NULL) == 0;
+	j->err = before;
+	return may;
+}
+
 int schedule_follow_store(struct shelf *s)
 {
 	const volume_Schedule before = s->schedule;
@@ -176,6 +193,11 @@ int schedule_set(struct volume_job *j)
 		s->keep = o->keep > 0 ? o->keep : DEFAULT_KEEP;
 	if (o->restic)
 		s->restic = o->restic[0] ? o->restic : NULL;
+	if (o->history)
+		s->history = backup_history_is_set(o->history) ? o->history : NULL;
+	if (!s->restic && backup_history_is_set(o->history))
+		return err_set(&j->err, E_USAGE,
+			       "the history is kept off site; add --restic REPOSITORY");
 	s->since_us = time_unix_us();
 	s->recovered_us = j->recovered_us;
 	s->paused = false;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/job/shelf.h"
 
+#include "net/base/array.h"
 #include "net/protobuf/pb_json_volume.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/proofs.h"
@@ -53,6 +54,8 @@ int shelf_open(struct volume_job *j, struct shelf *out)
 	if (rc != 0)
 		return err_wrap(&j->err, "the store %s", store);
 	out->scheduled |= is_the_schedules(out);
+	if (out->scheduled && out->schedule.restic)
+		out->far = arena_new(j->arena, struct far_backups);
 	return 0;
 }
 
@@ -69,16 +72,6 @@ char *shelf_path(const struct shelf *s, const char *backup, const char *file)
 {
 	return arena_printf(s->job->arena, "%s/%s%s%s", s->off_site ? "" : s->dir, backup,
 			    file ? "/" : "", file ? file : "");
-}
-
-volume_Ask shelf_ask(const struct shelf *s, volume_Ask_Verb verb, const char *backup,
-		     const char *file)
-{
-	volume_Ask ask = s->off_site ? s->off_site->ask : (volume_Ask){ 0 };
-	ask.verb = verb;
-	ask.path = shelf_path(s, backup, file);
-	ask.snapshot = s->off_site ? off_site_snapshot(s->off_site, backup) : NULL;
-	return ask;
 }
 
 static int collect(void *buf, struct str bytes, struct err *e)
@@ -108,6 +101,45 @@ int shelf_list(const struct shelf *s, char ***out_ids)
 	if (s->off_site)
 		off_site_take_list(s->off_site, s->job->arena, *out_ids, count);
 	return 0;
+}
+
+int shelf_open_far(const struct shelf *s, struct shelf *out)
+{
+	char **ids;
+	*out = *s;
+	out->far = NULL;
+	out->off_site = arena_new(s->job->arena, struct off_site);
+	out->off_site->ask.tag = s->job->cluster_id;
+	return off_site_environment(s, &out->off_site->ask) != 0 ? s->job->err.code
+								 : shelf_list(out, &ids);
+}
+
+static bool is_far(const struct shelf *s, const char *backup)
+{
+	for (size_t i = 0; !s->off_site && s->far && i < s->far->count; i++)
+		if (cstr_eq(s->far->ids[i], backup))
+			return true;
+	return false;
+}
+
+volume_Ask shelf_ask(const struct shelf *s, volume_Ask_Verb verb, const char *backup,
+		     const char *file)
+{
+	struct shelf from = *s;
+	if (is_far(s, backup)) {
+		if (!s->far->repository) /* if the list fails, so does the request, and says why */
+			(void)shelf_open_far(s, &from);
+		else
+			from.off_site = s->far->repository;
+		s->far->repository = from.off_site;
+	}
+	volume_Ask ask = from.off_site ? from.off_site->ask : (volume_Ask){ 0 };
+	ask.verb = verb;
+	ask.path = shelf_path(&from, backup, file);
+	ask.snapshot = from.off_site ? off_site_snapshot(from.off_site, backup) : NULL;
+	if (from.off_site && !ask.snapshot)
+		ask.snapshot = (char *)backup;
+	return ask;
 }
 
 int shelf_find_mount(const struct shelf *s, char **out_mount)
@@ -178,13 +210,27 @@ int shelf_read(const struct shelf *s, const char *id, volume_Backup *out)
 	AUTO_BUF struct buf json = BUF_INIT;
 	struct volume_job *j = s->job;
 	char *path = shelf_path(s, id, BACKUP_MANIFEST_FILE);
-	if (fetch(s, shelf_ask(s, volume_Ask_Verb_GET, id, BACKUP_MANIFEST_FILE), &json) != 0)
-		return j->err.code;
+	const volume_Ask get_far = { .verb = volume_Ask_Verb_GET,
+				     .path = shelf_path(s, id, BACKUP_OFF_SITE_FILE) };
+	const bool was_far = is_far(s, id);
+	int rc = was_far ? E_NOTFOUND
+			 : fetch(s, shelf_ask(s, volume_Ask_Verb_GET, id, BACKUP_MANIFEST_FILE),
+				 &json);
+	const bool may_be_far = rc == E_NOTFOUND && s->far && !s->off_site;
+	if (may_be_far)
+		rc = fetch(s, get_far, &json);
+	if (rc != 0)
+		return rc;
 	if (pb_json_parse(j->arena, &volume_Backup_json, buf_cstr(&json), json.len, out, &j->err) !=
 		    0 ||
 	    !is_complete(out))
 		return err_set(&j->err, E_CORRUPT, "'%s' is damaged", path);
 	out->id = (char *)id;
+	out->off_site = may_be_far;
+	if (may_be_far && !was_far) {
+		ARRAY_GROW_IN(j->arena, s->far->ids, s->far->count, s->far->cap, 8);
+		s->far->ids[s->far->count++] = out->id;
+	}
 	return 0;
 }
 
@@ -208,6 +254,26 @@ int shelf_check(const struct shelf *s, const char *backup, const char *file, con
 	const int rc = remote_open(s->job, s->node, shelf_ask(s, volume_Ask_Verb_SUM, backup, file),
 				   &summing);
 	return rc != 0 ? rc : shelf_check_sum(s, &summing, shelf_path(s, backup, file), sha256);
+}
+
+int shelf_check_files(const struct shelf *s, const volume_Backup *b)
+{
+	int rc = shelf_check(s, b->id, BACKUP_STATE_FILE, b->state_sha256);
+	for (size_t i = 0; rc == 0 && i < b->volumes_count; i++) {
+		const volume_Volume *v = &b->volumes[i];
+		rc = shelf_check(s, b->id, v->file, v->sha256);
+		if (rc == 0 && v->dump_file)
+			rc = shelf_check(s, b->id, v->dump_file, v->dump_sha256);
+	}
+	return rc;
+}
+
+int shelf_keep_only_list(const struct shelf *s, const char *backup)
+{
+	return remote_ask(s->job, s->node,
+			  (volume_Ask){ .verb = volume_Ask_Verb_DELETE,
+					.path = shelf_path(s, backup, NULL),
+					.keeps_list = true });
 }
 
 int shelf_delete(const struct shelf *s, const char *backup)

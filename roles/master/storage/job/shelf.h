@@ -5,6 +5,7 @@
  *   DIRECTORY/20260131T030000Z/cluster.backup     state, keys and images, as of `dcos-node backup`
  *                              shop-db-data.ID.tar
  *                              backup.json        written last; without it there is no backup
+ *   DIRECTORY/20260130T030000Z/off-site.json      the same list, if only the repository has the files
  */
 #pragma once
 
@@ -16,14 +17,22 @@ struct off_site {
 	char **backups, **snapshots; /* in pairs, as of shelf_list; a final NULL */
 };
 
+/* The backups of the schedule's store that shelf_read has found to be only off site. */
+struct far_backups {
+	char **ids;
+	size_t count, cap;
+	struct off_site *repository; /* NULL: none was read yet */
+};
+
 struct shelf {
 	struct volume_job *job;
 	struct job_node node;
 	char *dir;
 	volume_Schedule schedule;  /* all zeros if there is none */
 	struct off_site *off_site; /* NULL: the files are in `dir`; else `node` runs restic */
-	bool scheduled;            /* this is the schedule's store */
-	const char *previous;      /* a backup whose room shelf_put may share, or NULL */
+	struct far_backups *far; /* NULL unless this is the store of a schedule with a repository */
+	bool scheduled;          /* this is the schedule's store */
+	const char *previous;    /* a backup whose room shelf_put may share, or NULL */
 };
 
 /* Opens the operation's store, or else the schedule's. */
@@ -33,6 +42,8 @@ int shelf_open(struct volume_job *j, struct shelf *out);
  * copy off site is used.
  */
 int shelf_open_listed(struct volume_job *j, struct shelf *out, char ***out_ids);
+/* The repository of the schedule's store, as that store's node reads it. */
+int shelf_open_far(const struct shelf *s, struct shelf *out);
 /* A request of GET or SUM for a file of a backup. */
 volume_Ask shelf_ask(const struct shelf *s, volume_Ask_Verb verb, const char *backup,
 		     const char *file);
@@ -52,7 +63,9 @@ int shelf_check(const struct shelf *s, const char *backup, const char *file, con
 /* The second half of that, for a session of SUM that the caller has opened. */
 int shelf_check_sum(const struct shelf *s, struct remote_copier *summing, const char *path,
 		    const char *sha256);
+int shelf_check_files(const struct shelf *s, const volume_Backup *b); /* all of them */
 int shelf_delete(const struct shelf *s, const char *backup);
+int shelf_keep_only_list(const struct shelf *s, const char *backup);
 /* Stores what `produce` passes to the sink, and checks the file. Adds to b->bytes. */
 typedef int shelf_producer(void *arg, remote_sink *sink, void *sink_arg);
 int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_producer *produce,
@@ -82,5 +95,8 @@ int schedule_store(struct volume_job *j, const char *key, const pb_msgdesc_t *fi
  * Otherwise the schedule learns the store's present node, address and mount point.
  */
 int schedule_follow_store(struct shelf *s);
+int schedule_check_store(struct shelf *s); /* the same, but the schedule stays as it is */
+/* Not while a restore may read an old backup, and not in a restored cluster that is still paused. */
+bool schedule_may_delete(const struct shelf *s);
 /* The passphrase and restic's variables: the operation's, or else the schedule's. */
 int schedule_secrets(struct volume_job *j, const volume_Schedule *schedule, volume_Operation *out);
