@@ -91,12 +91,12 @@ void time_iso(int64_t unix_us, char out[32])
 	(void)snprintf(out + n, 32 - n, ".%03dZ", ms);
 }
 
-/* "Z", "+02:00", "-0700" as seconds east of UTC. */
+/* "Z", "UTC", "+02:00", "-0700" as seconds east of UTC. */
 static bool read_zone(const char *text, int *out_seconds)
 {
 	unsigned hours, minutes;
 	int end = 0;
-	bool utc = strcmp(text, "Z") == 0 || strcmp(text, "z") == 0;
+	bool utc = strcmp(text, "Z") == 0 || strcmp(text, "z") == 0 || strcmp(text, "UTC") == 0;
 	*out_seconds = 0;
 	if (utc)
 		return true;
@@ -163,7 +163,7 @@ bool time_parse_when(struct str s, int64_t now_unix_us, int64_t *out_unix_us)
 		*out_unix_us = now_unix_us;
 		return true;
 	}
-	if (time_parse_iso(str_ends(s, STR(" UTC")) ? str_head(s, s.len - strlen(" UTC")) : s, out_unix_us))
+	if (time_parse_iso(s, out_unix_us))
 		return true;
 	/*
 	 * Unix seconds need at least nine digits (1973 onwards). Fewer could be a year or a date:
