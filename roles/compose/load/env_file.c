@@ -93,6 +93,7 @@ static bool is_name(const char *name)
 static void take_stored(struct compose *c, const char *name, struct dom *value)
 {
 	const struct dom *stored = dom_find(c->stored, name);
+	value->marks |= stored ? COMPOSE_OF_STORED : 0;
 	if (!stored || cstr_eq(stored->text, value->text))
 		return;
 	compose_warn(c, value,
@@ -109,7 +110,7 @@ static bool add_stored(struct compose *c, const char *path, struct dom *into)
 		return false;
 	dom_each(c->stored, variable)
 		dom_put(into, variable->key, dom_copy(variable))->marks =
-			COMPOSE_HIDDEN |
+			COMPOSE_HIDDEN | COMPOSE_OF_STORED |
 			(cstr_eq(variable->key, COMPOSE_LOGINS_VARIABLE) ? COMPOSE_LOGINS : 0);
 	return true;
 }
@@ -132,6 +133,7 @@ static void read_variable(struct env_cursor *r, struct dom *into)
 	} else {
 		compose_ask(r->compose, name);
 		value->text = arena_strdup(into->arena, variables_find(r->known, name));
+		value->marks |= variables_marks(r->known, name);
 	}
 	if (!value->text)
 		return;

@@ -194,7 +194,8 @@ static void fill_unset(const struct compose_scope *s, struct dom *map)
 			continue;
 		compose_ask(s->compose, variable->key);
 		dom_replace(variable, dom_copy(value));
-		variable->marks |= COMPOSE_HIDDEN;
+		variable->marks |=
+			variables_marks(&(struct variables){ .map = s->variables }, variable->key);
 	}
 }
 

@@ -12,14 +12,27 @@ struct interpolation {
 	struct buf out;
 };
 
-const char *variables_find(const struct variables *v, const char *name)
+static const struct dom *find(const struct variables *v, const char *name)
 {
 	for (; v; v = v->then) {
 		const struct dom *found = dom_find(v->map, name);
 		if (found && found->text)
-			return found->text;
+			return found;
 	}
 	return NULL;
+}
+
+const char *variables_find(const struct variables *v, const char *name)
+{
+	const struct dom *found = find(v, name);
+	return found ? found->text : NULL;
+}
+
+unsigned variables_marks(const struct variables *v, const char *name)
+{
+	const struct dom *found = find(v, name);
+	const bool is_stored = found && (found->marks & (COMPOSE_STORED | COMPOSE_OF_STORED));
+	return COMPOSE_HIDDEN | (is_stored ? COMPOSE_OF_STORED : 0);
 }
 
 static size_t name_length(struct str s)
@@ -71,7 +84,7 @@ static bool substitute(struct interpolation *x, struct str inner, int depth)
 		return !set || expand(x, rest, depth + 1);
 	if (set) {
 		buf_puts(&x->out, value);
-		x->value->marks |= value[0] ? COMPOSE_HIDDEN : 0;
+		x->value->marks |= value[0] ? variables_marks(x->variables, name) : 0;
 	} else if (sign == '-') {
 		if (str_eq_c(rest, "localhost")) /* a default for developers */
 			note_unset(x->compose, name, false);

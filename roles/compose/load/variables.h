@@ -4,6 +4,9 @@
 
 #include "roles/compose/compose.h"
 
+/* A further mark of values (compose.h): a stored variable has gone into it. */
+#define COMPOSE_OF_STORED 64u
+
 /* A chain of maps. The first that has a value for a name wins. */
 struct variables {
 	const struct dom *map;
@@ -11,5 +14,7 @@ struct variables {
 };
 
 const char *variables_find(const struct variables *v, const char *name);
+/* The marks of a value that takes the variable. */
+unsigned variables_marks(const struct variables *v, const char *name);
 /* Interpolates the texts in and below `t`, and marks those that got a variable's value as hidden. */
 void variables_expand(struct compose *c, const struct variables *v, struct dom *t);

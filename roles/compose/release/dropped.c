@@ -2,6 +2,7 @@
 #include "roles/compose/release/dropped.h"
 
 #include "net/dom_json.h"
+#include "roles/compose/load/variables.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
 
@@ -28,23 +29,43 @@ static void report(struct release_plan *p, const char *text)
 		compose_warn(&p->compose, NULL, "%s", text);
 }
 
+static bool mounts(const struct dom *app, const char *volume)
+{
+	dom_each(dom_at(app, "container.volumes"), row)
+		if (cstr_eq(dom_text(row, "external.name", ""), volume))
+			return true;
+	return false;
+}
+
 static bool is_mounted(const struct dom *apps, const char *volume)
 {
 	dom_each(apps, app)
-		dom_each(dom_at(app, "container.volumes"), row)
-			if (cstr_eq(dom_text(row, "external.name", ""), volume))
-				return true;
+		if (mounts(app, volume))
+			return true;
 	return false;
+}
+
+/* Others keep the volume, but what this service writes there would end with its container. */
+static void check_shared_volume(struct release_plan *p, const struct dom *old,
+				const struct dom *row)
+{
+	const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
+	const char *name = dom_text(row, "external.name", "");
+	if (planned && !mounts(planned, name) && !cstr_eq(dom_text(row, "mode", ""), "RO"))
+		report(p, arena_printf(old->arena, "%s would no longer mount the volume %s at %s",
+				       plan_service_in(old), name,
+				       dom_text(row, "containerPath", "")));
 }
 
 static void check_volumes(struct release_plan *p, const struct dom *old, const struct dom *staying)
 {
 	dom_each(dom_at(old, "container.volumes"), row) {
 		const char *name = dom_text(row, "external.name", NULL);
-		if (!name || volume_is_anchor(name) || is_mounted(p->apps, name) ||
-		    is_mounted(staying, name))
+		if (!name || volume_is_anchor(name))
 			continue;
-		if (is_guarded(p))
+		if (is_mounted(p->apps, name) || is_mounted(staying, name))
+			check_shared_volume(p, old, row);
+		else if (is_guarded(p))
 			compose_obstruct(
 				&p->compose, NULL,
 				"with the chosen Dockerfile, no service would mount %s; `dcos "
@@ -62,10 +83,21 @@ static void check_volumes(struct release_plan *p, const struct dom *old, const s
 	}
 }
 
-/* Stored values and the URLs of packages reach a service as secrets. */
-static void check_variables(struct release_plan *p, const struct dom *old,
-			    const struct dom *planned)
+static bool takes_stored(const struct compose *c, const char *service, const char *variable)
 {
+	const struct dom *own = dom_find(dom_find(c->model, "services"), service);
+	const struct dom *value = dom_find(dom_find(own, "environment"), variable);
+	return value && (value->marks & COMPOSE_OF_STORED);
+}
+
+/*
+ * Stored values and the URLs of packages reach a service as secrets. Only the `standing` files show
+ * a stored value that is part of another, or has another name there.
+ */
+static void check_variables(struct release_plan *p, const struct compose *standing,
+			    const struct dom *old, const struct dom *planned)
+{
+	const char *service = plan_service_in(old);
 	struct dom *lost = dom_new(old->arena, DOM_MAP);
 	dom_each(planned ? dom_find(old, "env") : NULL, variable) {
 		const char *secret = dom_text(variable, "secret", NULL);
@@ -75,10 +107,13 @@ static void check_variables(struct release_plan *p, const struct dom *old,
 				      ""),
 			     secret))
 			dom_put_bool(lost, variable->key, true);
+		if (secret && takes_stored(standing, service, variable->key) &&
+		    !takes_stored(&p->compose, service, variable->key))
+			dom_put_bool(lost, variable->key, true);
 	}
 	if (lost->first)
 		report(p, arena_printf(old->arena, "%s would no longer get the stored value of %s",
-				       plan_service_in(old), plan_list_keys(p, lost)));
+				       service, plan_list_keys(p, lost)));
 }
 
 /* Puts the part of each running app that is compared here into one of the lists. */
@@ -117,6 +152,12 @@ void dropped_check(struct release_plan *p)
 				       "those, run `%s remote --dockerfile Dockerfile`",
 				       source, command_of(p)));
 	read_running(p, replaced, staying);
+	AUTO_COMPOSE struct compose standing;
+	struct compose_source files;
+	compose_source_open(&standing, &files, p->in->standing_source);
+	if (p->in->standing_source) /* files that do not load show no variable */
+		(void)plan_load(&standing, &files, p->in->name,
+				dom_json_read(&standing.arena, p->in->standing.variables));
 	dom_each(replaced, old) {
 		const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
 		if (!planned && is_guarded(p) && !dom_true(old, "runOnce"))
@@ -126,7 +167,7 @@ void dropped_check(struct release_plan *p)
 				"Compose files with `%s remote --dockerfile ''`" OR_FORCE,
 				plan_service_in(old), command_of(p));
 		check_volumes(p, old, staying);
-		check_variables(p, old, planned);
+		check_variables(p, &standing, old, planned);
 	}
 	dom_each(plan_sites_of(replaced), site)
 		if (!dom_find(p->sites, site->key))

@@ -35,10 +35,11 @@ struct release_input {
 	bool is_resumed;          /* from the record, so no client waits for the plan */
 	bool is_edit;             /* of the stored files */
 	struct release_past standing, restored;
-	const struct dom *pending; /* earlier releases, from overlap_find; or NULL */
-	int64_t last_good;         /* the number of the newest release that has succeeded */
-	const struct dom *points;  /* of earlier releases, oldest first (points.h); or NULL */
-	const struct dom *point;   /* its own: only an id, until a plan was recorded; or NULL */
+	yyjson_val *standing_source; /* for a push; else it may be NULL */
+	const struct dom *pending;   /* earlier releases, from overlap_find; or NULL */
+	int64_t last_good;           /* the number of the newest release that has succeeded */
+	const struct dom *points;    /* of earlier releases, oldest first (points.h); or NULL */
+	const struct dom *point;     /* its own: only an id, until a plan was recorded; or NULL */
 };
 
 struct release_plan {

@@ -166,6 +166,7 @@ static int read_inputs(struct release_driver *d, const struct project_record *re
 	const struct release *base = release_derive_base(base_record, yyjson_doc_get_root(d->body));
 	const struct release *standing = standing_for(d, record, own);
 	const struct release *restored = project_record_find(record, d->restores);
+	const bool is_pushed = json_at(yyjson_doc_get_root(d->body), "inherited");
 	const struct {
 		const struct release *release;
 		enum release_part_role role;
@@ -177,6 +178,7 @@ static int read_inputs(struct release_driver *d, const struct project_record *re
 		  PART_SOURCE },
 		{ standing, PART_VARIABLES },
 		{ standing, PART_RESULT },
+		{ is_pushed ? standing : NULL, PART_SOURCE },
 		{ restored, PART_VARIABLES },
 		{ restored, PART_RESULT },
 		{ base, PART_SOURCE },
@@ -191,7 +193,8 @@ static int read_inputs(struct release_driver *d, const struct project_record *re
 		int rc = stored_read_part(d->projects, i < BASE_SOURCE ? record : base_record,
 					  wanted[i].release, wanted[i].role, &d->inputs[i], &why);
 		/* What runs is then adopted, and a rollback has its definitions. */
-		if (rc == E_NOTFOUND && (i == STANDING_RESULT || (i == OWN_SOURCE && restored)))
+		if (rc == E_NOTFOUND &&
+		    (i == STANDING_RESULT || i == STANDING_SOURCE || (i == OWN_SOURCE && restored)))
 			stored_part_fini(&d->inputs[i]);
 		else if (rc != 0)
 			return err_set(e, rc, "%s", why.text);

@@ -10,6 +10,7 @@ static int unpack_inputs(struct release_driver *d, struct err *e)
 		&source,
 		&d->in.standing.variables,
 		&d->in.standing.result,
+		&d->in.standing_source,
 		&d->in.restored.variables,
 		&d->in.restored.result,
 		&d->base.source,
