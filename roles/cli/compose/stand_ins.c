@@ -98,6 +98,7 @@ static struct review review_of(struct project *p)
 		.group = p->to.group,
 		.domains = f->compose.domains,
 		.stand_ins = dom_find(p->stand_ins, "files"),
+		.candidates = dom_find(p->stand_ins, "candidates"),
 		.has_chosen_files = f->compose.files ||
 				    dom_find(p->compose.variables, "COMPOSE_FILE") ||
 				    dom_find(p->compose.variables, COMPOSE_PRODUCTION_VARIABLE),
@@ -126,8 +127,7 @@ void stand_ins_print_facts(struct project *p)
 	const struct review review = review_of(p);
 	struct compose_target to = p->to;
 	to.began = compose_began_in(answer_json(&p->stored));
-	review_write_facts(&review, &to, dom_find(p->stand_ins, "candidates"), p->capture.files,
-			   &text);
+	review_write_facts(&review, &to, p->capture.files, &text);
 	if (is_pushed && review.is_first && text.len > 0)
 		buf_printf(&text,
 			   "To change these services without a commit, run: %s production edit\n",

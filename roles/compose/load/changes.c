@@ -41,6 +41,11 @@ static void remove_service(struct dom *services, const struct dom *service)
 	dom_each(services, other) {
 		struct dom *needed = dom_find(other, "depends_on");
 		dom_remove(needed, dom_find(needed, service->key));
+		dom_each(dom_find(other, "links"), link) { /* SERVICE[:ALIAS] */
+			struct str alias = str_of(link->text);
+			if (str_eq_c(str_cut(&alias, ':'), service->key))
+				dom_remove(dom_find(other, "links"), link);
+		}
 	}
 }
 

@@ -2,6 +2,7 @@
 /* Only what the files say is printed, and no value of a variable. */
 #include "net/base/shell.h"
 #include "roles/compose/load/exposed.h"
+#include "roles/compose/load/variables.h"
 #include "roles/compose/review/review_int.h"
 #include "roles/compose/translate/translate.h"
 
@@ -179,8 +180,9 @@ static void write_ports(const struct new_service *f)
 		exposed_read(f->dockerfile, dom_text(f->builder, "build.target", NULL)).port;
 	unsigned index = 0;
 	dom_each(dom_find(f->service, "ports"), port)
-		ADD(ports, "%s%s%s", dom_text(port, "published", ""),
-		    dom_find(port, "published") ? ":" : "", dom_text(port, "target", ""));
+		ADD(ports, "%s%s%s%s", dom_text(port, "published", ""),
+		    dom_find(port, "published") ? ":" : "", dom_text(port, "target", ""),
+		    cstr_eq(dom_text(port, "protocol", ""), "udp") ? "/udp" : "");
 	dom_each(dom_find(f->service, "expose"), port)
 		ADD(ports, "%s", port->text);
 	if (exposed != 0)
@@ -234,17 +236,25 @@ static void write_mounts(const struct new_service *f)
 		  "none; each new version discards what is written outside of a VOLUME");
 }
 
+/* For `up --dry-run`; a push has no shell. */
+static bool takes_shell(const struct compose *c, const struct dom *value)
+{
+	dom_each(value->marks &COMPOSE_HIDDEN ? c->variables : NULL, variable)
+		if ((variable->marks & COMPOSE_ASKED) && !(variable->marks & COMPOSE_STORED) &&
+		    !variable->file && variable->text[0] &&
+		    strstr(dom_text(value, "", ""), variable->text))
+			return true;
+	return false;
+}
+
 static void write_variables(const struct new_service *f)
 {
 	struct dom *given = new_list(f), *fixed = new_list(f), *empty = new_list(f);
 	dom_each(dom_at(f->service, "x-dcos.packages"), variable)
 		ADD(given, "%s of the package %s", variable->key, dom_text(variable, "", ""));
 	dom_each(dom_find(f->service, "environment"), variable) {
-		const bool is_of_env_file =
-			variable->file &&
-			dom_lists(f->review->compose->env_files, variable->file) &&
-			!dom_find(f->review->compose->stored, variable->key);
-		const bool is_given = (variable->marks & COMPOSE_HIDDEN) && !is_of_env_file;
+		const bool is_given = (variable->marks & COMPOSE_OF_STORED) ||
+				      takes_shell(f->review->compose, variable);
 		dom_put_text(!dom_text(variable, "", "")[0] ? empty
 			     : is_given                     ? given
 							    : fixed,
@@ -253,6 +263,14 @@ static void write_variables(const struct new_service *f)
 	write_row(f->out, "variables", given, fixed->first || empty->first ? NULL : "none");
 	write_row(f->out, "from files", fixed, NULL);
 	write_row(f->out, "empty", empty, NULL);
+}
+
+static void write_files(const struct new_service *f, const char *section)
+{
+	struct dom *names = new_list(f);
+	dom_each(dom_find(f->service, section), use)
+		dom_put_text(names, NULL, dom_text(use, "source", NULL));
+	write_row(f->out, section, names, NULL);
 }
 
 /* ---- the project ---- */
@@ -289,15 +307,16 @@ static void write_service(const struct review *r, const struct compose_target *t
 	if (write_restart(&f))
 		buf_printf(unrestarted, "%s%s", unrestarted->len > 0 ? ", " : "", service->key);
 	write_mounts(&f);
+	write_files(&f, "configs");
+	write_files(&f, "secrets");
 	write_variables(&f);
 }
 
-static void write_unused(const struct review *r, const struct dom *candidates,
-			 const struct dom *read, struct buf *out)
+static void write_unused(const struct review *r, const struct dom *read, struct buf *out)
 {
 	struct compose *c = r->compose;
 	struct dom *files = dom_new(r->arena, DOM_LIST), *services = dom_copy(files);
-	dom_each(candidates, file) {
+	dom_each(r->candidates, file) {
 		const char *path = compose_path(c, c->cwd, file->text);
 		bool is_used = dom_find(read, path) && !dom_find(r->stand_ins, file->text);
 		dom_each(dom_find(c->model, "services"), service)
@@ -313,7 +332,7 @@ static void write_unused(const struct review *r, const struct dom *candidates,
 }
 
 void review_write_facts(const struct review *r, const struct compose_target *to,
-			const struct dom *candidates, const struct dom *read, struct buf *out)
+			const struct dom *read, struct buf *out)
 {
 	AUTO_BUF struct buf unrestarted = BUF_INIT;
 	struct compose *c = r->compose;
@@ -325,6 +344,6 @@ void review_write_facts(const struct review *r, const struct compose_target *to,
 		compose_warn(c, NULL,
 			     "nothing restarts %.300s after a crash; add 'restart: unless-stopped'",
 			     buf_cstr(&unrestarted));
-	if (candidates)
-		write_unused(r, candidates, read, out);
+	if (r->candidates)
+		write_unused(r, read, out);
 }

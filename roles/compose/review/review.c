@@ -55,6 +55,14 @@ static bool advise_production_files(const struct review *r)
 	return true;
 }
 
+static bool has_dockerfile(const struct review *r)
+{
+	dom_each(r->candidates, file)
+		if (strstr(file->text, "Dockerfile"))
+			return true;
+	return false;
+}
+
 static void check_code_is_built(const struct review *r)
 {
 	dom_each(services_of(r), service)
@@ -68,6 +76,11 @@ static void check_code_is_built(const struct review *r)
 			     "Dockerfile alone "
 			     "with `%s remote --dockerfile Dockerfile`",
 			     r->command);
+	else if (has_dockerfile(r))
+		compose_warn(
+			r->compose, NULL,
+			"no service builds one of the repository's Dockerfiles, so no image has "
+			"the code of this commit; give a service 'build:' in the production file");
 }
 
 /* ---- variables ---- */

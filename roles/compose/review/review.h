@@ -19,8 +19,9 @@ struct review {
 	struct arena *arena;      /* for texts, and for what the disk reads */
 	const char *command;      /* "dcos compose -p shop" */
 	const char *group;
-	const char *domains;         /* the lines of --domain, or NULL */
-	const struct dom *stand_ins; /* its keys are the paths of files that are not committed */
+	const char *domains;          /* the lines of --domain, or NULL */
+	const struct dom *stand_ins;  /* its keys are the paths of files that are not committed */
+	const struct dom *candidates; /* the repository's Compose files and Dockerfiles, or NULL */
 	bool has_chosen_files, is_dockerfile;
 	bool is_first;  /* the project has never run; otherwise only mounted sources are reported */
 	bool is_strict; /* a first push of a set-up for development is refused */
@@ -28,8 +29,8 @@ struct review {
 
 void review_repository(const struct review *r);
 /*
- * Describes the services that do not run yet, and warns of what they certainly lack. `candidates` lists
- * the repository's Compose files and Dockerfiles, and `read` has those that the load has read as keys.
+ * Describes the services that do not run yet, and warns of what they certainly lack.
+ * `read` has the files that the load has read as keys.
  */
 void review_write_facts(const struct review *r, const struct compose_target *to,
-			const struct dom *candidates, const struct dom *read, struct buf *out);
+			const struct dom *read, struct buf *out);

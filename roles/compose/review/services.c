@@ -63,8 +63,12 @@ static bool needs_docker(const struct dom *service)
 	       has_mount(service, "source", "/run/docker.sock");
 }
 
-static bool takes_variables(const struct dom *service)
+static bool takes_variables(const struct compose *c, const struct dom *service)
 {
+	dom_each(dom_find(service, "secrets"), use)
+		if (dom_find(dom_find(dom_find(c->model, "secrets"), dom_text(use, "source", "")),
+			     "environment"))
+			return true;
 	dom_each(dom_find(service, "environment"), variable)
 		if (variable->marks & COMPOSE_HIDDEN)
 			return true;
@@ -77,7 +81,7 @@ static void check_dot_env(const struct review *r, const struct dom *service)
 	AUTO_BUF struct buf flags = BUF_INIT;
 	struct compose *c = r->compose;
 	if (!dom_find(service, "build") || !cstr_eq(context_of(r, service), c->directory) ||
-	    !c->stored->first || takes_variables(service))
+	    !c->stored->first || takes_variables(c, service))
 		return;
 	review_add_flag(r, &flags, "--set",
 			arena_printf(r->arena, "%s.env_file=.env", service->key));

@@ -266,7 +266,8 @@ static bool read_content(struct compose *c, const struct dom *declared, struct s
 		compose_obstruct(c, declared, "%s", e.text);
 	else if (variable && !text)
 		compose_fail(c, declared,
-			     "%s takes its value from the variable %s; set that in .env",
+			     "%s takes its value from the variable %s; set that in .env, or store "
+			     "it with `dcos compose env set`",
 			     declared->key, variable);
 	else if (!file && !text)
 		compose_fail(c, declared,

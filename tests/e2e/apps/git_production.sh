@@ -134,4 +134,35 @@ test_an_edit_gives_no_right() {
 	compose exec web env | grep -x VERSION=2
 }
 
+test_a_strict_project_keeps_a_shared_volume_and_a_stored_value_inside_another() {
+	project blog <<END
+services:
+  web: {image: '$BOX', $QUICK, environment: ['URL=db://web:\$KEY@db', TAG], volumes: ['data:/data']}
+  worker: {image: '$BOX', $QUICK, environment: [KEY], volumes: ['data:/data']}
+volumes: {data: }
+END
+	echo TAG=one >.env
+	connect
+	compose strict on
+	compose env set KEY=stored
+	ship
+	sed -i '/web:/s/, TAG//' compose.yaml # a committed value may go
+	ship
+	sed -i '/web:/{s/$KEY/development/; s/, volumes.*/}/}' compose.yaml
+	refused 'the project is strict' ship
+	said 'web would no longer mount the volume /blog/data at /data'
+	said 'web would no longer get the stored value of URL'
+}
+
+test_the_user_chooses_among_several_files_below_the_top() {
+	mkdir -p "$WORK"/reader/packaging/{debian,docker}
+	cd "$WORK/reader"
+	echo "FROM $BOX" | tee packaging/{debian,docker}/Dockerfile
+	connect
+	refused 'name the file with -f or --dockerfile' ship
+	said 'Dockerfile +packaging/docker/Dockerfile'
+	rm -r packaging/debian
+	refused 'remote --dockerfile packaging/docker/Dockerfile`' ship
+}
+
 run_tests

@@ -54,21 +54,24 @@ static const char *command_of(const struct git_call *call)
 
 /* ---- choosing ---- */
 
+/* Names cannot tell which of several files is for production, so the user chooses. */
 static int refuse_empty_top(struct git_job *j, const char *command, struct err *e)
 {
-	const struct dom *file =
-		git_checkout_find(j, GIT_WORDS("**/*compose[.-]prod*.y*ml", "*/*compose.y*ml",
-					       "**/*compose.y*ml"))
-			->first;
-	const struct dom *found =
-		file ? file
-		     : git_checkout_find(j, GIT_WORDS("*/Dockerfile", "**/Dockerfile*"))->first;
+	const struct dom *files = git_checkout_find(j, GIT_WORDS("**/*compose*.y*ml")),
+			 *dockerfiles = git_checkout_find(j, GIT_WORDS("**/*Dockerfile*"));
+	const struct dom *only = files->count == 1                          ? files->first
+				 : !files->first && dockerfiles->count == 1 ? dockerfiles->first
+									    : NULL;
+	dom_each(files, file)
+		git_leader_say(j, "Compose file %s", file->text);
+	dom_each(dockerfiles, file)
+		git_leader_say(j, "Dockerfile   %s", file->text);
 	return err_set(e, E_INVALID, "the commit has no compose.yaml or Dockerfile at its top; %s",
-		       found ? arena_printf(&j->arena, "run `%s remote %s %s`", command,
-					    file ? "-f" : "--dockerfile",
-					    shell_quote(&j->arena, found->text))
-			     : "add one, or name the file with -f or --dockerfile of `dcos compose "
-			       "remote`");
+		       only ? arena_printf(&j->arena, "run `%s remote %s %s`", command,
+					   files->first ? "-f" : "--dockerfile",
+					   shell_quote(&j->arena, only->text))
+			    : "add one, or name the file with -f or --dockerfile of `dcos compose "
+			      "remote`");
 }
 
 /* The commit alone would give another source than the last push had. `file` is its Compose file. */

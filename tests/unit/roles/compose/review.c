@@ -15,9 +15,11 @@ static const struct repository {
 	  "remote --set 'web.volumes./a='`", "web.volumes./a=" },
 	{ "db: {image: mysql, volumes: ['/srv/db:/db']}",     "README",            "", "'db.volumes./db=/db'", "db.volumes./db=/db" },
 	{ "a: {image: a, volumes: ['/run/docker.sock:/s']}, b: {build: ., depends_on: [a]}", "Dockerfile",     "", "--set a=`", "a=" },
+	{ "a: {image: a, volumes: ['/run/docker.sock:/s']}, b: {build: ., links: ['a:x']}", "Dockerfile",     "", "--set a=`", "a=" },
 	{ "web: {image: shop}, db: {image: postgres}",        "Dockerfile",        "", "no image has the code", "web.build=." },
 	{ "web: {build: ., hostname: '${HOST:-localhost}'}",  "Dockerfile",        "", "env set HOST`", NULL },
 	{ "db: {image: postgres}",                            "Dockerfile",        "", "--dockerfile Dockerfile`", NULL },
+	{ "db: {image: postgres}",                            "ci/a.Dockerfile",   "", "no image has the code", NULL },
 	{ "web: {image: '${A:?}', user: '${B:?}', build: .}", "Dockerfile",        "", "env set A B`", NULL },
 	{ "web: {build: .}",                                  ".env",              "SECRET_KEY=x\nTZ=UTC", "env set SECRET_KEY`", NULL },
 	{ "web: {build: .}",                                  "compose.prod.yml",  "services: {web: {init: true}}", "remote -f compose.yaml -f compose.prod.yml`", NULL },
@@ -41,7 +43,10 @@ static const char *notes_about(struct arena *a, const struct repository *r, cons
 	c.collects = true;
 	dom_put_text(c.variables, COMPOSE_CHANGES_VARIABLE, changes);
 	EQ_INT(compose_source_load(&c, &source, "shop"), 0);
+	struct dom *candidates = dom_new(a, DOM_LIST);
+	dom_put_text(candidates, NULL, r->file);
 	review_repository(&(struct review){ .compose = &c,
+					    .candidates = candidates,
 					    .disk = c.disk,
 					    .arena = a,
 					    .command = "dcos compose",
@@ -67,13 +72,17 @@ static const char *facts_of(struct arena *a, const char *web, const char *docker
 	AUTO_BUF struct buf text = BUF_INIT;
 	struct compose_source source;
 	struct dom *sent = dom_new(a, DOM_MAP), *files = dom_open(sent, "files", DOM_MAP);
-	dom_put_text(files, "compose.yaml", arena_printf(a, "services: {web: {%s}}", web));
+	dom_put_text(files, "compose.yaml",
+		     arena_printf(a, "{services: {web: {%s}}, secrets: {key: {environment: KEY}}}",
+				  web));
 	dom_put_text(files, "Dockerfile", dockerfile);
+	dom_put_text(files, ".env", "PASSWORD=committed");
 	compose_source_open(&c, &source, dom_json_value(a, sent));
 	dom_put_text(c.stored, "KEY", "hush");
+	dom_put_text(c.variables, "TAG", "urgent");
 	EQ_INT(compose_source_load(&c, &source, "shop"), 0);
 	review_write_facts(&(struct review){ .compose = &c, .disk = c.disk, .arena = a },
-			   &(struct compose_target){ .group = "/shop" }, NULL, NULL, &text);
+			   &(struct compose_target){ .group = "/shop" }, NULL, &text);
 	return arena_printf(a, "%s%s", buf_cstr(&text), dom_json_text(a, c.notes));
 }
 
@@ -88,6 +97,9 @@ TEST(compose_review, facts_come_from_the_chosen_stage_and_show_no_value)
 		{ "image: a", "", "nothing restarts web" },
 		{ "image: a, command: 'serve --key=$KEY'", "", "serve --key=${KEY}\n" },
 		{ "image: a, environment: [KEY, A=hush, B]", "", "variables  KEY\n    from files A\n    empty      B\n" },
+		{ "image: a, environment: [A=x$KEY, B=$PASSWORD, PASSWORD, C=$TAG]", "", "variables  A, C\n    from files B, PASSWORD\n" },
+		{ "image: a, ports: ['53:53', '53:53/udp']", "", "53:53, 53:53/udp\n" },
+		{ "image: a, secrets: [key]", "", "secrets    key\n" },
 	};
 	/* clang-format on */
 	AUTO_ARENA struct arena a = ARENA_INIT;
