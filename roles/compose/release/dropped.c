@@ -135,6 +135,18 @@ static void read_running(struct release_plan *p, struct dom *replaced, struct do
 	}
 }
 
+/* Files that do not load show no variable. What a rollback has kept ends with the next files. */
+static void load_standing(const struct release_plan *p, struct compose *c,
+			  const struct compose_source *files)
+{
+	struct dom *variables = dom_json_read(&c->arena, p->in->standing.variables);
+	struct dom *stored = dom_find(variables, "stored");
+	dom_each(dom_find(variables, "kept"), name)
+		dom_remove(stored, dom_find(stored, name->key));
+	if (p->in->standing_source && dom_first(stored))
+		(void)plan_load(c, files, p->in->name, variables);
+}
+
 void dropped_check(struct release_plan *p)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -155,9 +167,7 @@ void dropped_check(struct release_plan *p)
 	AUTO_COMPOSE struct compose standing;
 	struct compose_source files;
 	compose_source_open(&standing, &files, p->in->standing_source);
-	if (p->in->standing_source) /* files that do not load show no variable */
-		(void)plan_load(&standing, &files, p->in->name,
-				dom_json_read(&standing.arena, p->in->standing.variables));
+	load_standing(p, &standing, &files);
 	dom_each(replaced, old) {
 		const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
 		if (!planned && is_guarded(p) && !dom_true(old, "runOnce"))
