@@ -13,7 +13,7 @@
 #define LOOK_US         (500 * MSEC)
 #define AWAIT_US        (10 * MINUTE) /* for first base backups; they go on afterwards */
 #define NAME_COLUMNS    16
-#define TEXT_COLUMNS    80
+#define TEXT_COLUMNS    76
 
 struct guard_order {
 	struct cli *cli;
@@ -36,7 +36,10 @@ static int exchange(struct guard_order *o, const struct dom *change, struct err 
 	return rc;
 }
 
-#define guard_each(o, row) dom_each(dom_find((o)->list, "safeguards"), row)
+static struct dom *rows_of(const struct guard_order *o)
+{
+	return dom_find(o->list, "safeguards");
+}
 
 static bool has(const struct dom *row, const char *member, const char *text)
 {
@@ -45,7 +48,9 @@ static bool has(const struct dom *row, const char *member, const char *text)
 
 static const struct dom *row_named(const struct guard_order *o, const char *name)
 {
-	guard_each(o, row) if (has(row, "name", name)) return row;
+	dom_each(rows_of(o), row)
+		if (has(row, "name", name))
+			return row;
 	return NULL;
 }
 
@@ -73,8 +78,9 @@ static void print_list(const struct guard_order *o)
 {
 	struct table *t = table_new("<SAFEGUARD|<STATE|<PROTECTION|<COST");
 	table_colour(t, 1, colour_of);
-	guard_each(o, row) table_add(
-		t, (const char *[]){ dom_text(row, "name", ""), dom_text(row, "state", ""),
+	dom_each(rows_of(o), row)
+		table_add(t, (const char *[]){
+				     dom_text(row, "name", ""), dom_text(row, "state", ""),
 				     dom_text(row, "title", ""), dom_text(row, "cost", "") });
 	table_print(t);
 	table_free(t);
@@ -82,8 +88,7 @@ static void print_list(const struct guard_order *o)
 
 static void print_gaps(const struct guard_order *o, bool of_choices, const char *heading)
 {
-	guard_each(o, row)
-	{
+	dom_each(rows_of(o), row) {
 		if (has(row, "state", "on") || has(row, "kind", "choice") != of_choices)
 			continue;
 		if (heading)
@@ -150,9 +155,11 @@ static int choose_named(struct guard_order *o, bool is_on, struct err *e)
 	o->chosen = dom_new(o->arena, DOM_LIST);
 	if (exchange(o, NULL, e) != 0)
 		return e->code;
-	guard_each(o, row) if (c->argc == 0)
-		choose(o, dom_text(row, "name", ""),
-		       has(row, "kind", "default") || (is_on && has(row, "kind", "setting")));
+	dom_each(rows_of(o), row)
+		if (c->argc == 0)
+			choose(o, dom_text(row, "name", ""),
+			       has(row, "kind", "default") ||
+				       (is_on && has(row, "kind", "setting")));
 	for (int i = 0; i < c->argc; i++) {
 		const struct dom *row = row_named(o, c->args[i]);
 		if (!row)
@@ -241,8 +248,7 @@ static void print_plan(const struct guard_order *o)
 {
 	const struct cli_flags *f = &o->cli->flags;
 	puts("The plan, for existing and future projects:");
-	guard_each(o, row)
-	{
+	dom_each(rows_of(o), row) {
 		const char *name = dom_text(row, "name", "");
 		if (!is_chosen(o, name))
 			continue;
@@ -331,9 +337,10 @@ static void add_receiver(struct guard_order *o, char *url, struct cli_flags flag
 static int store_default(struct guard_order *o, bool is_on, struct err *e)
 {
 	struct dom *change = dom_new(o->arena, DOM_MAP);
-	guard_each(o,
-		   row) if (has(row, "kind", "default") && is_chosen(o, dom_text(row, "name", "")))
-		dom_put_bool(dom_open(change, "on", DOM_MAP), dom_text(row, "name", ""), is_on);
+	dom_each(rows_of(o), row)
+		if (has(row, "kind", "default") && is_chosen(o, dom_text(row, "name", "")))
+			dom_put_bool(dom_open(change, "on", DOM_MAP), dom_text(row, "name", ""),
+				     is_on);
 	return exchange(o, change->first ? change : NULL, e);
 }
 

@@ -2,6 +2,7 @@
 #include "roles/master/projects/update_problems.h"
 
 #include "roles/compose/release/migrations.h"
+#include "roles/master/problems/image_moved.h"
 #include "roles/master/projects/update_rules.h"
 
 /* Clones and previews are there for migrations to fail. */
@@ -17,9 +18,17 @@ static const char *failed_check(const struct project_record *record)
 		       : NULL;
 }
 
+/* Automatic updates have reports of their own. */
+static bool notices_images(const struct project_record *record)
+{
+	return dom_true(record->settings, "noticesImages") &&
+	       !dom_at(record->settings, "updates.cron");
+}
+
 bool update_problems_exist(const struct project_record *record, int64_t now_s)
 {
-	return failed_migration(record) || failed_check(record) || update_rules_news(record, now_s);
+	return failed_migration(record) || failed_check(record) || notices_images(record) ||
+	       update_rules_news(record, now_s);
 }
 
 static void offer(struct problem_list *l, struct problem *p, const struct project_record *record,
@@ -75,6 +84,21 @@ static void add_run(struct problem_list *l, const struct project_record *record,
 	}
 }
 
+static void add_moved_images(struct problem_list *l, const struct project_record *record)
+{
+	dom_each(update_rules_images(&l->arena, record, l->unix_us / SEC), row) {
+		const struct dom *service = dom_find(project_record_standing(record)->services,
+						     dom_text(row, "Service", ""));
+		if (!dom_find(row, "Update") || cstr_eq(dom_text(row, "Update", ""), "pinned"))
+			continue;
+		struct problem *p = problems_add(
+			l, PROBLEM_UPDATE_DEPLOYED, dom_text(service, "app", record->id),
+			"the registry has a newer image for %s", dom_text(row, "Image", ""));
+		p->rule = &problem_image_moved; /* of the same kind and topic */
+		p->remedy = p->rule->remedy;
+	}
+}
+
 void update_problems_add(struct problem_list *l, const struct project_record *record)
 {
 	const struct dom *run = update_rules_news(record, l->unix_us / SEC);
@@ -82,6 +106,8 @@ void update_problems_add(struct problem_list *l, const struct project_record *re
 		add_migration(l, record, failed_migration(record));
 	if (run)
 		add_run(l, record, run);
+	if (notices_images(record))
+		add_moved_images(l, record);
 	if (failed_check(record)) {
 		struct problem *p = problems_add(l, PROBLEM_UPDATE_UNCHECKED, record->id,
 						 "the check for new images has failed: %s",

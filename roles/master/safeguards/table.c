@@ -13,14 +13,14 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 	},
 	[GUARD_OFF_SITE] = {
 		.name = "off-site", .kind = GUARD_IS_SETTING,
-		.title = "A copy of the backups that outlasts your servers",
+		.title = "A copy of the backups outlasts your servers",
 		.cost = "a bucket; restic",
 		.plan = "Each backup is uploaded. The store's server needs the program restic.",
 		.command = "dcos safeguards on --restic REPOSITORY",
 	},
 	[GUARD_PROOFS] = {
 		.name = "proofs", .kind = GUARD_IS_SETTING,
-		.title = "A weekly proof that each project starts on its backup",
+		.title = "Each week, projects are tried on their backup",
 		.cost = "memory for one copy",
 		.plan = "Once a week, a sealed copy of each project runs for a few minutes.",
 	},
@@ -32,7 +32,7 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 	},
 	[GUARD_POINTS] = {
 		.name = "restore-points", .kind = GUARD_IS_DEFAULT, .setting = "saveData", .words = "save-data on",
-		.title = "An update can be undone together with its data",
+		.title = "An update can be undone with its data",
 		.cost = "disk; a brief pause",
 		.plan = "Before each update, services pause briefly while their volumes are copied. "
 			"An update whose copy does not fit is refused, unless it has --no-save-data.",
@@ -46,7 +46,7 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 	},
 	[GUARD_PROBE] = {
 		.name = "probe", .kind = GUARD_IS_DEFAULT, .setting = "probe", .words = "probe on",
-		.title = "A failing site is noticed before a visitor comes",
+		.title = "A failing site is noticed without visitors",
 		.cost = "a request a minute",
 		.plan = "Each instance of a site gets one request a minute.",
 	},
@@ -66,7 +66,7 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 	},
 	[GUARD_CALM] = {
 		.name = "calm", .kind = GUARD_IS_DEFAULT,
-		.title = "An alert is critical only if it needs a person now",
+		.title = "Only what needs a person now is critical",
 		.cost = "alerts wait a minute",
 		.plan = "Every receiver gets a lost server's problems as one message, and a critical "
 			"problem only when it has lasted for a minute.",
@@ -79,7 +79,7 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 	},
 	[GUARD_REBALANCING] = {
 		.name = "rebalancing", .kind = GUARD_IS_DEFAULT,
-		.title = "Sites without volumes stay spread over the servers",
+		.title = "Sites stay spread over the servers",
 		.cost = "instances move",
 		.plan = "If such a site's instances share one server, they are replaced on others, "
 			"without a failed request. A site whose last server is lost starts elsewhere at once.",
@@ -87,7 +87,7 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 	[GUARD_STANDBY] = {
 		.name = "standby", .kind = GUARD_IS_CHOICE,
 		.title = "A second server takes over the data",
-		.cost = "twice the disk and memory",
+		.cost = "disk and memory",
 		.command = "dcos compose protect",
 	},
 	[GUARD_AUTO_UPDATES] = {
@@ -98,7 +98,7 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 	},
 	[GUARD_PUSH_TRIALS] = {
 		.name = "push-trials", .kind = GUARD_IS_CHOICE,
-		.title = "Each push is first tried on a copy of the data",
+		.title = "Each push is first tried on a copy",
 		.cost = "slower pushes",
 		.command = "dcos-node help compose-trials",
 	},

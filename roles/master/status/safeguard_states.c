@@ -162,8 +162,10 @@ static void find_for_projects(const struct guard_survey *s, struct guard_tally *
 		judge_project(s, *p, t);
 	if (!holds && t->on > 0)
 		lacks(t, "new projects do not get it");
+	else if (!s->projects[0] && holds && t->id == GUARD_WAL && !s->backups.schedule)
+		lacks(t, "no backups are scheduled");
 	else if (!s->projects[0])
-		count(t, holds && (t->id != GUARD_WAL || s->backups.schedule));
+		count(t, holds);
 }
 
 static void find_auto_updates(const struct guard_survey *s, struct guard_tally *t)

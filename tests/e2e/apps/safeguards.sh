@@ -120,6 +120,17 @@ test_a_clone_gets_none() {
 	dcos compose -p copy down -v --purge
 }
 
+test_a_moved_tag_is_told_once() {
+	echo new >"$WORK/box/new"
+	dcos-node image build -t "$BOX" --cmd '["sleep", "100000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"
+	cd "$WORK/notes"
+	expect 200 POST /dcos/v1/compose/updates '{"name": "notes", "action": "check"}'
+	eventually 60 grep image-moved "$got/chat"
+	up --pull always
+	eventually 20 not has_problem image-moved
+	[ "$(grep -c image-moved "$got/chat")" = 1 ]
+}
+
 test_a_project_opts_out_and_keeps_its_own_switches() {
 	guard off --project notes
 	has_switches notes '[true, false, false]'

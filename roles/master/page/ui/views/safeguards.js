@@ -12,7 +12,7 @@ import { Table } from '../table.js';
 
 const API = '/dcos/v1/safeguards';
 /** @type {Record<string, string>} */
-const COLOURS = { on: 'good', partly: 'warn', starting: 'busy', off: 'warn' };
+const COLOURS = { on: 'good', partly: 'wait', starting: 'busy' };
 /** @type {Record<string, string>} */
 const VIEWS = {
 	backups: '#/backups',
@@ -50,19 +50,21 @@ function actionOf(row) {
 
 /** @param {{label: string, rows: Safeguard[]}} props */
 function List({ label, rows }) {
-	/** @type {{name: string, kind?: string, cell: (row: Safeguard) => unknown}[]} */
+	/** @type {{name: string, kind?: string, width?: string, cell: (row: Safeguard) => unknown}[]} */
 	const columns = [
-		{ name: 'Safeguard', kind: 'first', cell: (row) => row.name },
+		{ name: 'Safeguard', kind: 'first', width: '15%', cell: (row) => row.name },
 		{
 			name: 'State',
+			width: '11%',
 			cell: (row) => html`<${State} of=${[COLOURS[row.state] ?? '', row.state]} />`,
 		},
 		{
 			name: 'Protection',
-			cell: (row) => html`${row.title}${row.notes.map((n) => html`<div class="hint">${n}</div>`)}`,
+			kind: 'wraps',
+			cell: (row) => html`${row.title}${row.notes.map((n) => html`<div class="quiet">${n}</div>`)}`,
 		},
-		{ name: 'Cost', kind: 'rare', cell: (row) => row.cost },
-		{ name: 'How', cell: actionOf },
+		{ name: 'Cost', kind: 'rare wraps', width: '19%', cell: (row) => row.cost },
+		{ name: 'How', kind: 'wraps', width: '21%', cell: actionOf },
 	];
 	return html`<${Table} label=${label} columns=${columns} rows=${rows} id=${(/** @type {Safeguard} */ row) => row.name} />`;
 }
