@@ -263,6 +263,7 @@ static void print_plan(const struct guard_order *o)
 			print_beside("", arena_printf(o->arena, "(%s)", note->text));
 	}
 	puts("No service restarts now.");
+	(void)fflush(stdout);
 }
 
 /* ---- switching ---- */

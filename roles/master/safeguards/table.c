@@ -81,8 +81,8 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 		.name = "rebalancing", .kind = GUARD_IS_DEFAULT,
 		.title = "Sites stay spread over the servers",
 		.cost = "instances move",
-		.plan = "If such a site's instances share one server, they are replaced on others, "
-			"without a failed request. A site whose last server is lost starts elsewhere at once.",
+		.plan = "A site without volumes whose instances share one server is spread, without a "
+			"failed request. If its last instance is lost, another starts at once.",
 	},
 	[GUARD_STANDBY] = {
 		.name = "standby", .kind = GUARD_IS_CHOICE,

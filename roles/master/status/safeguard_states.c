@@ -161,7 +161,7 @@ static void find_for_projects(const struct guard_survey *s, struct guard_tally *
 	for (const struct project_record **p = s->projects; *p; p++)
 		judge_project(s, *p, t);
 	if (!holds && t->on > 0)
-		lacks(t, "new projects do not get it");
+		lacks(t, "so far, only single projects have it");
 	else if (!s->projects[0] && holds && t->id == GUARD_WAL && !s->backups.schedule)
 		lacks(t, "no backups are scheduled");
 	else if (!s->projects[0])
