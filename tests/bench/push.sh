@@ -17,13 +17,17 @@ by_up() { dcos compose up -d --build --builder cluster; }
 by_docker() { docker build -t site . && docker_compose up -d --no-build; }
 is_live() { "$1" curl -fsS -m 5 "http://$2:8000/page" | cmp - page; } # WHERE HOST
 
+# Of all the test's processes, which includes the idle side and the visitor.
+processor_ms() { awk '$1 == "usage_usec" { printf "%d", $2 / 1000 }' "$(findmnt -nft cgroup2 -o TARGET)/cpu.stat"; }
+
 ms_until_live() { # DEPLOY WHERE HOST
-	local start
+	local start used
 	revise "$(now_ms)"
-	start=$(now_ms)
+	start=$(now_ms) used=$(processor_ms)
 	"$1" 2>&1 | stamp >>"$WORK/commands.log" &
 	eventually 60 is_live "$2" "$3" >&2 || exit
 	echo $(($(now_ms) - start))
+	echo $(($(processor_ms) - used)) >>"$WORK/$1.processor"
 	wait $! || exit
 }
 
@@ -72,3 +76,6 @@ docker_compose down 2>/dev/null
 stop_docker
 figure 'a pushed one-line change is live' "$(sed 1d "$WORK/ours" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/theirs" | median)" '1.2 times'
 figure 'the same by up --build' "$(sed 1d "$WORK/by_up" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/theirs" | median)" '1.2 times'
+for way in push up; do
+	figure "processor time until then, by $way" "$(sed 1d "$WORK/by_$way.processor" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/by_docker.processor" | median)" -
+done
