@@ -60,9 +60,9 @@ void link_packets_send(struct link_packets *p, const char *device,
 		       const struct sock_addr *tunnel_end, const struct sock_addr *node)
 {
 	assert(!p->is_open);
-	*p = (struct link_packets){ .is_open = true,
-				    .echo_fd = send_pings(device, tunnel_end),
-				    .port_fd = node ? knock(node) : -1 };
+	p->is_open = true;
+	p->port_fd = node ? knock(node) : -1; /* first, as a kernel sends only a few refusals */
+	p->echo_fd = send_pings(device, tunnel_end);
 }
 
 /* The socket gets all ICMP from the peer, also its own pings. */

@@ -12,9 +12,9 @@
 /* Beats are counted instead of time, so a machine that was paused blames no link. */
 #define BEAT_US      (5 * SEC)
 #define BROKEN_BEATS 6 /* longer than an agent needs to notice that it has lost the leader */
-#define BLOCK_BEATS  4 /* of an overlay that fails although the peer answers outside of it */
+#define BLOCK_BEATS  3 /* of an overlay that fails although the peer answers outside of it */
 #define DETOUR_BEATS 8 /* a detour that carries nothing is tried for so long */
-#define DIRECT_BEATS 4 /* and then the direct way; `lb` needs two to follow */
+#define TURN_US      (5 * BEAT_US) /* and then each way in turn; `lb` needs two beats to follow */
 #define PROBES_MAX   4
 #define PEERS_A_BEAT 2 /* so each of three servers tries all its links */
 
@@ -136,12 +136,13 @@ static bool find_tunnel_end(struct view *view, const char *ip, struct sock_addr 
 
 /*
  * Keeps the way by which the overlay answers, or else tries both in turn. A detour can be worse than
- * none: the leader may drop its packets, and WireGuard does unless the peer takes it too.
+ * none: the leader may drop its packets, and WireGuard does unless the peer takes it too. Both
+ * ends must try the same way at once, so the turns follow the wall clock.
  */
-static void choose_way(struct link_probe *p)
+static void choose_way(struct link_probe *p, int64_t unix_us)
 {
 	if (p->failures > 0 && p->in_overlay.is_silent)
-		p->needs_detour = p->vain_beats++ % (DETOUR_BEATS + DIRECT_BEATS) < DETOUR_BEATS;
+		p->needs_detour = p->vain_beats++ < DETOUR_BEATS || unix_us / TURN_US % 2 == 0;
 	else
 		p->vain_beats = 0;
 	p->needs_detour &= p->direct.is_silent;
@@ -170,8 +171,8 @@ static void try_overlay(const struct agent *a, struct link_probe *p, const char 
 	p->in_overlay.is_silent = false;
 	if (!find_tunnel_end(a->node.view, ip, &end))
 		return;
-	attempt_begin(&p->in_overlay, a->node.loop, &end, device);
 	link_packets_send(&p->packets, device, &end, p->overlay_failures > 0 ? node : NULL);
+	attempt_begin(&p->in_overlay, a->node.loop, &end, device);
 }
 
 /* Counts the last attempts, and begins the next ones. Adds the peer to `detours` if it needs one. */
@@ -190,7 +191,7 @@ static void probe_step(const struct agent *a, struct link_probe *p, struct buf *
 	p->failures = p->direct.is_silent && both_stayed ? p->failures + 1 : 0;
 	if (!both_stayed && !p->is_narrow)
 		p->overlay_failures = 0;
-	choose_way(p);
+	choose_way(p, loop_unix_us(a->node.loop));
 	attempt_begin(&p->direct, a->node.loop, &to, "");
 	if (p->needs_detour)
 		buf_printf(detours, "%s\n", peer.ip);
