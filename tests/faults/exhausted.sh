@@ -107,6 +107,7 @@ test_the_service_that_takes_the_last_processes_is_named() {
 	takeovers_are disk-full no-inodes no-processes
 	dcos marathon app remove --force /leak
 	eventually 20 ended processes-exhausted
+	ended node-avoided || dcos node reactivate $A1
 }
 
 test_a_database_that_takes_no_new_connection_is_replaced() {
@@ -122,6 +123,7 @@ test_a_database_that_takes_no_new_connection_is_replaced() {
 test_a_database_whose_network_drops_large_packets_is_replaced() {
 	eventually 30 dcos status
 	in_sync
+	runs_on $A1
 	echo $A2 >"$WORK/door"
 	trap 'nft delete table bridge narrow' EXIT
 	nft 'table bridge narrow { chain frames { type filter hook forward priority 0;

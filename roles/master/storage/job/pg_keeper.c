@@ -212,6 +212,7 @@ static void gather(struct standby_keeper *k)
 	if (is_there || !r->has_standby || !f->connected)
 		k->known_us = now_us;
 	f->silent_us = now_us - k->heard_us;
+	k->stall.commits_wait = f->silent_us > 0;
 	f->away_us = now_us - k->known_us;
 	if (f->standby.answers && k->mark_epoch == r->epoch && k->mark_run == f->standby.run) {
 		f->mark_lsn = k->mark_lsn;
@@ -463,7 +464,7 @@ static void report_standby(struct standby_keeper *k, struct failover_decision d)
 	struct arena *a = k->job->arena;
 	const bool is_stopped = !w->is.primary->task && f->connected && !f->primary.answers;
 	/* A new standby mends neither the primary's machine nor the way to it. */
-	const bool is_hindered = f->primary.lacks || k->stall.failed_probes > 0;
+	const bool is_hindered = f->primary.lacks || pg_stall_hinders_standby(&k->stall);
 	k->report.primary_silent = f->unresponsive || (is_hindered && d.step != FAILOVER_ASK);
 	if (d.step == FAILOVER_ASK)
 		report(k, protect_Replica_State_UNDECIDED,
@@ -580,8 +581,10 @@ static int64_t keeper_round(void *keeper)
 	report_standby(k, decision);
 	if ((idles && keep_up(k) != 0) || take_step(k, step, decision.reason) != 0) {
 		report(k, protect_Replica_State_TROUBLED, j->err.text);
-		if (step == FAILOVER_SWITCH)
+		if (step == FAILOVER_SWITCH) {
 			k->switch_after_us = time_now_us() + RESWITCH_US;
+			leader_say(j, "The switchover has failed: %s", k->why);
+		}
 		return pause_after(k, FAILOVER_WAIT);
 	}
 	return pause_after(k, step);

@@ -16,6 +16,7 @@ static_assert(PROBE_AFTER_US + ROUND_MOST_US < FAILOVER_STALLED_US,
 #define ROUTINE_REST_US  (10 * SEC)
 #define DOUBT_REST_US    SEC
 #define DOUBTFUL_PROBES  2
+#define RECONNECT_US     MINUTE
 
 /*
  * A temporary slot is written and synced in the data directory, and ends with its connection. It
@@ -80,6 +81,7 @@ static void probe_routinely(struct volume_job *j, struct pg_stall *s, const stru
 	AUTO_CONSOLE struct pg_console witness = { 0 };
 	const int rc = open_witness(j, w, &witness) == 0 ? probe(&witness, ROUTINE_PROBE_US) : 0;
 	s->failed_probes = rc != 0 ? s->failed_probes + 1 : 0;
+	s->failed_us = rc != 0 ? time_now_us() : s->failed_us;
 	s->starved_until_us = rc != 0 && f->primary.lacks ? time_now_us() : 0;
 	if (s->starved_since_us == 0 || s->starved_until_us == 0)
 		s->starved_since_us = s->starved_until_us;
@@ -147,7 +149,7 @@ void pg_stall_gather(struct volume_job *j, struct pg_stall *s, const struct volu
 		s->starved_since_us = s->starved_until_us = 0;
 	if (s->probe_after_us == 0) /* a new keeper has more urgent work */
 		s->probe_after_us = time_now_us() + ROUTINE_REST_US;
-	if (is_probed && time_now_us() >= s->probe_after_us)
+	if (is_probed && !s->commits_wait && time_now_us() >= s->probe_after_us)
 		probe_routinely(j, s, w, primary, f);
 	f->starved_us = s->starved_until_us - s->starved_since_us;
 	f->starved_lately = has_moved_lately(w->record, f->primary.lacks);
@@ -156,4 +158,9 @@ void pg_stall_gather(struct volume_job *j, struct pg_stall *s, const struct volu
 	follow_stall(j, s, w, f);
 	f->stalled_us = s->stalled_us;
 	f->hung_lately = has_moved_lately(w->record, BECAUSE_DATABASE_HUNG);
+}
+
+bool pg_stall_hinders_standby(const struct pg_stall *s)
+{
+	return s->failed_us != 0 && time_now_us() - s->failed_us < RECONNECT_US;
 }
