@@ -87,6 +87,12 @@ strike_link_cut() {
 
 strike_packet_loss() { drop_frames {i,o}"ifname $(port_of "$1") numgen random mod 5 0"; }
 
+# Like a provider's firewall that passes only TCP.
+strike_tunnel_blocked() {
+	others "$1" >"$WORK/fault/other-ends"
+	drop_frames "oifname $(port_of "$1") udp dport 64000"
+}
+
 strike_private_down() {
 	machines >"$WORK/fault/other-ends"
 	drop_frames "iifname "{s1,s2,s3,s4}-private

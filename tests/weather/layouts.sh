@@ -26,6 +26,7 @@ machine_of() { machine_at "$(dcos volume list --json | jq -er --arg name "$1" '.
 target_leader() { leader_now; }
 target_follower() { others "$(leader_now)" | pick; }
 target_database() { machine_of /shop/data; }
+target_standby() { machine_of /shop/db-standby; }
 target_backups() { machine_at "$(dcos backup schedule --json | jq -er '.schedule.store | split(":")[0]')"; }
 target_terminal() { cat "$WORK/terminal"; }
 

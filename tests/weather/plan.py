@@ -34,6 +34,9 @@ TARGETS = ["leader", "follower", "database", "backups", "terminal"]
 MOMENTS = ["idle", "release", "backup", "move", "drain", "upgrade"]
 REPAIRS = ["soon", "late"]
 ROUNDS = 4
+# No seed deals these, so that the seeds keep their rounds.
+NAMED_FAULTS = ["tunnel-blocked"]
+NAMED_TARGETS = ["standby"]
 GROUP = LAYOUTS
 if os.environ.get("PROTECT") == "yes":
     FAULTS += [
@@ -50,7 +53,7 @@ if os.environ.get("PROTECT") == "yes":
 
 
 def objection(layout, fault, target, moment, repair):
-    tables = LAYOUTS, sum(FAULTS, []), TARGETS, MOMENTS, REPAIRS
+    tables = LAYOUTS, sum(FAULTS, NAMED_FAULTS), TARGETS + NAMED_TARGETS, MOMENTS, REPAIRS
     for value, table in zip((layout, fault, target, moment, repair), tables, strict=True):
         if value not in table:
             return f"'{value}' is none of {', '.join(table)}"

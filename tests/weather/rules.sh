@@ -61,12 +61,16 @@ stored_orders_are_true() {
 	eventually 10 shop /uploads | verdict uploads_are_kept 0
 }
 
+# A database that its standby cannot reach goes on alone, and serves only the instances beside it.
+database_is_isolated() { [[ $1 = tunnel-blocked && $(target_database) = "$(<"$WORK/fault/machine")" ]]; } # FAULT
+
 # The protected shop serves in spite of one fault, unless planned work has taken a second server out.
 # It needs the private network, and room; status must have warned of the lack of room.
 needs_no_operator() { # FAULT MOMENT
+	[ "$1" != tunnel-blocked ] || must 'somebody is told' eventually 15 slowly pager_has tunnel-blocked
 	if [ "$1" = private-down ]; then
 		must 'somebody is told' eventually 15 slowly pager_has no-majority
-	elif [[ $2 =~ ^(idle|release|backup)$ && ! -e $WORK/fault/warned ]]; then
+	elif [[ $2 =~ ^(idle|release|backup)$ && ! -e $WORK/fault/warned ]] && ! database_is_isolated "$1"; then
 		must 'nobody types a command' eventually 10 slowly verdict some_serve "$EPOCHREALTIME"
 	fi
 	[[ $1 != public-cut || $(<"$WORK/fault/machine") = s4 ]] || must 'a dead address is named' eventually 30 slowly names_dead_address
@@ -78,7 +82,13 @@ names_dead_address() {
 
 outages_are_explained() { dcos compose explain --since "$((EPOCHSECONDS - ${1%.*} + 60))s" | verdict outages_are_explained "$1"; } # SINCE
 
+count_messages() { # SINCE
+	seen pager "map(select(.end > $1).message | fromjson.alerts | map(select(.status == \"firing\")) | select(length > 0)) |
+		\"\(length) messages, \(map(select(any(.severity == \"critical\"))) | length) of them critical\""
+}
+
 judge() { # SINCE FAULT
+	remark "the pager got $(count_messages "$1")"
 	must 'no silent outage' verdict outages_are_reported "$1"
 	# These faults take the history along, or keep the visitors from reaching anything that could count them.
 	[[ $2 =~ ^(disk-|public-cut|new-address|dead-log|setting-) ]] || must 'no silent outage' eventually 10 slowly outages_are_explained "$1"
