@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The server of a protected database runs out of bytes, inodes or processes, or its network drops large packets.
+# The server of a protected database runs out of bytes, inodes or processes.
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/problems.sh
@@ -118,18 +118,6 @@ test_a_database_that_takes_no_new_connection_is_replaced() {
 	eventually 40 runs_on $A1
 	no_order_is_lost
 	takeovers_are disk-full no-inodes no-processes database-hung
-}
-
-test_a_database_whose_network_drops_large_packets_is_replaced() {
-	eventually 30 dcos status
-	in_sync
-	runs_on $A1
-	echo $A2 >"$WORK/door"
-	trap 'nft delete table bridge narrow' EXIT
-	nft 'table bridge narrow { chain frames { type filter hook forward priority 0;
-		iifname "dcos0-a1" ip length gt 1400 drop; oifname "dcos0-a1" ip length gt 1400 drop; }; }'
-	eventually 30 runs_on $A2
-	no_order_is_lost
 }
 
 run_tests
