@@ -114,7 +114,7 @@ test_backups_go_on_in_their_order_after_the_clock_was_a_month_ahead() {
 test_a_store_that_was_installed_anew_gets_a_backup_at_once() {
 	before=$(newest_backup)
 	dcos-node down --state-dir "$WORK/state" --node a2
-	rm -rf "$STORE_DIR" "$WORK/state/a2/slave"
+	rm -rf "$STORE_DIR" "$WORK"/state/a2/{checkpoint,slave}
 	dcos-node up --detach --state-dir "$WORK/state" --node a2
 	eventually 60 compgen -G "$STORE_DIR/*/backup.json"
 	[[ $(newest_backup) > $before ]]
