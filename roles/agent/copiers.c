@@ -299,7 +299,8 @@ static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err 
 		return 0;
 	if (ask->verb == volume_Ask_Verb_FIND_RESTIC || ask->verb == volume_Ask_Verb_LIST_OFF_SITE)
 		return 0;
-	const bool fetches = ask->verb == volume_Ask_Verb_FILES && ask->tag;
+	const bool fetches = (ask->verb == volume_Ask_Verb_FILES && ask->tag) ||
+			     ask->verb == volume_Ask_Verb_PROVE_OFF_SITE;
 	if (ask->verb >= volume_Ask_Verb_PUT && ask->sources_count == 0 && !fetches)
 		return ask->path && ask->path[0] == '/'
 			       ? 0

@@ -669,7 +669,7 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 		print_done(s, k, (double)(time_now_us() - begin) / 1e6);
 	if (rc == 0 && s->recover && s->start)
 		rc = s->take_over ? take_over_data(s->address, e) : take_over_advise(s->address, e);
-	return rc;
+	return rc == 0 && s->has_recovery_file ? recover_data(s, k, e) : rc;
 }
 
 /*

@@ -71,6 +71,7 @@ void shell_files_remove_links(void);                      /* those in /usr/local
 int program_run(const char *const argv[], struct str input, struct buf *out, struct err *e);
 /* Run `dcos` with root's configured clusters hidden, so that it uses the local one. */
 int program_run_dcos(const char *const argv[], struct buf *out, struct err *e);
+int program_ask_dcos(const char *const argv[], struct err *e);   /* the same, with our standard input */
 /* Run `dcos-node install` quietly with the saved settings. The caller holds the machine's lock. */
 int program_reinstall(bool start, struct err *e);
 /* Split a command without quotes at its spaces. */

@@ -38,12 +38,23 @@ int program_run(const char *const argv[], struct str input, struct buf *out, str
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-int program_run_dcos(const char *const argv[], struct buf *out, struct err *e)
+static void hide_clusters(void)
 {
 	(void)unsetenv("DCOS_URL");
 	(void)unsetenv("DCOS_CLUSTER");
 	(void)setenv("DCOS_DIR", NO_CLUSTERS_DIR, 1);
+}
+
+int program_run_dcos(const char *const argv[], struct buf *out, struct err *e)
+{
+	hide_clusters();
 	return program_run(argv, STR(""), out, e);
+}
+
+int program_ask_dcos(const char *const argv[], struct err *e)
+{
+	hide_clusters();
+	return program_run(argv, (struct str){ NULL, 0 }, NULL, e);
 }
 
 const char **program_words(struct arena *a, const char *line)

@@ -12,8 +12,14 @@
 #include "roles/install/install.h"
 #include "roles/install/settings.h"
 #include "roles/install/take_over.h"
+#include "roles/mesos/recovery_file.h"
+#include "roles/node/rehearsal.h"
+#include "store/features.h"
 
 #define INHERIT ((struct str){ NULL, 0 })
+/* Names the cluster whose recovery file was given, so that the same command can go on. */
+#define RECOVERED_FILE CONF_DIR "/recovered"
+#define PARTIAL_STATE  STATE_DIR "/restore.partial"
 
 /* Ctrl+C at the question ends only the child, so that the services are started again. */
 static void on_interrupt(int signo UNUSED) {}
@@ -52,11 +58,47 @@ static void take_cluster_name(struct settings *s, struct arena *a, struct str sa
 	s->cluster = xstrdup(name);
 }
 
+/* Whether this machine has begun the recovery from the file of --restore. */
+static bool is_resumed(const struct settings *s)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *begun = NULL;
+	struct recovery_file file;
+	return s->has_recovery_file && file_read(RECOVERED_FILE, &begun, NULL) == 0 &&
+	       recovery_file_read(&a, s->restore, &file, &(struct err){ 0 }) == 0 && cstr_eq(begun, file.cluster_id);
+}
+
+/* *out_is_done: an interrupted command has restored the state already. */
+static int begin_recovery(const struct settings *s, bool *out_is_done, struct err *e)
+{
+	static const char *const built[] = { STATE_DIR "/" REHEARSAL_FILE, STATE_DIR "/" FEATURES_FILE, STATE_DIR "/recovered",
+					     STATE_DIR "/identity", STATE_DIR "/registry", STATE_DIR "/master", PARTIAL_STATE };
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct recovery_file file;
+	const bool has_state = access(STATE_DIR "/master", F_OK) == 0 || access(STATE_DIR "/identity", F_OK) == 0;
+	if (!is_resumed(s) && has_state)
+		return 0;                        /* another cluster's, which the restore refuses */
+	if (!is_resumed(s))
+		return recovery_file_read(&a, s->restore, &file, e) != 0 ? e->code : file_write_text(RECOVERED_FILE, 0644, file.cluster_id, e);
+	*out_is_done = has_state && access(PARTIAL_STATE, F_OK) != 0;
+	for (size_t i = 0; i < ARRAY_LEN(built) && access(PARTIAL_STATE, F_OK) == 0; i++)
+		if (file_remove_tree(built[i], e) != 0)
+			return e->code;
+	return 0;
+}
+
 static int restore(struct settings *s, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const char *argv[10] = { (EXECUTABLE), "restore", s->restore, "--json" };
+	const char *argv[11] = { (EXECUTABLE), "restore", s->restore, "--json" };
 	size_t n = 4;
+	bool is_done = false;
+	if (s->has_recovery_file && begin_recovery(s, &is_done, e) != 0)
+		return e->code;
+	if (is_done)
+		return 0;
+	if (s->has_recovery_file)
+		argv[n++] = "--salvage";
 	argv[n++] = arena_printf(&a, "--ip=%s", s->address);
 	if (s->node)
 		argv[n++] = arena_printf(&a, "--node=%s", s->node);
@@ -69,6 +111,10 @@ static int restore(struct settings *s, struct err *e)
 	AUTO_BUF struct buf said = BUF_INIT;
 	int status = program_run(argv, INHERIT, &said, e);
 	take_cluster_name(s, &a, buf_view(&said));
+	s->is_partial = status == RECOVERY_EXIT_PARTIAL;
+	status = s->is_partial ? 0 : status;
+	if (status != 0 && access(STATE_DIR "/master", F_OK) != 0)
+		(void)unlink(RECOVERED_FILE);
 	if (status == 0)
 		printf("Restored the cluster from '%s', with its security mode: --security does not "
 		       "apply, and `dcos security status` shows the mode.\n", s->restore);
@@ -87,7 +133,22 @@ static int check_lost(struct err *e)
 	return status <= 0 ? status : err_set(e, E_CONFLICT, "this master was not recovered, see above; nothing was changed");
 }
 
-int recover_check(const struct settings *s, enum machine_kind k, bool again, struct err *e)
+static int check_recovery_file(const struct settings *s, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *restic = file_program("restic");
+	struct recovery_file file;
+	if (recovery_file_read(&a, s->restore, &file, e) != 0)
+		return e->code;
+	if (!restic)
+		return err_set(e, E_UNSUPPORTED, "restic is missing, so nothing was changed; install it, as with `apt install restic`");
+	if (is_resumed(s) && access(STATE_DIR "/master", F_OK) == 0 && s->rehearse != rehearsal_is_marked(STATE_DIR))
+		return err_set(e, E_CONFLICT, "this machine was restored %s --rehearse; repeat that command, or first run "
+			       "`dcos-node uninstall --purge`", s->rehearse ? "without" : "with");
+	return 0;
+}
+
+int recover_check(struct settings *s, enum machine_kind k, bool again, struct err *e)
 {
 	if (s->recover && (!has_master(k) || !again))
 		return err_set(e, E_USAGE, "--recover works only on the surviving master of a cluster");
@@ -101,7 +162,12 @@ int recover_check(const struct settings *s, enum machine_kind k, bool again, str
 		return check_lost(e);
 	if (!s->restore && (s->passphrase_file || s->no_keys || s->rehearse))
 		return err_set(e, E_USAGE, "--restore FILE is missing");
-	if (s->restore && (!has_master(k) || again || s->join))
+	s->has_recovery_file = s->restore && recovery_file_is_at(s->restore);
+	if (s->without_log && !s->has_recovery_file)
+		return err_set(e, E_USAGE, "--without-log needs --restore with the file of `" RECOVERY_FILE_COMMAND "`");
+	if (s->has_recovery_file && check_recovery_file(s, e) != 0)
+		return e->code;
+	if (s->restore && (!has_master(k) || (again && !is_resumed(s)) || s->join))
 		return err_set(e, E_USAGE,
 			       "--restore needs a machine without an installation, and no --join: `dcos-node "
 			       "install master --restore FILE`");
@@ -113,4 +179,27 @@ int recover_state(struct settings *s, struct err *e)
 	if (s->recover)
 		return recover(s, e);
 	return s->restore ? restore(s, e) : 0;
+}
+
+int recover_data(const struct settings *s, enum machine_kind k, struct err *e)
+{
+	const char *argv[7] = { (BIN_DIR "/dcos"), "backup", "recover", s->restore };
+	size_t n = 4;
+	int status = 0;
+	if (s->yes)
+		argv[n++] = "--yes";
+	if (s->without_log)
+		argv[n++] = "--without-log";
+	printf("\n");
+	if (s->start && has_agent(k))
+		status = program_ask_dcos(argv, e);
+	else
+		printf("The volumes are not back yet. Once an agent with restic runs, run: dcos backup recover %s\n", s->restore);
+	if (status != 0 && status != RECOVERY_EXIT_PARTIAL)
+		return status < 0 ? status : err_set(e, E_IO, "the recovery has not ended, see above; repeat this command to go on");
+	if (s->start && has_edge(k) && !s->rehearse)
+		printf("\nPoint the sites' names in DNS to %s.\n", s->public_ip ? s->public_ip : s->address);
+	if (status != 0 || s->is_partial)
+		return err_set(e, E_IO, "the cluster runs, but not everything is back; see above, and `dcos status`");
+	return 0;
 }

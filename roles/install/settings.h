@@ -48,7 +48,8 @@ struct settings {
 	bool all_roles;        /* see foreground.h */
 	bool names_kind;       /* the command line has `server`, `master` or `agent` */
 	bool preflight;
-	bool no_keys, rehearse;             /* of --restore */
+	bool no_keys, rehearse, without_log;        /* of --restore */
+	bool has_recovery_file, is_partial;         /* what --restore names; some of it is damaged */
 	bool recover, take_over, yes;       /* see recover.c and take_over.h */
 	char *restore, *passphrase_file;
 };
@@ -102,9 +103,11 @@ int join_check_token(const struct settings *s, enum machine_kind k, struct err *
 /* ---- recover.c ---- */
 
 /* Check that --recover or --restore applies here. again: already installed. E_USAGE. */
-int recover_check(const struct settings *s, enum machine_kind k, bool again, struct err *e);
+int recover_check(struct settings *s, enum machine_kind k, bool again, struct err *e);
 /* Call it before the services start. A backup's cluster name replaces the default one. */
 int recover_state(struct settings *s, struct err *e);
+/* With a recovery file, once the services run: the volumes, the old servers and the verdicts. */
+int recover_data(const struct settings *s, enum machine_kind k, struct err *e);
 
 /* ---- close.c ---- */
 

@@ -7,6 +7,10 @@
 #define PROOFS_KEY_PROJECTS "dcos/proofs/projects" /* and a project's id: {verdict, backup, time} */
 #define PROOFS_KEY_PASSED   "dcos/proofs/passed"   /* and a project's id: {backup, contents} */
 #define PROOFS_KEY_TURN     "dcos/proofs/turn"     /* exists while a proof runs */
+#define PROOFS_KEY_DAMAGE   "dcos/proofs/damage"   /* why a recovery from off site would fail */
+/* And a project's id: its last pass or else its first proof, in Unix seconds; or PROOFS_OFF. */
+#define PROOFS_KEY_SINCE    "dcos/proofs/since"
+#define PROOFS_OFF          "off"
 #define PROOFS_FAILED       "failed"
 
 /* The copies are deployed with an administrator's rights, so they stay out of their owners' reach. */

@@ -15,16 +15,19 @@ copier_fn copier_send, copier_receive, copier_mirror, copier_unpack;      /* tra
 copier_fn copier_pack;                                                    /* snapshot.c */
 copier_fn copier_put, copier_get, copier_sum, copier_list, copier_delete; /* backups.c */
 copier_fn copier_upload, copier_find_restic, copier_list_off_site;        /* restic.c */
-copier_fn copier_dump;                                                    /* dump.c */
-copier_fn copier_files, copier_console;                                   /* files.c */
-copier_fn copier_base, copier_unblock;                                    /* postgres.c */
-copier_fn copier_recover;                                                 /* postgres_check.c */
-copier_fn copier_examine, copier_flush;                                   /* examine.c */
-copier_fn copier_upgrade;                                                 /* postgres_upgrade.c */
-copier_fn copier_look, copier_convert, copier_promote, copier_demote;     /* copy_change.c */
-copier_fn copier_snapshot, copier_recall, copier_borrow;                  /* snapshots.c */
-copier_fn copier_lead;                                                    /* copy_lead.c */
-copier_fn copier_follow;                                                  /* copy_follow.c */
+copier_fn copier_open_off_site;
+int copier_check_repository(const volume_Ask *work, struct err *e);
+copier_fn copier_prove_off_site;                                      /* state_proof.c */
+copier_fn copier_dump;                                                /* dump.c */
+copier_fn copier_files, copier_console;                               /* files.c */
+copier_fn copier_base, copier_unblock;                                /* postgres.c */
+copier_fn copier_recover;                                             /* postgres_check.c */
+copier_fn copier_examine, copier_flush;                               /* examine.c */
+copier_fn copier_upgrade;                                             /* postgres_upgrade.c */
+copier_fn copier_look, copier_convert, copier_promote, copier_demote; /* copy_change.c */
+copier_fn copier_snapshot, copier_recall, copier_borrow;              /* snapshots.c */
+copier_fn copier_lead;                                                /* copy_lead.c */
+copier_fn copier_follow;                                              /* copy_follow.c */
 
 typedef int copier_sink(void *arg, struct str bytes, struct err *e);
 /* Passes the file work->path of work->snapshot to the sink. restic checks what it delivers. */

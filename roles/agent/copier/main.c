@@ -45,6 +45,8 @@ static copier_fn *const verbs[] = {
 	[volume_Ask_Verb_SNAPSHOT]      = copier_snapshot,
 	[volume_Ask_Verb_FIND_RESTIC]   = copier_find_restic,
 	[volume_Ask_Verb_LIST_OFF_SITE] = copier_list_off_site,
+	[volume_Ask_Verb_OPEN_OFF_SITE] = copier_open_off_site,
+	[volume_Ask_Verb_PROVE_OFF_SITE] = copier_prove_off_site,
 };
 /* clang-format on */
 

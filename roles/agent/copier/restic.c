@@ -19,6 +19,7 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/tool.h"
 #include "roles/mesos/postgres.h"
+#include "roles/mesos/restic_words.h"
 #include "roles/mesos/volume_names.h"
 
 #define WORDS(...) ((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", NULL })
@@ -38,9 +39,7 @@ static int explain_failure(const char *verb, int log_fd, struct err *e)
 	AUTO_BUF struct buf said = { .max = MIB };
 	(void)lseek(log_fd, 0, SEEK_SET);
 	(void)read_whole(log_fd, &said); /* its beginning is enough */
-	const char *fatal = strstr(buf_cstr(&said), "Fatal: "),
-		   *text = fatal ? fatal : buf_cstr(&said);
-	return err_set(e, E_IO, "`restic %s` failed: %.*s", verb, (int)strcspn(text, "\n"), text);
+	return restic_words_explain(verb, buf_cstr(&said), e);
 }
 
 /* Passes restic's output to `sink`, if there is one. limit_ms: for its first output or its end. */
@@ -327,4 +326,25 @@ int copier_fetch_history(const volume_Ask *work, struct err *e)
 	return run_restic(WORDS("restore", "latest", "--no-lock", "--tag", work->tag, "--target",
 				work->stage),
 			  NULL, NULL, e);
+}
+
+/* ---- testing ---- */
+
+int copier_open_off_site(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *id;
+	prepare(work);
+	return open_repository(&a, work->repository_id, &id, e) != 0 ? e->code
+								     : channel_confirm(c, e);
+}
+
+/* A lock would stop the uploads of logs. Without one, a snapshot may be forgotten meanwhile. */
+int copier_check_repository(const volume_Ask *work, struct err *e)
+{
+	prepare(work);
+	for (int tries = 3; tries > 0; tries--)
+		if (run_restic(WORDS("check", "--no-lock"), NULL, NULL, e) == 0)
+			return 0;
+	return e->code;
 }

@@ -435,6 +435,7 @@ static int cmd_restore(struct cli *c, struct err *e)
 			       .to = c->flags.to,
 			       .node = c->flags.node,
 			       .force = c->flags.force,
+			       .without_log = c->flags.without_log,
 			       .backup = c->flags.backup };
 	bool left_out = false;
 	if (c->flags.at && read_time(c->flags.at, &o, e) != 0)
@@ -556,6 +557,8 @@ static const struct flag restore_flags[] = {
 	{ "backup", FLAG_STRING, FLAG_AT(backup), NULL, 0, 0, NULL, "id of the backup (default: the newest that has the volume)" },
 	{ "at",     FLAG_STRING, FLAG_AT(at),     NULL, 0, 0, NULL, "for protected volumes: a time with its zone, or latest" },
 	{ "force",  FLAG_BOOL,   FLAG_AT(force),  "false", 0, 0, NULL, "deliver the files even if the backup is damaged" },
+	{ "restic-env",  FLAG_STRING, FLAG_AT(restic_env),  NULL, 0, 0, NULL, "file with a newer key for the repository" },
+	{ "without-log", FLAG_BOOL,   FLAG_AT(without_log), NULL, 0, 0, NULL, "a lost database does without its commits since the backup" },
 	FLAG_STORE, FLAG_VOLUME_NODE, FLAG_VOLUME_TO, FLAG_YES, FLAG_END,
 };
 static const struct flag schedule_flags[] = {

@@ -44,7 +44,9 @@ struct proved_backup {
 	char time[32];
 	const struct dom *volumes, *previous; /* previous: those of the backup before, or NULL */
 	const char *lacking_image;
-	struct err trouble; /* why no backup could be chosen */
+	int64_t state_bytes;
+	bool is_off_site, has_vanished; /* the second: a newer backup was there */
+	struct err trouble;             /* why no backup could be chosen */
 };
 
 /* ---- one project ---- */
@@ -353,6 +355,34 @@ static int store_verdict(const struct project_trial *t, const struct proved_back
 	return client_call(c, PUT, path, project_json(proof), NULL, &stored, e);
 }
 
+/* `id` is a project's, or NULL. Without a value, deletes the key. */
+static int put_key(struct cli *c, const char *key, const char *id, const char *value, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *base = xasprintf(KEYS_PATH "%s", key);
+	AUTO_FREE char *path = id ? client_path(base, id, "") : xstrdup(base);
+	return client_call(c, value ? PUT : DELETE, path, value,
+			   value ? NULL : (const int[]){ 404, 0 }, &a, e);
+}
+
+static int put_now(struct cli *c, const char *key, const char *id, struct err *e)
+{
+	AUTO_FREE char *now = xasprintf("%lld", (long long)(time_unix_us() / SEC));
+	return put_key(c, key, id, now, e);
+}
+
+/* *out is the project's PROOFS_KEY_SINCE, or NULL. */
+static int read_since(struct cli *c, const struct dom *listed, const char **out, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path =
+		client_path(KEYS_PATH PROOFS_KEY_SINCE, dom_text(listed, "id", ""), "");
+	if (client_call(c, GET, path, NULL, (const int[]){ 404, 0 }, &a, e) != 0)
+		return e->code;
+	*out = a.status == 404 ? NULL : arena_strdup(listed->arena, a.body);
+	return 0;
+}
+
 static bool uses_any(struct project *p, const struct dom *volumes)
 {
 	dom_each(volumes, volume)
@@ -372,10 +402,18 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	struct project_trial t;
 	c->flags.compose.project = (char *)dom_text(listed, "name", "");
 	c->flags.compose.group = parent[0] ? (char *)parent : "/";
+	const char *since = NULL;
+	if (read_since(c, listed, &since, e) != 0)
+		return e->code;
+	const bool is_off = cstr_eq(since, PROOFS_OFF);
+	if (is_off && c->argc == 0) {
+		trial_say("%s is left out, as its weekly proofs are off", id);
+		return 0;
+	}
 	if (project_open_stored(&p, c, false, e) != 0 || project_survey(&p, e) != 0)
 		return e->code;
 	if (!uses_any(&p, b->volumes) && !uses_any(&p, dom_json_read(&p.facts, p.to.volumes)))
-		return 0;
+		return since && !is_off ? put_key(c, PROOFS_KEY_SINCE, id, NULL, e) : 0;
 	const char *group = arena_printf(&p.facts, PROOFS_GROUP "%s", parent);
 	const char *left_out = data_list_left_out(&p.facts, trial_data_list(&p), data_is_in_clones);
 	struct dom *contents = dom_new(&p.facts, DOM_MAP);
@@ -405,7 +443,49 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 		return 0;
 	if (has_good_volumes && !c->interrupted && store_pass(&t, b, contents, e) != 0)
 		return e->code;
+	if (!is_off && (!since || t.verdict == TRIAL_PASSED) &&
+	    put_now(c, PROOFS_KEY_SINCE, id, e) != 0)
+		return e->code;
 	return store_verdict(&t, b, has_good_volumes, e);
+}
+
+/* ---- the cluster's state ---- */
+
+/* Restores the newest state from the recovery file alone, and checks the repository. */
+static int prove_recovery(struct cli *c, const struct proved_backup *b, size_t *counts,
+			  struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	const volume_Operation o = { .type = volume_Operation_Type_BACKUP_PROVE,
+				     .store = STORE_OFF_SITE,
+				     .backup = "newest",
+				     .size_mb = b->state_bytes / MIB };
+	struct err why = { 0 };
+	enum trial_verdict verdict = TRIAL_PASSED;
+	trial_say("Restoring the cluster's state, keys and images from off site");
+	if (cli_volumes_run(c, &o, -1, &a, &why) != 0)
+		verdict = json_bool(answer_json(&a), "damaged", false) ? TRIAL_FAILED
+								       : TRIAL_NOT_JUDGED;
+	if (verdict != TRIAL_FAILED && b->has_vanished) {
+		verdict = TRIAL_FAILED;
+		(void)err_set(&why, E_NOTFOUND,
+			      "the newest backup has vanished from the repository");
+	}
+	trial_say("Proof of the cluster's state %s%s%s", verdict_names[verdict],
+		  verdict != TRIAL_PASSED ? ": " : "", verdict != TRIAL_PASSED ? why.text : "");
+	counts[verdict] += verdict != TRIAL_PASSED || c->argc == 0;
+	if (verdict == TRIAL_NOT_JUDGED || !is_recorded(&c->flags))
+		return 0;
+	return put_key(c, PROOFS_KEY_DAMAGE, NULL, verdict == TRIAL_FAILED ? why.text : NULL, e);
+}
+
+/* A cluster that has given up its repository is rid of that problem too. */
+static int check_recovery(struct cli *c, const struct proved_backup *b, size_t *counts,
+			  struct err *e)
+{
+	if (b->is_off_site)
+		return c->flags.backup ? 0 : prove_recovery(c, b, counts, e);
+	return is_recorded(&c->flags) ? put_key(c, PROOFS_KEY_DAMAGE, NULL, NULL, e) : 0;
 }
 
 /* ---- the command ---- */
@@ -434,8 +514,13 @@ static int choose_backup(struct cli *c, struct arena *a, struct proved_backup *o
 		return e->code;
 	if (!list.store && json_at(answer_json(&overview), "schedule.restic"))
 		list.store = STORE_OFF_SITE;
+	out->is_off_site = cstr_eq(list.store, STORE_OFF_SITE) &&
+			   json_at(answer_json(&overview), "schedule.restic");
 	if (cli_volumes_run(c, &list, -1, &found, &out->trouble) != 0)
 		return 0;
+	out->has_vanished = json_at(answer_json(&overview), "status.repository_id") &&
+			    json_int(answer_json(&found), "backups.0.unix_us", 0) <
+				    json_int(answer_json(&overview), "status.good_us", 0);
 	const char *own =
 		own_cluster(json_at(answer_json(&found), "backups"), answer_json(&overview));
 	yyjson_arr_foreach(json_at(answer_json(&found), "backups"), i, n, b) {
@@ -446,9 +531,12 @@ static int choose_backup(struct cli *c, struct arena *a, struct proved_backup *o
 			out->previous = dom_json_read(a, json_at(b, "volumes"));
 			break;
 		}
-		*out = (struct proved_backup){ .store = list.store,
-					       .id = arena_strdup(a, json_str(b, "id", "")),
-					       .volumes = dom_json_read(a, json_at(b, "volumes")) };
+		out->store = list.store;
+		out->id = arena_strdup(a, json_str(b, "id", ""));
+		out->volumes = dom_json_read(a, json_at(b, "volumes"));
+		out->state_bytes = json_int(b, "bytes", 0);
+		dom_each(out->volumes, v)
+			out->state_bytes -= (int64_t)dom_number(v, "used_bytes", 0);
 		time_iso(json_int(b, "unix_us", 0), out->time);
 		if (json_bool(b, "lacks_image", false))
 			out->lacking_image = arena_strdup(a, json_str(b, "lacking.0", ""));
@@ -459,38 +547,13 @@ static int choose_backup(struct cli *c, struct arena *a, struct proved_backup *o
 	return 0;
 }
 
-static int begin_week(struct cli *c, struct err *e)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *now = xasprintf("%lld", (long long)(time_unix_us() / SEC));
-	return client_call(c, PUT, KEYS_PATH PROOFS_KEY_WEEKLY, now, NULL, &a, e);
-}
-
 static int renew_week(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	if (client_call(c, GET, KEYS_PATH PROOFS_KEY_WEEKLY, NULL, (const int[]){ 404, 0 }, &a,
 			e) != 0)
 		return e->code;
-	return a.status == 404 ? 0 : begin_week(c, e);
-}
-
-static int set_weekly(struct cli *c, const char *word, struct err *e)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	const bool on = cstr_eq(word, "on");
-	if ((!on && !cstr_eq(word, "off")) || c->argc > 0 || c->flags.name || c->flags.backup ||
-	    c->flags.backup_store)
-		return err_set(e, E_USAGE,
-			       "weekly proofs are of all projects; give only `--weekly on` or "
-			       "`--weekly off`");
-	if ((on ? begin_week(c, e)
-		: client_call(c, DELETE, KEYS_PATH PROOFS_KEY_WEEKLY, NULL, (const int[]){ 404, 0 },
-			      &a, e)) != 0)
-		return e->code;
-	trial_say("Weekly proofs are %s",
-		  on ? "on while backups are scheduled; the next is in 7 days" : "off");
-	return 0;
+	return a.status == 404 ? 0 : put_now(c, PROOFS_KEY_WEEKLY, NULL, e);
 }
 
 static bool is_meant(const struct cli *c, const struct dom *listed)
@@ -498,6 +561,42 @@ static bool is_meant(const struct cli *c, const struct dom *listed)
 	if (c->argc == 0)
 		return !dom_find(listed, "cloneOf");
 	return cstr_eq(dom_text(listed, "id", "/") + 1, c->args[0] + (c->args[0][0] == '/'));
+}
+
+static int set_weekly_of_project(struct cli *c, bool on, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_ANSWER struct answer projects = { 0 };
+	if (client_get(c, COMPOSE_API "/projects?brief=true", &projects, e) != 0)
+		return e->code;
+	dom_each(dom_json_read(&a, json_at(answer_json(&projects), "projects")), listed) {
+		const char *id = dom_text(listed, "id", "");
+		if (!is_meant(c, listed))
+			continue;
+		if (put_key(c, PROOFS_KEY_SINCE, id, on ? NULL : PROOFS_OFF, e) != 0)
+			return e->code;
+		trial_say("Weekly proofs %s %s", on ? "include" : "leave out", id);
+		return 0;
+	}
+	return err_set(e, E_NOTFOUND, "there is no such project; see `dcos compose ls`");
+}
+
+static int set_weekly(struct cli *c, const char *word, struct err *e)
+{
+	const bool on = cstr_eq(word, "on");
+	if ((!on && !cstr_eq(word, "off")) || c->flags.name || c->flags.backup ||
+	    c->flags.backup_store)
+		return err_set(
+			e, E_USAGE,
+			"give only `--weekly on` or `--weekly off`, with or without a project");
+	if (c->argc > 0)
+		return set_weekly_of_project(c, on, e);
+	if ((on ? put_now(c, PROOFS_KEY_WEEKLY, NULL, e)
+		: put_key(c, PROOFS_KEY_WEEKLY, NULL, NULL, e)) != 0)
+		return e->code;
+	trial_say("Weekly proofs are %s",
+		  on ? "on while backups are scheduled; the next is in 7 days" : "off");
+	return 0;
 }
 
 static int cmd_prove(struct cli *c, struct err *e)
@@ -516,6 +615,7 @@ static int cmd_prove(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE, "--accept-loss is for one project; name that project");
 	c->flags.steady_us = STEADY_US;
 	if (proof_turn_take(&turn, c, e) != 0 || choose_backup(c, &a, &backup, e) != 0 ||
+	    check_recovery(c, &backup, counts, e) != 0 ||
 	    client_get(c, COMPOSE_API "/projects?brief=true", &projects, e) != 0)
 		return e->code;
 	dom_each(dom_json_read(&a, json_at(answer_json(&projects), "projects")), listed) {
@@ -544,7 +644,7 @@ static const struct flag prove_flags[] = {
 	{ "partial",      FLAG_BOOL,     FLAG_AT(abandon_volumes), NULL, 0, 0, NULL, "pass although some data cannot be in the copy" },
 	{ "test",         FLAG_STRING,   FLAG_AT(name),    NULL, 0, 0,   NULL, "also run this service on the copy" },
 	{ "wait-timeout", FLAG_DURATION, FLAG_AT(wait_us), "6h", 0, DAY, NULL, "for a copy to be restored and started" },
-	{ "weekly",       FLAG_STRING,   FLAG_AT(value),   NULL, 0, 0,   NULL, "on or off: only set whether the cluster does this weekly" },
+	{ "weekly",       FLAG_STRING,   FLAG_AT(value),   NULL, 0, 0,   NULL, "on or off: only set whether that is done weekly" },
 	{ "store",        FLAG_STRING,   FLAG_AT(backup_store), NULL, 0, 0, NULL, "[NODE:]DIRECTORY (default: off site, or as scheduled)" },
 	FLAG_END,
 };

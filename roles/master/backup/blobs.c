@@ -2,6 +2,7 @@
 #include "roles/master/backup/blobs.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/sendfile.h>
 
 #include "net/base/file.h"
@@ -138,27 +139,64 @@ static int extract_blob(int from, off_t at, uint64_t bytes, const char *path, st
 	return fsync(fd) != 0 || file_sync_parent(path) != 0 ? err_sys(e, "sync '%s'", path) : 0;
 }
 
-int backup_blobs_extract(const struct backup_file *f, const char *dir, struct err *e)
+/* Whether `rest` begins with the head of a blob that fits into it. */
+static bool read_blob_head(struct str rest, char hex[NAMES_DIGEST], uint64_t *out_bytes)
 {
-	off_t at = f->dump_at + (off_t)f->head.dump_bytes, end = at + (off_t)f->head.blob_bytes;
-	while (at < end) {
-		struct blob_head head;
-		char hex[NAMES_DIGEST] = "";
-		uint8_t digest[32];
-		if (pread(f->fd, &head, sizeof(head), at) != sizeof(head))
-			return err_sys(e, "read '%s'", f->path);
-		at += (off_t)sizeof(head);
-		memcpy(hex, head.digest, sizeof(head.digest));
-		if (at > end || head.bytes > (uint64_t)(end - at) ||
-		    !hex_decode(hex, digest, sizeof(digest)))
+	struct blob_head head;
+	uint8_t digest[32];
+	if (rest.len < sizeof(head))
+		return false;
+	memcpy(&head, rest.p, sizeof(head));
+	memcpy(hex, head.digest, sizeof(head.digest));
+	hex[sizeof(head.digest)] = '\0';
+	*out_bytes = head.bytes;
+	return head.bytes <= rest.len - sizeof(head) && hex_decode(hex, digest, sizeof(digest));
+}
+
+static bool has_digest(struct str blob, const char *hex)
+{
+	struct digest *sum = digest_new();
+	uint8_t got[32];
+	char text[NAMES_DIGEST];
+	digest_add(sum, blob.p, blob.len);
+	digest_end(sum, got);
+	hex_encode(got, sizeof(got), text);
+	return strcmp(text, hex) == 0;
+}
+
+/* The damage may include a blob's head, so the next intact blob is searched byte by byte. */
+static int extract_all(const struct backup_file *f, struct str file, size_t at, const char *dir,
+		       struct err *e)
+{
+	while (at < file.len) {
+		const size_t body = at + sizeof(struct blob_head);
+		char hex[NAMES_DIGEST];
+		uint64_t bytes;
+		const bool is_blob = read_blob_head(str_from(file, at), hex, &bytes);
+		if (!is_blob && !f->is_salvaged)
 			return err_set(e, E_CORRUPT,
 				       "the images in '%s' are damaged; use another backup",
 				       f->path);
+		if (!is_blob || (f->is_salvaged && !has_digest(str_n(file.p + body, bytes), hex))) {
+			at++;
+			continue;
+		}
 		AUTO_FREE char *path = xasprintf("%s/%s", dir, hex);
 		if (node_mkdirs(dir, 0700, e) != 0 ||
-		    extract_blob(f->fd, at, head.bytes, path, e) != 0)
+		    extract_blob(f->fd, (off_t)body, bytes, path, e) != 0)
 			return e->code;
-		at += (off_t)head.bytes;
+		at = body + bytes;
 	}
 	return 0;
+}
+
+int backup_blobs_extract(const struct backup_file *f, const char *dir, struct err *e)
+{
+	const size_t at = (size_t)f->dump_at + f->head.dump_bytes, end = at + f->head.blob_bytes;
+	char *file = mmap(NULL, end, PROT_READ, MAP_PRIVATE, f->fd, 0);
+	if (file == MAP_FAILED)
+		return err_sys(e, "read '%s'", f->path);
+	const int rc = extract_all(f, str_n(file, end), at, dir, e);
+	(void)munmap(file, end);
+	return rc;
 }

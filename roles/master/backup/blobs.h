@@ -24,5 +24,5 @@ struct backup_blobs {
 int backup_blobs_find(struct backup_blobs *b, struct err *e);
 int backup_blobs_write(struct backup_blobs *b, struct backup_writer *w, struct err *e);
 void backup_blobs_fini(struct backup_blobs *b);
-/* Writes each blob of a verified file into `dir`, under its digest. */
+/* Writes each blob into `dir`, under its digest. Leaves out the damaged ones of a salvaged file. */
 int backup_blobs_extract(const struct backup_file *f, const char *dir, struct err *e);

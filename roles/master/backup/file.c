@@ -221,7 +221,7 @@ static int read_sealed(struct backup_file *f, off_t size, struct err *e)
 	return rc;
 }
 
-int backup_file_open(struct backup_file *f, const char *path, uint64_t *rows, struct err *e)
+static int open_file(struct backup_file *f, const char *path, bool salvages, uint64_t *rows, struct err *e)
 {
 	*f = (struct backup_file){ .fd = open(path, O_RDONLY | O_CLOEXEC), .path = xstrdup(path), .arena = ARENA_INIT,
 				   .head_bytes = BUF_INIT, .sealed = BUF_INIT };
@@ -234,15 +234,27 @@ int backup_file_open(struct backup_file *f, const char *path, uint64_t *rows, st
 	int rc = read_head(f, e);
 	if (rc == 0)
 		rc = read_sealed(f, st.st_size, e);
-	if (rc == 0)
-		rc = check_digest(f, st.st_size, e);
 	if (rc != 0)
+		return rc;
+	rc = check_digest(f, st.st_size, e);
+	f->is_salvaged = rc == E_CORRUPT && salvages && f->head.blob_bytes > 0;
+	if (rc != 0 && !f->is_salvaged)
 		return rc;
 	struct dump_source from = backup_file_dump(f);
 	rc = dump_check(&from, &dump, rows, e);
 	if (rc == 0 && (dump.index != f->head.index || dump.format != f->head.state_format))
 		rc = damaged(f, "its header does not match its dump", e);
 	return rc;
+}
+
+int backup_file_open(struct backup_file *f, const char *path, uint64_t *rows, struct err *e)
+{
+	return open_file(f, path, false, rows, e);
+}
+
+int backup_file_salvage(struct backup_file *f, const char *path, uint64_t *rows, struct err *e)
+{
+	return open_file(f, path, true, rows, e);
 }
 
 void backup_file_close(struct backup_file *f)

@@ -41,11 +41,14 @@ struct backup_file {
 	backup_Head head;
 	struct buf head_bytes, sealed;
 	off_t dump_at, at;       /* start of the dump; next read offset */
+	bool is_salvaged;        /* its checksum is wrong, so some blobs may be damaged */
 };
 /*
  * Open and verify the whole file, and count the dump's rows (rows may be NULL). E_CORRUPT, E_NEWER.
  */
 int backup_file_open(struct backup_file *f, const char *path, uint64_t *rows, struct err *e);
+/* The same, but if the file has blobs, only the dump must be intact. The keys check themselves. */
+int backup_file_salvage(struct backup_file *f, const char *path, uint64_t *rows, struct err *e);
 void backup_file_close(struct backup_file *f);
 int backup_file_keys(const struct backup_file *f, struct str passphrase, struct arena *a, backup_Keys *out, struct err *e);
 struct dump_source backup_file_dump(struct backup_file *f);      /* positioned at its start */

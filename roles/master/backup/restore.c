@@ -14,6 +14,7 @@
 #include "net/base/file.h"
 #include "roles/master/backup/blobs.h"
 #include "roles/master/backup/cmd.h"
+#include "roles/master/backup/fetch.h"
 #include "roles/master/iam/table.h"
 #include "roles/master/mesos/from_backup.h"
 #include "roles/master/quorum/quorum.h"
@@ -25,11 +26,15 @@
 #include "store/state.h"
 
 #define PARTIAL "restore.partial"
+#define FETCHED "restore.fetched"        /* in the state directory: what has come from off site */
+#define STATES_TRIED 5
 
 struct restore_config {
 	struct node_config common;       /* first */
 	char *passphrase_file;
-	bool no_keys, rehearse, json;
+	bool no_keys, rehearse, salvage, json;
+	const char *passphrase;          /* of a recovery file */
+	bool is_partial;                 /* the outcome of --salvage */
 };
 #define AT(field) offsetof(struct restore_config, field)
 static const struct flag restore_flags[] = {
@@ -40,6 +45,7 @@ static const struct flag restore_flags[] = {
 	{ "passphrase-file", FLAG_STRING, AT(passphrase_file),  NULL,            0,  0,  NULL,               "file whose first line decrypts the keys" },
 	{ "no-keys",         FLAG_BOOL,   AT(no_keys),          "false",         0,  0,  NULL,               "create new keys: secrets are lost, agents must rejoin" },
 	{ "rehearse",        FLAG_BOOL,   AT(rehearse),         "false",         0,  0,  NULL,               "only try the backup: the cluster will affect no other machine" },
+	{ "salvage",         FLAG_BOOL,   AT(salvage),          "false",         0,  0,  NULL,               "go on without what is damaged, and then exit with 3" },
 	{ "json",            FLAG_BOOL,   AT(json),             "false",         0,  0,  NULL,               "print JSON" },
 	FLAG_END,
 };
@@ -80,7 +86,8 @@ static int find_keys(const struct restore_config *c, const struct backup_file *f
 			      WITHOUT_KEYS "\n", f->head.keys ? "--no-keys" : "the backup holds no keys");
 		return 0;
 	}
-	int rc = passphrase_get(c->passphrase_file, false, &passphrase, e);
+	passphrase = c->passphrase && !c->passphrase_file ? xstrdup(c->passphrase) : NULL;
+	int rc = passphrase ? 0 : passphrase_get(c->passphrase_file, false, &passphrase, e);
 	if (rc == 0 && !passphrase)
 		rc = err_set(e, E_USAGE, "the keys in '%s' are sealed: give --passphrase-file or DCOS_BACKUP_PASSPHRASE, or --no-keys to "
 			     "restore without the secrets", f->path);
@@ -173,37 +180,85 @@ static const char *find_file(struct arena *a, const char *path)
 	return count >= 0 && found == path ? own : found;
 }
 
-static int restore(struct node *n, const struct restore_config *c, const char *path, struct err *e)
+/* `path` is what the user has named. */
+static int restore_file(struct node *n, struct restore_config *c, const char *path, const char *file, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct backup_file f;
 	backup_Keys keys = { 0 };
 	bool have = false;
 	uint64_t rows = 0;
-	int rc = check_empty(c->common.state_dir, e);
-	if (rc == 0)
-		rc = node_find_names(n, e);
-	if (rc != 0)
-		return rc;
-	n->rehearsal = c->rehearse;
-	const char *file = find_file(&a, path);
-	rc = backup_file_open(&f, file, &rows, e);
+	int rc = c->salvage ? backup_file_salvage(&f, file, &rows, e) : backup_file_open(&f, file, &rows, e);
 	if (rc == 0)                             /* new keys carry the cluster's name */
 		n->config->cluster = xstrdup(f.head.cluster ? f.head.cluster : "dcos");
 	if (rc == 0)
 		rc = find_keys(c, &f, &a, &keys, &have, e);
 	if (rc == 0)
 		rc = restore_into(n, &f, have ? &keys : NULL, e);
+	if (rc == 0 && f.is_salvaged) {
+		c->is_partial = true;
+		(void)fputs("Not restored: the damaged layers of images. `dcos status` will name an image that lacks one; "
+			    "build or push it again.\n", stderr);
+	}
 	if (rc == 0 && c->json)
 		backup_show(&f, rows, true);
 	else if (rc == 0)
 		printf("%s: cluster %s at index %llu is restored in %s; `dcos-node master --state-dir %s` starts it\n", path, f.head.cluster_id,
 		       (unsigned long long)f.head.index, c->common.state_dir, c->common.state_dir);
-	if (rc == 0 && file != path)
-		(void)fputs("Once the cluster runs, `dcos backup restore --store DIRECTORY` brings back the volumes of lost nodes.\n", stderr);
 	free(MOVE(n->config->cluster));
 	backup_file_close(&f);
 	return rc;
+}
+
+/* Takes the newest state, or with --salvage the newest one that can be read. */
+static int restore_off_site(struct node *n, struct restore_config *c, const char *path, const char *dir, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct recovery_file given;
+	struct fetch_state *states;
+	if (recovery_file_read(&a, path, &given, e) != 0)
+		return e->code;
+	if (fetch_list(&a, &given, &states, e) != 0)
+		return err_wrap(e, "the repository of '%s' cannot be read", path);
+	c->passphrase = given.passphrase;
+	for (const struct fetch_state *s = states;; s++) {
+		const char *file;
+		struct err damage = { 0 };
+		(void)fprintf(stderr, "Fetching the cluster's state, keys and images of %s\n", s->id);
+		if (file_remove_tree(dir, e) != 0 || node_mkdirs(dir, 0700, e) != 0)
+			return e->code;
+		const bool is_whole = fetch_file(&a, &given, s, dir, &file, &damage) == 0;
+		const int rc = is_whole || c->salvage ? restore_file(n, c, path, file, e) : E_CORRUPT;
+		if (rc == 0 || (is_whole && rc != E_CORRUPT))
+			return rc;
+		if (!is_whole)
+			*e = damage;
+		(void)err_wrap(e, "the state of %s cannot be read", s->id);
+		if (!c->salvage || !s[1].id || s + 1 == states + STATES_TRIED)
+			return e->code;
+		(void)fprintf(stderr, "Not restored: %s\n", e->text);
+		c->is_partial = true;
+	}
+}
+
+static int restore(struct node *n, struct restore_config *c, const char *path, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *fetched = node_path(n, FETCHED);
+	if (file_remove_tree(fetched, e) != 0 || check_empty(c->common.state_dir, e) != 0 || node_find_names(n, e) != 0)
+		return e->code;
+	n->rehearsal = c->rehearse;
+	if (recovery_file_is_at(path)) {
+		const int rc = node_mkdirs(c->common.state_dir, 0755, e) != 0 ? e->code : restore_off_site(n, c, path, fetched, e);
+		(void)file_remove_tree(fetched, &(struct err){ 0 });     /* nothing reads it any more */
+		return rc;
+	}
+	const char *file = find_file(&a, path);
+	if (restore_file(n, c, path, file, e) != 0)
+		return e->code;
+	if (file != path)
+		(void)fputs("Once the cluster runs, `dcos backup restore --store DIRECTORY` brings back the volumes of lost nodes.\n", stderr);
+	return 0;
 }
 
 int restore_main(int argc, char **argv)
@@ -215,11 +270,12 @@ int restore_main(int argc, char **argv)
 	if (node_command_init(n, "restore", flag_tables, c, argc, argv, "FILE",
 			      "Makes a new node the only master of the cluster in FILE, written by `dcos-node backup`.\n"
 			      "FILE may also be the directory that `dcos backup` writes to; the newest backup is taken.\n"
+			      "With the file of `" RECOVERY_FILE_COMMAND "`, the newest state comes from off site.\n"
 			      "Agents reconnect, with their tasks, if this master has an address that they know.\n"
 			      "Example: dcos-node restore --passphrase-file secret /backup/dcos-2026-01-01", &argi, &code)) {
 		int rc = argc - argi == 1 ? restore(n, c, argv[argi], &e)
 					  : err_set(&e, E_USAGE, "give one FILE; see `dcos-node restore --help`");
-		code = rc == 0 ? 0 : node_die("restore", &e);
+		code = rc != 0 ? node_die("restore", &e) : c->is_partial ? RECOVERY_EXIT_PARTIAL : 0;
 	}
 	node_fini(n);
 	flag_free(flag_tables, c);

@@ -101,6 +101,8 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(TRASH_FILLS_DISK,  "trash-fills-disk",   NODE,    "trash",    WARNING,  0,        "see `dcos volume list`; `dcos volume remove --purge ID` deletes one early") \
 	X(BACKUP_FAILED,     "backup-failed",      CLUSTER, "outcome",  WARNING,  0,        "remove the cause, then run `dcos backup create`") \
 	X(BACKUP_UNUSABLE,   "backup-unusable",    CLUSTER, "proof",    WARNING,  0,        "`dcos backup prove {}` shows the cause; remove it, then make and prove a new backup") \
+	X(BACKUP_DAMAGED,    "backup-damaged",     CLUSTER, "recovery", WARNING,  0,        "remove the cause, then run `dcos backup create` and `dcos backup prove`; see `dcos-node help backups-proofs`") \
+	X(BACKUP_UNPROVED,   "backup-unproved",    CLUSTER, "proof",    WARNING,  0,        "`dcos backup prove {}` shows the cause; if the project cannot be proved, run `dcos backup prove {} --weekly off`") \
 	X(BACKUP_STORE_GONE, "backup-store-gone",  CLUSTER, "store",    WARNING,  0,        "run `dcos backup schedule --store NODE:DIRECTORY`, then `dcos backup create`") \
 	X(BACKUP_OVERDUE,    "backup-overdue",     CLUSTER, "schedule", WARNING,  15 * MINUTE, "see `dcos backup schedule` and `dcos node log --leader`") \
 	X(BACKUP_PAUSED,     "backup-paused",      CLUSTER, "schedule", WARNING,  0,        "once all volumes are restored, run `dcos backup schedule --resume`") \

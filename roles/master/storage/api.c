@@ -7,7 +7,9 @@
 #include "net/protobuf/pb_json_volume.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/quorum/at_leader.h"
+#include "roles/master/storage/recovery.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/mesos/recovery_file.h"
 
 #define SUPERUSER "dcos:superuser"
 
@@ -290,6 +292,8 @@ static void post_data(struct http_req *r)
 const struct route storage_routes[] = {
 	/* method path                     handler         permission body                      help */
 	{ GET,    "/dcos/v1/backups",      get_backups,    SUPERUSER, 0,                        "The schedule of backups and its last outcome" },
+	{ GET,    RECOVERY_PATH,           recovery_get_progress, SUPERUSER, 0,                 "Whether a restored cluster waits for `dcos backup recover`" },
+	{ GET,    RECOVERY_FILE_PATH,      recovery_get_file, SUPERUSER, 0,                     "The one file that brings the cluster back from off site" },
 	{ GET,    "/dcos/v1/volumes",      get_volumes,    "login",   0,                        "Volumes, their other copies and the trash. ?volume=" },
 	{ POST,   OPERATIONS,              post_operation, "login",   64 * KIB,                 "Begin to create, move, restore or back up volumes" },
 	{ GET,    OPERATIONS "/{id}",      get_operation,  "login",   0,                        "The progress of your operation" },

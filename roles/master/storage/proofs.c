@@ -13,21 +13,31 @@
 #include "roles/mesos/proofs.h"
 
 #define PROOFS_EVERY_US (7 * DAY)
+#define UNPROVED_US     (3 * PROOFS_EVERY_US)
 #define RETRY_US        (6 * HOUR) /* of a command that has not come to its end */
 
 /* ---- the weekly command ---- */
 
-static bool is_due(struct master *m)
+/* NULL if the key is missing. */
+static const char *read_key(struct master *m, struct arena *a, const char *key)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_TXN struct kv_txn *txn = NULL;
 	struct err e = { 0 };
 	keyval_Item item;
+	if (store_read(m->store, &txn, &e) != 0 || table_get(txn, a, key, &item, &e) != 0)
+		return NULL;
+	return arena_str(a, pb_bytes_view(item.value));
+}
+
+/* A week that begins far in the future was begun by a wrong clock. */
+static bool is_due(struct master *m)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const int64_t now_us = loop_unix_us(m->node.loop);
 	int64_t since_s;
-	return store_read(m->store, &txn, &e) == 0 &&
-	       table_get(txn, &a, PROOFS_KEY_WEEKLY, &item, &e) == 0 &&
-	       str_i64(pb_bytes_view(item.value), &since_s) &&
-	       since_s <= (loop_unix_us(m->node.loop) - PROOFS_EVERY_US) / SEC;
+	return str_i64(str_of(read_key(m, &a, PROOFS_KEY_WEEKLY)), &since_s) &&
+	       (since_s <= (now_us - PROOFS_EVERY_US) / SEC ||
+		since_s > (now_us + PROOFS_EVERY_US) / SEC);
 }
 
 static void proofs_on_exit(struct child *c, int wait_status)
@@ -103,13 +113,31 @@ static struct dom *read_verdicts(struct master *m, struct arena *a)
 	return all;
 }
 
+static void check_project(struct master *m, struct problem_list *l, const struct dom *proof)
+{
+	struct arena *a = &l->arena;
+	const char *since = read_key(m, a, arena_printf(a, PROOFS_KEY_SINCE "%s", proof->key));
+	int64_t since_s;
+	if (cstr_eq(since, PROOFS_OFF))
+		return;
+	if (cstr_eq(dom_text(proof, "verdict", ""), PROOFS_FAILED))
+		(void)problems_add(l, PROBLEM_BACKUP_UNUSABLE, proof->key,
+				   "a copy of the project did not work on the backup %s",
+				   dom_text(proof, "backup", ""));
+	else if (!m->node.rehearsal && read_key(m, a, PROOFS_KEY_WEEKLY) &&
+		 str_i64(str_of(since), &since_s) && since_s < (l->unix_us - UNPROVED_US) / SEC)
+		(void)problems_add(l, PROBLEM_BACKUP_UNPROVED, proof->key,
+				   "no backup of the project has passed a proof for three weeks");
+}
+
 void proofs_find_problems(struct master *m, struct problem_list *l)
 {
+	const char *damage = read_key(m, &l->arena, PROOFS_KEY_DAMAGE);
+	if (damage)
+		(void)problems_add(l, PROBLEM_BACKUP_DAMAGED, "backups",
+				   "a recovery from off site would fail: %s", damage);
 	dom_each(read_verdicts(m, &l->arena), proof)
-		if (cstr_eq(dom_text(proof, "verdict", ""), PROOFS_FAILED))
-			(void)problems_add(l, PROBLEM_BACKUP_UNUSABLE, proof->key,
-					   "a copy of the project did not work on the backup %s",
-					   dom_text(proof, "backup", ""));
+		check_project(m, l, proof);
 }
 
 void proofs_write(struct master *m, struct jw *w)

@@ -4,6 +4,7 @@
 #include "roles/master/marathon/volumes.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/recovery.h"
+#include "roles/master/storage/recovery.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/master/storage/failed_disk.h"
 #include "roles/runtime/image/names.h"
@@ -81,7 +82,8 @@ static void look_for_gaps(struct storage *s)
 	int64_t recovered_us = quorum_recovered_us(m->quorum);
 	bool before = s->index.has_gaps;
 	s->index.has_gaps =
-		recovered_us != 0 && (loop_unix_us(m->node.loop) - recovered_us < STRANGERS_US ||
+		recovered_us != 0 && ((loop_unix_us(m->node.loop) - recovered_us < STRANGERS_US &&
+				       !recovery_is_confirmed(s)) ||
 				      !mesos_volumes_all_connected(m->mesos));
 	if (before && !s->index.has_gaps)
 		storage_wake_soon(s);

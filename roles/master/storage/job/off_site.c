@@ -2,15 +2,15 @@
 /* The copy of a store's backups in a restic repository: filling it, and reading from it. */
 #include "roles/master/storage/job/shelf.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/recovery_file.h"
 
 static void set_environment(const struct shelf *s, const volume_Operation *secrets, volume_Ask *ask)
 {
-	struct arena *a = s->job->arena;
-	ask->env = arena_array(a, char *, secrets->restic_env_count + 2);
-	ask->env[ask->env_count++] = arena_printf(a, "RESTIC_REPOSITORY=%s", s->schedule.restic);
-	ask->env[ask->env_count++] = arena_printf(a, "RESTIC_PASSWORD=%s", secrets->passphrase);
-	for (size_t i = 0; i < secrets->restic_env_count; i++)
-		ask->env[ask->env_count++] = secrets->restic_env[i];
+	const struct recovery_file f =
+		recovery_file_make(s->job->arena, s->schedule.restic, secrets->passphrase,
+				   secrets->restic_env, secrets->restic_env_count);
+	ask->env = f.env;
+	ask->env_count = (pb_size_t)f.env_count;
 }
 
 int off_site_environment(const struct shelf *s, volume_Ask *ask)
@@ -44,6 +44,56 @@ int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volu
 	if (done.first.warning)
 		leader_say(j, "Old backups off site were not deleted: %s", done.first.warning);
 	return 0;
+}
+
+/* Schedules of earlier releases rely on these variables, so they keep their effect. */
+static void warn_of_overrides(const struct shelf *s, const volume_Operation *secrets)
+{
+	const struct {
+		const char *name, *replaces, *usual;
+	} rows[] = {
+		{ "RESTIC_REPOSITORY", "--restic", s->schedule.restic },
+		{ "RESTIC_PASSWORD", "the passphrase", secrets->passphrase },
+		{ "RESTIC_PASSWORD_FILE", "the passphrase", NULL },
+		{ "RESTIC_PASSWORD_COMMAND", "the passphrase", NULL },
+	};
+	const struct recovery_file given = { .env = secrets->restic_env,
+					     .env_count = secrets->restic_env_count };
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const char *value = recovery_file_value(&given, rows[i].name);
+		if (value && !cstr_eq(value, rows[i].usual))
+			leader_say(s->job,
+				   "Warning: restic uses %s of --restic-env in place of %s. %s",
+				   rows[i].name, rows[i].replaces,
+				   rows[i].usual ? "The recovery file has the value that counts"
+						 : "The recovery file lacks that password, so keep "
+						   "it too, or remove the line");
+	}
+}
+
+void off_site_introduce(const struct shelf *s)
+{
+	struct volume_job *j = s->job;
+	const volume_Operation *o = j->operation;
+	volume_Ask ask = { .verb = volume_Ask_Verb_OPEN_OFF_SITE, .path = s->dir };
+	volume_Status status = { 0 };
+	volume_Operation secrets;
+	if (!s->schedule.restic || !(o->restic || o->passphrase || o->restic_env_count > 0) ||
+	    schedule_secrets(j, &s->schedule, &secrets) != 0 ||
+	    schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
+		return;
+	warn_of_overrides(s, &secrets);
+	set_environment(s, &secrets, &ask);
+	ask.repository_id = status.repository_id;
+	if (remote_ask(j, s->node, ask) != 0)
+		leader_say(j,
+			   "Warning: the repository has not passed its test: %s; remove the cause, "
+			   "and repeat this command",
+			   j->err.text);
+	else if (!o->force) /* a recovery has taken these settings from the file */
+		leader_say(j,
+			   "The repository works. Run `" RECOVERY_FILE_COMMAND " ~/recovery`, "
+			   "and keep that file outside the cluster, in place of any earlier one");
 }
 
 int off_site_forget_repository(struct volume_job *j)

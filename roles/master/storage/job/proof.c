@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checks of `dcos backup prove` that need the nodes. E_CORRUPT fails a proof. */
 #include "roles/master/storage/job/point.h"
+#include "roles/master/storage/job/shelf.h"
+#include "roles/mesos/recovery_file.h"
 
 #define LOOK_US (200 * MSEC)
 
@@ -69,11 +71,43 @@ static int find_image(struct volume_job *j, char *app)
 		       arena_strdup(j->arena, j->err.text));
 }
 
+/* The node gets the recovery file, as a bare server would. It needs room to fetch and to unpack. */
+static int prove_state(struct volume_job *j)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	volume_Operation secrets;
+	struct shelf shelf;
+	char **ids;
+	if (shelf_open_listed(j, &shelf, &ids) != 0 ||
+	    schedule_secrets(j, &shelf.schedule, &secrets) != 0)
+		return j->err.code;
+	if (!shelf.off_site || !*ids)
+		return err_set(&j->err, E_NOTFOUND,
+			       "no backup is off site; run `dcos backup create`");
+	if (point_check_room(j, shelf.node, 2 * j->operation->size_mb * MIB) != 0)
+		return j->err.code;
+	struct recovery_file file =
+		recovery_file_make(j->arena, shelf.schedule.restic, secrets.passphrase,
+				   secrets.restic_env, secrets.restic_env_count);
+	file.cluster_id = j->cluster_id;
+	recovery_file_write(&file, &text);
+	volume_Ask ask = shelf.off_site->ask;
+	ask.verb = volume_Ask_Verb_PROVE_OFF_SITE;
+	ask.path = "/"; /* so that an older agent gets as far as saying that it is too old */
+	ask.data = pb_bytes_put(j->arena, buf_view(&text));
+	return remote_ask(j, shelf.node, ask);
+}
+
 int saved_prove(struct volume_job *j)
 {
 	const volume_Operation *o = j->operation;
 	struct volume_list volumes = { 0 };
 	j->background = true;
+	if (o->backup) {
+		const int rc = prove_state(j);
+		j->err.code = rc == E_IO ? E_CORRUPT : rc;
+		return j->err.code;
+	}
 	for (size_t i = 0; i < o->sources_count; i++) {
 		const volume_Volume *v =
 			select_matching(j->arena, &j->all, o->sources[i], NULL).rows;

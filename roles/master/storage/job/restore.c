@@ -24,7 +24,8 @@ struct saved_copies {
 	struct volume_list volumes;
 	const volume_Backup **origins; /* of each volume that add_copy has added */
 	size_t origins_cap;
-	struct pg_replay replay; /* of the volume that was asked for, if `base` is set */
+	struct pg_replay replay;     /* of the volume that was asked for, if `base` is set */
+	const volume_Volume *failed; /* the one that could not be read or checked */
 	bool is_restored;
 };
 
@@ -72,6 +73,7 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 		struct remote_copier stage;
 		if (replace_repeats(r, i))
 			continue;
+		from->failed = copy;
 		if (from->origins[i]->id && !from->shelf->off_site && !from->origins[i]->off_site &&
 		    cstr_eq(from->shelf->node.agent_id, r->to.agent_id))
 			unpack.path = shelf_path(from->shelf, from->origins[i]->id, copy->file);
@@ -87,6 +89,7 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 		else if (examine_stage(j, copy, r->to, r->sources[i]) != 0)
 			return j->err.code;
 	}
+	from->failed = NULL;
 	return 0;
 }
 
@@ -160,6 +163,11 @@ static int check_no_newer_copy(struct volume_job *j, const volume_Volume *v)
 		       v->name, v->copy_id ? "second copy" : "standby", v->name);
 }
 
+static bool is_unreadable(struct volume_job *j, const struct saved_backups *all, const char *id)
+{
+	return all->unreadable && select_matching(j->arena, all->unreadable, id, NULL).count > 0;
+}
+
 /* Volumes that were lost together return together: from one instant, and to one node. */
 static void add_lost_siblings(struct volume_job *j, const struct saved_backups *all,
 			      const struct volume_list *taken, struct saved_copies *from)
@@ -174,6 +182,7 @@ static void add_lost_siblings(struct volume_job *j, const struct saved_backups *
 	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
 	volume_each(&saved, v)
 		if (cstr_eq(v->group, from->volumes.rows->group) && !volume_is_anchor(v->name) &&
+		    !is_unreadable(j, all, v->id) &&
 		    select_matching(j->arena, &from->volumes, v->id, NULL).count == 0 &&
 		    select_matching(j->arena, taken, v->id, NULL).count == 0 &&
 		    select_matching(j->arena, &j->all, v->id, is_lost).count > 0)
@@ -187,7 +196,7 @@ static int open_log(struct volume_job *j, struct saved_copies *from)
 	const volume_Volume *copy = from->volumes.rows;
 	const bool is_asked = o->at_us != 0 || o->latest;
 	const struct volume_list lost = select_matching(j->arena, &j->all, copy->id, is_lost);
-	const bool wants_newest = lost.count > 0 && !o->backup && !o->to;
+	const bool wants_newest = lost.count > 0 && !o->backup && !o->to && !o->without_log;
 	const bool is_implied = wants_newest && copy->log_us != 0;
 	if (wants_newest && !is_asked && !is_implied && lost.rows->protection && lost.rows->history)
 		return err_set(&j->err, E_CONFLICT,
@@ -200,11 +209,12 @@ static int open_log(struct volume_job *j, struct saved_copies *from)
 	from->replay.until_us = o->at_us != 0 ? o->at_us : INT64_MAX;
 	if (pg_replay_open(from->shelf, from->backup->cluster_id, &from->replay) == 0)
 		return 0;
-	from->replay.base = NULL;
 	if (is_asked)
 		return j->err.code;
-	leader_say(j, "Only the backup is restored: %s", j->err.text);
-	return 0;
+	return err_set(&j->err, j->err.code,
+		       "%s; remove the cause, or add --without-log to lose the commits since the "
+		       "backup %s",
+		       arena_strdup(j->arena, j->err.text), from->backup->id);
 }
 
 static int64_t restored_us(const struct saved_copies *from)
@@ -286,7 +296,8 @@ static void say_unrestored(struct volume_job *j, const struct saved_copies *from
 }
 
 /* Only the volume that leads a restore gets its log, so in a lost group that is the database. */
-static const char *leading_word(struct volume_job *j, const char *word)
+static const char *leading_word(struct volume_job *j, const struct saved_backups *all,
+				const char *word)
 {
 	const volume_Operation *o = j->operation;
 	const struct volume_list lost = select_matching(j->arena, &j->all, word, is_lost);
@@ -294,7 +305,8 @@ static const char *leading_word(struct volume_job *j, const char *word)
 	    lost.rows->backup_us == 0)
 		return word;
 	volume_each(&j->all, v)
-		if (is_lost(v) && v->history && cstr_eq(v->group, lost.rows->group))
+		if (is_lost(v) && v->history && cstr_eq(v->group, lost.rows->group) &&
+		    !is_unreadable(j, all, v->id))
 			return v->id;
 	return word;
 }
@@ -383,7 +395,7 @@ static int place_parts(struct volume_job *j, struct restore_plan *p)
 static int plan_alone(struct volume_job *j, struct restore_plan *p, const char *word)
 {
 	struct saved_copies from;
-	const char *leading = leading_word(j, word);
+	const char *leading = leading_word(j, p->all, word);
 	if (find_copies(j, p->all, leading, &from) != 0 || add_part(j, p, from, true) != 0)
 		return j->err.code;
 	if (leading != word && select_matching(j->arena, &p->taken, word, NULL).count == 0)
@@ -408,7 +420,7 @@ static bool has_log(struct volume_job *j, const struct saved_backups *all, const
 static bool follows_log(struct volume_job *j, const struct saved_backups *all, const char *word)
 {
 	const volume_Operation *o = j->operation;
-	word = leading_word(j, word);
+	word = leading_word(j, all, word);
 	return (o->at_us != 0 || o->latest ||
 		select_matching(j->arena, &j->all, word, is_lost).count > 0) &&
 	       has_log(j, all, word);
@@ -596,6 +608,8 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 	for (size_t i = 0; i < p.count; i++)
 		served[i] = leader_await_serving(j, &p.parts[i].volumes, 0) == 0;
 	if (replace_run_all(j, p.parts, p.count) != 0) {
+		if (all->unreadable && p.copies->failed && j->err.code != E_CLOSED)
+			(void)select_add(j->arena, all->unreadable, p.copies->failed);
 		for (size_t i = 1; p.copies->is_restored && i < p.count; i++)
 			if (!p.copies[i].is_restored)
 				say_unrestored(j, &p.copies[i]);
@@ -608,10 +622,51 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 	return leader_list(j);
 }
 
-static int restore_lost(struct volume_job *j, const struct saved_backups *all)
+static void say_unreadable(struct volume_job *j, const struct saved_backups *all,
+			   const volume_Volume *v)
+{
+	const char *store = all->shelf.off_site ? STORE_OFF_SITE : j->operation->store;
+	size_t found = 0;
+	leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
+	if (v->log_us != 0 && !j->operation->without_log)
+		leader_say(
+			j,
+			"If only its log is damaged, --without-log restores it as of its backup");
+	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++)
+		if (find_saved(j, b, v->id) && ++found == 2)
+			leader_say(
+				j,
+				"An older backup has it: `dcos backup restore %s --backup %s%s%s`",
+				v->kind == volume_Volume_Kind_APP ? v->id : v->name, b->id,
+				store ? " --store " : "",
+				store ? remedy_word(j->arena, store) : "");
+}
+
+/* Restores the volume with those of its group that can be read. Returns how many cannot. */
+static size_t restore_readable(struct volume_job *j, const struct saved_backups *all,
+			       volume_Volume *v)
+{
+	const struct volume_list *unreadable = all->unreadable;
+	size_t failed = 0;
+	while (!is_unreadable(j, all, v->id)) {
+		const size_t known = unreadable->count;
+		if (restore_words(j, all, &v->id, 1) == 0)
+			break;
+		failed++;
+		if (unreadable->count == known) {
+			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
+			break;
+		}
+		say_unreadable(j, all, &unreadable->rows[known]);
+	}
+	return failed;
+}
+
+static int restore_lost(struct volume_job *j, struct saved_backups *all)
 {
 	struct volume_list before = j->all;
 	size_t lost = 0, failed = 0;
+	all->unreadable = arena_new(j->arena, struct volume_list);
 	volume_each(&before, v) {
 		if (!is_lost(v) || v->standby_of ||
 		    select_matching(j->arena, &j->all, v->id, is_lost).count == 0)
@@ -627,9 +682,8 @@ static int restore_lost(struct volume_job *j, const struct saved_backups *all)
 				   "--node NODE`",
 				   v->name, v->name);
 			failed++;
-		} else if (restore_words(j, all, &v->id, 1) != 0) {
-			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
-			failed++;
+		} else {
+			failed += restore_readable(j, all, v);
 		}
 	}
 	if (lost == 0)
@@ -786,6 +840,8 @@ int saved_restore(struct volume_job *j)
 			       count == 0 ? "a" : "only one");
 	if ((o->at_us != 0 || o->latest) && count == 0)
 		return err_set(&j->err, E_USAGE, "--at needs the name of a volume to restore");
+	if (o->without_log && (o->at_us != 0 || o->latest))
+		return err_set(&j->err, E_USAGE, "--at needs the log; leave --without-log out");
 	if (o->at_us > time_unix_us())
 		return err_set(&j->err, E_USAGE, "%s is in the future; check the time's zone",
 			       pg_time(j->arena, o->at_us));

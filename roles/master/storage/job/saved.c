@@ -19,6 +19,16 @@ static bool has_enough(const struct volume_job *j, const struct saved_backups *a
 	       j->operation->type != volume_Operation_Type_BACKUP_LIST;
 }
 
+/* Whether a restore has a whole backup from off site already, so that older ones may be damaged. */
+static bool is_spare(const struct volume_job *j, const struct saved_backups *all)
+{
+	bool has_whole = false;
+	for (size_t i = 0; i < all->count; i++)
+		has_whole |= !all->rows[i].base_only;
+	return has_whole && all->shelf.off_site && j->operation->at_us == 0 &&
+	       j->operation->type == volume_Operation_Type_BACKUP_RESTORE;
+}
+
 /* Reads the backup that the operation names, or all finished ones. */
 static int read_backups(struct volume_job *j, struct saved_backups *out)
 {
@@ -35,6 +45,8 @@ static int read_backups(struct volume_job *j, struct saved_backups *out)
 		if (out->shelf.off_site && wanted && !cstr_eq(wanted, *ids))
 			continue;
 		int rc = shelf_read(&out->shelf, *ids, &out->rows[out->count]);
+		if (rc == E_IO && is_spare(j, out))
+			rc = E_CORRUPT;
 		if (rc == E_CORRUPT)
 			leader_say(j, "Skipped: %s", j->err.text);
 		else if (rc != 0 && rc != E_NOTFOUND)

@@ -9,6 +9,7 @@ struct saved_backups {
 	struct shelf shelf;
 	volume_Backup *rows; /* newest first */
 	size_t count, damaged;
+	struct volume_list *unreadable;    /* saved volumes that the others must not wait for */
 	struct recalled_volume *snapshots; /* for a restore to a time */
 };
 

@@ -207,6 +207,7 @@ int schedule_set(struct volume_job *j)
 		return j->err.code;
 	if (schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s) != 0)
 		return j->err.code;
+	off_site_introduce(&shelf);
 	/* A proof would keep an upgraded cluster from reverting, although no script has changed. */
 	if (!former.store && (o->weekly_proofs || cluster_id_level(j->cluster_id) >= PROOFS_LEVEL))
 		return put_value(

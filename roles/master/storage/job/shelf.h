@@ -77,6 +77,8 @@ int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volu
 		    volume_Piece *out);
 /* Gives an ask the variables with which restic reaches the schedule's repository. */
 int off_site_environment(const struct shelf *s, volume_Ask *ask);
+/* After a change of the repository or its secrets: tests them, and tells the user. Cannot fail. */
+void off_site_introduce(const struct shelf *s);
 /* Lets the next upload create a repository. */
 int off_site_forget_repository(struct volume_job *j);
 /* Makes the shelf read from the schedule's repository, through a node that has restic. */

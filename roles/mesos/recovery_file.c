@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/mesos/recovery_file.h"
+
+#include <sys/stat.h>
+
+#include "net/base/file.h"
+#include "net/base/parse.h"
+#include "roles/node/backup_magic.h"
+
+#define CLUSTER_ID "DCOS_CLUSTER_ID"
+#define PASSPHRASE "DCOS_BACKUP_PASSPHRASE"
+#define QUOTE      "'\\''" /* an apostrophe within apostrophes */
+
+static const char preamble[] =
+	"# The recovery file of a cluster of dcos-node. It opens all backups and secrets, so keep\n"
+	"# it outside the cluster, as you keep a password. If all servers are lost, install "
+	"restic\n"
+	"# on a new server, and run there as root:\n"
+	"#\n"
+	"#   dcos-node install server --restore THIS-FILE\n"
+	"#\n"
+	"# If the repository has a new key or address by then, change those lines first.\n";
+
+static char **find_line(const struct recovery_file *f, struct str name)
+{
+	for (size_t i = 0; i < f->env_count; i++)
+		if (str_starts(str_of(f->env[i]), name) && f->env[i][name.len] == '=')
+			return &f->env[i];
+	return NULL;
+}
+
+const char *recovery_file_value(const struct recovery_file *f, const char *name)
+{
+	char **line = find_line(f, str_of(name));
+	return line ? *line + strlen(name) + 1 : NULL;
+}
+
+static void put_line(struct recovery_file *f, char *line)
+{
+	char **earlier = find_line(f, str_n(line, strcspn(line, "=")));
+	*(earlier ? earlier : &f->env[f->env_count++]) = line;
+}
+
+struct recovery_file recovery_file_make(struct arena *a, const char *repository,
+					const char *passphrase, char *const *variables,
+					size_t count)
+{
+	struct recovery_file f = { .passphrase = arena_strdup(a, passphrase),
+				   .env = arena_array(a, char *, count + 2) };
+	put_line(&f, arena_printf(a, "RESTIC_REPOSITORY=%s", repository));
+	put_line(&f, arena_printf(a, "RESTIC_PASSWORD=%s", passphrase));
+	for (size_t i = 0; i < count; i++)
+		put_line(&f, variables[i]);
+	return f;
+}
+
+static void write_line(struct buf *out, struct str name, struct str value)
+{
+	buf_printf(out, STR_FMT "='", STR_ARG(name));
+	for (size_t i = 0; i < value.len; i++)
+		buf_str(out, value.p[i] == '\'' ? STR(QUOTE) : str_n(value.p + i, 1));
+	buf_puts(out, "'\n");
+}
+
+void recovery_file_write(const struct recovery_file *f, struct buf *out)
+{
+	buf_puts(out, preamble);
+	write_line(out, STR(CLUSTER_ID), str_of(f->cluster_id));
+	write_line(out, STR(PASSPHRASE), str_of(f->passphrase));
+	for (size_t i = 0; i < f->env_count; i++) {
+		struct str value = str_of(f->env[i]);
+		const struct str name = str_cut(&value, '=');
+		write_line(out, name, value);
+	}
+}
+
+/* NULL if a quote is not closed. */
+static char *unquote(struct arena *a, struct str value)
+{
+	if (value.len == 0 || (value.p[0] != '\'' && value.p[0] != '"'))
+		return arena_printf(a, STR_FMT, STR_ARG(value));
+	if (value.len < 2 || value.p[value.len - 1] != value.p[0])
+		return NULL;
+	char *plain = arena_alloc(a, value.len), *end = plain;
+	for (struct str rest = str_n(value.p + 1, value.len - 2); rest.len > 0;) {
+		*end++ = rest.p[0];
+		rest = str_from(rest, str_starts(rest, STR(QUOTE)) ? strlen(QUOTE) : 1);
+	}
+	*end = '\0';
+	return plain;
+}
+
+static struct str without(struct str s, struct str prefix)
+{
+	return str_starts(s, prefix) ? str_from(s, prefix.len) : s;
+}
+
+static int check_complete(const struct recovery_file *f, struct err *e)
+{
+	const char *const needed[][2] = {
+		{ CLUSTER_ID, f->cluster_id },
+		{ PASSPHRASE, f->passphrase },
+		{ "RESTIC_REPOSITORY", recovery_file_value(f, "RESTIC_REPOSITORY") },
+		{ "RESTIC_PASSWORD", recovery_file_value(f, "RESTIC_PASSWORD") },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(needed); i++)
+		if (!needed[i][1] || !needed[i][1][0])
+			return err_set(e, E_INVALID,
+				       "it lacks %s; give the whole file that "
+				       "`" RECOVERY_FILE_COMMAND "` wrote",
+				       needed[i][0]);
+	return 0;
+}
+
+int recovery_file_parse(struct arena *a, struct str text, struct recovery_file *out, struct err *e)
+{
+	struct recovery_file f = { .env = arena_array(a, char *, text.len / 2 + 1) };
+	if (!str_is_text(text))
+		return err_set(e, E_INVALID, "it is not text; save it as UTF-8");
+	struct str rest = without(text, STR("\xef\xbb\xbf"));
+	for (int number = 1; rest.len > 0; number++) {
+		struct str line = str_cut(&rest, '\n'), name, quoted;
+		line.len -= str_ends(line, STR("\r"));
+		line = without(str_trim(line), STR("export "));
+		if (line.len == 0 || line.p[0] == '#')
+			continue;
+		char *value =
+			parse_pair(line, &name, &quoted) ? unquote(a, str_trim(quoted)) : NULL;
+		if (!value)
+			return err_set(e, E_INVALID, "line %d is not NAME='VALUE'; correct it",
+				       number);
+		name = str_trim(name);
+		if (str_eq_c(name, CLUSTER_ID))
+			f.cluster_id = value;
+		else if (str_eq_c(name, PASSPHRASE))
+			f.passphrase = value;
+		else
+			put_line(&f, arena_printf(a, STR_FMT "=%s", STR_ARG(name), value));
+	}
+	if (check_complete(&f, e) != 0)
+		return e->code;
+	*out = f;
+	return 0;
+}
+
+int recovery_file_read(struct arena *a, const char *path, struct recovery_file *out, struct err *e)
+{
+	AUTO_FREE char *text = NULL;
+	if (file_read(path, &text, e) != 0)
+		return e->code;
+	if (recovery_file_parse(a, str_of(text), out, e) != 0)
+		return err_wrap(e, "the recovery file '%s'", path);
+	return 0;
+}
+
+bool recovery_file_is_at(const char *path)
+{
+	AUTO_FREE char *text = NULL;
+	struct stat st;
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && file_read(path, &text, NULL) == 0 &&
+	       !cstr_starts(text, BACKUP_MAGIC) &&
+	       (strstr(text, "RESTIC_") || strstr(text, CLUSTER_ID) ||
+		cstr_starts(text, "\xff\xfe#")); /* UTF-16 */
+}

@@ -1,0 +1,132 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The recovery file, and what restores and proofs make of a damaged repository.
+# deep: it runs restic a few hundred times
+# shellcheck disable=SC2016
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/volumes.sh
+. tests/lib/postgres.sh
+exec </dev/null
+e2e_cluster=1
+repository=$WORK/off-site
+KEYS=http://192.168.65.90/kv/v1/keys/dcos/proofs
+
+schedule() { dcos backup schedule "$@" 2>&1 | tee "$WORK/said"; }
+prove() { dcos backup prove "$@" 2>&1 | tee "$WORK/said"; }
+restore_state() { rm -rf "$WORK/bare" && dcos-node restore --state-dir "$WORK/bare" --ip 127.0.0.1 "$@" "$WORK/recovery" 2>&1 | tee "$WORK/said"; }
+with_the_file() { sh -ac '. "$0"; restic --no-cache --no-lock "$@"' "$WORK/recovery" "$@"; }
+is_off_site() { dcos volume show --json /shop/rows | jq -e "any(.[].replicas[]?; .kind == \"OFF_SITE\" and .as_of_us > $1)"; }
+
+# The pack with a piece from the middle of this file of the newest backup.
+pack_of() { # PATTERN
+	local tree blob
+	tree=$(with_the_file snapshots --json --tag complete | jq -r 'last.tree')
+	tree=$(with_the_file cat blob "$tree" | jq -r '.nodes[0].subtree')
+	blob=$(with_the_file cat blob "$tree" | jq -r --arg name "$1" '.nodes[] | select(.name | test($name)).content | .[length / 2 | floor]')
+	find "$repository/data" -name "$(with_the_file find --blob --show-pack-id "$blob" | sed -n 's/^Object belongs to pack //p' | head -1)"
+}
+
+test_a_new_repository_is_tested_at_once() {
+	start_cluster --agents 2 --public-agents 0
+	echo "it's made up" >"$WORK/pass"
+	schedule --store "a1:$WORK/backups" --passphrase-file "$WORK/pass" --cron '0 0 1 1 * 2150'
+	refused 'no copy off site' dcos backup recovery-file
+	schedule --restic "$WORK/pass/below"
+	said 'has not passed its test.*not a directory'
+	echo RESTIC_PASSWORD=another >"$WORK/variables"
+	schedule --restic "$repository" --restic-env "$WORK/variables"
+	said 'uses RESTIC_PASSWORD of --restic-env in place of the passphrase'
+	said 'The repository works. Run `dcos backup recovery-file'
+	schedule --keep 5
+	not said recovery-file
+}
+
+test_the_file_alone_opens_the_repository_and_the_state() {
+	dcos backup recovery-file "$WORK/recovery"
+	[ "$(stat -c %a "$WORK/recovery")" = 600 ]
+	refused 'has no backup of the cluster' restore_state
+	dcos backup create
+	with_the_file snapshots
+	restore_state
+	cmp "$WORK/bare/identity/ca.key" "$WORK/state/m1/identity/ca.key"
+	prove
+	said "Proof of the cluster's state passed"
+}
+
+test_the_proof_fails_without_any_object_of_the_repository() {
+	tar -c README.md | dcos volume import --node a1 /loose/file
+	rm -r "$repository"
+	schedule --restic "$repository" --now
+	mapfile -t objects < <(find "$repository" -type f -not -path '*/locks/*')
+	for object in "${objects[@]}"; do
+		mv "$object" "$WORK/taken"
+		refused "Proof of the cluster's state failed" prove
+		mv "$WORK/taken" "$object"
+	done
+	eventually 5 has_problem backup-damaged
+	prove
+	eventually 5 not has_problem backup-damaged
+}
+
+# The layers are in the packs of an older backup than the newest state, as after a few nights.
+test_a_damaged_image_costs_only_itself() {
+	push_box
+	mkdir "$WORK/large"
+	head -c 30M /dev/urandom >"$WORK/large/noise"
+	dcos-node image build -t master.mesos:5000/large:1 --push --own-registry 192.168.65.90:5000 "$WORK/large"
+	dcos backup create
+	dcos backup create
+	restore_state
+	ls "$WORK/bare/registry/blobs" >"$WORK/all-blobs"
+	pack=$(pack_of cluster.backup)
+	mv "$pack" "$WORK/taken"
+	refused 'cannot be read' restore_state
+	status=0
+	restore_state --salvage || status=$?
+	mv "$WORK/taken" "$pack"
+	[ "$status" = 3 ]
+	said 'Not restored: the damaged layers'
+	cmp "$WORK/bare/identity/ca.key" "$WORK/state/m1/identity/ca.key"
+	(cd "$WORK/bare/registry/blobs" && for blob in *; do echo "$blob  $blob"; done | sha256sum -c)
+	not diff "$WORK/all-blobs" <(ls "$WORK/bare/registry/blobs")
+}
+
+test_three_weeks_without_a_pass_are_a_problem_unless_the_project_opts_out() {
+	push_postgres
+	start_shop
+	refused 'Proof of /shop not judged' prove /shop --wait-timeout 1s
+	not has_problem backup-unproved
+	curl -fsS -X PUT -d $((EPOCHSECONDS - 22 * 86400)) "$KEYS/since/shop"
+	eventually 5 has_problem backup-unproved
+	prove /shop --weekly off
+	eventually 5 not has_problem backup-unproved
+	prove
+	said '/shop is left out'
+}
+
+test_an_unreadable_log_or_archive_stops_only_its_own_volume() {
+	lost=$(node_of /shop/rows)
+	[ "$(short_name "$lost")" = a1 ] && spare=a2 || spare=a1
+	dcos volume remove --yes /loose/file
+	for name in bad good; do tar -c "$WORK/pass" | dcos volume import --node "$lost" /loose/$name; done
+	schedule --store "$spare:$WORK/spare"
+	dcos volume protect --yes --no-standby /shop/rows
+	eventually 10 dcos backup create
+	sql 'INSERT INTO orders SELECT generate_series(1, 100)'
+	eventually 30 is_off_site "${EPOCHREALTIME/./}"
+	node_down "$lost"
+	eventually 20 volume /shop/rows UNREACHABLE id
+	with_the_file restore latest --tag complete --target "$WORK/saved"
+	rm "$WORK"/saved/*/loose-bad.*.tar
+	mv "$repository" "$WORK/out-of-reach"
+	refused '2 of the lost volumes' dcos backup restore --yes --store "$spare:$WORK/saved" | tee "$WORK/said"
+	said 'Not restored: /shop/rows: the log of /shop/rows cannot be read.*--without-log'
+	said 'Not restored: /loose/bad'
+	said 'Restored /loose/good'
+	dcos backup restore --yes --store "$spare:$WORK/saved" --without-log /shop/rows
+	eventually 20 sql_is 'SELECT count(*) FROM orders' 0
+}
+
+run_tests
