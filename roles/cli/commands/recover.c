@@ -22,6 +22,7 @@
 
 #define PROJECTS_PATH "/dcos/v1/compose/projects"
 #define AGENT_US      MINUTE
+#define PROBE_US      (20 * SEC)
 #define SERVICES_US   (5 * MINUTE) /* tasks wait a minute for their former server, then pull */
 
 #define DCOS(...) ((const char *const[]){ "dcos", __VA_ARGS__, NULL })
@@ -329,28 +330,44 @@ static bool are_gone(struct recovery_run *r, const struct dom *old)
 
 /* ---- verdicts ---- */
 
+static bool all_work(const struct dom *rows)
+{
+	dom_each(rows, row)
+		if (!verdicts_row_is(row, "working") &&
+		    !cstr_eq(dom_text(row, "evidence", ""), "idle"))
+			return false;
+	return true;
+}
+
+/* A site fails its probe while the services behind it start, so a failure counts only at the end. */
+static int await_project(struct recovery_run *r, const struct dom *project, int64_t end_us,
+			 struct dom **out_rows, struct err *e)
+{
+	const struct verdicts_wait w = { .project = dom_text(project, "id", ""),
+					 .timeout_us = PROBE_US };
+	for (; verdicts_await(r->cli, &w, r->arena, out_rows, e) == 0; client_pause(r->cli, SEC))
+		if (all_work(*out_rows) || dom_true(project, "lacks") || time_now_us() > end_us)
+			return 0;
+	return e->code;
+}
+
 static int print_verdicts(struct recovery_run *r, struct err *e)
 {
 	const int64_t end_us = time_now_us() + SERVICES_US;
 	struct table *t = table_new("<PROJECT|<SERVICE|~SITE|<VERDICT|<EVIDENCE");
 	int rc = 0;
-	puts("Waiting for the services");
+	puts("Waiting for the services, at most five minutes");
 	(void)fflush(stdout);
 	dom_each(r->projects, project) {
-		const int64_t left_us = dom_true(project, "lacks") ? 0 : end_us - time_now_us();
-		const struct verdicts_wait w = { .project = dom_text(project, "id", ""),
-						 .mend_us = left_us,
-						 .timeout_us = left_us };
 		struct dom *rows = NULL;
-		rc = rc != 0 ? rc : verdicts_await(r->cli, &w, r->arena, &rows, e);
+		rc = rc != 0 ? rc : await_project(r, project, end_us, &rows, e);
+		r->is_partial |= !all_work(rows);
 		dom_each(rows, row) {
-			table_add(t, (const char *[]){ w.project, row->key,
-						       dom_text(dom_first(dom_find(row, "sites")),
-								"site", ""),
+			const struct dom *site = dom_first(dom_find(row, "sites"));
+			table_add(t, (const char *[]){ dom_text(project, "id", ""), row->key,
+						       dom_text(site, "site", ""),
 						       dom_text(row, "verdict", ""),
 						       dom_text(row, "reason", "") });
-			r->is_partial |= !verdicts_row_is(row, "working") &&
-					 !cstr_eq(dom_text(row, "evidence", ""), "idle");
 		}
 	}
 	table_print(t);
