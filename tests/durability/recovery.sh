@@ -92,7 +92,8 @@ test_one_command_brings_code_and_rows_back_with_a_new_key() {
 	dcos backup schedule --json | jq -e .schedule.paused
 	[ "$(sql 'SELECT id FROM orders')" = 1 ]
 	eventually 10 order 2
-	[ "$(dcos compose -p notes exec -T app sh -c 'echo $EDITION $(cat /files/note)')" = 'first precious' ]
+	[ "$(dcos compose -p notes exec -T app sh -c 'echo $EDITION $(cat /files/note)')" = 'second precious' ]
+	said 'the data of /notes is of release 1, and its code is newer'
 }
 
 test_the_confirmation_leaves_no_chore() {

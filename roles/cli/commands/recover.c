@@ -3,7 +3,7 @@
  * `dcos backup recovery-file`, and `dcos backup recover`, which is what `install --restore` does
  * with that file once the cluster's state is back:
  *
- *   stop code that is newer than its data -> restore the volumes -> roll that code back
+ *   restore the volumes -> name code that is newer than its data
  *     -> ask whether the old servers are gone -> give the verdicts
  *
  * Each step looks at the cluster first, so the command can be repeated.
@@ -31,7 +31,7 @@ struct recovery_run {
 	struct cli *cli;
 	struct arena *arena;
 	struct recovery_file file;
-	struct dom *projects; /* each with "fitting", if it must return to that release */
+	struct dom *projects; /* each with "fitting", if its data is of that earlier release */
 	int64_t restored_us;
 	bool is_partial;
 };
@@ -221,7 +221,8 @@ static bool has_lost_volume(const struct dom *project, const struct dom *volumes
 
 /* ---- volumes ---- */
 
-static int roll_back(struct recovery_run *r, struct err *e)
+/* Nothing is stopped or rolled back here: both would wait for the tasks of the old servers. */
+static int review_projects(struct recovery_run *r, struct err *e)
 {
 	struct dom *volumes;
 	if (get(r, VOLUMES_PATH, &volumes, e) != 0)
@@ -229,8 +230,11 @@ static int roll_back(struct recovery_run *r, struct err *e)
 	dom_each(r->projects, p) {
 		dom_put_bool(p, "lacks", has_lost_volume(p, dom_find(volumes, "volumes")));
 		if (dom_find(p, "fitting") && !dom_true(p, "lacks"))
-			run_dcos(r, DCOS("compose", "rollback", "--yes", project_flag(r, p),
-					 group_flag(r, p), dom_text(p, "fitting", "")));
+			printf("Warning: the data of %s is of release %s, and its code is newer. "
+			       "To "
+			       "return the code too, run `dcos compose rollback %s %s %s`\n",
+			       dom_text(p, "id", ""), dom_text(p, "fitting", ""),
+			       project_flag(r, p), group_flag(r, p), dom_text(p, "fitting", ""));
 	}
 	return 0;
 }
@@ -242,19 +246,11 @@ static int restore_volumes(struct recovery_run *r, bool *out_are_back, struct er
 	restore.without_log = r->cli->flags.without_log;
 	if (await_agent(r, e) != 0 || find_fitting_releases(r, e) != 0)
 		return e->code;
-	dom_each(r->projects, p) {
-		if (!dom_find(p, "fitting"))
-			continue;
-		printf("The data of %s is older than its last release, so its code returns to "
-		       "release %s\n",
-		       dom_text(p, "id", ""), dom_text(p, "fitting", ""));
-		run_dcos(r, DCOS("compose", "stop", project_flag(r, p), group_flag(r, p)));
-	}
 	*out_are_back = cli_volumes_run(r->cli, &restore, -1, NULL, &why) == 0;
 	if (!*out_are_back)
 		(void)fprintf(stderr, "%s\n", why.text);
 	r->is_partial |= !*out_are_back;
-	return roll_back(r, e);
+	return review_projects(r, e);
 }
 
 /* ---- the old servers ---- */
