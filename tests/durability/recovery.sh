@@ -104,7 +104,7 @@ test_the_confirmation_leaves_no_chore() {
 	eventually 30 is_off_site "${EPOCHREALTIME/./}"
 	dcos compose -p later -f - up -d --wait-timeout 3m \
 		<<<'{services: {app: {image: python:3.13-slim, command: sleep 100000, volumes: ["new:/new"]}}, volumes: {new: }}'
-	dcos compose -p later down -v --purge
+	on s2 dcos compose -p later down -v --purge
 	dcos backup create
 	dcos status
 }
