@@ -30,7 +30,7 @@ step_install() {
 	dcos task exec shop/db psql -U postgres -c "CREATE TABLE pictures AS SELECT n, repeat(md5(n::text), 60) FROM generate_series(1, 100000) n"
 	start_stranger_task
 	if [ -n "${WITHOUT_SCHEDULES:-}" ]; then add_report_job; else follow_tutorial 'Run a job each night'; fi
-	follow_tutorial 'Back up'
+	schedule_backups
 	nothing_failed
 	pager_is_silent
 	[ "$(certificates_ordered)" = 1 ]

@@ -37,6 +37,11 @@ follow_tutorial() { # SECTION...
 	type_in sync -f .
 }
 
+schedule_backups() {
+	dcos backup schedule --store /var/backups/dcos --passphrase-file passphrase --now
+	type_in sync -f .
+}
+
 serves_the_site() { curl -sSf -m 5 --cacert "$WORK/authority.pem" --resolve "$SITE:443:$(public_ip "$1")" "https://$SITE/"; }
 
 add_server() { # SERVER

@@ -76,7 +76,7 @@ test_a_backup_freezes_the_database_and_thaws_it() {
 	local tracing=/sys/kernel/tracing
 	mount -t tracefs tracefs $tracing
 	echo 1 >$tracing/events/cgroup/cgroup_notify_frozen/enable
-	follow_tutorial 'Back up'
+	schedule_backups
 	grep '/dcos/.*val=1' $tracing/trace
 	umount $tracing
 	shop /orders
