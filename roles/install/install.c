@@ -516,6 +516,8 @@ static void print_done(const struct settings *s, enum machine_kind k, double sec
 		print_page(s, k);
 	protect_print_network(s, k);
 	print_name_servers(s);
+	if (has_master(k) && !s->masters && !rehearsal_is_marked(STATE_DIR))
+		printf("  safeguards     dcos safeguards   (lists backups, alerts and other protections)\n");
 	printf("  status         dcos-node services\n  remove         dcos-node uninstall\n");
 	print_path();
 	if (s->all_roles && !rehearsal_is_marked(STATE_DIR))
