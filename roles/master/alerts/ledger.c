@@ -3,7 +3,6 @@
 
 #include "net/limits.h"
 #include "roles/master/alerts/calm_rules.h"
-#include "roles/master/problems/image_moved.h"
 
 /* So many fit into the one value that stores them. */
 #define ALERTS_MAX (LIMIT_KV_VALUE_BYTES / 512)
@@ -239,8 +238,7 @@ static const struct problem_rule *find_rule(const char *code)
 	for (size_t i = 0; i < PROBLEM_NONE; i++)
 		if (cstr_eq(problem_rules[i].code, code))
 			return &problem_rules[i];
-	return cstr_eq(code, problem_image_moved.code) ? &problem_image_moved
-						       : calm_rule_named(code);
+	return calm_rule_named(code);
 }
 
 void ledger_read(struct alert_ledger *l, struct str json)

@@ -2,7 +2,6 @@
 #include "roles/master/alerts/receiver.h"
 
 #include "net/http/http.h"
-#include "roles/master/problems/image_moved.h"
 
 #define GROUP_LETTERS   "abcdefghijklmnopqrstuvwxyz0123456789.-/"
 #define MAILBOX_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.+-_='@"
@@ -192,7 +191,8 @@ void receiver_write(struct jw *w, const struct alert_receiver *r)
 
 bool receiver_is_report(const struct problem_rule *rule)
 {
-	return rule == &problem_rules[PROBLEM_UPDATE_DEPLOYED] || rule == &problem_image_moved;
+	return rule == &problem_rules[PROBLEM_UPDATE_DEPLOYED] ||
+	       rule == &problem_rules[PROBLEM_IMAGE_MOVED];
 }
 
 bool receiver_wants(const struct alert_receiver *r, const struct problem *p)

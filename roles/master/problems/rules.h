@@ -31,6 +31,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(SCHEMA_CHANGED,    "schema-changed",     APP,     "schema",   WARNING,  0,        "deploy a correction, or return code and data: `dcos-node help updates`") \
 	X(UPDATE_FAILED,     "update-failed",      APP,     "update",   WARNING,  0,        "`dcos compose auto-update` shows the report") \
 	X(UPDATE_DEPLOYED,   "update-deployed",    APP,     "update",   NOTICE,   0,        "`dcos compose auto-update` shows the report") \
+	X(IMAGE_MOVED,       "image-moved",        APP,     "update",   NOTICE,   0,        "to take it, run `dcos compose up -d --pull always` in the project's folder") \
 	X(UPDATE_UNCHECKED,  "update-unchecked",   APP,     "tags",     WARNING,  0,        "remove the cause, then run `dcos compose auto-update on`") \
 	X(PROJECT_LEFT_DOWN, "project-left-down",  APP,     "removed",  CRITICAL, 0,        "see `dcos-node help operations`") \
 	X(RESTORE_UNFINISHED, "restore-unfinished", APP,    "restore",  CRITICAL, 0,        "repeat the restore, or accept the mixed data: `dcos volume cancel {}`") \

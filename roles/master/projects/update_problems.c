@@ -2,7 +2,6 @@
 #include "roles/master/projects/update_problems.h"
 
 #include "roles/compose/release/migrations.h"
-#include "roles/master/problems/image_moved.h"
 #include "roles/master/projects/update_rules.h"
 
 /* Clones and previews are there for migrations to fail. */
@@ -91,11 +90,9 @@ static void add_moved_images(struct problem_list *l, const struct project_record
 						     dom_text(row, "Service", ""));
 		if (!dom_find(row, "Update") || cstr_eq(dom_text(row, "Update", ""), "pinned"))
 			continue;
-		struct problem *p = problems_add(
-			l, PROBLEM_UPDATE_DEPLOYED, dom_text(service, "app", record->id),
-			"the registry has a newer image for %s", dom_text(row, "Image", ""));
-		p->rule = &problem_image_moved; /* of the same kind and topic */
-		p->remedy = p->rule->remedy;
+		(void)problems_add(l, PROBLEM_IMAGE_MOVED, dom_text(service, "app", record->id),
+				   "the registry has a newer image for %s",
+				   dom_text(row, "Image", ""));
 	}
 }
 
