@@ -13,9 +13,8 @@
 
 static const char preamble[] =
 	"# The recovery file of a cluster of dcos-node. It opens all backups and secrets, so keep\n"
-	"# it outside the cluster, as you keep a password. If all servers are lost, install "
-	"restic\n"
-	"# on a new server, and run there as root:\n"
+	"# it outside the cluster, as you keep a password. If all servers are lost, install\n"
+	"# restic on a new server, and run there as root:\n"
 	"#\n"
 	"#   dcos-node install server --restore THIS-FILE\n"
 	"#\n"

@@ -231,8 +231,7 @@ static int review_projects(struct recovery_run *r, struct err *e)
 		dom_put_bool(p, "lacks", has_lost_volume(p, dom_find(volumes, "volumes")));
 		if (dom_find(p, "fitting") && !dom_true(p, "lacks"))
 			printf("Warning: the data of %s is of release %s, and its code is newer. "
-			       "To "
-			       "return the code too, run `dcos compose rollback %s %s %s`\n",
+			       "To return the code too, run `dcos compose rollback %s %s %s`\n",
 			       dom_text(p, "id", ""), dom_text(p, "fitting", ""),
 			       project_flag(r, p), group_flag(r, p), dom_text(p, "fitting", ""));
 	}
@@ -419,8 +418,7 @@ static int cmd_recover(struct cli *c, struct err *e)
 		return e->code;
 	if (takes_over && !ends)
 		printf("\nBackups and DNS hooks stay paused, as the old servers may still run. "
-		       "Once "
-		       "those are gone for good,\n%srun: dcos backup recover --yes %s\n",
+		       "Once those are gone for good,\n%srun: dcos backup recover --yes %s\n",
 		       may_end ? "" : "and the causes above are removed (or add --partial), ",
 		       c->args[0]);
 	c->exit_code = r.is_partial ? RECOVERY_EXIT_PARTIAL : 0;

@@ -181,13 +181,14 @@ static bool may_ask(const struct cli *c)
 	return !c->flags.yes && !c->flags.dry_run && isatty(STDIN_FILENO);
 }
 
-static int ask(struct guard_order *o, const char *question, char **out, struct err *e)
+/* *out is a member of the flags, which own their texts. */
+static int ask(const char *question, char **out, struct err *e)
 {
 	AUTO_FREE char *typed = NULL;
 	if (term_ask(question, false, &typed, e) != 0)
 		return e->code;
 	const struct str text = str_trim(str_of(typed));
-	*out = text.len > 0 ? arena_str(o->arena, text) : NULL;
+	*out = text.len > 0 ? str_dup(text) : NULL;
 	return 0;
 }
 
@@ -197,7 +198,7 @@ static int choose_by_address(struct guard_order *o, const char *name, const char
 {
 	const struct dom *row = row_named(o, name);
 	const bool is_missing = is_chosen(o, name) && !*address && !has(row, "state", "on");
-	if (is_missing && may_ask(o->cli) && ask(o, question, address, e) != 0)
+	if (is_missing && may_ask(o->cli) && ask(question, address, e) != 0)
 		return e->code;
 	if (is_missing && !*address && o->cli->argc > 0)
 		return err_set(e, E_USAGE, "%s needs an address; run `%s`", name,
@@ -214,13 +215,13 @@ static int choose_addresses(struct guard_order *o, struct err *e)
 			      "Repository for backups, such as s3:HOST/BUCKET (Enter skips)",
 			      &f->restic, e) != 0 ||
 	    (f->restic && !has_repository && !f->restic_env &&
-	     ask(o, "File with its credentials, as NAME=VALUE lines (Enter skips)", &f->restic_env,
+	     ask("File with its credentials, as NAME=VALUE lines (Enter skips)", &f->restic_env,
 		 e) != 0))
 		return e->code;
 	if (choose_by_address(o, "alerts", "URL of a chat, webhook or mail server (Enter skips)",
 			      &f->alert_url, e) != 0 ||
 	    (f->alert_url && cstr_starts(f->alert_url, "smtp") && !f->to && may_ask(o->cli) &&
-	     ask(o, "Recipient of the e-mails", &f->to, e) != 0))
+	     ask("Recipient of the e-mails", &f->to, e) != 0))
 		return e->code;
 	return choose_by_address(o, "heartbeat", "URL of an outside monitor (Enter skips)",
 				 &f->heartbeat_url, e);
@@ -238,10 +239,9 @@ static void choose_backups(struct guard_order *o)
 	if (!proposed || !is_chosen(o, "backups"))
 		return;
 	if (!f->backup_store)
-		f->backup_store = (char *)proposed;
+		f->backup_store = xstrdup(proposed);
 	if (!f->passphrase_file)
-		f->passphrase_file =
-			arena_printf(o->arena, "%s/dcos-passphrase", home ? home : "/root");
+		f->passphrase_file = xasprintf("%s/dcos-passphrase", home ? home : "/root");
 }
 
 static void print_plan(const struct guard_order *o)

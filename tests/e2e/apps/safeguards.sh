@@ -40,6 +40,12 @@ notes() { # NAME
 	up
 }
 
+test_the_plan_proposes_a_store_and_a_passphrase() {
+	dcos safeguards on --dry-run >"$WORK/said"
+	said 'The store is .*:/var/backups/dcos'
+	said "The passphrase is in $HOME/dcos-passphrase"
+}
+
 test_a_cluster_that_never_ran_it_has_none() {
 	notes notes
 	dcos compose strict on
