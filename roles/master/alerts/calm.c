@@ -106,6 +106,14 @@ static struct problem *server_of(struct problem_list *out, size_t servers, const
 	return s;
 }
 
+/* The ledger repeats no message, so a part that comes much later would never be told. */
+static bool is_too_late(const struct problem *p, const struct problem *s,
+			const struct alert_ledger *l)
+{
+	const struct alert *told = s ? map_find_c(&l->alerts, s->key) : NULL;
+	return told && !told->ended && p->rule_since_us > told->since_us + CALM_REBUILD_US;
+}
+
 static void add_part(struct problem_list *out, struct problem *s, const struct problem *p)
 {
 	const bool is_due = is_urgent(p) && due_us(p) <= out->unix_us - ALERT_AFTER_US;
@@ -176,7 +184,7 @@ void calm_list(struct problem_list *out, const struct calm_facts *f, const struc
 			struct problem *s = may_merge(p, l) ? server_of(out, servers, p) : NULL;
 			if (is_urgent(p) != (round == 0))
 				continue;
-			if (!s)
+			if (!s || is_too_late(p, s, l))
 				add_alone(out, p);
 			else if (p->listed_us != 0 && !ledger_excuses(p, f->silences, all->unix_us))
 				add_part(out, s, p);

@@ -399,6 +399,21 @@ TEST(alerts, a_calm_warning_turns_critical_when_a_site_follows_its_server)
 	TRUE(cstr_starts(last, "critical: n1 server-outage\n"));
 }
 
+static void power_cut_with_two_sites(void)
+{
+	power_cut_with_site();
+	problems_add(&list, PROBLEM_APP_DOWN, "/blog/web", "no instance")->node = "n1";
+}
+
+TEST(alerts, an_open_calm_message_hides_no_later_outage_of_its_server)
+{
+	receive_calmly();
+	pass(600, power_cut_with_site);
+	pass(64, power_cut_with_two_sites);
+	EQ_INT(messages, 2);
+	TRUE(cstr_starts(last, "critical: /blog/web app-down\n"));
+}
+
 TEST(alerts, a_calm_receiver_hears_only_of_outages_that_last)
 {
 	receive_calmly();
