@@ -39,9 +39,10 @@ static int send_pings(const char *device, const struct sock_addr *to)
 	    setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, device, (socklen_t)strlen(device)) != 0 ||
 	    connect(fd, &to->sa, to->len) != 0)
 		return -1;
-	send_ping(fd, sizeof(struct iphdr) + sizeof(struct icmphdr));
 	for (int i = 0; i < FULL_PINGS; i++)
 		send_ping(fd, (size_t)link.ifr_mtu);
+	/* Last, or a firewall that limits pings would seem to drop only the full ones. */
+	send_ping(fd, sizeof(struct iphdr) + sizeof(struct icmphdr));
 	return MOVE_FD(fd);
 }
 
