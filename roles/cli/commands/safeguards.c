@@ -18,8 +18,9 @@
 struct guard_order {
 	struct cli *cli;
 	struct arena *arena;
-	struct dom *list;   /* the leader's last answer */
-	struct dom *chosen; /* the names of the safeguards to switch */
+	struct dom *list;    /* the leader's last answer */
+	struct dom *chosen;  /* the names of the safeguards to switch */
+	bool has_repository; /* from before this command; known only if one is given now */
 };
 
 static int exchange(struct guard_order *o, const struct dom *change, struct err *e)
@@ -227,6 +228,23 @@ static int choose_addresses(struct guard_order *o, struct err *e)
 				 &f->heartbeat_url, e);
 }
 
+/* If the new repository failed its test, the credentials of the old one could not be put back. */
+static int check_repository(struct guard_order *o, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	const char *wanted = o->cli->flags.restic;
+	if (!wanted || client_get(o->cli, "/dcos/v1/backups", &a, e) != 0)
+		return wanted ? e->code : 0;
+	const char *present = json_str(answer_json(&a), "schedule.restic", NULL);
+	o->has_repository = present;
+	if (present && !cstr_eq(present, wanted))
+		return err_set(
+			e, E_CONFLICT,
+			"the backups have another repository already; leave out --restic, or "
+			"change it with `dcos backup schedule --restic`");
+	return 0;
+}
+
 /* A schedule that exists stays as it is, also if it is paused. */
 static void choose_backups(struct guard_order *o)
 {
@@ -296,7 +314,6 @@ static bool run(struct guard_order *o, char *group, char *verb, char *argument,
 static void switch_backups_on(struct guard_order *o)
 {
 	const struct cli_flags *f = &o->cli->flags;
-	const bool had_repository = has(row_named(o, "off-site"), "state", "on");
 	const struct cli_flags schedule = { .backup_store = f->backup_store,
 					    .passphrase_file = f->passphrase_file,
 					    .restic = f->restic,
@@ -306,7 +323,7 @@ static void switch_backups_on(struct guard_order *o)
 	local.restic = "";
 	local.restic_env = NULL;
 	if ((is_chosen(o, "backups") || f->restic) &&
-	    !run(o, "backup", "schedule", NULL, schedule) && f->restic && !had_repository) {
+	    !run(o, "backup", "schedule", NULL, schedule) && f->restic && !o->has_repository) {
 		puts("Going on without a copy off site.");
 		(void)run(o, "backup", "schedule", NULL, local);
 	}
@@ -325,6 +342,10 @@ static void add_receiver(struct guard_order *o, char *url, struct cli_flags flag
 	struct dom *taken = dom_new(o->arena, DOM_LIST);
 	dom_each(dom_json_read(o->arena, json_at(answer_json(&a), "receivers")), receiver)
 		dom_put_text(taken, NULL, dom_text(receiver, "name", ""));
+	if (dom_lists(taken, name) && has(row_named(o, name), "state", "on")) {
+		printf("Receiver %s stays as it is; `dcos alert add` adds another.\n", name);
+		return;
+	}
 	for (int number = 2; dom_lists(taken, flags.name); number++)
 		flags.name = arena_printf(o->arena, "%s-%d", name, number);
 	if (run(o, "alert", "add", url, flags))
@@ -402,7 +423,8 @@ int safeguards_cmd_on(struct cli *c, struct err *e)
 	const struct cli_flags *f = &c->flags;
 	if (f->compose.project)
 		return switch_project(&o, true, e);
-	if (choose_named(&o, true, e) != 0 || choose_addresses(&o, e) != 0)
+	if (choose_named(&o, true, e) != 0 || choose_addresses(&o, e) != 0 ||
+	    check_repository(&o, e) != 0)
 		return e->code;
 	choose_backups(&o);
 	print_plan(&o);

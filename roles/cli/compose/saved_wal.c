@@ -21,8 +21,9 @@ static int protect_database(struct cli *c, const char *id, struct err *e)
 			       .no_standby = true,
 			       .dry_run = true };
 	const int rc = cli_volumes_run(c, &o, -1, &plan, e);
-	if (!cstr_eq(json_str(answer_json(&plan), "method", NULL), "postgres"))
-		return E_NOTFOUND;
+	const char *method = json_str(answer_json(&plan), "method", NULL);
+	if (!cstr_eq(method, "postgres"))
+		return rc != 0 && !method ? E_IO : E_NOTFOUND;
 	o.dry_run = false;
 	return rc != 0 || cli_volumes_run(c, &o, -1, NULL, e) != 0 ? E_IO : 0;
 }

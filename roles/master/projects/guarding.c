@@ -12,7 +12,7 @@ static const int64_t look_after_s[] = { 30, 240, 1800, 24 * 3600LL };
 
 static bool needs_copy(const volume_Volume *v, const char *project)
 {
-	return summary_is_of_project(v, project) && !select_is_database(v) && !v->subvolume;
+	return summary_is_of_project(v, project) && !v->subvolume;
 }
 
 const char *guarding_misfit(const struct master *m, const struct project_record *record)

@@ -77,6 +77,9 @@ static void find_off_site(const struct guard_survey *s, struct guard_tally *t)
 		lacks(t, "no backup is being sent to %s", b->schedule->restic);
 		t->command = b->schedule->paused ? "dcos backup schedule --resume"
 						 : "dcos backup create";
+	} else if (b->status->error) {
+		lacks(t, "the last backup has failed");
+		t->command = "dcos backup create";
 	} else {
 		count(t, true);
 	}

@@ -94,6 +94,13 @@ test_it_takes_the_addresses_later() {
 	restic -r "$WORK/off-site" -p "$WORK/pass" snapshots --json | jq -e 'length > 0'
 }
 
+test_a_repetition_doubles_no_receiver_and_replaces_no_repository() {
+	guard on --yes --alert $hooks/chat --restic "$WORK/off-site"
+	said 'Receiver alerts stays as it is'
+	refused 'another repository already' dcos safeguards on --yes --restic /dev/null/repository
+	are on off-site
+}
+
 test_a_bad_update_is_undone_with_one_command() {
 	cd "$WORK/notes"
 	inside web sh -c 'echo kept >/data/note'
