@@ -31,6 +31,7 @@
 #define OUTPUT_BYTES_MAX (64 * MIB)
 /* restic retries for a quarter of an hour, also if a bucket does not exist. */
 #define ANSWER_MS        (45 * 1000)
+#define CLOCK_SKEW_US    (5 * MINUTE)
 #define FORGET_MAX       20 /* snapshots at a time; more than are added between two times */
 #define NO_LIMIT         (-1)
 
@@ -241,11 +242,19 @@ int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *
 static int forget_oldest(const char *tag, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	yyjson_val *all;
+	AUTO_BUF struct buf future = BUF_INIT;
+	yyjson_val *all, *snapshot;
+	size_t i, n;
 	if (ask_restic(&a, 4 * ANSWER_MS,
 		       CACHED_WORDS("snapshots", "--json", "--no-lock", "--tag", tag), &all,
 		       e) != 0)
 		return e->code;
+	/* restic goes by dates, so a snapshot of a wrong clock would stay the latest for good. */
+	yyjson_arr_foreach(all, i, n, snapshot)
+		if (time_of(snapshot) > time_unix_us() + CLOCK_SKEW_US)
+			buf_printf(&future, "%s\n", json_str(snapshot, "id", ""));
+	if (future.len > 0)
+		return run_on(&a, CACHED_WORDS("forget"), &future, e);
 	const size_t count = yyjson_arr_size(all);
 	const char *keep =
 		arena_printf(&a, "--keep-last=%zu", count > FORGET_MAX ? count - FORGET_MAX : 1);

@@ -37,13 +37,15 @@ struct recovery_run {
 };
 
 /* Any failure has been printed, and makes the recovery partial. */
-static void run_dcos(struct recovery_run *r, const char *const *argv)
+static bool run_dcos(struct recovery_run *r, const char *const *argv)
 {
 	const struct spawn_spec spec = { .path = "/proc/self/exe",
 					 .argv = argv,
 					 .fds = { SPAWN_NULL, STDOUT_FILENO, STDERR_FILENO } };
 	(void)fflush(stdout);
-	r->is_partial |= spawn_run(spec, NULL) != 0;
+	const bool has_worked = spawn_run(spec, NULL) == 0;
+	r->is_partial |= !has_worked;
+	return has_worked;
 }
 
 static int get(struct recovery_run *r, const char *path, struct dom **out, struct err *e)
@@ -296,14 +298,18 @@ static int succeed_old_servers(struct recovery_run *r, const struct dom *old, st
 	AUTO_ANSWER struct answer a = { 0 };
 	struct dom *hooks;
 	dom_each(old, node) {
-		run_dcos(r, DCOS("node", "decommission", "--yes", node->key));
+		if (!run_dcos(r, DCOS("node", "decommission", "--yes", node->key)))
+			return err_set(e, E_IO,
+				       "the old server %s was not removed; repeat this command",
+				       node->text);
 		printf("Removed the old server %s\n", node->text);
 	}
 	if (get(r, "/dcos/v1/address-hooks", &hooks, e) != 0)
 		return e->code;
 	dom_each(hooks, hook)
 		if (cstr_eq(dom_text(hook, "state", ""), "paused"))
-			run_dcos(r, DCOS("domain", "hook", "resume", dom_text(hook, "name", "")));
+			(void)run_dcos(
+				r, DCOS("domain", "hook", "resume", dom_text(hook, "name", "")));
 	if (client_call(r->cli, PUT, "/kv/v1/keys/" RECOVERY_KEY_CONFIRMED,
 			arena_printf(r->arena, "%lld", (long long)r->restored_us), NULL, &a,
 			e) != 0)

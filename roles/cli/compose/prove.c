@@ -10,6 +10,7 @@
 #include "roles/compose/release/trial_rules.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/proofs.h"
+#include "roles/mesos/recovery_file.h"
 
 #define KEYS_PATH  "/kv/v1/keys/"
 #define STEADY_US  (5 * SEC)
@@ -483,9 +484,18 @@ static int prove_recovery(struct cli *c, const struct proved_backup *b, size_t *
 static int check_recovery(struct cli *c, const struct proved_backup *b, size_t *counts,
 			  struct err *e)
 {
-	if (b->is_off_site)
-		return c->flags.backup ? 0 : prove_recovery(c, b, counts, e);
-	return is_recorded(&c->flags) ? put_key(c, PROOFS_KEY_DAMAGE, NULL, NULL, e) : 0;
+	AUTO_ANSWER struct answer a = { 0 };
+	if (!b->is_off_site)
+		return is_recorded(&c->flags) ? put_key(c, PROOFS_KEY_DAMAGE, NULL, NULL, e) : 0;
+	if (c->flags.backup)
+		return 0;
+	if (client_call(c, GET, RECOVERY_PATH, NULL, (const int[]){ 404, 0 }, &a, e) != 0)
+		return e->code;
+	if (a.status != 404)
+		return prove_recovery(c, b, counts, e);
+	/* That leader would accept the operation, and read nothing. */
+	trial_say("The cluster's state is not checked, as the leading master is older than 0.6.0");
+	return 0;
 }
 
 /* ---- the command ---- */

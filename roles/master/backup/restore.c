@@ -28,6 +28,7 @@
 #define PARTIAL "restore.partial"
 #define FETCHED "restore.fetched"        /* in the state directory: what has come from off site */
 #define STATES_TRIED 5
+#define FETCHES_TRIED 3
 
 struct restore_config {
 	struct node_config common;       /* first */
@@ -227,7 +228,12 @@ static int restore_off_site(struct node *n, struct restore_config *c, const char
 		(void)fprintf(stderr, "Fetching the cluster's state, keys and images of %s\n", s->id);
 		if (file_remove_tree(dir, e) != 0 || node_mkdirs(dir, 0700, e) != 0)
 			return e->code;
-		const bool is_whole = fetch_file(&a, &given, s, dir, &file, &damage) == 0;
+		bool is_whole = false;
+		for (int i = 0; i < FETCHES_TRIED && !is_whole; i++)
+			is_whole = fetch_file(&a, &given, s, dir, &file, &damage) == 0;
+		struct fetch_state *again;       /* a repository that has gone silent is not damaged */
+		if (!is_whole && fetch_list(&a, &given, &again, e) != 0)
+			return err_wrap(e, "the repository of '%s' cannot be read", path);
 		const int rc = is_whole || c->salvage ? restore_file(n, c, path, file, e) : E_CORRUPT;
 		if (rc == 0 || (is_whole && rc != E_CORRUPT))
 			return rc;

@@ -69,8 +69,10 @@ static int let_go(const struct store_survey *v, const struct stored_copy *copy)
 	if (shelf_read(v->shelf, copy->id, &b) != 0)
 		return j->err.code;
 	if (shelf_check_files(&v->far, &b) != 0)
-		return err_wrap(&j->err, "the backup %s stays local, as it cannot be read off site",
-				copy->id);
+		return err_set(&j->err, j->err.code,
+			       "the backup %s stays local, as it cannot be read off site: %.200s; "
+			       "repair the repository, or run `dcos backup remove %s`",
+			       copy->id, arena_strdup(j->arena, j->err.text), copy->id);
 	if (shelf_keep_only_list(v->shelf, copy->id) != 0)
 		return j->err.code;
 	leader_say(j, "The backup %s is verified off site, so its local copy has gone", copy->id);

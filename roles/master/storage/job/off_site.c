@@ -91,9 +91,11 @@ void off_site_introduce(const struct shelf *s)
 			   "and repeat this command",
 			   j->err.text);
 	else if (!o->force) /* a recovery has taken these settings from the file */
-		leader_say(j,
-			   "The repository works. Run `" RECOVERY_FILE_COMMAND " ~/recovery`, "
-			   "and keep that file outside the cluster, in place of any earlier one");
+		leader_say(
+			j,
+			"The repository works. Run `" RECOVERY_FILE_COMMAND " ~/recovery`, "
+			"and keep that file outside the cluster. Keep an earlier file too, until "
+			"the backups of its repository and passphrase are of no more use");
 }
 
 int off_site_forget_repository(struct volume_job *j)

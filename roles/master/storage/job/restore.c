@@ -46,7 +46,7 @@ static int send_archive(const struct shelf *shelf, const volume_Backup *b,
 				    stage);
 	struct volume_job *j = shelf->job;
 	/* restic checks what it delivers, so a file off site is not fetched twice. */
-	const bool checks = !shelf->off_site && !j->operation->force;
+	const bool checks = !shelf->off_site && !b->off_site && !j->operation->force;
 	const bool relays = !stage->first.end;
 	const volume_Ask get = shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file);
 	const volume_Ask add_up = shelf_ask(shelf, volume_Ask_Verb_SUM, b->id, copy->file);
