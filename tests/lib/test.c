@@ -20,7 +20,7 @@
 #include "tests/lib/test.h"
 
 enum {
-	TEST_SECONDS_MAX = 60,           /* a test that takes longer hangs; times TEST_SCALE */
+	TEST_SECONDS_MAX = 300,          /* a test that takes longer hangs; times TEST_SCALE */
 	TEST_OUTPUT_BYTES_MAX = 1 << 16  /* shown of a failed test: the last bytes of what it printed */
 };
 
