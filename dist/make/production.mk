@@ -30,7 +30,7 @@ RUN_wordpress = APP=wordpress THREE_SERVERS= bash tests/applications/life.sh
 RUN_take-over = ONLY="is_protected|takes_over" bash tests/faults/postgres_two_servers.sh
 SERVER_RUNS = $(patsubst %,$(B)/runs/%.sh,weather-12 weather-21 wordpress take-over grid)
 $(SERVER_RUNS): $(B)/runs/%.sh: dist/make/production.mk
-	$(Q)mkdir -p $(@D) && echo 'exec env E2E_NAME=$* E2E_CPU_SHARES=$(if $(filter weather-%,$*),3000,1024) $(RUN_$*)' > $@
+	$(Q)mkdir -p $(@D) && echo 'exec env E2E_NAME=$* E2E_CPU_SHARES=$(if $(filter weather-% wordpress,$*),3000,1024) $(RUN_$*)' > $@
 
 prepare-tests test-long: $(D)/servers/wordpress/index.json $(D)/servers/mariadb/index.json
 test-long: $(SERVER_ROOT) $(SERVER_IMAGES)
