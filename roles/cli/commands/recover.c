@@ -256,7 +256,7 @@ static int restore_volumes(struct recovery_run *r, bool *out_are_back, struct er
 
 /* ---- the old servers ---- */
 
-/* The store begins anew on another server if its own is gone. */
+/* If the former server of the store is gone, an empty store begins on another. */
 static char *choose_store(struct recovery_run *r, const struct dom *nodes, const char *former)
 {
 	struct str dir = str_of(former);

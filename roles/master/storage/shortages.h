@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Names what a node is running out of (roles/mesos/supplies.h), and who has taken it. */
+/* Names what a node is running out of (roles/mesos/supplies.h), and its largest user. */
 #pragma once
 
 #include "proto/volume.pb.h"
