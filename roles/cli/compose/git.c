@@ -455,7 +455,7 @@ static int store_production(struct project *p, yyjson_val *shown, const char *pa
 	struct dom *patch = common_settings(p);
 	/* To look at the file in an editor is not to approve of another user's text. */
 	const bool adopts =
-		json_at(shown, "editor") && cstr_eq(p->cli->command, "compose production set");
+		json_at(shown, "editors.0") && cstr_eq(p->cli->command, "compose production set");
 	const bool has_files = dom_first(dom_find(patch, "files"));
 	if (!cstr_eq(buf_cstr(&text), json_str(shown, "text", "")) || adopts) {
 		struct dom *file = dom_open(patch, "production", DOM_MAP);

@@ -27,9 +27,7 @@ static void write_sources(struct buf *out, yyjson_val *project)
 	write_list(out, "Domain", json_at(project, "domains"));
 	yyjson_obj_foreach(json_at(project, "standIns"), i, n, path, value)
 		buf_printf(out, "Stand-in %s\n", yyjson_get_str(path));
-	if (json_at(project, "production.editor"))
-		buf_printf(out, "Limited to the rights of %s\n",
-			   json_str(project, "production.editor", ""));
+	write_list(out, "Limited to the rights of", json_at(project, "production.editors"));
 }
 
 void production_print(yyjson_val *project)

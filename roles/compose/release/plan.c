@@ -169,9 +169,9 @@ void release_plan_define(struct release_plan *p, yyjson_val *compared)
 const char *release_plan_path(struct release_plan *p, const char *query)
 {
 	struct arena *a = &p->compose.arena;
-	const char *editor = json_str(p->in->order, "inherited.editor", NULL);
-	if (editor)
-		query = arena_printf(a, "%s&alsoFor=%s", query, compose_survey_quote(a, editor));
+	dom_each(dom_json_read(a, json_at(p->in->order, "inherited.editors")), editor)
+		query = arena_printf(a, "%s&alsoFor=%s", query,
+				     compose_survey_quote(a, editor->text));
 	return arena_printf(a, COMPOSE_MARATHON "/v2/groups?partialUpdate=true&managedBy=%s%s%s",
 			    compose_survey_quote(a, compose_set_name(&p->compose, p->to.group)),
 			    p->removed->first ? "&prune=true" : "", query);

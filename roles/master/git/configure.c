@@ -162,16 +162,16 @@ static bool concerns_production(const struct git_change *c, const struct git_pro
 	       cstr_eq(dom_text(git_agenda_row(p->record, p->id), "state", ""), GIT_FAILED);
 }
 
-/* Pushes then deploy only what that user could deploy too. */
+/* Pushes then deploy only what each of these users could deploy too. */
 static void note_editor(const struct git_change *c, struct dom *record)
 {
 	const struct access_door *door = iam_door(c->git->master->iam, IAM_ADMINROUTER);
 	const bool is_administrator = access_sees(door, c->req, SUPERUSER_RID, MAY_FULL);
 	if (is_administrator && json_at(c->patch, "production"))
-		dom_remove(record, dom_find(record, "editor"));
-	else if (!is_administrator &&
+		dom_remove(record, dom_find(record, "editors"));
+	else if (!is_administrator && !dom_lists(dom_find(record, "editors"), c->req->uid) &&
 		 (yyjson_is_obj(json_at(c->patch, "production")) || json_at(c->patch, "set")))
-		dom_put_text(record, "editor", c->req->uid);
+		dom_put_text(dom_open(record, "editors", DOM_LIST), NULL, c->req->uid);
 }
 
 /* The save copies what is put into the record here. */

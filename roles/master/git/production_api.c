@@ -44,7 +44,7 @@ struct dom *git_production_describe(const struct git_project *p, struct arena *a
 	dom_put_bool(out, "whole", is_whole);
 	dom_put_bool(out, "edited", edited);
 	dom_put_bool(out, "chosen", is_named || last || is_whole);
-	dom_put_text(out, "editor", dom_text(p->record, "editor", NULL));
+	put_list(out, "editors", dom_find(p->record, "editors"));
 	put_list(out, "files",
 		 is_whole           ? NULL
 		 : dom_first(files) ? files

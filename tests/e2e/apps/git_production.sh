@@ -115,6 +115,11 @@ END
 	said 'drops the settings of the production file'
 }
 
+token_of() { # USER
+	curl -fsS --cacert "$GIT_SSL_CAINFO" -H 'Content-Type: application/json' -d "{\"uid\": \"$1\", \"password\": \"writer-secret\"}" \
+		https://192.168.65.90/acs/api/v1/auth/login | jq -r .token
+}
+
 test_an_edit_gives_no_right() {
 	local token
 	cd "$WORK/shop"
@@ -123,14 +128,19 @@ test_an_edit_gives_no_right() {
 	for right in adminrouter:service:marathon service:marathon:marathon:services:/{shop,box} registry:/box host:resources; do
 		dcos security org users grant writer "dcos:$right" full
 	done
-	token=$(curl -fsS --cacert "$GIT_SSL_CAINFO" -H 'Content-Type: application/json' -d '{"uid": "writer", "password": "writer-secret"}' \
-		https://192.168.65.90/acs/api/v1/auth/login | jq -r .token)
+	token=$(token_of writer)
 	DCOS_ACS_TOKEN=$token compose remote --set web.privileged=true
 	VISUAL=true compose production edit
 	refused 'grant writer dcos:host:privileged' compose production apply
+	dcos security org users create stronger --password writer-secret
+	for right in adminrouter:service:marathon service:marathon:marathon:services:/{shop,box} registry:/box host:{resources,privileged}; do
+		dcos security org users grant stronger "dcos:$right" full
+	done
+	DCOS_ACS_TOKEN=$(token_of stronger) compose remote --set web.environment.VERSION=1
+	refused 'grant writer dcos:host:privileged' compose production apply
 	DCOS_ACS_TOKEN=$token compose remote --set web.privileged --set web.environment.VERSION=2
 	ship
-	eval "$(said 'production set -' | cut -d'`' -f2)" 2>&1 | grep -x -- '- Limited to the rights of writer'
+	eval "$(said 'writer has changed.*production set -' | cut -d'`' -f2)" 2>&1 | grep -x -- '- Limited to the rights of writer'
 	compose exec web env | grep -x VERSION=2
 }
 

@@ -207,7 +207,8 @@ static int complete(struct git_job *j, const struct git_task *t, yyjson_val *pro
 	const char *parent = path_parent(&j->arena, j->id);
 	struct dom *inherited = dom_new(&j->arena, DOM_MAP);
 	if (is_edited || compose_rule_holds_for(production, COMPOSE_RULE_EDITORS_RIGHTS))
-		dom_put_text(inherited, "editor", dom_text(j->record, "editor", NULL));
+		dom_each(dom_find(j->record, "editors"), editor)
+			dom_put_text(dom_open(inherited, "editors", DOM_LIST), NULL, editor->text);
 	dom_put_bool(inherited, "repeated", t->is_repeated);
 	dom_put_bool(inherited, "dockerfile",
 		     !is_edited && dom_at(j->record, "settings.dockerfile"));

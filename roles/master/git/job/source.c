@@ -190,13 +190,13 @@ static void explain_settings(struct git_job *j, const struct git_call *call, boo
 			"A preview gets no package of production. Give it another URL with `dcos "
 			"compose previews on -e`, or make the database a service of the production "
 			"file");
-	if (!is_preview && dom_find(call->inherited, "editor"))
+	dom_each(is_preview ? NULL : dom_find(call->inherited, "editors"), editor)
 		git_leader_say(j,
-			       "%s has last changed the production file, so that user's rights "
+			       "%s has changed the production file, so that user's rights "
 			       "limit this deployment. "
 			       "An administrator who approves of the file ends that with `%s "
 			       "production show | %s production set -`",
-			       dom_text(call->inherited, "editor", ""), command_of(call),
+			       editor->text, command_of(call),
 			       command_of(call));
 	if (!is_preview && (is_whole || dom_find(settings, "production")))
 		git_leader_say(j, "The production file applies; `%s production show` prints it",

@@ -7,7 +7,7 @@
  *     logins         follow, previews: deploy tokens
  *     wishes         times: production, previews, force (deploy again), domains, source (were set), remove.ID
  *     logs           the id of the project or a preview -> the end of its last output
- *     editor         the last user who changed the production file, unless an administrator has saved it
+ *     editors        the users who have changed the production file since an administrator saved it
  *     forgotten      the record goes with its last preview
  *     state          written by the job that has the project's turn, and by git_agenda_follow:
  *       deployments    the id of the project or a preview -> its row in dist/docs/git-api.md

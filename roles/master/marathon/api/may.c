@@ -17,6 +17,7 @@
 #define EVENTS "dcos:service:marathon:marathon:admin:events"
 #define READS_METRICS "identity:metrics"
 #define RID_ROOM 1024
+#define AUTHORS_MAX 32                       /* each costs a check of the whole change */
 
 static bool is_enforced(const struct marathon *ma)
 {
@@ -298,19 +299,28 @@ static bool permits_change(const struct access_door *door, const struct change *
 	return permits_host_use(door, c) && shared_names_permit(door, c);
 }
 
-/* A dry run can ask whether the user who wrote the definitions may make the change too. */
-static bool permits_author(const struct access_door *door, const struct change *c)
+/* A dry run can ask whether the users who wrote the definitions may make the change too. */
+static bool permits_authors(const struct access_door *door, const struct change *c)
 {
 	struct http_req *r = c->req;
-	const struct str author = http_query(r, "alsoFor");
 	const char *client = r->uid;
-	if (!client || author.len == 0 || !str_is_text(author) || !http_query_bool(r, "dryRun", false))
+	if (!client || !http_query_bool(r, "dryRun", false))
 		return true;
 	struct access_door asked = *door;       /* the audit log must show who has asked */
 	asked.name = arena_printf(&r->arena, "%s-asked-by:%s", door->name, client);
-	r->uid = arena_str(&r->arena, author);
-	if (!permits_change(&asked, c))
-		return false;
+	for (size_t i = 0;; i++) {
+		const struct str author = http_query_n(r, "alsoFor", i);
+		if (author.len == 0 || !str_is_text(author))
+			break;
+		if (i == AUTHORS_MAX) {
+			http_reply_message(r, 400, "more than %d users have edited these definitions; let an administrator "
+					   "save them", AUTHORS_MAX);
+			return false;
+		}
+		r->uid = arena_str(&r->arena, author);
+		if (!permits_change(&asked, c))
+			return false;
+	}
 	r->uid = client;
 	return true;
 }
@@ -318,5 +328,5 @@ static bool permits_author(const struct access_door *door, const struct change *
 bool may_change(const struct change *c)
 {
 	const struct access_door *door = iam_door(c->ma->master->iam, IAM_MARATHON);
-	return permits_change(door, c) && permits_author(door, c) && !quota_refuses(c);
+	return permits_change(door, c) && permits_authors(door, c) && !quota_refuses(c);
 }

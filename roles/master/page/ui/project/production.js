@@ -11,7 +11,7 @@ import { saveGit } from './git.js';
 import { GIT, plainly, wordsOf } from './model.js';
 
 /** @typedef {import('./model.js').Project} Project */
-/** @typedef {{ text: string, version: string, whole: boolean, chosen: boolean, editor?: string, files: string[], profiles: string[] }} File */
+/** @typedef {{ text: string, version: string, whole: boolean, chosen: boolean, editors: string[], files: string[], profiles: string[] }} File */
 /** @typedef {Partial<Record<'text' | 'version' | 'files' | 'profiles', string>>} Edits */
 
 /** @type {(id: string) => Promise<File>} */
@@ -84,7 +84,7 @@ function Editor({ project, file }) {
 		: html`<${Field} label="Applies to these files of the repository" at="files" errors=${[]} ...${bind('files', file.files.join(' '))} placeholder="compose.yaml" />`;
 	return html`<div class="pair">${files}<${Field} label="Profiles" at="profiles" errors=${[]} ...${bind('profiles', file.profiles.join(' '))} /></div>
 		<${Code} yaml label="Production file" ...${bind('text', file.text)} />
-		${file.editor && html`<p class="quiet">Pushes deploy only what ${file.editor}, who has last changed this file, may deploy too.</p>`}
+		${file.editors.map((user) => html`<p class="quiet">${user} has changed this file, so pushes deploy only what that user may deploy too.</p>`)}
 		<div class="buttons">${edits.version && html`<${Act} run=${done}>Discard<//>`}
 			<button class="primary" disabled=${!edits.version} onClick=${() => openDialog(Save, { project, file, edits, done })}>Review…</button></div>`;
 }
