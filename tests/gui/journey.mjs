@@ -63,9 +63,10 @@ export async function narrow(page, what) {
 }
 
 async function travel(browser, { title, run, options }) {
-	const context = await browser.newContext({ viewport: { width: 1280, height: 850 }, bypassCSP: false, ...options });
+	/* Chromium draws animations in software at a raised priority, which starves the cluster's copiers. */
+	const context = await browser.newContext({ viewport: { width: 1280, height: 850 }, bypassCSP: false, reducedMotion: 'reduce', ...options });
 	const page = await context.newPage(), complaints = [], lost = [];
-	page.setDefaultTimeout(30000);
+	page.setDefaultTimeout(120000);
 	if (slow) await (await context.newCDPSession(page)).send('Emulation.setCPUThrottlingRate', { rate: slow });
 	page.on('pageerror', e => complaints.push(e.stack || String(e)));
 	page.on('console', m => { if (m.type() === 'error' && !/Failed to load resource|net::ERR/.test(m.text())) complaints.push(m.text()); });

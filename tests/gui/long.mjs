@@ -117,7 +117,6 @@ journey('on a slow connection the first view comes, stays usable, and follows th
 	const wire = await context.newCDPSession(page);
 	await wire.send('Network.enable');
 	await wire.send('Network.emulateNetworkConditions', { offline: false, latency: 400, downloadThroughput: 50000, uploadThroughput: 20000 });
-	page.setDefaultTimeout(60000);
 	await page.reload();
 	await press(page, 'DC/OS views');
 	await page.getByRole('link', { name: 'Services', exact: true }).click();
