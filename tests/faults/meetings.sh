@@ -39,7 +39,7 @@ prepare() {
 }
 
 overlap() {
-	[[ $first = @(export|update) ]] || pause_agent
+	[[ $first = @(export|update) ]] || pause_copiers
 	as_ann "run_$first" &
 	commands=($!)
 	eventually 20 is_running "$held"
@@ -52,7 +52,7 @@ overlap() {
 	[ "$twist" != logout ] || as_ann dcos auth logout
 	# An export would wait five minutes for its client.
 	[ "$first-$twist" != export-logout ] || work '.[] | select(.user == "ann").cancel' | tail -1 | xargs sh -c
-	[ -z "${PAUSED:-}" ] || resume_agent
+	[ -z "${PAUSED:-}" ] || resume_copiers
 	touch go
 	[ "$twist" != election ] || kill_leader
 }

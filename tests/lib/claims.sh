@@ -52,13 +52,19 @@ work() { # JQ-FILTER, on the work of the project and of the whole cluster
 is_running() { work "any(.project and .kind == \"$1\" and .state == \"running\")"; }
 is_at_rest() { work 'all(.state == "interrupted")'; }
 
-# Every operation needs the volume's agent, so none ends while that agent is paused.
-pause_agent() {
-	PAUSED=$(pid_of a1 agent)
-	kill -STOP "$PAUSED"
-	trap resume_agent EXIT
+# Every operation needs a copier on the volume's agent. Each program that the agent starts waits at its first
+# system calls, while the agent itself keeps answering.
+pause_copiers() {
+	strace -f -p "$(pid_of a1 agent)" -e trace=set_tid_address -e inject=set_tid_address:delay_enter=600s 2>"$WORK/strace" &
+	PAUSED=$!
+	trap resume_copiers EXIT
+	eventually 5 grep attached "$WORK/strace"
 }
-resume_agent() { kill -CONT "$PAUSED"; }
+resume_copiers() {
+	trap - EXIT
+	kill -KILL "$PAUSED"
+	rm "$WORK/strace"
+}
 kill_leader() {
 	local node pid
 	node=$(dcos-node status --state-dir "$WORK/state" --json | jq -r '.leader as $ip | .masters[] | select(.ip == $ip).node')
