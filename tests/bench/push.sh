@@ -17,17 +17,13 @@ by_up() { dcos compose up -d --build --builder cluster; }
 by_docker() { docker build -t site . && docker_compose up -d --no-build; }
 is_live() { "$1" curl -fsS -m 5 "http://$2:8000/page" | cmp - page; } # WHERE HOST
 
-# Of all the test's processes, which includes the idle side and the visitor.
-processor_ms() { awk '$1 == "usage_usec" { printf "%d", $2 / 1000 }' "$(findmnt -nft cgroup2 -o TARGET)/cpu.stat"; }
-
 ms_until_live() { # DEPLOY WHERE HOST
-	local start used
+	local start
 	revise "$(now_ms)"
-	start=$(now_ms) used=$(processor_ms)
+	start=$(now_ms)
 	"$1" 2>&1 | stamp >>"$WORK/commands.log" &
 	eventually 60 is_live "$2" "$3" >&2 || exit
 	echo $(($(now_ms) - start))
-	echo $(($(processor_ms) - used)) >>"$WORK/$1.processor"
 	wait $! || exit
 }
 
@@ -67,15 +63,15 @@ END
 git init -q -b main
 git config http.version HTTP/1.1
 git remote add dcos "$(dcos compose remote)"
-for _ in warm-up {1..9}; do
-	ms_until_live by_push env "$agent" >>"$WORK/ours"
-	ms_until_live by_up env "$agent" >>"$WORK/by_up"
-	ms_until_live by_docker at_engine 127.0.0.1 >>"$WORK/theirs"
+# A checkout and the working directory have different layers. So the two ways take no turns, and each has a warm-up.
+for way in push up; do
+	for _ in warm-up {1..7}; do
+		ms_until_live "by_$way" env "$agent" >>"$WORK/ours-$way"
+		ms_until_live by_docker at_engine 127.0.0.1 >>"$WORK/theirs-$way"
+	done
 done
 docker_compose down 2>/dev/null
 stop_docker
-figure 'a pushed one-line change is live' "$(sed 1d "$WORK/ours" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/theirs" | median)" '1.2 times'
-figure 'the same by up --build' "$(sed 1d "$WORK/by_up" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/theirs" | median)" '1.2 times'
-for way in push up; do
-	figure "processor time until then, by $way" "$(sed 1d "$WORK/by_$way.processor" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/by_docker.processor" | median)" -
-done
+row() { figure "$1" "$(sed 1d "$WORK/ours-$2" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/theirs-$2" | median)" '1 time'; }
+row 'a pushed one-line change is live' push
+row 'the same by up --build' up
