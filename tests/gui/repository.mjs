@@ -62,7 +62,7 @@ task(
 		await show(page, 'projects/blog/settings');
 		await press('New token…');
 		await see('The token can deploy');
-		assert.equal(await page.getByText(/git push|push previews/).count(), 0);
+		assert.equal(await page.getByText(/git (-c \S+ )?push|push previews/).count(), 0);
 	},
 );
 

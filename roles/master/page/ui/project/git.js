@@ -35,6 +35,9 @@ import { GIT, hasFailed, mayNotChange, plainly, wordsOf } from './model.js';
  * @property {Record<string, true>} [standIns]
  * @property {Deployment[]} [deployments]
  */
+/** Over HTTP/2, Debian 12's git damages some pushes. */
+export const GIT_PUSH = 'git -c http.version=HTTP/1.1 push';
+
 /** @typedef {{ project: import('./model.js').Project }} Props */
 
 const FORGES = [
@@ -177,7 +180,7 @@ export function Repository({ project }) {
 		return html`<${Section} title="Git" note="Follow a repository, and the cluster builds and deploys each new commit."
 			actions=${html`<${Act} run=${connect}>Follow a repository…<//>`}><div class="card pad">
 			<p>Or push to the cluster, with any user name and a deploy token as the password:</p>
-			<${Snippet} text="git push ${location.origin}/git${id}.git ${git?.branch ?? 'main'}" /></div><//>`;
+			<${Snippet} text="${GIT_PUSH} ${location.origin}/git${id}.git ${git?.branch ?? 'main'}" /></div><//>`;
 	const disconnect = () =>
 		openDialog(Ask, {
 			title: 'Stop following the repository?',

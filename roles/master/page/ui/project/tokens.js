@@ -16,6 +16,7 @@ import {
 } from '../parts.js';
 import { Check, Choice, Field, useFields } from '../form.js';
 import { Table } from '../table.js';
+import { GIT_PUSH } from './git.js';
 import { COMPOSE, NAME_RULE, addressOf } from './model.js';
 
 /** @typedef {{ name: string, maker?: string, expires?: string, expired: boolean }} Token */
@@ -38,7 +39,7 @@ function commandFor({ id, name, git }) {
 				'DCOS_SSL_VERIFY',
 			]
 		: [
-				`git push "${protocol}//ci:$DCOS_ACS_TOKEN@${host}/git${id}.git" HEAD:refs/heads/${git?.branch ?? 'main'}`,
+				`${GIT_PUSH} "${protocol}//ci:$DCOS_ACS_TOKEN@${host}/git${id}.git" HEAD:refs/heads/${git?.branch ?? 'main'}`,
 				'GIT_SSL_CAINFO',
 			];
 }
