@@ -8,6 +8,7 @@
 #define VERDICTS_PATH "/dcos/v1/compose/verdicts"
 #define LOOK_US       (250 * MSEC)
 #define WAIT_US       (20 * SEC) /* enough for a probe's timeout, or to confirm a bad answer */
+#define HANG_US       (40 * SEC) /* enough for the two timeouts that confirm a hang */
 
 bool verdicts_row_is(const struct dom *row, const char *verdict)
 {
@@ -31,6 +32,17 @@ static int fetch(struct cli *c, const struct verdicts_wait *w, bool probes, stru
 					      "probe sites; see `dcos-node help upgrades`");
 }
 
+/* For how long the row's failure may still end by itself. */
+static int64_t patience_with(const struct verdicts_wait *w, const struct dom *rows,
+			     const struct dom *row)
+{
+	if (!verdicts_row_is(row, "failing"))
+		return INT64_MAX;
+	if (!cstr_eq(dom_text(row, "evidence", ""), "probe"))
+		return w->mend_us;
+	return rows->count > 1 ? w->support_us : 0;
+}
+
 int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a, struct dom **out,
 		   struct err *e)
 {
@@ -43,11 +55,10 @@ int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a
 		dom_each(*out, row) {
 			is_pending |= dom_true(row, "pending");
 			fails |= verdicts_row_is(row, "failing");
-			is_confirmed |= cstr_eq(dom_text(row, "evidence", ""), "probe");
+			is_confirmed |= failed_us >= patience_with(w, *out, row);
 		}
 		failed_us += fails ? LOOK_US : 0;
-		const bool is_settled =
-			fails ? is_confirmed || failed_us > w->mend_us : !is_pending;
+		const bool is_settled = fails ? is_confirmed : !is_pending;
 		if ((is_settled && !(is_first && fails)) || loop_now_us(c->loop) >= end_us)
 			return 0;
 	}
@@ -80,7 +91,7 @@ void verdicts_warn_after_restore(struct cli *c, const char *name)
 int verdicts_print(struct cli *c, const char *project, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const struct verdicts_wait w = { .project = project, .timeout_us = WAIT_US };
+	const struct verdicts_wait w = { .project = project, .timeout_us = HANG_US };
 	struct dom *rows = NULL;
 	if (verdicts_await(c, &w, &a, &rows, e) != 0)
 		return e->code;

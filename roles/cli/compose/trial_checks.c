@@ -13,7 +13,8 @@
 #include "roles/terminal/amounts.h"
 
 #define ORIGINAL_US (20 * SEC)
-#define MEND_US     (30 * SEC) /* a service may restart until the copy's database has recovered */
+#define MEND_US     (30 * SEC)   /* a service may restart until the copy's database has recovered */
+#define SUPPORT_US  (2 * MINUTE) /* and a site may answer with errors */
 #define VERDICT_US  (10 * MINUTE)
 
 static const struct dom *original_apps(struct project_trial *t)
@@ -118,7 +119,12 @@ static const char *advise_on_unknown(const struct project_trial *t, const struct
 
 bool trial_check_services(struct project_trial *t, int64_t steady_us)
 {
-	const struct verdicts_wait w = { t->copy.to.group, steady_us, MEND_US, VERDICT_US };
+	const bool is_first_start = json_int(t->release, "number", 0) == 1;
+	const struct verdicts_wait w = { .project = t->copy.to.group,
+					 .steady_us = steady_us,
+					 .mend_us = MEND_US,
+					 .support_us = is_first_start ? SUPPORT_US : 0,
+					 .timeout_us = VERDICT_US };
 	struct dom *rows = NULL;
 	struct err e = { 0 };
 	bool has_evidence = t->has_test;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/verdicts/rules.h"
 
-#define CONFIRM_US   (10 * SEC) /* a bad answer counts when it has lasted this long */
+#define CONFIRM_US   (10 * SEC) /* from the first bad probe's start to the deciding one's */
 #define UNPACKING_US MINUTE     /* servers of applications answer 404 until those are loaded */
 
 #define EVIDENCE_ROW(name, word, state, passes) { word, SERVICE_##state, passes },
@@ -49,6 +49,7 @@ void verdict_note_answer(struct site_facts *s, const struct site_answer *a, int6
 		s->since_us = began_us;
 	if (has_started)
 		s->starts_by_us = 0;
+	s->began_us = began_us;
 	s->asked_us = now_us;
 }
 
@@ -83,7 +84,7 @@ static enum service_evidence judge_site(const struct verdict_facts *f, const str
 	if (grade == GRADE_SILENT && s->usual == 0 && s->site->is_tried)
 		return EVIDENCE_INCOMPARABLE;
 	const bool may_unpack = s->site->is_tried && s->answer.status == 404;
-	return s->asked_us - s->since_us < (may_unpack ? UNPACKING_US : CONFIRM_US)
+	return s->began_us - s->since_us < (may_unpack ? UNPACKING_US : CONFIRM_US)
 		       ? EVIDENCE_DOUBTFUL
 		       : EVIDENCE_PROBE;
 }

@@ -22,6 +22,7 @@ struct site_facts {
 	const struct probed_site *site;
 	int usual; /* the status of the service's last working state; 0: none is known */
 	struct site_answer answer;
+	int64_t began_us;     /* when the probe with that answer began */
 	int64_t asked_us;     /* when that probe ended; 0: there was none */
 	int64_t since_us;     /* since when the answers have had this grade */
 	int64_t starts_by_us; /* the instance's deadline; 0 once the site has answered */

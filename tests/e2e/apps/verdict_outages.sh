@@ -57,6 +57,43 @@ test_a_trial_passes_only_what_it_has_seen_to_work() {
 }
 
 # shellcheck disable=SC2016
+test_a_copy_may_fail_until_its_database_has_started() {
+	site late
+	script page 'printf "Status: $(wget -qO- http://db/status || echo 500) Said\r\n\r\n"'
+	cat >compose.override.yaml <<'END'
+services:
+  db: {image: $BOX, stop_signal: SIGKILL, command: "sh -c 'sleep 25; echo 200 >/tmp/status; exec httpd -f -h /tmp'"}
+END
+	up
+	eventually 20 dcos compose probe
+	WORD=new up --try
+	said 'Trial passed'
+}
+
+test_a_clean_exit_is_an_outage_and_a_stop_is_none() {
+	local name
+	project looping <<'END'
+services:
+  web: {image: $BOX, command: "sh -c '[ -e /data/ran ] || sleep 15; echo >/data/ran'", restart: always, volumes: [/data]}
+END
+	up
+	site stopped
+	site ended
+	echo 'services: {web: {restart: "no", command: "sh -c \"/site/cgi-bin/serve & sleep 15\""}}' >compose.override.yaml
+	up
+	dcos compose -p stopped stop
+	rm -f "$WORK/enough"
+	for name in stopped ended; do visit_in_vain $name /other & done
+	for name in looping ended; do eventually 30 problem_of $name; done
+	not problem_of stopped
+	touch "$WORK/enough"
+	wait
+	explains looping ' from .* to '
+	explains ended ' from .* to '
+	dcos compose -p looping down
+}
+
+# shellcheck disable=SC2016
 test_a_trial_follows_the_links_that_worked_before() {
 	site linked
 	script index.cgi 'printf "Status: 200 OK\r\n\r\n"; for to in broken once page; do echo "<a href=/cgi-bin/$to>"; done'

@@ -74,6 +74,17 @@ TEST(verdict, a_site_that_has_answered_is_no_longer_starting)
 {
 	struct site_facts s = answering(&plain, 200, (struct site_answer){ .status = 200 }, 1);
 	verdict_note_answer(&s, &(struct site_answer){ .status = 0 }, 5 * SEC, 20 * SEC);
+	EQ_STR(evidence(running(&s)), "doubtful");
+	verdict_note_answer(&s, &(struct site_answer){ .status = 0 }, 21 * SEC, 36 * SEC);
+	EQ_STR(evidence(running(&s)), "probe");
+}
+
+TEST(verdict, one_timeout_does_not_confirm_an_error)
+{
+	struct site_facts s = answering(&tried, 200, (struct site_answer){ .status = 500 }, 1);
+	verdict_note_answer(&s, &(struct site_answer){ .status = 0 }, 2 * SEC, 17 * SEC);
+	EQ_STR(evidence(running(&s)), "doubtful");
+	verdict_note_answer(&s, &(struct site_answer){ .status = 500 }, 18 * SEC, 18 * SEC);
 	EQ_STR(evidence(running(&s)), "probe");
 }
 
