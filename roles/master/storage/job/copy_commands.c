@@ -499,7 +499,8 @@ int copy_take_over(struct volume_job *j, struct volume_watch *w, struct job_node
 	return rc;
 }
 
-int copy_move(struct volume_job *j, const volume_Volume *v, const char *to, bool *out_tried)
+static int switch_over(struct volume_job *j, const volume_Volume *v, const char *to,
+		       bool *out_tried)
 {
 	struct volume_watch w;
 	if (watch_take(j, v->id, NULL, &w) != 0)
@@ -517,4 +518,16 @@ int copy_move(struct volume_job *j, const volume_Volume *v, const char *to, bool
 	leader_say(j, "Switching %s over to the copy on %s", names_of(j->arena, &w.group),
 		   w.is.standby->node);
 	return wish_takeover(j, &w, false);
+}
+
+/* The keeper does the work, so the job locks nothing that would claim the project. */
+int copy_move(struct volume_job *j, const volume_Volume *v, const char *to, bool *out_tried)
+{
+	struct volume_list one = { 0 };
+	(void)select_add(j->arena, &one, v);
+	if (leader_claim(j, &one) != 0)
+		return j->err.code;
+	const int rc = switch_over(j, v, to, out_tried);
+	leader_end_claims(j);
+	return rc;
 }
