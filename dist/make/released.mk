@@ -34,5 +34,6 @@ test-released: $(RELEASED_DEPS) $(SERVER_ROOT) ## take over what the releases ru
 test-released-deep: $(RELEASED_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES)
 	$(Q)RELEASED=$(call released,8d0dbe67) E2E_SECONDS=3300 tests/run tests/production/from_8d0dbe67.sh $(call runs,$(DEEP_RUNS))
 	$(Q)RELEASED=$(call released,86a8e349) E2E_SECONDS=3300 tests/run tests/production/from_86a8e349.sh
+	$(Q)RELEASES='$(call released,$(filter-out 7eda56f 8d0dbe67,$(RELEASES)))' E2E_SECONDS=1500 tests/run tests/released/all/old_backups.sh
 test-deep: test-released-deep
 .PHONY: test-released test-released-deep

@@ -19,10 +19,11 @@ $(D)/peers/gosu:
 
 .PHONY: test-durability test-vm-nfs
 test-durability: all $(SERVER_ROOT) $(SERVER_IMAGES) $(B)/musl/steps $(D)/programs/image.tar $(D)/.packages-test ## busy databases are moved and backed up
-	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh copied_databases.sh shared_room.sh postgres_images.sh postgres_s3.sh postgres_large.sh recovery.sh)
+	$(Q)E2E_SECONDS=1500 tests/run $(addprefix tests/durability/,backup_faults.sh busy_databases.sh copied_databases.sh shared_room.sh postgres_images.sh postgres_s3.sh postgres_large.sh)
+	$(Q)E2E_SECONDS=3000 tests/run tests/durability/recovery.sh
 	$(Q)for newer in postgis postgres18; do \
 		POSTGRES_PREFIX=$(abspath $(D))/programs/$$newer E2E_SECONDS=1500 tests/run tests/durability/postgres_large.sh || exit; done
-test-durability: $(CONDA_DATABASES) $(D)/peers/gosu
+test-durability: $(CONDA_DATABASES) $(D)/peers/gosu $(patsubst %,$(D)/servers/%/index.json,wordpress mediawiki mariadb gitea)
 test-deep: test-durability
 bench-recovery: $(SERVER_ROOT) $(SERVER_IMAGES)
 bench bench-volumes bench-second_copy: $(D)/programs/image.tar

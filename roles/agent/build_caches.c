@@ -32,6 +32,7 @@ struct build_caches {
 	struct loop_timer timer;
 	int64_t due_us;         /* of the next measure */
 	int64_t due_free_bytes; /* with less free space, a measure is due at once */
+	int64_t wanted_bytes;   /* count as used, until no further cache goes */
 	bool opened;            /* a build has begun since the measure did */
 	bool measuring;
 	struct work work;
@@ -167,6 +168,7 @@ static void caches_measure(struct work *w)
 static bool discard_caches(struct build_caches *all, struct build_disk disk)
 {
 	bool any = false;
+	disk.free_bytes -= all->wanted_bytes;
 	build_caches_choose(all->caches, all->cache_count, disk,
 			    loop_unix_us(all->agent->node.loop));
 	for (const struct build_cache *c = all->caches; c < all->caches + all->cache_count; c++) {
@@ -211,6 +213,7 @@ static void caches_on_measured(struct work *w)
 	all->measuring = false;
 	all->due_us = 0;
 	if (!all->opened && !discard_caches(all, disk)) {
+		all->wanted_bytes = 0;
 		all->due_us = loop_now_us(a->node.loop) +
 			      (all->build_count > 0 ? a->config.disk_usage_us : HOUR);
 		all->due_free_bytes =
@@ -260,6 +263,20 @@ static void caches_on_look(struct loop_timer *t)
 		loop_timer_start_lazy(a->node.loop, t,
 				      all->build_count > 0 ? SEC : a->config.disk_watch_us,
 				      caches_on_look);
+}
+
+void build_caches_reclaim(struct agent *a, int64_t bytes)
+{
+	struct build_caches *all = a->build_caches;
+	all->wanted_bytes = bytes;
+	all->due_us = 0;
+	if (!all->measuring)
+		loop_timer_start(a->node.loop, &all->timer, 0, caches_on_look);
+}
+
+bool build_caches_are_reclaiming(const struct agent *a)
+{
+	return a->build_caches->wanted_bytes > 0;
 }
 
 int build_caches_open(struct container *c, char **out_path, struct err *e)

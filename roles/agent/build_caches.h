@@ -26,6 +26,9 @@ void build_caches_choose(struct build_cache *caches, size_t count, struct build_
 
 /* It lasts as long as the process. */
 void build_caches_start(struct agent *a);
+/* Discards caches now, as if the disk had so many bytes less. */
+void build_caches_reclaim(struct agent *a, int64_t bytes);
+bool build_caches_are_reclaiming(const struct agent *a);
 /* Creates the cache of a build's container if it is missing. *out_path is in the spec's arena. */
 int build_caches_open(struct container *c, char **out_path, struct err *e);
 /* The number in a label of the build's task, or 0. */

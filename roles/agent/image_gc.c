@@ -27,6 +27,7 @@ struct image_gc {
 	struct rpc_call ask;
 	char *pins;                           /* the leader's last answer, owned; NULL: none yet */
 	struct host_job *job;                 /* the periodic job; NULL: not running */
+	double further_headroom;              /* for the next run, which is then due at once */
 };
 
 /* ---- the flag ---- */
@@ -122,14 +123,15 @@ static void on_done(void *arg, struct str out, const struct err *e)
 	if (e->code != 0)
 		LOG(DEBUG, "image garbage collection failed", "reason=%s", e->text);
 	told(out);
-	loop_timer_start_lazy(g->agent->node.loop, &g->timer, g->config.every_us, on_timer);
+	loop_timer_start_lazy(g->agent->node.loop, &g->timer, g->further_headroom > 0 ? 0 : g->config.every_us, on_timer);
 }
 
 static void start_periodic(struct image_gc *g)
 {
-	dcos_ImagePruneJob what = { .has_headroom = true, .headroom = g->config.headroom, .pins = g->pins };
+	dcos_ImagePruneJob what = { .has_headroom = true, .headroom = g->config.headroom + g->further_headroom, .pins = g->pins };
 	AUTO_BUF struct buf keep = BUF_INIT;
 	struct err e = { 0 };
+	g->further_headroom = 0;
 	g->job = start(g, &what, &keep, on_done, g, &e);
 	if (!g->job)
 		on_done(g, STR(""), &e);
@@ -165,6 +167,20 @@ struct image_gc *image_gc_start(struct agent *a)
 	if (a->config.isolate)           /* otherwise there are only built-in images */
 		loop_timer_start_lazy(a->node.loop, &g->timer, g->config.every_us, on_timer);
 	return g;
+}
+
+void image_gc_reclaim(struct image_gc *g, double share)
+{
+	if (!g->agent->config.isolate || g->config.headroom == 0)
+		return;
+	g->further_headroom = share;
+	if (loop_timer_active(&g->timer))
+		loop_timer_start(g->agent->node.loop, &g->timer, 0, on_timer);
+}
+
+bool image_gc_is_busy(const struct image_gc *g)
+{
+	return g->further_headroom > 0 || g->job;
 }
 
 void image_gc_stop(struct image_gc *g)

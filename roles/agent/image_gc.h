@@ -21,5 +21,8 @@ int image_gc_config_read(struct arena *a, const char *json, struct image_gc_conf
 
 struct image_gc *image_gc_start(struct agent *a);
 void image_gc_stop(struct image_gc *g);              /* NULL ok */
+/* Runs once now, as if a further share of the disk were used. */
+void image_gc_reclaim(struct image_gc *g, double share);
+bool image_gc_is_busy(const struct image_gc *g);
 /* PRUNE_IMAGES: removes all unused images except `excluded`. Responds when done. */
 void image_gc_prune(struct image_gc *g, struct http_req *r, const mesos_v1_Image *excluded, size_t count);

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/volume_asks.h"
 
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
 #include "net/base/log.h"
+#include "roles/agent/build_caches.h"
 #include "roles/agent/containers.h"
 #include "roles/agent/copiers.h"
 #include "roles/agent/copier/copy_dir.h"
 #include "roles/agent/copier/data_dir.h"
+#include "roles/agent/image_gc.h"
 #include "roles/agent/interim.h"
 #include "roles/agent/pulls.h"
 #include "roles/agent/volume_leases.h"
@@ -150,6 +155,33 @@ static int serve_lease(struct agent *a, const volume_Ask *ask, struct rpc_req *r
 	return 0;
 }
 
+/* 0 unless the directory is on that disk. */
+static int64_t size_if_on(const char *dir, uint64_t device)
+{
+	struct statvfs fs;
+	struct stat st;
+	if (stat(dir, &st) != 0 || st.st_dev != device || statvfs(dir, &fs) != 0)
+		return 0;
+	return (int64_t)(fs.f_blocks * fs.f_frsize);
+}
+
+static int serve_reclaim(struct agent *a, const volume_Ask *ask, struct rpc_req *req, struct err *e)
+{
+	AUTO_BUF struct buf answer = BUF_INIT;
+	const int64_t images_disk_bytes = size_if_on(a->config.store_dir, ask->device);
+	if (ask->bytes > 0 && images_disk_bytes > 0)
+		image_gc_reclaim(a->image_gc, (double)ask->bytes / (double)images_disk_bytes);
+	if (ask->bytes > 0 && size_if_on(a->config.work_dir, ask->device) > 0)
+		build_caches_reclaim(a, ask->bytes);
+	const volume_Piece state = { .end = !image_gc_is_busy(a->image_gc) &&
+					    !build_caches_are_reclaiming(a) };
+	if (pb_write(volume_Piece_fields, &state, &answer, e) != 0)
+		return e->code;
+	if (req)
+		rpc_reply(req, buf_view(&answer));
+	return 0;
+}
+
 static int serve(struct agent *a, struct rpc_req *req, struct str payload, struct err *e)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
@@ -162,6 +194,8 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 		return copiers_exchange(a, &ask, req, e);
 	if (ask.verb == volume_Ask_Verb_LEASE)
 		return serve_lease(a, &ask, req, e);
+	if (ask.verb == volume_Ask_Verb_RECLAIM)
+		return serve_reclaim(a, &ask, req, e);
 	if (ask.verb >= volume_Ask_Verb_LOOK && ask.verb <= volume_Ask_Verb_DROP &&
 	    !copy_dir_is_name(ask.copy_id))
 		return err_set(e, E_MALFORMED, "the copy's id is invalid");

@@ -19,6 +19,8 @@
 #define INHERIT ((struct str){ NULL, 0 })
 /* Names the cluster whose recovery file was given, so that the same command can go on. */
 #define RECOVERED_FILE CONF_DIR "/recovered"
+/* Exists if that recovery has restored the state without some damaged part. */
+#define SALVAGED_FILE  CONF_DIR "/salvaged"
 #define PARTIAL_STATE  STATE_DIR "/restore.partial"
 
 /* Ctrl+C at the question ends only the child, so that the services are started again. */
@@ -95,8 +97,12 @@ static int restore(struct settings *s, struct err *e)
 	bool is_done = false;
 	if (s->has_recovery_file && begin_recovery(s, &is_done, e) != 0)
 		return e->code;
+	s->is_partial = is_done && access(SALVAGED_FILE, F_OK) == 0;
+	if (s->is_partial)
+		(void)fputs("Not restored by the earlier run: a damaged part of the cluster's state or images.\n", stderr);
 	if (is_done)
 		return 0;
+	(void)unlink(SALVAGED_FILE);             /* of an earlier attempt, if any */
 	if (s->has_recovery_file)
 		argv[n++] = "--salvage";
 	argv[n++] = arena_printf(&a, "--ip=%s", s->address);
@@ -112,6 +118,8 @@ static int restore(struct settings *s, struct err *e)
 	int status = program_run(argv, INHERIT, &said, e);
 	take_cluster_name(s, &a, buf_view(&said));
 	s->is_partial = status == RECOVERY_EXIT_PARTIAL;
+	if (s->is_partial && file_write_text(SALVAGED_FILE, 0644, "", e) != 0)
+		return e->code;
 	status = s->is_partial ? 0 : status;
 	if (status != 0 && access(STATE_DIR "/master", F_OK) != 0)
 		(void)unlink(RECOVERED_FILE);

@@ -8,7 +8,7 @@
 #define PROOFS_KEY_PASSED   "dcos/proofs/passed"   /* and a project's id: {backup, contents} */
 #define PROOFS_KEY_TURN     "dcos/proofs/turn"     /* exists while a proof runs */
 #define PROOFS_KEY_DAMAGE   "dcos/proofs/damage"   /* why a recovery from off site would fail */
-/* And a project's id: its last pass or else its first proof, in Unix seconds; or PROOFS_OFF. */
+/* And a project's id: its last pass or else when it became due, in Unix seconds; or PROOFS_OFF. */
 #define PROOFS_KEY_SINCE    "dcos/proofs/since"
 #define PROOFS_OFF          "off"
 #define PROOFS_FAILED       "failed"

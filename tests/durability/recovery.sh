@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The only server burns. One file and one command bring its projects back from SeaweedFS' S3.
+# The only server burns. One file and one command bring its projects back from SeaweedFS' S3: the tutorial's shop,
+# and the applications of tests/applications that APPS names.
 # shellcheck disable=SC2016
 # alone: its SeaweedFS and that of busy_databases.sh would find each other
 . tests/lib/bench.sh
@@ -9,9 +10,12 @@
 . tests/lib/servers.sh
 . tests/production/outside.sh
 . tests/production/team.sh
+. tests/applications/mirror.sh
+. tests/applications/stages.sh
 exec </dev/null
 e2e_before_end() { outside_end; }
 BUCKET=s3:http://$INTERNET:8333/shop
+: "${APPS:=wordpress mediawiki gitea}"
 
 weed() { "$PEERS/seaweedfs/bin/weed" shell -master "$INTERNET:9333" <<<"$1"; }
 order() { curl -sS --fail-with-body -m 20 --cacert "$WORK/authority.pem" -X POST "https://$SITE/orders/$1"; }
@@ -25,23 +29,34 @@ has_release_after() { # TIME, as in a backup's id
 }
 
 rent_with_restic() { # SERVER
-	rent "$1"
+	server "$1"
+	put "$1" dist/examples/shop "$WORK/pebble.pem"
+	[ ! -e "$WORK/on-each-server" ] || on "$1" sh -e <"$WORK/on-each-server"
 	echo "$1" >"$WORK/terminal"
-	site_points_to "$1"
+	# shellcheck disable=SC2086
+	SITE="$SITE $(printf '%s.example.com ' $APPS)" site_points_to "$1"
 	tar -chC / usr/bin/restic | on "$1" tar -xC /
 }
 
-deploy_notes() { # EDITION
-	dcos compose -p notes -f - up -d <<-END
-		services:
-		  app:
-		    image: python:3.13-slim
-		    command: sleep 100000
-		    stop_signal: SIGKILL
-		    environment: {EDITION: $1}
-		    volumes: ["files:/files"]
-		volumes: {files: }
-	END
+type_in() { on "$(<"$WORK/terminal")" env -C "${APP:-shop}" DCOS_REGISTRY_MIRROR="http://$INTERNET:5000" "$@"; }
+only_production_has_called() { :; } # no copy of an application runs here
+
+as_user_of() ( # APP COMMAND...
+	APP=$1 SITE=$1.example.com
+	# shellcheck disable=SC1090
+	. "tests/applications/$APP/user.sh"
+	"${@:2}"
+)
+for_each_app() { for app in $APPS; do as_user_of "$app" "$@"; done; }
+
+begin_application() {
+	local image
+	for image in $IMAGES; do [ "$image" = mediawiki143 ] || publish "$image"; done
+	put s1 "tests/applications/$APP/project"
+	on s1 mv project "$APP"
+	stage_https
+	stage_set_up
+	application_works precious
 }
 
 test_a_server_is_backed_up_and_released_to() {
@@ -54,8 +69,7 @@ test_a_server_is_backed_up_and_released_to() {
 	start_mirror
 	rent_with_restic s1
 	follow_tutorial Install 'Start the shop'
-	deploy_notes first
-	dcos compose -p notes exec -T app sh -c 'echo precious >/files/note'
+	for_each_app begin_application
 	eventually 20 curl -sS "http://$INTERNET:8333"
 	weed 's3.bucket.create -name shop' # SeaweedFS can lose the first objects of a bucket that is created through its S3 port
 	printf '%s\n' AWS_ACCESS_KEY_ID=old AWS_SECRET_ACCESS_KEY=made-up | on s1 tee s3.env
@@ -65,7 +79,8 @@ test_a_server_is_backed_up_and_released_to() {
 	on s1 cat recovery >"$WORK/recovery"
 	dcos compose protect --yes
 	eventually 10 dcos backup create
-	deploy_notes second
+	as_user_of wordpress stage_new_image
+	as_user_of mediawiki stage_variable
 	type_in sed -i 's/orders (number)/orders (id)/; s/RETURNING number/RETURNING id/' app/web.py
 	type_in sed -i 's/^ALTER TABLE orders ADD.*/ALTER TABLE orders RENAME number TO id;/' app/manage.py
 	dcos compose up -d
@@ -73,6 +88,11 @@ test_a_server_is_backed_up_and_released_to() {
 	eventually 10 order 1
 	eventually 30 is_off_site "${EPOCHREALTIME/./}"
 	eventually 50 has_release_after "$released"
+}
+
+test_a_proof_reads_from_there() {
+	dcos backup prove /mediawiki | tee "$WORK/said"
+	said "Proof of the cluster's state passed"
 }
 
 test_a_wrong_key_changes_nothing() {
@@ -92,8 +112,11 @@ test_one_command_brings_code_and_rows_back_with_a_new_key() {
 	dcos backup schedule --json | jq -e .schedule.paused
 	[ "$(sql 'SELECT id FROM orders')" = 1 ]
 	eventually 10 order 2
-	[ "$(dcos compose -p notes exec -T app sh -c 'echo $EDITION $(cat /files/note)')" = 'second precious' ]
-	said 'the data of /notes is of release 1, and its code is newer'
+	not said 'newer than the code'
+	for_each_app has_all_words
+	said 'The data of /wordpress is of release 1, so its code returns'
+	dcos compose -p wordpress exec -T wordpress env | not grep UPDATED
+	dcos compose -p mediawiki exec -T mediawiki env | grep -x TZ=Europe/Oslo
 }
 
 test_the_confirmation_leaves_no_chore() {

@@ -19,13 +19,7 @@ e2e_before_end() {
 	rm -f "$WORK/disk"
 }
 
-disk() { df --output="$1" -B1 "$DISK" | tail -1 | xargs; }
-reserve() { echo $(($(disk size) / 20)); }
 change_all() { head -c "$(<"$WORK/fifth")" /dev/urandom >"$(files_of /shop/files)/data"; }
-leave_free() { # BYTES
-	rm -f "$DISK/filler"
-	fallocate -l $(($(disk avail) - $1)) "$DISK/filler"
-}
 watch_the_disk() { while sleep 0.1; do stat -f -c '%a %S' "$DISK"; done >>"$WORK/free"; }
 never_reached_the_reserve() { # WHEN
 	local least

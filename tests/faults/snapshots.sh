@@ -18,6 +18,10 @@ write_both() { # WORD: the file of that name gets a time at which both volumes h
 }
 note_is() { grep -x "$2" "$(files_of "$1")/note"; }
 restore() { dcos backup restore --yes "$@" | tee "$WORK/said"; }
+trash_takes_little() { # NODE
+	dcos node disk "$1" --json | jq -e '.[0].parts[] | select(.name == "removed volumes").bytes | . > 1e6 and . < 64e6'
+}
+has_no_holes() { [ "$(($(stat -c '%b * %B >= %s' "$1")))" = 1 ]; }
 has_ended() { expect 200 GET "/dcos/v1/volumes/operations/$1" && json .done; }
 on_point() { # TYPE
 	local id
@@ -41,6 +45,15 @@ test_a_project_returns_to_a_time_without_any_backup() {
 	said 'The volumes are .* apart'
 	note_is /shop/rows one
 	note_is /shop/files one
+}
+
+test_the_replaced_pools_take_only_the_room_of_their_files_and_count_as_trash() {
+	eventually 20 trash_takes_little "$(node_of /shop/rows)"
+	dcos volume restore --yes /shop/rows
+	note_is /shop/rows two
+	eventually 20 is_on_btrfs /shop/rows
+	eventually 20 has_no_holes "$(pool_of /shop/rows)/disk"
+	echo one >"$(files_of /shop/rows)/note"
 }
 
 test_a_time_in_a_gap_is_refused_with_the_nearest_one() {

@@ -12,6 +12,7 @@ set_days() { echo $(($1 * 86400)) >/run/next-offset && mv /run/next-offset /run/
 date_restic() {
 	cat >"$WORK/restic" <<END
 #!/bin/sh
+echo "\$*" >>"$WORK/restic-calls"
 [ "\$1" != backup ] || set -- "\$@" --time "\$(date -d "\$(cat /run/clock-offset) seconds" '+%F %T')"
 exec $(command -v restic) "\$@"
 END
@@ -35,4 +36,12 @@ night() { # DAYS from today: waits for the scheduled backup
 	set_days "$1"
 	eventually 120 has_tried_since "$before"
 	dcos backup schedule --json | jq -e '.status.error | debug | not'
+}
+
+# Of the file system at $DISK:
+disk() { df --output="$1" -B1 "$DISK" | tail -1 | xargs; }
+reserve() { echo $(($(disk size) / 20)); }
+leave_free() { # BYTES
+	rm -f "$DISK/filler"
+	fallocate -l $(($(disk avail) - $1)) "$DISK/filler"
 }

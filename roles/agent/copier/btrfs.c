@@ -127,6 +127,12 @@ static int64_t bytes_to_add(int file_fd, const struct statvfs *fs,
 	return MAX(more, (int64_t)0);
 }
 
+/* As after btrfs_shrink, or `fstrim --all`. */
+static bool has_holes(const struct stat *file)
+{
+	return file->st_blocks * 512 < file->st_size;
+}
+
 int btrfs_grow(const char *file, const char *top, int64_t least_bytes, struct err *e)
 {
 	struct btrfs_ioctl_dev_info_args device;
@@ -139,8 +145,7 @@ int btrfs_grow(const char *file, const char *top, int64_t least_bytes, struct er
 	if (loop < 0 || fstat(fd, &st) != 0 || fstatvfs(top_fd, &fs) != 0)
 		return err_sys(e, "measure '%s'", top);
 	const int64_t more = bytes_to_add(fd, &fs, &device, least_bytes);
-	const bool has_holes = st.st_blocks * 512 < st.st_size; /* as after `fstrim --all` */
-	if ((more > 0 || has_holes) &&
+	if ((more > 0 || has_holes(&st)) &&
 	    (fallocate(fd, 0, 0, (int64_t)device.total_bytes + more) != 0 || fsync(fd) != 0))
 		return err_sys(e, "allocate '%s'", file);
 	if (more > 0 && (control(loop, LOOP_SET_CAPACITY, NULL) != 0 ||
@@ -162,12 +167,14 @@ int btrfs_shrink(const char *file, const char *top, struct err *e)
 		return err_sys(e, "measure '%s'", top);
 	const int64_t size =
 		MAX(in_steps((int64_t)device.bytes_used) + 2 * STEP_BYTES, (int64_t)SMALLEST_BYTES);
-	if (st.st_size - size < 2 * STEP_BYTES)
-		return 0;
 	(void)snprintf(resize.name, sizeof(resize.name), "%lld", (long long)size);
-	if (control(top_fd, BTRFS_IOC_RESIZE, &resize) != 0 || syncfs(top_fd) != 0 ||
-	    ftruncate(fd, size) != 0 || control(loop, LOOP_SET_CAPACITY, NULL) != 0)
+	if (st.st_size - size >= 2 * STEP_BYTES &&
+	    (control(top_fd, BTRFS_IOC_RESIZE, &resize) != 0 || syncfs(top_fd) != 0 ||
+	     ftruncate(fd, size) != 0 || control(loop, LOOP_SET_CAPACITY, NULL) != 0))
 		return err_sys(e, "shrink '%s'", top);
+	if (fstat(fd, &st) == 0 && !has_holes(&st) &&
+	    control(top_fd, FITRIM, &(struct fstrim_range){ .len = UINT64_MAX }) != 0)
+		return err_sys(e, "free the unused blocks of '%s'", top);
 	return 0;
 }
 

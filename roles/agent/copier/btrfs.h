@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A btrfs in a file. All blocks of the file are allocated and none is ever discarded, so a full disk
+ * A btrfs in a file. While it is in use, all blocks of the file are allocated, so a full disk
  * beneath it fails no write. All functions block.
  */
 #pragma once
@@ -16,7 +16,7 @@ bool btrfs_is_mounted(const char *top);
 int btrfs_mount(const char *file, const char *top, struct err *e);
 /* Keeps spare room in it, as far as the disk beneath allows. */
 int btrfs_grow(const char *file, const char *top, int64_t least_bytes, struct err *e);
-/* Gives nearly all its spare room back to the disk beneath. */
+/* For one that is only read: gives all unused blocks back to the disk, until it grows again. */
 int btrfs_shrink(const char *file, const char *top, struct err *e);
 
 /* Of subvolumes that are entries of `top`: */

@@ -33,6 +33,16 @@ typedef int copier_sink(void *arg, struct str bytes, struct err *e);
 /* Passes the file work->path of work->snapshot to the sink. restic checks what it delivers. */
 int copier_read_off_site(const volume_Ask *work, copier_sink *sink, void *arg, struct err *e);
 
+struct restic_child {
+	const char *verb;
+	pid_t pid;
+	int out_fd, log_fd;
+};
+/* Starts a restic whose output is the file work->archive of work->snapshot. */
+int copier_open_archive(const volume_Ask *work, struct restic_child *out, struct err *e);
+/* Returns its reader's result `rc`, unless restic has failed by itself. */
+int copier_end_restic(struct restic_child *r, int rc, struct err *e);
+
 /* The copy off site of a database's log. ask->path: its directory in the store; ask->tag: its id. */
 int copier_upload_history(const char *store, const volume_Ask *ask, struct err *e);
 int copier_forget_history(const char *store, const volume_Ask *ask, struct err *e);

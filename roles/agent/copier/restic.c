@@ -43,33 +43,53 @@ static int explain_failure(const char *verb, int log_fd, struct err *e)
 	return restic_words_explain(verb, buf_cstr(&said), e);
 }
 
+static int start_restic(const char *const *argv, struct restic_child *out, struct err *e)
+{
+	AUTO_FD int log_fd = memfd_create("restic", MFD_CLOEXEC);
+	int ends[2];
+	if (log_fd < 0 || pipe2(ends, O_CLOEXEC) != 0)
+		return err_sys(e, "start restic");
+	AUTO_FD int out_fd = ends[0], its_end = ends[1];
+	(void)fcntl(out_fd, F_SETPIPE_SZ, LIMIT_VOLUME_PIECE_BYTES); /* only for speed */
+	if (tool_spawn(argv, -1, its_end, log_fd, &out->pid, e) != 0)
+		return e->code;
+	out->verb = argv[1];
+	out->out_fd = MOVE_FD(out_fd);
+	out->log_fd = MOVE_FD(log_fd);
+	return 0;
+}
+
+int copier_end_restic(struct restic_child *r, int rc, struct err *e)
+{
+	AUTO_FD int log_fd = r->log_fd;
+	int status = -1;
+	struct pollfd output = { r->out_fd, POLLIN, 0 };
+	const bool has_ended = poll(&output, 1, 0) == 1 && (output.revents & POLLHUP);
+	(void)close(r->out_fd); /* ends a restic that still writes */
+	(void)waitpid(r->pid, &status, 0);
+	return status == 0 || (rc != 0 && !has_ended) ? rc : explain_failure(r->verb, log_fd, e);
+}
+
 /* Passes restic's output to `sink`, if there is one. limit_ms: for its first output or its end. */
 static int run_restic_within(int limit_ms, const char *const *argv, copier_sink *sink, void *arg,
 			     struct err *e)
 {
 	AUTO_FREE char *chunk = xmalloc(LIMIT_VOLUME_PIECE_BYTES);
-	AUTO_FD int log_fd = memfd_create("restic", MFD_CLOEXEC);
-	int ends[2], status = -1;
-	pid_t pid;
-	if (log_fd < 0 || pipe2(ends, O_CLOEXEC) != 0)
-		return err_sys(e, "start restic");
-	(void)fcntl(ends[0], F_SETPIPE_SZ, LIMIT_VOLUME_PIECE_BYTES); /* only for speed */
-	int started = tool_spawn(argv, -1, ends[1], log_fd, &pid, e), rc = started;
-	(void)close(ends[1]);
-	if (started == 0 && poll(&(struct pollfd){ ends[0], POLLIN, 0 }, 1, limit_ms) == 0) {
-		(void)dprintf(log_fd, "the repository does not answer; check its address, and that "
-				      "its bucket exists\n");
-		(void)kill(pid, SIGKILL);
+	struct restic_child r;
+	int rc = 0;
+	if (start_restic(argv, &r, e) != 0)
+		return e->code;
+	if (poll(&(struct pollfd){ r.out_fd, POLLIN, 0 }, 1, limit_ms) == 0) {
+		(void)dprintf(r.log_fd, "the repository does not answer; check its address, and "
+					"that its bucket exists\n");
+		(void)kill(r.pid, SIGKILL);
 	}
-	for (ssize_t n; rc == 0 && (n = read(ends[0], chunk, LIMIT_VOLUME_PIECE_BYTES)) != 0;)
+	for (ssize_t n; rc == 0 && (n = read(r.out_fd, chunk, LIMIT_VOLUME_PIECE_BYTES)) != 0;)
 		if (n < 0)
 			rc = err_sys(e, "read from restic");
 		else if (sink)
 			rc = sink(arg, str_n(chunk, (size_t)n), e);
-	(void)close(ends[0]); /* ends a restic that still writes */
-	if (started == 0)
-		(void)waitpid(pid, &status, 0);
-	return rc != 0 || status == 0 ? rc : explain_failure(argv[1], log_fd, e);
+	return copier_end_restic(&r, rc, e);
 }
 
 static int run_restic(const char *const *argv, copier_sink *sink, void *arg, struct err *e)
@@ -321,12 +341,20 @@ int copier_list_off_site(struct copier_channel *c, const volume_Ask *work, struc
 	return channel_end(c, e);
 }
 
+#define DUMP_WORDS(snapshot, path)                                                                 \
+	((const char *[]){ "restic", "dump", "--quiet", "--no-cache", "--no-lock", "--", snapshot, \
+			   path, NULL })
+
 int copier_read_off_site(const volume_Ask *work, copier_sink *sink, void *arg, struct err *e)
 {
 	prepare(work);
-	return run_restic((const char *[]){ "restic", "dump", "--quiet", "--no-cache", "--no-lock",
-					    "--", work->snapshot, work->path, NULL },
-			  sink, arg, e);
+	return run_restic(DUMP_WORDS(work->snapshot, work->path), sink, arg, e);
+}
+
+int copier_open_archive(const volume_Ask *work, struct restic_child *out, struct err *e)
+{
+	prepare(work);
+	return start_restic(DUMP_WORDS(work->snapshot, work->archive), out, e);
 }
 
 int copier_fetch_history(const volume_Ask *work, struct err *e)
@@ -339,13 +367,51 @@ int copier_fetch_history(const volume_Ask *work, struct err *e)
 
 /* ---- testing ---- */
 
+static bool has_host(yyjson_val *snapshots, const char *host)
+{
+	yyjson_val *snapshot;
+	size_t i, n;
+	yyjson_arr_foreach(snapshots, i, n, snapshot)
+		if (cstr_eq(json_str(snapshot, "hostname", ""), host))
+			return true;
+	return false;
+}
+
+/*
+ * The hosts that have made the snapshots with this tag are gone, but restic honours their locks for
+ * half an hour. It can only remove all locks, so one of any other host keeps them in place.
+ */
+static int remove_locks_of_dead(struct arena *a, const char *tag, struct err *e)
+{
+	AUTO_BUF struct buf ids = { .max = OUTPUT_BYTES_MAX };
+	yyjson_val *snapshots, *lock;
+	if (run_restic_within(ANSWER_MS, WORDS("list", "locks", "--no-lock"), collect, &ids, e) !=
+	    0)
+		return e->code;
+	if (ids.len == 0)
+		return 0;
+	if (ask_restic(a, 4 * ANSWER_MS, WORDS("snapshots", "--json", "--no-lock", "--tag", tag),
+		       &snapshots, e) != 0)
+		return e->code;
+	for (struct str rest = buf_view(&ids); rest.len > 0;) {
+		const char *id = arena_str(a, str_cut(&rest, '\n'));
+		if (ask_restic(a, ANSWER_MS, WORDS("cat", "lock", id, "--no-lock"), &lock, e) != 0)
+			return e->code;
+		if (!has_host(snapshots, json_str(lock, "hostname", NULL)))
+			return 0;
+	}
+	return run_restic(WORDS("unlock", "--remove-all"), NULL, NULL, e);
+}
+
+/* With a tag, a recovery has replaced the cluster that made those snapshots. */
 int copier_open_off_site(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *id;
 	prepare(work);
-	return open_repository(&a, work->repository_id, &id, e) != 0 ? e->code
-								     : channel_confirm(c, e);
+	const int rc = work->tag ? remove_locks_of_dead(&a, work->tag, e)
+				 : open_repository(&a, work->repository_id, &id, e);
+	return rc != 0 ? rc : channel_confirm(c, e);
 }
 
 /* A lock would stop the uploads of logs. Without one, a snapshot may be forgotten meanwhile. */

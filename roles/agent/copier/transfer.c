@@ -191,19 +191,40 @@ static int stored_on_read(void *archive, struct str *out, struct err *e)
 	return 0;
 }
 
-/* For an archive on this node. `end` tells the job to send nothing; older agents ignore the path. */
-static int unpack_stored(struct copier_channel *c, struct tree_writer *w, const volume_Ask *work,
-			 struct err *e)
+/* `end` tells the job to send nothing; older agents ignore where the archive is. */
+static int unpack_from(struct copier_channel *c, struct tree_writer *w, const volume_Ask *work,
+		       int fd, struct err *e)
 {
 	AUTO_FREE char *chunk = xmalloc(LIMIT_VOLUME_PIECE_BYTES);
-	AUTO_FD int fd = open(work->path, O_RDONLY | O_CLOEXEC);
-	struct stored_archive archive = { work->path, fd, chunk };
-	if (fd < 0)
-		return err_sys(e, "open '%s'", work->path);
+	struct stored_archive archive = { work->archive ? work->archive : work->path, fd, chunk };
+	struct str padding;
 	if (channel_end(c, e) != 0 || channel_await(c, e) != 0 ||
 	    tar_unpack(w, work->own_archive, stored_on_read, &archive, e) != 0)
 		return e->code;
-	return tree_writer_sync(w, e) != 0 ? e->code : channel_confirm(c, e);
+	do {
+		if (stored_on_read(&archive, &padding, e) != 0)
+			return e->code;
+	} while (padding.len > 0);
+	return tree_writer_sync(w, e);
+}
+
+static int unpack_stored(struct copier_channel *c, struct tree_writer *w, const volume_Ask *work,
+			 struct err *e)
+{
+	AUTO_FD int fd = open(work->path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return err_sys(e, "open '%s'", work->path);
+	return unpack_from(c, w, work, fd, e) != 0 ? e->code : channel_confirm(c, e);
+}
+
+static int unpack_off_site(struct copier_channel *c, struct tree_writer *w, const volume_Ask *work,
+			   struct err *e)
+{
+	struct restic_child restic;
+	if (copier_open_archive(work, &restic, e) != 0)
+		return e->code;
+	const int rc = unpack_from(c, w, work, restic.out_fd, e);
+	return copier_end_restic(&restic, rc, e) != 0 ? e->code : channel_confirm(c, e);
 }
 
 int copier_unpack(struct copier_channel *c, const volume_Ask *work, struct err *e)
@@ -211,7 +232,9 @@ int copier_unpack(struct copier_channel *c, const volume_Ask *work, struct err *
 	struct tree_writer w;
 	int rc = tree_snapshots_open_writer(work, &w, work->stage, work->bytes, e);
 	w.limit_bytes = work->limit_bytes;
-	if (rc == 0)
+	if (rc == 0 && work->archive && work->snapshot)
+		rc = unpack_off_site(c, &w, work, e);
+	else if (rc == 0)
 		rc = work->path ? unpack_stored(c, &w, work, e)
 				: unpack(c, &w, work->own_archive, e);
 	tree_writer_close(&w);

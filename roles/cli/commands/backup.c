@@ -92,9 +92,11 @@ static int read_history(const char *text, volume_History *out, struct err *e)
 		uint32_t *count = str_eq_c(name, "daily")     ? &out->daily
 				  : str_eq_c(name, "weekly")  ? &out->weekly
 				  : str_eq_c(name, "monthly") ? &out->monthly
+				  : str_eq_c(name, "wal")     ? &out->wal_days
 							      : NULL;
 		uint64_t number;
-		if (!count || !str_u64(str_trim(value), &number) || number > HISTORY_MAX) {
+		if (!count || !str_u64(str_trim(value), &number) || number > HISTORY_MAX ||
+		    (count == &out->wal_days && number == 0)) {
 			*out = (volume_History){ 0 };
 			break;
 		}
@@ -102,10 +104,11 @@ static int read_history(const char *text, volume_History *out, struct err *e)
 	}
 	if (backup_history_is_set(out) || cstr_eq(text, "none"))
 		return 0;
-	return err_set(e, E_USAGE,
-		       "'%s' is not a history; write one like daily=7,weekly=4,monthly=12 with "
-		       "numbers up to %d, or none",
-		       text, HISTORY_MAX);
+	return err_set(
+		e, E_USAGE,
+		"'%s' is not a history; write one like daily=7,weekly=4,monthly=12,wal=3 with "
+		"numbers up to %d, or none",
+		text, HISTORY_MAX);
 }
 
 static int run(struct cli *c, volume_Operation o, struct answer *out, struct err *e)
@@ -459,15 +462,17 @@ static void print_schedule(yyjson_val *v)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	int64_t now_us = time_unix_us(), good_us = json_int(v, "status.good_us", 0);
+	const long long wal_days = json_int(v, "schedule.history.wal_days", 0);
 	printf("store     %s, the last %lld\n", json_str(v, "schedule.store", ""),
 	       (long long)json_int(v, "schedule.keep", 0));
 	printf("off site  %s\n", json_str(v, "schedule.restic", "no copy; see --restic"));
 	if (json_at(v, "schedule.history") && json_at(v, "schedule.restic"))
-		printf("history   %lld daily, %lld weekly, %lld monthly; older backups are only "
-		       "off site\n",
+		printf("history   %lld daily, %lld weekly, %lld monthly, %lld days of WAL; older "
+		       "backups are only off site\n",
 		       (long long)json_int(v, "schedule.history.daily", 0),
 		       (long long)json_int(v, "schedule.history.weekly", 0),
-		       (long long)json_int(v, "schedule.history.monthly", 0));
+		       (long long)json_int(v, "schedule.history.monthly", 0),
+		       wal_days > 0 ? wal_days : BACKUP_WAL_DAYS);
 	if (json_bool(v, "schedule.paused", false))
 		puts("next      paused; `dcos backup schedule --resume` continues");
 	else
@@ -568,7 +573,7 @@ static const struct flag schedule_flags[] = {
 	{ "keep",       FLAG_INT,    FLAG_AT(keep),       NULL,    1, 1000, NULL, "how many backups to keep (at first: 7)" },
 	{ "restic",     FLAG_STRING, FLAG_AT(restic),     NULL,    0, 0,    NULL, "restic repository that gets a copy; \"\": none" },
 	{ "restic-env", FLAG_STRING, FLAG_AT(restic_env), NULL,    0, 0,    NULL, "file of NAME=VALUE lines with its credentials" },
-	{ "history",    FLAG_STRING, FLAG_AT(history),    NULL,    0, 0,    NULL, "more to keep there: daily=7,weekly=4,monthly=12, or none" },
+	{ "history",    FLAG_STRING, FLAG_AT(history),    NULL,    0, 0,    NULL, "to keep there: daily=7,weekly=4,monthly=12,wal=7, or none" },
 	{ "now",        FLAG_BOOL,   FLAG_AT(try_now),    "false", 0, 0,    NULL, "also make a backup now" },
 	{ "pause",      FLAG_BOOL,   FLAG_AT(pause),      "false", 0, 0,    NULL, "stop making and deleting backups" },
 	{ "resume",     FLAG_BOOL,   FLAG_AT(resume),     "false", 0, 0,    NULL, "continue after a pause or a restore of the cluster" },

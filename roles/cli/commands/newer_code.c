@@ -5,7 +5,6 @@
 
 #include "net/base/time.h"
 #include "net/dom_json.h"
-#include "roles/compose/release/record.h"
 #include "roles/compose/release/trial_rules.h"
 
 /* NULL unless a project with this id has several releases. */
@@ -33,6 +32,17 @@ static int64_t restored_us(struct cli *c, const volume_Operation *restore)
 	return json_int(answer_json(&found), "backups.0.unix_us", 0);
 }
 
+const char *newer_code_service(const struct release *now, const struct release *then)
+{
+	if (!now || !then)
+		return NULL;
+	dom_each(now->services, service)
+		if (!cstr_eq(dom_text(service, "digest", ""),
+			     dom_text(dom_find(then->services, service->key), "digest", "")))
+			return service->key;
+	return NULL;
+}
+
 void newer_code_warn(struct cli *c, const volume_Operation *restore)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -51,16 +61,12 @@ void newer_code_warn(struct cli *c, const volume_Operation *restore)
 	const struct release *then = project_record_find(
 		record, trial_rules_release_at(json_at(project, "releases"), when));
 	const char *command = project_record_command(&a, record);
-	dom_each(now &&then ? now->services : NULL, service) {
-		if (cstr_eq(dom_text(service, "digest", ""),
-			    dom_text(dom_find(then->services, service->key), "digest", "")))
-			continue;
+	const char *service = newer_code_service(now, then);
+	if (service)
 		(void)fprintf(stderr,
 			      "Warning: that data is of release %lld, and %s has got another image "
 			      "since, which may need a newer schema. To return the code too, run "
 			      "`%s stop` before the restore, and `%s rollback %lld` after it\n",
-			      (long long)then->number, service->key, command, command,
+			      (long long)then->number, service, command, command,
 			      (long long)then->number);
-		return;
-	}
 }

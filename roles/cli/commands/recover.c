@@ -3,8 +3,8 @@
  * `dcos backup recovery-file`, and `dcos backup recover`, which is what `install --restore` does
  * with that file once the cluster's state is back:
  *
- *   restore the volumes -> name code that is newer than its data
- *     -> ask whether the old servers are gone -> give the verdicts
+ *   stop code that is newer than its data -> restore the volumes
+ *     -> ask whether the old servers are gone -> roll that code back -> give the verdicts
  *
  * Each step looks at the cluster first, so the command can be repeated.
  */
@@ -14,6 +14,7 @@
 #include "net/base/spawn.h"
 #include "net/base/time.h"
 #include "net/dom_json.h"
+#include "roles/cli/commands/newer_code.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/trial_rules.h"
@@ -21,6 +22,9 @@
 #include "roles/mesos/recovery_file.h"
 
 #define PROJECTS_PATH "/dcos/v1/compose/projects"
+#define APPS_PATH     "/service/marathon/v2/apps"
+/* And "RESTORED_US/PROJECT": the project was stopped in the release `from`, to return `to` another. */
+#define RETURN_PATH   "/kv/v1/keys/dcos/recovery/returning/"
 #define AGENT_US      MINUTE
 #define PROBE_US      (20 * SEC)
 #define SERVICES_US   (5 * MINUTE) /* tasks wait a minute for their former server, then pull */
@@ -31,7 +35,8 @@ struct recovery_run {
 	struct cli *cli;
 	struct arena *arena;
 	struct recovery_file file;
-	struct dom *projects; /* each with "fitting", if its data is of that earlier release */
+	struct dom *projects; /* each with "lacks", if a volume is not back */
+	struct dom *backups;  /* NULL until they are needed */
 	int64_t restored_us;
 	bool is_partial;
 };
@@ -122,136 +127,189 @@ static bool is_within(const struct dom *volume, const struct dom *project)
 	return cstr_starts(name, id) && name[strlen(id)] == '/' && !dom_find(volume, "standby_of");
 }
 
-/* A database whose log is replayed has the rows of the newest release. */
-static bool gets_data_of_backup(const struct recovery_run *r, const struct dom *project,
-				const struct dom *volumes)
+static bool is_lost(const struct dom *volume)
 {
-	bool has_volume = false;
-	dom_each(volumes, v) {
-		if (!is_within(v, project))
-			continue;
-		if (cstr_eq(dom_text(v, "protection", ""), "POSTGRES") &&
-		    !r->cli->flags.without_log)
-			return false;
-		has_volume = true;
-	}
-	return has_volume;
-}
-
-/* The newest backup with a volume of the project, or NULL. */
-static const struct dom *find_backup(const struct dom *backups, const struct dom *project)
-{
-	dom_each(backups, b)
-		dom_each(dom_find(b, "volumes"), v)
-			if (is_within(v, project))
-				return b;
-	return NULL;
-}
-
-static bool began_between(const struct dom *releases, int64_t from_us, int64_t until_us)
-{
-	bool found = false;
-	dom_each(releases, release) {
-		int64_t created_us = 0;
-		(void)time_parse_iso(str_of(dom_text(release, "created", "")), &created_us);
-		found = created_us > from_us && created_us < until_us;
-	}
-	return found; /* of the newest release */
-}
-
-static struct dom *list_backups(struct recovery_run *r)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	const volume_Operation list = off_site(r, volume_Operation_Type_BACKUP_LIST);
-	struct err e = { 0 };
-	if (cli_volumes_run(r->cli, &list, -1, &a, &e) == 0)
-		return dom_json_read(r->arena, json_at(answer_json(&a), "backups"));
-	(void)fprintf(stderr, "Some code may be newer than its data: %s\n", e.text);
-	r->is_partial = true;
-	return dom_new(r->arena, DOM_LIST);
-}
-
-static int find_fitting_releases(struct recovery_run *r, struct err *e)
-{
-	struct dom *volumes, *stored, *backups = NULL;
-	if (get(r, VOLUMES_PATH, &volumes, e) != 0)
-		return e->code;
-	dom_each(r->projects, project) {
-		AUTO_FREE char *path = client_path(PROJECTS_PATH, dom_text(project, "id", ""), "");
-		char when[32];
-		if (!gets_data_of_backup(r, project, dom_find(volumes, "volumes")))
-			continue;
-		if (get(r, path, &stored, e) != 0)
-			return e->code;
-		const struct dom *releases = dom_find(stored, "releases");
-		if (!dom_first(releases) || !releases->first->next)
-			continue;
-		backups = backups ? backups : list_backups(r);
-		const int64_t saved_us =
-			(int64_t)dom_number(find_backup(backups, project), "unix_us", 0);
-		time_iso(saved_us, when);
-		const int64_t number =
-			trial_rules_release_at(dom_json_value(r->arena, releases), when);
-		if (number != 0 && number != (int64_t)dom_number(stored, "current", 0) &&
-		    began_between(releases, saved_us, r->restored_us))
-			dom_put_text(project, "fitting",
-				     arena_printf(r->arena, "%lld", (long long)number));
-	}
-	return 0;
-}
-
-static const char *project_flag(const struct recovery_run *r, const struct dom *project)
-{
-	return arena_printf(r->arena, "--project-name=%s", dom_text(project, "name", ""));
-}
-
-static const char *group_flag(const struct recovery_run *r, const struct dom *project)
-{
-	const struct str id = str_of(dom_text(project, "id", "/"));
-	return arena_printf(r->arena, "--group=%.*s", (int)MAX(str_rfind(id, '/'), (ssize_t)1),
-			    id.p);
+	const char *state = dom_text(volume, "state", "");
+	return cstr_eq(state, "UNREACHABLE") || cstr_eq(state, "MISSING");
 }
 
 static bool has_lost_volume(const struct dom *project, const struct dom *volumes)
 {
 	dom_each(volumes, v)
-		if (is_within(v, project) && (cstr_eq(dom_text(v, "state", ""), "UNREACHABLE") ||
-					      cstr_eq(dom_text(v, "state", ""), "MISSING")))
+		if (is_within(v, project) && is_lost(v))
 			return true;
 	return false;
 }
 
-/* ---- volumes ---- */
-
-/* Nothing is stopped or rolled back here: both would wait for the tasks of the old servers. */
-static int review_projects(struct recovery_run *r, struct err *e)
+static int list_backups(struct recovery_run *r, struct err *e)
 {
-	struct dom *volumes;
-	if (get(r, VOLUMES_PATH, &volumes, e) != 0)
+	AUTO_ANSWER struct answer a = { 0 };
+	const volume_Operation list = off_site(r, volume_Operation_Type_BACKUP_LIST);
+	if (r->backups)
+		return 0;
+	if (cli_volumes_run(r->cli, &list, -1, &a, e) != 0)
 		return e->code;
-	dom_each(r->projects, p) {
-		dom_put_bool(p, "lacks", has_lost_volume(p, dom_find(volumes, "volumes")));
-		if (dom_find(p, "fitting") && !dom_true(p, "lacks"))
-			printf("Warning: the data of %s is of release %s, and its code is newer. "
-			       "To return the code too, run `dcos compose rollback %s %s %s`\n",
-			       dom_text(p, "id", ""), dom_text(p, "fitting", ""),
-			       project_flag(r, p), group_flag(r, p), dom_text(p, "fitting", ""));
-	}
+	r->backups = dom_json_read(r->arena, json_at(answer_json(&a), "backups"));
 	return 0;
 }
+
+/* The newest backup with this volume, or NULL. *out_saved is the volume's entry there. */
+static const struct dom *find_backup(const struct recovery_run *r, const struct dom *volume,
+				     const struct dom **out_saved)
+{
+	dom_each(r->backups, b)
+		dom_each(dom_find(b, "volumes"), v)
+			if (cstr_eq(dom_text(v, "id", ""), dom_text(volume, "id", NULL))) {
+				*out_saved = v;
+				return b;
+			}
+	return NULL;
+}
+
+/* The time of the data that this run restores; 0 if there is none, or if a log brings newer rows. */
+static int64_t time_of_data(const struct recovery_run *r, const struct dom *project,
+			    const struct dom *volumes)
+{
+	int64_t newest_us = 0;
+	dom_each(volumes, v) {
+		const struct dom *saved,
+			*b = is_within(v, project) ? find_backup(r, v, &saved) : NULL;
+		const bool drops_log = is_lost(v) && r->cli->flags.without_log;
+		if (b && dom_number(saved, "log_us", 0) != 0 && !drops_log)
+			return 0;
+		if (b && is_lost(v))
+			newest_us = MAX(newest_us, (int64_t)dom_number(b, "unix_us", 0));
+	}
+	return newest_us;
+}
+
+static char *return_path(const struct recovery_run *r, const struct dom *project)
+{
+	return client_path(arena_printf(r->arena, RETURN_PATH "%lld", (long long)r->restored_us),
+			   dom_text(project, "id", ""), "");
+}
+
+/* Nothing waits for the stop, since the tasks were on the old servers. */
+static int stop_for_return(struct recovery_run *r, const struct dom *project,
+			   const struct release *from, const struct release *to, struct err *e)
+{
+	AUTO_ANSWER struct answer noted = { 0 }, stopped = { 0 };
+	AUTO_FREE char *path = return_path(r, project);
+	struct dom *apps, *changes = dom_new(r->arena, DOM_LIST),
+			  *note = dom_new(r->arena, DOM_MAP);
+	if (get(r, APPS_PATH, &apps, e) != 0)
+		return e->code;
+	dom_each(dom_find(apps, "apps"), app)
+		dom_each(from->services, service) {
+			if (!cstr_eq(dom_text(app, "id", ""), dom_text(service, "app", NULL)) ||
+			    dom_number(app, "instances", 0) == 0 || dom_true(app, "runOnce"))
+				continue;
+			struct dom *change = dom_open(changes, NULL, DOM_MAP);
+			dom_put_text(change, "id", dom_text(app, "id", ""));
+			dom_put_number(change, "instances", 0);
+		}
+	if (!changes->first)
+		return 0; /* an earlier run has stopped it, or its user has */
+	dom_put_number(note, "from", (double)from->number);
+	dom_put_number(note, "to", (double)to->number);
+	if (client_call(r->cli, PUT, path, dom_json_text(r->arena, note), NULL, &noted, e) != 0)
+		return e->code;
+	return client_call(r->cli, PATCH, APPS_PATH "?force=true", dom_json_text(r->arena, changes),
+			   NULL, &stopped, e);
+}
+
+/* Newer code must not start on the data, or it might migrate the data beyond the code that fits. */
+static int stop_if_newer(struct recovery_run *r, const struct dom *project,
+			 const struct dom *volumes, struct err *e)
+{
+	AUTO_FREE char *path = client_path(PROJECTS_PATH, dom_text(project, "id", ""), "");
+	struct dom *stored;
+	char when[32];
+	if (get(r, path, &stored, e) != 0)
+		return e->code;
+	yyjson_val *json = dom_json_value(r->arena, stored);
+	if (!json_at(json, "releases.1"))
+		return 0;
+	if (list_backups(r, e) != 0)
+		return e->code;
+	time_iso(time_of_data(r, project, volumes), when);
+	const struct project_record *record = project_record_read(r->arena, json);
+	const struct release *now = project_record_find(record, json_int(json, "current", 0));
+	const struct release *then = project_record_find(
+		record, trial_rules_release_at(json_at(json, "releases"), when));
+	if (newer_code_service(now, then))
+		return stop_for_return(r, project, now, then, e);
+	if (now && then && now != then)
+		printf("The data of %s is of release %lld. Release %lld has the same images, and "
+		       "stays\n",
+		       record->id, (long long)then->number, (long long)now->number);
+	return 0;
+}
+
+/* A project that has got another release since its stop is in its user's hands. */
+static int return_if_stopped(struct recovery_run *r, const struct dom *project, struct err *e)
+{
+	AUTO_ANSWER struct answer found = { 0 }, deleted = { 0 };
+	AUTO_FREE char *path = return_path(r, project);
+	const struct str id = str_of(dom_text(project, "id", "/"));
+	if (client_call(r->cli, GET, path, NULL, (const int[]){ 404, 0 }, &found, e) != 0)
+		return e->code;
+	const long long from = json_int(answer_json(&found), "from", 0);
+	const char *to =
+		arena_printf(r->arena, "%lld", (long long)json_int(answer_json(&found), "to", 0));
+	if (found.status == 404 || from != (long long)dom_number(project, "current.number", 0))
+		return 0;
+	const char *name =
+		arena_printf(r->arena, "--project-name=%s", dom_text(project, "name", ""));
+	const char *group = arena_printf(r->arena, "--group=%.*s",
+					 (int)MAX(str_rfind(id, '/'), (ssize_t)1), id.p);
+	if (dom_true(project, "lacks")) {
+		printf("%s stays stopped, as its data is of release %s. Once its volumes are back, "
+		       "run `dcos compose rollback %s %s %s`\n",
+		       id.p, to, name, group, to);
+		return 0;
+	}
+	printf("The data of %s is of release %s, so its code returns to that release. To update it "
+	       "again, run `dcos compose rollback %s %s %lld`\n",
+	       id.p, to, name, group, from);
+	if (!run_dcos(r, DCOS("compose", "rollback", "--yes", "--force", "--with-variables",
+			      "--wait-timeout=10m", name, group, to)))
+		return 0;
+	return client_call(r->cli, DELETE, path, NULL, NULL, &deleted, e);
+}
+
+static int return_code(struct recovery_run *r, struct err *e)
+{
+	dom_each(r->projects, project)
+		if (return_if_stopped(r, project, e) != 0)
+			return e->code;
+	return 0;
+}
+
+/* ---- volumes ---- */
 
 static int restore_volumes(struct recovery_run *r, bool *out_are_back, struct err *e)
 {
 	volume_Operation restore = off_site(r, volume_Operation_Type_BACKUP_RESTORE);
 	struct err why = { 0 };
+	struct dom *before, *after;
 	restore.without_log = r->cli->flags.without_log;
-	if (await_agent(r, e) != 0 || find_fitting_releases(r, e) != 0)
+	restore.abandon = true;
+	if (await_agent(r, e) != 0 || get(r, VOLUMES_PATH, &before, e) != 0)
 		return e->code;
+	dom_each(r->projects, p)
+		if (has_lost_volume(p, dom_find(before, "volumes")) &&
+		    stop_if_newer(r, p, dom_find(before, "volumes"), e) != 0)
+			return e->code;
 	*out_are_back = cli_volumes_run(r->cli, &restore, -1, NULL, &why) == 0;
 	if (!*out_are_back)
 		(void)fprintf(stderr, "%s\n", why.text);
 	r->is_partial |= !*out_are_back;
-	return review_projects(r, e);
+	if (get(r, VOLUMES_PATH, &after, e) != 0)
+		return e->code;
+	dom_each(r->projects, p)
+		dom_put_bool(p, "lacks", has_lost_volume(p, dom_find(after, "volumes")));
+	return 0;
 }
 
 /* ---- the old servers ---- */
@@ -419,8 +477,8 @@ static int cmd_recover(struct cli *c, struct err *e)
 	const bool takes_over = is_pending && !dom_true(progress, "rehearsal");
 	const bool may_end = are_back || c->flags.abandon_volumes;
 	const bool ends = takes_over && may_end && are_gone(&r, old);
-	if ((ends && succeed_old_servers(&r, old, e) != 0) || print_verdicts(&r, e) != 0 ||
-	    (ends && begin_backup(&r, e) != 0))
+	if ((ends && succeed_old_servers(&r, old, e) != 0) || return_code(&r, e) != 0 ||
+	    print_verdicts(&r, e) != 0 || (ends && begin_backup(&r, e) != 0))
 		return e->code;
 	if (takes_over && !ends)
 		printf("\nBackups and DNS hooks stay paused, as the old servers may still run. "

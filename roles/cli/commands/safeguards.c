@@ -7,6 +7,7 @@
 #include "net/dom_json.h"
 #include "roles/cli/names.h"
 #include "roles/cli/volumes.h"
+#include "roles/mesos/recovery_file.h"
 #include "roles/terminal/goes_on.h"
 
 #define SAFEGUARDS_PATH "/dcos/v1/safeguards"
@@ -382,6 +383,9 @@ static int await_databases(struct guard_order *o, struct err *e)
 	goes_on_clear();
 	puts("");
 	print_outcome(o);
+	if (o->cli->flags.restic && has(row_named(o, "off-site"), "state", "on"))
+		puts("\nRun `" RECOVERY_FILE_COMMAND " ~/recovery`, and keep that file outside the "
+		     "cluster.\nIf all servers are lost, that file brings everything back.");
 	return 0;
 }
 

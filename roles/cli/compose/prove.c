@@ -414,7 +414,7 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	if (project_open_stored(&p, c, false, e) != 0 || project_survey(&p, e) != 0)
 		return e->code;
 	if (!uses_any(&p, b->volumes) && !uses_any(&p, dom_json_read(&p.facts, p.to.volumes)))
-		return since && !is_off ? put_key(c, PROOFS_KEY_SINCE, id, NULL, e) : 0;
+		return 0;
 	const char *group = arena_printf(&p.facts, PROOFS_GROUP "%s", parent);
 	const char *left_out = data_list_left_out(&p.facts, trial_data_list(&p), data_is_in_clones);
 	struct dom *contents = dom_new(&p.facts, DOM_MAP);
@@ -444,8 +444,7 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 		return 0;
 	if (has_good_volumes && !c->interrupted && store_pass(&t, b, contents, e) != 0)
 		return e->code;
-	if (!is_off && (!since || t.verdict == TRIAL_PASSED) &&
-	    put_now(c, PROOFS_KEY_SINCE, id, e) != 0)
+	if (!is_off && t.verdict == TRIAL_PASSED && put_now(c, PROOFS_KEY_SINCE, id, e) != 0)
 		return e->code;
 	return store_verdict(&t, b, has_good_volumes, e);
 }

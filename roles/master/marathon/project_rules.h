@@ -10,3 +10,5 @@
 
 /* Every rule holds for an app outside a project. */
 bool project_rule_holds(const struct app *app, enum compose_rule rule);
+/* Grows with each change of the project's record, as by a release. 0: the app is in no project. */
+uint64_t project_revision_of(const struct app *app);

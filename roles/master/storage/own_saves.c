@@ -14,7 +14,7 @@
 #define DOUBLINGS_MAX  5
 #define DEPLOYING_US   (2 * MINUTE) /* then a release is saved although it has not ended */
 #define FAILURES_SHOWN 4
-#define REBUILT_US     MINUTE /* for the agent to delete first what can be made again */
+#define FILLING_US     MINUTE /* a staged copy may fill the disk for a moment */
 #define ROOM_EVERY_US  HOUR
 
 /* ---- releases ---- */
@@ -146,7 +146,7 @@ static void make_room_if_due(struct storage *s, const volume_Schedule *schedule)
 	struct storage_op *op;
 	if (!node || o->room_after_us == 0 ||
 	    disk_space_of(node->report.free_bytes, node->report.total_bytes) == DISK_SPACE_AMPLE)
-		o->room_after_us = now_us + REBUILT_US;
+		o->room_after_us = now_us + FILLING_US;
 	else if (now_us >= o->room_after_us && !job_claims_store_is_busy(s) &&
 		 storage_op_start(s, &make_room, NULL, &op, &(struct err){ 0 }) == 0)
 		o->room_after_us = now_us + ROOM_EVERY_US;

@@ -6,6 +6,7 @@
 #include "roles/master/problems/problems.h"
 
 struct master;
+struct volume_list;
 
 /* Zeroed at first. */
 struct weekly_proofs {
@@ -19,6 +20,8 @@ void proofs_start_due(struct weekly_proofs *w, struct master *m);
 /* The command removes its copy and ends. The next leader begins again. */
 void proofs_stop(struct weekly_proofs *w);
 
+/* Call regularly. While weekly proofs are on, each project with volumes has a PROOFS_KEY_SINCE. */
+void proofs_follow_projects(struct master *m, const struct volume_list *volumes);
 void proofs_find_problems(struct master *m, struct problem_list *l);
 /* Adds the member `proofs`, from projects to their last verdicts, if there are any. */
 void proofs_write(struct master *m, struct jw *w);

@@ -8,6 +8,7 @@
 #include "net/protobuf/pb_util.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/model.h"
+#include "roles/master/marathon/project_rules.h"
 #include "roles/master/marathon/standby.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
@@ -559,6 +560,7 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	};
 	const struct app *app = w->app ? app_find(m->marathon, w->app) : NULL;
 	w->app_wanted = app && app_wanted(app) > 0;
+	w->project_revision = app ? project_revision_of(app) : 0;
 	w->app_fails = standby_service_fails(m->marathon, w->app);
 	w->update = standby_update(m->marathon, w->app);
 	w->primary = site_of(s, a, primary, w->app);

@@ -32,6 +32,13 @@ static void start_due_backup(struct storage *s)
 	(void)storage_op_start(s, &backup, NULL, &op, &(struct err){ 0 });
 }
 
+static void follow_proofs(struct storage *s)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct volume_list all = inventory_list(s, &a);
+	proofs_follow_projects(s->master, &all);
+}
+
 static bool note_manifest(void *found, struct str key, struct str row UNUSED)
 {
 	*(bool *)found = str_starts(key, STR(META_MANIFESTS));
@@ -108,6 +115,7 @@ static void storage_on_tick(struct loop_timer *t)
 	bounds_enforce(s);
 	strays_end(s);
 	start_due_backup(s);
+	follow_proofs(s);
 	own_saves_tick(s);
 	start_due_image_check(s);
 	loop_timer_start_lazy(l, t, TICK_US, storage_on_tick);

@@ -90,6 +90,7 @@ test_it_takes_the_addresses_later() {
 	rm "$got/chat.down"
 	guard on --yes --alert $hooks/chat --heartbeat $hooks/ping --restic "$WORK/off-site"
 	not said 'Still unprotected'
+	said '^Run `dcos backup recovery-file'
 	grep 'somebody has tested' "$got/chat"
 	restic -r "$WORK/off-site" -p "$WORK/pass" snapshots --json | jq -e 'length > 0'
 }

@@ -77,7 +77,9 @@ test_only_the_newest_stays_local_and_thinning_spares_the_last_proved() {
 test_the_commands_of_the_timeline_work() {
 	dcos backup list shop | tee "$WORK/said"
 	said 'backup off site +1 +dcos backup restore /shop --backup'
+	: >"$WORK/restic-calls"
 	$(command_for 'backup off site') --yes
+	[ "$(grep -c '^dump .*\.tar$' "$WORK/restic-calls")" = 1 ]
 	note_is first
 	$(command_for 'trash of /shop/files') --yes
 	note_is fourth

@@ -8,6 +8,7 @@ needs_static=1
 . tests/lib/compose.sh
 . tests/lib/volumes.sh
 . tests/lib/postgres.sh
+. tests/lib/machines.sh
 exec </dev/null
 e2e_cluster=1
 repository=$WORK/off-site
@@ -26,6 +27,31 @@ pack_of() { # PATTERN
 	tree=$(with_the_file cat blob "$tree" | jq -r '.nodes[0].subtree')
 	blob=$(with_the_file cat blob "$tree" | jq -r --arg name "$1" '.nodes[] | select(.name | test($name)).content | .[length / 2 | floor]')
 	find "$repository/data" -name "$(with_the_file find --blob --show-pack-id "$blob" | sed -n 's/^Object belongs to pack //p' | head -1)"
+}
+
+an_installation_and_its_repetition_fail() {
+	local install=("$E2E_BIN" install master --restore "$WORK/recovery" --rehearse --no-start)
+	machines_start
+	machine spare 10.9.0.11
+	refused 'not everything is back' on spare "${install[@]}"
+	refused 'not everything is back' on spare "${install[@]}" | grep 'Not restored by the earlier run'
+	machines_end
+}
+
+# The first so many downloads fail. With `silent`, all later calls fail too.
+with_failing_restic() { # COUNT [silent]
+	echo "$1" >"$WORK/failures"
+	rm -f "$WORK/silent"
+	install -D /dev/stdin "$WORK/failing/restic" <<-END
+		#!/bin/sh
+		[ ! -e "$WORK/silent" ] || exit 1
+		read -r left <"$WORK/failures"
+		[ "\$1" = restore ] && [ "\$left" != 0 ] || exec $(command -v restic) "\$@"
+		echo \$((left - 1)) >"$WORK/failures"
+		[ -z "${2:-}" ] || touch "$WORK/silent"
+		exit 1
+	END
+	PATH=$WORK/failing:$PATH restore_state --salvage
 }
 
 test_a_new_repository_is_tested_at_once() {
@@ -53,6 +79,14 @@ test_the_file_alone_opens_the_repository_and_the_state() {
 	cmp "$WORK/bare/identity/ca.key" "$WORK/state/m1/identity/ca.key"
 	prove
 	said "Proof of the cluster's state passed"
+}
+
+test_a_passing_fault_of_the_network_does_not_cost_the_newest_state() {
+	dcos backup create
+	with_failing_restic 2
+	not said 'Not restored'
+	refused "the repository of '$WORK/recovery' cannot be read" with_failing_restic 1 silent
+	[ "$(grep -c '^Fetching' "$WORK/said")" = 1 ]
 }
 
 test_the_proof_fails_without_any_object_of_the_repository() {
@@ -85,6 +119,7 @@ test_a_damaged_image_costs_only_itself() {
 	refused 'cannot be read' restore_state
 	status=0
 	restore_state --salvage || status=$?
+	an_installation_and_its_repetition_fail
 	mv "$WORK/taken" "$pack"
 	[ "$status" = 3 ]
 	said 'Not restored: the damaged layers'
@@ -96,7 +131,7 @@ test_a_damaged_image_costs_only_itself() {
 test_three_weeks_without_a_pass_are_a_problem_unless_the_project_opts_out() {
 	push_postgres
 	start_shop
-	refused 'Proof of /shop not judged' prove /shop --wait-timeout 1s
+	eventually 10 curl -fsS "$KEYS/since/shop" # the weeks begin without any proof
 	not has_problem backup-unproved
 	curl -fsS -X PUT -d $((EPOCHSECONDS - 22 * 86400)) "$KEYS/since/shop"
 	eventually 5 has_problem backup-unproved

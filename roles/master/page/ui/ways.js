@@ -46,6 +46,7 @@ export const TASKS = [
 	{ tab: 'settings',  name: 'Take down…',        needs: 'change', dialog: 'project/settings Down', also: 'delete', command: 'compose down' },
 	{ view: 'backups',  name: 'Schedule backups…', needs: ADMIN, dialog: 'views/backups Schedule', also: 'off site restic', command: 'backup schedule(?: --(?:store|passphrase-file|resume)(?: [A-Z:]+)?){0,3}' },
 	{ view: 'backups',  name: 'Back up now…',      needs: ADMIN, dialog: 'views/backups BackUp', also: 'backup', command: 'backup create' },
+	{ view: 'backups',  name: 'Recovery file…',    needs: ADMIN, dialog: 'views/backups RecoveryFile', also: 'download disaster fire', command: 'backup recovery-file(?: ~/recovery)?' },
 	{ view: 'alerts',   name: 'New receiver…',     needs: ADMIN, dialog: 'views/alerts Add', also: 'alerts notifications e-mail slack' },
 	{ view: 'domains',  name: 'Automatic HTTPS…',  needs: ADMIN, dialog: 'views/domains SettingsDialog', also: 'certificates tls ssl acme', command: 'domain enable' },
 	{ view: 'servers',  name: 'Add a server…',     needs: ADMIN, dialog: 'views/machines AddServer', also: 'new machine node join grow' },

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/job/give_way.h"
 
+#include "net/base/time.h"
 #include "roles/master/storage/job/store_rules.h"
 #include "roles/terminal/amounts.h"
 
 #define UNLIMITED_BYTES (INT64_MAX / 2) /* more room than any disk has */
+#define RECLAIM_US      (5 * MINUTE)
+#define LOOK_US         (200 * MSEC)
 
 struct store_survey {
 	const struct shelf *shelf;
@@ -93,6 +96,25 @@ static bool lacks_room(const struct shelf *s, int64_t bytes, enum shortage short
 	return rc == E_NOSPACE;
 }
 
+/* The store's node deletes unused images and build caches. Returns whether room is still short. */
+static bool lacks_room_after_reclaim(const struct shelf *s, int64_t bytes)
+{
+	const int64_t end_us = time_now_us() + RECLAIM_US;
+	volume_Ask ask = { .verb = volume_Ask_Verb_RECLAIM, .bytes = MAX(bytes, (int64_t)1) };
+	struct remote_copier agent;
+	if (!lacks_room(s, bytes, SHORTAGE_LITTLE))
+		return false;
+	if (shelf_check_room(s, 0, &ask.device) != 0)
+		return true;
+	/* An older agent refuses. */
+	for (; remote_open(s->job, s->node, ask, &agent) == 0; ask.bytes = 0) {
+		if (agent.first.end || time_now_us() > end_us)
+			break;
+		master_client_pause(&s->job->client, LOOK_US);
+	}
+	return lacks_room(s, bytes, SHORTAGE_LITTLE);
+}
+
 /* Goes on after a copy that must stay, and returns the first such error. */
 static int make_room(struct store_survey *v, int64_t bytes, enum shortage worst)
 {
@@ -149,7 +171,7 @@ void give_way_to_backup(const struct shelf *s)
 {
 	const int64_t bytes = bytes_for_backup(s);
 	struct store_survey v;
-	if (!lacks_room(s, bytes, SHORTAGE_LITTLE) || survey(s, &v) != 0)
+	if (!lacks_room_after_reclaim(s, bytes) || survey(s, &v) != 0)
 		return;
 	if (make_room(&v, bytes, SHORTAGE_DIRE) != 0)
 		leader_say(s->job, "Room is short, but %s", s->job->err.text);
@@ -178,7 +200,7 @@ int give_way_to_production(struct volume_job *j)
 	struct store_survey v;
 	if (shelf_open(j, &s) != 0)
 		return j->err.code;
-	if (!schedule_may_delete(&s) || !lacks_room(&s, 0, SHORTAGE_LITTLE))
+	if (!schedule_may_delete(&s) || !lacks_room_after_reclaim(&s, 0))
 		return 0;
 	return survey(&s, &v) != 0 ? j->err.code : make_room(&v, 0, SHORTAGE_LITTLE);
 }

@@ -162,6 +162,7 @@ int duplicate_each(struct volume_job *j, struct volume_list sources, struct volu
 /* ---- manage.c: stages r->sources[index], which is `copy` and not in use, on r->to ---- */
 int manage_send_copy(struct volume_job *j, const volume_Volume *copy, struct replacement *r,
 		     size_t index);
+int manage_fill_empty(struct volume_job *j, struct replacement *r); /* of one volume */
 
 /* ---- one function for each type of operation ---- */
 typedef int job_fn(struct volume_job *j);

@@ -5,7 +5,7 @@
 #include "roles/master/storage/job/unfinished.h"
 #include "roles/terminal/amounts.h"
 
-static int create_fill(struct volume_job *j, struct replacement *r)
+int manage_fill_empty(struct volume_job *j, struct replacement *r)
 {
 	r->sources[0] = r->volumes.rows->dir;
 	return remote_ask(j, r->to,
@@ -20,7 +20,8 @@ int manage_create(struct volume_job *j)
 	volume_Volume new = { .name = name,
 			      .dir = volume_dir_of_name(j->arena, name),
 			      .size_mb = j->operation->size_mb };
-	struct replacement r = { .volumes = { .rows = &new, .count = 1 }, .fill = create_fill };
+	struct replacement r = { .volumes = { .rows = &new, .count = 1 },
+				 .fill = manage_fill_empty };
 	if (volume_check_name(name, &j->err) != 0)
 		return j->err.code;
 	volume_each(&j->all, v)

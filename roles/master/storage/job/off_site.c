@@ -98,6 +98,17 @@ void off_site_introduce(const struct shelf *s)
 			"the backups of its repository and passphrase are of no more use");
 }
 
+void off_site_succeed(const struct shelf *s)
+{
+	struct volume_job *j = s->job;
+	volume_Ask ask = { .verb = volume_Ask_Verb_OPEN_OFF_SITE,
+			   .path = s->dir,
+			   .tag = j->cluster_id };
+	if (off_site_environment(s, &ask) != 0 || remote_ask(j, s->node, ask) != 0)
+		leader_say(j, "Warning: the old servers may have left the repository locked: %s",
+			   j->err.text);
+}
+
 int off_site_forget_repository(struct volume_job *j)
 {
 	volume_Status status = { 0 };

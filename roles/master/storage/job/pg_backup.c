@@ -2,11 +2,12 @@
 /*
  * A base backup is a volume's archive in an ordinary backup, and can be restored by itself. Its entry
  * in backup.json names the history that continues it. The log is kept from the oldest scheduled
- * backup on.
+ * backup on, or for its own number of days if the repository keeps daily and older backups.
  */
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/mesos/backup_history.h"
 #include "roles/mesos/wal.h"
 
 #define HEAD_BYTES_MAX 256
@@ -121,6 +122,12 @@ struct log_pruning {
 	int64_t floor_us; /* nobody returns to an earlier time */
 };
 
+int64_t pg_log_floor_us(const struct shelf *shelf, const volume_Backup *newest)
+{
+	const int64_t days = backup_history_wal_days(&shelf->schedule);
+	return days > 0 ? newest->unix_us - days * DAY : 0;
+}
+
 static int read_backups(struct log_pruning *p, uint32_t keep)
 {
 	struct volume_job *j = p->shelf->job;
@@ -142,7 +149,7 @@ static int read_backups(struct log_pruning *p, uint32_t keep)
 			continue;
 		p->count++;
 		earliest_us = MIN(earliest_us, b->unix_us);
-		if (b->scheduled && ++scheduled == keep)
+		if (b->scheduled && ++scheduled == keep && p->floor_us == 0)
 			p->floor_us = earliest_us;
 	}
 	return 0;
@@ -223,10 +230,10 @@ static int prune_history(struct log_pruning *p, char *history)
 	return rc;
 }
 
-static int prune_log(const struct shelf *shelf, uint32_t keep)
+static int prune_log(const struct shelf *shelf, const volume_Backup *newest, uint32_t keep)
 {
 	struct volume_job *j = shelf->job;
-	struct log_pruning p = { .shelf = shelf };
+	struct log_pruning p = { .shelf = shelf, .floor_us = pg_log_floor_us(shelf, newest) };
 	struct str histories;
 	/* An agent of an older release has no log to prune. */
 	if (keep == 0 ||
@@ -254,7 +261,7 @@ int pg_backup_done(const struct shelf *shelf, const volume_Backup *b, uint32_t k
 	for (const volume_Volume *v = b->volumes; v && v < b->volumes + b->volumes_count; v++)
 		if (v->log_us != 0 && watch_change(shelf->job, v->id, set_based, v->history) != 0)
 			return shelf->job->err.code;
-	return prune_log(shelf, keep);
+	return prune_log(shelf, b, keep);
 }
 
 static void end_history(protect_Record *r, const void *history)

@@ -105,6 +105,7 @@ static int write_head(struct log_keeper *k, const char *file)
 {
 	AUTO_BUF struct buf bytes = BUF_INIT;
 	struct volume_job *j = k->job;
+	k->head.project_revision = k->w.is.project_revision;
 	if (pb_write(protect_Head_fields, &k->head, &bytes, &j->err) != 0)
 		return j->err.code;
 	k->head_written_us = time_now_us();

@@ -81,6 +81,8 @@ struct pg_base {
 int pg_base_open(struct volume_job *j, volume_Volume *v, struct pg_base *base);
 /* After the archive was read: notes in *v which log continues it. */
 int pg_base_finish(struct volume_job *j, volume_Volume *v, struct pg_base *base);
+/* With a history, the log need not reach a time before this. Else 0. */
+int64_t pg_log_floor_us(const struct shelf *shelf, const volume_Backup *newest);
 /* After a backup to the schedule's store: records its base backups, and deletes the oldest log. */
 int pg_backup_done(const struct shelf *shelf, const volume_Backup *b, uint32_t keep);
 /* Deletes the volume's present log from the store. Its keeper then begins a new history. */

@@ -60,6 +60,17 @@ static int send_archive(const struct shelf *shelf, const volume_Backup *b,
 	return rc;
 }
 
+/* The node that reads the store unpacks an archive by itself, without the leader in between. */
+static void name_archive(const struct shelf *shelf, const volume_Backup *b,
+			 const volume_Volume *copy, volume_Ask *unpack)
+{
+	const volume_Ask get = shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file);
+	*(get.snapshot ? &unpack->archive : &unpack->path) = get.path;
+	unpack->snapshot = get.snapshot;
+	unpack->env = get.env;
+	unpack->env_count = get.env_count;
+}
+
 static int saved_fill(struct volume_job *j, struct replacement *r)
 {
 	struct saved_copies *from = r->arg;
@@ -74,11 +85,14 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 		if (replace_repeats(r, i))
 			continue;
 		from->failed = copy;
-		if (from->origins[i]->id && !from->shelf->off_site && !from->origins[i]->off_site &&
-		    cstr_eq(from->shelf->node.agent_id, r->to.agent_id))
-			unpack.path = shelf_path(from->shelf, from->origins[i]->id, copy->file);
+		const volume_Backup *origin = from->origins[i];
+		if (origin->id && (from->shelf->off_site || origin->off_site))
+			leader_say(j, "Fetching %s (%s) from off site", copy->name,
+				   amounts_bytes(j->arena, copy->used_bytes));
+		if (origin->id && cstr_eq(from->shelf->node.agent_id, r->to.agent_id))
+			name_archive(from->shelf, origin, copy, &unpack);
 		if (remote_open(j, r->to, unpack, &stage) != 0 ||
-		    send_archive(from->shelf, from->origins[i], copy, &stage) != 0)
+		    send_archive(from->shelf, origin, copy, &stage) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&stage);
 		if (from->replay.base && cstr_eq(from->replay.base->id, copy->id) &&
@@ -224,6 +238,20 @@ static int64_t restored_us(const struct saved_copies *from)
 			 : from->backup->unix_us;
 }
 
+/* The log of an older version, or of a database outside any project, has no revision. */
+static void warn_of_lost_release(struct volume_job *j, const volume_Volume *v,
+				 const protect_Head *head)
+{
+	struct volume_watch w;
+	if (head->project_revision != 0 && watch_take(j, v->id, NULL, &w) == 0 &&
+	    head->project_revision <= w.is.project_revision)
+		return;
+	leader_say(j,
+		   "Warning: these rows may be newer than the code, as %s after the cluster's last "
+		   "saved state. If `dcos compose releases` lacks a release, deploy it again",
+		   head->project_revision != 0 ? "the project was changed" : "the log goes on");
+}
+
 static void say_restored(struct volume_job *j, const struct saved_copies *from,
 			 const struct replacement *r, size_t index)
 {
@@ -247,11 +275,7 @@ static void say_restored(struct volume_job *j, const struct saved_copies *from,
 			   amounts_age(a, time_unix_us() - from->origins[index]->unix_us));
 	if (log->base && index == 0 && restored_us(from) < j->recovered_us &&
 	    j->operation->at_us == 0)
-		leader_say(
-			j,
-			"These rows may be newer than the code: the cluster knows no release from "
-			"after its own backup. If `dcos compose releases` lacks one, deploy it "
-			"again");
+		warn_of_lost_release(j, v, &log->head);
 	replace_say_sequel(j, v);
 }
 
@@ -616,7 +640,8 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 		return j->err.code;
 	}
 	say_spread(j, &p);
-	for (size_t i = 0; i < p.count; i++)
+	/* A recovery awaits the services once all volumes are back. */
+	for (size_t i = 0; i < p.count && !j->operation->abandon; i++)
 		if (await_users(j, &p.parts[i].volumes, served[i]) != 0)
 			leader_say(j, "%s", j->err.text);
 	return leader_list(j);
@@ -662,9 +687,49 @@ static size_t restore_readable(struct volume_job *j, const struct saved_backups 
 	return failed;
 }
 
+/* The cluster's state is saved with each release, so it can know volumes that no backup has met. */
+static bool is_newer_than_backups(struct volume_job *j, const struct saved_backups *all,
+				  const volume_Volume *v)
+{
+	const char *unread = arena_printf(j->arena, "%s: ", v->name);
+	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
+		if (find_saved(j, b, v->id))
+			return false;
+		for (size_t i = 0; i < b->lacking_count; i++)
+			if (cstr_starts(b->lacking[i], unread))
+				return false;
+	}
+	return v->backup_us == 0;
+}
+
+/* Returns how many of them stay lost. Each joins the restored volumes of its group. */
+static size_t begin_empty(struct volume_job *j, const struct volume_list *unsaved)
+{
+	size_t failed = 0;
+	volume_each(unsaved, v) {
+		struct replacement r = { .fill = manage_fill_empty };
+		const struct volume_list one = watch_only(v);
+		volume_each(&j->all, other)
+			if (other->state == volume_Volume_State_READY &&
+			    cstr_eq(other->group, v->group))
+				r.to = job_node_of(other);
+		const bool has_failed = replace_find_targets(j, &one, &r) != 0 ||
+					(!r.to.agent_id && replace_choose(j, &r) != 0) ||
+					replace_run(j, &r) != 0 || leader_list(j) != 0;
+		if (has_failed)
+			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
+		else
+			leader_say(j,
+				   "Warning: %s is newer than the last backup, so it begins empty",
+				   v->name);
+		failed += has_failed;
+	}
+	return failed;
+}
+
 static int restore_lost(struct volume_job *j, struct saved_backups *all)
 {
-	struct volume_list before = j->all;
+	struct volume_list before = j->all, unsaved = { 0 };
 	size_t lost = 0, failed = 0;
 	all->unreadable = arena_new(j->arena, struct volume_list);
 	volume_each(&before, v) {
@@ -682,10 +747,13 @@ static int restore_lost(struct volume_job *j, struct saved_backups *all)
 				   "--node NODE`",
 				   v->name, v->name);
 			failed++;
+		} else if (j->operation->abandon && is_newer_than_backups(j, all, v)) {
+			(void)select_add(j->arena, &unsaved, v);
 		} else {
 			failed += restore_readable(j, all, v);
 		}
 	}
+	failed += begin_empty(j, &unsaved);
 	if (lost == 0)
 		leader_say(j, "No volume is lost. To take one back in time, name it");
 	return failed > 0 ? err_set(&j->err, E_IO, "%zu of the lost volumes could not be restored",

@@ -405,12 +405,18 @@ static bool cross_off_bases(struct volume_list *wanted, const volume_Backup *b)
 	return wanted->count < before;
 }
 
-static struct volume_list list_without_base(const struct saving *s)
+static struct volume_list list_databases(const struct saving *s)
 {
 	struct volume_list out = { 0 };
 	volume_each(&s->job->all, v)
 		if (select_is_live(v) && select_is_database(v))
 			(void)select_add(s->job->arena, &out, v);
+	return out;
+}
+
+static struct volume_list list_without_base(const struct saving *s)
+{
+	struct volume_list out = list_databases(s);
 	(void)cross_off_bases(&out, &s->backup);
 	return out;
 }
@@ -466,13 +472,16 @@ static bool is_in_history(const struct saving *s, const volume_Backup *b)
 
 /*
  * The newest backup of each volume that could not be saved stays, however old it is. So does the
- * newest base backup of each database, without which its log is useless.
+ * newest base backup of each database, without which its log is useless, and the one from which
+ * the log's window begins.
  */
 static int prune(struct saving *s)
 {
 	struct volume_job *j = s->job;
 	const char *yesterday = store_rules_id_at(j->arena, s->backup.unix_us - DAY);
 	struct volume_list unsaved = list_unsaved(s), without_base = list_without_base(s);
+	struct volume_list without_first_base = list_databases(s);
+	const int64_t floor_us = pg_log_floor_us(&s->shelf, &s->backup);
 	uint32_t kept = s->written;
 	char **ids;
 	const uint32_t keep = count_to_keep(s);
@@ -492,6 +501,8 @@ static int prune(struct saving *s)
 		bool abandoned = rc == E_NOTFOUND && strcmp(*ids, yesterday) < 0;
 		bool needed = alike && cross_off(&unsaved, &old);
 		needed |= is_ours && cross_off_bases(&without_base, &old);
+		needed |= is_ours && old.unix_us <= floor_us &&
+			  cross_off_bases(&without_first_base, &old);
 		if (needed)
 			spare(s, *ids);
 		if (!abandoned && (!alike || ++kept <= keep || is_spared(s, *ids) || old.off_site ||

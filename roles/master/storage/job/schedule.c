@@ -185,6 +185,7 @@ int schedule_set(struct volume_job *j)
 	if (shelf_open(j, &shelf) != 0)
 		return j->err.code;
 	const volume_Schedule former = { .store = s->store };
+	const bool ends_recovery = o->force && s->recovered_us != j->recovered_us;
 	if (locate_store(&shelf, o->store != NULL) != 0 || seal_secrets(j, s) != 0)
 		return j->err.code;
 	if (o->cron || !s->cron)
@@ -205,6 +206,8 @@ int schedule_set(struct volume_job *j)
 		return j->err.code;
 	if (o->restic && off_site_forget_repository(j) != 0)
 		return j->err.code;
+	if (ends_recovery && s->restic) /* before this cluster takes a lock */
+		off_site_succeed(&shelf);
 	if (schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s) != 0)
 		return j->err.code;
 	off_site_introduce(&shelf);

@@ -79,6 +79,8 @@ int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volu
 int off_site_environment(const struct shelf *s, volume_Ask *ask);
 /* After a change of the repository or its secrets: tests them, and tells the user. Cannot fail. */
 void off_site_introduce(const struct shelf *s);
+/* Once the servers from before a recovery are gone: removes their locks. Cannot fail. */
+void off_site_succeed(const struct shelf *s);
 /* Lets the next upload create a repository. */
 int off_site_forget_repository(struct volume_job *j);
 /* Makes the shelf read from the schedule's repository, through a node that has restic. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When and where backups are made, and those that there are. */
-import { html, useState, byText, bytes, count, when } from '../lib.js';
-import { call, get } from '../api.js';
+import { html, useState, byText, bytes, count, saveFile, when } from '../lib.js';
+import { call, get, send } from '../api.js';
 import { rows, nodeName, placeName } from '../live.js';
 import {
 	Page,
@@ -58,6 +58,18 @@ function failureOf(error) {
 	return html`<p class=${lacks ? 'hint' : 'problem'}><${Words} text=${reworded(text)} /></p>`;
 }
 
+async function saveRecoveryFile() {
+	const answer = await send('GET', '/dcos/v1/backups/recovery-file');
+	saveFile('dcos-recovery.txt', await answer.blob());
+}
+
+const RECOVERY_TEXT =
+	'If all servers are lost, this file and one command bring everything back. It opens all backups and secrets, so keep it outside the cluster, as in a password manager.';
+
+/** @param {{ close: () => void }} props */
+export const RecoveryFile = ({ close }) =>
+	html`<${Ask} title="Keep the recovery file" yes="Download" text=${RECOVERY_TEXT} close=${close} run=${saveRecoveryFile} />`;
+
 /** @param {{ schedule?: Plan, servers: string[][], another?: boolean, close: () => void }} props */
 function Settings({ schedule, servers, another, close }) {
 	const [, place, directory] = /^(?:([^/]+):)?(.*)$/.exec((schedule ?? FIRST).store) ?? [];
@@ -72,8 +84,12 @@ function Settings({ schedule, servers, another, close }) {
 		passphrase: schedule ? '' : randomPassword(),
 	});
 	const store = `${typed.node}:${typed.directory.trim()}`;
-	const now =
-		typed.now ?? (!schedule || store !== `${node}:${directory}`); /* a new store is empty */
+	const repository = typed.restic.trim();
+	const outdatesFile = Boolean(
+		repository && (repository !== schedule?.restic || typed.passphrase || typed.credentials),
+	);
+	/* A new store is empty, and a backup tests the repository. */
+	const now = typed.now ?? (!schedule || store !== `${node}:${directory}` || outdatesFile);
 	const [progress, setProgress] = useState('');
 	const [failure, setFailure] = useState('');
 	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
@@ -84,13 +100,14 @@ function Settings({ schedule, servers, another, close }) {
 			cron: typed.cron,
 			keep: Number(typed.keep),
 			passphrase: typed.passphrase || undefined,
-			restic: typed.restic.trim(),
+			restic: repository,
 			weekly_proofs: !schedule || undefined,
 			restic_env: parseEnv(typed.credentials).map((pair) => pair.join('=')),
 		});
 		try {
 			toast(now ? await operate({ type: 'BACKUP_CREATE' }, setProgress) : 'Backups are scheduled');
 			close();
+			if (outdatesFile) openDialog(RecoveryFile);
 		} catch (/** @type {any} */ error) {
 			if (!wanted()) throw error;
 			setFailure(error.said ?? error.message);
@@ -240,6 +257,10 @@ function Scheduled({ schedule, status, next_us: next }) {
 		['Next', next > 0 && when(next / 1000)],
 		['Store', `${placeName(schedule.store)}, the last ${schedule.keep}`],
 		['Copy off site', schedule.restic || html`<${State} of=${['wait', 'none']} />`],
+		[
+			'Recovery file',
+			schedule.restic && html`<${Act} run=${() => openDialog(RecoveryFile)}>Download…<//>`,
+		],
 	];
 	return html`<section class="card pad"><${Facts} facts=${facts} /></section>
 		<${Section} title="Kept backups"><${Loaded} from=${list}>
