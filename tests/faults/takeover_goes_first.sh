@@ -11,6 +11,16 @@ exec </dev/null
 e2e_cluster=1
 A1=192.168.65.111 A2=192.168.65.112 A3=192.168.65.113
 
+copied() { pgrep -f '^dcos-node agent-copier' | xargs -I{} grep -hs wchar /proc/{}/io | awk '{ n += $2 } END { printf "%d", n }'; }
+
+# No piece is on its way, whose loss would end the export before the takeover does.
+export_has_stalled() {
+	local before
+	before=$(copied)
+	grep pipe_write "/proc/$(pgrep -f '^dcos volume export')/wchan" && sleep 1 &&
+		[ $(($(copied) - before)) -lt 65536 ]
+}
+
 # The export keeps its lock, as nobody reads the rest of its archive until finish_export.
 begin_export() { # VOLUME
 	exec {archive}< <(dcos volume export "$1" - 2>"$WORK/export.err")
@@ -41,6 +51,7 @@ test_a_copy_replaces_files_whose_node_is_lost_during_an_export() {
 	add_app /notes/web "{$(mounting /notes/files), cmd: \"head -c 20000000 /dev/urandom >data/notes; exec sleep 999\"}"
 	dcos volume protect --yes --failover /notes/files
 	begin_export /notes/files
+	eventually 10 export_has_stalled
 	cut_off $A1
 	eventually 20 is_on /notes/files $A2
 	finish_export
