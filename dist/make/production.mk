@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The acceptance test (tests/production): servers with systemd, and stand-ins for two images of Docker Hub.
-PACKAGES_servers = mmdebstrap e2fsprogs dnsmasq-base
+PACKAGES_servers += mmdebstrap e2fsprogs dnsmasq-base
 PACKAGES_test += strace              # stalls a disk in tests/e2e/masters/full_leader.sh
 SERVER_ROOT = $(D)/servers/root
 SERVER_IMAGES = $(D)/servers/python/index.json $(D)/servers/postgres/index.json
@@ -26,7 +26,7 @@ $(D)/servers/guests: | $(D)/.packages-servers
 # The runs of test-long on servers. In the protected weather, a standby and a second copy take over.
 RUN_weather-12 = PROTECT=yes SEED=12 bash tests/weather/weather.sh
 RUN_weather-21 = SEED=21 bash tests/weather/weather.sh
-RUN_wordpress = APP=wordpress THREE_SERVERS= bash tests/applications/life.sh
+RUN_wordpress = APP=wordpress OF_DATA= THREE_SERVERS= bash tests/applications/life.sh
 RUN_take-over = ONLY="is_protected|takes_over" bash tests/faults/postgres_two_servers.sh
 SERVER_RUNS = $(patsubst %,$(B)/runs/%.sh,weather-12 weather-21 wordpress take-over grid)
 $(SERVER_RUNS): $(B)/runs/%.sh: dist/make/production.mk

@@ -7,6 +7,7 @@
 #
 #   IMAGES          its stand-in images (dist/make/applications.mk). The first is that of SERVICE, and gets updated
 #   SERVICE         the service that has the variable TZ
+#   DATABASE        the service with its SQL database, if it has one
 #   OWN_STAGES      further stages on one server, as functions stage_NAME
 #   CLONE_FLAGS     an array of further flags for its clone
 #   VISITED         the page that a visitor keeps asking for, if not /
@@ -40,7 +41,7 @@ run_stage() { # NAME [CHECK]
 
 run_stage install
 run_stage https
-for stage in set_up ${STAGES:-$ONE_SERVER ${OWN_STAGES:-} $THREE_SERVERS}; do
+for stage in set_up ${STAGES:-$ONE_SERVER $OF_DATA ${OWN_STAGES:-} $THREE_SERVERS}; do
 	run_stage "$stage" "application_works $stage; no_silent_outage $stage"
 	[ "$stage" != set_up ] || daemon visitor keep_visiting
 done

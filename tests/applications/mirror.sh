@@ -2,18 +2,26 @@
 # shellcheck shell=bash
 # The applications' images in the mirror of Docker Hub.
 
+# Other tests share the image of PostgreSQL, so it gets its makers' VOLUME and variables only here.
 publish() { # IMAGE: as its tag 1
-	skopeo copy --quiet --dest-tls-verify=false "oci:build/deps/servers/$1:1" "docker://$INTERNET:5000/library/$1:1"
+	if [ "$1" = postgres ]; then
+		publish_with postgres 1 ".config.Volumes = {\"/var/lib/postgresql/data\": {}} |
+			.config.Env += [\"PG_MAJOR=$(basename /usr/lib/postgresql/*)\", \"PGDATA=/var/lib/postgresql/data\"]"
+	else
+		skopeo copy --quiet --dest-tls-verify=false "oci:build/deps/servers/$1:1" "docker://$INTERNET:5000/library/$1:1"
+	fi
 }
 
-publish_update() { # IMAGE: its tag 2 has the same layers, and the variable UPDATED
+publish_update() { publish_with "$1" 2 '.config.Env += ["UPDATED=yes"]'; } # IMAGE: its tag 2 has the same layers
+
+publish_with() { # IMAGE TAG FILTER: jq applies the filter to the image's settings
 	local dir=$WORK/update digest
 	skopeo copy --quiet "oci:build/deps/servers/$1:1" "dir:$dir"
-	skopeo inspect --raw --config "dir:$dir" | jq '.config.Env += ["UPDATED=yes"]' >"$dir/config"
+	skopeo inspect --raw --config "dir:$dir" | jq "$3" >"$dir/config"
 	digest=$(sha256sum "$dir/config" | cut -d' ' -f1)
 	jq ".config += {digest: \"sha256:$digest\", size: $(wc -c <"$dir/config")}" "$dir/manifest.json" >"$dir/manifest"
 	mv "$dir/config" "$dir/$digest"
 	mv "$dir/manifest" "$dir/manifest.json"
-	skopeo copy --quiet --dest-tls-verify=false "dir:$dir" "docker://$INTERNET:5000/library/$1:2"
+	skopeo copy --quiet --dest-tls-verify=false "dir:$dir" "docker://$INTERNET:5000/library/$1:$2"
 	rm -r "$dir"
 }

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2034  # life.sh reads the lists
 # The stages of life.sh. Each application is the project `shop`, which is where team.sh types.
 ONE_SERVER='variable new_image rollback dump restore proof clone reboot'
+OF_DATA=${OF_DATA-trial emptied_update emptied_backup}
 THREE_SERVERS=${THREE_SERVERS-grow protect power_cut power_returns blackout}
 
 rent() { # SERVER
@@ -43,7 +44,7 @@ keep_visiting() { while sleep 4; do visit >>"$WORK/visited" & done; }
 
 # During a restore and an undo, the user has stopped the site.
 no_silent_outage() { # STAGE
-	if grep -qs failed "$WORK/visited" && [[ $1 != restore && $1 != undo ]]; then
+	if grep -qs failed "$WORK/visited" && [[ $1 != restore && $1 != undo && $1 != emptied_backup ]]; then
 		eventually 10 outages_were_told
 	fi
 	: >"$WORK/visited"
@@ -115,6 +116,62 @@ stage_proof() {
 	dcos backup prove /shop 2>&1 | tee "$WORK/report"
 	grep 'Proof of /shop passed' "$WORK/report"
 	only_production_has_called
+}
+
+try_only() { type_in env TZ=Asia/Tokyo timeout 900 dcos compose "$@" up -d --try-only 2>&1 | tee "$WORK/report"; }
+
+stage_trial() {
+	try_only -f compose.yaml
+	grep -x 'Trial passed' "$WORK/report"
+	[ -z "${DATABASE:-}" ] || grep "the database $DATABASE/.* was counted" "$WORK/report"
+	only_production_has_called
+}
+
+# Prints a script for the database's image, which keeps the tables and deletes their rows.
+emptying() {
+	if [[ $IMAGES = *mariadb* ]]; then
+		cat <<-END
+			sql() { mariadb -h $DATABASE -NB -u"\$MYSQL_USER" -p"\$MYSQL_PASSWORD" "\$MYSQL_DATABASE" -e "\$1"; }
+			for table in \$(sql 'SHOW TABLES'); do sql "TRUNCATE \$table" || exit; done
+		END
+	else
+		cat <<-END
+			sql() { PGPASSWORD=\$POSTGRES_PASSWORD psql -h $DATABASE -U "\$POSTGRES_USER" -Atc "\$1"; }
+			sql "\$(sql "SELECT 'TRUNCATE ' || string_agg(quote_ident(tablename), ',') FROM pg_tables WHERE schemaname = 'public'")"
+		END
+	fi
+}
+
+# The update brings a step that succeeds, and deletes every row.
+stage_emptied_update() {
+	[ -n "${DATABASE:-}" ] || return 0
+	type_in sh -c 'cat >emptying.yaml' <<-END
+		services:
+		  step:
+		    extends: {file: compose.yaml, service: $DATABASE}
+		    volumes: !reset []
+		    entrypoint: [sh, -c]
+		    command: [$(emptying | sed 's/\$/$$/g' | jq -Rs .)]
+		  $SERVICE:
+		    depends_on: {step: {condition: service_completed_successfully}}
+	END
+	refused 'Trial failed' try_only -f compose.yaml -f emptying.yaml
+	not grep 'Trial failed.*step' "$WORK/report"
+}
+
+# Production gets its rows back, so that only the backup is at fault.
+stage_emptied_backup() {
+	local good
+	[ -n "${DATABASE:-}" ] || return 0
+	dcos backup create
+	good=$(dcos backup list --json | jq -er 'map(.id) | max')
+	dcos compose exec -T "$DATABASE" sh -c "$(emptying)"
+	dcos backup create
+	dcos backup restore --yes --backup "$good" /shop
+	eventually 40 has_all_words
+	COMMAND_SECONDS=900 refused 'Proof of /shop failed' dcos backup prove /shop
+	dcos backup create
+	COMMAND_SECONDS=900 stage_proof
 }
 
 stage_clone() {

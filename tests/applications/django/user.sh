@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034
 # Django, Celery, Redis and PostgreSQL behind their own Traefik, in the shape of cookiecutter-django: no `restart`,
 # no health check, and a second volume for dumps.
-IMAGES='django postgres redis traefik' SERVICE=django
+IMAGES='django postgres redis traefik' SERVICE=django DATABASE=postgres
 OWN_STAGES='caddy build'
 CLONE_FLAGS=(--override staging.yaml)
 

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034
 # Gitea with PostgreSQL. Its rows and repositories must agree, and git reaches it by SSH.
-IMAGES='gitea postgres' SERVICE=server
+IMAGES='gitea postgres' SERVICE=server DATABASE=db
 
 api() { browse "/api/v1/$1" -u owner:long-secret -H 'Content-Type: application/json' "${@:2}"; }
 

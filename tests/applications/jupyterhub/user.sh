@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034
 # JupyterHub 3 with PostgreSQL. Version 5 migrates the database, and version 3 cannot open the result.
-IMAGES='jupyterhub jupyterhub5 postgres' SERVICE=hub
+IMAGES='jupyterhub jupyterhub5 postgres' SERVICE=hub DATABASE=db
 OWN_STAGES='failed_trial crash_after_migration bad_rows tried_update undo'
 
 log_in() { token=$(browse /hub/api/users/admin/tokens -d '{"auth": {"username": "admin", "password": "secret"}}' | jq -er .token); }

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2016,SC2120
 # MediaWiki 1.39 with MariaDB. Until update.php has run, version 1.43 shows its pages, but fails every login and edit.
-IMAGES='mediawiki mediawiki143 mariadb' SERVICE=mediawiki
+IMAGES='mediawiki mediawiki143 mariadb' SERVICE=mediawiki DATABASE=database
 OWN_STAGES='failed_trial forgotten_migration'
 VISITED=/index.php/Special:Userlogin # redirects to the page's real name
 PASSWORD=a-long-secret

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2016
 # WordPress with MariaDB. It keeps its own address in its data, and its code in the image's VOLUME.
-IMAGES='wordpress mariadb' SERVICE=wordpress CALLS_OUT=1
+IMAGES='wordpress mariadb' SERVICE=wordpress DATABASE=db CALLS_OUT=1
 
 log_in() {
 	browse /wp-login.php -o /dev/null -d log=admin -d pwd=secret -d redirect_to=/wp-admin/edit.php &&
