@@ -313,7 +313,7 @@ static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err 
 		return err_set(e, E_UNSUPPORTED,
 			       "a volume that is a whole disk cannot be replaced; choose another "
 			       "volume or node");
-	const char *top = volume_files_top(f->agent, f->arena, r);
+	const char *top = fetches ? ask->top : volume_files_top_of(f, named[0]);
 	const char *incoming = arena_printf(f->arena, "%s/" VOLUME_DIR_INCOMING, top);
 	ask->stage = arena_printf(f->arena, "%s%s", incoming, ask->session);
 	ask->paths = arena_array(f->arena, char *, ask->sources_count + 1);

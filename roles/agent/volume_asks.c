@@ -13,6 +13,7 @@
 #include "roles/agent/image_gc.h"
 #include "roles/agent/interim.h"
 #include "roles/agent/pulls.h"
+#include "roles/agent/server_path.h"
 #include "roles/agent/volume_leases.h"
 #include "roles/agent/volume_report.h"
 
@@ -60,6 +61,18 @@ static int install(const struct volume_files *f, const volume_Ask *ask, struct e
 	return volume_files_install(f, ask, e);
 }
 
+static int include_path(const struct volume_files *f, const volume_Ask *ask, struct err *e)
+{
+	const struct agent_config *config = &f->agent->config;
+	if (ask->dirs_count != 1 || !cstr_starts(ask->dirs[0], VOLUME_DIR_NAMED))
+		return err_set(e, E_MALFORMED, "one named volume must be given");
+	const struct server_path_wish wish = { .home = volume_files_top(f->agent, f->arena, NULL),
+					       .state_dir = config->common.state_dir,
+					       .dir = ask->dirs[0],
+					       .path = ask->path };
+	return server_path_include(f->arena, &wish, e);
+}
+
 static int expect(const struct volume_files *f, const char *dir, struct err *e UNUSED)
 {
 	(void)map_put_c(&f->agent->expected_volumes, dir, f->agent);
@@ -101,7 +114,8 @@ static int change(const struct volume_files *f, const volume_Ask *ask, struct er
 	case volume_Ask_Verb_REPORT:
 		return 0;
 	case volume_Ask_Verb_CREATE:
-		return for_each(f, ask->dirs, ask->dirs_count, volume_files_create, e);
+		return ask->path ? include_path(f, ask, e)
+				 : for_each(f, ask->dirs, ask->dirs_count, volume_files_create, e);
 	case volume_Ask_Verb_EXPECT:
 		return for_each(f, ask->dirs, ask->dirs_count, expect, e);
 	case volume_Ask_Verb_TRASH:

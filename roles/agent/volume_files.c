@@ -17,6 +17,7 @@
 #include "roles/agent/copier/copy_dir.h"
 #include "roles/agent/copier/snapshots.h"
 #include "roles/agent/gc.h"
+#include "roles/agent/server_path.h"
 
 /* ---- paths ---- */
 
@@ -46,11 +47,15 @@ char *volume_files_top(const struct agent *a, struct arena *arena, const mesos_v
 static char **all_tops(const struct volume_files *f)
 {
 	const mesos_v1_AgentInfo *info = &f->agent->info;
-	char **tops = arena_array(f->arena, char *, info->resources_count + 2);
-	size_t count = 0;
-	tops[count++] = volume_files_top(f->agent, f->arena, NULL);
-	for (size_t i = 0; i < info->resources_count; i++) {
-		char *top = volume_files_top(f->agent, f->arena, &info->resources[i]);
+	char *home = volume_files_top(f->agent, f->arena, NULL);
+	size_t count = 0, path_count = 0;
+	char **of_paths = server_path_tops(f->arena, home, &path_count);
+	char **tops = arena_array(f->arena, char *, info->resources_count + path_count + 2);
+	tops[count++] = home;
+	for (size_t i = 0; i < path_count + info->resources_count; i++) {
+		char *top = i < path_count ? of_paths[i]
+					   : volume_files_top(f->agent, f->arena,
+							      &info->resources[i - path_count]);
 		size_t at = 0;
 		while (at < count && strcmp(tops[at], top) != 0)
 			at++;
@@ -76,20 +81,32 @@ static char *join(const struct volume_files *f, const char *dir, const char *nam
 	return arena_printf(f->arena, "%s/%s", dir, name);
 }
 
+static struct server_path linked(const struct volume_files *f, const char *source)
+{
+	return server_path_find(f->arena, volume_files_top(f->agent, f->arena, NULL), source);
+}
+
+char *volume_files_top_of(const struct volume_files *f, const char *source)
+{
+	char *top = linked(f, source).top;
+	return top ? top : volume_files_top(f->agent, f->arena, volume_files_resource(f, source));
+}
+
 static char *top_of(const struct volume_files *f, const char *source)
 {
 	const mesos_v1_Resource *r = volume_files_resource(f, source);
-	for (char **top = all_tops(f); !r && *top; top++)
+	for (char **top = r ? NULL : all_tops(f); top && *top; top++)
 		if (access(join(f, *top, source), F_OK) == 0)
 			return *top;
-	return volume_files_top(f->agent, f->arena, r);
+	return volume_files_top_of(f, source);
 }
 
 char *volume_files_path(const struct volume_files *f, const char *source)
 {
 	const char *mount = volume_files_mount(volume_files_resource(f, source));
-	if (mount)
-		return arena_strdup(f->arena, mount);
+	char *of_server = linked(f, source).path;
+	if (mount || of_server)
+		return mount ? arena_strdup(f->arena, mount) : of_server;
 	char *path = join(f, top_of(f, source), source);
 	return cstr_starts(source, VOLUME_DIR_TRASH) ? join(f, path, "data") : path;
 }
@@ -126,7 +143,7 @@ static volume_Copy describe(const struct volume_files *f, const char *dir)
 		.subvolume = at.subvolume,
 		.size_mb = r ? MAX((int64_t)r->scalar->value, (int64_t)1) : 0,
 		.empty = !entries_of(f, volume_files_path(f, dir), "", 1)[0],
-		.own_disk = source_of(r) != NULL,
+		.own_disk = source_of(r) || linked(f, dir).path,
 		.foreign = r && !cstr_eq(r->disk->persistence->principal, VOLUME_PRINCIPAL),
 	};
 }
@@ -181,6 +198,9 @@ void volume_files_list(const struct volume_files *f, volume_Report *out)
 		for (char **slot = entries_of(f, *top, VOLUME_DIR_TRASH, SIZE_MAX); *slot; slot++)
 			add_trash(&l, join(f, *top, *slot));
 	}
+	for (char **dir = server_path_dirs(f->arena, all_tops(f)[0]); *dir; dir++)
+		if (access(volume_files_path(f, *dir), F_OK) == 0) /* its disk may not be mounted */
+			add_copy(&l, describe(f, *dir));
 	for (const mesos_v1_Resource *r = f->resources; r && r < f->resources + f->resource_count;
 	     r++)
 		if (volume_files_mount(r) && r->disk->persistence)
@@ -243,14 +263,20 @@ static int move_to_trash(const struct volume_files *f, const char *dir, bool eve
 	return 0;
 }
 
+static int give_up(const struct volume_files *f, const char *dir, bool even_empty, struct err *e)
+{
+	return linked(f, dir).path ? server_path_forget(f->arena, all_tops(f)[0], dir, e)
+				   : move_to_trash(f, dir, even_empty, NULL, e);
+}
+
 int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e)
 {
-	return move_to_trash(f, dir, false, NULL, e);
+	return give_up(f, dir, false, e);
 }
 
 int volume_files_trash_even_empty(const struct volume_files *f, const char *dir, struct err *e)
 {
-	return move_to_trash(f, dir, true, NULL, e);
+	return give_up(f, dir, true, e);
 }
 
 static int delete_soon(const struct volume_files *f, const char *source, struct err *e)
@@ -287,6 +313,8 @@ static int check_install(const struct volume_files *f, const volume_Ask *ask, si
 	const char *from = volume_files_path(f, source);
 	if (access(from, F_OK) != 0)
 		return err_sys(e, "find '%s'", from);
+	if (linked(f, dir).path && server_path_check(f->arena, linked(f, dir).path, e) != 0)
+		return e->code;
 	if (cstr_starts(dir, VOLUME_DIR_ROLES) && !ask->reserve_later &&
 	    !volume_files_resource(f, dir))
 		return err_set(e, E_CONFLICT,

@@ -7,6 +7,7 @@
  *   trash/ID/data, about      a removed or replaced volume, and its volume.Copy
  *   incoming/SESSION          a copier's stage
  *   pools/ copies/            of protected volumes, see copier/pool.h and copier/copy_dir.h
+ *   paths/ tops/              links for volumes that are a path of the server, see server_path.h
  *   removed/                  what is being deleted
  */
 #pragma once
@@ -33,8 +34,11 @@ const mesos_v1_Resource *volume_files_resource(const struct volume_files *f, con
 char *volume_files_path(const struct volume_files *f, const char *source);
 void volume_files_list(const struct volume_files *f, volume_Report *out);
 
+/* The directory "volumes" from which a rename can replace the files of `source`. */
+char *volume_files_top_of(const struct volume_files *f, const char *source);
+
 int volume_files_create(const struct volume_files *f, const char *dir, struct err *e);
-/* An empty or missing directory leaves nothing in the trash. */
+/* An empty or missing directory leaves nothing in the trash. A path of the server keeps its files. */
 int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e);
 int volume_files_trash_even_empty(const struct volume_files *f, const char *dir, struct err *e);
 /*

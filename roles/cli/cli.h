@@ -66,7 +66,7 @@ struct cli_flags {
 		bool with_data, sealed;
 		char *looks;         /* of Docker's output: accepted and unused */
 		int64_t index;
-		bool save_data, no_save_data, upgrade_postgres;
+		bool save_data, all_data, no_save_data, upgrade_postgres;
 		int64_t before;
 	} compose;
 	struct {

@@ -126,11 +126,11 @@ static bool has_copy(const struct timeline_facts *f, yyjson_val *point, const ch
 }
 
 /* Its record outlives its copies in the trash. */
-static bool is_intact(const struct timeline_facts *f, yyjson_val *point)
+static bool is_intact(const struct timeline_facts *f, yyjson_val *point, const char *list)
 {
 	yyjson_val *name;
 	size_t i, n;
-	yyjson_arr_foreach(json_at(point, "volumes"), i, n, name)
+	yyjson_arr_foreach(json_at(point, list), i, n, name)
 		if (!has_copy(f, point, yyjson_get_str(name)))
 			return false;
 	return n > 0 && json_int(point, "of", 0) > 0;
@@ -148,14 +148,17 @@ static void add_release(struct timeline_work *w, yyjson_val *release)
 					     .release = number,
 					     .command = arena_printf(w->arena, "%s rollback %lld",
 								     f->command, number) });
-	if (is_intact(f, point))
+	const bool has_own = is_intact(f, point, "volumes");
+	const bool has_all =
+		(has_own || !json_at(point, "volumes.0")) && is_intact(f, point, "others");
+	if (has_own || has_all)
 		add(w, (struct timeline_entry){
 			       .kind = "restore point",
 			       .unix_us = time_in(point, "time"),
 			       .release = json_int(point, "of", 0),
-			       .command = arena_printf(w->arena,
-						       "%s rollback --with-data --before %lld",
-						       f->command, number) });
+			       .command = arena_printf(
+				       w->arena, "%s rollback %s --before %lld", f->command,
+				       has_all ? "--all-data" : "--with-data", number) });
 }
 
 static int newest_entry_first(const void *left, const void *right)

@@ -9,6 +9,7 @@
 #include "net/base/time.h"
 #include "roles/cli/protect.h"
 #include "roles/cli/volumes.h"
+#include "roles/mesos/recovery_file.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/terminal/amounts.h"
 
@@ -114,13 +115,30 @@ static int has_state(struct cli *c, const char *word, const char *state, bool *o
 /* A bare number means MB, as in definitions. */
 static int run_sized(struct cli *c, volume_Operation_Type type, struct err *e)
 {
-	volume_Operation o = { .type = type, .volume = c->args[0], .node = c->flags.node };
+	volume_Operation o = { .type = type,
+			       .volume = c->args[0],
+			       .node = c->flags.node,
+			       .store = c->flags.backup_store };
 	int rc = cli_volumes_size(c->argc > 1 ? c->args[1] : "0", &o.size_mb, e);
 	return rc != 0 ? rc : cli_volumes_run(c, &o, -1, NULL, e);
 }
 
+/* An older leader ignores the path, and would create an empty volume. */
+static int check_paths_are_known(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	if (client_call(c, GET, RECOVERY_PATH, NULL, (const int[]){ 404, 0 }, &a, e) != 0)
+		return e->code;
+	return a.status != 404 ? 0
+			       : err_set(e, E_UNSUPPORTED,
+					 "the leading master is older than 0.6.0; see `dcos-node "
+					 "help upgrades`");
+}
+
 static int cmd_create(struct cli *c, struct err *e)
 {
+	if (c->flags.backup_store && check_paths_are_known(c, e) != 0)
+		return e->code;
 	return run_sized(c, volume_Operation_Type_CREATE, e);
 }
 
@@ -251,7 +269,11 @@ static int cmd_import(struct cli *c, struct err *e)
 
 /* clang-format off */
 static const struct flag list_flags[] = { FLAG_JSON, FLAG_END };
-static const struct flag create_flags[] = { FLAG_VOLUME_NODE, FLAG_END };
+static const struct flag create_flags[] = {
+	FLAG_VOLUME_NODE,
+	{ "path", FLAG_STRING, FLAG_AT(backup_store), NULL, 0, 0, NULL, "this directory of the node is the volume, with its files" },
+	FLAG_END,
+};
 static const struct flag import_flags[] = { FLAG_VOLUME_NODE, FLAG_YES, FLAG_END };
 static const struct flag restore_flags[] = { FLAG_VOLUME_NODE, FLAG_VOLUME_TO, FLAG_YES, FLAG_END };
 static const struct flag takeover_flags[] = { FLAG_PLAN_ONLY, FLAG_YES, FLAG_END };

@@ -87,6 +87,7 @@ static const struct flag up_flags[] = {
 	SWITCH("force-recreate", compose.recreate, "also restart what has not changed"),
 	SWITCH("no-recreate", compose.no_recreate, "only start what is missing"),
 	SWITCH("save-data", compose.save_data, "first copy the volumes, for `rollback --with-data`"),
+	SWITCH("all-data", compose.all_data, "the same, also with volumes that have a `name:`"),
 	SWITCH("no-save-data", compose.no_save_data, "copy nothing, despite `save-data on`"),
 	SWITCH("upgrade-postgres", compose.upgrade_postgres, "convert a database to its image's new major version"),
 	SWITCH("from-docker", compose.from_docker, "stop the project in this machine's Docker, and move it here"),
@@ -195,6 +196,7 @@ static const struct flag release_flags[] = {
 static const struct flag rollback_flags[] = {
 	REPORT,
 	SWITCH("with-data", compose.with_data, "also return the volumes; later writes are lost"),
+	SWITCH("all-data", compose.all_data, "the same, also for packages and volumes with a `name:`"),
 	{ "before", FLAG_INT, FLAG_AT(compose.before), "0", 0, INT32_MAX, NULL, "take the data from before this release" },
 	SWITCH("code-only", compose.code_only, "keep today's variables"),
 	SWITCH("with-variables", compose.with_variables, "return all variables, even a database's password"),

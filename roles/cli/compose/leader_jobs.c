@@ -11,6 +11,7 @@
 #include "net/linux/leave_root.h"
 #include "roles/cli/compose/database_logins.h"
 #include "roles/cli/compose/deployed.h"
+#include "roles/cli/compose/layer_data.h"
 #include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/saved_wal.h"
 #include "roles/cli/compose/schemas.h"
@@ -54,6 +55,25 @@ static int job_discard(struct project *p, struct dom *input UNUSED, struct dom *
 		       struct err *e)
 {
 	return trial_discard(p, e);
+}
+
+/* -> {warnings} or {refusal}. A rollback has other files, and gets no volume filled. */
+static int job_search(struct project *p, struct dom *order, struct dom *result, struct err *e)
+{
+	struct err why = { 0 };
+	if ((dom_find(order, "edit") || dom_find(order, "source")) &&
+	    deployed_load_order(p, order, &why) != 0)
+		return 0; /* the release itself reports a fault of the files */
+	const struct dom *earlier = p->compose.notes->last;
+	p->cli->flags.force = dom_true(order, "force");
+	if (layer_data_guard(p, order, e) != 0)
+		dom_put_text(result, "refusal", arena_strdup(result->arena, e->text));
+	for (const struct dom *note = earlier ? earlier->next : p->compose.notes->first; note;
+	     note = note->next)
+		if (cstr_eq(dom_text(note, "level", ""), "warning") && !dom_find(note, "file"))
+			dom_put_text(dom_open(result, "warnings", DOM_LIST), NULL,
+				     dom_text(note, "message", ""));
+	return 0;
 }
 
 /* ---- trials ---- */
@@ -128,12 +148,11 @@ static int check_all_is_saved(struct project *p, bool is_partial, struct err *e)
 			lost);
 	if (!left_out || is_partial)
 		return 0;
-	const char *advice = data_list_advise_label(&p->facts, list);
 	return err_set(
 		e, E_CONFLICT,
 		"a restore point would leave out %.160s; %s. To update without a way back for "
 		"that data, run `%s auto-update on --partial`",
-		left_out, advice ? advice : TRIAL_DATA_ADVICE, project_command(p));
+		left_out, TRIAL_DATA_ADVICE, project_command(p));
 }
 
 /* -> {verdict, reason} */
@@ -156,6 +175,7 @@ static int job_try(struct project *p, struct dom *order, struct dom *result, str
 		return e->code;
 	if (is_automatic && check_all_is_saved(p, is_partial, e) != 0)
 		return e->code;
+	dom_put_bool(order, "search", !is_automatic);
 	if (try_update_stored(p, order, &outcome, e) != 0)
 		return e->code;
 	dom_put_text(result, "verdict", verdicts[outcome.verdict]);
@@ -187,14 +207,16 @@ static const struct leader_job {
 	{ "memory", job_memory, false }, { "schemas", job_schemas, false },
 	{ "try", job_try, false },       { "unblock", job_unblock, false },
 	{ "update", job_update, false }, { "logins", database_logins_job, false },
-	{ "wal", saved_wal_job, false },
+	{ "wal", saved_wal_job, false }, { "search", job_search, false },
 };
 
 static int confine(const struct leader_job *job, struct err *e)
 {
 	AUTO_FD int score_fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	(void)file_write_all(score_fd, STR("500")); /* in place of the master's own */
-	if (setrlimit(RLIMIT_FSIZE, &(struct rlimit){ OUTPUT_BYTES, OUTPUT_BYTES }) != 0 ||
+	const bool copies_files = job->run == job_search;
+	if ((!copies_files &&
+	     setrlimit(RLIMIT_FSIZE, &(struct rlimit){ OUTPUT_BYTES, OUTPUT_BYTES }) != 0) ||
 	    chdir("/") != 0 ||
 	    (geteuid() == 0 && !job->needs_root && !leave_root(COMPOSE_CHECKOUT_UID, 0)))
 		return err_sys(e, "confine the leading master's client");

@@ -18,7 +18,8 @@ static int require_points(const struct project *p, struct err *e)
 int points_add_to_up(struct project *p, struct dom *order, struct err *e)
 {
 	const struct cli_flags *f = &p->cli->flags;
-	const bool saves = f->compose.save_data || f->compose.upgrade_postgres;
+	const bool saves =
+		f->compose.save_data || f->compose.all_data || f->compose.upgrade_postgres;
 	if (saves && (f->compose.no_save_data || f->compose.renew))
 		return err_set(e, E_USAGE, "this release saves the data; leave out %s",
 			       f->compose.renew ? "--renew-anon-volumes" : "--no-save-data");
@@ -28,6 +29,8 @@ int points_add_to_up(struct project *p, struct dom *order, struct err *e)
 		dom_put_bool(order, "saveData", saves);
 	if (f->compose.upgrade_postgres)
 		dom_put_bool(order, "upgradePostgres", true);
+	if (f->compose.all_data)
+		dom_put_bool(order, "allData", true);
 	return 0;
 }
 
@@ -55,13 +58,15 @@ static int ask_for_consent(struct project *p, struct dom *order, struct err *e)
 int points_add_to_rollback(struct project *p, struct dom *order, struct err *e)
 {
 	const struct cli_flags *f = &p->cli->flags;
-	if (!f->compose.with_data)
+	if (!f->compose.with_data && !f->compose.all_data)
 		return f->compose.before > 0 ? err_set(e, E_USAGE, "--before needs --with-data")
 					     : 0;
 	if (require_points(p, e) != 0)
 		return e->code;
 	dom_put_bool(order, "restoreData", true);
 	dom_put_bool(order, "acceptLosses", true);
+	if (f->compose.all_data)
+		dom_put_bool(order, "allData", true);
 	if (f->compose.before > 0)
 		dom_put_number(order, "before", (double)f->compose.before);
 	return f->dry_run ? 0 : ask_for_consent(p, order, e);

@@ -89,7 +89,8 @@ static bool ask_nodes(struct project_trial *t, volume_Operation o)
 static bool is_used(const struct project *p, const struct dom *volume)
 {
 	dom_each(dom_find(volume, "users"), app)
-		if (dom_find(p->names, app->text) &&
+		if ((dom_find(p->names, app->text) ||
+		     members_is_package(p->to.group, compose_find_app(&p->to, app->text))) &&
 		    !volume_is_anchor(dom_text(volume, "name", "")))
 			return true;
 	return false;

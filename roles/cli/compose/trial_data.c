@@ -3,6 +3,7 @@
 
 #include "net/dom_json.h"
 #include "roles/cli/compose/layer_data.h"
+#include "roles/cli/compose/old_leader.h"
 #include "roles/cli/compose/trial_checks.h"
 #include "roles/cli/volumes.h"
 
@@ -12,7 +13,8 @@ static struct data_entry *list_mounted(struct project *p, struct arena *a)
 	yyjson_val *app;
 	size_t i, n;
 	yyjson_arr_foreach(p->to.apps, i, n, app)
-		if (project_service_of(p, app))
+		if (project_service_of(p, app) ||
+		    (members_is_package(p->to.group, app) && !old_leader_keeps(p)))
 			dom_put(apps, NULL, dom_json_read(a, app));
 	return data_list(p->to.group, apps, dom_json_read(a, p->to.volumes));
 }

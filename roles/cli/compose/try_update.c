@@ -90,7 +90,7 @@ static bool update_copy(struct update_trial *u)
 {
 	static const char *const of_original[] = { "domains",        "inherited", "lacksCommit",
 						   "comparedCommit", "message",   "saveData",
-						   "basedOn" };
+						   "basedOn",        "allData" };
 	struct project_trial *t = &u->trial;
 	struct project *p = t->original;
 	struct dom *order = dom_copy(u->order);

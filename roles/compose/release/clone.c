@@ -195,6 +195,8 @@ void plan_confine_proof(struct release_plan *p)
 	const struct dom *originals = deployed ? dom_json_read(&p->compose.arena, deployed) : NULL;
 	dom_each(originals ? p->apps : NULL, app) {
 		const struct dom *original = originals->first;
+		if (dom_find(dom_find(p->variables, "packages"), plan_service_in(app)))
+			continue; /* its definition is the one that runs */
 		while (original && !cstr_eq(plan_service_in(original), plan_service_in(app)))
 			original = original->next;
 		confine_like(p, app, original);

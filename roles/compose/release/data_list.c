@@ -2,6 +2,7 @@
 #include "roles/compose/release/data_list.h"
 
 #include "net/base/parse.h"
+#include "roles/compose/translate/package_names.h"
 #include "roles/mesos/anchor_volume.h"
 
 static bool is_within(const char *path, struct str directory)
@@ -10,18 +11,13 @@ static bool is_within(const char *path, struct str directory)
 	return str_starts(str_of(path), directory) && strchr("/", path[directory.len]);
 }
 
-static bool is_in_label(const struct dom *app, const char *label, const char *path)
+bool data_list_excludes(const struct dom *app, const char *path)
 {
-	const char *paths = dom_text(dom_find(dom_find(app, "labels"), label), "", "");
+	const char *paths = dom_text(app, "labels." DATA_LIST_LABEL, "");
 	for (struct str rest = str_of(paths), item; parse_item(&rest, &item);)
 		if (item.len > 0 && is_within(path, item))
 			return true;
 	return false;
-}
-
-bool data_list_excludes(const struct dom *app, const char *path)
-{
-	return is_in_label(app, DATA_LIST_LABEL, path);
 }
 
 const struct data_entry *data_list_find(const struct data_entry *list, const char *name)
@@ -67,12 +63,12 @@ static const char *source_of(const struct dom *mount)
 }
 
 /* Whether a service mounts the volume or the server's path at a path that the label lists. */
-static bool is_declared(const struct dom *apps, const char *label, const char *name)
+static bool is_no_data(const struct dom *apps, const char *name)
 {
 	dom_each(apps, app)
 		dom_each(dom_at(app, "container.volumes"), mount)
 			if (cstr_eq(source_of(mount), name) &&
-			    is_in_label(app, label, dom_text(mount, "containerPath", "")))
+			    data_list_excludes(app, dom_text(mount, "containerPath", "")))
 				return true;
 	return false;
 }
@@ -89,14 +85,14 @@ static enum data_place place_of_volume(const char *group, const struct dom *apps
 				       const struct dom *volume)
 {
 	const struct dom *users = dom_find(volume, "users");
-	bool has_service = false;
-	if (!cstr_eq(dom_text(volume, "kind", "NAMED"), "NAMED"))
-		return DATA_PACKAGE;
-	if (has_other_users(group, volume))
+	const bool is_named = cstr_eq(dom_text(volume, "kind", "NAMED"), "NAMED");
+	if (is_named && has_other_users(group, volume))
 		return DATA_SHARED_VOLUME;
 	dom_each(apps, app)
-		has_service |= dom_lists(users, dom_text(app, "id", ""));
-	return has_service || !dom_first(users) ? DATA_OWN_VOLUME : DATA_PACKAGE;
+		if (dom_lists(users, dom_text(app, "id", "")) &&
+		    is_named != (dom_at(app, "labels." COMPOSE_PACKAGE_LABEL) != NULL))
+			return is_named ? DATA_OWN_VOLUME : DATA_PACKAGE;
+	return is_named && !dom_first(users) ? DATA_OWN_VOLUME : DATA_OTHER_APP;
 }
 
 static enum data_place place_outside(const char *group, const struct dom *volumes, const char *name)
@@ -128,16 +124,14 @@ struct data_entry *data_list(const char *group, const struct dom *apps, const st
 		const char *name = dom_text(v, "name", ""), *state = dom_text(v, "state", "");
 		const bool is_live = cstr_eq(state, "READY") || cstr_eq(state, "UNREACHABLE") ||
 				     cstr_eq(state, "MISSING");
-		const bool belongs =
-			is_in_group(name, group) || is_declared(apps, DATA_LIST_OWN_LABEL, name);
-		if (is_live && belongs && !volume_is_anchor(name) && !dom_find(v, "standby_of") &&
-		    !is_declared(apps, DATA_LIST_LABEL, name))
+		if (is_live && is_in_group(name, group) && !volume_is_anchor(name) &&
+		    !dom_find(v, "standby_of") && !is_no_data(apps, name))
 			data_list_add(apps->arena, &list, place_of_volume(group, apps, v), name);
 	}
 	dom_each(apps, app)
 		dom_each(dom_at(app, "container.volumes"), mount)
 			if (cstr_eq(dom_text(mount, "mode", ""), "RW") &&
-			    !is_declared(apps, DATA_LIST_LABEL, source_of(mount)))
+			    !is_no_data(apps, source_of(mount)))
 				add_mount(&list, group, volumes, mount);
 	return list;
 }
@@ -150,15 +144,4 @@ const char *data_list_left_out(struct arena *a, const struct data_entry *list,
 		if (!covers(list->place))
 			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", list->name);
 	return names.len > 0 ? arena_str(a, buf_view(&names)) : NULL;
-}
-
-const char *data_list_advise_label(struct arena *a, const struct data_entry *list)
-{
-	for (; list; list = list->next)
-		if (list->place == DATA_NAMED_VOLUME)
-			return arena_printf(a,
-					    "if only this project uses %.80s, list its path in the "
-					    "service's label " DATA_LIST_OWN_LABEL,
-					    list->name);
-	return NULL;
 }

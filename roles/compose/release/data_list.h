@@ -4,15 +4,15 @@
 
 #include "net/dom.h"
 
-/* Labels of a service. Each lists paths in its container, with commas. */
-#define DATA_LIST_LABEL     "DCOS_NO_DATA"
-#define DATA_LIST_OWN_LABEL "DCOS_OWN_DATA" /* volumes that are named outside of the project */
+/* A label of a service. It lists paths in its container, with commas. */
+#define DATA_LIST_LABEL "DCOS_NO_DATA"
 
 enum data_place {
 	DATA_OWN_VOLUME,
-	DATA_NAMED_VOLUME,  /* named outside of the project, and not declared as its own */
+	DATA_NAMED_VOLUME,  /* named outside of the project */
 	DATA_SHARED_VOLUME, /* used by another project */
-	DATA_PACKAGE,       /* the volume of an app in the project's group that is no service */
+	DATA_PACKAGE,       /* a package's database in the project's group */
+	DATA_OTHER_APP,     /* the volume of any other app in that group */
 	DATA_SERVER_PATH,
 	DATA_EXTERNAL, /* NFS and other drivers */
 	DATA_LAYER,    /* a database in a container's own files; only the container can tell */
@@ -24,7 +24,8 @@ struct data_entry {
 	const char *name;
 };
 
-/* `apps` are the definitions of the services, and `volumes` the cluster's list. In the arena of `apps`. */
+/* `apps` define the services and the packages (members.h), and `volumes` is the cluster's list.
+ * The result is in the arena of `apps`. */
 struct data_entry *data_list(const char *group, const struct dom *apps, const struct dom *volumes);
 /* Appends an entry, unless the list has that name. */
 void data_list_add(struct arena *a, struct data_entry **list, enum data_place place,
@@ -36,22 +37,19 @@ const struct data_entry *data_list_find(const struct data_entry *list, const cha
 
 static inline bool data_is_in_points(enum data_place place)
 {
-	return place == DATA_OWN_VOLUME;
+	return place == DATA_OWN_VOLUME || place == DATA_NAMED_VOLUME || place == DATA_PACKAGE;
 }
 
 static inline bool data_is_in_clones(enum data_place place)
 {
-	return place == DATA_OWN_VOLUME || place == DATA_NAMED_VOLUME ||
-	       place == DATA_SHARED_VOLUME;
+	return data_is_in_points(place) || place == DATA_SHARED_VOLUME;
 }
 
 static inline bool data_is_in_backups(enum data_place place)
 {
-	return data_is_in_clones(place) || place == DATA_PACKAGE;
+	return data_is_in_clones(place) || place == DATA_OTHER_APP;
 }
 
 /* The names of the entries that are not covered, with commas; or NULL. */
 const char *data_list_left_out(struct arena *a, const struct data_entry *list,
 			       bool (*covers)(enum data_place place));
-/* How to bring a volume that is named outside of the project into restore points; NULL without one. */
-const char *data_list_advise_label(struct arena *a, const struct data_entry *list);

@@ -5,7 +5,9 @@
 #include "roles/compose/load/changes.h"
 #include "roles/compose/load/env_file.h"
 #include "roles/compose/load/source_files.h"
+#include "roles/compose/release/packages.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/translate/package_names.h"
 
 static bool takes_variables(yyjson_val *order)
 {
@@ -217,6 +219,19 @@ static void take_volumes(struct dom *order, const struct release_base *base)
 	}
 }
 
+static void take_packages(struct dom *order, const struct release_base *base)
+{
+	struct dom *packages =
+		dom_put(order, "packages", dom_json_read(order->arena, base->packages));
+	packages_add_copies(dom_find(order, "copies"), packages);
+	dom_each(packages, package) {
+		dom_put_text(dom_find(order, "services"), NULL, package->key);
+		offer(order, "variables",
+		      arena_printf(order->arena, COMPOSE_PACKAGE_URL "%s", package->key),
+		      dom_text(package, "url", NULL));
+	}
+}
+
 static void apply_edit(struct dom *order, const struct release_base *base)
 {
 	struct dom *source = dom_put(order, "source", dom_json_read(order->arena, base->source));
@@ -255,6 +270,9 @@ yyjson_val *release_derive(struct arena *a, const struct release_input *in,
 		dom_put_bool(order, "sealed", true);
 	if (dom_true(order, "withData"))
 		take_volumes(order, base);
+	if (yyjson_obj_size(base->packages) > 0 && dom_find(order, "copies") &&
+	    dom_find(order, "services"))
+		take_packages(order, base);
 	if (dom_find(order, "fromBackup"))
 		dom_put(order, "deployed",
 			dom_json_read(&scratch, json_at(base->release.result, "apps")));

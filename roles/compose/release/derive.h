@@ -12,6 +12,7 @@ struct release_base {
 	const char *name; /* of its project */
 	struct release_past release;
 	yyjson_val *source;
+	yyjson_val *packages; /* for a trial; see packages.h */
 };
 
 /* The release of `record` on which the request builds, or NULL. */

@@ -6,6 +6,7 @@
 #include "net/dom_json.h"
 #include "net/limits.h"
 #include "roles/compose/load/model.h"
+#include "roles/compose/release/packages.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/translate/translate.h"
 
@@ -55,6 +56,9 @@ static void merge_variables(struct release_plan *p)
 		dom_put(p->variables, "logins", dom_json_read(a, json_at(earlier, "logins")));
 	yyjson_obj_foreach(json_at(order, "logins"), i, n, name, value)
 		dom_put_text(logins, yyjson_get_str(name), yyjson_get_str(value));
+	yyjson_val *packages = json_at(json_at(order, "cloneOf") ? order : earlier, "packages");
+	if (packages)
+		dom_put(p->variables, "packages", dom_json_read(a, packages));
 	plan_pass_on_kept(p);
 	yyjson_obj_foreach(json_at(order, "variables"), i, n, name, value)
 		change_variable(p, yyjson_get_str(name), yyjson_get_str(value));
@@ -71,7 +75,10 @@ int plan_load(struct compose *c, const struct compose_source *source, const char
 		dom_put_text(c->variables, variable->key, variable->text);
 	dom_each(dom_find(variables, "stored"), variable)
 		dom_put_text(c->stored, variable->key, variable->text);
-	return compose_source_load(c, source, name);
+	const int rc = compose_source_load(c, source, name);
+	if (rc == 0)
+		packages_add_services(c, dom_find(variables, "packages"));
+	return rc;
 }
 
 /* A checkout usually lacks the .env with which the project was deployed by hand. */

@@ -1,13 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/members.h"
 
-const char *members_service(const char *group, const char *name, yyjson_val *app)
+#include "roles/compose/translate/package_names.h"
+#include "roles/mesos/volume_names.h"
+
+static bool is_inside(const char *group, yyjson_val *app)
 {
 	struct str id = str_of(json_str(app, "id", "/"));
-	bool inside = str_eq_c(str_head(id, (size_t)MAX(str_rfind(id, '/'), (ssize_t)0)), group);
-	if (!inside || !cstr_eq(json_str(app, "labels." COMPOSE_PROJECT_LABEL, NULL), name))
+	return str_eq_c(str_head(id, (size_t)MAX(str_rfind(id, '/'), (ssize_t)0)), group);
+}
+
+const char *members_service(const char *group, const char *name, yyjson_val *app)
+{
+	if (!is_inside(group, app) ||
+	    !cstr_eq(json_str(app, "labels." COMPOSE_PROJECT_LABEL, NULL), name))
 		return NULL;
 	return json_str(app, "labels." COMPOSE_SERVICE_LABEL, NULL);
+}
+
+bool members_is_package(const char *group, yyjson_val *app)
+{
+	return is_inside(group, app) && json_at(app, "labels." COMPOSE_PACKAGE_LABEL) &&
+	       json_at(app, "labels." VOLUME_DUMP_LABEL) && json_int(app, "instances", 0) == 1;
 }
 
 bool members_is_one_off(yyjson_val *app)

@@ -9,6 +9,8 @@
 
 /* The app's service, or NULL if the app is not of the project `name` in `group`. */
 const char *members_service(const char *group, const char *name, yyjson_val *app);
+/* Whether the app is a database that a package has installed in `group`, and that runs. */
+bool members_is_package(const char *group, yyjson_val *app);
 bool members_is_one_off(yyjson_val *app);   /* made by `dcos compose run` */
 bool members_is_scheduled(yyjson_val *app); /* it has no instances; a job runs it */
 /* Whether it is a one-time step that has run with success. */

@@ -5,6 +5,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/points.h"
+#include "roles/compose/release/points.h"
 
 #define IMAGE               "container.docker.image"
 #define POINT_LIFE_US       (7 * DAY) /* in the trash */
@@ -178,8 +179,10 @@ struct release *migrations_uncompared(const struct project_record *record)
 bool migrations_point_covers(const struct dom *point, const struct release *failed)
 {
 	const char *database = dom_text(dom_find(failed->services, failed->migrated), "app", "");
-	dom_each(dom_find(point, "volumes"), name)
-		if (dom_lists(dom_find(dom_find(point, "users"), name->text), database))
+	dom_each(dom_find(point, "users"), users)
+		if (dom_lists(users, database) &&
+		    (dom_lists(dom_find(point, "volumes"), users->key) ||
+		     dom_lists(dom_find(point, "others"), users->key)))
 			return true;
 	return false;
 }
@@ -234,8 +237,9 @@ struct migration_advice migrations_advise(struct arena *a, const struct project_
 	if (good == 0)
 		return advice;
 	if (saved && is_recent(saved->point, unix_us))
-		advice.undo = arena_printf(a, "%s rollback --with-data %lld --before %lld", command,
-					   good, (long long)saved->number);
+		advice.undo =
+			arena_printf(a, "%s rollback %s %lld --before %lld", command,
+				     points_flag(saved->point), good, (long long)saved->number);
 	const char *back = advice.undo ? arena_printf(a, "code and data with `%s`", advice.undo)
 				       : arena_printf(a,
 						      "to a backup with `%s stop`, `dcos backup "

@@ -30,12 +30,23 @@ static struct dom *copy_into(struct arena *a, const struct dom *t)
 	return dom_json_read(a, dom_json_value(a, t));
 }
 
+/* Lists its `volumes` and its `others`. */
+static struct dom *all_volumes(struct arena *a, const struct dom *point)
+{
+	struct dom *names = dom_new(a, DOM_LIST);
+	dom_each(dom_find(point, "volumes"), name)
+		dom_put_text(names, NULL, name->text);
+	dom_each(dom_find(point, "others"), name)
+		dom_put_text(names, NULL, name->text);
+	return names;
+}
+
 static const char *undo_command(struct arena *a, const struct release_input *in,
 				const struct dom *point)
 {
 	const int parent = (int)(strrchr(in->group, '/') - in->group);
-	return arena_printf(a, "dcos compose -p %s rollback%s%.*s --with-data %lld", in->name,
-			    parent > 0 ? " --group " : "", parent, in->group,
+	return arena_printf(a, "dcos compose -p %s rollback%s%.*s %s %lld", in->name,
+			    parent > 0 ? " --group " : "", parent, in->group, points_flag(point),
 			    number_at(point, "of"));
 }
 
@@ -74,14 +85,21 @@ void points_record(struct project_record *record, struct release *release,
 			dom_put_number(release->point, "of", (double)earlier->number);
 }
 
+static void drop_unlogged(struct dom *point, const char *list)
+{
+	struct dom *names = dom_find(point, list);
+	dom_each(names, name)
+		if (!dom_lists(dom_find(point, "logged"), name->text))
+			dom_remove(names, name);
+}
+
 void points_drop_copies(struct release *release, const char *error)
 {
-	struct dom *point = release->point, *volumes = dom_find(point, "volumes");
+	struct dom *point = release->point;
 	dom_put_text(point, "error", error);
-	dom_each(volumes, name)
-		if (!dom_lists(dom_find(point, "logged"), name->text))
-			dom_remove(volumes, name);
-	if (!dom_first(volumes))
+	drop_unlogged(point, "volumes");
+	drop_unlogged(point, "others");
+	if (!dom_first(dom_find(point, "logged")))
 		dom_remove(point, dom_find(point, "of"));
 }
 
@@ -136,7 +154,8 @@ static const struct data_entry *list_data(struct release_plan *p)
 	yyjson_val *app;
 	size_t i, n;
 	yyjson_arr_foreach(p->to.apps, i, n, app)
-		if (members_service(p->in->group, p->in->name, app) &&
+		if ((members_service(p->in->group, p->in->name, app) ||
+		     members_is_package(p->in->group, app)) &&
 		    !plan_definition(p, json_str(app, "id", "")))
 			dom_put(apps, NULL, dom_json_read(apps->arena, app));
 	return data_list(p->to.group, apps, dom_json_read(apps->arena, p->to.volumes));
@@ -163,10 +182,12 @@ static const char *foreign_user(const struct release_plan *p, yyjson_val *volume
 {
 	yyjson_val *user;
 	size_t i, n;
-	yyjson_arr_foreach(json_at(volume, "users"), i, n, user)
-		if (!members_service(p->in->group, p->in->name,
-				     compose_find_app(&p->to, json_str(user, "", ""))))
+	yyjson_arr_foreach(json_at(volume, "users"), i, n, user) {
+		yyjson_val *app = compose_find_app(&p->to, json_str(user, "", ""));
+		if (!members_service(p->in->group, p->in->name, app) &&
+		    !members_is_package(p->in->group, app))
 			return json_str(user, "", "");
+	}
 	return NULL;
 }
 
@@ -186,33 +207,42 @@ static bool is_logged(const struct dom *point, const char *name)
 	return dom_lists(dom_find(point, "logged"), name);
 }
 
-static bool has_all_copies(const struct release_plan *p, const struct dom *point)
+static bool has_all_copies(struct release_plan *p, const struct dom *point)
 {
-	dom_each(dom_find(point, "volumes"), name)
+	const struct dom *needed = dom_find(point, "volumes");
+	if (!dom_first(needed) || plan_asks(p, "allData"))
+		needed = all_volumes(&p->compose.arena, point);
+	dom_each(needed, name)
 		if (!is_logged(point, name->text) && !has_copy(p, point, name->text))
 			return false;
 	return true;
 }
 
-static const char *list_volumes(struct release_plan *p, const struct dom *point)
+static const char *list_names(struct release_plan *p, const struct dom *list)
 {
 	struct dom *names = dom_new(&p->compose.arena, DOM_MAP);
-	dom_each(dom_find(point, "volumes"), name)
+	dom_each(list, name)
 		dom_put_bool(names, name->text, true);
 	return plan_list_keys(p, names);
 }
 
 static void warn_of_left_out(struct release_plan *p, const struct dom *point)
 {
-	struct dom *places = dom_new(&p->compose.arena, DOM_MAP);
-	const struct data_entry *list = list_data(p);
-	const char *advice = p->restored_point ? NULL : data_list_advise_label(places->arena, list);
-	for (const struct data_entry *d = list; d; d = d->next)
-		if (!dom_lists(dom_find(point, "volumes"), d->name))
-			dom_put_bool(places, d->name, true);
+	struct dom *places = dom_new(&p->compose.arena, DOM_LIST);
+	const struct dom *saved = all_volumes(places->arena, point);
+	bool has_named = false;
+	for (const struct data_entry *d = list_data(p); d; d = d->next) {
+		if (dom_lists(saved, d->name))
+			continue;
+		dom_put_text(places, NULL, d->name);
+		has_named |= d->place == DATA_NAMED_VOLUME;
+	}
 	if (places->first)
-		compose_warn(&p->compose, NULL, "the restore point leaves out %s%s%s",
-			     plan_list_keys(p, places), advice ? "; " : "", advice ? advice : "");
+		compose_warn(&p->compose, NULL, "the restore point leaves out %s%s",
+			     list_names(p, places),
+			     has_named && !p->restored_point
+				     ? "; `up --all-data` also saves volumes that have a name"
+				     : "");
 }
 
 /* ---- saving ---- */
@@ -243,6 +273,14 @@ static bool follows_trial(const struct release_plan *p)
 	       !dom_true(p->to.clone, "trial");
 }
 
+/* A volume with a name may be large, and a release that must save its data would fail for it. */
+static bool is_saved(const struct release_plan *p, const struct data_entry *entry, bool copies)
+{
+	if (entry && entry->place == DATA_NAMED_VOLUME)
+		return !copies || plan_asks(p, "allData") || plan_asks(p, "onlyImages");
+	return entry && data_is_in_points(entry->place);
+}
+
 static struct dom *new_point(struct release_plan *p, bool copies)
 {
 	struct dom *point = copy_into(&p->compose.arena, p->in->point);
@@ -256,11 +294,14 @@ static struct dom *new_point(struct release_plan *p, bool copies)
 	yyjson_arr_foreach(p->to.volumes, i, n, v) {
 		const char *name = json_str(v, "name", "");
 		const struct data_entry *entry = data_list_find(data, name);
-		if (!entry || !data_is_in_points(entry->place) || !is_live(v) || foreign_user(p, v))
+		if (!is_saved(p, entry, copies) || !is_live(v) || foreign_user(p, v))
 			continue;
 		if (!copies && !follows_trial(p) && !log_state(v) && !json_at(v, "subvolume"))
 			continue;
-		dom_put_text(dom_open(point, "volumes", DOM_LIST), NULL, name);
+		struct dom *own = dom_open(point, "volumes", DOM_LIST);
+		dom_put_text(entry->place == DATA_OWN_VOLUME ? own
+							     : dom_open(point, "others", DOM_LIST),
+			     NULL, name);
 		dom_put(dom_open(point, "users", DOM_MAP), name,
 			dom_json_read(point->arena, json_at(v, "users")));
 		if (!copies && log_reaches_now(v))
@@ -280,20 +321,20 @@ static void choose_saved(struct release_plan *p)
 		warn_of_left_out(p, p->point);
 }
 
-static bool has_copies(const struct dom *point)
+static bool has_copies(struct release_plan *p, const struct dom *point)
 {
-	dom_each(dom_find(point, "volumes"), name)
+	dom_each(all_volumes(&p->compose.arena, point), name)
 		if (!is_logged(point, name->text))
 			return true;
 	return false;
 }
 
 /* The good point of the newest release that has copies, or NULL. */
-static const struct dom *point_to_keep(const struct release_plan *p)
+static const struct dom *point_to_keep(struct release_plan *p)
 {
 	const struct dom *kept = NULL;
 	dom_each(p->in->points, point)
-		if (has_copies(point) && has_all_copies(p, point) &&
+		if (has_copies(p, point) && has_all_copies(p, point) &&
 		    (!kept || number_at(point, "of") != number_at(kept, "of")))
 			kept = point;
 	return kept;
@@ -315,7 +356,7 @@ static const char *points_to_keep(struct release_plan *p)
 struct plan_step *plan_save_point(struct release_plan *p)
 {
 	struct dom *sources = dom_new(&p->compose.arena, DOM_LIST);
-	dom_each(dom_find(p->point, "volumes"), name)
+	dom_each(all_volumes(sources->arena, p->point), name)
 		/* An upgrade keeps the old files anyway. */
 		if (!is_logged(p->point, name->text) && !dom_find(p->upgrades, name->text))
 			dom_put_text(sources, NULL, name->text);
@@ -333,10 +374,37 @@ struct plan_step *plan_save_point(struct release_plan *p)
 
 /* ---- restoring ---- */
 
+/* Lists the volumes that the undo replaces. */
+static struct dom *list_restored(struct release_plan *p)
+{
+	struct arena *a = &p->compose.arena;
+	return plan_asks(p, "allData") ? all_volumes(a, p->restored_point)
+				       : copy_into(a, dom_find(p->restored_point, "volumes"));
+}
+
+/* Earlier code and files must not return without their database. */
+static void check_others(struct release_plan *p, const struct dom *point)
+{
+	const struct dom *others = dom_find(point, "others");
+	bool is_needed = !dom_first(dom_find(point, "volumes"));
+	if (!dom_first(others) || plan_asks(p, "allData"))
+		return;
+	for (const struct data_entry *d = list_data(p); d; d = d->next)
+		is_needed |= d->place == DATA_PACKAGE && dom_lists(others, d->name);
+	(is_needed ? compose_fail : compose_warn)(
+		&p->compose, NULL,
+		"--with-data does not return %s, which the restore point has too; to include that, "
+		"run `%s --before %lld`",
+		list_names(p, others), undo_command(&p->compose.arena, p->in, point),
+		number_at(point, "before"));
+}
+
 static void check_restorable(struct release_plan *p, const struct dom *point)
 {
+	const struct dom *restored = list_restored(p);
 	yyjson_val *v;
 	size_t i, n;
+	check_others(p, point);
 	if (dom_find(point, "lacks"))
 		compose_fail(&p->compose, NULL,
 			     "the restore point lacks the database %s, whose schema has changed; "
@@ -344,12 +412,14 @@ static void check_restorable(struct release_plan *p, const struct dom *point)
 			     dom_text(point, "lacks", ""));
 	yyjson_arr_foreach(p->to.volumes, i, n, v) {
 		const char *name = json_str(v, "name", "");
-		if (dom_lists(dom_find(point, "volumes"), name) && foreign_user(p, v))
+		if (dom_lists(restored, name) && foreign_user(p, v))
 			compose_fail(&p->compose, NULL,
 				     "%s also uses %s, and is not of this project; remove that "
 				     "service first",
 				     foreign_user(p, v), name);
-		if (holds_project_data(p, v) && cstr_eq(json_str(v, "kind", ""), "APP"))
+		if (holds_project_data(p, v) && cstr_eq(json_str(v, "kind", ""), "APP") &&
+		    !dom_lists(dom_find(point, "others"), name) &&
+		    !(plan_asks(p, "allData") && foreign_user(p, v)))
 			compose_fail(&p->compose, NULL,
 				     "%s would be removed with its service; use `dcos backup "
 				     "restore` instead",
@@ -363,8 +433,8 @@ static void state_loss(struct release_plan *p, const struct dom *point, const st
 	compose_warn(&p->compose, NULL,
 		     "all services stop, and everything written to %s since %.19sZ, when release "
 		     "%lld began, is lost. Today's files stay in the trash for 7 days",
-		     list_volumes(p, point), dom_text(point, "time", ""), before);
-	if (has_copies(point))
+		     list_names(p, list_restored(p)), dom_text(point, "time", ""), before);
+	if (has_copies(p, point))
 		compose_warn(&p->compose, NULL,
 			     "the restore point also lacks earlier writes that a service had only "
 			     "in memory or in unlogged tables");
@@ -393,10 +463,11 @@ static bool share_network(yyjson_val *app, yyjson_val *other)
 	return false;
 }
 
-static bool loses_data(const struct release_plan *p, yyjson_val *app)
+static bool loses_data(struct release_plan *p, yyjson_val *app)
 {
-	dom_each(dom_find(p->restored_point, "users"), users)
-		if (dom_lists(users, json_str(app, "id", "")))
+	dom_each(p->restored_point ? list_restored(p) : NULL, name)
+		if (dom_lists(dom_find(dom_find(p->restored_point, "users"), name->text),
+			      json_str(app, "id", "")))
 			return true;
 	return false;
 }
@@ -546,7 +617,7 @@ static void stop_services(struct release_plan *p, bool with_dependencies, const 
 void plan_restore_point(struct release_plan *p)
 {
 	struct arena *a = &p->compose.arena;
-	const struct dom *point = p->restored_point, *volumes = dom_find(point, "volumes");
+	const struct dom *point = p->restored_point, *volumes = list_restored(p);
 	dom_each(volumes, name)
 		if (!has_copy(p, point, name->text))
 			add_replay(p, name->text);
@@ -554,7 +625,10 @@ void plan_restore_point(struct release_plan *p)
 	dom_put(check, "sources", copy_into(a, volumes));
 	dom_put_bool(check, "dry_run", true);
 
-	const char *again = arena_printf(a, "%s --before %lld", undo_command(a, p->in, point),
+	struct dom *asked = copy_into(a, point);
+	if (!plan_asks(p, "allData"))
+		dom_remove(asked, dom_find(asked, "others"));
+	const char *again = arena_printf(a, "%s --before %lld", undo_command(a, p->in, asked),
 					 number_at(point, "before"));
 	const char *remedy = arena_printf(a, "%s --yes", again);
 	check_stops(p);

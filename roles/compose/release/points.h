@@ -4,6 +4,8 @@
  *
  *     id        of its copies in the trash (roles/master/storage/job/point.h)
  *     volumes   their names
+ *     others    those of packages, and of volumes that are named outside of the project. Only
+ *               `rollback --all-data` returns them
  *     users     volume -> the apps that use it
  *     automatic nobody has asked for it, so it has only volumes that need no pause
  *     logged    those volumes of which nothing was copied: databases whose saved WAL reaches `time`
@@ -31,6 +33,12 @@
 static inline bool points_are_asked_for(const struct release_input *in)
 {
 	return json_bool(in->order, "saveData", json_bool(in->record, "saveData", false));
+}
+
+/* The flag of `rollback` that returns everything in the point. */
+static inline const char *points_flag(const struct dom *point)
+{
+	return dom_first(dom_find(point, "others")) ? "--all-data" : "--with-data";
 }
 
 /* Sets in->points, each with the number of its release as `before`, and in->point. own: or NULL.

@@ -8,6 +8,7 @@
  *     absolute path                     that path on the project's one node for such paths
  */
 #include "net/base/parse.h"
+#include "net/base/shell.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/mesos/anchor_volume.h"
 
@@ -171,8 +172,8 @@ static bool must_exist(const struct compose_service *s, const struct dom *mount,
 		!is_written(s, path));
 }
 
-/* A clone must not write to the original's directory. Nested paths share the outermost one's volume. */
-static void add_path_of_clone(struct compose_service *s, const struct dom *mount, const char *path)
+/* Nested paths of the server share the outermost one's volume. */
+static const char *outermost(struct compose_service *s, const char *path)
 {
 	struct compose *c = s->compose;
 	const char *root = path;
@@ -181,14 +182,61 @@ static void add_path_of_clone(struct compose_service *s, const struct dom *mount
 			if (has_type(outer, "bind") && !local_source(c, outer) &&
 			    is_within(root, dom_text(outer, "source", "?")))
 				root = dom_text(outer, "source", "");
-	const char *name = compose_volume_for(c, compose_path(c, s->to->group, "host"), root + 1);
-	struct dom *row = add_external(s, mount, "dcos", name, true);
+	return root;
+}
+
+/* The volume that stands for a path of the server in the project `group`. */
+static const char *volume_of_host(struct compose *c, const char *group, const char *path)
+{
+	return compose_volume_for(c, compose_path(c, group, "host"), path + 1);
+}
+
+/* The path at or above `path` that an administrator has made a volume of `group`; or NULL. */
+static const char *included_root(struct compose_service *s, const char *group, const char *path)
+{
+	struct compose *c = s->compose;
+	for (path = compose_path(c, "/", path); path[1] && compose_fits(c);
+	     path = compose_path(c, path, ".."))
+		if (compose_has_volume(s->to, volume_of_host(c, group, path)))
+			return path;
+	return NULL;
+}
+
+static struct dom *add_path_as_volume(struct compose_service *s, const struct dom *mount,
+				      const char *root, const char *path)
+{
+	struct compose *c = s->compose;
+	struct dom *row =
+		add_external(s, mount, "dcos", volume_of_host(c, s->to->group, root), true);
 	dom_put_text(row, "subPath", cstr_eq(root, path) ? NULL : compose_relative(c, root, path));
+	return row;
+}
+
+/* A clone must not write to the original's directory. */
+static void add_path_of_clone(struct compose_service *s, const struct dom *mount, const char *path)
+{
+	const char *root = outermost(s, path);
+	const char *name = volume_of_host(s->compose, s->to->group, root);
+	(void)add_path_as_volume(s, mount, root, path);
 	if (!compose_has_volume(s->to, name))
-		compose_warn(c, mount,
+		compose_warn(s->compose, mount,
 			     "a clone gets the empty volume %s in place of %s; a path that all "
 			     "services mount with :ro would stay",
 			     name, root);
+}
+
+/* Returns false unless the path is included in the project, or in a clone's original. */
+static bool add_included_path(struct compose_service *s, const struct dom *mount, const char *path)
+{
+	struct compose *c = s->compose;
+	const char *root = included_root(s, dom_text(s->to->clone, "of", s->to->group), path);
+	if (!root)
+		return false;
+	dom_put_bool(add_path_as_volume(s, mount, root, compose_path(c, "/", path)), "noCopy",
+		     true);
+	compose_inform(c, mount, "%s: %s is in the volume %s, which stands for %s", s->name,
+		       target_of(s, mount), volume_of_host(c, s->to->group, root), root);
+	return true;
 }
 
 static void add_host_path(struct compose_service *s, const struct dom *mount, const char *path)
@@ -196,6 +244,8 @@ static void add_host_path(struct compose_service *s, const struct dom *mount, co
 	if (path[0] != '/')
 		compose_fail(s->compose, mount, "%s: %s needs a source such as ./data or /srv/data",
 			     s->name, target_of(s, mount));
+	if (path[0] == '/' && add_included_path(s, mount, path))
+		return;
 	if (s->to->clone && path[0] == '/' && compose_can_hold_data(path) && is_written(s, path)) {
 		add_path_of_clone(s, mount, path);
 		return;
@@ -217,10 +267,14 @@ static void add_host_path(struct compose_service *s, const struct dom *mount, co
 		return;
 	}
 	s->exclusive = true;
+	const char *root = compose_path(s->compose, "/", outermost(s, path));
 	compose_warn(s->compose, mount,
 		     "%s writes to %s of its server, which is neither moved nor backed up; a named "
-		     "volume is",
-		     s->name, path);
+		     "volume is. An administrator includes the path by `dcos volume create %s "
+		     "--path %s%s`",
+		     s->name, path, volume_of_host(s->compose, s->to->group, root),
+		     shell_quote(&s->compose->arena, root),
+		     s->to->several_nodes ? " --node NODE" : "");
 }
 
 /* Whether a mount reaches the path by way of ~. */
@@ -538,6 +592,8 @@ static void check_left_behind(struct compose_service *s, yyjson_val *old)
 	const char *target = json_str(old, "containerPath", ""), *successor = NULL;
 	if (!name || !cstr_eq(json_str(old, "mode", "RW"), "RW") ||
 	    (json_at(old, "hostPath") && is_of_system(name)))
+		return;
+	if (json_at(old, "hostPath") && name[0] == '/' && included_root(s, s->to->group, name))
 		return;
 	dom_each(dom_find(s->container, "volumes"), row) {
 		const char *place = dom_text(row, "external.name", dom_text(row, "hostPath", NULL));

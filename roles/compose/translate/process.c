@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "roles/compose/load/model.h"
+#include "roles/compose/translate/package_names.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/compose/translate/translate.h"
 #include "roles/mesos/volume_names.h"
@@ -162,9 +163,16 @@ static void add_package_urls(struct compose_service *s, struct dom *env)
 			compose_fail(s->compose, variable,
 				     "%s names no package; write 'db' for the package %s/db",
 				     variable->key, s->to->group);
-		dom_put_text(dom_open(dom_open(s->app, "secrets", DOM_MAP), name, DOM_MAP),
-			     "source",
-			     arena_printf(env->arena, "%s/%s-url", s->to->group + 1, package));
+		const struct dom *of_copy =
+			dom_find(s->compose->stored,
+				 arena_printf(env->arena, COMPOSE_PACKAGE_URL "%s", package));
+		if (of_copy)
+			(void)compose_add_secret(s, name, str_of(of_copy->text));
+		else
+			dom_put_text(
+				dom_open(dom_open(s->app, "secrets", DOM_MAP), name, DOM_MAP),
+				"source",
+				arena_printf(env->arena, "%s/%s-url", s->to->group + 1, package));
 		dom_put_text(dom_open(env, variable->key, DOM_MAP), "secret", name);
 	}
 }

@@ -3,26 +3,24 @@
 
 #include "net/dom_json.h"
 #include "roles/compose/release/data_list.h"
+#include "roles/compose/release/members.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/storage/storage.h"
 #include "roles/mesos/group_network.h"
 
 static const char *const place_names[] = {
-	[DATA_OWN_VOLUME] = "volume",
-	[DATA_NAMED_VOLUME] = "named-volume",
-	[DATA_SHARED_VOLUME] = "shared-volume",
-	[DATA_PACKAGE] = "package",
-	[DATA_SERVER_PATH] = "server-path",
-	[DATA_EXTERNAL] = "external",
-	[DATA_LAYER] = "container",
+	[DATA_OWN_VOLUME] = "volume",           [DATA_NAMED_VOLUME] = "named-volume",
+	[DATA_SHARED_VOLUME] = "shared-volume", [DATA_PACKAGE] = "package",
+	[DATA_OTHER_APP] = "other-app",         [DATA_SERVER_PATH] = "server-path",
+	[DATA_EXTERNAL] = "external",           [DATA_LAYER] = "container",
 };
 
-static struct dom *parse(struct arena *a, struct str json)
+static yyjson_val *parse(struct arena *a, struct str json)
 {
 	yyjson_val *value = NULL;
 	(void)json_parse_in(a, json, &value, NULL); /* this process has written it */
-	return dom_json_read(a, value);
+	return value;
 }
 
 static struct dom *list_services(struct master *m, struct arena *a, const char *project)
@@ -34,9 +32,9 @@ static struct dom *list_services(struct master *m, struct arena *a, const char *
 		const struct spec *spec = apps[i]->spec;
 		if (!spec || !cstr_eq(path_parent(a, spec->id), project))
 			continue;
-		struct dom *app = parse(a, str_n(spec->json, spec->json_len));
-		if (dom_at(app, "labels." GROUP_LABEL_SERVICE))
-			dom_put(services, NULL, app);
+		yyjson_val *app = parse(a, str_n(spec->json, spec->json_len));
+		if (json_at(app, "labels." GROUP_LABEL_SERVICE) || members_is_package(project, app))
+			dom_put(services, NULL, dom_json_read(a, app));
 	}
 	return services;
 }
@@ -46,9 +44,9 @@ void data_places_reply(struct master *m, struct http_req *r, const char *project
 	AUTO_BUF struct buf volumes = BUF_INIT, out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	storage_write_volumes(m->storage, r, str_n(NULL, 0), &volumes);
-	const struct data_entry *list =
-		data_list(project, list_services(m, &r->arena, project),
-			  dom_find(parse(&r->arena, buf_view(&volumes)), "volumes"));
+	const struct data_entry *list = data_list(
+		project, list_services(m, &r->arena, project),
+		dom_json_read(&r->arena, json_at(parse(&r->arena, buf_view(&volumes)), "volumes")));
 	jw_obj(&w, NULL);
 	jw_arr(&w, "data");
 	for (; list; list = list->next) {

@@ -23,6 +23,7 @@
 #include "roles/master/marathon/observe.h"
 #include "roles/master/metronome/of_apps.h"
 #include "roles/master/projects/began.h"
+#include "roles/master/projects/package_apps.h"
 #include "roles/master/projects/driver_int.h"
 #include "roles/master/projects/guarding.h"
 #include "roles/master/projects/judging.h"
@@ -202,6 +203,10 @@ static int read_inputs(struct release_driver *d, const struct project_record *re
 	d->base_id = arena_strdup(&d->arena, base_record ? base_record->id : NULL);
 	d->base.name = arena_strdup(&d->arena, base_record ? base_record->name : NULL);
 	d->base.release.head = release_as_json(&d->arena, base);
+	if (base_record && json_bool(yyjson_doc_get_root(d->body), "trial", false) &&
+	    package_apps_read(d->projects->master, &d->arena, base_record->id, &d->base.packages,
+			      e) != 0)
+		return e->code;
 	d->in.record = facts_of(&d->arena, record);
 	d->in.standing.head = release_as_json(&d->arena, standing);
 	d->in.restored.head = release_as_json(&d->arena, restored);

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Before a rollback is planned, asks the project's databases which of its logins work. */
+/*
+ * Asks a project's containers before a release is planned: which logins of a rollback work, and
+ * whether a release of the web page would discard a database (roles/cli/compose/layer_data.h).
+ */
 #pragma once
 
 #include "roles/master/projects/projects_int.h"
 
 /*
  * Returns false if nothing needs to be asked. Otherwise `again` gets the request later, and its body
- * then has the member `databaseLogins`.
+ * then has the member `databaseLogins` or `searched`.
  */
 bool login_check_defers(const struct release_request *request, const struct project_record *record,
 			void (*again)(struct http_req *r));

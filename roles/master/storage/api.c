@@ -152,7 +152,7 @@ static bool permits(struct http_req *r, const volume_Operation *o)
 	if (o->type == volume_Operation_Type_CHECK_POSTGRES &&
 	    claims_of_request(((struct storage *)r->arg)->master, r))
 		return true;
-	if (!may)
+	if (!may || o->store)
 		return access_permits(door_of(r), r, SUPERUSER, MAY_FULL);
 	return permits_word(r, o->volume, may) && (!o->to || permits_word(r, o->to, may));
 }
@@ -204,7 +204,7 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 	if (out->size_mb < 0 || out->size_mb > INT32_MAX)
 		return err_set(e, E_INVALID, "the size must be from 0 to %d MB", INT32_MAX);
 	out->scheduled = false;
-	if (actions[out->type])
+	if (actions[out->type] && out->type != volume_Operation_Type_CREATE)
 		out->store = NULL; /* only superusers name directories of nodes */
 	if (out->type == volume_Operation_Type_BACKUP_CREATE)
 		out->volume = NULL; /* only the leader orders a base backup */

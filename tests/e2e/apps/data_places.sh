@@ -17,6 +17,12 @@ write_database() {
 	inside web sh -c 'echo SQLite format 3 >/bin/app.db; echo order >/bin/app.db-wal'
 }
 
+edit() { # TEXT: as the web page does
+	jq -n --arg text "$1" '{name: "diary", edit: {"compose.yaml": $text}}' |
+		curl -sS --json @- http://192.168.65.90/dcos/v1/compose/releases
+}
+has_ended() { dcos compose releases --json | jq -e last.ended; }
+
 test_a_database_in_the_container_goes_to_the_trash_or_into_a_new_volume() {
 	project diary <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
 	up
@@ -27,7 +33,15 @@ test_a_database_in_the_container_goes_to_the_trash_or_into_a_new_volume() {
 	grep -x order "$(files_of /diary/web.discarded)/app.db-wal"
 
 	write_database
+	dcos volume remove /diary/web.discarded
+	sed -i 's/SIGKILL/&, environment: [V=2]/' compose.yaml
+	edit "$(<compose.yaml)" |
+		jq -e '.release.warnings[0] | test("discards the database /bin/app.db.*brings its files back")'
+	eventually 30 has_ended
+
+	write_database
 	dcos compose strict on
+	edit "$(sed s/V=2/V=3/ compose.yaml)" | grep 'would discard the database'
 	refused 'would discard the database /bin/app.db of web' up --force-recreate
 	inside web busybox chown 7 /bin /bin/app.db
 	echo '{services: {web: {volumes: ["rows:/bin"]}}, volumes: {rows: }}' >compose.override.yaml
@@ -93,13 +107,12 @@ networks: {back: {name: back}}
 END
 	V=1 up
 	V=2 up --save-data
-	said 'leaves out /crm-rows; if only this project uses /crm-rows, list its path in .* DCOS_OWN_DATA'
+	said 'leaves out /crm-rows; `up --all-data`'
 	curl -fsS http://192.168.65.90/dcos/v1/compose/data/crm |
-		jq -e '.data | map([.name, .backup, .restorePoint]) == [["/crm/conf", true, true], ["/crm-rows", true, false]]'
+		jq -e '.data | map([.name, .backup, .restorePoint]) == [["/crm/conf", true, true], ["/crm-rows", true, true]]'
 
 	inside web sh -c 'echo old >/rows/row'
-	echo 'services: {web: {labels: {DCOS_OWN_DATA: /rows}}}' >compose.override.yaml
-	V=3 up --save-data
+	V=3 up --all-data
 	not said 'leaves out'
 	inside web sh -c 'echo new >/rows/row'
 	(
@@ -107,6 +120,9 @@ END
 		up
 	)
 	dcos compose rollback --with-data --yes 2 >"$WORK/said" 2>&1
+	said 'does not return /crm-rows, .* `dcos compose -p crm rollback --all-data 2 --before 3`'
+	inside web cat /rows/row | grep -x new
+	dcos compose -p crm rollback --all-data 2 --before 3 --yes >"$WORK/said" 2>&1
 	said 'other projects share a network with web, .*: /report/job'
 	inside web cat /rows/row | grep -x old
 }

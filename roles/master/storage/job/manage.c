@@ -5,13 +5,49 @@
 #include "roles/master/storage/job/unfinished.h"
 #include "roles/terminal/amounts.h"
 
-int manage_fill_empty(struct volume_job *j, struct replacement *r)
+static int create_on_node(struct volume_job *j, struct replacement *r, char *path)
 {
 	r->sources[0] = r->volumes.rows->dir;
 	return remote_ask(j, r->to,
 			  (volume_Ask){ .verb = volume_Ask_Verb_CREATE,
 					.dirs = r->sources,
-					.dirs_count = 1 });
+					.dirs_count = 1,
+					.path = path });
+}
+
+int manage_fill_empty(struct volume_job *j, struct replacement *r)
+{
+	return create_on_node(j, r, NULL);
+}
+
+/* An older agent would create an empty directory, which services would then get for the path. */
+static int fill_with_path(struct volume_job *j, struct replacement *r)
+{
+	const volume_Call call = { .verb = volume_Call_Verb_LIST };
+	volume_Answer all;
+	if (create_on_node(j, r, j->operation->store) != 0 ||
+	    leader_call(j, &call, j->arena, &all) != 0)
+		return j->err.code;
+	for (size_t i = 0; i < all.volumes_count; i++)
+		if (cstr_eq(all.volumes[i].dir, r->sources[0]) &&
+		    !select_is_trash(&all.volumes[i]) && select_is_server_path(&all.volumes[i]))
+			return 0;
+	return err_set(&j->err, E_UNSUPPORTED, "%s is older than the master; upgrade it",
+		       r->to.name);
+}
+
+/* Several servers may have that path, so only a cluster of one needs no name. */
+static int choose_for_path(struct volume_job *j, struct replacement *r)
+{
+	if (j->operation->node)
+		return replace_choose(j, r);
+	if (leader_next_node(j, &r->to) != 0)
+		return j->err.code;
+	struct job_node second = r->to;
+	return leader_next_node(j, &second) != 0
+		       ? 0
+		       : err_set(&j->err, E_USAGE, "name the server that has %s with --node",
+				 j->operation->store);
 }
 
 int manage_create(struct volume_job *j)
@@ -20,8 +56,7 @@ int manage_create(struct volume_job *j)
 	volume_Volume new = { .name = name,
 			      .dir = volume_dir_of_name(j->arena, name),
 			      .size_mb = j->operation->size_mb };
-	struct replacement r = { .volumes = { .rows = &new, .count = 1 },
-				 .fill = manage_fill_empty };
+	struct replacement r = { .volumes = { .rows = &new, .count = 1 } };
 	if (volume_check_name(name, &j->err) != 0)
 		return j->err.code;
 	volume_each(&j->all, v)
@@ -29,9 +64,16 @@ int manage_create(struct volume_job *j)
 			return err_set(&j->err, E_CONFLICT,
 				       "%s exists on %s; see `dcos volume show %s`", name, v->node,
 				       name);
-	if (replace_choose(j, &r) != 0 || replace_run(j, &r) != 0)
+	const char *path = j->operation->store;
+	r.fill = path ? fill_with_path : manage_fill_empty;
+	if ((path ? choose_for_path(j, &r) : replace_choose(j, &r)) != 0 || replace_run(j, &r) != 0)
 		return j->err.code;
 	leader_say(j, "Created %s on %s", name, r.to.name);
+	if (path)
+		leader_say(j,
+			   "Backups now copy %s, and restores replace it. Run `dcos compose up` in "
+			   "the project that mounts the path",
+			   path);
 	return 0;
 }
 
@@ -126,6 +168,8 @@ static int remove_files(struct volume_job *j, volume_Volume *v)
 		return j->err.code;
 	else if (v->state == volume_Volume_State_MISSING)
 		leader_say(j, "Gave up %s; its users get an empty volume", v->name);
+	else if (select_is_server_path(v))
+		leader_say(j, "Removed %s. Its files stay at their path on %s", v->name, v->node);
 	else if (v->state == volume_Volume_State_UNKNOWN)
 		leader_say(j,
 			   "Removed an unused copy of %s on %s. It stays in the trash for 7 days",

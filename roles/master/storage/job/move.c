@@ -94,6 +94,11 @@ static int check_movable(struct volume_job *j, const volume_Volume *v)
 			       "the files of %s on %s cannot be read; `dcos backup restore %s` "
 			       "takes them from a backup",
 			       v->name, v->node, v->id);
+	if (select_is_server_path(v))
+		return err_set(&j->err, E_CONFLICT,
+			       "%s is a path of %s, which cannot be moved; `dcos backup restore %s "
+			       "--node NODE` makes it an ordinary volume elsewhere",
+			       v->name, v->node, v->name);
 	return 0;
 }
 

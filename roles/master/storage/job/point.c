@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/job/point.h"
 
+#include "net/base/time.h"
+#include "roles/master/storage/job/postgres.h"
+
+#define PACKAGE_START_US (5 * MINUTE)
+
 const volume_Volume *point_find_copy(const struct volume_job *j, const char *name)
 {
 	volume_each(&j->all, v)
@@ -13,7 +18,8 @@ int point_find_volume(struct volume_job *j, const char *word, volume_Volume *out
 {
 	if (select_or_new(j->arena, &j->all, word, out, &j->err) != 0)
 		return j->err.code;
-	if (out->state != volume_Volume_State_READY || out->kind != volume_Volume_Kind_NAMED)
+	if (out->state != volume_Volume_State_READY ||
+	    (out->kind != volume_Volume_Kind_NAMED && out->kind != volume_Volume_Kind_APP))
 		return err_set(
 			&j->err, E_NOTFOUND,
 			"%s is not a named volume that can be read now; see `dcos volume list`",
@@ -201,6 +207,29 @@ static int add_to_parts(struct volume_job *j, const char *word, struct replaceme
 	return point_measure(j, copy, &r->bytes);
 }
 
+static bool takes_logins(struct volume_job *j, volume_Volume *v)
+{
+	AUTO_CONSOLE struct pg_console console = { 0 };
+	struct volume_watch w;
+	return watch_take(j, v->id, NULL, &w) == 0 &&
+	       pg_console_poll(j, &console, v, w.is.primary->task) == 0;
+}
+
+/* The project's services start next, and need it at once. PostgreSQL listens while it still recovers. */
+static void await_package(struct volume_job *j, volume_Volume *v)
+{
+	const volume_Ask find_postgres = {
+		.verb = volume_Ask_Verb_FILES, .sources = &v->dir, .sources_count = 1, .path = "/"
+	};
+	const int64_t end_us = time_now_us() + PACKAGE_START_US;
+	if (leader_await_serving(j, &(struct volume_list){ .rows = v, .count = 1 },
+				 PACKAGE_START_US) != 0)
+		leader_say(j, "%s", j->err.text);
+	else if (v->users_count > 0 && remote_ask(j, job_node_of(v), find_postgres) == 0)
+		while (!takes_logins(j, v) && time_now_us() < end_us)
+			master_client_pause(&j->client, SEC);
+}
+
 int point_restore(struct volume_job *j)
 {
 	const volume_Operation *o = j->operation;
@@ -213,5 +242,13 @@ int point_restore(struct volume_job *j)
 		if (leader_order(j, volume_Call_Verb_LOCK, &parts[i].volumes, NULL) != 0 ||
 		    point_check_room(j, parts[i].to, parts[i].bytes) != 0)
 			return j->err.code;
-	return o->dry_run ? 0 : replace_run_all(j, parts, count);
+	if (o->dry_run)
+		return 0;
+	if (replace_run_all(j, parts, count) != 0)
+		return j->err.code;
+	for (size_t i = 0; i < count; i++)
+		volume_each(&parts[i].volumes, v)
+			if (v->kind == volume_Volume_Kind_APP)
+				await_package(j, v);
+	return 0;
 }

@@ -95,12 +95,11 @@ static int inspect(struct volume_job *j, struct protect_plan *p)
 {
 	const volume_Volume *v = p->w.primary;
 	yyjson_val *size;
-	if (v->kind == volume_Volume_Kind_DOCKER)
-		return err_set(
-			&j->err, E_UNSUPPORTED,
-			"%s is a Docker volume of one server; copy it to a named volume with `dcos "
-			"volume export` and `import`",
-			v->name);
+	if (v->kind == volume_Volume_Kind_DOCKER || select_is_server_path(v))
+		return err_set(&j->err, E_UNSUPPORTED,
+			       "%s is a %s of one server; copy it to a named volume with `dcos "
+			       "volume export` and `import`",
+			       v->name, select_is_server_path(v) ? "path" : "Docker volume");
 	if (!p->w.is.app || !p->w.is.primary->task)
 		return err_set(&j->err, E_CONFLICT,
 			       "exactly one instance of one service must run on %s; see `dcos "

@@ -35,6 +35,11 @@ bool select_is_valid(const volume_Volume *v)
 	       (v->kind == select_kind(v->dir) || v->kind == volume_Volume_Kind_FRAMEWORK);
 }
 
+bool select_is_server_path(const volume_Volume *v)
+{
+	return v->kind == volume_Volume_Kind_NAMED && v->own_disk;
+}
+
 bool select_is_database(const volume_Volume *v)
 {
 	return v->protection == protect_Record_Method_POSTGRES || v->history;

@@ -18,6 +18,7 @@ volume_filter select_is_live;  /* a record points to it */
 volume_filter select_is_spare; /* an unused copy, in the trash or not */
 volume_filter select_is_trash;
 volume_filter select_is_valid;
+volume_filter select_is_server_path; /* a named volume at a path that an administrator chose */
 volume_filter select_is_database; /* protected as one, or its log is saved beside a copy of files */
 
 volume_Volume *select_add(struct arena *a, struct volume_list *l, const volume_Volume *v);

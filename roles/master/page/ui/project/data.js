@@ -16,7 +16,8 @@ const KINDS = {
 	volume: 'A volume of the project',
 	'named-volume': 'A volume with a name of its own',
 	'shared-volume': 'A volume that another project uses',
-	package: 'The volume of a package',
+	package: 'The database of a package',
+	'other-app': 'The volume of something else in its group',
 	'server-path': 'A path of the server',
 	external: 'A network share',
 };

@@ -42,7 +42,7 @@ export async function dryRun(request) {
 
 /** Stores a release, and returns its project's id. @param {Record<string, unknown>} request */
 export async function deploy(request) {
-	const { id, release } = await call('POST', RELEASES, request);
+	const { id, release } = await call('POST', RELEASES, { ...request, search: true });
 	if (release?.number === 1 && !release.ended && request.source) await beginStrict(request);
 	if (release && !release.ended) toast(`Release ${release.number} of ${id.slice(1)} has begun`);
 	refresh();
@@ -160,7 +160,13 @@ export function Rollback({ project, number = 0, before, yes = 'Roll back', close
 	const keepVariables = variables === 'usual' ? undefined : variables === 'keep';
 	const [withData, setWithData] = useState(Boolean(before));
 	const restoreData = withData || undefined;
-	const request = { ...addressOf(project), force: true, keepVariables, restoreData };
+	const request = {
+		...addressOf(project),
+		force: true,
+		keepVariables,
+		restoreData,
+		allData: restoreData,
+	};
 	const planned = useLoad(async () => {
 		const releases = await loadReleases(project.id);
 		const target = number || rollbackTarget(releases);

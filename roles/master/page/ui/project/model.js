@@ -29,7 +29,7 @@ import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../v
  * @property {boolean} [changed]
  * @property {boolean} [current]
  * @property {boolean} [restorable]
- * @property {{ of?: number, error?: string, time: string, volumes: string[] }} [point]
+ * @property {{ of?: number, error?: string, time: string, volumes: string[], others?: string[] }} [point]
  * @property {Record<string, { image?: string, digest?: string, imageCommit?: string, uncommitted?: boolean, domains?: string[], sites?: string[] }>} [services]
  */
 /** @typedef {{ id: string, service: string, sites?: string[], published?: string[], [more: string]: any }} Service a row of live.js */
@@ -174,6 +174,11 @@ export function useMembers({ id, services }) {
 		.map((a) => ({ ...a, service: a.id.slice(id.length + 1) }));
 	return [...services, ...added.sort((a, b) => byText(a.id, b.id))];
 }
+
+/** The volumes in the release's restore point. @param {Release} release */
+export const savedNames = ({ point }) =>
+	point &&
+	[...point.volumes, ...(point.others ?? [])].map((name) => name.split('/').at(-1)).join(', ');
 
 /** The state of the volume that would lose the most. @param {import('../volumes.js').Volume[]} volumes */
 export const safetyOfAll = (volumes) =>

@@ -23,6 +23,7 @@ import {
 	mayNotChange,
 	outcomeOf,
 	plainly,
+	savedNames,
 	signatureOf,
 	titleOf,
 } from './model.js';
@@ -94,11 +95,7 @@ function Detail({ project, release, against }) {
 	const facts = [
 		['Outcome', html`<${State} of=${outcomeOf(release)} />`],
 		['Began', when(release.created)],
-		[
-			'Restore point',
-			release.point?.error ??
-				release.point?.volumes.map((name) => name.split('/').at(-1)).join(', '),
-		],
+		['Restore point', release.point?.error ?? savedNames(release)],
 		['Author', release.author],
 		['Deployed by', release.user],
 		['Commit', release.commit && html`<code>${release.commit.slice(0, 12)}</code>`],

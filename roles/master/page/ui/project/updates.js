@@ -17,7 +17,7 @@ import {
 import { Choice, Field, useFields } from '../form.js';
 import { Table } from '../table.js';
 import { Review, Rollback, dryRun } from './deploy.js';
-import { COMPOSE, addressOf, imageName } from './model.js';
+import { COMPOSE, addressOf, imageName, savedNames } from './model.js';
 
 /** @typedef {import('./model.js').Project} Project */
 /** @typedef {{ Service: string, Image: string, Tag: string, Available?: string, Update?: string, SameMajor?: string, Highest?: string }} Image */
@@ -153,7 +153,7 @@ function Points({ project }) {
 		{
 			name: 'Volumes',
 			kind: 'rare',
-			cell: (r) => r.point?.volumes.map((name) => name.split('/').at(-1)).join(', '),
+			cell: (r) => savedNames(r),
 		},
 		{
 			name: 'Actions',

@@ -35,28 +35,27 @@ TEST(data_list, sockets_caches_and_what_is_only_read_are_no_data)
 	EQ_STR(list->name, "/p/own");
 	EQ_STR(data_list_left_out(&a, list, data_is_in_clones), "/p/db:data, /srv/photos, nas:/d");
 	EQ_STR(data_list_left_out(&a, list, data_is_in_points),
-	       "/p/both, /p/db:data, /srv/photos, /named, nas:/d");
+	       "/p/both, /p/db:data, /srv/photos, nas:/d");
 }
 
-TEST(data_list, a_label_makes_a_named_volume_the_projects_own_unless_another_project_uses_it)
+TEST(data_list, points_hold_packages_and_named_volumes_that_no_other_project_uses)
 {
 	static const char apps[] =
-		"[{'id':'/p/web','labels':{'DCOS_OWN_DATA':'/a,/b'},'container':{'volumes':["
+		"[{'id':'/p/db','labels':{'DCOS_PACKAGE_NAME':'postgresql'}},"
+		"{'id':'/p/web','container':{'volumes':["
 		"{'containerPath':'/a','external':{'name':'/mine'},'mode':'RW'},"
-		"{'containerPath':'/b','external':{'name':'/both'},'mode':'RW'},"
-		"{'containerPath':'/c','external':{'name':'/theirs'},'mode':'RW'},"
-		"{'containerPath':'/d','external':{'name':'/unsaid'},'mode':'RW'}]}}]";
+		"{'containerPath':'/b','external':{'name':'/both'},'mode':'RW'}]}}]";
 	static const char volumes[] =
-		"[{'name':'/mine','state':'READY','users':['/p/web']},"
-		"{'name':'/both','state':'READY','users':['/p/web','/q/web']},"
-		"{'name':'/theirs','state':'READY','users':['/p/web','/q/web']},"
-		"{'name':'/unsaid','state':'READY','users':['/p/web']}]";
+		"[{'name':'/p/db:data','state':'READY','kind':'APP','users':['/p/db']},"
+		"{'name':'/p/app:data','state':'READY','kind':'APP','users':['/p/app']},"
+		"{'name':'/mine','state':'READY','users':['/p/web']},"
+		"{'name':'/both','state':'READY','users':['/p/web','/q/web']}]";
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct data_entry *list = data_list("/p", parse(&a, apps), parse(&a, volumes));
-	EQ_INT(data_list_find(list, "/mine")->place, DATA_OWN_VOLUME);
-	EQ_STR(data_list_left_out(&a, list, data_is_in_points), "/both, /theirs, /unsaid");
-	EQ_STR(data_list_advise_label(&a, list), "if only this project uses /unsaid, list its path "
-						 "in the service's label DCOS_OWN_DATA");
+	EQ_INT(data_list_find(list, "/mine")->place, DATA_NAMED_VOLUME);
+	EQ_INT(data_list_find(list, "/p/db:data")->place, DATA_PACKAGE);
+	EQ_STR(data_list_left_out(&a, list, data_is_in_points), "/p/app:data, /both");
+	EQ_STR(data_list_left_out(&a, list, data_is_in_clones), "/p/app:data");
 }
 
 TEST(data_list, only_the_loss_of_most_rows_counts)
