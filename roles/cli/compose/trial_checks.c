@@ -60,10 +60,17 @@ static double used_memory(struct project_trial *t, const char *agent, const stru
 bool trial_check_memory(struct project_trial *t)
 {
 	struct dom *agents = dom_new(t->arena, DOM_MAP);
-	dom_each(original_apps(t), app)
-		dom_each(dom_find(app, "tasks"), task)
+	const struct project *p = t->original;
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		if (!dom_find(p->names, json_str(app, "id", "")) &&
+		    !members_is_package(p->to.group, app))
+			continue;
+		dom_each(dom_json_read(t->arena, json_at(app, "tasks")), task)
 			dom_put_text(dom_open(agents, dom_text(task, "slaveId", ""), DOM_LIST),
 				     NULL, dom_text(task, "id", ""));
+	}
 	dom_each(agents, tasks) {
 		const double unused = unused_memory(t, tasks->key);
 		const double needed = unused < 0 ? 0 : used_memory(t, tasks->key, tasks);

@@ -128,6 +128,20 @@ static void save_dump(struct saving *s, volume_Volume *v)
 		   amounts_bytes(j->arena, s->backup.bytes - before));
 }
 
+/* Only services that mount a path of the server use the anchor, and a project that is down has none. */
+static void say_paths_left_out(struct volume_job *j, const volume_Volume *anchor)
+{
+	const int group_len = (int)(strrchr(anchor->name, '/') - anchor->name);
+	for (size_t i = 0; i < anchor->users_count; i++)
+		leader_say(j,
+			   "Left out: the paths of the server that %s mounts; see `dcos-node help "
+			   "compose-data`",
+			   anchor->users[i]);
+	if (anchor->users_count == 0)
+		leader_say(j, "Left out: any path of the server that %.*s has not included",
+			   MAX(group_len, 1), anchor->name);
+}
+
 static int save_archive(struct saving *s, volume_Volume *v, struct remote_copier *archive)
 {
 	struct volume_job *j = s->job;
@@ -137,7 +151,7 @@ static int save_archive(struct saving *s, volume_Volume *v, struct remote_copier
 		return j->err.code;
 	v->used_bytes = s->backup.bytes - before;
 	if (volume_is_anchor(v->name))
-		leader_say(j, "Left out: the paths of the server for which %s stands", v->name);
+		say_paths_left_out(j, v);
 	else
 		leader_say(j, "Saved %s (%s)", v->name, amounts_bytes(j->arena, v->used_bytes));
 	return 0;
