@@ -67,6 +67,8 @@ static char *describe(const struct upstream_watch *w)
 		return xstrdup("outside names do not resolve: the machine has no name server");
 	const size_t first = (size_t)__builtin_ctz(w->looping ? w->looping : w->chosen);
 	sock_addr_host(forwarder_address(w->forwarder, first), address);
+	if (!w->has_worked && cstr_eq(address, RESOLVED_STUB))
+		return NULL; /* it has no name server but ours */
 	return xasprintf("outside names do not resolve: the name server %s %s", address,
 			 w->looping ? "sends the queries back in a loop" : "fails or is silent");
 }

@@ -447,10 +447,10 @@ static void print_name_servers(const struct settings *s)
 static void print_address_advice(const struct settings *s, enum machine_kind k)
 {
 	char private[INET_ADDRSTRLEN];
-	if (has_edge(k) && !s->given_public_ip && networks_is_private(s->public_ip ? s->public_ip : s->address))
+	if (k != MACHINE_AGENT && !s->given_public_ip && networks_is_private(s->public_ip ? s->public_ip : s->address))
 		printf("  behind NAT?    This machine has no public address. If your provider forwards one here,\n"
 		       "                 name it: dcos-node install --public-ip ADDRESS\n");
-	if (!s->ip && !s->ip_detect && !s->masters && !networks_is_private(s->address) && networks_private_address(private))
+	if (has_master(k) && !s->ip && !s->ip_detect && !s->masters && !networks_is_private(s->address) && networks_private_address(private))
 		printf("  network        The cluster uses the public address. To move it into the private network,\n"
 		       "                 run before other machines join: dcos-node install --ip %s\n", private);
 }
@@ -467,7 +467,6 @@ static void print_page(const struct settings *s, enum machine_kind k)
 		protect_print_login(host);
 	if (has_edge(k))
 		printf("  second way in  https://%s:%d/ has the page even if port 443 fails\n", s->address, SERVER_ROUTER_TLS_PORT);
-	print_address_advice(s, k);
 	if (!rehearsal_is_marked(STATE_DIR) && !s->all_roles)
 		printf("  more machines  dcos-node install token %s\n", has_edge(k) ? "server   (or: agent)" : "agent   (or: master)");
 }
@@ -482,7 +481,7 @@ static void print_agent_command(const struct settings *s)
 	}
 	printf("\nAs root on each agent, within a day (add --public for an agent that takes visitors):\n\n"
 	       "  echo %.*s | setsid -f dcos-node agent --all-roles%s --masters %s --join -",
-	       (int)strcspn(token, "\n"), token, s->firewall ? " --firewall" : "", s->address);
+	       (int)strcspn(token, "\n"), token, s->firewall || host_firewall_is_managed() ? " --firewall" : "", s->address);
 	print_shared_flags(s);
 }
 
@@ -514,6 +513,7 @@ static void print_done(const struct settings *s, enum machine_kind k, double sec
 		printf("%s is %s after %.1f s.\n", s->address, machine_kind_name(k), seconds);
 	if (has_master(k))
 		print_page(s, k);
+	print_address_advice(s, k);
 	protect_print_network(s, k);
 	print_name_servers(s);
 	if (has_master(k) && !s->masters && !rehearsal_is_marked(STATE_DIR))

@@ -22,6 +22,7 @@
 #include "roles/install/networks.h"
 #include "roles/install/ports.h"
 #include "roles/install/scripts.h"
+#include "roles/install/vpn_zones.h"
 #include "roles/node/machine/custom_checks.h"
 #include "roles/node/identity/join_token.h"
 #include "roles/node/known_masters.h"
@@ -420,8 +421,11 @@ static void find_upstream(struct settings *s)
 	}
 	if (usable.len == 0)
 		return;
+	buf_reset(&all);
+	if (access(RESOLVED_CONF, F_OK) == 0)
+		vpn_zones_find(&all);
 	free(s->resolvers);
-	s->resolvers = buf_take(&usable);
+	s->resolvers = xasprintf("%s%s", buf_cstr(&all), buf_cstr(&usable));
 }
 
 /* ---- the token ---- */

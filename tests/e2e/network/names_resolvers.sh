@@ -90,6 +90,19 @@ test_case 'systemd-resolved: names work by resolv.conf, by its stub and by nss-r
 	not warned
 '
 
+test_case 'systemd-resolved: the domain of a VPN keeps its name server' '
+	ip address add 10.9.0.253/24 dev "$(ip -o address show to 10.9.0.254 | cut -d" " -f2)"
+	"$ROOT/usr/sbin/dnsmasq" --keep-in-foreground --conf-file=/dev/null --pid-file= --no-resolv --no-hosts --bind-interfaces \
+		--listen-address 10.9.0.253 --address /corp/192.0.2.8 &
+	trap "kill $!; on m1 ip link delete vpn0" EXIT
+	on m1 sh -ec "ip link add vpn0 type bridge; ip address add 192.0.2.99/32 dev vpn0; ip link set vpn0 up"
+	run "$ROOT/usr/bin/resolvectl" dns vpn0 10.9.0.253
+	run "$ROOT/usr/bin/resolvectl" domain vpn0 "~corp"
+	run env PATH="$PATH:$ROOT/usr/bin" "$E2E_BIN" install master --security disabled | grep "name servers.* corp=10.9.0.253"
+	eventually 20 eval "on m1 dig +short db.corp | grep -x 192.0.2.8"
+	eventually 20 both
+'
+
 test_case 'systemd-resolved: installing again makes no loop' '
 	install_master
 	[ "$(on m1 grep ^upstream /opt/mesosphere/etc/dns.conf)" = "upstream = 10.9.0.254" ]
