@@ -64,4 +64,17 @@ test_an_import_mends_the_release_that_hangs_for_its_data() {
 	serves '3 first old'
 }
 
+test_the_restore_of_a_project_that_is_down_claims_it() {
+	start_project gone
+	run_backup
+	dcos compose down -v
+	pause_copiers
+	dcos backup restore --yes /gone &
+	eventually 20 is_running replaces
+	resume_copiers
+	wait $!
+	VERSION=2 up
+	serves '2 first old'
+}
+
 run_tests

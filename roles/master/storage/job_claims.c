@@ -186,9 +186,11 @@ static bool has_dump_command(struct storage_op *op, const char *id)
 	       json_at(json, "labels." VOLUME_DUMP_LABEL);
 }
 
-static bool is_of_services(const volume_Volume *v)
+/* A restore may bring back the volumes of a project that is down. */
+static bool is_of_services(const struct storage_op *op, const volume_Volume *v)
 {
-	return !select_is_spare(v) && (v->state != volume_Volume_State_NEW || v->users_count > 0);
+	return !select_is_spare(v) && (v->state != volume_Volume_State_NEW || v->users_count > 0 ||
+				       op->operation->type == volume_Operation_Type_BACKUP_RESTORE);
 }
 
 /* Of the call's volumes, without the project whose claim the job has inherited. */
@@ -198,7 +200,7 @@ static struct volume_use *list_uses(struct storage_op *op, struct arena *a)
 					     .count = op->call.volumes_count };
 	struct volume_use *uses = NULL;
 	volume_each(&volumes, v)
-		for (size_t i = 0; is_of_services(v) && i <= v->users_count; i++) {
+		for (size_t i = 0; is_of_services(op, v) && i <= v->users_count; i++) {
 			const char *id =
 				i < v->users_count ? v->users[i] : volume_owner(a, v->name);
 			const char *project = id[0] == '/' && id[1] ? path_parent(a, id) : "/";
@@ -234,6 +236,13 @@ static bool hangs(struct storage_op *op, const char *project)
 	return any;
 }
 
+/* No service waits for a new volume that nothing mounts. */
+static bool is_missed(const volume_Volume *v)
+{
+	return v->state != volume_Volume_State_READY &&
+	       (v->state != volume_Volume_State_NEW || v->users_count > 0);
+}
+
 static struct claim wanted_on(struct storage_op *op, const char *project)
 {
 	struct claim c = claim_of(op, project);
@@ -244,7 +253,7 @@ static struct claim wanted_on(struct storage_op *op, const char *project)
 	c.is_urgent = other && other->kind == CLAIM_DEPLOYS &&
 		      (op->operation->force || hangs(op, project));
 	for (size_t i = 0; i < op->call.volumes_count; i++)
-		c.is_urgent |= op->call.volumes[i].state != volume_Volume_State_READY;
+		c.is_urgent |= is_missed(&op->call.volumes[i]);
 	return c;
 }
 
