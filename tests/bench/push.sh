@@ -61,7 +61,6 @@ COPY page /www/page
 CMD ["httpd", "-f", "-h", "/www"]
 END
 git init -q -b main
-git config http.version HTTP/1.1
 git remote add dcos "$(dcos compose remote)"
 # A checkout and the working directory have different layers. So the two ways take no turns, and each has a warm-up.
 for way in push up; do

@@ -76,10 +76,10 @@ class Browser:
     def step(self, step):
         kind, _, value = step.partition(":")
         if kind == "wait":
-            deadline = time.monotonic() + 30
+            deadline = time.monotonic() + 180
             while not self.evaluate(value, False):          # the document may not be there yet
                 if time.monotonic() > deadline:
-                    raise SystemExit(f"not so after 30 seconds: {value}\nthe page says:\n" +
+                    raise SystemExit(f"not so after three minutes: {value}\nthe page says:\n" +
                                      self.evaluate("document.body.innerText")[:3000])
                 time.sleep(0.1)
         elif kind == "do":

@@ -4,6 +4,8 @@
 export GIT_{AUTHOR,COMMITTER}_NAME=Developer GIT_{AUTHOR,COMMITTER}_EMAIL=developer@example.com
 export GIT_TERMINAL_PROMPT=0 GIT_CONFIG_NOSYSTEM=1
 unset GIT_SSL_CAINFO # it would win over the settings of a repository
+# As in the guide. When its socket is full, libcurl 7.88 puts wrong bytes into an upload over HTTP/2.
+git config --global http.version HTTP/1.1
 
 commit() { git add -A && git commit -q --allow-empty -m "${1:-Change}"; }
 revise() { echo "$1" >page && commit "Say $1"; }

@@ -36,7 +36,7 @@ test_a_push_through_a_follower_makes_the_first_release() {
 	dcos compose env set KEY=live
 	dcos compose token create laptop --allow /box >"$WORK/token"
 	git remote add dcos "https://git:$(<"$WORK/token")@$(master_ip false)/git/shop.git"
-	push dcos main
+	GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=http.version GIT_CONFIG_VALUE_0=HTTP/2 push dcos main
 	said 'remote: This is release 2 of shop'
 	said 'is at .*shop.example.com'
 	shows shop 'one live'
@@ -112,7 +112,7 @@ test_an_author_and_a_message_stay_text_from_a_shallow_clone() {
 	echo three >page
 	GIT_AUTHOR_NAME='$(id) %s' commit $'--force \e[2J"${KEY}"'
 	git clone -q --depth 1 "file://$PWD" ../shallow
-	git -C ../shallow -c http.version=HTTP/1.1 push --force "$(git remote get-url dcos)" main
+	git -C ../shallow push --force "$(git remote get-url dcos)" main
 	newest '.author == "$(id) %s" and .message == "--force ?[2J\"${KEY}\""'
 }
 
@@ -227,8 +227,6 @@ test_a_push_does_not_lose_the_variables_of_an_ignored_env_file() {
 }
 
 test_many_pushes_leave_few_files() {
-	# Debian 12's git damages some large pushes over HTTP/2; see "Limits" in dist/docs/git.md.
-	export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=http.version GIT_CONFIG_VALUE_0=HTTP/1.1
 	cd "$WORK/shop"
 	for _ in {1..25}; do
 		head -c 1M /dev/urandom >photo
