@@ -3,6 +3,7 @@
 
 #include "net/dom_json.h"
 #include "roles/compose/load/variables.h"
+#include "roles/compose/release/data_list.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
 
@@ -81,6 +82,20 @@ static void check_volumes(struct release_plan *p, const struct dom *old, const s
 				p, "no service would mount the volume %s, which %s has at %s", name,
 				plan_service_in(old), dom_text(row, "containerPath", ""));
 	}
+}
+
+static void check_server_paths(struct release_plan *p, const struct dom *replaced,
+			       const struct dom *staying)
+{
+	const struct data_entry *planned = data_list(p->to.group, p->apps, NULL),
+				*kept = data_list(p->to.group, staying, NULL);
+	for (const struct data_entry *old = data_list(p->to.group, replaced, NULL); old;
+	     old = old->next)
+		if (old->place == DATA_SERVER_PATH && !data_list_find(planned, old->name) &&
+		    !data_list_find(kept, old->name))
+			report(p, arena_printf(replaced->arena,
+					       "no service would mount the server's path %s",
+					       old->name));
 }
 
 static bool takes_stored(const struct compose *c, const char *service, const char *variable)
@@ -179,6 +194,7 @@ void dropped_check(struct release_plan *p)
 		check_volumes(p, old, staying);
 		check_variables(p, &standing, old, planned);
 	}
+	check_server_paths(p, replaced, staying);
 	dom_each(plan_sites_of(replaced), site)
 		if (!dom_find(p->sites, site->key))
 			report(p, arena_printf(&a, "no service would answer at %s", site->key));

@@ -171,11 +171,19 @@ static bool is_down(struct release_plan *p)
 	return true;
 }
 
+static bool looks_lasting(const struct dom *service)
+{
+	const struct dom *check = dom_find(service, "healthcheck"),
+			 *policy = dom_at(service, "deploy.restart_policy");
+	return dom_first(dom_find(service, "ports")) || dom_first(dom_find(service, "expose")) ||
+	       (policy && cstr_eq(dom_text(policy, "condition", "any"), "any")) ||
+	       (check && !dom_true(check, "disable") &&
+		!cstr_eq(dom_text(dom_first(dom_find(check, "test")), "", ""), "NONE"));
+}
+
 /* After `down` or `stop`, only the file can show that a service is meant to keep running. */
 static bool may_have_finished(struct release_plan *p, const struct dom *service)
 {
-	static const char *const lasting[] = { "ports", "expose", "healthcheck",
-					       "deploy.restart_policy" };
 	const struct dom *known = inherited(p, "services");
 	const char *restart = dom_text(service, "restart", "");
 	yyjson_val *app = plan_app_of(p, service->key);
@@ -186,10 +194,7 @@ static bool may_have_finished(struct release_plan *p, const struct dom *service)
 	if (json_int(app, "instances", 0) > 0)
 		return json_int(app, "ended.exitCode", -1) == 0 &&
 		       json_int(app, "tasksRunning", 0) == 0;
-	for (size_t i = 0; i < ARRAY_LEN(lasting); i++)
-		if (dom_at(service, lasting[i]) && (app || is_down(p)))
-			return false;
-	return true;
+	return !looks_lasting(service) || !(app || is_down(p));
 }
 
 /* A release that builds on the files of a push leaves out what that push has left out. */

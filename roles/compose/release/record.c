@@ -283,11 +283,19 @@ static bool has_lasting_result(const struct release *release)
 	return has_result(release) && !project_record_is_pending(release);
 }
 
+/* The next push takes its files and profiles from such a release. */
+static bool is_restorable_push(const struct release *release)
+{
+	return release->kind == RELEASE_FILES && release->author && !release->via &&
+	       project_record_can_restore(release);
+}
+
 struct dom *project_record_trim(struct project_record *record, size_t count, int64_t bytes)
 {
 	struct dom *unused = dom_new(record->arena, DOM_MAP);
 	const struct release *standing = newest(record, INT64_MAX, has_lasting_result);
 	const struct release *good = newest(record, INT64_MAX, is_good);
+	const struct release *push = newest(record, INT64_MAX, is_restorable_push);
 	size_t kept = 0;
 	release_each(record, release)
 		kept++;
@@ -295,8 +303,8 @@ struct dom *project_record_trim(struct project_record *record, size_t count, int
 	for (struct release **at = &record->oldest;
 	     *at && (kept > count || bytes_of(record) > bytes);) {
 		struct release *release = *at;
-		if (release == standing || release == good || release == record->newest ||
-		    project_record_is_pending(release)) {
+		if (release == standing || release == good || release == push ||
+		    release == record->newest || project_record_is_pending(release)) {
 			at = &release->next;
 			continue;
 		}

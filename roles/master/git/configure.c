@@ -167,10 +167,14 @@ static void note_editor(const struct git_change *c, struct dom *record)
 {
 	const struct access_door *door = iam_door(c->git->master->iam, IAM_ADMINROUTER);
 	const bool is_administrator = access_sees(door, c->req, SUPERUSER_RID, MAY_FULL);
-	if (is_administrator && json_at(c->patch, "production"))
+	yyjson_val *file = json_at(c->patch, "production");
+	/* A reset approves of nothing, and puts the earlier --set into effect again. */
+	if (is_administrator && file &&
+	    (yyjson_is_obj(file) || !dom_first(dom_at(record, "settings.set"))))
 		dom_remove(record, dom_find(record, "editors"));
 	else if (!is_administrator && !dom_lists(dom_find(record, "editors"), c->req->uid) &&
-		 (yyjson_is_obj(json_at(c->patch, "production")) || json_at(c->patch, "set")))
+		 (yyjson_is_obj(file) || json_at(c->patch, "set") ||
+		  (file && dom_first(dom_at(record, "settings.set")))))
 		dom_put_text(dom_open(record, "editors", DOM_LIST), NULL, c->req->uid);
 }
 

@@ -69,6 +69,10 @@ test_an_inherited_profile_starts_new_services_and_repeats_no_seed() {
 	ship
 	said 'seed is not run again'
 	[ "$(inside worker cat /data/rows)" = sample ]
+	dcos compose -p seeded down
+	ship
+	said 'seed is not run again'
+	[ "$(inside web cat /data/rows)" = sample ]
 }
 
 test_a_committed_value_replaces_only_a_committed_one() {

@@ -144,6 +144,36 @@ test_an_edit_gives_no_right() {
 	compose exec web env | grep -x VERSION=2
 }
 
+test_a_reset_lifts_no_limit_of_an_earlier_flag() {
+	cd "$WORK/shop"
+	compose production reset
+	DCOS_ACS_TOKEN=$(token_of writer) compose remote --set web.privileged=true
+	VISUAL='sed -i s/privileged/init/' compose production edit
+	DCOS_ACS_TOKEN=$(token_of writer) compose production reset
+	compose production show | grep -x 'Limited to the rights of writer'
+}
+
+test_a_later_override_is_ignored_and_a_path_of_the_server_stays() {
+	mkdir "$WORK/uploads"
+	project album <<<"services: {web: {image: '$BOX', $QUICK, volumes: ['$WORK/uploads:/uploads']}}"
+	connect
+	git remote set-url dcos "https://git:$(dcos config show core.dcos_acs_token)@192.168.65.90/git/album.git"
+	compose strict on
+	ship
+	echo 'services: {web: {environment: [DEBUG=1]}}' >compose.override.yaml
+	ship
+	said 'compose.override.yaml is not used'
+	said 'Nothing to change'
+	ship
+	said 'Nothing to change'
+	compose remote -f ''
+	ship
+	compose exec web env | grep -x DEBUG=1
+	sed -i 's/, volumes.*/}}/' compose.yaml
+	refused 'the project is strict' ship
+	said "no service would mount the server's path $WORK/uploads"
+}
+
 test_a_strict_project_keeps_a_shared_volume_and_a_stored_value_inside_another() {
 	project blog <<END
 services:

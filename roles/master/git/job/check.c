@@ -309,6 +309,7 @@ static int hold_for_checks(struct git_job *j, struct git_heads *heads, struct er
 	const struct awaited_check check = ask_checks(j, heads->commit, &trouble);
 	if (!check.reason)
 		return 0;
+	git_agenda_bind_force(j->record, heads->commit);
 	struct dom *row = dom_open(state, "held", DOM_MAP);
 	dom_put_text(row, "project", j->id);
 	dom_put_text(row, "branch", heads->branch);

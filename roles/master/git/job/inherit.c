@@ -289,6 +289,7 @@ int git_inherit(struct git_job *j, struct git_estate *from, struct dom *words,
 	if (read_inputs(&h, from->token, last, e) == 0 && h.inputs) {
 		from->pushed_at = h.was_pushed ? pushed_at(releases) : NULL;
 		from->had_dockerfile = dom_true(h.inputs, "dockerfile");
+		from->files = dom_find(h.inputs, "composeFiles");
 		(void)take_inputs(&h, from, releases, inherited, e);
 	}
 	compose_fini(&h.paths);

@@ -138,6 +138,7 @@ struct git_estate {
 	/* Set by git_inherit, if the last release has the files of a push: */
 	const char *pushed_at;
 	bool had_dockerfile;
+	const struct dom *files; /* its Compose files */
 };
 /* Adds to the words of `up`, and to the request's member `inherited`. The commit is checked out. */
 int git_inherit(struct git_job *j, struct git_estate *from, struct dom *words,

@@ -23,6 +23,11 @@ static const char *find_in_tree(struct git_job *j, const char *path)
 	return git_checkout_resolve(j, arena_printf(&j->arena, GIT_TREE "/%s", path));
 }
 
+static bool is_supplied(struct git_job *j, const char *path)
+{
+	return find_in_tree(j, path) || dom_find(dom_at(j->record, "settings.standIns"), path);
+}
+
 static const char *find_compose_file(struct git_job *j, const char *infix)
 {
 	static const char *const names[][2] = { { "compose", "yaml" },
@@ -32,7 +37,7 @@ static const char *find_compose_file(struct git_job *j, const char *infix)
 	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
 		const char *name =
 			arena_printf(&j->arena, "%s%s.%s", names[i][0], infix, names[i][1]);
-		if (find_in_tree(j, name) || dom_find(dom_at(j->record, "settings.standIns"), name))
+		if (is_supplied(j, name))
 			return name;
 	}
 	return NULL;
@@ -97,6 +102,39 @@ static int settle_switch(struct git_job *j, const struct git_estate *from,
 	return 0;
 }
 
+/* Whether the last release was a push, and the user has not chosen another source since. */
+static bool continues_source(const struct git_job *j, const struct git_estate *from)
+{
+	return from->pushed_at &&
+	       strcmp(dom_text(j->record, "wishes.source", ""), from->pushed_at) <= 0;
+}
+
+/* A commit may add a Compose file or an override that `up` would find by its name. */
+static void settle_new_files(struct git_job *j, const struct git_estate *from,
+			     const struct git_call *call)
+{
+	const char *found[] = { find_compose_file(j, ""), find_compose_file(j, ".override") };
+	const char *added = NULL;
+	for (size_t i = 0; i < ARRAY_LEN(found); i++)
+		if (!added && found[i] && !dom_lists(from->files, found[i]))
+			added = found[i];
+	if (!added || !dom_first(from->files))
+		return;
+	bool keeps = compose_rule_holds_for(from->project, COMPOSE_RULE_LASTING_SOURCE);
+	dom_each(from->files, file)
+		keeps = keeps && is_supplied(j, file->text);
+	if (!keeps) {
+		git_leader_say(j, "Warning: this push uses %s, which the last push did not", added);
+		return;
+	}
+	dom_each(from->files, file)
+		dom_put_text(call->words, NULL, arena_printf(&j->arena, "--file=%s", file->text));
+	git_leader_say(j,
+		       "%s is not used, because the project keeps the Compose files of its last "
+		       "push; `%s remote -f ''` changes that",
+		       added, command_of(call));
+}
+
 static int choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
 		  bool *out_whole, struct err *e)
 {
@@ -108,8 +146,7 @@ static int choose(struct git_job *j, const struct git_estate *from, const struct
 	if (!file && !find_in_tree(j, "Dockerfile"))
 		return refuse_empty_top(j, command_of(call), e);
 	*out_whole = !file;
-	if (!from->pushed_at || from->had_dockerfile == *out_whole ||
-	    strcmp(dom_text(j->record, "wishes.source", ""), from->pushed_at) > 0)
+	if (!continues_source(j, from) || from->had_dockerfile == *out_whole)
 		return 0;
 	return settle_switch(j, from, call, file, out_whole, e);
 }
@@ -196,8 +233,7 @@ static void explain_settings(struct git_job *j, const struct git_call *call, boo
 			       "limit this deployment. "
 			       "An administrator who approves of the file ends that with `%s "
 			       "production show | %s production set -`",
-			       editor->text, command_of(call),
-			       command_of(call));
+			       editor->text, command_of(call), command_of(call));
 	if (!is_preview && (is_whole || dom_find(settings, "production")))
 		git_leader_say(j, "The production file applies; `%s production show` prints it",
 			       command_of(call));
@@ -219,6 +255,9 @@ int git_source_choose(struct git_job *j, const struct git_estate *from, const st
 	bool is_whole = false;
 	if (choose(j, from, call, &is_whole, e) != 0)
 		return e->code;
+	if (!is_whole && !from->had_dockerfile && continues_source(j, from) &&
+	    !values_of(call, "--file=")->first)
+		settle_new_files(j, from, call);
 	if (!from->is_preview && !dom_find(call->inherited, "switchesTo"))
 		note_source(j, call, is_whole);
 	else if (!from->is_preview) /* the push may be refused, so only the release can tell */

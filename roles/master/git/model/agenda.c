@@ -109,12 +109,29 @@ static bool is_wished(const struct dom *wish, const struct dom *row)
 	return time_of(wish) > time_of(dom_find(row, "time"));
 }
 
+void git_agenda_bind_force(struct dom *record, const char *commit)
+{
+	const char *wish = dom_text(record, "wishes.force", NULL);
+	if (!wish || has(dom_at(record, "state.force"), "wish", wish))
+		return;
+	dom_put_text(state_of(record, "force"), "wish", wish);
+	dom_put_text(state_of(record, "force"), "commit", commit);
+}
+
+static bool is_force_of_another(const struct dom *record, const struct git_task *t)
+{
+	const struct dom *bound = dom_at(record, "state.force");
+	return !t->host && has(bound, "wish", dom_text(record, "wishes.force", "none")) &&
+	       !has(bound, "commit", t->commit);
+}
+
 /* A row that is deploying without a release has lost its job, since the caller has the turn. */
 static bool is_due(const struct dom *record, struct git_task *t)
 {
 	const struct dom *row = git_agenda_row(record, t->project);
 	const struct dom *wishes = dom_find(record, "wishes");
-	t->forces = row && is_wished(dom_find(wishes, "force"), row);
+	t->forces =
+		row && is_wished(dom_find(wishes, "force"), row) && !is_force_of_another(record, t);
 	const bool is_repeated =
 		t->forces || is_wished(dom_find(wishes, t->host ? "previews" : "production"), row);
 	return !has(row, "state", GIT_REMOVING) &&

@@ -15,6 +15,7 @@
  *       hosts          a preview's name -> when that was first used, within the last week
  *       waiting        branch -> why it has no preview yet
  *       source         {whole, files, profiles}: what the last push to production has used
+ *       force          {wish, commit}: that wish is for a commit that had to wait for its checks
  *       domains        the wish of that name that has been deployed
  *
  * A wish concerns the rows that began before it, so nobody has to take it back.
@@ -73,4 +74,6 @@ bool git_agenda_is_settled(const struct dom *row);
  */
 void git_agenda_follow(struct dom *row, const struct project_record *project);
 
+/* The last wish to force is only for this commit, unless that wish has a commit already. */
+void git_agenda_bind_force(struct dom *record, const char *commit);
 void git_agenda_put_time(struct dom *parent, const char *key, int64_t unix_us);

@@ -26,6 +26,7 @@ static struct project_record *record_of(struct arena *a, const char *history)
 		release->services = dom_new(a, DOM_MAP);
 		dom_open(release->services, "web", DOM_MAP);
 		release->changed = *h != 's';
+		release->author = *h == 'p' ? "a pusher" : NULL;
 		if (*h >= '1' && *h <= '9')
 			release->restores = *h - '0';
 	}
@@ -80,6 +81,11 @@ TEST(release_record, the_oldest_releases_go_with_their_parts)
 {
 	keeps("ggggg", 3, INT64_MAX, "345");
 	keeps("ggggg", 50, 2 * PART_BYTES, "45");
+}
+
+TEST(release_record, the_last_push_stays)
+{
+	keeps("ppgggg", 3, INT64_MAX, "256");
 }
 
 TEST(release_record, failures_never_push_out_what_runs_or_waits)

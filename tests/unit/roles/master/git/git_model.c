@@ -180,6 +180,23 @@ TEST(git, previews_follow_random_branches_within_their_bounds_and_expire)
 	}
 }
 
+TEST(git, a_force_for_a_commit_that_waits_forces_no_later_commit)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct dom *record = dom_json_read(&a, parsed(&a, "{'id': '/shop'}"));
+	struct git_heads heads = { "main", "first", dom_new(&a, DOM_MAP) };
+	struct rnd r;
+	rnd_seed(&r, 1);
+	settle(record, &heads, &r, START_US);
+	git_agenda_put_time(dom_open(record, "wishes", DOM_MAP), "force", START_US + SEC);
+	git_agenda_bind_force(record, "red");
+	git_agenda_bind_force(record, "later");
+	heads.commit = "red";
+	TRUE(git_agenda_next(record, &heads, START_US + DAY).forces);
+	heads.commit = "later";
+	FALSE(git_agenda_next(record, &heads, START_US + DAY).forces);
+}
+
 TEST(git_checks, a_job_is_found_under_the_names_that_forges_give_it)
 {
 	/* clang-format off */
