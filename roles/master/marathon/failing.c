@@ -70,6 +70,15 @@ bool app_fails(const struct app *app)
 	return is_current(app) && (pauses || app_fails_until_us(app) > loop_unix_us(app->ma->loop));
 }
 
+/* After a row of instances that ended young, the next one must live twice as long as they did. */
+static int64_t probation_us(const struct app *app)
+{
+	if (app->vain.count < RELAPSES || app->failure.times < RELAPSES)
+		return 0;
+	int64_t round_us = (app->vain.last_us - app->vain.since_us) * app->spec->instances / app->vain.count;
+	return MIN(2 * (round_us - app->delay_us), VAIN_US);
+}
+
 bool app_relapses(const struct app *app)
 {
 	const struct failure *f = &app->failure;
@@ -77,6 +86,8 @@ bool app_relapses(const struct app *app)
 	if (age_us >= LEAK_US || !is_current(app))
 		return false;
 	bool ran = app->vain.last_us < f->unix_us;
+	if (age_us < probation_us(app))
+		return true;
 	return failure_is_memory(f) || (ran && age_us < FAILURES_APART_US && (int64_t)f->times >= app->vain.count + RELAPSES);
 }
 

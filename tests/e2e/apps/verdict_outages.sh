@@ -46,6 +46,20 @@ test_outages_are_reported_and_listed_and_oddities_are_not() {
 	dcos compose -p crashing down
 }
 
+has_crashed() { [ "$(dcos compose -p "$1" logs --since 1h | grep -c 'last words')" -ge "$2" ]; } # PROJECT TIMES
+
+test_a_service_is_listed_between_its_crashes() {
+	project moody <<'END'
+services:
+  web: {image: $BOX, command: "sh -c 'sleep 25; echo last words; exit 1'", restart: always}
+END
+	up
+	eventually 30 has_crashed moody 3
+	eventually 10 problem_of moody
+	until has_crashed moody 4; do problem_of moody && sleep 1 || return; done
+	dcos compose down
+}
+
 test_a_trial_passes_only_what_it_has_seen_to_work() {
 	site wiki
 	STATUS=500 refused 'Trial failed, so wiki is unchanged: wiki.test/ answers 500 at /cgi-bin/page' up --try
