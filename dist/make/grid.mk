@@ -2,7 +2,6 @@
 #
 # The grid (tests/grid): every shape of project, on every path, with every trouble.
 PACKAGES_servers += sqlite3 mariadb-client-core
-GRID_RULES = outage alarm harm
 # For CI. They need no build and no database server, and mostly wait.
 GRID_FEW = plain:passes:none:none:image:none:hangs:none \
 	worker:none:files:relative:image:none:crashes:none \
@@ -15,6 +14,6 @@ $(B)/runs/grid.sh: dist/make/grid.mk | $(D)/.packages-servers
 
 ##@ Test
 test-grid: all $(D)/.packages-servers $(BUILDER_IMAGE) $(patsubst %,$(D)/servers/%/index.json,mariadb redis) ## shapes of projects, paths and troubles in all pairs; SEED=N, ONLY=REGEX, RUNS="...", RULES="..."
-	$(Q)RULES="$(or $(RULES),$(GRID_RULES))" E2E_SECONDS=$${E2E_SECONDS:-10800} tests/run tests/grid/grid.sh
+	$(Q)RULES="$(RULES)" E2E_SECONDS=$${E2E_SECONDS:-10800} tests/run tests/grid/grid.sh
 test-deep: test-grid
 .PHONY: test-grid

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """One run's project, and what its user types: the set-up, and a method `by_PATH` for each path."""
 
+import itertools
 import json
 import os
 import re
@@ -205,6 +206,10 @@ class Project:
         url = f"http://{MASTER}/dcos/v1/compose/releases"
         self.type_in(f"curl -sS --fail-with-body --json @request {url}")
         wait_until(lambda: "ended" in self.releases()[-1], COMMAND_SECONDS, 5)
+        release = self.releases()[-1]
+        shown = [release.get("reason", ""), *(f"Warning: {w}" for w in release.get("warnings", []))]
+        self.say("\n".join(shown))
+        self.record.said += "\n".join(shown)
 
     def by_rollback(self) -> None:
         """The user does not wait for the end of a release that is in trouble."""
@@ -258,10 +263,11 @@ class Project:
         seen, changed = self.observers, time.time()
 
         def is_clear() -> bool:
-            first = min((at for at in seen.bad_times() if at > began), default=changed)
+            bad = itertools.pairwise([0, *(at for at in seen.bad_times() if at > began)])
+            starts = [at for before, at in bad if at - before > CALM_SECONDS]
             is_migrating = self.record.events["migrating"] and not self.record.events["migrated"]
             is_calm = seen.has_worked_for(CALM_SECONDS) and not is_migrating
-            return is_calm or time.time() > first + WATCH_SECONDS
+            return is_calm or time.time() > max(starts, default=changed) + WATCH_SECONDS
 
         time.sleep(CALM_SECONDS)
         wait_until(is_clear, 2 * WATCH_SECONDS)

@@ -126,7 +126,9 @@ def passed_is_true(r: Record) -> Iterator[str]:
         return
     if not r.works or r.events["crash"]:
         yield "the copy has passed, and the real service fails"
-    may_empty = r.run.data == "redis" or (r.run.data, r.run.place) == ("files", "layer")
+    # Nothing can count the orders in an app's own format, after the app has begun its files anew.
+    has_new_files = r.run.data == "files" and (r.run.place == "layer" or r.run.trouble == "empty")
+    may_empty = r.run.data == "redis" or has_new_files
     if r.lost_orders() and not may_empty and not re.search("(is|become) empty", r.passed):
         yield f"the copy has passed, and the real service lacks {len(r.lost_orders())} orders"
 

@@ -7,7 +7,7 @@ TROUBLE=${TROUBLE:-$FLAW}
 [ ! -s /tmp/trouble ] || read -r TROUBLE </tmp/trouble
 
 # A sealed copy cannot reach the observers.
-tell() { timeout 10 wget -qO- "$OBSERVERS/$1" 2>/dev/null; }
+tell() { timeout "${2:-10}" wget -qO- "$OBSERVERS/$1" 2>/dev/null; } # EVENT [SECONDS]
 
 sql() {
 	case $DATA in
