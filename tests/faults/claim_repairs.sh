@@ -69,7 +69,7 @@ test_the_restore_of_a_project_that_is_down_claims_it() {
 	run_backup
 	dcos compose down -v
 	pause_copiers
-	dcos backup restore --yes /gone &
+	dcos backup restore --yes /gone --node a1 &
 	eventually 20 is_running replaces
 	resume_copiers
 	wait $!

@@ -189,8 +189,10 @@ static bool has_dump_command(struct storage_op *op, const char *id)
 /* A restore may bring back the volumes of a project that is down. */
 static bool is_of_services(const struct storage_op *op, const volume_Volume *v)
 {
-	return !select_is_spare(v) && (v->state != volume_Volume_State_NEW || v->users_count > 0 ||
-				       op->operation->type == volume_Operation_Type_BACKUP_RESTORE);
+	const bool is_new = v->state == volume_Volume_State_NEW;
+	if (is_new && op->operation->type == volume_Operation_Type_BACKUP_RESTORE)
+		return true;
+	return !select_is_spare(v) && (!is_new || v->users_count > 0);
 }
 
 /* Of the call's volumes, without the project whose claim the job has inherited. */
