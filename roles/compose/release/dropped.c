@@ -178,6 +178,13 @@ void dropped_check(struct release_plan *p)
 				       "Dockerfile; to keep "
 				       "those, run `%s remote --dockerfile Dockerfile`",
 				       source, command_of(p)));
+	if (json_at(p->in->order, "inherited.addedFile"))
+		report(p, arena_printf(&a,
+				       "this commit adds %s to the project's Compose files; to "
+				       "deploy without that file, run `%s remote%s`",
+				       json_str(p->in->order, "inherited.addedFile", ""),
+				       command_of(p),
+				       json_str(p->in->order, "inherited.earlierFiles", "")));
 	read_running(p, replaced, staying);
 	AUTO_COMPOSE struct compose standing;
 	struct compose_source files;

@@ -12,6 +12,7 @@
  *     profiles   those that only an earlier release has asked for
  *     services   those in that release's files, if they are known
  *     switchesTo the file that replaces the source of the last push
+ *     addedFile  a Compose file that the last push did not use; earlierFiles: -f for those that it did
  *     editors    users whose rights must cover the release too
  *     repeated   whether the running commit is deployed again, perhaps with more rights
  *     volumes    the directories that a lone Dockerfile keeps, for cli/compose/pushed.c

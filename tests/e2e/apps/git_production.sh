@@ -153,7 +153,7 @@ test_a_reset_lifts_no_limit_of_an_earlier_flag() {
 	compose production show | grep -x 'Limited to the rights of writer'
 }
 
-test_a_later_override_is_ignored_and_a_path_of_the_server_stays() {
+test_a_strict_project_takes_no_later_override_and_keeps_a_path_of_the_server() {
 	mkdir "$WORK/uploads"
 	project album <<<"services: {web: {image: '$BOX', $QUICK, volumes: ['$WORK/uploads:/uploads']}}"
 	connect
@@ -161,14 +161,10 @@ test_a_later_override_is_ignored_and_a_path_of_the_server_stays() {
 	compose strict on
 	ship
 	echo 'services: {web: {environment: [DEBUG=1]}}' >compose.override.yaml
+	refused 'the project is strict' ship
+	eval "$(said 'adds compose.override.yaml' | head -1 | cut -d'`' -f2)"
 	ship
-	said 'compose.override.yaml is not used'
 	said 'Nothing to change'
-	ship
-	said 'Nothing to change'
-	compose remote -f ''
-	ship
-	compose exec web env | grep -x DEBUG=1
 	sed -i 's/, volumes.*/}}/' compose.yaml
 	refused 'the project is strict' ship
 	said "no service would mount the server's path $WORK/uploads"

@@ -109,30 +109,23 @@ static bool continues_source(const struct git_job *j, const struct git_estate *f
 	       strcmp(dom_text(j->record, "wishes.source", ""), from->pushed_at) <= 0;
 }
 
-/* A commit may add a Compose file or an override that `up` would find by its name. */
-static void settle_new_files(struct git_job *j, const struct git_estate *from,
-			     const struct git_call *call)
+/* A commit may add a Compose file or an override that `up` finds by its name. */
+static void note_added_file(struct git_job *j, const struct git_estate *from,
+			    const struct git_call *call)
 {
+	AUTO_BUF struct buf flags = BUF_INIT;
 	const char *found[] = { find_compose_file(j, ""), find_compose_file(j, ".override") };
 	const char *added = NULL;
 	for (size_t i = 0; i < ARRAY_LEN(found); i++)
 		if (!added && found[i] && !dom_lists(from->files, found[i]))
 			added = found[i];
-	if (!added || !dom_first(from->files))
-		return;
-	bool keeps = compose_rule_holds_for(from->project, COMPOSE_RULE_LASTING_SOURCE);
 	dom_each(from->files, file)
-		keeps = keeps && is_supplied(j, file->text);
-	if (!keeps) {
-		git_leader_say(j, "Warning: this push uses %s, which the last push did not", added);
+		if (is_supplied(j, file->text))
+			buf_printf(&flags, " -f %s", shell_quote(&j->arena, file->text));
+	if (!added || flags.len == 0) /* a file that got another name is no addition */
 		return;
-	}
-	dom_each(from->files, file)
-		dom_put_text(call->words, NULL, arena_printf(&j->arena, "--file=%s", file->text));
-	git_leader_say(j,
-		       "%s is not used, because the project keeps the Compose files of its last "
-		       "push; `%s remote -f ''` changes that",
-		       added, command_of(call));
+	dom_put_text(call->inherited, "addedFile", added);
+	dom_put_text(call->inherited, "earlierFiles", arena_strdup(&j->arena, buf_cstr(&flags)));
 }
 
 static int choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
@@ -257,7 +250,7 @@ int git_source_choose(struct git_job *j, const struct git_estate *from, const st
 		return e->code;
 	if (!is_whole && !from->had_dockerfile && continues_source(j, from) &&
 	    !values_of(call, "--file=")->first)
-		settle_new_files(j, from, call);
+		note_added_file(j, from, call);
 	if (!from->is_preview && !dom_find(call->inherited, "switchesTo"))
 		note_source(j, call, is_whole);
 	else if (!from->is_preview) /* the push may be refused, so only the release can tell */
