@@ -227,6 +227,20 @@ static bool add_copy(struct release_plan *p, struct dom *copy, const char *servi
 	return true;
 }
 
+/* The copy of a trial is removed before anybody could fill its volume. */
+static void warn_of_empty(struct release_plan *p, const char *service, const char *place,
+			  const char *volume)
+{
+	const char *remedy = dom_true(p->to.clone, "trial")
+				     ? ""
+				     : arena_printf(&p->compose.arena,
+						    "; `dcos volume import %s` fills it", volume);
+	compose_warn(
+		&p->compose, NULL,
+		"%s of %s is not copied, because the original has no volume of the cluster there%s",
+		place, service, remedy);
+}
+
 struct dom *plan_data_copy(struct release_plan *p)
 {
 	struct dom *copy = dom_new(&p->compose.arena, DOM_MAP);
@@ -243,11 +257,7 @@ struct dom *plan_data_copy(struct release_plan *p)
 				   *place = dom_text(row, "containerPath", "");
 			if (name && !volume_is_anchor(name) &&
 			    !add_copy(p, copy, service, place, name))
-				compose_warn(&p->compose, NULL,
-					     "%s of %s is not copied, because the original has no "
-					     "volume of the cluster there; `dcos volume import %s` "
-					     "fills it",
-					     place, service, name);
+				warn_of_empty(p, service, place, name);
 		}
 	}
 	return dom_find(copy, "targets") ? copy : NULL;
