@@ -46,7 +46,7 @@ overlap() {
 	"run_$second" &
 	commands+=($!)
 	# Releases have their own queue, and an update does not begin beside a release or another update.
-	if [[ $rule != @(RUN|CANCEL) && $P != @(release|undo|update)-@(release|undo|update) ]]; then
+	if [[ $P = @(release|undo)-@(release|undo) || ($rule != @(RUN|CANCEL) && $P != @(release|undo|update)-@(release|undo|update)) ]]; then
 		eventually 10 work 'any(.state == "waiting")'
 	fi
 	[ "$twist" != logout ] || as_ann dcos auth logout

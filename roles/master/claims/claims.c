@@ -124,13 +124,18 @@ void claims_find_problems(struct master *m, struct problem_list *l)
 
 /* ---- the list ---- */
 
-static void write_claim(struct master *m, struct jw *w, const struct claim *c)
+void claims_write_one(struct master *m, struct http_req *r, struct jw *w, const struct claim *c,
+		      const char *waits_for)
 {
 	static const char *const states[] = { [CLAIM_WAITING] = "waiting",
 					      [CLAIM_HELD] = "running",
 					      [CLAIM_INTERRUPTED] = "interrupted" };
-	const struct claim *other = obstacle_of(m, c);
+	const char *rid = c->project[0] == '/'
+				  ? arena_printf(&r->arena, PERMISSION_APPS ":%s", c->project)
+				  : SUPERUSER_RID;
 	struct loop *l = m->node.loop;
+	if (!access_sees(iam_door(m->iam, IAM_ADMINROUTER), r, rid, MAY_READ))
+		return;
 	jw_obj(w, NULL);
 	jw_str(w, "project", c->project[0] == '/' ? c->project : NULL);
 	jw_str(w, "title", c->title);
@@ -139,7 +144,7 @@ static void write_claim(struct master *m, struct jw *w, const struct claim *c)
 	jw_time(w, "since", loop_unix_us(l) - (loop_now_us(l) - c->since_us));
 	jw_str(w, "operation", c->is_job ? c->work : NULL);
 	jw_str(w, "user", c->user);
-	jw_str(w, "waitsFor", other ? other->title : NULL);
+	jw_str(w, "waitsFor", waits_for);
 	jw_str(w, "cancel", c->has_stopped_services ? NULL : c->cancel);
 	jw_bool(w, "stoppedServices", c->has_stopped_services);
 	jw_end(w);
@@ -147,14 +152,8 @@ static void write_claim(struct master *m, struct jw *w, const struct claim *c)
 
 void claims_write(struct master *m, struct http_req *r, struct jw *w)
 {
-	jw_arr(w, "work");
 	claim_each(m->claims, c) {
-		const char *rid =
-			c->project[0] == '/'
-				? arena_printf(&r->arena, PERMISSION_APPS ":%s", c->project)
-				: SUPERUSER_RID;
-		if (access_sees(iam_door(m->iam, IAM_ADMINROUTER), r, rid, MAY_READ))
-			write_claim(m, w, c);
+		const struct claim *other = obstacle_of(m, c);
+		claims_write_one(m, r, w, c, other ? other->title : NULL);
 	}
-	jw_end(w);
 }

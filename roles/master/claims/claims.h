@@ -30,5 +30,7 @@ const char *claims_delay_reboot(struct master *m, struct arena *a);
 const struct claim *claims_of_request(struct master *m, const struct http_req *r);
 
 void claims_find_problems(struct master *m, struct problem_list *l);
-/* Writes the member "work", as far as r's user may see it. */
+/* These write items of the list "work", as far as r's user may see them. waits_for: a title, or NULL. */
 void claims_write(struct master *m, struct http_req *r, struct jw *w);
+void claims_write_one(struct master *m, struct http_req *r, struct jw *w, const struct claim *c,
+		      const char *waits_for);

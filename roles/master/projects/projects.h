@@ -7,6 +7,7 @@
 #pragma once
 
 #include "net/http/http.h"
+#include "net/json.h"
 #include "roles/master/master.h"
 
 struct projects;
@@ -19,5 +20,7 @@ void projects_lead(struct projects *ps, bool leads);
 struct project_record;
 /* On the leader: the record as it is now, valid for this turn. NULL if it is absent or unreadable. */
 const struct project_record *projects_record(struct projects *ps, const char *id, struct arena *a);
+/* Writes the releases that wait behind another, and so have no claim yet, as claims_write does. */
+void projects_write_queued(struct master *m, struct http_req *r, struct jw *w);
 
 extern const struct route project_routes[]; /* arg: struct projects */

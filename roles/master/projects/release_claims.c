@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/projects/release_claims.h"
 
+#include "net/base/time.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/projects/update_rules.h"
 #include "roles/master/storage/storage.h"
@@ -144,6 +145,33 @@ const char *release_claim_awaits(const struct project_slot *s, const struct rele
 		    ? board_obstacle(board_of(s->projects), c, now_of(s->projects))
 		    : NULL;
 	return c ? arena_printf(a, "waiting for %s", board_describe(a, c)) : NULL;
+}
+
+static void write_queue(struct master *m, struct http_req *r, struct jw *w,
+			const struct project_record *record)
+{
+	const char *ahead = NULL;
+	release_each(record, release) {
+		if (!project_record_is_pending(release))
+			continue;
+		struct claim c = claim_of(m->projects, record, release, &r->arena);
+		int64_t created_us = loop_unix_us(r->loop);
+		(void)time_parse_iso(str_of(release->created), &created_us);
+		c.state = CLAIM_WAITING;
+		c.since_us = now_of(m->projects) - (loop_unix_us(r->loop) - created_us);
+		if (!find(m->projects, record->id, release->number))
+			claims_write_one(m, r, w, &c, ahead);
+		ahead = c.title;
+	}
+}
+
+void projects_write_queued(struct master *m, struct http_req *r, struct jw *w)
+{
+	struct dom *ids = dom_new(&r->arena, DOM_LIST);
+	if (!m->projects || stored_list(m->projects, true, ids, &(struct err){ 0 }) != 0)
+		return;
+	dom_each(ids, id)
+		write_queue(m, r, w, projects_record(m->projects, id->text, &r->arena));
 }
 
 /* ---- stopped services ---- */

@@ -13,6 +13,7 @@
 #include "roles/master/marathon/spare_node.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/metronome/problems.h"
+#include "roles/master/projects/projects.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/status/compose_words.h"
 #include "roles/master/status/finders.h"
@@ -194,7 +195,10 @@ static void get_problems(struct http_req *r)
 	jw_end(&w);
 	if (s->led_us != 0)
 		jw_bool(&w, "settling", true);
+	jw_arr(&w, "work");
 	claims_write(s->master, r, &w);
+	projects_write_queued(s->master, r, &w);
+	jw_end(&w);
 	if (access_sees(iam_door(s->master->iam, IAM_ADMINROUTER), r, "dcos:superuser", MAY_FULL))
 		proofs_write(s->master, &w);
 	jw_end(&w);
