@@ -14,6 +14,7 @@
 #define CREDIT_MAX   8
 #define SLOW_COST    4
 #define HASH_FACTOR  31
+#define NOT_MODIFIED 304
 
 /* A slot belongs to one key. Other keys wear its credit down, so a crawler displaces no busy page. */
 struct target_slot {
@@ -121,6 +122,7 @@ void edge_outcome_answered(const struct edge_conn *c, int status)
 	if (!c->visit.is_lost) {
 		count(c, failed, wait_us);
 		c->svc->counts->traffic.doubtful += failed && is_doubtful_error(c);
+		c->svc->counts->traffic.redirects += status / 100 == 3 && status != NOT_MODIFIED;
 	}
 	edge_app_log_answer(c, failed, wait_us);
 }

@@ -57,7 +57,10 @@ static void add_report(struct domains *d, yyjson_val *row)
 	m->errors += errors;
 	m->wait_us += json_num(row, "waitMicroseconds", 0);
 	t->heard_us = loop_now_us(l);
-	const struct visit_report report = { answers, errors, json_num(row, "doubtful", 0),
+	const double doubtful = json_num(row, "doubtful", 0);
+	/* A visitor who was redirected to an error has not been served once and failed once. */
+	const double in_vain = MIN(json_num(row, "redirects", 0), errors - doubtful);
+	const struct visit_report report = { answers - in_vain, errors, doubtful,
 					     json_num(row, "unanswered", 0) };
 	if (should_serve(d, app))
 		site_visits_note(&t->visits, report, t->heard_us);

@@ -46,6 +46,21 @@ test_outages_are_reported_and_listed_and_oddities_are_not() {
 	dcos compose -p crashing down
 }
 
+test_a_redirect_to_an_error_is_no_success() {
+	site detour
+	script login 'printf "Status: 302 Found\r\nLocation: /cgi-bin/form\r\n\r\n"'
+	script form 'printf "Status: 500 Said\r\n\r\n"'
+	up
+	rm -f "$WORK/enough"
+	while [ ! -e "$WORK/enough" ]; do
+		answers detour /cgi-bin/login 302 && answers detour /cgi-bin/form 500
+		sleep 2
+	done &
+	eventually 20 problem_of detour | grep 'most of its requests'
+	touch "$WORK/enough"
+	wait
+}
+
 has_crashed() { [ "$(dcos compose -p "$1" logs --since 1h | grep -c 'last words')" -ge "$2" ]; } # PROJECT TIMES
 
 test_a_service_is_listed_between_its_crashes() {
