@@ -415,7 +415,7 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	if (project_open_stored(&p, c, false, e) != 0 || project_survey(&p, e) != 0)
 		return e->code;
 	if (!uses_any(&p, b->volumes) && !uses_any(&p, dom_json_read(&p.facts, p.to.volumes)))
-		return 0;
+		return since && !is_off ? put_now(c, PROOFS_KEY_SINCE, id, e) : 0;
 	const char *group = arena_printf(&p.facts, PROOFS_GROUP "%s", parent);
 	const char *left_out = data_list_left_out(&p.facts, trial_data_list(&p), data_is_in_clones);
 	struct dom *contents = dom_new(&p.facts, DOM_MAP);

@@ -396,6 +396,12 @@ static int add_part(struct volume_job *j, struct restore_plan *p, struct saved_c
 	return 0;
 }
 
+/* `dcos backup recover` asks once about the old servers, and awaits all services at its end. */
+static bool is_recovery(const struct volume_job *j)
+{
+	return j->operation->abandon && j->recovered_us != 0;
+}
+
 static int place_parts(struct volume_job *j, struct restore_plan *p)
 {
 	for (size_t i = 0; i < p->count; i++) {
@@ -403,6 +409,7 @@ static int place_parts(struct volume_job *j, struct restore_plan *p)
 		struct replacement *r = &p->parts[i];
 		const size_t last = from->volumes.count - 1;
 		*r = (struct replacement){ .fill = saved_fill,
+					   .fenced = is_recovery(j),
 					   .committed = saved_on_commit,
 					   .arg = from };
 		r->again = arena_printf(j->arena, "%s --yes", command_for(j, from));
@@ -640,8 +647,7 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 		return j->err.code;
 	}
 	say_spread(j, &p);
-	/* A recovery awaits the services once all volumes are back. */
-	for (size_t i = 0; i < p.count && !j->operation->abandon; i++)
+	for (size_t i = 0; i < p.count && !is_recovery(j); i++)
 		if (await_users(j, &p.parts[i].volumes, served[i]) != 0)
 			leader_say(j, "%s", j->err.text);
 	return leader_list(j);
@@ -667,6 +673,20 @@ static void say_unreadable(struct volume_job *j, const struct saved_backups *all
 				store ? remedy_word(j->arena, store) : "");
 }
 
+static bool is_still_lost(struct volume_job *j, const volume_Volume *v)
+{
+	return select_matching(j->arena, &j->all, v->id, is_lost).count > 0;
+}
+
+/* The job of an interrupted command goes on, so its repetition can find a volume restored. */
+static bool was_restored_meanwhile(struct volume_job *j, const volume_Volume *v)
+{
+	const struct err cause = j->err;
+	const bool was = cause.code == E_CONFLICT && leader_list(j) == 0 && !is_still_lost(j, v);
+	j->err = cause;
+	return was;
+}
+
 /* Restores the volume with those of its group that can be read. Returns how many cannot. */
 static size_t restore_readable(struct volume_job *j, const struct saved_backups *all,
 			       volume_Volume *v)
@@ -675,7 +695,7 @@ static size_t restore_readable(struct volume_job *j, const struct saved_backups 
 	size_t failed = 0;
 	while (!is_unreadable(j, all, v->id)) {
 		const size_t known = unreadable->count;
-		if (restore_words(j, all, &v->id, 1) == 0)
+		if (restore_words(j, all, &v->id, 1) == 0 || was_restored_meanwhile(j, v))
 			break;
 		failed++;
 		if (unreadable->count == known) {
@@ -702,29 +722,19 @@ static bool is_newer_than_backups(struct volume_job *j, const struct saved_backu
 	return v->backup_us == 0;
 }
 
-/* Returns how many of them stay lost. Each joins the restored volumes of its group. */
-static size_t begin_empty(struct volume_job *j, const struct volume_list *unsaved)
+/* It joins the restored volumes of its group. */
+static int begin_empty(struct volume_job *j, volume_Volume *v)
 {
-	size_t failed = 0;
-	volume_each(unsaved, v) {
-		struct replacement r = { .fill = manage_fill_empty };
-		const struct volume_list one = watch_only(v);
-		volume_each(&j->all, other)
-			if (other->state == volume_Volume_State_READY &&
-			    cstr_eq(other->group, v->group))
-				r.to = job_node_of(other);
-		const bool has_failed = replace_find_targets(j, &one, &r) != 0 ||
-					(!r.to.agent_id && replace_choose(j, &r) != 0) ||
-					replace_run(j, &r) != 0 || leader_list(j) != 0;
-		if (has_failed)
-			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
-		else
-			leader_say(j,
-				   "Warning: %s is newer than the last backup, so it begins empty",
-				   v->name);
-		failed += has_failed;
-	}
-	return failed;
+	struct replacement r = { .fill = manage_fill_empty, .fenced = true };
+	const struct volume_list one = watch_only(v);
+	volume_each(&j->all, other)
+		if (other->state == volume_Volume_State_READY && cstr_eq(other->group, v->group))
+			r.to = job_node_of(other);
+	if (replace_find_targets(j, &one, &r) != 0 ||
+	    (!r.to.agent_id && replace_choose(j, &r) != 0) || replace_run(j, &r) != 0)
+		return j->err.code;
+	leader_say(j, "Warning: %s is newer than the last backup, so it begins empty", v->name);
+	return leader_list(j);
 }
 
 static int restore_lost(struct volume_job *j, struct saved_backups *all)
@@ -733,8 +743,7 @@ static int restore_lost(struct volume_job *j, struct saved_backups *all)
 	size_t lost = 0, failed = 0;
 	all->unreadable = arena_new(j->arena, struct volume_list);
 	volume_each(&before, v) {
-		if (!is_lost(v) || v->standby_of ||
-		    select_matching(j->arena, &j->all, v->id, is_lost).count == 0)
+		if (!is_lost(v) || v->standby_of || !is_still_lost(j, v))
 			continue;
 		lost++;
 		if (check_no_newer_copy(j, v) != 0) {
@@ -747,13 +756,18 @@ static int restore_lost(struct volume_job *j, struct saved_backups *all)
 				   "--node NODE`",
 				   v->name, v->name);
 			failed++;
-		} else if (j->operation->abandon && is_newer_than_backups(j, all, v)) {
+		} else if (is_recovery(j) && is_newer_than_backups(j, all, v)) {
 			(void)select_add(j->arena, &unsaved, v);
 		} else {
 			failed += restore_readable(j, all, v);
 		}
 	}
-	failed += begin_empty(j, &unsaved);
+	volume_each(&unsaved, v)
+		if (is_still_lost(j, v) && begin_empty(j, v) != 0 &&
+		    !was_restored_meanwhile(j, v)) {
+			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
+			failed++;
+		}
 	if (lost == 0)
 		leader_say(j, "No volume is lost. To take one back in time, name it");
 	return failed > 0 ? err_set(&j->err, E_IO, "%zu of the lost volumes could not be restored",
