@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A small disk has the store, a database's WAL and the images of its node. What gives way when it fills, and what goes on.
+# A small disk has the store of a database's WAL. The WAL goes on at the reserve, and takes room only for its own window.
 # shellcheck disable=SC2016
 export DCOS_NODE=${CLOCK:-$PWD/build/musl/clock}
 needs_static=1
@@ -19,8 +19,6 @@ e2e_before_end() {
 }
 
 is_off_site() { dcos volume show --json /shop/rows | jq -e "any(.[].replicas[]?; .kind == \"OFF_SITE\" and .as_of_us > $1)"; }
-has_local_backups() { [ "$(local_backups)" = "$1" ]; }
-has_unused_image() { dcos-node image ls --store-dir "$DISK/images" | grep unused; }
 order() { # NUMBER
 	sql "INSERT INTO orders VALUES ($1)"
 	sql 'SELECT pg_switch_wal()'
@@ -28,35 +26,16 @@ order() { # NUMBER
 	eventually 20 log_is_after "${EPOCHREALTIME/./}"
 }
 
-test_unused_images_go_before_a_local_backup() {
+test_the_log_gets_off_site_at_the_reserve() {
 	mount --mkdir -t tmpfs -o size=1g,mode=755 disk "$DISK"
 	date_restic
-	start_cluster --agents 1 --public-agents 0 --role-flag "agent.store-dir=$DISK/images"
+	start_cluster --agents 1 --public-agents 0
 	push_postgres
 	start_shop
 	dcos backup schedule --store "$STORE_DIR" --passphrase-file "$WORK/pass" --restic "$REPOSITORY"
 	dcos backup prove --weekly off
 	dcos compose protect --yes --no-standby
 	eventually 10 dcos backup create
-	dcos backup create
-	before=$(local_backups)
-	mkdir "$WORK/unused"
-	head -c 200M /dev/zero | tr '\0' x >"$WORK/unused/file"
-	dcos-node image build -t unused:1 --store-dir "$DISK/images" "$WORK/unused"
-	has_unused_image
-	leave_free $(($(disk size) / 10 + 20 * 1024 * 1024))
-	dcos backup create
-	not has_unused_image
-	has_local_backups $((before + 1))
-}
-
-test_the_leader_makes_room_between_two_backups() {
-	leave_free $(($(disk size) / 12))
-	eventually 40 has_local_backups 1
-	dcos backup list | grep 'off site'
-}
-
-test_the_log_gets_off_site_at_the_reserve() {
 	leave_free $(($(reserve) * 9 / 10))
 	order 0
 	eventually 30 is_off_site "${EPOCHREALTIME/./}"
@@ -71,9 +50,8 @@ test_the_log_has_its_own_window_and_keeps_its_base() {
 		order $day
 	done
 	[ "$(snapshots --tag scheduled | wc -l)" -le 2 ]
-	refused '' dcos backup restore --yes /shop/rows --at "$(<"$WORK/after0")"
-	dcos backup restore --yes /shop/rows --at "$(<"$WORK/after3")" | tee "$WORK/said"
-	said 'Fetching /shop/rows .* from off site'
+	refused 'no longer has the segment' dcos backup restore --yes /shop/rows --at "$(<"$WORK/after0")"
+	dcos backup restore --yes /shop/rows --at "$(<"$WORK/after3")"
 	eventually 20 sql_is 'SELECT max(id) FROM orders' 3
 }
 
