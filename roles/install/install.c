@@ -971,6 +971,7 @@ int uninstall_main(int argc, char **argv)
 		rc = uninstall(&c, &e);
 	if (rc != 0)
 		return node_die("uninstall", &e);
+	purge_sync();
 	printf(c.purge ? "DC/OS and its data have been removed from this machine.\n"
 		       : "DC/OS has been removed from this machine. Its data stays; `dcos-node "
 			 "uninstall --purge` deletes it.\n");

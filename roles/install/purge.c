@@ -76,3 +76,14 @@ int purge_dir(const char *dir, struct err *e)
 {
 	return purge_path(dir, 0, e);
 }
+
+/* sync() would also wait for a network file system that hangs. */
+void purge_sync(void)
+{
+	static const char *const places[] = { "/etc", "/opt", "/var/lib" };
+	for (size_t i = 0; i < ARRAY_LEN(places); i++) {
+		AUTO_FD int fd = open(places[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		if (fd >= 0)
+			(void)syncfs(fd); /* the files are gone either way */
+	}
+}
