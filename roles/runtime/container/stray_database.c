@@ -9,7 +9,8 @@
 
 #define MAGIC     "SQLite format 3"
 #define DEPTH_MAX 16
-#define SETUP_US  MINUTE /* from creating a container's mount points until its program starts */
+#define CLOCK_US  (2 * SEC) /* the program's start is known only to the second */
+#define SETUP_US  MINUTE    /* from creating a container's mount points until its program starts */
 
 static int64_t unix_us_of(struct timespec t)
 {
@@ -33,7 +34,16 @@ static bool is_skipped(const char *name)
 	return false;
 }
 
-/* Overlayfs copies up every directory above a written file, so older directories need no visit. */
+static bool has_changed_since(DIR *d, int64_t unix_us)
+{
+	struct stat st;
+	return fstat(dirfd(d), &st) != 0 || unix_us_of(st.st_ctim) >= unix_us;
+}
+
+/*
+ * Overlayfs copies up every directory above a written file, so older directories need no visit.
+ * The file's own directory changes with the first write, so a fresh image's files need no look.
+ */
 static char *find_below(const char *directory, dev_t root, int64_t since_us, int depth)
 {
 	DIR *d = depth < DEPTH_MAX ? opendir(directory) : NULL;
@@ -41,7 +51,10 @@ static char *find_below(const char *directory, dev_t root, int64_t since_us, int
 	struct stat st;
 	if (!d)
 		return NULL;
+	const bool has_new_files = depth == 0 || has_changed_since(d, since_us - CLOCK_US);
 	for (const struct dirent *de; !found && (de = readdir(d));) {
+		if (!has_new_files && de->d_type != DT_DIR && de->d_type != DT_UNKNOWN)
+			continue;
 		AUTO_FREE char *path = xasprintf("%s/%s", depth > 0 ? directory : "", de->d_name);
 		if (is_skipped(de->d_name) || lstat(path, &st) != 0)
 			continue;

@@ -10,6 +10,8 @@ exec </dev/null
 e2e_cluster=1
 start_cluster --agents 1 --public-agents 0 >/dev/null
 BOX=master.mesos:5000/album/box:1
+mkdir -p "$WORK/box/app/rows"
+: >"$WORK/box/app/rows/shipped.db"
 push_box >/dev/null 2>&1
 
 write_database() {
@@ -49,6 +51,15 @@ test_a_database_in_the_container_goes_to_the_trash_or_into_a_new_volume() {
 	said 'the new volume /diary/rows has taken over /bin'
 	inside web cat /bin/app.db-wal | grep -x order
 	[ "$(inside web stat -c %u /bin /bin/app.db | xargs)" = '7 7' ]
+}
+
+test_a_database_that_the_image_has_brought_is_found_once_it_is_written() {
+	project notes <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
+	up
+	sleep 1 # as in write_database
+	inside web sh -c 'echo SQLite format 3 >>/app/rows/shipped.db'
+	up --force-recreate
+	said 'discards the database /app/rows/shipped.db'
 }
 
 test_a_mounted_database_is_not_refused_and_the_search_leaves_signals_alone() {
