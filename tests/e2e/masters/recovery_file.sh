@@ -104,6 +104,19 @@ test_the_proof_fails_without_any_object_of_the_repository() {
 	eventually 5 not has_problem backup-damaged
 }
 
+# As when a recovery is repeated while the job of the interrupted one goes on.
+test_two_restores_of_the_lost_volumes_both_succeed() {
+	for name in one two; do tar -c README.md | dcos volume import --node a2 /twice/$name; done
+	dcos backup create
+	node_down a2
+	eventually 20 volume /twice/two UNREACHABLE id
+	dcos backup restore --yes --store off-site &
+	dcos backup restore --yes --store off-site
+	wait $!
+	for name in one two; do dcos volume remove --yes /twice/$name; done
+	node_up a2
+}
+
 # The layers are in the packs of an older backup than the newest state, as after a few nights.
 test_a_damaged_image_costs_only_itself() {
 	push_box
