@@ -109,8 +109,10 @@ static struct release_input read_inputs(struct team_leader *l, const struct dom 
 		.last_good = project_record_number(standing),
 	};
 	if (in.is_edit)
-		in.order = release_derive(
-			l->arena, &in, &(struct release_base){ in.name, in.standing, in.source });
+		in.order = release_derive(l->arena, &in,
+					  &(struct release_base){ .name = in.name,
+								  .release = in.standing,
+								  .source = in.source });
 	if (json_at(in.order, "source")) {
 		in.kind = RELEASE_FILES;
 		in.source = json_at(in.order, "source");

@@ -5,7 +5,6 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/points.h"
-#include "roles/compose/release/points.h"
 
 #define IMAGE               "container.docker.image"
 #define POINT_LIFE_US       (7 * DAY) /* in the trash */
