@@ -69,6 +69,7 @@ static void drop_rules(void)
 int machine_clean(struct err *e)
 {
 	int rc = resolv_conf_give_back(RESOLV_CONF, e);       /* its service may have been killed */
+	(void)unlink(RESOLV_CONF_WATCHER);                    /* most machines have none */
 	if (rc == 0)
 		rc = machine_end_tasks(e);
 	if (rc == 0) {

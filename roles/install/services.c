@@ -26,8 +26,8 @@
 #define OWN_USER "CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_CHOWN\n"
 #define NAMES NETWORK OWN_USER
 #define STORES ONLY_ITS_STATE OWN_USER
-/* Replacing /etc/resolv.conf needs write access to /etc. */
-#define WRITES_ETC CONFINED "ProtectSystem=yes\nCapabilityBoundingSet=CAP_DAC_OVERRIDE\n"
+/* Replacing /etc/resolv.conf needs write access to /etc, and recognising a VPN needs a packet socket. */
+#define WRITES_ETC CONFINED "ProtectSystem=yes\nCapabilityBoundingSet=CAP_DAC_OVERRIDE CAP_NET_RAW\n"
 /* Needs access to eBPF programs and the cgroup they are attached to. */
 #define NETWORK_BPF CONFINED "ProtectSystem=full\nLimitMEMLOCK=infinity\n"
 /* Tasks survive agent restarts, and the agent manages their cgroups. */

@@ -13,6 +13,7 @@
 #define RESOLVED_STUB "127.0.0.53"                         /* systemd-resolved */
 #define RESOLVED_CONF "/run/systemd/resolve/resolv.conf"   /* the servers behind it */
 #define RESOLV_CONF_BEFORE ".before-dcos"      /* suffix of the saved file */
+#define RESOLV_CONF_WATCHER RESOLV_CONF ".vpn-dcos"        /* names a VPN that was recognised by its behaviour */
 
 /*
  * Generate our file: `servers` (one per line) plus the other settings of `before`. The domains of
@@ -33,6 +34,7 @@ int resolv_conf_take(const char *path, const char *servers, const char *search, 
 /*
  * Like resolv_conf_take, but replaces a VPN's file only once, which makes the VPN forward to us.
  * If our `upstreams` (NULL: the machine's) include the VPN, that would be a loop, so the file stays.
+ * Blocks for a few seconds if the file names an unknown server on this machine.
  */
 int resolv_conf_offer(const char *path, const char *servers, const char *search, const char *upstreams, struct err *e);
 /* Restore the saved file. Succeeds if there is nothing to restore. */
