@@ -205,6 +205,17 @@ static bool is_in(yyjson_val *row, const char *state)
 	return cstr_eq(json_str(row, "state", ""), state);
 }
 
+/* The commit of production that waits for its checks, or NULL. */
+static yyjson_val *waiting_of(yyjson_val *project)
+{
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(project, "deployments"), i, n, row)
+		if (!json_bool(row, "preview", false) && is_in(row, "waiting"))
+			return row;
+	return NULL;
+}
+
 /* The cluster keeps only a log's end, so the new text begins with some last lines of the old one. */
 static void print_news(struct buf *printed, const char *log)
 {
@@ -294,7 +305,7 @@ static int change(struct project *p, const struct dom *patch, struct answer *out
 	if (!production_print_changes(answer_json(&before), after) ||
 	    !json_at(after, "production") || !json_at(production_of(after), "deployed"))
 		return 0;
-	if (json_at(after, "repository"))
+	if (json_at(after, "repository") && !waiting_of(after))
 		(void)fputs("The newest commit is now deployed again\n", stderr);
 	else
 		(void)fprintf(
@@ -362,10 +373,10 @@ static int change_following(struct project *p, const struct dom *patch, struct e
 	if (await(p, since, &a, e) != 0)
 		return e->code;
 	yyjson_val *row = production_of(answer_json(&a));
-	dom_each(dom_json_read(&p->facts, json_at(answer_json(&a), "deployments")), held)
-		if (!dom_true(held, "preview") && cstr_eq(dom_text(held, "state", ""), "waiting"))
-			printf("%.*s waits: %s\n", COMMIT_SHOWN, dom_text(held, "commit", ""),
-			       dom_text(held, "reason", ""));
+	yyjson_val *held = waiting_of(answer_json(&a));
+	if (held)
+		printf("%.*s waits: %s\n", COMMIT_SHOWN, json_str(held, "commit", ""),
+		       json_str(held, "reason", ""));
 	if (json_at(row, "warning"))
 		(void)fprintf(stderr, "Warning: %s\n", json_str(row, "warning", ""));
 	return is_in(row, "failed") ? err_set(e, E_CONFLICT,

@@ -210,6 +210,8 @@ static void check_post(struct http_req *r)
 		git_agenda_put_time(wishes, "production", loop_unix_us(r->loop));
 		git_agenda_put_time(wishes, "previews", loop_unix_us(r->loop));
 	}
+	if (applies)
+		git_agenda_put_time(wishes, "apply", loop_unix_us(r->loop));
 	if (http_query_bool(r, "force", false)) {
 		git_agenda_put_time(wishes, "force", loop_unix_us(r->loop));
 		git_jobs_interrupt(p, "/");

@@ -70,6 +70,14 @@ test_a_followed_commit_waits_for_its_checks() {
 	dcos compose follow --retry 2>&1 | grep 'this commit replaces the edit of web'
 	shows shop two
 	git_state '.deployments | map(.state) == ["succeeded"]'
+	revise three
+	push ../team/shop.git main
+	dcos compose follow --retry | grep waiting
+	dcos compose production set - <<<'services: {web: {environment: {MODE: live}}}' 2>&1 | grep 'production apply'
+	dcos compose production apply
+	inside web env | grep -x MODE=live
+	shows shop two
+	git_state '.deployments | map(.state) == ["succeeded", "waiting"]'
 	dcos compose down --purge
 }
 

@@ -120,11 +120,17 @@ static int find_heads(struct git_job *j, bool with_others, struct git_heads *out
 	return with_others ? find_others(j, buf_view(&listing), out, e) : 0;
 }
 
-/* The branch may have moved on since it was listed. */
+/* The branch may have moved on since it was listed. While its head waits, only the running commit is deployed. */
 static int fetch(struct git_job *j, struct git_task *t, struct err *e)
 {
+	const bool is_running = !t->host && dom_at(j->record, "state.held");
 	AUTO_BUF struct buf commit = BUF_INIT;
-	const char *refs = arena_printf(&j->arena, "+" GIT_BRANCHES "%s:" GIT_LAST_REF, t->branch);
+	const char *refs = arena_printf(&j->arena, "+%s%s:" GIT_LAST_REF,
+					is_running ? "" : GIT_BRANCHES,
+					is_running ? t->commit : t->branch);
+	if (is_running &&
+	    git_run(j, GIT_WORDS("cat-file", "-e", t->commit), NULL, &(struct err){ 0 }) == 0)
+		return 0;
 	if (git_cache_has_room(j, LIMIT_GIT_PACK_BYTES, e) != 0)
 		return e->code;
 	j->has_grown = true;
@@ -297,6 +303,18 @@ static struct awaited_check ask_checks(struct git_job *j, const char *commit, st
 	return (struct awaited_check){ 0 };
 }
 
+/* Returns the running commit if a user has asked to deploy it again; otherwise NULL. */
+static const char *commit_to_apply(struct git_job *j, struct err *e)
+{
+	yyjson_val *production = NULL;
+	if (!git_agenda_must_apply(j->record) ||
+	    git_deploy_read_project(j, j->id, dom_text(j->record, "logins.follow.token", NULL),
+				    &production, e) != 0)
+		return NULL;
+	const char *commit = git_deploy_running_commit(production);
+	return commit[0] ? commit : NULL;
+}
+
 /* Takes a new commit of production out of `heads` until its checks pass, and lists it as waiting. */
 static int hold_for_checks(struct git_job *j, struct git_heads *heads, struct err *e)
 {
@@ -309,11 +327,13 @@ static int hold_for_checks(struct git_job *j, struct git_heads *heads, struct er
 	const struct awaited_check check = ask_checks(j, heads->commit, &trouble);
 	if (!check.reason)
 		return 0;
-	git_agenda_bind_force(j->record, heads->commit);
+	const char *running = commit_to_apply(j, &trouble);
+	git_agenda_bind_force(j->record, running ? running : heads->commit);
 	struct dom *row = dom_open(state, "held", DOM_MAP);
 	dom_put_text(row, "project", j->id);
 	dom_put_text(row, "branch", heads->branch);
-	dom_put_text(row, "commit", MOVE(heads->commit));
+	dom_put_text(row, "commit", heads->commit);
+	heads->commit = running;
 	dom_put_bool(row, "preview", false);
 	dom_put_text(row, "state", "waiting");
 	dom_put_text(row, "reason", check.reason);

@@ -46,6 +46,30 @@ int git_deploy_read_project(struct git_job *j, const char *project, const char *
 	return git_run_request(j, &request, out, e);
 }
 
+yyjson_val *git_deploy_release_in_effect(yyjson_val *project)
+{
+	yyjson_val *release, *found = NULL;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(project, "releases"), i, n, release) {
+		const char *state = json_str(release, "state", "");
+		if (cstr_eq(state, "succeeded") || !json_at(release, "ended") ||
+		    (json_bool(release, "current", false) && !cstr_eq(state, "rolled-back")))
+			found = release;
+	}
+	return found;
+}
+
+const char *git_deploy_running_commit(yyjson_val *project)
+{
+	yyjson_val *release = git_deploy_release_in_effect(project), *name, *service;
+	size_t i, n;
+	yyjson_obj_foreach(json_at(release, "services"), i, n, name, service)
+		if (json_at(service, "imageCommit") || json_at(service, "edited") ||
+		    json_at(service, "uncommitted"))
+			return "";
+	return json_str(release, "commit", "");
+}
+
 static struct dom *command_of(struct git_job *j, const char *const *words)
 {
 	struct dom *all = dom_new(&j->arena, DOM_LIST);

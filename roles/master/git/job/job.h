@@ -161,6 +161,10 @@ int git_source_choose(struct git_job *j, const struct git_estate *from, const st
 /* Its releases and variables, as in dist/docs/compose-api.md. Needs the right to update it. */
 int git_deploy_read_project(struct git_job *j, const char *project, const char *token,
 			    yyjson_val **out, struct err *e);
+/* Its newest release that has an effect, or may still get one. */
+yyjson_val *git_deploy_release_in_effect(yyjson_val *project);
+/* The commit that such a project runs. "" if a service has another commit's image, or changes that no commit has. */
+const char *git_deploy_running_commit(yyjson_val *project);
 /*
  * Carries the task out, and stores its beginning and its outcome. The commit is in the copy. After
  * GIT_E_YIELD the row stays as it began.

@@ -21,39 +21,13 @@ static int refuse_if_following(const struct git_job *j, struct err *e)
 		   : 0;
 }
 
-/* The newest release that has an effect, or may still get one. */
-static yyjson_val *release_in_effect(yyjson_val *project)
-{
-	yyjson_val *release, *found = NULL;
-	size_t i, n;
-	yyjson_arr_foreach(json_at(project, "releases"), i, n, release) {
-		const char *state = json_str(release, "state", "");
-		if (cstr_eq(state, "succeeded") || !json_at(release, "ended") ||
-		    (json_bool(release, "current", false) && !cstr_eq(state, "rolled-back")))
-			found = release;
-	}
-	return found;
-}
-
-/* "" if a service still has the image of another commit, or changes that no commit has. */
-static const char *commit_in_effect(yyjson_val *project)
-{
-	yyjson_val *release = release_in_effect(project), *name, *service;
-	size_t i, n;
-	yyjson_obj_foreach(json_at(release, "services"), i, n, name, service)
-		if (json_at(service, "imageCommit") || json_at(service, "edited") ||
-		    json_at(service, "uncommitted"))
-			return "";
-	return json_str(release, "commit", "");
-}
-
 /* ref -> commit. After a rollback, or while a release is pending, git must not say "up-to-date". */
 static struct dom *deployed_refs(struct git_job *j, yyjson_val *production)
 {
 	struct dom *refs = dom_new(&j->arena, DOM_MAP);
 	dom_each(dom_at(j->record, "state.deployments"), row) {
 		const char *commit = dom_text(row, "deployed", NULL);
-		if (dom_true(row, "preview") || cstr_eq(commit, commit_in_effect(production)))
+		if (dom_true(row, "preview") || cstr_eq(commit, git_deploy_running_commit(production)))
 			dom_put_text(refs,
 				     arena_printf(&j->arena, GIT_BRANCHES "%s",
 						  dom_text(row, "branch", "")),
@@ -143,7 +117,7 @@ static int apply(struct git_job *j, bool forces, struct err *e)
 				       .commit = dom_text(row, "deployed", NULL),
 				       .forces = forces,
 				       .is_repeated = true };
-	if (!cstr_eq(task.commit, commit_in_effect(production)))
+	if (!cstr_eq(task.commit, git_deploy_running_commit(production)))
 		return err_set(
 			e, E_CONFLICT,
 			"the project does not run its last pushed commit, as after a rollback; "
@@ -318,7 +292,7 @@ static const char *find_lacking(struct git_job *j, const struct git_task *t)
 	    git_run(j, GIT_WORDS("rev-parse", "--is-shallow-repository"),
 		    &(struct git_io){ .out = &shallow }, &e) != 0)
 		return NULL;
-	const char *running = json_str(release_in_effect(production), "commit", "");
+	const char *running = json_str(git_deploy_release_in_effect(production), "commit", "");
 	if (!running[0] || running[strspn(running, "0123456789abcdef")] ||
 	    !str_eq_c(buf_view(&shallow), "false\n"))
 		return NULL;

@@ -109,6 +109,12 @@ static bool is_wished(const struct dom *wish, const struct dom *row)
 	return time_of(wish) > time_of(dom_find(row, "time"));
 }
 
+bool git_agenda_must_apply(const struct dom *record)
+{
+	const struct dom *row = git_agenda_row(record, dom_text(record, "id", ""));
+	return row && is_wished(dom_at(record, "wishes.apply"), row);
+}
+
 void git_agenda_bind_force(struct dom *record, const char *commit)
 {
 	const char *wish = dom_text(record, "wishes.force", NULL);

@@ -5,7 +5,8 @@
  *     id, secret     the project's group, and the secret of its webhooks
  *     settings       settings.h
  *     logins         follow, previews: deploy tokens
- *     wishes         times: production, previews, force (deploy again), domains, source (were set), remove.ID
+ *     wishes         times: production, previews, force (deploy again), apply (also while a commit waits),
+ *                    domains, source (were set), remove.ID
  *     logs           the id of the project or a preview -> the end of its last output
  *     editors        the users who have changed the production file since an administrator saved it
  *     forgotten      the record goes with its last preview
@@ -74,6 +75,8 @@ bool git_agenda_is_settled(const struct dom *row);
  */
 void git_agenda_follow(struct dom *row, const struct project_record *project);
 
+/* Whether a user has asked to apply the settings since production's last deployment began. */
+bool git_agenda_must_apply(const struct dom *record);
 /* The last wish to force is only for this commit, unless that wish has a commit already. */
 void git_agenda_bind_force(struct dom *record, const char *commit);
 void git_agenda_put_time(struct dom *parent, const char *key, int64_t unix_us);
