@@ -105,6 +105,34 @@ static bool takes_stored(const struct compose *c, const char *service, const cha
 	return value && (value->marks & COMPOSE_OF_STORED);
 }
 
+static bool has_stored_word(const struct dom *words)
+{
+	dom_each(words, word)
+		if (word->marks & COMPOSE_OF_STORED)
+			return true;
+	return false;
+}
+
+/* The places other than its environment in which a service gets a stored value. */
+static struct dom *stored_elsewhere(const struct compose *c, const char *service, struct arena *a)
+{
+	static const char *const kinds[] = { "secrets", "configs" };
+	const struct dom *own = dom_find(dom_find(c->model, "services"), service);
+	struct dom *places = dom_new(a, DOM_MAP);
+	if (has_stored_word(dom_find(own, "command")) ||
+	    has_stored_word(dom_find(own, "entrypoint")))
+		dom_put_bool(places, "its command", true);
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		dom_each(dom_find(own, kinds[i]), use) {
+			const char *variable = dom_text(
+				dom_find(dom_find(c->model, kinds[i]), dom_text(use, "source", "")),
+				"environment", "");
+			if (dom_find(c->stored, variable))
+				dom_put_bool(places, arena_printf(a, "%s as a file", variable), true);
+		}
+	return places;
+}
+
 /*
  * Stored values and the URLs of packages reach a service as secrets. Only the `standing` files show
  * a stored value that is part of another, or has another name there.
@@ -126,6 +154,10 @@ static void check_variables(struct release_plan *p, const struct compose *standi
 		    !takes_stored(&p->compose, service, variable->key))
 			dom_put_bool(lost, variable->key, true);
 	}
+	const struct dom *staying = stored_elsewhere(&p->compose, service, old->arena);
+	dom_each(planned ? stored_elsewhere(standing, service, old->arena) : NULL, place)
+		if (!dom_find(staying, place->key))
+			dom_put_bool(lost, place->key, true);
 	if (lost->first)
 		report(p, arena_printf(old->arena, "%s would no longer get the stored value of %s",
 				       service, plan_list_keys(p, lost)));

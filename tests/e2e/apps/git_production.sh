@@ -190,6 +190,21 @@ END
 	said 'web would no longer get the stored value of URL'
 }
 
+test_a_strict_project_keeps_a_stored_value_in_a_command_and_in_a_secret() {
+	project vault <<END
+services:
+  web: {image: '$BOX', $QUICK, command: sleep \$SECONDS_AWAKE, secrets: [key]}
+secrets: {key: {environment: KEY}}
+END
+	connect
+	compose strict on
+	compose env set KEY=stored SECONDS_AWAKE=1000
+	ship
+	sed -i 's/$SECONDS_AWAKE, secrets: .key./999/' compose.yaml
+	refused 'the project is strict' ship
+	said 'web would no longer get the stored value of its command.* KEY as a file'
+}
+
 test_the_user_chooses_among_several_files_below_the_top() {
 	mkdir -p "$WORK"/reader/packaging/{debian,docker}
 	cd "$WORK/reader"
