@@ -37,15 +37,13 @@ app_root() { # DATA [CLIENT]
 	ldd "$2" | grep -oE '/[^ ]+' | xargs cp -L --parents -t "$root"
 }
 
-push_database() { skopeo copy --quiet --dest-tls-verify=false "oci:build/deps/servers/$1:1" "docker://192.168.65.90:5000/$1:1"; }
-
 make_images() {
 	local data
 	for data in none files redis; do app_root $data; done
 	for data in postgres protected; do ! has_runs $data || app_root $data "$POSTGRES_PREFIX/bin/psql"; done
 	! has_runs sqlite || app_root sqlite /usr/bin/sqlite3
 	! has_runs mariadb || app_root mariadb /usr/bin/mariadb
-	for data in mariadb redis; do ! has_runs $data || push_database $data; done
+	for data in mariadb redis; do ! has_runs $data || push_real $data; done
 	! has_runs 'postgres|protected' || push_postgres "$POSTGRES_PREFIX"/bin/{pg_dump,pg_dumpall}
 }
 

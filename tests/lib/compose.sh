@@ -21,3 +21,6 @@ project() { # NAME: enters a new one, whose compose.yaml is stdin
 up() { dcos compose up --wait --wait-timeout 120s "$@" 2>&1 | tee "$WORK/said"; }
 said() { grep -E -- "$1" "$WORK/said"; }
 inside() { dcos compose exec "$@" </dev/null; }
+
+# Copies a stand-in image of build/deps/servers to the cluster's registry.
+push_real() { skopeo --insecure-policy copy -q --dest-tls-verify=false "oci:$E2E_TOP/build/deps/servers/$1:1" "docker://192.168.65.90:5000/$1:1"; }

@@ -14,7 +14,6 @@ push_box >/dev/null 2>&1
 dcos backup schedule --store "$WORK/backups" --passphrase-file "$WORK/pass" --keep 1 >/dev/null 2>&1
 
 prove() { dcos backup prove "$@" 2>&1 | tee "$WORK/said"; }
-push_real() { skopeo --insecure-policy copy -q --dest-tls-verify=false "oci:$E2E_TOP/build/deps/servers/$1:1" "docker://192.168.65.90:5000/$1:1"; }
 
 test_an_emptied_or_damaged_sqlite_database_fails_its_proof() {
 	project notes <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"

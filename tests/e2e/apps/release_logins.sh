@@ -63,4 +63,33 @@ test_the_present_login_stays_until_the_next_files_if_the_earlier_one_is_refused(
 	runs five shop
 }
 
+test_mariadb_is_asked_too() {
+	local user='inside web sh -c "mariadb -hdb -u\$DB_USER -p\$DB_PASSWORD -Ne \"SELECT current_user\""'
+	push_real mariadb
+	project wiki <<'END'
+services:
+  db:
+    image: master.mesos:5000/mariadb:1
+    command: --innodb-log-file-size=4M
+    environment: {MYSQL_DATABASE: wiki, MYSQL_USER: wiki, MYSQL_PASSWORD: first, MYSQL_ROOT_PASSWORD: other}
+  web:
+    image: master.mesos:5000/mariadb:1
+    init: true
+    entrypoint: sleep 100000
+    healthcheck: {test: "true"}
+    environment: [DB_HOST=db, DB_USER, DB_PASSWORD]
+    volumes: ["./code:/code:ro"]
+END
+	ship_wiki() { echo "$1" >code && printf '%s\n' "DB_USER=$2" "DB_PASSWORD=$3" >.env && up; }
+	ship_wiki one wiki first
+	eventually 30 eval "$user"
+	ship_wiki two wiki wrong
+	dcos compose rollback 1
+	[ "$(eval "$user")" = wiki@% ]
+	inside db mariadb -uroot -pother -e "CREATE USER web IDENTIFIED BY 'second'; DROP USER wiki"
+	ship_wiki three web second
+	dcos compose rollback 1
+	[ "$(inside web cat /code) $(eval "$user")" = 'one web@%' ]
+}
+
 run_tests
