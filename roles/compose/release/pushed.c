@@ -182,7 +182,14 @@ static bool looks_lasting(const struct dom *service)
 		!cstr_eq(dom_text(dom_first(dom_find(check, "test")), "", ""), "NONE"));
 }
 
-/* After `down` or `stop`, only the file can show that a service is meant to keep running. */
+static bool was_halted_finished(struct release_plan *p, const struct dom *service)
+{
+	struct compose *c = &p->compose;
+	return dom_lists(dom_json_read(&c->arena, json_at(p->in->record, "finished")),
+			 compose_id(c, p->to.group, service->key));
+}
+
+/* If a `down` or `stop` has left no note, only the file can show that a service is meant to keep running. */
 static bool may_have_finished(struct release_plan *p, const struct dom *service)
 {
 	const struct dom *known = inherited(p, "services");
@@ -195,7 +202,7 @@ static bool may_have_finished(struct release_plan *p, const struct dom *service)
 	if (json_int(app, "instances", 0) > 0)
 		return json_int(app, "ended.exitCode", -1) == 0 &&
 		       json_int(app, "tasksRunning", 0) == 0;
-	return !looks_lasting(service) || !(app || is_down(p));
+	return was_halted_finished(p, service) || !looks_lasting(service) || !(app || is_down(p));
 }
 
 /* A release that builds on the files of a push leaves out what that push has left out. */

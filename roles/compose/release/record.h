@@ -91,6 +91,7 @@ struct project_record {
 	 *     probe       and answers: roles/master/projects/judging.h
 	 *     updates     and trialToken: roles/master/projects/updates.h
 	 *     bornSeconds when the record was made, since 1970; the project's history begins then
+	 *     finished    the apps that had finished when a user last stopped or removed them
 	 *     pulledAt    image name -> the time of its last `pull`, for `pull_policy: daily`
 	 */
 	struct dom *settings;

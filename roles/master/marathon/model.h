@@ -85,6 +85,8 @@ struct marathon {
 	size_t cancelled_count;                 /* ever */
 	/* Adds what the runs of a group's jobs take of its quota. Metronome, which depends on us, sets it. */
 	void (*add_runs)(const struct metronome *me, const char *group, struct group_quota *used);
+	/* Hears of each app that a user stops or removes. The projects, which depend on us, set it. */
+	void (*on_halt)(struct master *m, const char *id, bool has_finished);
 	struct list changes, launches, acks;    /* being stored */
 	struct list parked;                     /* requests that wait for a change of the same app */
 	/* number of definitions that use each port */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "roles/master/marathon/definition/ids.h"
+#include "roles/master/marathon/model.h"
 #include "roles/master/projects/began.h"
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/maintenance.h"
@@ -67,6 +69,24 @@ static void projects_on_stored(struct project_slot *s)
 	overlaps_settle(s);
 }
 
+/* After `stop` or `down`, Marathon no longer knows that a step has finished. A push must know. */
+static void projects_on_halt(struct master *m, const char *app_id, bool has_finished)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *id = path_parent(&a, app_id);
+	const struct project_record *record = projects_record(m->projects, id, &a);
+	struct project_slot *s;
+	if (!record || dom_lists(dom_find(record->settings, "finished"), app_id) == has_finished ||
+	    slot_open(m->projects, id, NULL, &s, &(struct err){ 0 }) != 0)
+		return;
+	struct dom *finished = dom_open(s->record->settings, "finished", DOM_LIST);
+	dom_each(finished, old)
+		if (cstr_eq(old->text, app_id) || finished->count >= LIMIT_COMPOSE_SERVICES)
+			dom_remove(finished, old);
+	dom_put_text(finished, NULL, has_finished ? arena_strdup(&s->arena, app_id) : NULL);
+	slot_save(s);
+}
+
 struct projects *projects_new(struct master *m)
 {
 	struct projects *ps = xmalloc(sizeof(*ps));
@@ -76,6 +96,8 @@ struct projects *projects_new(struct master *m)
 				 .on_stored = projects_on_stored,
 				 .on_lost = projects_on_lost };
 	list_init(&ps->drivers);
+	if (m->marathon)
+		m->marathon->on_halt = projects_on_halt;
 	ps->updates = updates_new(ps);
 	ps->verdicts = judging_new(m);
 	if (identity_derive(&m->node, IDENTITY_CLUSTER, "projects", ps->key, &ps->trouble) != 0)

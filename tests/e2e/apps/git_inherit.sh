@@ -54,7 +54,7 @@ test_an_inherited_profile_starts_new_services_and_repeats_no_seed() {
 		volumes: {data: }
 		services:
 		  web: *app
-		  seed: {<<: *app, profiles: [all], healthcheck: {disable: true}, command: "sh -c 'echo sample >>/data/rows'"}
+		  seed: {<<: *app, profiles: [all], expose: [80], healthcheck: {disable: true}, command: "sh -c 'echo sample >>/data/rows'"}
 	END
 	echo one >page
 	dcos compose --profile all up -d

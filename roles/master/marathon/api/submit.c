@@ -60,15 +60,19 @@ static bool is_one_off(struct arena *a, const struct spec *s)
 static void announce_halts(const struct change *c)
 {
 	struct master *m = c->ma->master;
-	if (!c->req || !m->claims || list_empty(&m->claims->claims) || claims_of_request(m, c->req))
+	if (!c->req || !m->claims || claims_of_request(m, c->req))
 		return;
 	for (const struct change_row *row = c->rows; row < c->rows + c->count; row++) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		const struct app *app = app_find(c->ma, row->id);
-		if (!app || !app->spec || (row->after && (row->after->instances > 0 || app->spec->instances == 0)) ||
-		    is_one_off(&a, app->spec))
+		if (!app || !app->spec || (row->after && (row->after->instances > 0 || app->spec->instances == 0)))
+			continue;
+		const bool may_finish = app->spec->may_end && app->spec->instances > 0;
+		if ((!may_finish && list_empty(&m->claims->claims)) || is_one_off(&a, app->spec))
 			continue;
 		board_halt(m->claims, path_parent(&a, row->id), arena_printf(&a, "the stop of %s", row->id));
+		if (may_finish && c->ma->on_halt)
+			c->ma->on_halt(m, row->id, app_ended(app) > 0 && app->ends.exit_code == 0 && app->instance_count == 0);
 	}
 }
 
