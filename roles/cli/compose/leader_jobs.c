@@ -60,13 +60,17 @@ static int job_discard(struct project *p, struct dom *input UNUSED, struct dom *
 /* -> {warnings} or {refusal}. A rollback has other files, and gets no volume filled. */
 static int job_search(struct project *p, struct dom *order, struct dom *result, struct err *e)
 {
+	AUTO_ANSWER struct answer dry = { 0 };
 	struct err why = { 0 };
-	if ((dom_find(order, "edit") || dom_find(order, "source")) &&
-	    deployed_load_order(p, order, &why) != 0)
+	if (((dom_find(order, "edit") || dom_find(order, "source")) &&
+	     deployed_load_order(p, order, &why) != 0) ||
+	    !layer_data_may_be_lost(p, order) ||
+	    client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(order), NULL,
+			&dry, &why) != 0)
 		return 0; /* the release itself reports a fault of the files */
 	const struct dom *earlier = p->compose.notes->last;
 	p->cli->flags.force = dom_true(order, "force");
-	if (layer_data_guard(p, order, e) != 0)
+	if (layer_data_guard(p, order, json_at(answer_json(&dry), "plan"), e) != 0)
 		dom_put_text(result, "refusal", arena_strdup(result->arena, e->text));
 	for (const struct dom *note = earlier ? earlier->next : p->compose.notes->first; note;
 	     note = note->next)

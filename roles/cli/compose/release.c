@@ -384,19 +384,43 @@ static int follow(struct release_watch *w, int64_t number, struct err *e)
 	return 0;
 }
 
-static int release_on_master(struct release_watch *w, struct err *e)
+static int post_order(struct release_watch *w, const char *path, struct answer *out, struct err *e)
 {
 	static const int with_plan[] = { 403, 413, 422, 0 };
+	return client_call(w->project->cli, POST, path, project_json(w->order), with_plan, out, e);
+}
+
+static int submit(struct release_watch *w, const char *path, struct answer *out, struct err *e)
+{
+	goes_on_note("the release may have been stored, and then continues; see `%s releases`",
+		     project_command(w->project));
+	return post_order(w, path, out, e);
+}
+
+/* A release that changes nothing replaces no container, so the leader admits it without a search. */
+static int submit_guarded(struct release_watch *w, struct answer *out, struct err *e)
+{
+	if (layer_data_may_be_lost(w->project, w->order)) {
+		if (submit(w, COMPOSE_API "/releases?dryRun=true&unlessIdle=true", out, e) != 0)
+			return e->code;
+		if (out->status >= 400 || json_at(answer_json(out), "release"))
+			return 0;
+		goes_on_clear();
+		if (layer_data_guard(w->project, w->order, json_at(answer_json(out), "plan"), e) != 0)
+			return e->code;
+		answer_fini(out);
+		*out = (struct answer){ 0 };
+	}
+	return submit(w, COMPOSE_API "/releases", out, e);
+}
+
+static int release_on_master(struct release_watch *w, struct err *e)
+{
 	AUTO_ANSWER struct answer a = { 0 };
 	struct project *p = w->project;
-	bool is_dry = w->only_checks || p->cli->flags.dry_run;
-	if (!is_dry)
-		goes_on_note(
-			"the release may have been stored, and then continues; see `%s releases`",
-			project_command(p));
-	if (client_call(p->cli, POST,
-			is_dry ? COMPOSE_API "/releases?dryRun=true" : COMPOSE_API "/releases",
-			project_json(w->order), with_plan, &a, e) != 0)
+	if ((w->only_checks || p->cli->flags.dry_run
+		     ? post_order(w, COMPOSE_API "/releases?dryRun=true", &a, e)
+		     : submit_guarded(w, &a, e)) != 0)
 		return e->code;
 	yyjson_val *answer = answer_json(&a), *release = json_at(answer, "release");
 	long long restores = (long long)json_int(answer, "restores", 0);
@@ -539,8 +563,6 @@ int project_release(struct project *p, struct dom *order, bool only_checks, stru
 		dom_put_number(order, "stopSeconds", strtod(c->flags.grace, NULL));
 	if (questions_ask(p, order, e) != 0)
 		return e->code;
-	if (!only_checks && !c->flags.dry_run && layer_data_guard(p, order, e) != 0)
-		return cli_wait_result(c, e->code);
 	w.answers = only_checks ? NULL : old_leader_ask_sites(p, order);
 	if (w.answers && c->interrupted)
 		return err_set(e, E_CONFLICT, "nothing was deployed");

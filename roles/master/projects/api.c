@@ -689,7 +689,7 @@ const struct route project_routes[] = {
 	{ DELETE, "/dcos/v1/compose/projects/{*id}", project_delete,  PERMISSION, 0,                   "Forget its releases, variables and tokens; its services stay" },
 	{ GET,    "/dcos/v1/compose/loaded/{*id}",   loaded_get,      PERMISSION, 0,                   "The images that users have put on nodes under a project's names" },
 	{ POST,   "/dcos/v1/compose/pulls",          pulls_post,      PERMISSION, MIB,                 "Leave digests for the next release" },
-	{ POST,   "/dcos/v1/compose/releases",       release_post,    PERMISSION, LIMIT_RELEASE_BYTES, "Plan a release, and deploy it in its turn. ?dryRun=" },
+	{ POST,   "/dcos/v1/compose/releases",       release_post,    PERMISSION, LIMIT_RELEASE_BYTES, "Plan a release, and deploy it in its turn. ?dryRun= ?unlessIdle=" },
 	{ GET,    "/dcos/v1/compose/releases/{*id}", release_get,     PERMISSION, 0,                   "One release and its progress. ?number= ?embed=plan|source" },
 	{ DELETE, "/dcos/v1/compose/releases/{*id}", releases_delete, PERMISSION, 0,                   "Cancel the releases that have not ended" },
 	{ POST,   "/dcos/v1/compose/settings",       settings_post,   PERMISSION, 4 * KIB,             "Change a project's settings: {name, group, strict, maintenance, probe}" },

@@ -684,11 +684,12 @@ static void admit(struct release_driver *d)
 static void on_planned(struct release_driver *d)
 {
 	const struct release_plan *plan = d->rollout->plan;
+	const bool is_idle = yyjson_arr_size(plan->changes) == 0 && !dom_first(plan->restarts);
 	struct err e = { 0 };
 	(void)check_schedules(d, &e);
 	if (d->req && plan->compose.failed) {
 		answer_only(d, d->rollout->refusal ? d->rollout->refusal : 422, NULL, NULL);
-	} else if (d->req && d->is_dry_run) {
+	} else if (d->req && d->is_dry_run && !(d->admits_idle && is_idle)) {
 		answer_only(d, 200, NULL, NULL);
 	} else if (d->req) {
 		admit(d);
@@ -848,6 +849,7 @@ void driver_submit(struct projects *ps, const struct release_request *request,
 	d->in.user = arena_strdup(&d->arena, r->uid);
 	d->in.is_edit = json_at(yyjson_doc_get_root(d->body), "edit");
 	d->is_dry_run = http_query_bool(r, "dryRun", false);
+	d->admits_idle = http_query_bool(r, "unlessIdle", false);
 	const struct str token = access_token(r, &by_cookie);
 	if (r->uid)
 		d->authorization =

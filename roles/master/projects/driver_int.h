@@ -29,7 +29,7 @@ struct release_driver {
 	struct project_slot *slot; /* these two from its turn on */
 	struct release *release;
 	int64_t last, standing, restores; /* numbers of releases, as of its plan */
-	bool is_dry_run;
+	bool is_dry_run, admits_idle; /* the latter: also in a dry run */
 	struct dom *logins;      /* in the slot's arena */
 	char *progress;          /* heap */
 	char *rolled_back;       /* heap: why, while the earlier version returns; or NULL */
