@@ -40,6 +40,7 @@
 #include "roles/agent/interim.h"
 #include "roles/agent/layer_share.h"
 #include "roles/agent/statsd.h"
+#include "roles/agent/stray_watch.h"
 #include "roles/agent/usage.h"
 #include "roles/agent/volume_report.h"
 #include "roles/node/access/access.h"
@@ -211,6 +212,7 @@ static void on_identity(struct node *n)
 	interim_start(a);
 	register_start(a);
 	a->cut_off = cut_off_start(a);
+	a->strays = stray_watch_start(a);
 }
 
 int agent_main(int argc, char **argv)
@@ -241,6 +243,7 @@ int agent_main(int argc, char **argv)
 	code = node_run(&a->node);
 	copiers_stop(a);
 	cut_off_stop(MOVE(a->cut_off));
+	stray_watch_stop(MOVE(a->strays));
 	statsd_stop(MOVE(a->statsd));
 	pulls_fini(a);
 	layer_share_free(a->layer_share);

@@ -91,6 +91,7 @@ struct agent {
 	struct disk_pulse *pulse;        /* NULL until a volume here is protected */
 	struct map permits;              /* see interim.h */
 	struct cut_off *cut_off;         /* likewise */
+	struct stray_watch *strays;      /* likewise */
 	struct map pulls;                /* session id -> struct early_pull, see pulls.h */
 	struct map copiers;              /* session id -> struct copier_child, see copiers.h */
 	struct map expected_volumes;     /* dirs of Docker volumes that a launch must not create */

@@ -75,11 +75,8 @@ void build_caches_choose(struct build_cache *caches, size_t count, struct build_
 
 static const char *label_of(const struct container *c, const char *key)
 {
-	const mesos_v1_Labels *all = c->info->labels;
-	for (size_t i = 0; all && i < all->labels_count; i++)
-		if (cstr_eq(all->labels[i].key, key) && all->labels[i].value)
-			return all->labels[i].value;
-	return "";
+	const char *value = container_label(c, key);
+	return value ? value : "";
 }
 
 int64_t build_caches_amount(const struct container *c, const char *label)

@@ -107,6 +107,15 @@ static void ack_free(struct container_ack *k)
 	free(k);
 }
 
+const char *container_label(const struct container *c, const char *key)
+{
+	const mesos_v1_Labels *all = c->info->labels;
+	for (size_t i = 0; all && i < all->labels_count; i++)
+		if (cstr_eq(all->labels[i].key, key))
+			return all->labels[i].value ? all->labels[i].value : "";
+	return NULL;
+}
+
 void container_free(struct container *c)
 {
 	while (!list_empty(&c->acks))

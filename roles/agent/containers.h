@@ -147,6 +147,8 @@ struct container *container_restore(struct agent *a, const rec_CheckpointTask *r
 				    struct err *e);
 void container_free(struct container *c);        /* does not free the owner */
 static inline struct container *container_find(const struct agent *a, const char *id) { return map_find_c(&a->by_container, id); }
+/* The value of a label of its task: "" if the label has none, NULL without that label. */
+const char *container_label(const struct container *c, const char *key);
 /* Returns the TaskInfo with secret values. Use only for the launch and for the supervisor. */
 static inline const mesos_v1_TaskInfo *container_info(const struct container *c) { return c->whole ? c->whole : c->info; }
 /* Whether it is a resumable session (roles/mesos/resume.h). Its info's data is the client's key. */

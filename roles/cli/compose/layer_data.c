@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "net/dom_json.h"
 #include "roles/cli/client_int.h"
@@ -11,11 +12,13 @@
 #include "roles/compose/release/data_list.h"
 #include "roles/compose/release/plan.h"
 #include "roles/runtime/container/parcel.h"
+#include "roles/runtime/container/stray_database.h"
 #include "roles/runtime/host/dir_tree.h"
 
 #define SEARCH_US    (5 * SEC) /* a container that hangs must not hold up its repair */
 #define TIMEOUTS_MAX 2         /* a whole server may hang */
 #define SCRATCH      "/tmp"
+#define LINE_OF_WORKDIR 2 /* in the search's answer */
 
 /* The search enters no mounted directory, but sees a file that is mounted by itself. */
 static bool is_mounted(struct project *p, const struct dom *app, const char *path)
@@ -27,7 +30,7 @@ static bool is_mounted(struct project *p, const struct dom *app, const char *pat
 	return false;
 }
 
-const char *layer_data_find(struct project *p, const struct service_instance *one, struct err *why)
+struct dom *layer_data_find(struct project *p, const struct service_instance *one, struct err *why)
 {
 	const struct tool_call call = { .words = { "database" },
 					.as_service = true,
@@ -40,11 +43,16 @@ const char *layer_data_find(struct project *p, const struct service_instance *on
 	if (rc != E_TIMEOUT && rc != E_DENIED) /* a container that has ended has no files to lose */
 		*why = (struct err){ 0 };
 	const struct dom *app = dom_json_read(&p->facts, one->app);
-	const char *path = arena_str(&p->facts, str_n(text, strcspn(text, "\n")));
-	if (path[0] != '/' || data_list_excludes(dom_find(p->services, one->service), path) ||
-	    data_list_excludes(app, path) || is_mounted(p, app, path))
-		return NULL;
-	return path;
+	struct dom *paths = dom_new(&p->facts, DOM_LIST);
+	struct str rest = str_of(text);
+	for (int line = 1; rest.len > 0; line++) {
+		const char *path = arena_str(&p->facts, str_cut(&rest, '\n'));
+		if (line != LINE_OF_WORKDIR && path[0] == '/' &&
+		    !data_list_excludes(dom_find(p->services, one->service), path) &&
+		    !data_list_excludes(app, path) && !is_mounted(p, app, path))
+			dom_put_text(paths, NULL, path);
+	}
+	return paths;
 }
 
 /* ---- copying the files ---- */
@@ -87,12 +95,15 @@ static int import(struct project *p, const struct service_instance *one, const c
 	return operate(p, o, fd, e);
 }
 
-/* Only the database's own files: its directory may hold the whole program, and mounts. */
-static int pack_database(struct project *p, const struct service_instance *one, const char *path,
-			 const char *directory, int fd, struct err *e)
+/* Only the database's own files: the directory of a SQLite file may hold the whole program, and mounts. */
+static int copy_database(struct project *p, const struct service_instance *one, const char *path,
+			 const char *directory, struct err *e)
 {
 	static const char *const suffixes[] = { "", "-wal", "-journal" };
-	for (size_t i = 0; i < ARRAY_LEN(suffixes); i++) {
+	const bool is_directory = str_ends(str_of(path), STR(STRAY_DATABASE_DIRECTORY));
+	if (is_directory)
+		path = arena_printf(&p->facts, "%s/.", compose_path(&p->compose, path, ".."));
+	for (size_t i = 0; i < (is_directory ? 1 : ARRAY_LEN(suffixes)); i++) {
 		AUTO_FD int file = -1;
 		const int rc =
 			fetch(p, one, arena_printf(&p->facts, "%s%s", path, suffixes[i]), &file, e);
@@ -102,13 +113,31 @@ static int pack_database(struct project *p, const struct service_instance *one, 
 		    parcel_unpack(file, &(struct parcel_target){ .path = directory }, e) != 0)
 			return e->code;
 	}
-	if (parcel_pack(arena_printf(&p->facts, "%s/.", directory), false, fd, e) != 0)
+	return 0;
+}
+
+/* The files of the first database's directory are at the top, and each other database has a numbered directory. */
+static int pack_databases(struct project *p, const struct service_instance *one,
+			  const struct dom *paths, const char *top, int fd, struct err *e)
+{
+	const char *first = compose_path(&p->compose, paths->first->text, "..");
+	int number = 1;
+	dom_each(paths, path) {
+		const bool is_apart = !cstr_eq(compose_path(&p->compose, path->text, ".."), first);
+		const char *directory =
+			is_apart ? arena_printf(&p->facts, "%s/database-%d", top, ++number) : top;
+		if (is_apart && mkdir(directory, 0755) != 0)
+			return err_sys(e, "create a directory in " SCRATCH);
+		if (copy_database(p, one, path->text, directory, e) != 0)
+			return e->code;
+	}
+	if (parcel_pack(arena_printf(&p->facts, "%s/.", top), false, fd, e) != 0)
 		return e->code;
 	return lseek(fd, 0, SEEK_SET) != 0 ? err_sys(e, "read the copy") : 0;
 }
 
-static int put_in_trash(struct project *p, const struct service_instance *one, const char *path,
-			const char *volume, struct err *e)
+static int put_in_trash(struct project *p, const struct service_instance *one,
+			const struct dom *paths, const char *volume, struct err *e)
 {
 	AUTO_FD int fd = -1;
 	const volume_Operation removal = { .type = volume_Operation_Type_REMOVE,
@@ -118,7 +147,7 @@ static int put_in_trash(struct project *p, const struct service_instance *one, c
 		return err_set(e, E_CONFLICT, "the volume %s exists", volume);
 	if (!mkdtemp(directory))
 		return err_sys(e, "create a directory in " SCRATCH);
-	const bool failed = open_scratch(&fd, e) || pack_database(p, one, path, directory, fd, e) ||
+	const bool failed = open_scratch(&fd, e) || pack_databases(p, one, paths, directory, fd, e) ||
 			    import(p, one, volume, fd, e) || operate(p, removal, -1, e);
 	(void)dir_tree_remove(directory, &(struct err){ 0 });
 	return failed ? e->code : 0;
@@ -178,31 +207,23 @@ static bool is_refused(const struct project *p, const struct dom *order)
 	       !p->cli->flags.force && !p->cli->flags.yes;
 }
 
-static int guard(struct project *p, const struct dom *order, const struct service_instance *one,
-		 const char *path, struct err *e)
+static const char *listed(struct project *p, const struct dom *paths)
 {
-	const struct dom *mount = new_mount(p, one->service, path);
-	const char *volume = volume_of(p, one, mount);
+	AUTO_BUF struct buf text = BUF_INIT;
+	dom_each(paths, path)
+		buf_printf(&text, "%s%s", text.len > 0 ? " and " : "", path->text);
+	return arena_strdup(&p->facts, buf_cstr(&text));
+}
+
+static void discard(struct project *p, const struct service_instance *one, const struct dom *paths)
+{
 	const char *trash = arena_printf(&p->facts, "%s.discarded", json_str(one->app, "id", ""));
 	struct err why = { E_BUSY, "another release is under way" };
-	if (volume && !compose_has_volume(&p->to, volume)) {
-		const int rc = take_over(p, one, dom_text(mount, "target", ""), volume, e);
-		if (rc == 0 || !p->cli->flags.force)
-			return rc;
-	}
-	if (!volume && is_refused(p, order))
-		return err_set(
-			e, E_CONFLICT,
-			"the project is strict, and this release would discard the database %.200s "
-			"of %s, which is in no volume; mount a new named volume at its directory, "
-			"list the path in the service's label " DATA_LIST_LABEL
-			", add --yes, or push with -o force",
-			path, one->service);
 	/* An import would wait for the release that this one may have to repair. */
 	const bool is_idle =
 		json_at(yyjson_arr_get_last(json_at(answer_json(&p->stored), "releases")), "ended");
 	const char *sequel =
-		is_idle && put_in_trash(p, one, path, trash, &why) == 0
+		is_idle && put_in_trash(p, one, paths, trash, &why) == 0
 			? arena_printf(&p->facts,
 				       "For 7 days, `dcos volume restore %s` brings its files back",
 				       trash)
@@ -210,7 +231,46 @@ static int guard(struct project *p, const struct dom *order, const struct servic
 	compose_warn(&p->compose, NULL,
 		     "this release discards the database %s in the container of %s, as any restart "
 		     "would. %s",
-		     path, one->service, sequel);
+		     listed(p, paths), one->service, sequel);
+}
+
+/* Takes the databases that a new volume has taken over out of `paths`. */
+static int fill_volumes(struct project *p, const struct service_instance *one, struct dom *paths,
+			struct err *e)
+{
+	struct dom *filled = dom_new(&p->facts, DOM_LIST);
+	dom_each(paths, path) {
+		const struct dom *mount = new_mount(p, one->service, path->text);
+		const char *volume = volume_of(p, one, mount);
+		if (!volume || compose_has_volume(&p->to, volume))
+			continue;
+		if (dom_lists(filled, volume) ||
+		    take_over(p, one, dom_text(mount, "target", ""), volume, e) == 0) {
+			dom_put_text(filled, NULL, volume);
+			dom_remove(paths, path);
+		} else if (!p->cli->flags.force) {
+			return e->code;
+		}
+	}
+	return 0;
+}
+
+static int guard(struct project *p, const struct dom *order, const struct service_instance *one,
+		 struct dom *paths, struct err *e)
+{
+	dom_each(is_refused(p, order) ? paths : NULL, path)
+		if (!volume_of(p, one, new_mount(p, one->service, path->text)))
+			return err_set(
+				e, E_CONFLICT,
+				"the project is strict, and this release would discard the database %.200s "
+				"of %s, which is in no volume; mount a new named volume at its directory, "
+				"list the path in the service's label " DATA_LIST_LABEL
+				", add --yes, or push with -o force",
+				path->text, one->service);
+	if (fill_volumes(p, one, paths, e) != 0)
+		return e->code;
+	if (paths->first)
+		discard(p, one, paths);
 	return 0;
 }
 
@@ -223,7 +283,7 @@ static bool is_replaced(struct project *p, yyjson_val *plan, const struct servic
 }
 
 /* A clone's data is a copy, and `remote --volume ''` lets pushes keep nothing. */
-static bool may_lose_data(const struct project *p, const struct dom *order)
+bool layer_data_may_be_lost(const struct project *p, const struct dom *order)
 {
 	yyjson_val *record = p->is_stored ? answer_json(&p->stored) : NULL;
 	return json_at(record, "releases.0") && !json_at(record, "clone") &&
@@ -241,12 +301,12 @@ static int guard_replaced(struct project *p, const struct dom *order, yyjson_val
 		struct err why = { E_TIMEOUT, "other containers have not answered" };
 		if (one->number != 1 || !is_replaced(p, plan, one))
 			continue;
-		const char *path = timeouts < TIMEOUTS_MAX ? layer_data_find(p, one, &why) : NULL;
+		struct dom *paths = timeouts < TIMEOUTS_MAX ? layer_data_find(p, one, &why) : NULL;
 		timeouts += why.code == E_TIMEOUT;
 		if (why.code != 0)
 			compose_warn(&p->compose, NULL, "%s was not searched for a database: %s",
 				     one->service, why.text);
-		else if (path && guard(p, order, one, path, e) != 0)
+		else if (guard(p, order, one, paths, e) != 0)
 			return e->code;
 	}
 	return p->cli->interrupted ? err_set(e, E_CONFLICT, "nothing was deployed") : 0;
@@ -276,15 +336,9 @@ static bool preserve_signal(struct loop *l, int signo)
 	return before.sa_handler == SIG_DFL;
 }
 
-int layer_data_guard(struct project *p, const struct dom *order, struct err *e)
+int layer_data_guard(struct project *p, const struct dom *order, yyjson_val *plan, struct err *e)
 {
-	AUTO_ANSWER struct answer a = { 0 };
 	struct err ignored = { 0 }; /* the release itself reports a refusal */
-	if (!may_lose_data(p, order) ||
-	    client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(order),
-			NULL, &a, &ignored) != 0)
-		return 0;
-	yyjson_val *plan = json_at(answer_json(&a), "plan");
 	if (json_bool(plan, "refused", false) ||
 	    (!json_at(plan, "changes.0") && !json_at(plan, "restarts.0")) ||
 	    project_survey(p, &ignored) != 0)

@@ -6,6 +6,7 @@
 #include "net/dom_json.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/stand_ins.h"
+#include "roles/runtime/container/stray_database.h"
 
 /* The volume is filled before the service mounts it, so no open database is overwritten. */
 static void print_way(struct project *p, const char *service, const char *directory,
@@ -33,11 +34,13 @@ static void print_way(struct project *p, const char *service, const char *direct
 		      command, service, directory, name, command, buf_cstr(&flags));
 }
 
-/* `found` has the database's path and the program's working directory, on two lines. */
+/* `found` begins with a database's path and the program's working directory, on two lines. */
 static void guard(struct project *p, const char *service, struct str found, const struct dom *kept)
 {
 	const char *database = arena_str(&p->facts, str_cut(&found, '\n'));
 	const char *directory = compose_path(&p->compose, database, "..");
+	if (str_ends(str_of(database), STR(STRAY_DATABASE_DIRECTORY)))
+		return; /* 0.5.0 did not refuse these, so only layer_data_guard judges them */
 	dom_each(dom_find(dom_find(p->services, service), "volumes"), mount)
 		if (cstr_starts(database,
 				arena_printf(&p->facts, "%s/", dom_text(mount, "target", ""))))
@@ -46,7 +49,7 @@ static void guard(struct project *p, const char *service, struct str found, cons
 		compose_warn(&p->compose, NULL, "this push discards the database %s", database);
 		return;
 	}
-	if (cstr_eq(directory, "/") || str_eq_c(found, directory))
+	if (cstr_eq(directory, "/") || str_eq_c(str_cut(&found, '\n'), directory))
 		(void)fprintf(stderr,
 			      "A volume at %s would hide new code. Save the database with `%s cp "
 			      "%s:%s .`, move it to a "

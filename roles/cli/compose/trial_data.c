@@ -24,12 +24,12 @@ const struct data_entry *trial_data_list(struct project *p)
 	struct data_entry *list = list_mounted(p, &p->facts);
 	for (const struct service_instance *one = instances_running(p); one; one = one->next) {
 		struct err why = { 0 };
-		const char *path = layer_data_find(p, one, &why);
+		const struct dom *paths = layer_data_find(p, one, &why);
 		if (why.code != 0)
 			trial_say("%s was not searched for a database: %s", one->service, why.text);
-		if (path)
+		dom_each(paths, path)
 			data_list_add(&p->facts, &list, DATA_LAYER,
-				      arena_printf(&p->facts, "%s:%s", one->service, path));
+				      arena_printf(&p->facts, "%s:%s", one->service, path->text));
 	}
 	return list;
 }

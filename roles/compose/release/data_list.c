@@ -11,13 +11,17 @@ static bool is_within(const char *path, struct str directory)
 	return str_starts(str_of(path), directory) && strchr("/", path[directory.len]);
 }
 
-bool data_list_excludes(const struct dom *app, const char *path)
+bool data_list_label_excludes(const char *label, const char *path)
 {
-	const char *paths = dom_text(app, "labels." DATA_LIST_LABEL, "");
-	for (struct str rest = str_of(paths), item; parse_item(&rest, &item);)
+	for (struct str rest = str_of(label ? label : ""), item; parse_item(&rest, &item);)
 		if (item.len > 0 && is_within(path, item))
 			return true;
 	return false;
+}
+
+bool data_list_excludes(const struct dom *app, const char *path)
+{
+	return data_list_label_excludes(dom_text(app, "labels." DATA_LIST_LABEL, NULL), path);
 }
 
 const struct data_entry *data_list_find(const struct data_entry *list, const char *name)

@@ -32,6 +32,7 @@ void data_list_add(struct arena *a, struct data_entry **list, enum data_place pl
 		   const char *name);
 /* Whether the labels of this app or service say that the path holds no data. */
 bool data_list_excludes(const struct dom *app, const char *path);
+bool data_list_label_excludes(const char *label, const char *path); /* its value, or NULL */
 /* NULL if the list has no such entry. */
 const struct data_entry *data_list_find(const struct data_entry *list, const char *name);
 

@@ -5,24 +5,51 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "net/base/str.h"
+#include "roles/mesos/databases.h"
 
-#define MAGIC     "SQLite format 3"
 #define DEPTH_MAX 16
+#define FOUND_MAX 16
 #define CLOCK_US  (2 * SEC) /* the program's start is known only to the second */
 #define SETUP_US  MINUTE    /* from creating a container's mount points until its program starts */
+
+struct stray_search {
+	dev_t device;
+	int64_t since_us;
+	struct buf *out;
+	int found;
+};
 
 static int64_t unix_us_of(struct timespec t)
 {
 	return t.tv_sec * SEC + t.tv_nsec / 1000;
 }
 
-static bool is_database(const char *path)
+/* The container may put a device in the file's place at any time, and opening that has effects. */
+static bool is_sqlite(int dir_fd, const char *name)
 {
-	AUTO_FD int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	char head[sizeof(MAGIC) - 1];
+	AUTO_FD int place_fd = openat(dir_fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	AUTO_FREE char *link = xasprintf("/proc/self/fd/%d", place_fd);
+	char head[sizeof(SQLITE_MAGIC) - 1];
+	struct stat st;
+	if (fstat(place_fd, &st) != 0 || !S_ISREG(st.st_mode))
+		return false;
+	AUTO_FD int fd = open(link, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	return fd >= 0 && read(fd, head, sizeof(head)) == sizeof(head) &&
-	       memcmp(head, MAGIC, sizeof(head)) == 0;
+	       memcmp(head, SQLITE_MAGIC, sizeof(head)) == 0;
+}
+
+/* Redis is left out, as it writes its file also when it is only a cache. */
+static void examine(struct stray_search *s, int dir_fd, const char *name, const char *path)
+{
+	const struct database_engine *engine = databases_by_file(path);
+	if (engine && engine->count)
+		buf_printf(s->out, "%.*s" STRAY_DATABASE_DIRECTORY "\n",
+			   (int)(strlen(path) - strlen(engine->marker)), path);
+	else if (is_sqlite(dir_fd, name))
+		buf_printf(s->out, "%s\n", path);
+	else
+		return;
+	s->found++;
 }
 
 static bool is_skipped(const char *name)
@@ -31,7 +58,7 @@ static bool is_skipped(const char *name)
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (cstr_eq(name, names[i]))
 			return true;
-	return false;
+	return strchr(name, '\n');
 }
 
 static bool has_changed_since(DIR *d, int64_t unix_us)
@@ -40,37 +67,47 @@ static bool has_changed_since(DIR *d, int64_t unix_us)
 	return fstat(dirfd(d), &st) != 0 || unix_us_of(st.st_ctim) >= unix_us;
 }
 
+static DIR *open_directory(int parent_fd, const char *name)
+{
+	AUTO_FD int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+	if (d)
+		(void)MOVE_FD(fd);
+	return d;
+}
+
 /*
  * Overlayfs copies up every directory above a written file, so older directories need no visit.
  * The file's own directory changes with the first write, so a fresh image's files need no look.
  */
-static char *find_below(const char *directory, dev_t root, int64_t since_us, int depth)
+static void search_below(struct stray_search *s, int parent_fd, const char *name,
+			 const char *directory, int depth)
 {
-	DIR *d = depth < DEPTH_MAX ? opendir(directory) : NULL;
-	char *found = NULL;
+	DIR *d = depth < DEPTH_MAX ? open_directory(parent_fd, name) : NULL;
 	struct stat st;
 	if (!d)
-		return NULL;
-	const bool has_new_files = depth == 0 || has_changed_since(d, since_us - CLOCK_US);
-	for (const struct dirent *de; !found && (de = readdir(d));) {
+		return;
+	const bool has_new_files = depth == 0 || has_changed_since(d, s->since_us - CLOCK_US);
+	for (const struct dirent *de; s->found < FOUND_MAX && (de = readdir(d));) {
 		if (!has_new_files && de->d_type != DT_DIR && de->d_type != DT_UNKNOWN)
 			continue;
-		AUTO_FREE char *path = xasprintf("%s/%s", depth > 0 ? directory : "", de->d_name);
-		if (is_skipped(de->d_name) || lstat(path, &st) != 0)
+		if (is_skipped(de->d_name) ||
+		    fstatat(dirfd(d), de->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 			continue;
-		if (S_ISDIR(st.st_mode) && st.st_dev == root &&
-		    unix_us_of(st.st_ctim) >= since_us - SETUP_US)
-			found = find_below(path, root, since_us, depth + 1);
-		else if (S_ISREG(st.st_mode) && unix_us_of(st.st_mtim) >= since_us &&
-			 is_database(path))
-			found = MOVE(path);
+		AUTO_FREE char *path = xasprintf("%s/%s", directory, de->d_name);
+		if (S_ISDIR(st.st_mode) && st.st_dev == s->device &&
+		    unix_us_of(st.st_ctim) >= s->since_us - SETUP_US)
+			search_below(s, dirfd(d), de->d_name, path, depth + 1);
+		else if (S_ISREG(st.st_mode) && unix_us_of(st.st_mtim) >= s->since_us)
+			examine(s, dirfd(d), de->d_name, path);
 	}
 	(void)closedir(d);
-	return found;
 }
 
-char *stray_database_find(int64_t since_unix_us)
+void stray_database_find(const char *root, int64_t since_unix_us, struct buf *out)
 {
-	struct stat root;
-	return stat("/", &root) == 0 ? find_below("/", root.st_dev, since_unix_us, 0) : NULL;
+	struct stat st;
+	if (stat(root, &st) == 0)
+		search_below(&(struct stray_search){ st.st_dev, since_unix_us, out, 0 }, AT_FDCWD,
+			     root, "", 0);
 }

@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds a SQLite database that would end with the container in which this code runs. */
+/* Finds the SQL databases that would end with a container. */
 #pragma once
 
-#include "net/base/base.h"
+#include "net/base/buf.h"
 
-/* The path (heap) of one that was written since then, outside of mounts and caches; or NULL. */
-char *stray_database_find(int64_t since_unix_us);
+/* Ends the path of a database that is a whole directory, such as PostgreSQL's. */
+#define STRAY_DATABASE_DIRECTORY "/*"
+
+/*
+ * Appends a line with the path of each database that was written since then, outside of mounts and
+ * caches; only the first few. `root` is the container's root directory, or its writable layer.
+ * Follows no link.
+ */
+void stray_database_find(const char *root, int64_t since_unix_us, struct buf *out);

@@ -198,20 +198,29 @@ static int tool_signal(const dcos_ContainerSpec *s, char *const *args, struct er
 	return rc;
 }
 
+/* Prints the first database, the program's working directory, and the other databases. */
 static int tool_database(const dcos_ContainerSpec *s, char *const *args UNUSED, struct err *e)
 {
 	struct tool_processes all = { .arena = ARENA_INIT };
 	struct sysinfo machine = { 0 };
-	AUTO_FREE char *path = NULL;
+	AUTO_BUF struct buf paths = BUF_INIT;
 	const char *cwd = s->workdir ? s->workdir : "/";
 	const int rc =
 		sysinfo(&machine) != 0 ? err_sys(e, "read the uptime") : list_processes(&all, e);
 	if (rc == 0)
-		path = stray_database_find(time_unix_us() - (int64_t)machine.uptime * SEC +
-					   all.rows[0].stat[STAT_START] * SEC /
-						   sysconf(_SC_CLK_TCK));
+		stray_database_find("/",
+				    time_unix_us() - (int64_t)machine.uptime * SEC +
+					    all.rows[0].stat[STAT_START] * SEC / sysconf(_SC_CLK_TCK),
+				    &paths);
 	arena_fini(&all.arena);
-	return path && dprintf(STDOUT_FILENO, "%s\n%s\n", path, cwd) < 0 ? err_sys(e, "print") : rc;
+	if (paths.len == 0)
+		return rc;
+	struct str others = buf_view(&paths);
+	const struct str first = str_cut(&others, '\n');
+	return dprintf(STDOUT_FILENO, STR_FMT "\n%s\n" STR_FMT, STR_ARG(first), cwd,
+		       STR_ARG(others)) < 0
+		       ? err_sys(e, "print")
+		       : rc;
 }
 
 /* ---- sites ---- */

@@ -53,6 +53,26 @@ test_a_database_in_the_container_goes_to_the_trash_or_into_a_new_volume() {
 	[ "$(inside web stat -c %u /bin /bin/app.db | xargs)" = '7 7' ]
 }
 
+test_each_database_in_a_container_is_noticed_and_saved() {
+	project stray <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, labels: {DCOS_NO_DATA: /app/rows}}}"
+	up
+	write_database
+	inside web sh -c 'echo SQLite format 3 >/app/rows/cached.db; mkdir -p /pg/global; echo 17 >/pg/PG_VERSION; : >/pg/global/pg_control'
+	eventually 20 eval 'dcos status | grep -E "(/bin/app.db|/pg/\*) is in no volume, so each restart deletes it"'
+	echo '{services: {web: {volumes: ["rows:/pg"]}}, volumes: {rows: }}' >compose.override.yaml
+	up
+	said 'the new volume /stray/rows has taken over /pg'
+	said 'discards the database /bin/app.db in the container'
+	inside web cat /pg/PG_VERSION | grep -x 17
+	dcos volume remove --yes --purge /stray/web.discarded
+	write_database
+	inside web sh -c 'mkdir /my; echo rows >/my/ibdata1'
+	up --force-recreate
+	dcos volume restore --yes /stray/web.discarded
+	[ "$(find "$(files_of /stray/web.discarded)" -name ibdata1 -o -name app.db-wal | xargs cat | sort | xargs)" = 'order rows' ]
+	eventually 20 not eval 'dcos status | grep /stray/web'
+}
+
 test_a_database_that_the_image_has_brought_is_found_once_it_is_written() {
 	project notes <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
 	up

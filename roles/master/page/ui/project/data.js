@@ -3,6 +3,7 @@
 import { html } from '../lib.js';
 import { shownName } from '../names.js';
 import { Section, Empty, Loaded, State, usePoll } from '../parts.js';
+import { useProblems } from '../problems.js';
 import { Table } from '../table.js';
 import { BackupLine } from '../views/backups.js';
 import { VolumeCard } from '../views/protection.js';
@@ -11,6 +12,7 @@ import { COMPOSE, getIfAny, useVolumes } from './model.js';
 /** @typedef {{ name: string, place: string, backup: boolean, trial: boolean, restorePoint: boolean }} Place */
 
 const POLL_MS = 10000;
+const UNCOVERED = { backup: false, trial: false, restorePoint: false };
 /** @type {Record<string, string>} */
 const KINDS = {
 	volume: 'A volume of the project',
@@ -20,6 +22,7 @@ const KINDS = {
 	'other-app': 'The volume of something else in its group',
 	'server-path': 'A path of the server',
 	external: 'A network share',
+	container: 'A database in the container, which each restart deletes',
 };
 
 /** @param {boolean} isCovered */
@@ -43,7 +46,12 @@ const COLUMNS = [
 /** @param {import('./model.js').TabProps} props */
 export default function Data({ project: { id } }) {
 	/** @type {Place[]} */
-	const places = usePoll(() => getIfAny(`${COMPOSE}/data${id}`), POLL_MS).value?.data ?? [];
+	const mounted = usePoll(() => getIfAny(`${COMPOSE}/data${id}`), POLL_MS).value?.data ?? [];
+	// Only the servers see these, and report them as notices.
+	const strays = (useProblems() ?? [])
+		.filter((p) => p.code === 'database-in-container' && p.object.startsWith(`${id}/`))
+		.map((p) => ({ ...UNCOVERED, name: shownName(p.object), place: 'container' }));
+	const places = [...mounted, ...strays];
 	/** @param {import('../volumes.js').Volume[]} all */
 	const cards = (all) =>
 		all.length === 0
