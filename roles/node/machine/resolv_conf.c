@@ -21,6 +21,7 @@
 #define RESOLVED_WAIT_MS 1000
 #define WATCHER_MARK "# Written by dcos-node. The name server %s watches resolv.conf, and has forwarded to:\n"
 #define WATCHER_WAIT_MS 3000
+#define WATCHER_TRIALS 2                         /* a DHCP client may write the file during one */
 
 void resolv_conf_text(struct str before, const char *servers, const char *search, struct buf *out)
 {
@@ -158,23 +159,46 @@ static int set_aside(const char *path, const char *aside, struct str text, struc
 	return linkat(AT_FDCWD, path, AT_FDCWD, aside, 0) == 0 ? 0 : file_write(aside, 0644, text, e);
 }
 
-int resolv_conf_take(const char *path, const char *servers, const char *search, struct err *e)
+static int replace(const char *path, struct str before, struct str text, struct err *e)
 {
 	AUTO_FREE char *aside = xasprintf("%s" RESOLV_CONF_BEFORE, path);
-	AUTO_FREE char *before = NULL;
-	AUTO_BUF struct buf text = BUF_INIT;
 	struct err ignored = { 0 };
 	struct stat st;
-	if (file_read(path, &before, NULL) != 0)
-		before = xstrdup("");                     /* missing, or a dangling symlink */
-	int rc = lstat(path, &st) != 0 && errno == ENOENT ? 0 : set_aside(path, aside, str_of(before), e);
-	if (rc != 0)
+	int rc = lstat(path, &st) != 0 && errno == ENOENT ? 0 : set_aside(path, aside, before, e);
+	if (rc != 0 || file_write(path, 0644, text, &ignored) == 0)
 		return rc;
-	resolv_conf_text(str_of(before), servers, search, &text);
-	if (file_write(path, 0644, buf_view(&text), &ignored) == 0)
+	rc = file_write(aside, 0644, before, e);      /* a link would be overwritten too */
+	return rc == 0 ? write_over(path, text, e) : rc;
+}
+
+static int put_back(const char *path, const char *aside, struct err *e)
+{
+	AUTO_FREE char *before = NULL;
+	if (rename(aside, path) == 0)
 		return 0;
-	rc = file_write(aside, 0644, str_of(before), e);      /* a link would be overwritten too */
-	return rc == 0 ? write_over(path, buf_view(&text), e) : rc;
+	if (errno == ENOENT)
+		return unlink(path) == 0 ? 0 : err_sys(e, "remove '%s'", path);
+	int rc = file_read(aside, &before, e);
+	if (rc == 0)
+		rc = write_over(path, str_of(before), e);
+	if (rc == 0)
+		(void)unlink(aside);
+	return rc;
+}
+
+/* "" if the file is missing, or is a dangling symlink. */
+static char *read_or_empty(const char *path)
+{
+	char *text = NULL;
+	return file_read(path, &text, NULL) == 0 ? text : xstrdup("");
+}
+
+int resolv_conf_take(const char *path, const char *servers, const char *search, struct err *e)
+{
+	AUTO_FREE char *before = read_or_empty(path);
+	AUTO_BUF struct buf text = BUF_INIT;
+	resolv_conf_text(str_of(before), servers, search, &text);
+	return replace(path, str_of(before), buf_view(&text), e);
 }
 
 static bool names_any(const char *path, const char *upstreams)
@@ -189,19 +213,30 @@ static bool names_any(const char *path, const char *upstreams)
 	return false;
 }
 
-/* The trial file names the server to which `server` forwards already, so a VPN that adopts that file loses nothing. */
-static bool watches_file(const char *onward)
+/*
+ * Whether another program writes the file anew when we change it. The trial file names the server to which the present
+ * one forwards, and lacks our mark. So a VPN may adopt that file, and may restore it when the VPN ends.
+ */
+static bool is_written_anew(const char *onward)
 {
+	static const char aside[] = RESOLV_CONF RESOLV_CONF_BEFORE;
+	AUTO_FREE char *before = read_or_empty(RESOLV_CONF);
+	AUTO_BUF struct buf text = BUF_INIT;
 	struct err ignored = { 0 };
-	bool is_replaced = false;
-	if (resolv_conf_take(RESOLV_CONF, onward, NULL, &ignored) != 0)
+	resolv_conf_text(str_of(before), onward, NULL, &text);
+	const char *trial = strchr(buf_cstr(&text), '\n') + 1;
+	if (replace(RESOLV_CONF, str_of(before), str_of(trial), &ignored) != 0)
 		return false;
-	for (int waited_ms = 0; waited_ms < WATCHER_WAIT_MS && !is_replaced; waited_ms += 100) {
+	for (int waited_ms = 0; waited_ms < WATCHER_WAIT_MS; waited_ms += 100) {
 		(void)poll(NULL, 0, 100);
-		is_replaced = !resolv_conf_is_ours(RESOLV_CONF);
+		AUTO_FREE char *now = read_or_empty(RESOLV_CONF);
+		if (now[0] && !cstr_eq(now, trial)) {
+			(void)unlink(aside);
+			return true;
+		}
 	}
-	(void)resolv_conf_give_back(RESOLV_CONF, &ignored);
-	return is_replaced;
+	(void)put_back(RESOLV_CONF, aside, &ignored);
+	return false;
 }
 
 /*
@@ -217,8 +252,9 @@ static int note_unmarked_vpn(struct err *e)
 	    is_our_server(&server) || !way_find(&server, &way) || !way.is_local || !dns_onward_find(&server, &onward))
 		return 0;
 	sock_addr_host(&onward, ip);
-	if (!is_our_server(&onward) && !watches_file(ip))
-		return 0;
+	for (int trial = 0; trial < WATCHER_TRIALS && !is_our_server(&onward); trial++)
+		if (!is_written_anew(ip))
+			return 0;
 	AUTO_FREE char *mark = watcher_mark(&server), *text = xasprintf("%snameserver %s\n", mark, ip);
 	return file_write_text(RESOLV_CONF_WATCHER, 0644, text, e);
 }
@@ -231,7 +267,9 @@ int resolv_conf_offer(const char *path, const char *servers, const char *search,
 	const char *saved = saved_by_vpn(path);
 	if (!saved)
 		return resolv_conf_take(path, servers, search, e);
-	if (resolv_conf_is_needed(upstreams) || names_any(path, upstreams) || leads_to_us(path, aside) ||
+	AUTO_BUF struct buf real_servers = BUF_INIT;
+	read_servers(saved, &real_servers);
+	if (resolv_conf_is_needed(upstreams) || names_any(path, upstreams) || leads_to_us(path, aside) || real_servers.len == 0 ||
 	    file_read(saved, &original, NULL) != 0 || cstr_starts(original, MARK))
 		return 0;
 	int rc = resolv_conf_take(path, servers, search, e);
@@ -279,7 +317,6 @@ static void resolved_forget(void)
 int resolv_conf_give_back(const char *path, struct err *e)
 {
 	AUTO_FREE char *aside = xasprintf("%s" RESOLV_CONF_BEFORE, path);
-	AUTO_FREE char *before = NULL;
 	if (!leads_to_us(path, aside)) {
 		(void)unlink(aside);                      /* another program has replaced our file */
 		return 0;
@@ -287,14 +324,5 @@ int resolv_conf_give_back(const char *path, struct err *e)
 	struct stat st;
 	if (cstr_eq(path, RESOLV_CONF) && (lstat(aside, &st) != 0 || S_ISLNK(st.st_mode)))
 		resolved_forget();
-	if (rename(aside, path) == 0)
-		return 0;
-	if (errno == ENOENT)
-		return unlink(path) == 0 ? 0 : err_sys(e, "remove '%s'", path);
-	int rc = file_read(aside, &before, e);
-	if (rc == 0)
-		rc = write_over(path, str_of(before), e);
-	if (rc == 0)
-		(void)unlink(aside);
-	return rc;
+	return put_back(path, aside, e);
 }
