@@ -3,8 +3,9 @@
 
 #include "roles/master/alerts/calm_rules.h"
 
-#define NEWS_US     (2 * CALM_WAIT_US) /* a takeover is told even if its server is back */
-#define CAUSE_BYTES 900                /* with its remedies, it must fit into a chat's message */
+#define NEWS_US      (2 * CALM_WAIT_US) /* a takeover is told even if its server is back */
+#define EPISODES_MAX 4                  /* open messages about one server */
+#define CAUSE_BYTES  900                /* with its remedies, it must fit into a chat's message */
 
 /* clang-format off */
 /* These say that a server is away. What that breaks has problems of its own. */
@@ -58,20 +59,48 @@ static void add_alone(struct problem_list *out, const struct problem *p)
 
 /* ---- a server's problems ---- */
 
-static struct problem *find_server(struct problem_list *out, const char *server)
+/*
+ * The ledger repeats no message, so later trouble of a server is a further episode, with a key of its
+ * own. Returns the key of the first message that was begun after until_us; else an unused key.
+ */
+static const char *episode_key(struct problem_list *out, const struct alert_ledger *l,
+			       const char *server, int64_t until_us)
 {
-	return map_find_c(&out->by_key,
-			  problem_key(&out->arena, &calm_rules[CALM_SERVER_TROUBLE], server));
+	const char *key = NULL, *covering = NULL, *unused = NULL;
+	int64_t first_us = INT64_MAX;
+	for (int i = 0; i < EPISODES_MAX; i++) {
+		key = problem_key(&out->arena, &calm_rules[CALM_SERVER_TROUBLE],
+				  i > 0 ? arena_printf(&out->arena, "%s#%d", server, i) : server);
+		const struct alert *told = map_find_c(&l->alerts, key);
+		const int64_t told_us =
+			told ? MAX(told->begun_us, told->since_us + CALM_WAIT_US) : 0;
+		if (!told || told->ended) {
+			unused = unused ? unused : key;
+		} else if (told_us >= until_us && told_us < first_us) {
+			covering = key;
+			first_us = told_us;
+		}
+	}
+	return covering ? covering : unused ? unused : key;
 }
 
-static struct problem *open_server(struct problem_list *out, const char *server, int64_t since_us)
+/* What follows a loss may join a message that is out already. A further loss may not. */
+static const char *episode_of(struct problem_list *out, const struct alert_ledger *l,
+			      const struct problem *p)
 {
-	struct problem *s = find_server(out, server);
+	const bool may_join = p->node && !is_among(p, absences);
+	return episode_key(out, l, p->node ? p->node : p->object,
+			   p->since_us - (may_join ? CALM_REBUILD_US - CALM_WAIT_US : 0));
+}
+
+static struct problem *open_server(struct problem_list *out, const char *key, const char *server,
+				   int64_t since_us)
+{
+	struct problem *s = map_find_c(&out->by_key, key);
 	if (!s) {
 		s = out->listed[out->count++] = arena_new(&out->arena, struct problem);
 		*s = (struct problem){ .rule = &calm_rules[CALM_SERVER_TROUBLE],
-				       .key = problem_key(&out->arena,
-							  &calm_rules[CALM_SERVER_TROUBLE], server),
+				       .key = key,
 				       .object = server,
 				       .cause = "",
 				       .remedy = calm_rules[CALM_SERVER_TROUBLE].remedy,
@@ -97,21 +126,23 @@ static void add_line(struct problem_list *out, struct problem *s, const char *li
 }
 
 /* The problem of the server whose trouble this is a part of, or NULL. */
-static struct problem *server_of(struct problem_list *out, size_t servers, const struct problem *p)
+static struct problem *server_of(struct problem_list *out, size_t servers, const struct problem *p,
+				 const struct alert_ledger *l)
 {
-	struct problem *s = find_server(out, p->node ? p->node : p->object);
+	struct problem *s = map_find_c(&out->by_key, episode_of(out, l, p));
 	for (size_t i = 0; !s && is_among(p, sequels) && i < servers; i++)
 		if (p->since_us >= out->listed[i]->since_us - ALERT_AFTER_US)
 			s = out->listed[i];
 	return s;
 }
 
-/* The ledger repeats no message, so a part that comes much later would never be told. */
+/* A part that has grown worse much later would never be told. */
 static bool is_too_late(const struct problem *p, const struct problem *s,
 			const struct alert_ledger *l)
 {
 	const struct alert *told = s ? map_find_c(&l->alerts, s->key) : NULL;
-	return told && !told->ended && p->rule_since_us > told->since_us + CALM_REBUILD_US;
+	return told && !told->ended && !is_among(p, absences) &&
+	       p->rule_since_us > told->since_us + CALM_REBUILD_US;
 }
 
 static void add_part(struct problem_list *out, struct problem *s, const struct problem *p)
@@ -133,12 +164,14 @@ static void add_part(struct problem_list *out, struct problem *s, const struct p
 	}
 }
 
-static void add_takeovers(struct problem_list *out, const struct calm_takeover *all)
+static void add_takeovers(struct problem_list *out, const struct calm_takeover *all,
+			  const struct alert_ledger *l)
 {
 	for (const struct calm_takeover *t = all; t; t = t->next) {
+		const char *key = episode_key(out, l, t->from, t->unix_us);
 		struct problem *s = out->unix_us - t->unix_us < NEWS_US
-					    ? open_server(out, t->from, t->unix_us)
-					    : find_server(out, t->from);
+					    ? open_server(out, key, t->from, t->unix_us)
+					    : map_find_c(&out->by_key, key);
 		if (s && t->unix_us >= s->since_us - CALM_WAIT_US)
 			add_line(out, s,
 				 arena_printf(&out->arena, "%s was taken over by %s; lost: %s",
@@ -159,10 +192,14 @@ static size_t add_servers(struct problem_list *out, const struct calm_facts *f,
 {
 	map_each(&f->problems->by_key, entry) {
 		const struct problem *p = entry->value;
-		if (p->node && !is_among(p, sequels) && may_merge(p, l))
-			(void)open_server(out, p->node, p->since_us);
+		if (is_among(p, sequels) || !may_merge(p, l))
+			continue;
+		/* A full disk opens no message, but keeps the message of its takeover open. */
+		const char *key = episode_of(out, l, p);
+		if (p->node || map_find_c(&l->alerts, key))
+			(void)open_server(out, key, p->node ? p->node : p->object, p->since_us);
 	}
-	add_takeovers(out, f->takeovers);
+	add_takeovers(out, f->takeovers, l);
 	return out->count;
 }
 
@@ -181,7 +218,7 @@ void calm_list(struct problem_list *out, const struct calm_facts *f, const struc
 	for (int round = 0; round < 2; round++)
 		for (size_t i = 0; i < all->count; i++) {
 			const struct problem *p = all->listed[i];
-			struct problem *s = may_merge(p, l) ? server_of(out, servers, p) : NULL;
+			struct problem *s = may_merge(p, l) ? server_of(out, servers, p, l) : NULL;
 			if (is_urgent(p) != (round == 0))
 				continue;
 			if (!s || is_too_late(p, s, l))

@@ -21,7 +21,8 @@ static struct alert *alert_add(struct alert_ledger *l, const char *key, const ch
 			     .cause = xstrdup("an earlier alert has described this problem"),
 			     .remedy = xstrdup(""),
 			     .remedies = xstrdup("[]"),
-			     .since_us = since_us };
+			     .since_us = since_us,
+			     .begun_us = since_us };
 	(void)map_put_c(&l->alerts, key, a);
 	return a;
 }
@@ -88,7 +89,7 @@ static int64_t news_since_us(const struct alert_ledger *l, const struct problem 
 	return p->rule->severity > known->rule->severity ? p->rule_since_us : INT64_MAX;
 }
 
-static void begin(struct alert_ledger *l, const struct problem *p)
+static void begin(struct alert_ledger *l, const struct problem *p, int64_t now_us)
 {
 	struct alert *a = map_find_c(&l->alerts, p->key);
 	if (!a)
@@ -96,6 +97,7 @@ static void begin(struct alert_ledger *l, const struct problem *p)
 	a->milder = a->ended || receiver_is_report(a->rule) ? NULL : a->rule;
 	a->rule = p->rule;
 	a->ended = false;
+	a->begun_us = now_us;
 	a->pending = l->changed = true;
 }
 
@@ -111,7 +113,7 @@ static bool begin_due(struct alert_ledger *l, const struct alert_receiver *r,
 		if (news_since_us(l, p) > problems->unix_us - after_us || !receiver_wants(r, p) ||
 		    ledger_excuses(p, silences, problems->unix_us))
 			continue;
-		begin(l, p);
+		begin(l, p, problems->unix_us);
 		any = true;
 	}
 	return any;

@@ -24,6 +24,7 @@ struct alert {
 	char *object, *cause, *remedy;
 	char *remedies; /* a JSON array */
 	int64_t since_us;
+	int64_t begun_us;  /* when it last became news; not stored */
 	int64_t absent_us; /* since when the problem is gone; 0: it is there */
 	bool ended, pending;
 };

@@ -411,7 +411,47 @@ TEST(alerts, an_open_calm_message_hides_no_later_outage_of_its_server)
 	pass(600, power_cut_with_site);
 	pass(64, power_cut_with_two_sites);
 	EQ_INT(messages, 2);
-	TRUE(cstr_starts(last, "critical: /blog/web app-down\n"));
+	TRUE(cstr_starts(last, "critical: n1 server-outage\n/blog/web app-down"));
+}
+
+static void lasting_warning(void)
+{
+	problems_add(&list, PROBLEM_STANDBY_BEHIND, "/other", "slow");
+	problems_add(&list, PROBLEM_DISK_FILLING, "n1", "a tenth is free")->node = "n1";
+}
+
+static void power_cut_after_warning(void)
+{
+	lasting_warning();
+	power_cut();
+}
+
+TEST(alerts, an_open_calm_message_hides_no_later_takeover)
+{
+	receive_calmly();
+	pass(900, lasting_warning);
+	const int before = messages;
+	pass(10, power_cut_after_warning);
+	take_over();
+	pass(200, power_cut_after_warning);
+	EQ_INT(messages, before + 1);
+	HAS(last, "warning: n1 server-trouble\n/shop/uploads was taken over by n2");
+	HAS(last, "node-lost");
+}
+
+static void disk_full(void)
+{
+	problems_add(&list, PROBLEM_DISK_FULL, "n1", "nothing is free");
+}
+
+TEST(alerts, the_calm_message_about_a_full_disk_lasts_as_long_as_that_disk_is_full)
+{
+	receive_calmly();
+	pass(20, disk_full);
+	take_over();
+	pass(900, disk_full);
+	EQ_INT(messages, 1);
+	HAS(last, "/shop/uploads was taken over by n2");
 }
 
 TEST(alerts, a_calm_receiver_hears_only_of_outages_that_last)
