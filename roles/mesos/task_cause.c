@@ -47,7 +47,8 @@ struct task_cause task_cause_of(const char *message)
 	const struct wording *w = wordings;
 	while (!str_starts(line, str_of(w->start)))
 		w++;
-	struct task_cause cause = { w->kind, w->code, line, STR("") };
+	struct task_cause cause = { w->kind, w->code, line, STR(""),
+				    str_ends(line, STR(SAYS_NODE_IS_SHORT)) };
 	(void)keep_after(&cause.detail, w->from);
 	(void)keep_before(&cause.detail, w->to);
 	if (keep_after(&line, SAYS_SECRET_BEFORE) && keep_before(&line, SAYS_SECRET_MISSING))

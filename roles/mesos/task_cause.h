@@ -10,6 +10,7 @@
 
 #define SAYS_LAUNCH_FAILED  "Failed to launch container: "
 #define SAYS_OUT_OF_MEMORY  "Memory limit exceeded"
+#define SAYS_NODE_IS_SHORT  "; its node has run out of memory" /* ends that line */
 #define SAYS_CHECK_FAILED   "Health check failed: "
 #define SAYS_CHECK_KILLED   "Task was killed since its health check failed "
 #define SAYS_EXITED         "Command exited with status "
@@ -33,6 +34,7 @@ struct task_cause { /* points into the message */
 	const char *code;  /* for clients: "launch", "memory", "health", "machine" or "other" */
 	struct str detail; /* one line, without the words that the code stands for */
 	struct str secret; /* the name of a missing one, or empty */
+	bool is_of_node;   /* CAUSE_MEMORY: the task was below its own limit */
 };
 
 /* message may be NULL. */

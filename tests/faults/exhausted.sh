@@ -110,6 +110,29 @@ test_the_service_that_takes_the_last_processes_is_named() {
 	ended node-avoided || dcos node reactivate $A1
 }
 
+test_a_service_below_its_own_limit_is_not_blamed_for_its_servers_memory() {
+	limit=$(find /sys/fs/cgroup -path '*/a1/memory.limit_in_bytes' -o -path '*/a1/memory.max' | head -1)
+	before=$(<"$limit")
+	echo 400M >"$limit"
+	trap 'echo "$before" >"$limit"' EXIT
+	jq -n --arg node $A1 '{id: "/large", args: ["/usr/bin/python3", "-c", "b\"x\" * 600_000_000"], mem: 900, cpus: 0.5,
+		constraints: [["hostname", "IS", $node]]}' | dcos marathon app add
+	eventually 30 eval 'dcos explain /large | grep "agent has run out of memory"'
+	dcos marathon app remove --force /large
+	eventually 30 ended memory-exhausted
+}
+
+test_a_database_at_its_own_limit_of_processes_is_named_and_stays() {
+	eventually 30 dcos status
+	in_sync
+	group=$(awk -F: '$2 ~ /^(pids)?$/ { print $2 $3; exit }' "/proc/$(pgrep -f '^postgres -c max_connections')/cgroup")
+	before=$(<"/sys/fs/cgroup/$group/pids.max")
+	echo 1 >"/sys/fs/cgroup/$group/pids.max"
+	trap 'echo "$before" >"/sys/fs/cgroup/$group/pids.max"' EXIT
+	eventually 40 cause_is standby-behind /shop/rows 'takes no new connection'
+	takeovers_are disk-full no-inodes no-processes
+}
+
 test_a_database_that_takes_no_new_connection_is_replaced() {
 	eventually 30 dcos status
 	in_sync

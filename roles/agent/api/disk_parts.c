@@ -26,13 +26,13 @@ static const struct {
 	{ "unpacked images",  IN_STORE_DIR, "",                  "on the node, see `dcos-node image ls`, and `rm` what you can pull again" },
 	{ "build caches",     IN_WORK_DIR,  "/build-caches",     "lower `cache` of `dcos compose builds settings`" },
 	{ "container layers", IN_WORK_DIR,  "/provisioner",      "written outside volumes; deleted with their container" },
-	{ "sandboxes",        IN_WORK_DIR,  "/slaves",           "lower agent.gc-delay" },
-	{ "old task logs",    IN_WORK_DIR,  "/" OLD_LOGS_DIR,    "lower agent.old-logs-size" },
+	{ "sandboxes",        IN_WORK_DIR,  "/slaves",           "delete them sooner; see `dcos-node help recovery-disk`" },
+	{ "old task logs",    IN_WORK_DIR,  "/" OLD_LOGS_DIR,    "keep less; see `dcos-node help recovery-disk`" },
 	{ "registry",         IN_STATE_DIR, "/registry",         "remove what you no longer need of `dcos image list`" },
-	{ "metrics",          IN_STATE_DIR, "/metrics",          "lower log.metrics-bytes" },
+	{ "metrics",          IN_STATE_DIR, "/metrics",          "keep less; see `dcos-node help recovery-disk`" },
 	{ "backups",          AT_ROOT,      "/var/backups/dcos", "keep fewer; see `dcos backup schedule`" },
 	{ "dcos-node",        AT_ROOT,      PACKAGES_DIR,        "remove inactive versions" },
-	{ "state and logs",   IN_STATE_DIR, "",                  "lower log.rotate-files" },
+	{ "state and logs",   IN_STATE_DIR, "",                  "keep fewer log files; see `dcos-node help recovery-disk`" },
 };
 /* clang-format on */
 #define PARTS ARRAY_LEN(kinds)

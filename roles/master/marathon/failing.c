@@ -214,7 +214,8 @@ static void say_end(struct buf *out, const char *message)
 
 bool failure_is_memory(const struct failure *f)
 {
-	return task_cause_of(f->message).kind == CAUSE_MEMORY;
+	const struct task_cause cause = task_cause_of(f->message);
+	return cause.kind == CAUSE_MEMORY && !cause.is_of_node;
 }
 
 bool failure_is_full_disk(const struct failure *f)
@@ -235,6 +236,8 @@ void failure_say(struct buf *out, const struct app *app)
 		buf_puts(out, "the disk of its agent is full");
 	} else if (cause.kind != CAUSE_MEMORY) {
 		say_end(out, detail);
+	} else if (cause.is_of_node) {
+		buf_puts(out, "its agent has run out of memory");
 	} else if (spec_is_pod(app->spec)) {
 		buf_puts(out, "a container needs more memory than it may have");
 	} else {

@@ -51,8 +51,8 @@ void outcome_of(const struct outcome_facts *f, struct outcome *out)
 		return;
 	}
 	if (f->out_of_memory) {
-		buf_printf(&out->message, SAYS_OUT_OF_MEMORY ": Requested: %lldMB Maximum Used: %lldMB\n\nMEMORY STATISTICS: \n",
-			   (long long)(f->mem_bytes / MIB), (long long)(f->mem_max_bytes / MIB));
+		buf_printf(&out->message, SAYS_OUT_OF_MEMORY ": Requested: %lldMB Maximum Used: %lldMB%s\n\nMEMORY STATISTICS: \n",
+			   (long long)(f->mem_bytes / MIB), (long long)(f->mem_max_bytes / MIB), f->is_below_limit ? SAYS_NODE_IS_SHORT : "");
 		buf_puts(&out->message, f->memory_stat ? f->memory_stat : "");
 		set_reason(out, mesos_v1_TaskStatus_Reason_REASON_CONTAINER_LIMITATION_MEMORY);
 		return;

@@ -19,7 +19,7 @@ struct outcome_facts {
 	bool out_of_time;              /* killed for exceeding max_completion_time */
 	const char *unhealthy;         /* why a health check killed it, or NULL */
 	int wait_status;               /* from waitpid; -1: unknown */
-	bool out_of_memory;
+	bool out_of_memory, is_below_limit;
 	int64_t mem_bytes, mem_max_bytes;
 	int64_t disk_bytes, disk_limit_bytes;    /* set if killed for exceeding its disk quota, else 0 */
 	const char *memory_stat;

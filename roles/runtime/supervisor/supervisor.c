@@ -580,6 +580,7 @@ static void judge(struct supervisor *x)
 		f.mem_bytes = MAX(f.mem_bytes, u.mem_limit_bytes);       /* raised for later tasks, see executors.c */
 		cgroup_memory_stat(&x->cgroups, x->cgroup, &stat);
 		f.out_of_memory = true;
+		f.is_below_limit = u.mem_limit_bytes <= 0 || u.mem_max_bytes < u.mem_limit_bytes / 10 * 9;
 		f.mem_max_bytes = x->mem_max_bytes = u.mem_max_bytes;
 		f.memory_stat = buf_cstr(&stat);
 	}

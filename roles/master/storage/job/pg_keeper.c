@@ -481,6 +481,10 @@ static void report_standby(struct standby_keeper *k, struct failover_decision d)
 		report(k, protect_Replica_State_TROUBLED,
 		       arena_printf(a, "the database does not answer: %s",
 				    k->primary.failure.text));
+	else if (pg_stall_refusal(&k->stall))
+		report(k, protect_Replica_State_TROUBLED,
+		       arena_printf(a, "the database takes no new connection from its standby: %s",
+				    pg_stall_refusal(&k->stall)));
 	else if (w->is.update != protect_Watch_Update_NO_UPDATE)
 		report(k, protect_Replica_State_STARTING, "the standby gets the new image first");
 	else if (f->standby_stays && !f->streams)

@@ -16,6 +16,7 @@ static_assert(PROBE_AFTER_US + ROUND_MOST_US < FAILOVER_STALLED_US,
 #define ROUTINE_REST_US  (10 * SEC)
 #define DOUBT_REST_US    SEC
 #define DOUBTFUL_PROBES  2
+#define REFUSED_PROBES 6
 #define RECONNECT_US     MINUTE
 
 /*
@@ -81,6 +82,8 @@ static void probe_routinely(struct volume_job *j, struct pg_stall *s, const stru
 	AUTO_CONSOLE struct pg_console witness = { 0 };
 	const int rc = open_witness(j, w, &witness) == 0 ? probe(&witness, ROUTINE_PROBE_US) : 0;
 	s->failed_probes = rc != 0 ? s->failed_probes + 1 : 0;
+	if (rc != 0)
+		s->failure = j->err;
 	s->failed_us = rc != 0 ? time_now_us() : s->failed_us;
 	s->starved_until_us = rc != 0 && f->primary.lacks ? time_now_us() : 0;
 	if (s->starved_since_us == 0 || s->starved_until_us == 0)
@@ -158,6 +161,11 @@ void pg_stall_gather(struct volume_job *j, struct pg_stall *s, const struct volu
 	follow_stall(j, s, w, f);
 	f->stalled_us = s->stalled_us;
 	f->hung_lately = has_moved_lately(w->record, BECAUSE_DATABASE_HUNG);
+}
+
+const char *pg_stall_refusal(const struct pg_stall *s)
+{
+	return s->failed_probes >= REFUSED_PROBES ? s->failure.text : NULL;
 }
 
 bool pg_stall_hinders_standby(const struct pg_stall *s)

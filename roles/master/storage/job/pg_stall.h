@@ -21,6 +21,7 @@ struct pg_stall {
 	bool commits_wait; /* set by the keeper; a probe would then delay their release */
 	int64_t probe_after_us;
 	unsigned failed_probes;   /* in a row */
+	struct err failure;       /* of the last of those */
 	int64_t failed_us;        /* when the last probe has failed; 0: never */
 	int64_t starved_since_us; /* of the first such probe during a shortage; 0: there is none */
 	int64_t starved_until_us; /* of the last */
@@ -32,5 +33,7 @@ struct pg_stall {
  */
 void pg_stall_gather(struct volume_job *j, struct pg_stall *s, const struct volume_watch *w,
 		     struct pg_console *primary, struct failover_facts *f);
+/* Why the primary has taken no new connection for about a minute, or NULL. */
+const char *pg_stall_refusal(const struct pg_stall *s);
 /* Whether probes have failed lately, so that the standby has had no fair chance to follow. */
 bool pg_stall_hinders_standby(const struct pg_stall *s);
