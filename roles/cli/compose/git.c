@@ -529,9 +529,14 @@ static int cmd_production_apply(struct cli *c, struct err *e)
 		return e->code;
 	yyjson_val *row = production_of(answer_json(&a));
 	if (cstr_eq(json_str(row, "time", ""), since))
-		return err_set(e, E_CONFLICT, "%s",
-			       json_str(answer_json(&a), "notApplied",
-					"no deployment has begun; see `dcos compose follow`"));
+		return err_set(
+			e, E_CONFLICT, "%s",
+			json_str(answer_json(&a), "notApplied",
+				 waiting_of(answer_json(&a))
+					 ? "the project does not run its last followed commit, as "
+					   "after a rollback; the commit that waits for its "
+					   "checks will take the change"
+					 : "no deployment has begun; see `dcos compose follow`"));
 	return is_in(row, "succeeded")
 		       ? 0
 		       : err_set(e, E_CONFLICT,

@@ -105,6 +105,7 @@ static bool takes_stored(const struct compose *c, const char *service, const cha
 	return value && (value->marks & COMPOSE_OF_STORED);
 }
 
+/* All words of a text get its marks. */
 static bool has_stored_word(const struct dom *words)
 {
 	dom_each(words, word)
@@ -113,24 +114,50 @@ static bool has_stored_word(const struct dom *words)
 	return false;
 }
 
-/* The places other than its environment in which a service gets a stored value. */
-static struct dom *stored_elsewhere(const struct compose *c, const char *service, struct arena *a)
+/* Where a service gets stored values. */
+struct stored_uses {
+	size_t in_command, in_all;
+	struct dom *files; /* a map of variables that fill secrets and configs */
+};
+
+static struct stored_uses find_stored_uses(const struct compose *c, const char *service,
+					   struct arena *a)
 {
 	static const char *const kinds[] = { "secrets", "configs" };
 	const struct dom *own = dom_find(dom_find(c->model, "services"), service);
-	struct dom *places = dom_new(a, DOM_MAP);
-	if (has_stored_word(dom_find(own, "command")) ||
-	    has_stored_word(dom_find(own, "entrypoint")))
-		dom_put_bool(places, "its command", true);
+	struct stored_uses uses = { .files = dom_new(a, DOM_MAP) };
+	uses.in_command =
+		has_stored_word(dom_find(own, "command")) + has_stored_word(dom_find(own, "entrypoint"));
+	uses.in_all = uses.in_command;
+	dom_each(dom_find(own, "environment"), value)
+		uses.in_all += (value->marks & COMPOSE_OF_STORED) || dom_find(c->stored, value->key);
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		dom_each(dom_find(own, kinds[i]), use) {
 			const char *variable = dom_text(
 				dom_find(dom_find(c->model, kinds[i]), dom_text(use, "source", "")),
 				"environment", "");
-			if (dom_find(c->stored, variable))
-				dom_put_bool(places, arena_printf(a, "%s as a file", variable), true);
+			if (!dom_find(c->stored, variable))
+				continue;
+			dom_put_bool(uses.files, variable, true);
+			uses.in_all++;
 		}
-	return places;
+	return uses;
+}
+
+/* A value that has only moved, as from the command to the environment, is not lost. */
+static void check_command_and_files(struct release_plan *p, const struct compose *standing,
+				    const char *service, struct dom *lost)
+{
+	const struct stored_uses before = find_stored_uses(standing, service, lost->arena);
+	const struct stored_uses after = find_stored_uses(&p->compose, service, lost->arena);
+	if (after.in_all >= before.in_all)
+		return;
+	if (after.in_command < before.in_command)
+		dom_put_bool(lost, "its command", true);
+	dom_each(before.files, file)
+		if (!dom_find(after.files, file->key))
+			dom_put_bool(lost, arena_printf(lost->arena, "%s as a file", file->key),
+				     true);
 }
 
 /*
@@ -154,10 +181,8 @@ static void check_variables(struct release_plan *p, const struct compose *standi
 		    !takes_stored(&p->compose, service, variable->key))
 			dom_put_bool(lost, variable->key, true);
 	}
-	const struct dom *staying = stored_elsewhere(&p->compose, service, old->arena);
-	dom_each(planned ? stored_elsewhere(standing, service, old->arena) : NULL, place)
-		if (!dom_find(staying, place->key))
-			dom_put_bool(lost, place->key, true);
+	if (planned)
+		check_command_and_files(p, standing, service, lost);
 	if (lost->first)
 		report(p, arena_printf(old->arena, "%s would no longer get the stored value of %s",
 				       service, plan_list_keys(p, lost)));

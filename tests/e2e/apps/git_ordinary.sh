@@ -72,7 +72,7 @@ test_a_followed_commit_waits_for_its_checks() {
 	git_state '.deployments | map(.state) == ["succeeded"]'
 	revise three
 	push ../team/shop.git main
-	dcos compose follow --retry | grep waiting
+	dcos compose follow --retry | grep waits
 	dcos compose production set - <<<'services: {web: {environment: {MODE: live}}}' 2>&1 | grep 'production apply'
 	dcos compose production apply
 	inside web env | grep -x MODE=live

@@ -203,6 +203,8 @@ END
 	sed -i 's/$SECONDS_AWAKE, secrets: .key./999/' compose.yaml
 	refused 'the project is strict' ship
 	said 'web would no longer get the stored value of its command.* KEY as a file'
+	sed -i 's/999/&, environment: [KEY, SECONDS_AWAKE]/' compose.yaml
+	ship
 }
 
 test_the_user_chooses_among_several_files_below_the_top() {

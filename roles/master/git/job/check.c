@@ -125,9 +125,9 @@ static int fetch(struct git_job *j, struct git_task *t, struct err *e)
 {
 	const bool is_running = !t->host && dom_at(j->record, "state.held");
 	AUTO_BUF struct buf commit = BUF_INIT;
-	const char *refs = arena_printf(&j->arena, "+%s%s:" GIT_LAST_REF,
-					is_running ? "" : GIT_BRANCHES,
-					is_running ? t->commit : t->branch);
+	const char *refs =
+		arena_printf(&j->arena, "+%s%s:" GIT_LAST_REF, is_running ? "" : GIT_BRANCHES,
+			     is_running ? t->commit : t->branch);
 	if (is_running &&
 	    git_run(j, GIT_WORDS("cat-file", "-e", t->commit), NULL, &(struct err){ 0 }) == 0)
 		return 0;
@@ -303,7 +303,7 @@ static struct awaited_check ask_checks(struct git_job *j, const char *commit, st
 	return (struct awaited_check){ 0 };
 }
 
-/* Returns the running commit if a user has asked to deploy it again; otherwise NULL. */
+/* Returns the running commit if a user has asked to deploy it again, and it came from the repository. */
 static const char *commit_to_apply(struct git_job *j, struct err *e)
 {
 	yyjson_val *production = NULL;
@@ -312,7 +312,9 @@ static const char *commit_to_apply(struct git_job *j, struct err *e)
 				    &production, e) != 0)
 		return NULL;
 	const char *commit = git_deploy_running_commit(production);
-	return commit[0] ? commit : NULL;
+	if (cstr_eq(commit, dom_text(git_agenda_row(j->record, j->id), "deployed", NULL)))
+		return commit;
+	return NULL;
 }
 
 /* Takes a new commit of production out of `heads` until its checks pass, and lists it as waiting. */

@@ -27,7 +27,8 @@ static struct dom *deployed_refs(struct git_job *j, yyjson_val *production)
 	struct dom *refs = dom_new(&j->arena, DOM_MAP);
 	dom_each(dom_at(j->record, "state.deployments"), row) {
 		const char *commit = dom_text(row, "deployed", NULL);
-		if (dom_true(row, "preview") || cstr_eq(commit, git_deploy_running_commit(production)))
+		if (dom_true(row, "preview") ||
+		    cstr_eq(commit, git_deploy_running_commit(production)))
 			dom_put_text(refs,
 				     arena_printf(&j->arena, GIT_BRANCHES "%s",
 						  dom_text(row, "branch", "")),

@@ -22,9 +22,14 @@ export const loadProduction = async (id) =>
 const apply = (id, force = false) =>
 	call('POST', `${GIT}/checks${id}?apply=true&force=${force}`).then(refresh);
 
-/** A followed repository is deployed again without being asked. @param {Project} project */
-const awaitsPush = ({ git }) =>
-	!git?.repository && Boolean(git?.deployments?.some((d) => !d.preview && d.deployed));
+/** A followed repository is deployed again without being asked, unless its newest commit waits. @param {Project} project */
+const deploysItself = ({ git }) =>
+	Boolean(git?.repository) && !git?.deployments?.some((d) => !d.preview && d.state === 'waiting');
+
+/** @param {Project} project */
+const awaitsPush = (project) =>
+	!deploysItself(project) &&
+	Boolean(project.git?.deployments?.some((d) => !d.preview && d.deployed));
 
 /** @param {{ project: Project, file: File, edits: Edits, done: () => void, close: () => void }} props */
 function Save({
@@ -45,7 +50,7 @@ function Save({
 		if (now) await apply(project.id);
 	}
 	return html`<${Ask} title="Save the production file?" yes="Save" close=${close} run=${run}
-			text=${project.git?.repository ? 'The newest commit is then deployed again.' : 'Each later push uses this file.'}>
+			text=${deploysItself(project) ? 'The newest commit is then deployed again.' : 'Each later push uses this file.'}>
 		${text !== file.text && html`<${Diff} before=${file.text} after=${text} />`}
 		${lists.map(([name, typed]) => html`<p>The ${name} become: ${typed || 'the default'}</p>`)}
 		${awaitsPush(project) && html`<${Check} label="Deploy the running commit with it now" ...${bind('now')} />`}<//>`;
