@@ -157,6 +157,8 @@ class Project:
             self.type_in("compose strict on")
         if run.settings == "all" or run.path == "undo":
             self.type_in("compose save-data on")
+        if run.settings == "all":
+            self.type_in("compose probe on")
         if run.path == "auto" or (run.settings == "all" and run.source == "image"):
             rights = "--allow dcos:host:files" * (run.place == "absolute")
             self.type_in(f"compose auto-update on --after 0s --cron '0 3 29 2 *' {rights}")

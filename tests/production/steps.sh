@@ -22,7 +22,9 @@ step_install() {
 	rent s1
 	echo s1 >"$WORK/terminal"
 	site_points_to s1
-	follow_tutorial Install 'Start the shop'
+	follow_tutorial Install
+	switch_safeguards_on
+	follow_tutorial 'Start the shop'
 	eventually 10 shop /
 	touch "$WORK/open"
 	dcos alert add "http://$INTERNET:9099/pager"

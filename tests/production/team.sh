@@ -42,6 +42,11 @@ schedule_backups() {
 	type_in sync -f .
 }
 
+# With SAFEGUARDS=yes, a test runs with all that `dcos safeguards on` does without addresses.
+switch_safeguards_on() {
+	[ -z "${SAFEGUARDS:-}" ] || dcos safeguards on --yes --passphrase-file passphrase
+}
+
 serves_the_site() { curl -sSf -m 5 --cacert "$WORK/authority.pem" --resolve "$SITE:443:$(public_ip "$1")" "https://$SITE/"; }
 
 add_server() { # SERVER

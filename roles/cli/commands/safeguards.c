@@ -234,6 +234,10 @@ static int check_repository(struct guard_order *o, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	const char *wanted = o->cli->flags.restic;
+	if (!wanted && o->cli->flags.restic_env)
+		return err_set(e, E_USAGE,
+			       "--restic-env needs --restic; to give the present repository a new "
+			       "key, run `dcos backup schedule --restic-env FILE`");
 	if (!wanted || client_get(o->cli, "/dcos/v1/backups", &a, e) != 0)
 		return wanted ? e->code : 0;
 	const char *present = json_str(answer_json(&a), "schedule.restic", NULL);

@@ -2,7 +2,6 @@
 #include "roles/master/projects/data_places.h"
 
 #include "net/dom_json.h"
-#include "roles/compose/release/data_list.h"
 #include "roles/compose/release/members.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/groups.h"
@@ -39,14 +38,25 @@ static struct dom *list_services(struct master *m, struct arena *a, const char *
 	return services;
 }
 
+const struct dom *data_places_volumes(struct master *m, struct http_req *r)
+{
+	AUTO_BUF struct buf volumes = BUF_INIT;
+	storage_write_volumes(m->storage, r, str_n(NULL, 0), &volumes);
+	return dom_json_read(&r->arena, json_at(parse(&r->arena, buf_view(&volumes)), "volumes"));
+}
+
+const struct data_entry *data_places_list(struct master *m, struct arena *a, const char *project,
+					  const struct dom *volumes)
+{
+	return data_list(project, list_services(m, a, project), volumes);
+}
+
 void data_places_reply(struct master *m, struct http_req *r, const char *project)
 {
-	AUTO_BUF struct buf volumes = BUF_INIT, out = BUF_INIT;
+	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	storage_write_volumes(m->storage, r, str_n(NULL, 0), &volumes);
-	const struct data_entry *list = data_list(
-		project, list_services(m, &r->arena, project),
-		dom_json_read(&r->arena, json_at(parse(&r->arena, buf_view(&volumes)), "volumes")));
+	const struct data_entry *list =
+		data_places_list(m, &r->arena, project, data_places_volumes(m, r));
 	jw_obj(&w, NULL);
 	jw_arr(&w, "data");
 	for (; list; list = list->next) {

@@ -3,7 +3,14 @@
 #pragma once
 
 #include "net/http/http.h"
+#include "roles/compose/release/data_list.h"
 #include "roles/master/master.h"
 
-/* Leader only. The caller has checked that the user may read the project. */
+/* All are for the leader. */
+
+/* The volumes that r's user may see, in r's arena. */
+const struct dom *data_places_volumes(struct master *m, struct http_req *r);
+const struct data_entry *data_places_list(struct master *m, struct arena *a, const char *project,
+					  const struct dom *volumes);
+/* The caller has checked that the user may read the project. */
 void data_places_reply(struct master *m, struct http_req *r, const char *project);

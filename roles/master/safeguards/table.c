@@ -16,13 +16,14 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 		.title = "A copy of the backups outlasts your servers",
 		.cost = "a bucket; restic",
 		.plan = "Each backup is uploaded. The store's server needs the program restic.",
-		.command = "dcos safeguards on --restic REPOSITORY",
+		.command = "dcos safeguards on off-site --restic REPOSITORY",
 	},
 	[GUARD_PROOFS] = {
 		.name = "proofs", .kind = GUARD_IS_SETTING,
 		.title = "Each week, projects are tried on their backup",
 		.cost = "memory for one copy",
-		.plan = "Once a week, a sealed copy of each project runs for a few minutes.",
+		.plan = "Once a week, a sealed copy of each project runs for a few minutes. "
+			"To have SQLite checked, a server needs the program sqlite3.",
 	},
 	[GUARD_WAL] = {
 		.name = "wal", .kind = GUARD_IS_DEFAULT, .setting = "savesWal",
@@ -55,14 +56,14 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 		.title = "You are told when something breaks",
 		.cost = "a chat or mailbox",
 		.plan = "The receiver gets a test now, and then the cluster's problems.",
-		.command = "dcos safeguards on --alert URL",
+		.command = "dcos safeguards on alerts --alert URL",
 	},
 	[GUARD_HEARTBEAT] = {
 		.name = "heartbeat", .kind = GUARD_IS_SETTING,
 		.title = "You are told when the whole cluster is down",
 		.cost = "an outside monitor",
 		.plan = "The monitor gets a test now, and then a request every 30 seconds.",
-		.command = "dcos safeguards on --heartbeat URL",
+		.command = "dcos safeguards on heartbeat --heartbeat URL",
 	},
 	[GUARD_CALM] = {
 		.name = "calm", .kind = GUARD_IS_DEFAULT,

@@ -6,6 +6,7 @@
 #include "roles/master/iam/table.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/mesos/maintenance.h"
+#include "roles/master/projects/data_places.h"
 #include "roles/master/projects/guarding.h"
 #include "roles/master/storage/summary.h"
 #include "roles/mesos/proofs.h"
@@ -19,6 +20,7 @@ struct guard_survey {
 	const char *uid;
 	const struct dom *defaults;
 	const struct project_record **projects;
+	const struct dom *volumes_json;
 	struct volume_list volumes;
 	volume_Overview backups;
 	size_t servers;
@@ -52,6 +54,17 @@ static void count(struct guard_tally *t, bool is_on)
 	t->off += !is_on;
 }
 
+static void name_left_out(const struct guard_survey *s, const struct project_record *p,
+			  bool (*covers)(enum data_place place), struct guard_tally *t)
+{
+	const char *names = data_list_left_out(
+		s->arena, data_places_list(s->master, s->arena, p->id, s->volumes_json), covers);
+	if (!names)
+		return;
+	lacks(t, "%s: it leaves out %s", p->id, names);
+	t->command = "dcos-node help compose-data";
+}
+
 /* ---- backups ---- */
 
 static void find_backups(const struct guard_survey *s, struct guard_tally *t)
@@ -65,6 +78,8 @@ static void find_backups(const struct guard_survey *s, struct guard_tally *t)
 		t->command = "dcos backup create";
 	} else {
 		count(t, b->schedule);
+		for (const struct project_record **p = s->projects; *p && b->schedule; p++)
+			name_left_out(s, *p, data_is_in_backups, t);
 	}
 }
 
@@ -90,6 +105,10 @@ static void find_proofs(const struct guard_survey *s, struct guard_tally *t)
 	AUTO_TXN struct kv_txn *txn = NULL;
 	struct err e = { 0 };
 	keyval_Item item;
+	if (s->backups.schedule && s->backups.schedule->paused) {
+		find_backups(s, t);
+		return;
+	}
 	count(t, s->backups.schedule && store_read(s->master->store, &txn, &e) == 0 &&
 			 table_get(txn, s->arena, PROOFS_KEY_WEEKLY, &item, &e) == 0);
 }
@@ -132,6 +151,12 @@ static void judge_wal(const struct guard_survey *s, const struct project_record 
 	t->on += t->off == off;
 }
 
+/* A volume with a name is copied only by `up --all-data`. */
+static bool is_in_each_point(enum data_place place)
+{
+	return data_is_in_points(place) && place != DATA_NAMED_VOLUME;
+}
+
 static void judge_project(const struct guard_survey *s, const struct project_record *p,
 			  struct guard_tally *t)
 {
@@ -144,6 +169,9 @@ static void judge_project(const struct guard_survey *s, const struct project_rec
 	} else if (is_on && t->id == GUARD_IMAGES && dom_at(p->settings, "updates.error")) {
 		lacks(t, "%s: %s", p->id, dom_text(p->settings, "updates.error", ""));
 		t->command = of_project(s, p, "auto-update check");
+	} else if (is_on && t->id == GUARD_POINTS) {
+		count(t, true);
+		name_left_out(s, p, is_in_each_point, t);
 	} else if (misfit) {
 		lacks(t, "%s: %s", p->id, misfit);
 	} else if (!is_on && holds) {
@@ -309,13 +337,15 @@ static void count_server(void *arg, const struct agent_standing *agent)
 		s->first_server = agent->host;
 }
 
-void safeguard_states_write(struct master *m, struct alerts *al, const char *uid, struct buf *out)
+void safeguard_states_write(struct master *m, struct alerts *al, struct http_req *r,
+			    struct buf *out)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct guard_survey s = { .master = m,
 				  .arena = &a,
 				  .alerts = al,
-				  .uid = uid,
+				  .uid = r->uid,
+				  .volumes_json = data_places_volumes(m, r),
 				  .defaults = safeguards_read(m, &a, NULL),
 				  .projects = guarding_projects(m, &a),
 				  .volumes = summary_volumes(m, &a),

@@ -4,5 +4,6 @@
 
 #include "roles/master/alerts/alerts.h"
 
-/* Writes the answer of GET /dcos/v1/safeguards. uid: the user; NULL in an open cluster. */
-void safeguard_states_write(struct master *m, struct alerts *al, const char *uid, struct buf *out);
+/* Writes the answer of GET /dcos/v1/safeguards. */
+void safeguard_states_write(struct master *m, struct alerts *al, struct http_req *r,
+			    struct buf *out);

@@ -19,7 +19,7 @@ static void get_safeguards(struct http_req *r)
 	AUTO_BUF struct buf out = BUF_INIT;
 	if (!at_leader(api->master, r, get_safeguards))
 		return;
-	safeguard_states_write(api->master, api->alerts, r->uid, &out);
+	safeguard_states_write(api->master, api->alerts, r, &out);
 	http_reply_json(r, 200, &out);
 }
 

@@ -43,7 +43,7 @@ notes() { # NAME
 test_the_plan_proposes_a_store_and_a_passphrase() {
 	dcos safeguards on --dry-run >"$WORK/said"
 	said 'The store is .*:/var/backups/dcos'
-	said "The passphrase is in $HOME/dcos-passphrase"
+	said " $HOME/dcos-passphrase"
 }
 
 test_a_cluster_that_never_ran_it_has_none() {
@@ -52,7 +52,7 @@ test_a_cluster_that_never_ran_it_has_none() {
 	guard
 	said '^backups +off '
 	said '^strict +partly '
-	said '^  off-site +dcos safeguards on --restic REPOSITORY$'
+	said '^  off-site +dcos safeguards on off-site --restic REPOSITORY$'
 	has_switches notes '[true, false, false]'
 	script -qec 'dcos status' /dev/null | grep 'The safeguards are off'
 	not grep -i safeguards <(dcos status)
@@ -65,6 +65,7 @@ test_the_plan_changes_nothing() {
 	refused 'there is no safeguard' guard on backup
 	refused 'dcos compose auto-update on' guard on auto-updates
 	refused 'heartbeat needs an address' guard on heartbeat
+	refused 'dcos backup schedule --restic-env' guard on --yes --restic-env /dev/null
 	are off backups probe calm
 	[ ! -e "$WORK/pass" ]
 }
