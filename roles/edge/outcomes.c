@@ -4,6 +4,7 @@
  * poll gets no answer for minutes, and a scanner provokes errors where nothing ever worked. So each
  * worker remembers which targets were answered at once, and which sections of a site were answered
  * well. Any other failure is reported as doubtful, and the leader's probe decides.
+ * Pages are also counted apart, since each brings requests for files that work when the page does not.
  */
 #include "roles/edge/conn_int.h"
 
@@ -113,6 +114,20 @@ static void count(const struct edge_conn *c, bool failed, int64_t wait_us)
 	traffic->wait_us += (uint64_t)wait_us;
 }
 
+/* A browser names this type first when it goes to a page, and scripts that poll do not. */
+static bool is_page(const struct edge_conn *c)
+{
+	return str_starts(http_header_get(&c->head.headers, "Accept"), STR("text/html"));
+}
+
+static void count_page(const struct edge_conn *c, bool failed)
+{
+	if (!is_page(c))
+		return;
+	c->svc->counts->traffic.pages++;
+	c->svc->counts->traffic.failed_pages += failed;
+}
+
 void edge_outcome_answered(const struct edge_conn *c, int status)
 {
 	const bool failed = status >= 500 && !c->svc->rules.maintenance;
@@ -120,8 +135,11 @@ void edge_outcome_answered(const struct edge_conn *c, int status)
 	if (status < 500 && c->visit.asked_us != 0)
 		learn(c, status, wait_us);
 	if (!c->visit.is_lost) {
+		const bool is_doubtful = failed && is_doubtful_error(c);
 		count(c, failed, wait_us);
-		c->svc->counts->traffic.doubtful += failed && is_doubtful_error(c);
+		if (status / 100 == 2 || status == NOT_MODIFIED || (failed && !is_doubtful))
+			count_page(c, failed);
+		c->svc->counts->traffic.doubtful += is_doubtful;
 		c->svc->counts->traffic.redirects += status / 100 == 3 && status != NOT_MODIFIED;
 	}
 	edge_app_log_answer(c, failed, wait_us);
@@ -136,11 +154,13 @@ static int64_t note_wait(struct edge_conn *c, int64_t patience_us)
 	const int64_t wait_us = loop_now_us(c->edge->loop) - v->head_us;
 	if (wait_us < patience_us || v->is_lost)
 		return wait_us;
-	v->is_lost = recalls(prompt_targets, target_key(c, site_key(c)));
-	if (v->is_lost)
+	v->is_lost = is_page(c) || recalls(prompt_targets, target_key(c, site_key(c)));
+	if (v->is_lost) {
 		count(c, true, wait_us);
-	else
+		count_page(c, true);
+	} else {
 		c->svc->counts->traffic.unanswered++;
+	}
 	return wait_us;
 }
 

@@ -28,6 +28,8 @@ static bool write_news(struct jw *w, const struct edge_svc *s)
 	jw_int(w, "doubtful", (int64_t)(now.doubtful - before.doubtful));
 	jw_int(w, "unanswered", (int64_t)(now.unanswered - before.unanswered));
 	jw_int(w, "redirects", (int64_t)(now.redirects - before.redirects));
+	jw_int(w, "pages", (int64_t)(now.pages - before.pages));
+	jw_int(w, "failedPages", (int64_t)(now.failed_pages - before.failed_pages));
 	jw_int(w, "waitMicroseconds", (int64_t)(now.wait_us - before.wait_us));
 	jw_end(w);
 	return true;

@@ -14,7 +14,7 @@
 #define EDGE_PROOF_BYTES 4096
 
 /* What a service's visitors got. wait_us: from the head of each request to that of its answer. */
-struct edge_traffic { uint64_t answers, errors, wait_us, doubtful, unanswered, redirects; };      /* see outcomes.c */
+struct edge_traffic { uint64_t answers, errors, wait_us, doubtful, unanswered, redirects, pages, failed_pages; };      /* see outcomes.c */
 
 /* One worker's counters. Only that worker writes them, so they need no atomic instructions. */
 struct edge_counts {

@@ -263,7 +263,7 @@ const struct command compose_commands[] = {
 	{ "compose maintenance", "[<on|off>]", 0, 1, project_flags, compose_cmd_maintenance, "Close the project's sites with 503, or open them" },
 	{ "compose outdated", "", 0, 0, releases_flags, compose_cmd_outdated, "Show tags that have moved, and higher versions" },
 	{ "compose port",    "<service> <port>", 2, 2, port_flags, compose_cmd_port, "Print where a container's port is published" },
-	{ "compose probe",   "[<on|off>]", 0, 1, project_flags, compose_cmd_probe, "Ask whether the services work, now or every minute" },
+	{ "compose probe",   "[<on|off|accept>]", 0, 1, project_flags, compose_cmd_probe, "Ask whether the services work, now or every minute" },
 	{ "compose protect", SERVICES, protect_flags, compose_cmd_protect, "Keep a second copy of the volumes on another server" },
 	{ "compose ps",      SERVICES, ps_flags,      compose_cmd_ps,      "List the services' instances" },
 	{ "compose pull",    SERVICES, pull_flags,    compose_cmd_pull,    "Look up what the images' tags mean now, for the next `up`" },

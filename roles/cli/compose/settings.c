@@ -43,9 +43,23 @@ int compose_cmd_save_data(struct cli *c, struct err *e)
 	return run_switch(&p, c, "saveData", "set to copy its volumes before each update", e);
 }
 
+static int accept_answers(struct project *p, struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	if (project_open_stored(p, c, false, e) != 0)
+		return e->code;
+	struct dom *order = project_order(p);
+	dom_put_bool(order, "acceptAnswers", true);
+	return client_call(c, POST, COMPOSE_API "/settings", project_json(order), NULL, &a, e) != 0
+		       ? e->code
+		       : verdicts_print(c, p->to.group, e);
+}
+
 int compose_cmd_probe(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
+	if (c->argc > 0 && cstr_eq(c->args[0], "accept"))
+		return accept_answers(&p, c, e);
 	if (run_switch(&p, c, "probe", "probed every minute", e) != 0)
 		return e->code;
 	return c->argc > 0 ? 0 : verdicts_print(c, p.to.group, e);

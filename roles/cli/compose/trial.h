@@ -22,8 +22,10 @@ struct project_trial {
 	struct cli_flags flags; /* the user's; until trial_close, the command's own mean the copy */
 	const char *mark;    /* the author of this trial's releases; NULL if it could not begin */
 	yyjson_val *release; /* the last of those */
-	bool has_test;       /* a service of the user judges the copy too */
-	pid_t holder;        /* of the lease; or 0 */
+	const struct dom *usual,
+		*verdicts; /* of the original's services, and the last of the copy's; or NULL */
+	bool has_test;     /* a service of the user judges the copy too */
+	pid_t holder;      /* of the lease; or 0 */
 	struct {
 		struct dom *statuses;      /* site -> its first good answer */
 		const struct dom *updated; /* the apps for the next check; NULL: the original's */

@@ -93,9 +93,10 @@ void trial_ask_original(struct project_trial *t)
 {
 	const struct verdicts_wait w = { .project = t->original->to.group,
 					 .timeout_us = ORIGINAL_US };
-	struct dom *rows;
+	struct dom *rows = NULL;
 	if (!old_leader_keeps(t->original))
 		(void)verdicts_await(t->copy.cli, &w, t->arena, &rows, &(struct err){ 0 });
+	t->usual = rows;
 }
 
 static bool fail_service(struct project_trial *t, const struct dom *row)
@@ -141,6 +142,7 @@ bool trial_check_services(struct project_trial *t, int64_t steady_us)
 	if (verdicts_await(t->copy.cli, &w, t->arena, &rows, &e) != 0 ||
 	    project_fetch(&t->copy, &e) != 0)
 		return trial_give_up(t, &e);
+	t->verdicts = rows;
 	dom_each(rows, row)
 		if (verdicts_row_is(row, "failing"))
 			return fail_service(t, row);
@@ -156,6 +158,36 @@ bool trial_check_services(struct project_trial *t, int64_t steady_us)
 	}
 	return has_evidence ||
 	       trial_stop(t, TRIAL_NOT_JUDGED, "no service of the copy has run; add a test");
+}
+
+static const char *page_of(const struct dom *rows, const char *service)
+{
+	return dom_text(dom_first(dom_find(dom_find(rows, service), "sites")), "path", NULL);
+}
+
+/* A program that misses its data leads to its installer. A page that differs between two instances says nothing. */
+bool trial_check_alike(struct project_trial *t, const struct dom *before)
+{
+	dom_each(t->has_test ? NULL : t->verdicts, row) {
+		const char *earlier = page_of(before, row->key),
+			   *page = page_of(t->verdicts, row->key);
+		yyjson_val *app = project_app(&t->copy, row->key);
+		if (earlier && page && !cstr_eq(earlier, page) &&
+		    cstr_eq(earlier, page_of(t->usual, row->key)))
+			return trial_stop(
+				t, TRIAL_NOT_JUDGED,
+				"the site of %s now leads to %s instead of %s, which may be its "
+				"page for a "
+				"new installation; if that is meant, deploy without a trial",
+				row->key, page, earlier);
+		if (verdicts_row_is(dom_find(t->usual, row->key), "working") &&
+		    verdicts_row_is(dom_find(before, row->key), "working") &&
+		    json_at(app, "ended") && !json_bool(app, "runOnce", false))
+			return trial_stop(t, TRIAL_FAILED,
+					  "%s kept running before the update, and has now ended",
+					  row->key);
+	}
+	return true;
 }
 
 /* ---- PostgreSQL ---- */

@@ -10,6 +10,8 @@
 bool trial_check_memory(struct project_trial *t);
 /* Has production's sites probed, as the copy is compared with their answers. */
 void trial_ask_original(struct project_trial *t);
+/* Compares the last check of the services with the `verdicts` from before the update. */
+bool trial_check_alike(struct project_trial *t, const struct dom *before);
 /* Waits until each service of the copy works, and has run for steady_us without a crash. */
 bool trial_check_services(struct project_trial *t, int64_t steady_us);
 /* Sets *out if the instance runs the server of a SQL database. */

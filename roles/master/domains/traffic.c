@@ -60,8 +60,12 @@ static void add_report(struct domains *d, yyjson_val *row)
 	const double doubtful = json_num(row, "doubtful", 0);
 	/* A visitor who was redirected to an error has not been served once and failed once. */
 	const double in_vain = MIN(json_num(row, "redirects", 0), errors - doubtful);
-	const struct visit_report report = { answers - in_vain, errors, doubtful,
-					     json_num(row, "unanswered", 0) };
+	const struct visit_report report = { answers - in_vain,
+					     errors,
+					     doubtful,
+					     json_num(row, "unanswered", 0),
+					     json_num(row, "pages", 0),
+					     json_num(row, "failedPages", 0) };
 	if (should_serve(d, app))
 		site_visits_note(&t->visits, report, t->heard_us);
 	else

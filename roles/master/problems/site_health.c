@@ -26,6 +26,10 @@ static void note(struct site_health *h, double requests, double failures, int64_
 
 void site_visits_note(struct site_visits *v, struct visit_report r, int64_t now_us)
 {
+	if (r.errors + r.unanswered > 0)
+		v->trouble_us = now_us;
+	if (2 * r.failed_pages > r.pages)
+		r = (struct visit_report){ .answers = r.pages, .errors = r.failed_pages };
 	note(&v->of[VISITS_CERTAIN], r.answers - r.doubtful, r.errors - r.doubtful, now_us);
 	note(&v->of[VISITS_ANSWERED], r.answers, r.errors, now_us);
 	note(&v->of[VISITS_ALL], r.answers + r.unanswered, r.errors + r.unanswered, now_us);

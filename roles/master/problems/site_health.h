@@ -25,11 +25,13 @@ enum visit_view {
 /* All zero at first. */
 struct site_visits {
 	struct site_health of[VISIT_VIEWS];
+	int64_t trouble_us; /* of the last report with any error, or with a request without an answer */
 };
 
 /* `doubtful` are among the errors, and those among the answers. */
 struct visit_report {
 	double answers, errors, doubtful, unanswered;
+	double pages, failed_pages; /* among the answers; none is doubtful */
 };
 
 void site_visits_note(struct site_visits *v, struct visit_report r, int64_t now_us);

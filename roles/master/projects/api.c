@@ -17,6 +17,7 @@
 #include "roles/master/projects/data_places.h"
 #include "roles/master/projects/expiry.h"
 #include "roles/master/projects/history.h"
+#include "roles/master/projects/judging.h"
 #include "roles/master/projects/loaded.h"
 #include "roles/master/projects/login_check.h"
 #include "roles/master/projects/projects_int.h"
@@ -581,6 +582,8 @@ static void settings_post(struct http_req *r)
 	dom_put_bool(s->record->settings, "saveData", saves);
 	if (json_at(body, "probe"))
 		dom_put_bool(s->record->settings, "probe", json_bool(body, "probe", false));
+	if (json_bool(body, "acceptAnswers", false))
+		judging_accept(ps, id);
 	if (json_bool(body, "maintenance", false))
 		board_halt(ps->master->claims, id, "maintenance");
 	slot_save(s);

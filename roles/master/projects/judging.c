@@ -68,14 +68,13 @@ static void list_services(struct watched_project *p, const struct project_record
 		if (is_new)
 			recall_answers(s, row->key, record->settings);
 		if (!s->is_listed)
-			s->is_released = s->is_front = s->may_migrate = false;
+			s->is_released = s->is_front = false;
 		s->is_listed = true;
 		s->is_front |= dom_lists(release->guarded, s->app) && !release->replaces_data;
 		if (release->state != RELEASE_DEPLOYING || !dom_lists(release->replaced, s->app))
 			continue;
 		s->is_released = true;
 		s->is_guarded = dom_lists(release->guarded, s->app);
-		s->may_migrate = dom_first(release->schemas);
 	}
 }
 
@@ -97,6 +96,12 @@ void judging_note(struct projects *ps, const char *id, const struct project_reco
 		if (release == standing || release->state == RELEASE_DEPLOYING)
 			list_services(p, record, release);
 	verdicts_sweep(p);
+}
+
+void judging_accept(struct projects *ps, const char *id)
+{
+	map_each(&verdicts_project(ps->verdicts, id)->services, entry)
+		watched_service_accept(entry->value);
 }
 
 void judging_find_problems(struct master *m, struct problem_list *l)
@@ -228,9 +233,12 @@ static void warn_if_worse(struct project_slot *slot, struct release *release, co
 				       project_record_command(&a, slot->record), name)
 			: arena_printf(&a,
 				       "%s answers GET %s with %s, and answered %d before this "
-				       "release; to undo the release, run `%s rollback`",
+				       "release%s; to undo the release, run `%s rollback`",
 				       name, sites_path(v.site->site->url),
 				       verdict_say_answer(&a, v.site), v.site->usual,
+				       is_unavailable || v.site->answer.status == 404
+					       ? ", but may still be starting"
+					       : "",
 				       project_record_command(&a, slot->record));
 	add_warning(slot, release, text);
 }
@@ -301,8 +309,9 @@ bool judging_yields(const struct projects *ps, const struct release *release)
 {
 	const struct release *next = release->next;
 	bool hangs = false;
-	if (!next || next->kind != RELEASE_ROLLBACK || next->state != RELEASE_WAITING ||
-	    release->replaces_data || release->withdrawn)
+	while (next && (next->kind != RELEASE_ROLLBACK || next->state != RELEASE_WAITING))
+		next = next->next;
+	if (!next || release->replaces_data || release->withdrawn)
 		return false;
 	dom_each(release->replaced, id) {
 		const struct app *app = app_find(ps->master->marathon, id->text);

@@ -12,6 +12,8 @@
 struct verdicts *judging_new(struct master *m);
 /* Tells the watch what the record says. NULL: the project is gone. */
 void judging_note(struct projects *ps, const char *id, const struct project_record *record);
+/* The refusals with which the project's sites now answer the probe are meant. */
+void judging_accept(struct projects *ps, const char *id);
 void judging_find_problems(struct master *m, struct problem_list *l);
 
 /*

@@ -36,6 +36,12 @@ static void add_site_problem(struct verdicts *v, const struct app *app, struct p
 		return;
 	struct problem *p =
 		problems_add(l, PROBLEM_SITE_ERRORS, app->id, "%s", verdict_say(&a, &f, verdict));
+	if (verdict.site && verdict.site->answer.status / 100 == 4)
+		p->remedy = arena_printf(
+			&l->arena,
+			"run `dcos explain %s`; if that answer is meant, run `dcos compose "
+			"probe accept` in the project",
+			app->id);
 	p->since_us = p->rule_since_us =
 		l->unix_us - p->rule->patience_us; /* the verdict has waited */
 }
@@ -80,6 +86,7 @@ static void write_sites(struct jw *w, const struct verdict_facts *f)
 		jw_str(w, "site", sites_name(s->site->url));
 		if (s->asked_us != 0) {
 			jw_int(w, "status", s->answer.status);
+			jw_str(w, "path", s->answer.path);
 			jw_int(w, "ageSeconds", (f->now_us - s->asked_us) / SEC);
 		}
 		if (s->usual != 0)

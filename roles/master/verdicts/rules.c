@@ -19,7 +19,12 @@ static bool is_silence(int status)
 	return status == 0 || (status >= 502 && status <= 504);
 }
 
-/* A new version may put its front page behind a login, so 4xx counts only where more was asked for. */
+/* A new version may put its front page behind a login, and may limit the probe's rate. */
+static bool is_deliberate(int status)
+{
+	return status == 401 || status == 429;
+}
+
 enum site_grade verdict_grade(const struct site_facts *s)
 {
 	const struct site_answer *a = &s->answer;
@@ -36,7 +41,9 @@ enum site_grade verdict_grade(const struct site_facts *s)
 	const bool was_open = s->usual != 0 && s->usual < 400;
 	if (a->status == 404 && s->site->is_named && !was_open)
 		return GRADE_INCOMPARABLE;
-	return a->status >= 400 && was_open && is_exacting ? GRADE_WRONG : GRADE_GOOD;
+	return a->status >= 400 && was_open && (is_exacting || !is_deliberate(a->status))
+		       ? GRADE_WRONG
+		       : GRADE_GOOD;
 }
 
 void verdict_note_answer(struct site_facts *s, const struct site_answer *a, int64_t began_us,
@@ -83,7 +90,8 @@ static enum service_evidence judge_site(const struct verdict_facts *f, const str
 		return EVIDENCE_STARTING;
 	if (grade == GRADE_SILENT && s->usual == 0 && s->site->is_tried)
 		return EVIDENCE_INCOMPARABLE;
-	const bool may_unpack = s->site->is_tried && s->answer.status == 404;
+	const bool may_unpack =
+		(s->site->is_tried || !s->site->is_named) && s->answer.status == 404;
 	return s->began_us - s->since_us < (may_unpack ? UNPACKING_US : CONFIRM_US)
 		       ? EVIDENCE_DOUBTFUL
 		       : EVIDENCE_PROBE;

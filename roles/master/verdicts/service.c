@@ -137,7 +137,7 @@ static bool is_due(const struct watched_instance *w)
 		return rest_us >= MIN(MAX(age_us / AGAIN_SHARE, AGAIN_MIN_US), AGAIN_MAX_US);
 	if (v.evidence == EVIDENCE_INCOMPARABLE && age_us < STARTING_US)
 		return rest_us >= MAX(age_us / 4, SEC);
-	if (visits && visits->of[VISITS_ALL].burst.last_us > w->rested_us)
+	if (visits && visits->trouble_us > w->rested_us)
 		return rest_us >= SUSPECTED_US;
 	return s->project->is_regular && f.now_us - w->round_us >= REGULAR_US;
 }
@@ -253,7 +253,7 @@ void watched_service_step(struct watched_service *s)
 		w->is_seen = true;
 		i->has_answered = w->sites.count > 0 && w->facts[0].starts_by_us == 0;
 		first = !first && serves(i) ? w : first;
-		const bool is_awaited = admission_is_due(i) || (s->may_migrate && !i->has_answered);
+		const bool is_awaited = admission_is_due(i) || (s->is_released && !i->has_answered);
 		const bool has_turn = serves(i) && s->project->all->probes < PROBES_MAX;
 		if ((is_awaited || has_turn) && is_due(w))
 			watched_instance_ask(w);
@@ -273,6 +273,17 @@ void watched_service_ask(struct watched_service *s, int64_t age_us)
 		    (w->round_us == 0 || watched_now_us(s) - w->round_us >= age_us))
 			watched_instance_ask(w);
 	}
+}
+
+void watched_service_accept(struct watched_service *s)
+{
+	map_each(&s->instances, entry) {
+		const struct watched_instance *w = entry->value;
+		for (size_t k = 0; k < w->sites.count; k++)
+			if (w->facts[k].answer.status / 100 == 4)
+				s->usual[k] = w->facts[k].answer.status;
+	}
+	s->project->has_learned = true;
 }
 
 bool watched_service_is_asking(const struct watched_service *s)

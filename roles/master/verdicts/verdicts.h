@@ -52,7 +52,6 @@ struct watched_service {
 	bool is_guarded;  /* by a strict release; it lasts until the deployment's end */
 	bool is_front;    /* its sites must survive a strict release of other services */
 	bool is_released; /* a pending release replaces its instances */
-	bool may_migrate; /* so new instances are asked before they are ready */
 	bool is_listed;   /* for the caller of verdicts_sweep */
 
 	struct map instances; /* task id -> struct watched_instance; owned */
@@ -76,6 +75,8 @@ void verdicts_sweep(struct watched_project *p);
 
 /* Probes the serving instances now, except those that were asked within `age_us`. */
 void watched_service_ask(struct watched_service *s, int64_t age_us);
+/* From now on, a present answer from 400 to 499 counts as the usual one. */
+void watched_service_accept(struct watched_service *s);
 bool watched_service_is_asking(const struct watched_service *s);
 /* Without visits. The sites are in the arena, and valid for this turn. */
 struct verdict_facts watched_service_facts(struct watched_service *s, struct arena *a);

@@ -61,6 +61,54 @@ test_a_redirect_to_an_error_is_no_success() {
 	wait
 }
 
+test_files_that_work_hide_no_page_that_fails() {
+	local name
+	for name in erring hanging; do
+		site $name
+		script order 'exec /site/cgi-bin/page'
+		script index.cgi 'printf "Status: 200 OK\r\n\r\n"'
+		up
+	done
+	set_status erring 500
+	set_status hanging 0
+	rm -f "$WORK/enough"
+	for name in erring hanging; do
+		while [ ! -e "$WORK/enough" ]; do
+			curl -s -m 3 -b seen=1 -H 'Accept: text/html' -H "Host: $name.test" -o /dev/null http://192.168.65.60/cgi-bin/order || true
+			answers $name /other 200 && answers $name /favicon.ico 404 && sleep 2
+		done &
+	done
+	for name in erring hanging; do eventually 20 problem_of $name; done
+	touch "$WORK/enough"
+	wait
+}
+
+test_a_new_refusal_is_an_outage_until_it_is_accepted() {
+	site closed
+	dcos compose strict on
+	STATUS=403 refused 'GET / answered 403' up
+	STATUS=403 up --force
+	eventually 20 problem_of closed | grep 'answers 403'
+	dcos status | grep 'probe accept' || [ "${PIPESTATUS[1]}" = 0 ]
+	dcos compose probe accept
+	eventually 10 not problem_of closed
+}
+
+# shellcheck disable=SC2016
+test_a_trial_notices_an_installer_a_new_database_and_a_worker_that_ends() {
+	site moved
+	script index.cgi '[ $WORD = new ] && to=install || to=page; printf "Status: 302 Found\r\nSet-Cookie: seen=1\r\nLocation: /cgi-bin/$to\r\n\r\n"'
+	script install 'printf "Status: 200 OK\r\n\r\n"'
+	cat >compose.override.yaml <<'END'
+services:
+  worker: {image: $BOX, stop_signal: SIGKILL, command: "sh -c '${WORK_IS:-:}; sleep 100000'"}
+END
+	up
+	WORD=new refused 'now leads to /cgi-bin/install instead of /cgi-bin/page' up --try
+	WORK_IS='sleep 12; exit' refused 'worker kept running before the update' up --try
+	WORK_IS='sleep 3; echo SQLite format 3 >/new.db' refused 'has begun the database worker:/new.db' up --try
+}
+
 has_crashed() { [ "$(dcos compose -p "$1" logs --since 1h | grep -c 'last words')" -ge "$2" ]; } # PROJECT TIMES
 
 test_a_service_is_listed_between_its_crashes() {

@@ -67,6 +67,19 @@ test_a_site_with_a_volume_stays_open_and_a_rollback_does_not_wait() {
 	eventually 10 answers shop /cgi-bin/page 200
 }
 
+# shellcheck disable=SC2016
+test_a_rollback_does_not_wait_for_a_version_that_fails_its_check() {
+	site sick /data
+	echo 'services: {web: {healthcheck: {test: "test $$STATUS = 200", interval: 2s, start_period: 10m}}}' >compose.override.yaml
+	up
+	STATUS=500 up &
+	eventually 10 progress_is 'health check'
+	timeout 100 dcos compose rollback
+	not wait $!
+	not said 'half migrated'
+	eventually 10 answers sick /cgi-bin/page 200
+}
+
 test_strict_guards_a_program_behind_the_projects_own_proxy() {
 	site proxied
 	# shellcheck disable=SC2016

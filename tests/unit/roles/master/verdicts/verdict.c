@@ -43,6 +43,10 @@ TEST(verdict, a_site_is_compared_with_its_last_working_state)
 		{ &plain, 200, { .status = 200 },                     0,   "unasked" },
 		{ &plain, 200, { .status = 302 },                     1,   "answers" },
 		{ &plain, 200, { .status = 401 },                     1,   "answers" },
+		{ &plain, 200, { .status = 403 },                     11,  "probe" },
+		{ &plain, 200, { .status = 404 },                     59,  "doubtful" },
+		{ &plain, 200, { .status = 404 },                     61,  "probe" },
+		{ &plain, 404, { .status = 403 },                     1,   "answers" },
 		{ &plain, 200, { .status = 500 },                     5,   "doubtful" },
 		{ &plain, 404, { .status = 500 },                     11,  "probe" },
 		{ &plain, 500, { .status = 500 },                     900, "incomparable" },
@@ -158,18 +162,22 @@ TEST(verdict, the_probe_decides_about_long_polls_and_scanners)
 	EQ_STR(after_a_minute_of(scans, &well), "answers");
 	EQ_STR(after_a_minute_of(scans, NULL), "visitors");
 	EQ_STR(after_a_minute_of(errors, &well), "visitors");
+	const struct visit_report with_files = {
+		.answers = 90, .errors = 9, .pages = 9, .failed_pages = 9
+	};
+	EQ_STR(after_a_minute_of(with_files, &well), "visitors");
 }
 
 TEST(verdict, no_sequence_of_answers_makes_an_error_a_success_or_the_usual)
 {
-	static const int statuses[] = { 0, 200, 404, 500, 503 };
+	static const int statuses[] = { 0, 200, 401, 500, 503 };
 	enum { KINDS = ARRAY_LEN(statuses), LENGTH = 5, SEQUENCES = 5 * 5 * 5 * 5 * 5 };
 	for (int sequence = 0; sequence < SEQUENCES; sequence++) {
 		struct site_facts s = { .site = &plain, .starts_by_us = DEADLINE_US };
 		bool has_worked = false;
 		for (int n = 1, rest = sequence; n <= LENGTH; n++, rest /= KINDS) {
 			const struct site_answer a = { .status = statuses[rest % KINDS] };
-			const bool is_good = a.status == 200 || a.status == 404;
+			const bool is_good = a.status == 200 || a.status == 401;
 			const struct verdict_facts f = running(&s);
 			verdict_note_answer(&s, &a, n * MINUTE, n * MINUTE);
 			s.usual = verdict_learn(&s);
