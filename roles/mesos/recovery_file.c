@@ -53,6 +53,39 @@ struct recovery_file recovery_file_make(struct arena *a, const char *repository,
 	return f;
 }
 
+/* restic and the libraries of its backends read a file or run a program for such a variable. */
+static bool refers_to_machine(struct str name)
+{
+	static const char *const endings[] = { "_FILE", "_COMMAND", "_CREDENTIALS", "CERT",
+					       "_CONFIG" };
+	for (size_t i = 0; i < ARRAY_LEN(endings); i++)
+		if (str_ends(name, str_of(endings[i])))
+			return true;
+	return false;
+}
+
+const char *recovery_file_lacks(struct arena *a, const struct recovery_file *f)
+{
+	AUTO_BUF struct buf things = BUF_INIT;
+	const char *repository = recovery_file_value(f, "RESTIC_REPOSITORY");
+	if (cstr_starts(repository, "sftp:"))
+		buf_puts(&things, ", root's SSH key and known hosts");
+	else if (cstr_starts(repository, "rclone:"))
+		buf_puts(&things, ", rclone with its configuration");
+	else if (repository[0] == '/' || cstr_starts(repository, "local:"))
+		buf_puts(&things, ", the repository's directory");
+	for (size_t i = 0; i < f->env_count; i++) {
+		const struct str name = str_n(f->env[i], strcspn(f->env[i], "="));
+		if (refers_to_machine(name))
+			buf_printf(&things, ", what " STR_FMT " names", STR_ARG(name));
+	}
+	return things.len == 0 ? NULL
+			       : arena_printf(a,
+					      "besides the recovery file, a new server needs %s; "
+					      "keep that outside the cluster too",
+					      buf_cstr(&things) + strlen(", "));
+}
+
 static void write_line(struct buf *out, struct str name, struct str value)
 {
 	buf_printf(out, STR_FMT "='", STR_ARG(name));
@@ -63,7 +96,11 @@ static void write_line(struct buf *out, struct str name, struct str value)
 
 void recovery_file_write(const struct recovery_file *f, struct buf *out)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *lacks = recovery_file_lacks(&a, f);
 	buf_puts(out, preamble);
+	if (lacks)
+		buf_printf(out, "# Note: %s.\n", lacks);
 	write_line(out, STR(CLUSTER_ID), str_of(f->cluster_id));
 	write_line(out, STR(PASSPHRASE), str_of(f->passphrase));
 	for (size_t i = 0; i < f->env_count; i++) {

@@ -28,6 +28,8 @@ struct recovery_file recovery_file_make(struct arena *a, const char *repository,
 					const char *passphrase, char *const *variables,
 					size_t count);
 const char *recovery_file_value(const struct recovery_file *f, const char *name); /* or NULL */
+/* A sentence about what a bare server needs besides the file, or NULL. */
+const char *recovery_file_lacks(struct arena *a, const struct recovery_file *f);
 void recovery_file_write(const struct recovery_file *f, struct buf *out);
 /* E_INVALID names the line or the missing variable. */
 int recovery_file_parse(struct arena *a, struct str text, struct recovery_file *out, struct err *e);

@@ -250,7 +250,11 @@ int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *
 		(void)make_latest(&a, backup, &pruning);
 	if ((work->keep > 0 || work->keep_recent > 0) && (is_alone || !work->store))
 		(void)thin(&a, work, &pruning);
+	struct err check = { 0 };
+	const bool is_damaged =
+		pruning.code != 0 && !work->store && copier_check_repository(work, &check) != 0;
 	const volume_Piece done = { .repository_id = (char *)id,
+				    .damage = is_damaged ? check.text : NULL,
 				    .warning = pruning.code != 0 ? pruning.text : NULL };
 	return channel_answer(c, &done, e);
 }

@@ -18,6 +18,7 @@
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/trial_rules.h"
+#include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/proofs.h"
 #include "roles/mesos/recovery_file.h"
 
@@ -66,6 +67,7 @@ static volume_Operation off_site(const struct recovery_run *r, volume_Operation_
 {
 	return (volume_Operation){ .type = type,
 				   .store = STORE_OFF_SITE,
+				   .abandon = true,
 				   .passphrase = r->file.passphrase,
 				   .restic_env = r->file.env,
 				   .restic_env_count = (pb_size_t)r->file.env_count };
@@ -288,13 +290,26 @@ static int return_code(struct recovery_run *r, struct err *e)
 
 /* ---- volumes ---- */
 
+/* No backup has a path of the server, so waiting for such a path would protect nothing. */
+static bool lacks_only_paths(const struct dom *volumes)
+{
+	bool lacks_any = false;
+	dom_each(volumes, v) {
+		if (!is_lost(v) || dom_find(v, "standby_of"))
+			continue;
+		if (!volume_is_anchor(dom_text(v, "name", "")))
+			return false;
+		lacks_any = true;
+	}
+	return lacks_any;
+}
+
 static int restore_volumes(struct recovery_run *r, bool *out_are_back, struct err *e)
 {
 	volume_Operation restore = off_site(r, volume_Operation_Type_BACKUP_RESTORE);
 	struct err why = { 0 };
 	struct dom *before, *after;
 	restore.without_log = r->cli->flags.without_log;
-	restore.abandon = true;
 	if (await_agent(r, e) != 0 || get(r, VOLUMES_PATH, &before, e) != 0)
 		return e->code;
 	dom_each(r->projects, p)
@@ -307,6 +322,7 @@ static int restore_volumes(struct recovery_run *r, bool *out_are_back, struct er
 	r->is_partial |= !*out_are_back;
 	if (get(r, VOLUMES_PATH, &after, e) != 0)
 		return e->code;
+	*out_are_back |= lacks_only_paths(dom_find(after, "volumes"));
 	dom_each(r->projects, p)
 		dom_put_bool(p, "lacks", has_lost_volume(p, dom_find(after, "volumes")));
 	return 0;
@@ -509,6 +525,12 @@ static int cmd_recovery_file(struct cli *c, struct err *e)
 	printf("Wrote '%s'. It opens all backups and secrets: keep it outside the cluster, as in a "
 	       "password manager.\n",
 	       file);
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	struct recovery_file written;
+	if (recovery_file_parse(&arena, str_n(a.body, a.len), &written, e) != 0)
+		return e->code;
+	if (recovery_file_lacks(&arena, &written))
+		printf("Warning: %s\n", recovery_file_lacks(&arena, &written));
 	return 0;
 }
 

@@ -9,25 +9,15 @@ needs_static=1
 . tests/lib/volumes.sh
 . tests/lib/postgres.sh
 . tests/lib/machines.sh
+. tests/lib/recovery_file.sh
 exec </dev/null
 e2e_cluster=1
-repository=$WORK/off-site
 KEYS=http://192.168.65.90/kv/v1/keys/dcos/proofs
 
 schedule() { dcos backup schedule "$@" 2>&1 | tee "$WORK/said"; }
 prove() { dcos backup prove "$@" 2>&1 | tee "$WORK/said"; }
 restore_state() { rm -rf "$WORK/bare" && dcos-node restore --state-dir "$WORK/bare" --ip 127.0.0.1 "$@" "$WORK/recovery" 2>&1 | tee "$WORK/said"; }
-with_the_file() { sh -ac '. "$0"; restic --no-cache --no-lock "$@"' "$WORK/recovery" "$@"; }
 is_off_site() { dcos volume show --json /shop/rows | jq -e "any(.[].replicas[]?; .kind == \"OFF_SITE\" and .as_of_us > $1)"; }
-
-# The pack with a piece from the middle of this file of the newest backup.
-pack_of() { # PATTERN
-	local tree blob
-	tree=$(with_the_file snapshots --json --tag complete | jq -r 'last.tree')
-	tree=$(with_the_file cat blob "$tree" | jq -r '.nodes[0].subtree')
-	blob=$(with_the_file cat blob "$tree" | jq -r --arg name "$1" '.nodes[] | select(.name | test($name)).content | .[length / 2 | floor]')
-	find "$repository/data" -name "$(with_the_file find --blob --show-pack-id "$blob" | sed -n 's/^Object belongs to pack //p' | head -1)"
-}
 
 an_installation_and_its_repetition_fail() {
 	local install=("$E2E_BIN" install master --restore "$WORK/recovery" --rehearse --no-start)

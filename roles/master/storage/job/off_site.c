@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The copy of a store's backups in a restic repository: filling it, and reading from it. */
 #include "roles/master/storage/job/shelf.h"
+#include "net/protobuf/pb_json_volume.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/proofs.h"
 #include "roles/mesos/recovery_file.h"
 
 static void set_environment(const struct shelf *s, const volume_Operation *secrets, volume_Ask *ask)
@@ -54,21 +56,19 @@ static void warn_of_overrides(const struct shelf *s, const volume_Operation *sec
 	} rows[] = {
 		{ "RESTIC_REPOSITORY", "--restic", s->schedule.restic },
 		{ "RESTIC_PASSWORD", "the passphrase", secrets->passphrase },
-		{ "RESTIC_PASSWORD_FILE", "the passphrase", NULL },
-		{ "RESTIC_PASSWORD_COMMAND", "the passphrase", NULL },
 	};
-	const struct recovery_file given = { .env = secrets->restic_env,
-					     .env_count = secrets->restic_env_count };
-	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		const char *value = recovery_file_value(&given, rows[i].name);
-		if (value && !cstr_eq(value, rows[i].usual))
+	struct arena *a = s->job->arena;
+	const struct recovery_file file =
+		recovery_file_make(a, s->schedule.restic, secrets->passphrase, secrets->restic_env,
+				   secrets->restic_env_count);
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		if (!cstr_eq(recovery_file_value(&file, rows[i].name), rows[i].usual))
 			leader_say(s->job,
-				   "Warning: restic uses %s of --restic-env in place of %s. %s",
-				   rows[i].name, rows[i].replaces,
-				   rows[i].usual ? "The recovery file has the value that counts"
-						 : "The recovery file lacks that password, so keep "
-						   "it too, or remove the line");
-	}
+				   "Warning: restic uses %s of --restic-env in place of %s. The "
+				   "recovery file has the value that counts",
+				   rows[i].name, rows[i].replaces);
+	if (recovery_file_lacks(a, &file))
+		leader_say(s->job, "Warning: %s", recovery_file_lacks(a, &file));
 }
 
 void off_site_introduce(const struct shelf *s)
@@ -107,6 +107,29 @@ void off_site_succeed(const struct shelf *s)
 	if (off_site_environment(s, &ask) != 0 || remote_ask(j, s->node, ask) != 0)
 		leader_say(j, "Warning: the old servers may have left the repository locked: %s",
 			   j->err.text);
+}
+
+static int produce_list(void *arg, remote_sink *sink, void *sink_arg)
+{
+	return sink(sink_arg, buf_view(arg), &(struct err){ 0 });
+}
+
+void off_site_copy_lists(const struct shelf *s)
+{
+	struct shelf far;
+	char **ids, *sum;
+	if (shelf_list(s, &ids) != 0 || *ids || shelf_open_far(s, &far) != 0)
+		return;
+	for (char **id = far.off_site->backups; *id; id++) {
+		AUTO_BUF struct buf json = BUF_INIT;
+		volume_Backup b;
+		if (shelf_read(&far, *id, &b) != 0 ||
+		    pb_json_write(&json, &volume_Backup_json, &b) != 0 ||
+		    shelf_put(s, &b, BACKUP_OFF_SITE_FILE, produce_list, &json, &sum) != 0)
+			leader_say(s->job,
+				   "The backup %s is listed only with --store " STORE_OFF_SITE,
+				   *id);
+	}
 }
 
 int off_site_forget_repository(struct volume_job *j)

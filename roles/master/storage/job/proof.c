@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checks of `dcos backup prove` that need the nodes. E_CORRUPT fails a proof. */
 #include "roles/master/storage/job/point.h"
-#include "roles/master/storage/job/shelf.h"
+#include "roles/master/storage/job/saved.h"
 #include "roles/mesos/recovery_file.h"
 
 #define LOOK_US (200 * MSEC)
@@ -91,11 +91,30 @@ static int prove_state(struct volume_job *j)
 				   secrets.restic_env, secrets.restic_env_count);
 	file.cluster_id = j->cluster_id;
 	recovery_file_write(&file, &text);
+	if (recovery_file_lacks(j->arena, &file))
+		leader_say(j, "Not proved: %s", recovery_file_lacks(j->arena, &file));
 	volume_Ask ask = shelf.off_site->ask;
 	ask.verb = volume_Ask_Verb_PROVE_OFF_SITE;
 	ask.path = "/"; /* so that an older agent gets as far as saying that it is too old */
 	ask.data = pb_bytes_put(j->arena, buf_view(&text));
 	return remote_ask(j, shelf.node, ask);
+}
+
+/* No copy of a project has read the volumes `sources`, but a recovery would. */
+static int read_archives(struct volume_job *j)
+{
+	struct saved_backups all;
+	if (saved_need(j, &all) != 0)
+		return j->err.code;
+	const struct volume_list saved = { .rows = all.rows->volumes,
+					   .count = all.rows->volumes_count };
+	for (size_t i = 0; i < j->operation->sources_count; i++) {
+		const volume_Volume *v =
+			select_matching(j->arena, &saved, j->operation->sources[i], NULL).rows;
+		if (v && shelf_check(&all.shelf, all.rows->id, v->file, v->sha256) != 0)
+			return err_wrap(&j->err, "the backup of %s", v->name);
+	}
+	return 0;
 }
 
 int saved_prove(struct volume_job *j)
@@ -104,7 +123,7 @@ int saved_prove(struct volume_job *j)
 	struct volume_list volumes = { 0 };
 	j->background = true;
 	if (o->backup) {
-		const int rc = prove_state(j);
+		const int rc = o->sources_count > 0 ? read_archives(j) : prove_state(j);
 		j->err.code = rc == E_IO ? E_CORRUPT : rc;
 		return j->err.code;
 	}

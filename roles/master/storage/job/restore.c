@@ -397,11 +397,6 @@ static int add_part(struct volume_job *j, struct restore_plan *p, struct saved_c
 }
 
 /* `dcos backup recover` asks once about the old servers, and awaits all services at its end. */
-static bool is_recovery(const struct volume_job *j)
-{
-	return j->operation->abandon && j->recovered_us != 0;
-}
-
 static int place_parts(struct volume_job *j, struct restore_plan *p)
 {
 	for (size_t i = 0; i < p->count; i++) {
@@ -409,7 +404,7 @@ static int place_parts(struct volume_job *j, struct restore_plan *p)
 		struct replacement *r = &p->parts[i];
 		const size_t last = from->volumes.count - 1;
 		*r = (struct replacement){ .fill = saved_fill,
-					   .fenced = is_recovery(j),
+					   .fenced = saved_is_recovery(j),
 					   .committed = saved_on_commit,
 					   .arg = from };
 		r->again = arena_printf(j->arena, "%s --yes", command_for(j, from));
@@ -647,7 +642,7 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 		return j->err.code;
 	}
 	say_spread(j, &p);
-	for (size_t i = 0; i < p.count && !is_recovery(j); i++)
+	for (size_t i = 0; i < p.count && !saved_is_recovery(j); i++)
 		if (await_users(j, &p.parts[i].volumes, served[i]) != 0)
 			leader_say(j, "%s", j->err.text);
 	return leader_list(j);
@@ -753,10 +748,11 @@ static int restore_lost(struct volume_job *j, struct saved_backups *all)
 			leader_say(j,
 				   "Not restored: %s stands for a hostPath, which no backup holds; "
 				   "copy those files to a node, then run `dcos backup restore %s "
-				   "--node NODE`",
-				   v->name, v->name);
+				   "--node NODE%s`",
+				   v->name, v->name,
+				   all->shelf.off_site ? " --store " STORE_OFF_SITE : "");
 			failed++;
-		} else if (is_recovery(j) && is_newer_than_backups(j, all, v)) {
+		} else if (saved_is_recovery(j) && is_newer_than_backups(j, all, v)) {
 			(void)select_add(j->arena, &unsaved, v);
 		} else {
 			failed += restore_readable(j, all, v);
@@ -770,6 +766,10 @@ static int restore_lost(struct volume_job *j, struct saved_backups *all)
 		}
 	if (lost == 0)
 		leader_say(j, "No volume is lost. To take one back in time, name it");
+	if (lost > 0 && all->damaged > 0)
+		return err_set(&j->err, E_CORRUPT,
+			       "the newest backup is damaged, so the volumes are of the older backup %s%s",
+			       all->rows->id, failed > 0 ? ", and some could not be restored" : "");
 	return failed > 0 ? err_set(&j->err, E_IO, "%zu of the lost volumes could not be restored",
 				    failed)
 			  : 0;

@@ -246,6 +246,8 @@ static void save_group(struct saving *s, const volume_Volume *first, struct map 
 	volume_each(&volumes, v) {
 		if (moved)
 			(void)map_remove_c(tried, v->id);
+		else if (rc != 0 && volume_is_anchor(v->name))
+			say_paths_left_out(j, v);
 		else if (rc != 0)
 			note_lacking(s, arena_printf(j->arena, "%s: %s", v->name, j->err.text));
 	}
@@ -595,6 +597,9 @@ static int record(const struct saving *s, struct err *outcome)
 		status.repository_id = s->uploaded.repository_id;
 	if (s->off_site)
 		status.unpruned = s->uploaded.warning;
+	if (s->off_site && s->uploaded.damage &&
+	    schedule_put(j, PROOFS_KEY_DAMAGE, str_of(s->uploaded.damage)) != 0)
+		return j->err.code;
 	if (j->operation->scheduled)
 		status.tried_us = time_unix_us();
 	if (s->shelf.scheduled && s->shelf.node.agent_id && !is_base_only(s))
@@ -617,6 +622,8 @@ static int save(struct saving *s)
 	    (s->shelf.scheduled && schedule_follow_store(&s->shelf) != 0))
 		return j->err.code;
 	master_client_pause(&j->client, SEC); /* so that its id can be its time */
+	if (s->shelf.far && j->recovered_us != 0)
+		off_site_copy_lists(&s->shelf);
 	if (!is_base_only(s) && schedule_may_delete(&s->shelf))
 		give_way_to_backup(&s->shelf);
 	if (claim_projects(s) != 0)

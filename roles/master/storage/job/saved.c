@@ -16,17 +16,17 @@ static bool has_enough(const struct volume_job *j, const struct saved_backups *a
 	for (size_t i = 0; i < all->count; i++)
 		whole += !all->rows[i].base_only;
 	return all->shelf.off_site && whole >= OFF_SITE_NEWEST && j->operation->at_us == 0 &&
-	       j->operation->type != volume_Operation_Type_BACKUP_LIST;
+	       (j->operation->type != volume_Operation_Type_BACKUP_LIST || saved_is_recovery(j));
 }
 
-/* Whether a restore has a whole backup from off site already, so that older ones may be damaged. */
-static bool is_spare(const struct volume_job *j, const struct saved_backups *all)
+/* restic fails in one way for a damaged object and for a network that is down, so this asks again. */
+static int read_again(struct shelf *shelf, const char *id, volume_Backup *out)
 {
-	bool has_whole = false;
-	for (size_t i = 0; i < all->count; i++)
-		has_whole |= !all->rows[i].base_only;
-	return has_whole && all->shelf.off_site && j->operation->at_us == 0 &&
-	       j->operation->type == volume_Operation_Type_BACKUP_RESTORE;
+	char **ids;
+	if (shelf_list(shelf, &ids) != 0)
+		return shelf->job->err.code;
+	const int rc = shelf_read(shelf, id, out);
+	return rc == E_IO ? E_CORRUPT : rc;
 }
 
 /* Reads the backup that the operation names, or all finished ones. */
@@ -45,10 +45,10 @@ static int read_backups(struct volume_job *j, struct saved_backups *out)
 		if (out->shelf.off_site && wanted && !cstr_eq(wanted, *ids))
 			continue;
 		int rc = shelf_read(&out->shelf, *ids, &out->rows[out->count]);
-		if (rc == E_IO && is_spare(j, out))
-			rc = E_CORRUPT;
+		if (rc == E_IO && out->shelf.off_site)
+			rc = read_again(&out->shelf, *ids, &out->rows[out->count]);
 		if (rc == E_CORRUPT)
-			leader_say(j, "Skipped: %s", j->err.text);
+			leader_say(j, "Skipped the backup %s: %s", *ids, j->err.text);
 		else if (rc != 0 && rc != E_NOTFOUND)
 			return rc;
 		out->damaged +=
@@ -76,10 +76,11 @@ int saved_need(struct volume_job *j, struct saved_backups *out)
 {
 	if (read_backups(j, out) != 0)
 		return j->err.code;
-	if (out->damaged > 0)
+	if (out->damaged > 0 && !(saved_is_recovery(j) && out->count > 0))
 		return err_set(&j->err, E_CORRUPT,
-			       "the backup in %s is damaged; give the id of another one",
-			       shelf_name(&out->shelf));
+			       "the backup in %s is damaged; give the id of another one%s%s",
+			       shelf_name(&out->shelf), out->count > 0 ? ", as in --backup " : "",
+			       out->count > 0 ? out->rows->id : "");
 	if (out->count == 0)
 		return err_set(&j->err, E_NOTFOUND, "there is no such backup in %s; %s",
 			       shelf_name(&out->shelf),

@@ -13,7 +13,16 @@ struct saved_backups {
 	struct recalled_volume *snapshots; /* for a restore to a time */
 };
 
-/* Reads the backup that the operation names, or all finished ones. Fails if there is none. */
+/* Whether the operation is a step of `dcos backup recover`. */
+static inline bool saved_is_recovery(const struct volume_job *j)
+{
+	return j->operation->abandon && j->recovered_us != 0;
+}
+
+/*
+ * Reads the backup that the operation names, or all finished ones. Fails if there is none, or if the
+ * newest is damaged; a recovery then goes on with the others.
+ */
 int saved_need(struct volume_job *j, struct saved_backups *out);
 /* What to do if the store lacks a backup: `usual`, unless the schedule has had another store. */
 const char *saved_advise_store(const struct shelf *shelf, const char *usual);

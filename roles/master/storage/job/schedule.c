@@ -26,7 +26,7 @@ int schedule_load(struct volume_job *j, const char *key, const pb_msgdesc_t *fie
 				 &j->err);
 }
 
-static int put_value(struct volume_job *j, const char *key, struct str value)
+int schedule_put(struct volume_job *j, const char *key, struct str value)
 {
 	keyval_Answer answer;
 	keyval_Op put = { .key = (char *)key, .value = pb_bytes_put(j->arena, value) };
@@ -41,7 +41,7 @@ int schedule_store(struct volume_job *j, const char *key, const pb_msgdesc_t *fi
 	AUTO_BUF struct buf value = BUF_INIT;
 	if (pb_write(fields, msg, &value, &j->err) != 0)
 		return j->err.code;
-	return put_value(j, key, buf_view(&value));
+	return schedule_put(j, key, buf_view(&value));
 }
 
 static int derive_key(struct volume_job *j, uint8_t key[SEAL_KEY_BYTES])
@@ -184,8 +184,9 @@ int schedule_set(struct volume_job *j)
 	volume_Schedule *s = &shelf.schedule;
 	if (shelf_open(j, &shelf) != 0)
 		return j->err.code;
-	const volume_Schedule former = { .store = s->store };
 	const bool ends_recovery = o->force && s->recovered_us != j->recovered_us;
+	const volume_Schedule former = { .store = ends_recovery && s->restic ? STORE_OFF_SITE
+									     : s->store };
 	if (locate_store(&shelf, o->store != NULL) != 0 || seal_secrets(j, s) != 0)
 		return j->err.code;
 	if (o->cron || !s->cron)
@@ -213,7 +214,7 @@ int schedule_set(struct volume_job *j)
 	off_site_introduce(&shelf);
 	/* A proof would keep an upgraded cluster from reverting, although no script has changed. */
 	if (!former.store && (o->weekly_proofs || cluster_id_level(j->cluster_id) >= PROOFS_LEVEL))
-		return put_value(
+		return schedule_put(
 			j, PROOFS_KEY_WEEKLY,
 			str_of(arena_printf(j->arena, "%lld", (long long)(s->since_us / SEC))));
 	return former.store && !shelf.scheduled ? note_new_store(&shelf, &former) : 0;

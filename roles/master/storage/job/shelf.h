@@ -81,6 +81,8 @@ int off_site_environment(const struct shelf *s, volume_Ask *ask);
 void off_site_introduce(const struct shelf *s);
 /* Once the servers from before a recovery are gone: removes their locks. Cannot fail. */
 void off_site_succeed(const struct shelf *s);
+/* Lets an empty store list the backups of its repository, as after a recovery. Cannot fail. */
+void off_site_copy_lists(const struct shelf *s);
 /* Lets the next upload create a repository. */
 int off_site_forget_repository(struct volume_job *j);
 /* Makes the shelf read from the schedule's repository, through a node that has restic. */
@@ -90,6 +92,7 @@ void off_site_take_list(struct off_site *o, struct arena *a, char **lines, size_
 char *off_site_snapshot(const struct off_site *o, const char *backup);
 
 /* ---- schedule.c ---- */
+int schedule_put(struct volume_job *j, const char *key, struct str value);
 /* Read and write a VOLUME_KEY_…. A missing key leaves *out as it is. */
 int schedule_load(struct volume_job *j, const char *key, const pb_msgdesc_t *fields, void *out);
 int schedule_store(struct volume_job *j, const char *key, const pb_msgdesc_t *fields,
