@@ -52,11 +52,13 @@ bool dns_onward_find(const struct sock_addr *server, struct sock_addr *out)
 		return false;
 	for (int64_t end_us = time_now_us() + WATCH_US, left_us;
 	     (left_us = end_us - time_now_us()) > 0;) {
-		(void)poll(&(struct pollfd){ .fd = tap, .events = POLLIN }, 1, (int)(left_us / MSEC));
+		(void)poll(&(struct pollfd){ .fd = tap, .events = POLLIN }, 1,
+			   (int)(left_us / MSEC));
 		const ssize_t n = recv(tap, packet, sizeof(packet), MSG_DONTWAIT);
 		struct sock_addr next;
 		if (n > 0 &&
-		    repeats_question(str_n(packet, (size_t)n), str_n((const char *)query, len), &next) &&
+		    repeats_question(str_n(packet, (size_t)n), str_n((const char *)query, len),
+				     &next) &&
 		    sock_addr_ip4(&next) != sock_addr_ip4(server)) {
 			*out = next;
 			return true;

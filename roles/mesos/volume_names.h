@@ -18,8 +18,10 @@
 #define VOLUME_ROLE          "dcos_volumes"  /* of the persistent volumes that named ones have */
 #define VOLUME_DUMP_LABEL    "DCOS_DUMP"     /* a shell command that prints the app's data */
 #define VOLUME_RESTORE_LABEL "DCOS_DUMP_RESTORE" /* one that reads them */
-#define VOLUME_TRASH_US      WEEK
-#define VOLUME_LEASE_US      (20 * SEC) /* see roles/master/storage/lessor.c */
+#define IMAGE_VOLUME_ENDING                                                                        \
+	".image" /* after an app's id, it names the volume for its image's VOLUMEs */
+#define VOLUME_TRASH_US WEEK
+#define VOLUME_LEASE_US (20 * SEC) /* see roles/master/storage/lessor.c */
 
 #define VOLUME_DIR_NAMED    "cluster/"
 #define VOLUME_DIR_DOCKER   "named/"

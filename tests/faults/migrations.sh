@@ -103,6 +103,7 @@ test_another_collation_version_fails_the_trial() {
 	said 'Trial failed'
 	grep -oP '`\K(REINDEX|ALTER)[^`]*' "$WORK/said" >remedy
 	up
+	said 'the database db/words has another collation version'
 	while read -r line; do PGDATABASE=words eventually 10 sql "$line"; done <remedy
 	sql_is "SELECT datcollversion FROM pg_database WHERE datname = 'words'" 9.99
 }

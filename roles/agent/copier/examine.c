@@ -51,19 +51,34 @@ static bool is_recoverable(const struct examination *x, const char *marker)
 	       faccessat(dir, "recovery.signal", F_OK, 0) != 0;
 }
 
+static bool has_been_database(const struct examination *x, const char *path)
+{
+	for (size_t i = 0; i < x->work->databases_count; i++)
+		if (cstr_eq(x->work->databases[i], path))
+			return true;
+	return false;
+}
+
 static int examine_entry(void *arg, struct walk_entry *entry, struct err *e UNUSED)
 {
 	struct examination *x = arg;
 	if (!S_ISREG(entry->st.st_mode))
 		return 0;
 	x->result.files++;
+	const char *path = entry->record.path + strlen("./");
 	const struct database_engine *engine = engine_of(entry);
+	const bool is_ruined = !engine && has_been_database(x, path);
+	engine = is_ruined ? &database_engines[ENGINE_SQLITE] : engine;
 	if (!engine || x->result.findings_count == FINDINGS_MAX)
 		return 0;
 	volume_Finding *f = &x->result.findings[x->result.findings_count++];
 	*f = (volume_Finding){ .kind = (char *)engine->name,
-			       .path = arena_strdup(x->arena, entry->record.path + strlen("./")) };
-	if (x->result.findings_count == FINDINGS_MAX)
+			       .path = arena_strdup(x->arena, path),
+			       .state = is_ruined ? volume_Finding_State_DAMAGED
+						  : volume_Finding_State_UNCHECKED };
+	if (is_ruined)
+		f->reason = "the file is no database any more";
+	else if (x->result.findings_count == FINDINGS_MAX)
 		f->reason =
 			"the volume has too many databases, so those that follow are left out too";
 	else if (engine == &database_engines[ENGINE_SQLITE])

@@ -43,19 +43,29 @@ const char *newer_code_service(const struct release *now, const struct release *
 	return NULL;
 }
 
+/* A volume with a `name:` belongs to the project of its first user. */
+static yyjson_val *find_project(struct cli *c, struct arena *a, struct str name)
+{
+	AUTO_ANSWER struct answer volumes = { 0 };
+	yyjson_val *project = read_project(c, a, name);
+	if (!project && str_rfind(name, '/') <= 0 &&
+	    cli_volumes_get(c, arena_str(a, name), &volumes, &(struct err){ 0 }) == 0)
+		name = str_of(json_str(answer_json(&volumes), "volumes.0.users.0", ""));
+	if (!project && str_rfind(name, '/') > 0)
+		project = read_project(c, a, str_head(name, (size_t)str_rfind(name, '/')));
+	return project;
+}
+
 void newer_code_warn(struct cli *c, const volume_Operation *restore)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct str name = str_of(restore->volume);
 	char when[32];
-	if (name.len == 0 || restore->to)
-		return;
-	yyjson_val *project = read_project(c, &a, name);
-	if (!project && str_rfind(name, '/') > 0)
-		project = read_project(c, &a, str_head(name, (size_t)str_rfind(name, '/')));
+	yyjson_val *project = name.len > 0 && !restore->to ? find_project(c, &a, name) : NULL;
 	if (!project)
 		return;
-	time_iso(restored_us(c, restore), when);
+	const int64_t unix_us = restored_us(c, restore);
+	time_iso(unix_us, when);
 	const struct project_record *record = project_record_read(&a, project);
 	const struct release *now = project_record_find(record, json_int(project, "current", 0));
 	const struct release *then = project_record_find(
@@ -69,4 +79,17 @@ void newer_code_warn(struct cli *c, const volume_Operation *restore)
 			      "`%s stop` before the restore, and `%s rollback %lld` after it\n",
 			      (long long)then->number, service, command, command,
 			      (long long)then->number);
+	else if (now && then && now != then)
+		(void)fprintf(
+			stderr,
+			"That data is of release %lld. Release %lld runs, with the same images; "
+			"to return its files and settings too, run `%s rollback %lld`\n",
+			(long long)then->number, (long long)now->number, command,
+			(long long)then->number);
+	else if (now && !then && unix_us != 0)
+		(void)fprintf(
+			stderr,
+			"Warning: no kept release was at rest at %.19sZ, so that data may not fit "
+			"release %lld; see `%s releases`\n",
+			when, (long long)now->number, command);
 }

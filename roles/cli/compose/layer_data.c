@@ -15,9 +15,10 @@
 #include "roles/runtime/container/stray_database.h"
 #include "roles/runtime/host/dir_tree.h"
 
-#define SEARCH_US    (5 * SEC) /* a container that hangs must not hold up its repair */
-#define TIMEOUTS_MAX 2         /* a whole server may hang */
-#define SCRATCH      "/tmp"
+#define SEARCH_US       (5 * SEC) /* a container that hangs must not hold up its repair */
+#define TIMEOUTS_MAX    2         /* a whole server may hang */
+#define COPIES_MAX      4
+#define SCRATCH         "/tmp"
 #define LINE_OF_WORKDIR 2 /* in the search's answer */
 
 /* The search enters no mounted directory, but sees a file that is mounted by itself. */
@@ -27,6 +28,20 @@ static bool is_mounted(struct project *p, const struct dom *app, const char *pat
 		if (cstr_eq(compose_path(&p->compose, "/", dom_text(mount, "containerPath", "")),
 			    path))
 			return true;
+	return false;
+}
+
+/* A container that has ended has no files to lose. */
+static bool still_runs(struct project *p, const struct service_instance *one)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *path =
+		client_path(COMPOSE_MARATHON "/v2/apps", json_str(one->app, "id", ""), "/tasks");
+	if (client_get(p->cli, path, &a, &(struct err){ 0 }) != 0)
+		return true;
+	dom_each(dom_json_read(&p->facts, json_at(answer_json(&a), "tasks")), task)
+		if (cstr_eq(dom_text(task, "id", ""), json_str(one->task, "id", NULL)))
+			return cstr_eq(dom_text(task, "state", ""), "TASK_RUNNING");
 	return false;
 }
 
@@ -40,7 +55,7 @@ struct dom *layer_data_find(struct project *p, const struct service_instance *on
 	p->cli->timeout_us = SEARCH_US;
 	const int rc = one->number == 1 ? instances_run_tool(p, one, &call, &text, why) : 0;
 	p->cli->timeout_us = usual_us;
-	if (rc != E_TIMEOUT && rc != E_DENIED) /* a container that has ended has no files to lose */
+	if (rc == 0 || (rc != E_TIMEOUT && rc != E_DENIED && !still_runs(p, one)))
 		*why = (struct err){ 0 };
 	const struct dom *app = dom_json_read(&p->facts, one->app);
 	struct dom *paths = dom_new(&p->facts, DOM_LIST);
@@ -147,7 +162,8 @@ static int put_in_trash(struct project *p, const struct service_instance *one,
 		return err_set(e, E_CONFLICT, "the volume %s exists", volume);
 	if (!mkdtemp(directory))
 		return err_sys(e, "create a directory in " SCRATCH);
-	const bool failed = open_scratch(&fd, e) || pack_databases(p, one, paths, directory, fd, e) ||
+	const bool failed = open_scratch(&fd, e) ||
+			    pack_databases(p, one, paths, directory, fd, e) ||
 			    import(p, one, volume, fd, e) || operate(p, removal, -1, e);
 	(void)dir_tree_remove(directory, &(struct err){ 0 });
 	return failed ? e->code : 0;
@@ -183,11 +199,44 @@ static const char *volume_of(struct project *p, const struct service_instance *o
 	return dom_find(declared, "driver_opts") ? NULL : compose_volume_name(c, &p->to, declared);
 }
 
+static bool have_same_bytes(int a, int b)
+{
+	char of_a[16 * KIB], of_b[sizeof(of_a)];
+	for (off_t at = 0;;) {
+		const ssize_t n = pread(a, of_a, sizeof(of_a), at);
+		if (n < 0 || pread(b, of_b, sizeof(of_b), at) != n ||
+		    memcmp(of_a, of_b, (size_t)n) != 0)
+			return false;
+		if (n == 0)
+			return true;
+		at += n;
+	}
+}
+
+/* The service keeps running, so only two equal copies show that no write has torn them. */
+static int fetch_at_rest(struct project *p, const struct service_instance *one, const char *path,
+			 int *out_fd, bool *out_is_torn, struct err *e)
+{
+	if (fetch(p, one, path, out_fd, e) != 0)
+		return e->code;
+	for (int attempt = 0; attempt < COPIES_MAX; attempt++) {
+		AUTO_FD int earlier = MOVE_FD(*out_fd);
+		if (fetch(p, one, path, out_fd, e) != 0)
+			return e->code;
+		if (have_same_bytes(earlier, *out_fd))
+			return 0;
+	}
+	*out_is_torn = true;
+	return 0;
+}
+
 static int take_over(struct project *p, const struct service_instance *one, const char *directory,
 		     const char *volume, struct err *e)
 {
 	AUTO_FD int fd = -1;
-	if (fetch(p, one, arena_printf(&p->facts, "%s/.", directory), &fd, e) != 0 ||
+	bool may_be_torn = false;
+	if (fetch_at_rest(p, one, arena_printf(&p->facts, "%s/.", directory), &fd, &may_be_torn,
+			  e) != 0 ||
 	    import(p, one, volume, fd, e) != 0)
 		return err_set(e, e->code,
 			       "nothing was deployed, as the database in %.100s of %s cannot be "
@@ -196,8 +245,10 @@ static int take_over(struct project *p, const struct service_instance *one, cons
 			       directory, one->service, arena_strdup(&p->facts, e->text));
 	compose_warn(&p->compose, NULL,
 		     "the new volume %s has taken over %s of %s, with its database; what the old "
-		     "container writes from now on is lost",
-		     volume, directory, one->service);
+		     "container writes from now on is lost%s",
+		     volume, directory, one->service,
+		     may_be_torn ? ". The service wrote during the copy, so check the database"
+				 : "");
 	return 0;
 }
 
@@ -242,6 +293,12 @@ static int fill_volumes(struct project *p, const struct service_instance *one, s
 	dom_each(paths, path) {
 		const struct dom *mount = new_mount(p, one->service, path->text);
 		const char *volume = volume_of(p, one, mount);
+		if (volume && compose_has_volume(&p->to, volume))
+			compose_warn(
+				&p->compose, NULL,
+				"the volume %s exists already, so %s starts on that volume's data, "
+				"without the rows of %s",
+				volume, one->service, path->text);
 		if (!volume || compose_has_volume(&p->to, volume))
 			continue;
 		if (dom_lists(filled, volume) ||
@@ -255,22 +312,30 @@ static int fill_volumes(struct project *p, const struct service_instance *one, s
 	return 0;
 }
 
-static int guard(struct project *p, const struct dom *order, const struct service_instance *one,
-		 struct dom *paths, struct err *e)
+/* A volume that exists may be of a release that has failed after its takeover. */
+static int check_strictly(struct project *p, const struct service_instance *one,
+			  const struct dom *paths, struct err *e)
 {
-	dom_each(is_refused(p, order) ? paths : NULL, path)
-		if (!volume_of(p, one, new_mount(p, one->service, path->text)))
+	dom_each(paths, path) {
+		const char *volume = volume_of(p, one, new_mount(p, one->service, path->text));
+		if (!volume)
+			return err_set(e, E_CONFLICT,
+				       "the project is strict, and this release would discard the "
+				       "database %.200s "
+				       "of %s, which is in no volume; mount a new named volume at "
+				       "its directory, "
+				       "list the path in the service's label " DATA_LIST_LABEL
+				       ", add --yes, or push with -o force",
+				       path->text, one->service);
+		if (compose_has_volume(&p->to, volume))
 			return err_set(
 				e, E_CONFLICT,
-				"the project is strict, and this release would discard the database %.200s "
-				"of %s, which is in no volume; mount a new named volume at its directory, "
-				"list the path in the service's label " DATA_LIST_LABEL
-				", add --yes, or push with -o force",
-				path->text, one->service);
-	if (fill_volumes(p, one, paths, e) != 0)
-		return e->code;
-	if (paths->first)
-		discard(p, one, paths);
+				"the project is strict, and %s would start on the existing volume "
+				"%s, without "
+				"its database %.100s; for a new volume that takes it over, run "
+				"`dcos volume remove %s`, or else add --yes, or push with -o force",
+				one->service, volume, path->text, volume);
+	}
 	return 0;
 }
 
@@ -290,9 +355,16 @@ bool layer_data_may_be_lost(const struct project *p, const struct dom *order)
 	       (!dom_true(p->stand_ins, "isDockerfile") || dom_at(order, "inherited.volumes"));
 }
 
-static int guard_replaced(struct project *p, const struct dom *order, yyjson_val *plan,
-			  struct err *e)
+/* The databases of a service that the release replaces. */
+struct layer_finding {
+	struct layer_finding *next;
+	const struct service_instance *one;
+	struct dom *paths;
+};
+
+static struct layer_finding *search_replaced(struct project *p, yyjson_val *plan)
 {
+	struct layer_finding *first = NULL, **end = &first;
 	struct dom *named = p->named;
 	p->named = dom_new(&p->facts, DOM_LIST); /* the plan may replace other services too */
 	const struct service_instance *one = instances_running(p);
@@ -303,11 +375,31 @@ static int guard_replaced(struct project *p, const struct dom *order, yyjson_val
 			continue;
 		struct dom *paths = timeouts < TIMEOUTS_MAX ? layer_data_find(p, one, &why) : NULL;
 		timeouts += why.code == E_TIMEOUT;
-		if (why.code != 0)
+		if (why.code != 0) {
 			compose_warn(&p->compose, NULL, "%s was not searched for a database: %s",
 				     one->service, why.text);
-		else if (guard(p, order, one, paths, e) != 0)
+			continue;
+		}
+		*end = arena_new(&p->facts, struct layer_finding);
+		**end = (struct layer_finding){ .one = one, .paths = paths };
+		end = &(*end)->next;
+	}
+	return first;
+}
+
+/* All refusals come first, since a volume that has been filled grows stale. */
+static int guard_replaced(struct project *p, const struct dom *order, yyjson_val *plan,
+			  struct err *e)
+{
+	const struct layer_finding *all = search_replaced(p, plan);
+	for (const struct layer_finding *f = all; f && is_refused(p, order); f = f->next)
+		if (check_strictly(p, f->one, f->paths, e) != 0)
 			return e->code;
+	for (const struct layer_finding *f = all; f && !p->cli->interrupted; f = f->next) {
+		if (fill_volumes(p, f->one, f->paths, e) != 0)
+			return e->code;
+		if (f->paths->first)
+			discard(p, f->one, f->paths);
 	}
 	return p->cli->interrupted ? err_set(e, E_CONFLICT, "nothing was deployed") : 0;
 }

@@ -4,7 +4,7 @@
 
 #include "roles/cli/compose/instances.h"
 
-/* Lists the paths of those that the instance has written. A timeout or a refusal sets `why`. */
+/* Lists the paths of those that the instance has written. A search that fails sets `why`. */
 struct dom *layer_data_find(struct project *p, const struct service_instance *one, struct err *why);
 /* Whether a release of this order needs the guard. */
 bool layer_data_may_be_lost(const struct project *p, const struct dom *order);

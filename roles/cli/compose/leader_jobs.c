@@ -43,6 +43,16 @@ static int job_unblock(struct project *p, struct dom *input UNUSED, struct dom *
 	return 0;
 }
 
+/* -> {warnings} */
+static int job_collations(struct project *p, struct dom *input UNUSED, struct dom *result,
+			  struct err *e)
+{
+	if (project_fetch(p, e) != 0)
+		return e->code;
+	dom_put(result, "warnings", schemas_warn_of_collations(p));
+	return 0;
+}
+
 /* -> {images} */
 static int job_check(struct project *p, struct dom *logins, struct dom *result,
 		     struct err *e UNUSED)
@@ -65,8 +75,8 @@ static int job_search(struct project *p, struct dom *order, struct dom *result, 
 	if (((dom_find(order, "edit") || dom_find(order, "source")) &&
 	     deployed_load_order(p, order, &why) != 0) ||
 	    !layer_data_may_be_lost(p, order) ||
-	    client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(order), NULL,
-			&dry, &why) != 0)
+	    client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(order),
+			NULL, &dry, &why) != 0)
 		return 0; /* the release itself reports a fault of the files */
 	const struct dom *earlier = p->compose.notes->last;
 	p->cli->flags.force = dom_true(order, "force");
@@ -207,11 +217,17 @@ static const struct leader_job {
 	int (*run)(struct project *p, struct dom *input, struct dom *result, struct err *e);
 	bool needs_root; /* for the agent's mirrors; each request to a registry gives root up */
 } jobs[] = {
-	{ "check", job_check, true },    { "discard", job_discard, false },
-	{ "memory", job_memory, false }, { "schemas", job_schemas, false },
-	{ "try", job_try, false },       { "unblock", job_unblock, false },
-	{ "update", job_update, false }, { "logins", database_logins_job, false },
-	{ "wal", saved_wal_job, false }, { "search", job_search, false },
+	{ "check", job_check, true },
+	{ "discard", job_discard, false },
+	{ "memory", job_memory, false },
+	{ "schemas", job_schemas, false },
+	{ "try", job_try, false },
+	{ "unblock", job_unblock, false },
+	{ "update", job_update, false },
+	{ "logins", database_logins_job, false },
+	{ "wal", saved_wal_job, false },
+	{ "search", job_search, false },
+	{ "collations", job_collations, false },
 };
 
 static int confine(const struct leader_job *job, struct err *e)

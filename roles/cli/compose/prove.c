@@ -44,6 +44,8 @@ struct proved_backup {
 	const char *id;
 	char time[32];
 	const struct dom *volumes, *previous; /* previous: those of the backup before, or NULL */
+	struct dom *read;      /* the ids of the volumes on which a copy has started */
+	bool is_state_unknown; /* the state off site was not judged */
 	const char *lacking_image;
 	int64_t state_bytes;
 	bool is_off_site, has_vanished; /* the second: a newer backup was there */
@@ -280,7 +282,8 @@ static bool is_recorded(const struct cli_flags *f)
 	return !f->backup && !f->backup_store;
 }
 
-static bool compare_with_last_pass(struct project_trial *t, struct dom *contents)
+static bool compare_with_last_pass(struct project_trial *t, const struct proved_backup *b,
+				   struct dom *contents)
 {
 	AUTO_ANSWER struct answer last = { 0 };
 	const char *id = t->original->to.group;
@@ -288,17 +291,19 @@ static bool compare_with_last_pass(struct project_trial *t, struct dom *contents
 	struct err e = { 0 };
 	if (client_call(t->copy.cli, GET, path, NULL, (const int[]){ 404, 0 }, &last, &e) != 0)
 		return trial_give_up(t, &e);
-	const struct dom *passed =
-		is_recorded(&t->flags) ? dom_json_read(t->arena, answer_json(&last)) : NULL;
+	const struct dom *passed = dom_json_read(t->arena, answer_json(&last));
+	const bool is_older =
+		!is_recorded(&t->flags) && strcmp(b->id, dom_text(passed, "backup", "")) < 0;
+	const struct dom *before = is_older || t->flags.force ? NULL : dom_find(passed, "contents");
 	const char *when =
 		arena_printf(t->arena, "in the backup %s", dom_text(passed, "backup", ""));
 	const char *advice = arena_printf(t->arena,
 					  "restore an earlier backup, or if that is meant, run "
 					  "`dcos backup prove %s --accept-loss`",
 					  id);
-	return trial_data_count(t, contents) &&
-	       trial_data_compare(t, t->flags.force ? contents : dom_find(passed, "contents"),
-				  contents, when, advice);
+	return trial_data_count(t, &t->copy, before, contents) &&
+	       trial_data_compare(t, t->flags.force ? contents : before, contents, when, advice) &&
+	       (before || t->flags.force || trial_data_check_empty(t, contents, PROVE_ANEW));
 }
 
 static int store_pass(const struct project_trial *t, const struct proved_backup *b,
@@ -393,7 +398,20 @@ static bool uses_any(struct project *p, const struct dom *volumes)
 	return false;
 }
 
-/* `counts` is indexed by the verdict. A project without services or volumes gets none. */
+/* A backup has nothing of a project whose data is in no volume. */
+static int judge_without_volumes(struct project *p, const struct proved_backup *b,
+				 const char *left_out, size_t *counts, struct err *e)
+{
+	const struct project_trial t = { .original = p,
+					 .arena = &p->facts,
+					 .verdict = TRIAL_NOT_JUDGED };
+	trial_say("Proof of %s not judged: no backup has %s; " TRIAL_DATA_ADVICE, p->to.group,
+		  left_out);
+	counts[t.verdict]++;
+	return is_recorded(&p->cli->flags) ? store_verdict(&t, b, false, e) : 0;
+}
+
+/* `counts` is indexed by the verdict. A project without data gets none. */
 static int prove_project(struct cli *c, const struct dom *listed, const struct proved_backup *b,
 			 size_t *counts, struct err *e)
 {
@@ -414,15 +432,21 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	}
 	if (project_open_stored(&p, c, false, e) != 0 || project_survey(&p, e) != 0)
 		return e->code;
-	if (!uses_any(&p, b->volumes) && !uses_any(&p, dom_json_read(&p.facts, p.to.volumes)))
-		return since && !is_off ? put_now(c, PROOFS_KEY_SINCE, id, e) : 0;
-	const char *group = arena_printf(&p.facts, PROOFS_GROUP "%s", parent);
 	const char *left_out = data_list_left_out(&p.facts, trial_data_list(&p), data_is_in_clones);
+	if (!uses_any(&p, b->volumes) && !uses_any(&p, dom_json_read(&p.facts, p.to.volumes))) {
+		if (left_out && !c->flags.abandon_volumes)
+			return judge_without_volumes(&p, b, left_out, counts, e);
+		return since && !is_off ? put_now(c, PROOFS_KEY_SINCE, id, e) : 0;
+	}
+	const char *group = arena_printf(&p.facts, PROOFS_GROUP "%s", parent);
 	struct dom *contents = dom_new(&p.facts, DOM_MAP);
 	const bool may_start = trial_open(&t, &p, group) && check_room_and_logs(&t, b);
 	const bool has_started = may_start && start_on_backup(&t, b);
+	dom_each(has_started ? b->volumes : NULL, volume)
+		if (is_used(&p, volume))
+			dom_put_text(b->read, NULL, dom_text(volume, "id", ""));
 	if (has_started && check_images(&t) && check_databases(&t, b) &&
-	    compare_with_last_pass(&t, contents) && test)
+	    compare_with_last_pass(&t, b, contents) && test)
 		(void)trial_run_test(&t, test, NULL);
 	if (t.verdict == TRIAL_PASSED && b->lacking_image) /* it may be another project's */
 		(void)trial_stop(&t, TRIAL_NOT_JUDGED, "%s", b->lacking_image);
@@ -436,7 +460,7 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 				 "a sealed copy does not start on today's data either: %s",
 				 t.reason);
 	trial_say("Proof of %s %s%s%s", id, verdict_names[t.verdict], t.reason ? ": " : "",
-		  t.reason ? t.reason : "");
+		  t.reason ? t.reason : trial_data_unchecked(contents));
 	if (t.verdict == TRIAL_NOT_JUDGED && !c->interrupted && release_of(&p, b) != 0 &&
 	    is_of_earlier_release(&p, b))
 		trial_say("The project has changed since this backup; " PROVE_ANEW);
@@ -445,7 +469,8 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 		return 0;
 	if (has_good_volumes && !c->interrupted && store_pass(&t, b, contents, e) != 0)
 		return e->code;
-	if (!is_off && t.verdict == TRIAL_PASSED && put_now(c, PROOFS_KEY_SINCE, id, e) != 0)
+	if (!is_off && t.verdict == TRIAL_PASSED && !b->is_state_unknown &&
+	    put_now(c, PROOFS_KEY_SINCE, id, e) != 0)
 		return e->code;
 	return store_verdict(&t, b, has_good_volumes, e);
 }
@@ -496,6 +521,31 @@ static int check_recovery(struct cli *c, const struct proved_backup *b, size_t *
 	/* That leader would accept the operation, and read nothing. */
 	trial_say("The cluster's state is not checked, as the leading master is older than 0.6.0");
 	return 0;
+}
+
+/* The volumes of other apps, and of projects without a proof, are only read. */
+static int check_other_volumes(struct cli *c, const struct proved_backup *b, size_t *counts,
+			       struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct err why = { 0 };
+	volume_Operation o = { .type = volume_Operation_Type_BACKUP_PROVE,
+			       .store = STORE_OFF_SITE,
+			       .backup = (char *)b->id,
+			       .sources = arena_array(b->read->arena, char *,
+						      b->volumes ? b->volumes->count + 1 : 1) };
+	dom_each(b->volumes, volume)
+		if (!dom_lists(b->read, dom_text(volume, "id", "")))
+			o.sources[o.sources_count++] = (char *)dom_text(volume, "id", "");
+	if (o.sources_count == 0 || cli_volumes_run(c, &o, -1, &a, &why) == 0)
+		return 0;
+	const bool is_damaged = json_bool(answer_json(&a), "damaged", false);
+	const enum trial_verdict verdict = is_damaged ? TRIAL_FAILED : TRIAL_NOT_JUDGED;
+	trial_say("Proof of the other volumes %s: %s", verdict_names[verdict], why.text);
+	counts[verdict]++;
+	return is_damaged && is_recorded(&c->flags)
+		       ? put_key(c, PROOFS_KEY_DAMAGE, NULL, why.text, e)
+		       : 0;
 }
 
 /* ---- the command ---- */
@@ -628,6 +678,10 @@ static int cmd_prove(struct cli *c, struct err *e)
 	    check_recovery(c, &backup, counts, e) != 0 ||
 	    client_get(c, COMPOSE_API "/projects?brief=true", &projects, e) != 0)
 		return e->code;
+	const bool has_good_state =
+		counts[TRIAL_PASSED] > 0; /* counted only if no project is named */
+	backup.is_state_unknown = counts[TRIAL_NOT_JUDGED] > 0;
+	backup.read = dom_new(&a, DOM_LIST);
 	dom_each(dom_json_read(&a, json_at(answer_json(&projects), "projects")), listed) {
 		struct err why = { 0 };
 		if (!is_meant(c, listed) || prove_project(c, listed, &backup, counts, &why) == 0)
@@ -637,6 +691,8 @@ static int cmd_prove(struct cli *c, struct err *e)
 		trial_say("No verdict on %s was stored: %s", dom_text(listed, "id", ""), why.text);
 		counts[TRIAL_NOT_JUDGED]++;
 	}
+	if (has_good_state && check_other_volumes(c, &backup, counts, e) != 0)
+		return e->code;
 	if (c->argc == 0 && !c->flags.backup && !c->flags.backup_store && renew_week(c, e) != 0)
 		return e->code;
 	c->exit_code = counts[TRIAL_FAILED] + counts[TRIAL_NOT_JUDGED] > 0;

@@ -406,7 +406,8 @@ static int submit_guarded(struct release_watch *w, struct answer *out, struct er
 		if (out->status >= 400 || json_at(answer_json(out), "release"))
 			return 0;
 		goes_on_clear();
-		if (layer_data_guard(w->project, w->order, json_at(answer_json(out), "plan"), e) != 0)
+		if (layer_data_guard(w->project, w->order, json_at(answer_json(out), "plan"), e) !=
+		    0)
 			return e->code;
 		answer_fini(out);
 		*out = (struct answer){ 0 };

@@ -46,6 +46,11 @@ static const char unblock_query[] =
 	"WHERE NOT l.granted AND l.locktype = 'relation' AND l.mode IN ('AccessExclusiveLock', 'ShareRowExclusiveLock', 'ShareLock') "
 	"AND idle.state = 'idle in transaction' AND idle.state_change < now() - interval '10 s' "
 	"AND idle.client_addr <> waiter.client_addr";
+
+/* PostgreSQL records the version since 15; an older one refuses this query. */
+static const char stale_query[] =
+	"SELECT datname FROM pg_database WHERE datname = current_database() "
+	"AND datcollversion IS DISTINCT FROM pg_database_collation_actual_version(oid)";
 /* clang-format on */
 
 /* Returns NULL unless the database answers. */
@@ -70,6 +75,29 @@ struct dom *schemas_unblock(struct project *p)
 		    str_of(ask(p, one, DATABASE_POSTGRES, unblock_query)).len > 0)
 			dom_put_text(services, NULL, one->service);
 	return services;
+}
+
+struct dom *schemas_warn_of_collations(struct project *p)
+{
+	struct dom *warnings = dom_new(&p->facts, DOM_LIST);
+	for (const struct service_instance *one = instances_running(p); one; one = one->next) {
+		if (migrations_database_of(dom_json_read(&p->facts, one->app)) != DATABASE_POSTGRES)
+			continue;
+		for (struct str rest = str_of(ask(p, one, DATABASE_POSTGRES, stale_query));
+		     rest.len > 0;) {
+			const char *name = arena_str(&p->facts, str_cut(&rest, '\n'));
+			dom_put_text(warnings, NULL,
+				     arena_printf(&p->facts,
+						  "the database %s/%s has another collation "
+						  "version than its image, so indexes "
+						  "of text may be wrong; in that database, run "
+						  "`REINDEX DATABASE \"%s\"` and "
+						  "`ALTER DATABASE \"%s\" REFRESH COLLATION "
+						  "VERSION` with psql",
+						  one->service, name, name, name));
+		}
+	}
+	return warnings;
 }
 
 struct dom *schemas_read(struct project *p)

@@ -49,45 +49,56 @@ static void add_size(struct dom *row, struct database_size size)
 }
 
 /* A volume's SQLite files count together, since programs rename them, and keep queues beside them. */
-static void count_volume(struct project_trial *t, const char *name, struct dom *row)
+static void count_volume(struct project *p, const char *name, const struct dom *old,
+			 struct dom *row)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	const volume_Operation o = { .type = volume_Operation_Type_EXAMINE,
-				     .volume = (char *)name };
+	struct arena *arena = row->arena;
+	const struct dom *known = dom_find(old, "sqlite");
+	volume_Operation o = { .type = volume_Operation_Type_EXAMINE,
+			       .volume = (char *)name,
+			       .targets = arena_array(arena, char *, known ? known->count : 1) };
 	struct err e = { 0 };
-	if (cli_volumes_run(t->copy.cli, &o, -1, &a, &e) != 0) {
-		dom_put_text(row, "unchecked", arena_strdup(t->arena, e.text));
+	dom_each(known, file)
+		o.targets[o.targets_count++] = (char *)file->key;
+	if (cli_volumes_run(p->cli, &o, -1, &a, &e) != 0) {
+		dom_put_text(row, "unchecked", arena_strdup(arena, e.text));
 		return;
 	}
 	dom_put_number(row, "files", json_num(answer_json(&a), "files", 0));
-	dom_each(dom_json_read(t->arena, json_at(answer_json(&a), "findings")), f) {
-		const char *state = dom_text(f, "state", "");
+	dom_each(dom_json_read(arena, json_at(answer_json(&a), "findings")), f) {
+		const char *state = dom_text(f, "state", ""), *path = dom_text(f, "path", "");
 		if (!cstr_eq(dom_text(f, "kind", ""), database_engines[ENGINE_SQLITE].name))
 			continue;
-		if (cstr_eq(state, "INTACT"))
+		struct dom *file =
+			cstr_eq(state, "DAMAGED")
+				? NULL
+				: dom_open(dom_open(row, "sqlite", DOM_MAP), path, DOM_MAP);
+		if (cstr_eq(state, "INTACT")) {
 			add_size(row, size_of(f));
-		else
-			dom_put_text(row, cstr_eq(state, "DAMAGED") ? "damage" : "unchecked",
-				     arena_printf(t->arena, "the SQLite database %s: %s",
-						  dom_text(f, "path", ""),
+			add_size(file, size_of(f));
+		} else {
+			dom_put_text(row, file ? "unchecked" : "damage",
+				     arena_printf(arena, "the SQLite database %s: %s", path,
 						  dom_text(f, "reason", "")));
+		}
 	}
 }
 
-static bool count_server(struct project_trial *t, const struct service_instance *one,
-			 struct dom *out)
+static bool count_server(struct project_trial *t, struct project *p,
+			 const struct service_instance *one, struct dom *out)
 {
 	const struct database_engine *engine = NULL;
 	struct err e = { 0 };
 	const char *text = "";
-	if (!trial_find_engine(t, &t->copy, one, &engine))
+	if (!trial_find_engine(t, p, one, &engine))
 		return false;
 	if (!engine)
 		return true;
 	const struct tool_call shell = { .program = "/bin/sh",
 					 .words = { "-c", engine->count },
 					 .as_service = true };
-	if (instances_run_tool(&t->copy, one, &shell, &text, &e) != 0)
+	if (instances_run_tool(p, one, &shell, &text, &e) != 0)
 		dom_put_text(dom_open(out, arena_printf(t->arena, "the database %s", one->service),
 				      DOM_MAP),
 			     "unchecked", arena_strdup(t->arena, e.text));
@@ -105,21 +116,43 @@ static bool count_server(struct project_trial *t, const struct service_instance 
 	return true;
 }
 
-bool trial_data_count(struct project_trial *t, struct dom *out)
+bool trial_data_count(struct project_trial *t, struct project *p, const struct dom *before,
+		      struct dom *out)
 {
 	struct err e = { 0 };
-	if (project_survey(&t->copy, &e) != 0)
+	if (p == &t->copy && project_survey(p, &e) != 0)
 		return trial_give_up(t, &e);
-	for (const struct data_entry *d = list_mounted(&t->copy, t->arena); d; d = d->next)
-		if (d->place == DATA_OWN_VOLUME)
-			count_volume(t, d->name,
-				     dom_open(out,
-					      arena_printf(t->arena, "the volume %s",
-							   strrchr(d->name, '/') + 1),
-					      DOM_MAP));
-	for (const struct service_instance *one = instances_running(&t->copy); one; one = one->next)
-		if (one->number == 1 && !count_server(t, one, out))
+	for (const struct data_entry *d = list_mounted(p, t->arena); d; d = d->next) {
+		if (d->place != DATA_OWN_VOLUME)
+			continue;
+		const char *key =
+			arena_printf(t->arena, "the volume %s", strrchr(d->name, '/') + 1);
+		count_volume(p, d->name, dom_find(before, key), dom_open(out, key, DOM_MAP));
+	}
+	for (const struct service_instance *one = instances_running(p); one; one = one->next)
+		if (one->number == 1 && !count_server(t, p, one, out))
 			return false;
+	return true;
+}
+
+static bool is_empty_database(const struct dom *row)
+{
+	return dom_find(row, "filled") && size_of(row).filled == 0;
+}
+
+bool trial_data_check_empty(struct project_trial *t, const struct dom *now, const char *advice)
+{
+	struct dom *live = dom_new(t->arena, DOM_MAP);
+	bool has_empty = false;
+	dom_each(now, row)
+		has_empty |= is_empty_database(row);
+	if (has_empty && !trial_data_count(t, t->original, NULL, live))
+		return false;
+	dom_each(live, row)
+		if (size_of(row).filled > 0 && is_empty_database(dom_find(now, row->key)))
+			return trial_stop(t, TRIAL_NOT_JUDGED,
+					  "%s has rows, but had none at this backup; %s", row->key,
+					  advice);
 	return true;
 }
 
@@ -155,6 +188,25 @@ static void report(const struct dom *old, const struct dom *row)
 			  dom_find(row, "files") ? "SQLite " : "", (long long)size_of(row).filled);
 }
 
+/* A queue or a cache may empty, but that has one table, or keeps the list of its migrations. */
+static const char *find_emptied_file(const struct dom *old, const struct dom *row)
+{
+	dom_each(dom_find(old, "sqlite"), file)
+		if (size_of(file).filled > 1 &&
+		    is_empty_database(dom_find(dom_find(row, "sqlite"), file->key)))
+			return file->key;
+	return NULL;
+}
+
+const char *trial_data_unchecked(const struct dom *now)
+{
+	dom_each(now, row)
+		if (dom_find(row, "unchecked"))
+			return arena_printf(now->arena, "; %s was not checked (%s)", row->key,
+					    dom_text(row, "unchecked", ""));
+	return "";
+}
+
 bool trial_data_compare(struct project_trial *t, const struct dom *before, const struct dom *now,
 			const char *when, const char *advice)
 {
@@ -180,6 +232,14 @@ bool trial_data_compare(struct project_trial *t, const struct dom *before, const
 				old->key, (long long)size_of(row).rows, when,
 				(long long)size_of(old).rows, advice);
 		trial_say("  %s is gone, and had rows %s", old->key, when);
+	}
+	dom_each(before, old) {
+		const char *file = find_emptied_file(old, dom_find(now, old->key));
+		if (file)
+			return trial_stop(
+				t, TRIAL_FAILED,
+				"the SQLite database %s in %s had rows %s, and has none; %s", file,
+				old->key, when, advice);
 	}
 	return true;
 }

@@ -78,7 +78,7 @@ static bool start_running_release(struct update_trial *u)
 	    (!u->has_disk || trial_check_memory(t)) && trial_release(t, trial_first_order(t)) &&
 	    trial_check_services(t, 0) &&
 	    trial_ask_databases(t, &t->copy, collation_script, u->collations) &&
-	    trial_data_count(t, u->contents))
+	    trial_data_count(t, &t->copy, NULL, u->contents))
 		return true;
 	if (t->verdict == TRIAL_FAILED)
 		(void)trial_stop(t, TRIAL_NOT_JUDGED,
@@ -97,6 +97,7 @@ static bool update_copy(struct update_trial *u)
 	const int64_t start_us = loop_now_us(p->cli->loop);
 	for (size_t i = 0; i < ARRAY_LEN(of_original); i++)
 		dom_remove(order, dom_find(order, of_original[i]));
+	const struct dom *before = t->verdicts;
 	trial_say("Updating the copy");
 	if (!trial_release(t, order))
 		return false;
@@ -106,7 +107,7 @@ static bool update_copy(struct update_trial *u)
 		old_leader_expect_update(t, u->has_disk);
 	else
 		trial_say("  watching the services for %d s", (int)(WATCH_US / SEC));
-	return trial_check_services(t, WATCH_US) &&
+	return trial_check_services(t, WATCH_US) && trial_check_alike(t, before) &&
 	       pin_images(t, t->release, p->to.services, u->pins);
 }
 
@@ -114,9 +115,25 @@ static bool check_contents(struct update_trial *u)
 {
 	struct project_trial *t = &u->trial;
 	struct dom *now = dom_new(t->arena, DOM_MAP);
-	return trial_data_count(t, now) &&
+	return trial_data_count(t, &t->copy, u->contents, now) &&
 	       trial_data_compare(t, u->contents, now, "before the update",
 				  "if that is meant, deploy without a trial");
+}
+
+/* A new version that expects its data at another path begins an empty database there. */
+static bool check_no_new_database(struct update_trial *u, const struct data_entry *usual)
+{
+	struct project_trial *t = &u->trial;
+	for (const struct data_entry *d = usual; d; d = d->next)
+		if (d->place == DATA_LAYER)
+			return true;
+	for (const struct data_entry *d = trial_data_list(&t->copy); d; d = d->next)
+		if (d->place == DATA_LAYER)
+			return trial_stop(t, TRIAL_NOT_JUDGED,
+					  "the update has begun the database %s, which is in no "
+					  "volume; " TRIAL_DATA_ADVICE,
+					  d->name);
+	return true;
 }
 
 static bool check_collations(struct update_trial *u)
@@ -128,8 +145,12 @@ static bool check_collations(struct update_trial *u)
 		return false;
 	dom_each(now, database) {
 		const char *name = dom_text(database, "name", "");
-		if (!dom_true(database, "stale") ||
-		    dom_true(dom_find(u->collations, database->key), "stale"))
+		const bool was_stale = dom_true(dom_find(u->collations, database->key), "stale");
+		if (dom_true(database, "stale") && was_stale)
+			trial_say("  the collation version of the database %s was stale before the "
+				  "update too",
+				  database->key);
+		if (!dom_true(database, "stale") || was_stale)
 			continue;
 		buf_printf(&names, "%s%s", names.len > 0 ? " and of " : "", database->key);
 		buf_printf(&repairs,
@@ -234,10 +255,12 @@ static int judge(struct project *p, struct dom *order, bool has_disk, struct tri
 	if (project_release(p, order, true, e) != 0) /* a refusal should come before a long trial */
 		return e->code;
 
-	const char *left_out = data_list_left_out(&p->facts, trial_data_list(p), data_is_in_clones);
+	const struct data_entry *data = trial_data_list(p);
+	const char *left_out = data_list_left_out(&p->facts, data, data_is_in_clones);
 	if (trial_open(t, p, arena_printf(&p->facts, "%s-trial", p->to.group)) &&
 	    check_original_unchanged(&u) && start_running_release(&u) && update_copy(&u) &&
-	    check_contents(&u) && check_collations(&u) && (!test || run_test(&u, test)))
+	    check_contents(&u) && check_no_new_database(&u, data) && check_collations(&u) &&
+	    (!test || run_test(&u, test)))
 		report_way_back(&u);
 	trial_close(t);
 	if (t->verdict != TRIAL_PASSED || !check_original_unchanged(&u)) {
@@ -250,8 +273,8 @@ static int judge(struct project *p, struct dom *order, bool has_disk, struct tri
 	dom_each(u.pins, pin)
 		dom_put_text(dom_open(order, "images", DOM_MAP), pin->key, pin->text);
 	*out = (struct trial_outcome){ .verdict = TRIAL_PASSED };
-	trial_say("Trial passed%s%s", left_out ? ", but was tried without " : "",
-		  left_out ? left_out : "");
+	trial_say("Trial passed%s%s%s", left_out ? ", but was tried without " : "",
+		  left_out ? left_out : "", trial_data_unchecked(u.contents));
 	return 0;
 }
 

@@ -66,6 +66,16 @@ bool migrations_need_watch(const struct release_plan *p)
 	       migrations_are_possible(p) && runs_database(p);
 }
 
+bool migrations_replace_postgres(const struct release_plan *p)
+{
+	dom_each(p->apps, app)
+		if (migrations_database_of(app) == DATABASE_POSTGRES &&
+		    compose_find_app(&p->to, dom_text(app, "id", "")) &&
+		    plan_touches(p, dom_text(app, "id", ""), IMAGE))
+			return true;
+	return false;
+}
+
 bool migrations_have_priority(const struct release_input *in)
 {
 	return json_bool(in->order, "stopFirst", false) || points_are_asked_for(in);

@@ -12,6 +12,8 @@ enum database_kind migrations_database_of(const struct dom *app);
 bool migrations_are_possible(const struct release_plan *p);
 /* Whether the schemas are worth comparing if the plan fails. */
 bool migrations_need_watch(const struct release_plan *p);
+/* Whether a PostgreSQL gets another image. */
+bool migrations_replace_postgres(const struct release_plan *p);
 /* Whether the old version must give way to a migration: after a trial, or with saved data. */
 bool migrations_have_priority(const struct release_input *in);
 /* Lets the old version stop first where its locks could block a migration. Amends the plan. */

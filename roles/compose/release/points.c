@@ -277,7 +277,8 @@ static bool follows_trial(const struct release_plan *p)
 static bool is_saved(const struct release_plan *p, const struct data_entry *entry, bool copies)
 {
 	if (entry && entry->place == DATA_NAMED_VOLUME)
-		return !copies || plan_asks(p, "allData") || plan_asks(p, "onlyImages");
+		return !copies || follows_trial(p) || plan_asks(p, "allData") ||
+		       plan_asks(p, "onlyImages");
 	return entry && data_is_in_points(entry->place);
 }
 
@@ -314,7 +315,9 @@ static void choose_saved(struct release_plan *p)
 {
 	const bool is_asked = plan_asks(p, "saveData") || p->upgrades;
 	const bool copies = is_asked || points_are_asked_for(p->in);
-	if (!p->in->point || plan_asks(p, "withData") || (!is_asked && !migrations_are_possible(p)))
+	if (!p->in->point || plan_asks(p, "withData") ||
+	    (!is_asked && !migrations_are_possible(p) &&
+	     !(follows_trial(p) && yyjson_arr_size(p->changes) > 0)))
 		return;
 	p->point = new_point(p, copies);
 	if (copies || follows_trial(p))
@@ -368,7 +371,10 @@ struct plan_step *plan_save_point(struct release_plan *p)
 	dom_put_text(step->body, "kept_point", points_to_keep(p));
 	dom_put_bool(step->body, "no_pause", dom_true(p->point, "automatic") && !follows_trial(p));
 	step->is_optional = dom_true(p->point, "automatic");
-	step->advice = "Nothing was deployed; `up --no-save-data` deploys without a copy";
+	step->advice = json_at(p->in->order, "inherited")
+			       ? "Nothing was deployed; after `dcos compose save-data off`, a push "
+				 "deploys without a copy, as `up --no-save-data` does"
+			       : "Nothing was deployed; `up --no-save-data` deploys without a copy";
 	return step;
 }
 
@@ -472,23 +478,37 @@ static bool loses_data(struct release_plan *p, yyjson_val *app)
 	return false;
 }
 
+/* A package is reached at its virtual IP, whose name is its id without slashes. */
+static bool names_address(struct arena *a, yyjson_val *client, yyjson_val *package)
+{
+	AUTO_BUF struct buf host = BUF_INIT;
+	for (struct str rest = str_of(json_str(package, "id", "")); rest.len > 0;)
+		buf_str(&host, str_cut(&rest, '/'));
+	buf_puts(&host, ".marathon.l4lb.");
+	return strstr(dom_json_text(a, dom_json_read(a, client)), buf_cstr(&host));
+}
+
 void plan_warn_of_clients(struct release_plan *p, yyjson_val *all)
 {
 	yyjson_val *app, *other;
 	size_t i, n, k, m;
 	yyjson_arr_foreach(p->to.apps, i, n, app) {
-		if (!plan_service_of(p, app) || !loses_data(p, app))
+		const char *service = plan_service_of(p, app);
+		if (!loses_data(p, app))
 			continue;
 		struct dom *clients = dom_new(&p->compose.arena, DOM_MAP);
 		yyjson_arr_foreach(json_at(all, "apps"), k, m, other)
 			if (!is_in_project(p, json_str(other, "id", "")) &&
-			    share_network(app, other))
+			    (service ? share_network(app, other)
+				     : names_address(clients->arena, other, app)))
 				dom_put_bool(clients, json_str(other, "id", ""), true);
 		if (clients->first)
 			compose_warn(&p->compose, NULL,
-				     "other projects share a network with %s, and lose what they "
-				     "have stored there since: %s",
-				     plan_service_of(p, app), plan_list_keys(p, clients));
+				     "other projects %s %s, and lose what they have stored there "
+				     "since: %s",
+				     service ? "share a network with" : "use",
+				     service ? service : json_str(app, "id", ""),
+				     plan_list_keys(p, clients));
 	}
 }
 

@@ -14,6 +14,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/add_step.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/mesos/volume_names.h"
 
 #define IMAGE        "container.docker.image"
 #define OLDEST_MAJOR 10
@@ -37,7 +38,22 @@ static unsigned major_of(const struct dom *app)
 	return 0;
 }
 
-/* The innermost mount that holds the app's data directory, or NULL. */
+/* How the agent mounts the official image's VOLUME from the app's image volume (roles/agent/from_image.c). */
+static const struct dom *image_mount(const struct dom *app)
+{
+	const bool is_moved = major_of(app) >= MOVED_MAJOR;
+	if (!dom_find(dom_find(app, "container"), "imageVolumes"))
+		return NULL;
+	struct dom *row = dom_new(app->arena, DOM_MAP);
+	dom_put_text(row, "containerPath",
+		     is_moved ? "/var/lib/postgresql" : "/var/lib/postgresql/data");
+	dom_put_text(row, "subPath", is_moved ? "var+lib+postgresql" : "var+lib+postgresql+data");
+	dom_put_text(dom_open(row, "external", DOM_MAP), "name",
+		     arena_printf(app->arena, "%s" IMAGE_VOLUME_ENDING, dom_text(app, "id", "")));
+	return row;
+}
+
+/* The innermost mount that holds the app's usual data directory, or NULL. */
 static const struct dom *data_mount(const struct dom *app)
 {
 	const char *usual =
@@ -55,10 +71,20 @@ static const struct dom *data_mount(const struct dom *app)
 	return found;
 }
 
+/* NULL unless that volume exists. */
+static const char *data_volume(const struct release_plan *p, const struct dom *app)
+{
+	const struct dom *mount = data_mount(app);
+	const char *volume = dom_text(mount ? mount : image_mount(app), "external.name", NULL);
+	return volume && compose_has_volume(&p->to, volume) ? volume : NULL;
+}
+
 /* A half-edited file has the volume beside the new data directory. */
 static const struct dom *mount_of(const struct dom *app, const char *volume)
 {
 	const struct dom *data = data_mount(app);
+	if (!data && cstr_eq(dom_text(image_mount(app), "external.name", ""), volume))
+		return image_mount(app);
 	dom_each(dom_at(app, "container.volumes"), row)
 		if ((!data || row == data) && cstr_eq(dom_text(row, "external.name", ""), volume))
 			return row;
@@ -89,12 +115,11 @@ static struct dom *present_definition(const struct release_plan *p, const struct
 	return dom_json_read(app->arena, running ? running : compose_find_app(&released, id));
 }
 
-/* Where a new image gets the volume with the service's data directory, or NULL. */
-static const struct dom *inherited_mount(const struct release_plan *p, const struct dom *old,
-					 const struct dom *app)
+/* Where a new image may write to this volume of the old one; or NULL. */
+static const struct dom *inherited_mount(const struct dom *old, const struct dom *app,
+					 const char *volume)
 {
-	const char *volume = dom_text(data_mount(old), "external.name", NULL);
-	if (!volume || !compose_has_volume(&p->to, volume) || dom_true(app, "runOnce") ||
+	if (!volume || dom_true(app, "runOnce") ||
 	    cstr_eq(dom_text(old, IMAGE, ""), dom_text(app, IMAGE, "")))
 		return NULL;
 	const struct dom *mount = mount_of(app, volume);
@@ -144,7 +169,9 @@ static void object(struct release_plan *p, const struct dom *old, const struct d
 		"PostgreSQL %u cannot read the files that version %u has written for %s; %srun "
 		"`dcos compose up -d --upgrade-postgres`",
 		major_of(app), major_of(old), plan_service_in(app),
-		data_mount(app) ? "" : "mount the volume at /var/lib/postgresql, and ");
+		data_mount(app) || !data_mount(old)
+			? ""
+			: "mount the volume at /var/lib/postgresql, and ");
 	p->needs_upgrade = true;
 	if (dom_number(old, "tasksRunning", 0) > 0 && !dom_find(old, "failing") &&
 	    !plan_asks(p, "force") && is_from_its_makers(app) &&
@@ -154,11 +181,13 @@ static void object(struct release_plan *p, const struct dom *old, const struct d
 		compose_warn(&p->compose, NULL, "%s", text);
 }
 
-static void add_upgrades_of_other_tags(struct release_plan *p)
+static void add_upgrades_of_other_tags(struct release_plan *p, bool in_image_volumes)
 {
 	dom_each(p->apps, app) {
 		struct dom *old = present_definition(p, app);
-		const struct dom *mount = inherited_mount(p, old, app);
+		if (!old || in_image_volumes != (data_mount(old) == NULL))
+			continue;
+		const struct dom *mount = inherited_mount(old, app, data_volume(p, old));
 		if (!mount || (major_of(old) != 0 && major_of(app) != 0))
 			continue;
 		add_upgrade(p, old, app, mount);
@@ -183,9 +212,9 @@ void plan_find_upgrades(struct release_plan *p)
 					runs_newer);
 			continue;
 		}
-		const char *volume = dom_text(data_mount(old), "external.name", NULL);
+		const char *volume = data_volume(p, old);
 		if (major_of(old) == 0 || major_of(old) >= major_of(app) || !volume ||
-		    !mount_of(app, volume) || !compose_has_volume(&p->to, volume))
+		    !mount_of(app, volume))
 			continue;
 		if (plan_asks(p, "upgradePostgres"))
 			add_upgrade(p, old, app, mount_of(app, volume));
@@ -193,7 +222,9 @@ void plan_find_upgrades(struct release_plan *p)
 			object(p, old, app);
 	}
 	if (plan_asks(p, "upgradePostgres") && !p->upgrades)
-		add_upgrades_of_other_tags(p);
+		add_upgrades_of_other_tags(p, false);
+	if (plan_asks(p, "upgradePostgres") && !p->upgrades) /* many other images have one too */
+		add_upgrades_of_other_tags(p, true);
 	const bool has_begun = dom_find(p->in->point, "volumes");
 	if (plan_asks(p, "upgradePostgres") && !p->upgrades && !has_begun)
 		compose_fail(&p->compose, NULL,
@@ -202,28 +233,64 @@ void plan_find_upgrades(struct release_plan *p)
 			     "that has failed with the new tag");
 }
 
-/* Another PGDATA or subpath asks for another database. The check runs only the new image. */
+/* Without a subpath of its own, the image's volume follows the image. */
+static bool keeps_subpath(const struct dom *old, const struct dom *mount, const char *volume)
+{
+	return str_ends(str_of(volume), STR(IMAGE_VOLUME_ENDING)) ||
+	       cstr_eq(dom_text(mount_of(old, volume), "subPath", ""),
+		       dom_text(mount, "subPath", ""));
+}
+
+/* The agent looks at the files, and runs only the new image. */
+static void add_check(struct release_plan *p, const struct dom *old, const struct dom *app,
+		      const char *volume)
+{
+	const struct dom *mount = inherited_mount(old, app, volume);
+	if (!mount || dom_find(p->upgrades, volume) || !keeps_subpath(old, mount, volume))
+		return;
+	struct dom *check = dom_new(app->arena, DOM_MAP);
+	dom_put_text(check, "type", "CHECK_POSTGRES");
+	dom_put_text(check, "volume", volume);
+	dom_put(check, "upgrade", describe(app, app, mount));
+	struct plan_step *step =
+		add_step_on_volumes(p, check,
+				    arena_printf(app->arena, "the image of %s does not open %s",
+						 plan_service_in(app), volume));
+	step->is_check = true;
+	step->advice = cstr_eq(volume, data_volume(p, old))
+			       ? "Nothing was stopped; --force skips this check"
+			       : "Nothing was stopped. Before a conversion, deploy the old image with its "
+				 "data directory as PGDATA; --force skips this check";
+}
+
+/* A second user may only make backups, with any version of PostgreSQL. */
+static bool has_one_user(const struct release_plan *p, const char *name)
+{
+	yyjson_val *volume;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.volumes, i, n, volume)
+		if (cstr_eq(json_str(volume, "name", ""), name) &&
+		    cstr_eq(json_str(volume, "state", ""), "READY"))
+			return yyjson_arr_size(json_at(volume, "users")) == 1;
+	return false;
+}
+
+/* Another PGDATA asks for another database. Some images keep their data at a path of their own. */
 void postgres_add_checks(struct release_plan *p)
 {
 	dom_each(p->in->record && !plan_asks(p, "force") ? p->apps : NULL, app) {
-		const struct dom *old = present_definition(p, app),
-				 *mount = inherited_mount(p, old, app);
-		const char *volume = dom_text(mount, "external.name", "");
-		if (!mount || dom_find(p->upgrades, volume) || dom_at(app, "env.PGDATA.secret") ||
-		    !cstr_eq(dom_text(old, "env.PGDATA", ""), dom_text(app, "env.PGDATA", "")) ||
-		    !cstr_eq(dom_text(data_mount(old), "subPath", ""),
-			     dom_text(mount, "subPath", "")))
+		const struct dom *old = present_definition(p, app);
+		if (!old || dom_at(app, "env.PGDATA.secret") ||
+		    !cstr_eq(dom_text(old, "env.PGDATA", ""), dom_text(app, "env.PGDATA", "")))
 			continue;
-		struct dom *check = dom_new(app->arena, DOM_MAP);
-		dom_put_text(check, "type", "CHECK_POSTGRES");
-		dom_put_text(check, "volume", volume);
-		dom_put(check, "upgrade", describe(app, app, mount));
-		struct plan_step *step = add_step_on_volumes(
-			p, check,
-			arena_printf(app->arena, "the image of %s does not open %s",
-				     plan_service_in(app), volume));
-		step->is_check = true;
-		step->advice = "Nothing was stopped; --force skips this check";
+		add_check(p, old, app, data_volume(p, old));
+		const bool is_pulled = !dom_at(
+			dom_find(dom_find(p->compose.model, "services"), plan_service_in(app)),
+			"build");
+		dom_each(is_pulled && !data_mount(old) ? dom_at(old, "container.volumes") : NULL,
+			 row)
+			if (has_one_user(p, dom_text(row, "external.name", "")))
+				add_check(p, old, app, dom_text(row, "external.name", ""));
 	}
 }
 

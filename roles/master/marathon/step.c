@@ -27,6 +27,7 @@
 #include "roles/master/marathon/scheduler/order.h"
 #include "roles/master/marathon/versions.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/volume_names.h"
 
 #define KILL_RETRY_US (30 * SEC)      /* --kill_retry_timeout */
 #define ACTIONS_AT_ONCE 100           /* a larger deployment lets other clients in between steps */

@@ -431,6 +431,27 @@ static void note_outcome(struct release_driver *d)
 		d->rolled_back = xstrdup(r->reason);
 }
 
+static void add_warnings(struct release_driver *d, const struct dom *warnings)
+{
+	dom_each(warnings, warning) {
+		if (!d->release->warnings)
+			d->release->warnings = dom_new(&d->slot->arena, DOM_LIST);
+		if (!dom_lists(d->release->warnings, warning->text))
+			dom_put_text(d->release->warnings, NULL, keep(d->slot, warning->text));
+	}
+}
+
+static void conclude(struct release_driver *d);
+
+static void driver_on_collations(void *arg, const struct dom *result)
+{
+	struct release_driver *d = arg;
+	d->schema_job = NULL;
+	d->knows_collations = true;
+	add_warnings(d, dom_find(result, "warnings"));
+	conclude(d);
+}
+
 static void conclude(struct release_driver *d)
 {
 	bool has_succeeded = d->rollout->outcome == RELEASE_SUCCEEDED;
@@ -439,6 +460,10 @@ static void conclude(struct release_driver *d)
 		ask_databases(d, "schemas", driver_on_schemas);
 	else if (has_succeeded && !judging_after(d->slot, d->release, &d->judged_us))
 		await_probes(d);
+	else if (has_succeeded && !d->knows_collations && d->rollout->plan &&
+		 !dom_true(d->slot->record->settings, "clone.trial") &&
+		 migrations_replace_postgres(d->rollout->plan))
+		ask_databases(d, "collations", driver_on_collations);
 	else if (!search_digests(d, d->release, has_succeeded ? DIGESTS_AFTER : DIGESTS_OF_RUNNING))
 		finish(d);
 }
@@ -779,12 +804,7 @@ static void save_state(struct release_driver *d)
 	release_claim_applied(d->slot, d->release);
 	if (d->release->point && dom_find(d->release->rollout, "unsaved"))
 		points_drop_copies(d->release, dom_text(d->release->rollout, "unsaved", ""));
-	dom_each(dom_find(d->release->rollout, "unchecked"), warning) {
-		if (!d->release->warnings)
-			d->release->warnings = dom_new(&d->slot->arena, DOM_LIST);
-		if (!dom_lists(d->release->warnings, warning->text))
-			dom_put_text(d->release->warnings, NULL, warning->text);
-	}
+	add_warnings(d, dom_find(d->release->rollout, "unchecked"));
 	if (d->outputs[NEW_RESULT].id[0])
 		slot_attach(d->slot, d->release, PART_RESULT, &d->outputs[NEW_RESULT]);
 	stored_part_fini(&d->outputs[NEW_RESULT]);

@@ -29,9 +29,9 @@ struct release_driver {
 	struct project_slot *slot; /* these two from its turn on */
 	struct release *release;
 	int64_t last, standing, restores; /* numbers of releases, as of its plan */
-	bool is_dry_run, admits_idle; /* the latter: also in a dry run */
-	struct dom *logins;      /* in the slot's arena */
-	char *progress;          /* heap */
+	bool is_dry_run, admits_idle;     /* the latter: also in a dry run */
+	struct dom *logins;               /* in the slot's arena */
+	char *progress;                   /* heap */
 	char *rolled_back;       /* heap: why, while the earlier version returns; or NULL */
 	struct release *adopted; /* a release whose digests have not been looked for yet */
 	bool is_working, has_searched;
@@ -40,6 +40,7 @@ struct release_driver {
 	struct loop_timer pause;
 	struct digest_search *digests;
 	struct project_job *schema_job;
+	bool knows_collations;
 	const char *unanswered; /* a database whose schema could not be compared, or NULL */
 	int64_t asked_us;       /* when the last such job began */
 	int64_t judged_us;      /* see judging_before */

@@ -7,10 +7,12 @@
 
 #include "roles/mesos/databases.h"
 
-#define DEPTH_MAX 16
-#define FOUND_MAX 16
-#define CLOCK_US  (2 * SEC) /* the program's start is known only to the second */
-#define SETUP_US  MINUTE    /* from creating a container's mount points until its program starts */
+#define WAL_SUFFIX "-wal"
+#define WAL_MAGIC  "\x37\x7f\x06"
+#define DEPTH_MAX  16
+#define FOUND_MAX  16
+#define CLOCK_US   (2 * SEC) /* the program's start is known only to the second */
+#define SETUP_US   MINUTE    /* from creating a container's mount points until its program starts */
 
 struct stray_search {
 	dev_t device;
@@ -25,7 +27,7 @@ static int64_t unix_us_of(struct timespec t)
 }
 
 /* The container may put a device in the file's place at any time, and opening that has effects. */
-static bool is_sqlite(int dir_fd, const char *name)
+static bool starts_with(int dir_fd, const char *name, const char *magic)
 {
 	AUTO_FD int place_fd = openat(dir_fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	AUTO_FREE char *link = xasprintf("/proc/self/fd/%d", place_fd);
@@ -35,21 +37,34 @@ static bool is_sqlite(int dir_fd, const char *name)
 		return false;
 	AUTO_FD int fd = open(link, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	return fd >= 0 && read(fd, head, sizeof(head)) == sizeof(head) &&
-	       memcmp(head, SQLITE_MAGIC, sizeof(head)) == 0;
+	       memcmp(head, magic, strlen(magic)) == 0;
 }
 
-/* Redis is left out, as it writes its file also when it is only a cache. */
+static void add_found(struct stray_search *s, struct str path, const char *ending)
+{
+	AUTO_FREE char *line = xasprintf(STR_FMT "%s", STR_ARG(path), ending);
+	for (struct str rest = buf_view(s->out); rest.len > 0;)
+		if (str_eq_c(str_cut(&rest, '\n'), line))
+			return;
+	buf_printf(s->out, "%s\n", line);
+	s->found++;
+}
+
+/*
+ * Redis is left out, as it writes its file also when it is only a cache. Until a checkpoint, SQLite
+ * may have written nothing but its WAL.
+ */
 static void examine(struct stray_search *s, int dir_fd, const char *name, const char *path)
 {
 	const struct database_engine *engine = databases_by_file(path);
+	const struct str whole = str_of(path);
 	if (engine && engine->count)
-		buf_printf(s->out, "%.*s" STRAY_DATABASE_DIRECTORY "\n",
-			   (int)(strlen(path) - strlen(engine->marker)), path);
-	else if (is_sqlite(dir_fd, name))
-		buf_printf(s->out, "%s\n", path);
-	else
-		return;
-	s->found++;
+		add_found(s, str_head(whole, whole.len - strlen(engine->marker)),
+			  STRAY_DATABASE_DIRECTORY);
+	else if (str_ends(whole, STR(WAL_SUFFIX)) && starts_with(dir_fd, name, WAL_MAGIC))
+		add_found(s, str_head(whole, whole.len - strlen(WAL_SUFFIX)), "");
+	else if (starts_with(dir_fd, name, SQLITE_MAGIC))
+		add_found(s, whole, "");
 }
 
 static bool is_skipped(const char *name)

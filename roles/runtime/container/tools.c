@@ -210,7 +210,8 @@ static int tool_database(const dcos_ContainerSpec *s, char *const *args UNUSED, 
 	if (rc == 0)
 		stray_database_find("/",
 				    time_unix_us() - (int64_t)machine.uptime * SEC +
-					    all.rows[0].stat[STAT_START] * SEC / sysconf(_SC_CLK_TCK),
+					    all.rows[0].stat[STAT_START] * SEC /
+						    sysconf(_SC_CLK_TCK),
 				    &paths);
 	arena_fini(&all.arena);
 	if (paths.len == 0)

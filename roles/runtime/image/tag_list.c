@@ -85,7 +85,8 @@ static int read_pages(struct registry *r, struct buf *out, struct err *e)
 		if (rc != 0 || last == before)
 			return rc;
 	}
-	return err_set(e, E_TOOBIG, "%s has too many tags to list; look at its web page", r->host);
+	buf_reset(out); /* the highest of a part would mislead */
+	return 0;
 }
 
 int tag_list(struct arena *a, const dcos_ImageJob *job, struct buf *out, struct err *e)

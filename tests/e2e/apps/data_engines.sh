@@ -36,6 +36,32 @@ test_an_emptied_or_damaged_sqlite_database_fails_its_proof() {
 	dcos compose down -v
 }
 
+test_a_small_database_hides_no_loss_of_its_neighbour() {
+	project two <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
+	up
+	dir=$(files_of /two/data)
+	for name in main cache; do sqlite3 "$dir/$name.db" 'CREATE TABLE a(x); CREATE TABLE b(x)'; done
+	dcos backup create
+	for name in main cache; do sqlite3 "$dir/$name.db" 'INSERT INTO a VALUES (1); INSERT INTO b VALUES (1)'; done
+	refused 'not judged: the volume data has rows, but had none at this backup' prove /two
+	dcos backup create
+	prove /two
+	sqlite3 "$dir/main.db" 'DELETE FROM a; DELETE FROM b'
+	dcos backup create
+	refused 'failed: the SQLite database main.db in the volume data had rows' prove /two --backup "$(dcos backup list --json | jq -r '.[0].id')"
+	dd if=/dev/zero of="$dir/main.db" bs=4096 count=3 conv=notrunc
+	dcos backup create
+	refused 'main.db: the file is no database any more' prove /two
+	dcos compose down -v
+}
+
+test_a_project_without_a_volume_gets_a_verdict_too() {
+	project album <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['$WORK/photos:/photos']}}"
+	up
+	refused "Proof of /album not judged: no backup has $WORK/photos" prove /album
+	dcos compose down -v
+}
+
 test_a_tried_update_saves_a_point_with_what_redis_had_in_memory() {
 	redis() { inside store redis-cli -a secret --no-auth-warning "$@"; }
 	push_real redis

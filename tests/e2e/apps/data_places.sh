@@ -69,8 +69,28 @@ test_each_database_in_a_container_is_noticed_and_saved() {
 	inside web sh -c 'mkdir /my; echo rows >/my/ibdata1'
 	up --force-recreate
 	dcos volume restore --yes /stray/web.discarded
-	[ "$(find "$(files_of /stray/web.discarded)" -name ibdata1 -o -name app.db-wal | xargs cat | sort | xargs)" = 'order rows' ]
-	eventually 20 not eval 'dcos status | grep /stray/web'
+	[ "$(find "$(files_of /stray/web.discarded)" \( -name ibdata1 -o -name app.db-wal \) -exec cat {} + | sort | xargs)" = 'order rows' ]
+	eventually 20 not eval 'dcos status | grep "in no volume"'
+}
+
+test_strict_keeps_a_lone_wal_and_starts_on_no_stale_takeover() {
+	project stale <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
+	up
+	dcos compose strict on
+	inside web sh -c 'sleep 2; mkdir /data; printf "\067\177\006\202 and some frames" >/data/app.db-wal'
+	refused 'would discard the database /data/app.db of web' up --force-recreate
+	cat >compose.override.yaml <<'END'
+services:
+  step: {image: $BOX, command: "sh -c 'exit $STATUS'"}
+  web: {volumes: ['rows:/data'], depends_on: {step: {condition: service_completed_successfully}}}
+volumes: {rows: }
+END
+	STATUS=1 not up
+	inside web sh -c 'echo later >>/data/app.db-wal'
+	STATUS=0 refused 'web would start on the existing volume /stale/rows' up
+	eval "$(said 'is strict' | grep -o 'dcos volume remove [^`]*') --yes"
+	STATUS=0 up
+	inside web cat /data/app.db-wal | grep -a later
 }
 
 test_a_database_that_the_image_has_brought_is_found_once_it_is_written() {

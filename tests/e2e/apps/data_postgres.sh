@@ -82,4 +82,39 @@ test_an_image_that_converts_the_files_itself_is_deployed() {
 	eventually 10 sql_is 'TABLE orders' 1
 }
 
+# Gives the image of a tag the official image's VOLUME.
+declare_volume() { # TAG
+	local layout=$WORK/layout-$1 remote=docker://192.168.65.90:5000/vectors
+	skopeo --insecure-policy copy -q --src-tls-verify=false "$remote:$1" "dir:$layout"
+	jq -c '.config.Volumes = {"/var/lib/postgresql/data": {}}' "$layout/$(jq -r '.config.digest[7:]' "$layout/manifest.json")" >"$WORK/config"
+	sum=$(sha256sum <"$WORK/config" | cut -c1-64)
+	cp "$WORK/config" "$layout/$sum"
+	jq -c ".config.digest = \"sha256:$sum\" | .config.size = $(stat -c %s "$WORK/config")" "$layout/manifest.json" >"$WORK/manifest"
+	mv "$WORK/manifest" "$layout/manifest.json"
+	skopeo --insecure-policy copy -q --dest-tls-verify=false "dir:$layout" "$remote:$1-volume"
+}
+
+is_refused_and_converted() { # PROJECT TAG-SUFFIX KEYS [COMMAND...]: the command follows the refusal's advice
+	project "$1" <<<"{services: {db: {image: '\$POSTGRES_IMAGE', environment: {POSTGRES_PASSWORD: secret}, $3}}, volumes: {rows: }}"
+	use_tag "old$2"
+	up
+	eventually 10 inside db psql -h 127.0.0.1 -U postgres -c 'CREATE TABLE kept AS SELECT 7'
+	use_tag "new$2"
+	refused 'PostgreSQL 17 cannot read the files' up
+	use_tag "old$2"
+	"${@:4}"
+	up
+	use_tag "new$2"
+	up --upgrade-postgres
+	[ "$(eventually 10 inside db psql -h 127.0.0.1 -U postgres -Atc 'TABLE kept')" = 7 ]
+	dcos compose down -v
+}
+
+test_a_database_in_the_images_volume_or_at_another_path_is_checked_too() {
+	for tag in old new; do declare_volume $tag; done
+	is_refused_and_converted anonymous -volume '' true
+	is_refused_and_converted elsewhere '' 'volumes: [rows:/var/lib/other], entrypoint: [env, PGDATA=/var/lib/other, docker-entrypoint.sh], command: postgres' \
+		sed -i 's|secret}|secret, PGDATA: /var/lib/other}|' compose.yaml
+}
+
 run_tests

@@ -8,6 +8,7 @@
 #include "roles/master/marathon/definition/app.h"
 #include "roles/master/marathon/definition/files.h"
 #include "roles/master/marathon/definition/spec.h"
+#include "roles/mesos/volume_names.h"
 
 static bool is_named_volume(yyjson_val *row)
 {

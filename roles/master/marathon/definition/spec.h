@@ -183,6 +183,5 @@ rec_App spec_record(const struct spec *s);
 void spec_read_extensions(struct spec *s, yyjson_val *app);
 /* Returns the first entry of a port's `publish` that is invalid, or NULL. */
 const char *spec_read_published(struct arena *a, yyjson_val *app, struct published_ports *out);
-#define IMAGE_VOLUME_ENDING ".image"          /* after the app's id, it names that volume */
 /* Gives an app with imageVolumes the named volume for the VOLUME directories of its image. */
 void spec_add_image_volume(struct spec *s);

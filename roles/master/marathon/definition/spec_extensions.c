@@ -6,6 +6,7 @@
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/secrets.h"
+#include "roles/mesos/volume_names.h"
 
 #define ONCE_RETRIES 3 /* without maxRetries: its deployment has to end */
 

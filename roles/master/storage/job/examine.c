@@ -8,7 +8,9 @@ static int examine(struct volume_job *j, struct job_node node, char *source, vol
 {
 	const volume_Ask ask = { .verb = volume_Ask_Verb_EXAMINE,
 				 .sources = &source,
-				 .sources_count = 1 };
+				 .sources_count = 1,
+				 .databases = j->operation->targets,
+				 .databases_count = j->operation->targets_count };
 	struct remote_copier copier;
 	const int rc = remote_open(j, node, ask, &copier);
 	if (rc == 0)
