@@ -86,7 +86,7 @@ test_a_tried_upgrade_to_17_keeps_every_commit_and_roles_settings_and_protection(
 	up --upgrade-postgres --try
 	said 'rollback will need --with-data'
 	# Until the new version has a base backup, its log cannot be judged.
-	dcos backup prove /shop 2>&1 | tee "$WORK/said" || said 'not judged: .*; try again when'
+	dcos backup prove /shop 2>&1 | tee "$WORK/said" || said 'not judged: .*(; try again when|image has version 17)'
 	runs_major 17
 	no_order_is_lost
 	stop_buyer

@@ -113,7 +113,7 @@ is_refused_and_converted() { # PROJECT TAG-SUFFIX KEYS [COMMAND...]: the command
 test_a_database_in_the_images_volume_or_at_another_path_is_checked_too() {
 	for tag in old new; do declare_volume $tag; done
 	is_refused_and_converted anonymous -volume '' true
-	is_refused_and_converted elsewhere '' 'volumes: [rows:/var/lib/other], entrypoint: [env, PGDATA=/var/lib/other, docker-entrypoint.sh], command: postgres' \
+	is_refused_and_converted elsewhere '' 'volumes: [rows:/var/lib/other], entrypoint: [busybox, env, PGDATA=/var/lib/other, docker-entrypoint.sh], command: postgres' \
 		sed -i 's|secret}|secret, PGDATA: /var/lib/other}|' compose.yaml
 }
 
