@@ -92,11 +92,19 @@ static void learn(const struct edge_conn *c, int status, int64_t wait_us)
 	}
 }
 
+/* A browser names this type first when it goes to a page, and scripts that poll do not. */
+static bool is_page(const struct edge_conn *c)
+{
+	return str_starts(http_header_get(&c->head.headers, "Accept"), STR("text/html"));
+}
+
 /* A worker that has seen nothing of the site work can excuse only its front page. */
 static bool is_doubtful_error(const struct edge_conn *c)
 {
 	static const char *const of_users[] = { "Cookie", "Authorization", "Referer" };
 	const uint32_t site = site_key(c);
+	if (c->visit.asked_us != 0 && loop_now_us(c->edge->loop) - c->visit.head_us >= OVERDUE_US)
+		return !is_page(c) && !recalls(prompt_targets, target_key(c, site)); /* a long poll */
 	if (c->visit.failure || c->visit.asked_us == 0 ||
 	    recalls(good_sections, section_key(c, site)))
 		return false;
@@ -112,12 +120,6 @@ static void count(const struct edge_conn *c, bool failed, int64_t wait_us)
 	traffic->answers++;
 	traffic->errors += failed;
 	traffic->wait_us += (uint64_t)wait_us;
-}
-
-/* A browser names this type first when it goes to a page, and scripts that poll do not. */
-static bool is_page(const struct edge_conn *c)
-{
-	return str_starts(http_header_get(&c->head.headers, "Accept"), STR("text/html"));
 }
 
 static void count_page(const struct edge_conn *c, bool failed)

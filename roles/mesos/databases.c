@@ -97,6 +97,8 @@ const struct database_engine *databases_by_command(struct str command)
 
 bool databases_have_vanished(struct database_size before, struct database_size now)
 {
-	return (2 * now.filled < before.filled && 2 * now.rows < before.rows) ||
+	const int64_t emptied = before.filled - now.filled; /* a single table may be a queue */
+	const bool lacks_tables = emptied > now.filled || (emptied == now.filled && emptied > 1);
+	return (lacks_tables && 2 * now.rows < before.rows) ||
 	       (before.rows >= FEW_ROWS && 10 * now.rows < before.rows);
 }

@@ -243,7 +243,10 @@ class Project:
             self.must(f"compose exec -T web {shapes.MAIN} {self.run.trouble}")
 
     def restore(self) -> None:
-        if self.type_in(f"dcos backup restore --yes /{self.name}"):
+        """If the command's question names a volume that it leaves out, its remedy is pasted."""
+        command = f"dcos backup restore /{self.name}"
+        wider = re.search(r"`(dcos backup restore [^`]*)` restores both", self.call(command)[1])
+        if self.type_in(f"{wider[1] if wider else command} --yes"):
             self.record.given_up = self.backed_up, time.time()
 
     def by_restore(self) -> None:

@@ -79,6 +79,12 @@ def must_stop_update(run: Run, cause: str) -> bool:
     return is_outside and "a restore point would leave out" in cause
 
 
+def is_rebuilding(run: Run, code: str) -> bool:
+    """A restored database has neither a standby nor a base backup at first, and `status` must say so."""
+    is_restored = run.data == "protected" and run.path in ("restore", "proof", "undo")
+    return is_restored and code in ("standby-behind", "log-behind")
+
+
 def no_false_alarm(r: Record) -> Iterator[str]:
     if r.run.trouble != "none":
         return
@@ -87,7 +93,8 @@ def no_false_alarm(r: Record) -> Iterator[str]:
     seen = [(at, p) for at, problems in reversed(r.looks) for p in alarms(problems)]
     first = {p["code"]: (at, p) for at, p in seen if not must_stop_update(r.run, p["cause"])}
     for code, (at, problem) in first.items():
-        yield f"status had {code} of {problem['object']} at {clock(at)}: {problem['cause']}"
+        if not is_rebuilding(r.run, code):
+            yield f"status had {code} of {problem['object']} at {clock(at)}: {problem['cause']}"
 
 
 def guards_do_no_harm(r: Record) -> Iterator[str]:

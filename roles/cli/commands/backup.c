@@ -314,6 +314,30 @@ static void print_choice_of_backup(const struct cli *c)
 				 : "They return to the last backup that has them all.");
 }
 
+static bool is_used_by(yyjson_val *volume, const char *prefix)
+{
+	yyjson_val *user;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(volume, "users"), i, n, user)
+		if (cstr_starts(json_str(user, "", ""), prefix) &&
+		    !strchr(json_str(user, "", "") + strlen(prefix), '/'))
+			return true;
+	return false;
+}
+
+/* A volume with a `name:` may have other users, so only its own name restores it. */
+static void name_if_left_out(const struct cli *c, yyjson_val *volume, const char *word, const char *prefix)
+{
+	const char *name = json_str(volume, "name", "");
+	for (int i = 0; i < c->argc; i++)
+		if (cstr_eq(c->args[i], name))
+			return;
+	if (!cstr_starts(name, prefix) && is_used_by(volume, prefix) && !json_at(volume, "standby_of"))
+		(void)fprintf(stderr,
+			      "Warning: this restore leaves out the volume %s, which the project uses; "
+			      "`dcos backup restore %s %s` restores both\n", name, word, name);
+}
+
 /* The leader decides, as only it sees the backups. */
 static void print_if_project(const struct cli *c, yyjson_val *volumes, const char *word)
 {
@@ -322,6 +346,7 @@ static void print_if_project(const struct cli *c, yyjson_val *volumes, const cha
 	size_t i, n, listed = 0;
 	yyjson_arr_foreach(volumes, i, n, v) {
 		const char *name = json_str(v, "name", ""), *state = json_str(v, "state", NULL);
+		name_if_left_out(c, v, word, prefix);
 		if (!cstr_starts(name, prefix) || json_at(v, "standby_of"))
 			continue;
 		const char *rest = name + strlen(prefix);

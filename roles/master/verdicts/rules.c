@@ -2,6 +2,7 @@
 #include "roles/master/verdicts/rules.h"
 
 #define CONFIRM_US   (10 * SEC) /* from the first bad probe's start to the deciding one's */
+#define SILENT_US (20 * SEC) /* longer than one probe waits */
 #define UNPACKING_US MINUTE     /* servers of applications answer 404 until those are loaded */
 
 #define EVIDENCE_ROW(name, word, state, passes) { word, SERVICE_##state, passes },
@@ -121,7 +122,7 @@ static bool visitors_fail(const struct verdict_facts *f)
 	const struct site_facts *s = f->site_count > 0 ? &f->sites[0] : NULL;
 	const bool was_asked = s && s->asked_us != 0;
 	enum visit_view view = VISITS_ANSWERED;
-	if (was_asked && s->answer.status == 0)
+	if (was_asked && s->answer.status == 0 && s->asked_us - s->since_us > SILENT_US)
 		view = VISITS_ALL;
 	else if (was_asked && s->usual != 0 && verdict_grade(s) <= GRADE_INCOMPARABLE)
 		view = VISITS_CERTAIN;

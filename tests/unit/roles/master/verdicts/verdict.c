@@ -152,13 +152,16 @@ TEST(verdict, the_probe_decides_about_long_polls_and_scanners)
 	const struct site_facts well =
 		answering(&plain, 200, (struct site_answer){ .status = 200 }, 1);
 	const struct site_facts hung =
-		answering(&plain, 200, (struct site_answer){ .status = 0 }, 1);
+		answering(&plain, 200, (struct site_answer){ .status = 0 }, 30);
+	const struct site_facts restarted =
+		answering(&plain, 200, (struct site_answer){ .status = 0 }, 5);
 	const struct visit_report polls = { .unanswered = 9 };
 	const struct visit_report scans = { .answers = 9, .errors = 9, .doubtful = 9 };
 	const struct visit_report errors = { .answers = 9, .errors = 9 };
 	EQ_STR(after_a_minute_of(polls, &well), "answers");
 	EQ_STR(after_a_minute_of(polls, NULL), "runs");
 	EQ_STR(after_a_minute_of(polls, &hung), "visitors");
+	EQ_STR(after_a_minute_of(polls, &restarted), "starting");
 	EQ_STR(after_a_minute_of(scans, &well), "answers");
 	EQ_STR(after_a_minute_of(scans, NULL), "visitors");
 	EQ_STR(after_a_minute_of(errors, &well), "visitors");
