@@ -230,9 +230,13 @@ static void learn(struct watched_service *s, const struct watched_instance *w)
 	}
 }
 
+/* After a crash, the time for which the successor starts is no steady running. */
 static void note_ready(struct watched_service *s, const struct instance *i)
 {
-	if (!instance_current(i, i->app->spec) || cstr_eq(s->config, i->config))
+	const int64_t crashed_us = i->app->failure.unix_us;
+	const bool follows_crash =
+		i->started_us > crashed_us && age_us_of(s, crashed_us) < watched_now_us(s) - s->ready_us;
+	if (!instance_current(i, i->app->spec) || (cstr_eq(s->config, i->config) && !follows_crash))
 		return;
 	free(s->config);
 	s->config = xstrdup(i->config);
