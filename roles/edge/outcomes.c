@@ -104,7 +104,8 @@ static bool is_doubtful_error(const struct edge_conn *c)
 	static const char *const of_users[] = { "Cookie", "Authorization", "Referer" };
 	const uint32_t site = site_key(c);
 	if (c->visit.asked_us != 0 && loop_now_us(c->edge->loop) - c->visit.head_us >= OVERDUE_US)
-		return !is_page(c) && !recalls(prompt_targets, target_key(c, site)); /* a long poll */
+		return !is_page(c) &&
+		       !recalls(prompt_targets, target_key(c, site)); /* a long poll */
 	if (c->visit.failure || c->visit.asked_us == 0 ||
 	    recalls(good_sections, section_key(c, site)))
 		return false;

@@ -326,16 +326,20 @@ static bool is_used_by(yyjson_val *volume, const char *prefix)
 }
 
 /* A volume with a `name:` may have other users, so only its own name restores it. */
-static void name_if_left_out(const struct cli *c, yyjson_val *volume, const char *word, const char *prefix)
+static void name_if_left_out(const struct cli *c, yyjson_val *volume, const char *word,
+			     const char *prefix)
 {
 	const char *name = json_str(volume, "name", "");
 	for (int i = 0; i < c->argc; i++)
 		if (cstr_eq(c->args[i], name))
 			return;
-	if (!cstr_starts(name, prefix) && is_used_by(volume, prefix) && !json_at(volume, "standby_of"))
-		(void)fprintf(stderr,
-			      "Warning: this restore leaves out the volume %s, which the project uses; "
-			      "`dcos backup restore %s %s` restores both\n", name, word, name);
+	if (!cstr_starts(name, prefix) && is_used_by(volume, prefix) &&
+	    !json_at(volume, "standby_of"))
+		(void)fprintf(
+			stderr,
+			"Warning: this restore leaves out the volume %s, which the project uses; "
+			"`dcos backup restore %s %s` restores both\n",
+			name, word, name);
 }
 
 /* The leader decides, as only it sees the backups. */

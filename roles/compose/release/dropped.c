@@ -126,11 +126,12 @@ static struct stored_uses find_stored_uses(const struct compose *c, const char *
 	static const char *const kinds[] = { "secrets", "configs" };
 	const struct dom *own = dom_find(dom_find(c->model, "services"), service);
 	struct stored_uses uses = { .files = dom_new(a, DOM_MAP) };
-	uses.in_command =
-		has_stored_word(dom_find(own, "command")) + has_stored_word(dom_find(own, "entrypoint"));
+	uses.in_command = has_stored_word(dom_find(own, "command")) +
+			  has_stored_word(dom_find(own, "entrypoint"));
 	uses.in_all = uses.in_command;
 	dom_each(dom_find(own, "environment"), value)
-		uses.in_all += (value->marks & COMPOSE_OF_STORED) || dom_find(c->stored, value->key);
+		uses.in_all +=
+			(value->marks & COMPOSE_OF_STORED) || dom_find(c->stored, value->key);
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		dom_each(dom_find(own, kinds[i]), use) {
 			const char *variable = dom_text(

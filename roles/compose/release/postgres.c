@@ -257,10 +257,11 @@ static void add_check(struct release_plan *p, const struct dom *old, const struc
 				    arena_printf(app->arena, "the image of %s does not open %s",
 						 plan_service_in(app), volume));
 	step->is_check = true;
-	step->advice = cstr_eq(volume, data_volume(p, old))
-			       ? "Nothing was stopped; --force skips this check"
-			       : "Nothing was stopped. Before a conversion, deploy the old image with its "
-				 "data directory as PGDATA; --force skips this check";
+	step->advice =
+		cstr_eq(volume, data_volume(p, old))
+			? "Nothing was stopped; --force skips this check"
+			: "Nothing was stopped. Before a conversion, deploy the old image with its "
+			  "data directory as PGDATA; --force skips this check";
 }
 
 /* A second user may only make backups, with any version of PostgreSQL. */

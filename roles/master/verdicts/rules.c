@@ -2,7 +2,7 @@
 #include "roles/master/verdicts/rules.h"
 
 #define CONFIRM_US   (10 * SEC) /* from the first bad probe's start to the deciding one's */
-#define SILENT_US (20 * SEC) /* longer than one probe waits */
+#define SILENT_US    (20 * SEC) /* longer than one probe waits */
 #define UNPACKING_US MINUTE     /* servers of applications answer 404 until those are loaded */
 
 #define EVIDENCE_ROW(name, word, state, passes) { word, SERVICE_##state, passes },

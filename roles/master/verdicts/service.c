@@ -234,8 +234,8 @@ static void learn(struct watched_service *s, const struct watched_instance *w)
 static void note_ready(struct watched_service *s, const struct instance *i)
 {
 	const int64_t crashed_us = i->app->failure.unix_us;
-	const bool follows_crash =
-		i->started_us > crashed_us && age_us_of(s, crashed_us) < watched_now_us(s) - s->ready_us;
+	const bool follows_crash = i->started_us > crashed_us &&
+				   age_us_of(s, crashed_us) < watched_now_us(s) - s->ready_us;
 	if (!instance_current(i, i->app->spec) || (cstr_eq(s->config, i->config) && !follows_crash))
 		return;
 	free(s->config);

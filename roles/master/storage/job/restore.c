@@ -767,9 +767,10 @@ static int restore_lost(struct volume_job *j, struct saved_backups *all)
 	if (lost == 0)
 		leader_say(j, "No volume is lost. To take one back in time, name it");
 	if (lost > 0 && all->damaged > 0)
-		return err_set(&j->err, E_CORRUPT,
-			       "the newest backup is damaged, so the volumes are of the older backup %s%s",
-			       all->rows->id, failed > 0 ? ", and some could not be restored" : "");
+		return err_set(
+			&j->err, E_CORRUPT,
+			"the newest backup is damaged, so the volumes are of the older backup %s%s",
+			all->rows->id, failed > 0 ? ", and some could not be restored" : "");
 	return failed > 0 ? err_set(&j->err, E_IO, "%zu of the lost volumes could not be restored",
 				    failed)
 			  : 0;

@@ -64,11 +64,12 @@ TEST(data_list, only_the_loss_of_most_rows_counts)
 		struct database_size before, now;
 		bool has_vanished;
 	} rows[] = {
-		{ { 0, 0 }, { 0, 0 }, false },      { { 1, 1 }, { 0, 0 }, true },
+		{ { 0, 0 }, { 0, 0 }, false },
+		{ { 1, 1 }, { 0, 0 }, true },
 		{ { 3, 90 }, { 1, 90 }, false },    /* merged tables */
 		{ { 9, 1500 }, { 8, 500 }, false }, /* a queue has drained */
 		{ { 4, 30 }, { 2, 2 }, true },
-		{ { 2, 1020 }, { 1, 20 }, true },   /* only the list of migrations is left */
+		{ { 2, 1020 }, { 1, 20 }, true }, /* only the list of migrations is left */
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		EQ_INT(databases_have_vanished(rows[i].before, rows[i].now), rows[i].has_vanished);
