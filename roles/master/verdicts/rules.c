@@ -121,10 +121,12 @@ static bool visitors_fail(const struct verdict_facts *f)
 {
 	const struct site_facts *s = f->site_count > 0 ? &f->sites[0] : NULL;
 	const bool was_asked = s && s->asked_us != 0;
+	const bool has_lasted = was_asked && s->asked_us - s->since_us > SILENT_US;
+	const bool knows_usual = s ? s->usual != 0 : f->has_worked;
 	enum visit_view view = VISITS_ANSWERED;
-	if (was_asked && s->answer.status == 0 && s->asked_us - s->since_us > SILENT_US)
+	if (has_lasted && s->answer.status == 0)
 		view = VISITS_ALL;
-	else if (was_asked && s->usual != 0 && verdict_grade(s) <= GRADE_INCOMPARABLE)
+	else if (knows_usual && !(has_lasted && verdict_grade(s) > GRADE_INCOMPARABLE))
 		view = VISITS_CERTAIN;
 	const int64_t mended_us = was_asked && verdict_grade(s) == GRADE_GOOD ? s->since_us : 0;
 	return site_health_fails(&f->visits->of[view], mended_us, f->now_us);

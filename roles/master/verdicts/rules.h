@@ -47,6 +47,7 @@ struct verdict_facts {
 	int64_t steady_us;  /* for how long they have run without a crash */
 	int64_t watched_us; /* for how long they must have */
 	bool has_own_check;
+	bool has_worked; /* the probe knows a usual answer, even if no instance serves */
 	const struct site_facts *sites; /* of the instances that serve */
 	size_t site_count;
 	const struct site_visits *visits; /* NULL: none count */

@@ -311,6 +311,7 @@ struct verdict_facts watched_service_facts(struct watched_service *s, struct are
 	if (!app)
 		return f;
 	f.instances = marathon_condition_of(app);
+	f.has_worked = s->usual[0] != 0;
 	if (f.instances.wanted == 0 && s->usual[0] != 0 && app->spec->port_count > 0 &&
 	    !app->spec->run_once)
 		f.instances.wanted = app->spec->instances; /* a site's work is never done */

@@ -163,6 +163,8 @@ TEST(verdict, the_probe_decides_about_long_polls_and_scanners)
 	EQ_STR(after_a_minute_of(polls, &hung), "visitors");
 	EQ_STR(after_a_minute_of(polls, &restarted), "starting");
 	EQ_STR(after_a_minute_of(scans, &well), "answers");
+	EQ_STR(after_a_minute_of(scans, &restarted), "starting");
+	EQ_STR(after_a_minute_of(scans, &hung), "visitors");
 	EQ_STR(after_a_minute_of(scans, NULL), "visitors");
 	EQ_STR(after_a_minute_of(errors, &well), "visitors");
 	const struct visit_report with_files = {
