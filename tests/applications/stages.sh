@@ -69,7 +69,7 @@ stage_install() {
 	echo s1 >"$WORK/terminal"
 	site_points_to s1
 	follow_tutorial Install
-	switch_safeguards_on
+	switch_safeguards_on ../passphrase
 }
 
 stage_https() {
@@ -164,6 +164,7 @@ stage_emptied_update() {
 stage_emptied_backup() {
 	local good
 	[ -n "${DATABASE:-}" ] || return 0
+	dcos backup list >/dev/null || schedule_backups
 	dcos backup create
 	good=$(dcos backup list --json | jq -er 'map(.id) | max')
 	dcos compose exec -T "$DATABASE" sh -c "$(emptying)"

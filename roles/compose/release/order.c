@@ -97,7 +97,9 @@ static const struct { const char *one; bool needs; const char *other; } pairs[] 
 	{ "edit",          false, "source" },
 };
 static const struct order_member of_pull[] = { PLACE, IMAGES("pulled"), { .name = NULL } };
-static const struct order_member of_settings[] = { PLACE, SWITCH("strict"), SWITCH("maintenance"), SWITCH("probe"), SWITCH("acceptAnswers"), SWITCH("saveData"), { .name = NULL } };
+static const struct order_member of_settings[] = {
+	PLACE, SWITCH("strict"), SWITCH("maintenance"), SWITCH("probe"), SWITCH("acceptAnswers"), SWITCH("saveData"), { .name = NULL },
+};
 static const struct order_member of_updates[] = {
 	PLACE, TEXT("action", LIMIT_RELEASE_TEXT_BYTES), TEXT("cron", LIMIT_RELEASE_TEXT_BYTES), COUNT("waitSeconds"), TEXT("token", TOKEN_BYTES),
 	SWITCH("partial"), { .name = NULL },

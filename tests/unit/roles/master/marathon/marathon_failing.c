@@ -36,7 +36,8 @@ TEST(marathon_failing, cause_is_told_without_what_surrounds_it)
 		 "Failed to fetch all URIs: fetch 'http://a/b': refused");
 	cause_is("Failed to launch container: image 'x' cannot be pulled", "image 'x' cannot be pulled");
 	cause_is("Memory limit exceeded: Requested: 64MB Maximum Used: 64MB\n\nMEMORY STATISTICS: \ncache 0\n", "it needs more memory than its 16 MiB");
-	cause_is("Memory limit exceeded: Requested: 64MB Maximum Used: 9MB; its node has run out of memory\n\nMEMORY STATISTICS: \n", "its agent has run out of memory");
+	cause_is("Memory limit exceeded: Requested: 64MB Maximum Used: 9MB; its node has run out of memory\n\nMEMORY STATISTICS: \n",
+		 "its agent has run out of memory");
 	cause_is("Task was killed since its health check failed 2 times in a row: "
 		 "GET http://10.0.0.1:31005/up answered 404 Not Found (Command exited with status 0)",
 		 "health check: GET /up answered 404 Not Found");
