@@ -169,7 +169,8 @@ static void note_data(struct release_plan *p, const struct dom *app, yyjson_val 
 				     dom_text(row, "containerPath", ""), plan_service_in(app));
 		else
 			compose_warn(&p->compose, NULL,
-				     "%s keeps its contents; only the code returns", place);
+				     "%s%s keeps its contents; only the code returns",
+				     dom_find(row, "external") ? "the volume " : "", place);
 		if (may_be_converted)
 			compose_warn(
 				&p->compose, NULL,

@@ -447,7 +447,7 @@ static void driver_on_collations(void *arg, const struct dom *result)
 {
 	struct release_driver *d = arg;
 	d->schema_job = NULL;
-	d->knows_collations = true;
+	d->checks_collations = false;
 	add_warnings(d, dom_find(result, "warnings"));
 	conclude(d);
 }
@@ -460,9 +460,7 @@ static void conclude(struct release_driver *d)
 		ask_databases(d, "schemas", driver_on_schemas);
 	else if (has_succeeded && !judging_after(d->slot, d->release, &d->judged_us))
 		await_probes(d);
-	else if (has_succeeded && !d->knows_collations && d->rollout->plan &&
-		 !dom_true(d->slot->record->settings, "clone.trial") &&
-		 migrations_replace_postgres(d->rollout->plan))
+	else if (has_succeeded && d->checks_collations)
 		ask_databases(d, "collations", driver_on_collations);
 	else if (!search_digests(d, d->release, has_succeeded ? DIGESTS_AFTER : DIGESTS_OF_RUNNING))
 		finish(d);
@@ -572,6 +570,8 @@ static void record_plan(struct release_driver *d)
 	d->release->changed |= yyjson_arr_size(plan->changes) > 0;
 	points_record(s->record, d->release, plan, time_now(s));
 	spans_note_replaced(&s->arena, d->release, plan);
+	d->checks_collations =
+		!dom_true(plan->to.clone, "trial") && migrations_replace_postgres(plan);
 	d->logins = copy_to(s, dom_find(plan->variables, "logins"));
 }
 

@@ -40,7 +40,7 @@ struct release_driver {
 	struct loop_timer pause;
 	struct digest_search *digests;
 	struct project_job *schema_job;
-	bool knows_collations;
+	bool checks_collations; /* once the release has succeeded */
 	const char *unanswered; /* a database whose schema could not be compared, or NULL */
 	int64_t asked_us;       /* when the last such job began */
 	int64_t judged_us;      /* see judging_before */
