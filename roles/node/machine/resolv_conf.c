@@ -214,8 +214,9 @@ static bool names_any(const char *path, const char *upstreams)
 }
 
 /*
- * Whether another program writes the file anew when we change it. The trial file names the server to which the present
- * one forwards, and lacks our mark. So a VPN may adopt that file, and may restore it when the VPN ends.
+ * Replaces resolv.conf with a trial file, and returns whether another program then writes resolv.conf anew.
+ * The trial file names `onward`, the upstream of the machine's present name server, and lacks our mark.
+ * So a VPN may adopt the trial file, and may restore that file when the VPN ends.
  */
 static bool is_written_anew(const char *onward)
 {
