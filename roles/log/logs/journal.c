@@ -52,7 +52,7 @@ struct journal_reading {
 	bool foreign;                    /* the requested unit is not one of ours */
 	bool plain;                      /* MESSAGE is the verbatim line, with its time */
 	bool file;                       /* a sandbox file: event IDs are offsets */
-	bool watching;                   /* the watches were set before the last read */
+	bool changed;                    /* a file changed while the logs were being read */
 	bool started;                    /* the response headers were sent */
 	int64_t passed_back, passed_forth;       /* entries skipped, as dcos-log counts them */
 	struct log_field task[FIELDS_MAX];       /* fields shared by all lines of a task's output */
@@ -244,17 +244,23 @@ static void finish(struct journal_reading *g)
 		http_reply(r, plain ? 200 : 204, "text/plain", STR(""));
 }
 
-/* Watches the open files. Called before each wait, because rotation replaces them. */
-static void watch_files(struct journal_reading *g)
+/*
+ * Watches the open files. Called before each wait, because rotation replaces them. Returns whether
+ * a watch is new: no event reports what happened to its file before.
+ */
+static bool watch_files(struct journal_reading *g)
 {
+	bool added = false;
 	for (size_t i = 0; i < g->lines.count; i++) {
 		char link[64];
 		(void)snprintf(link, sizeof(link), "/proc/self/fd/%d", g->lines.texts[i].fd);
 		int wd = g->lines.texts[i].fd >= 0 ? inotify_add_watch(g->journal->fd, link, IN_MODIFY | IN_ATTRIB) : 0;
+		added |= wd > 0 && wd != g->watches[i];
 		if (wd != g->watches[i])
 			unwatch(g, i);
 		g->watches[i] = MAX(wd, 0);
 	}
+	return added;
 }
 
 static void step(struct journal_reading *g);
@@ -327,12 +333,9 @@ static bool step_once(struct journal_reading *g)
 		} else if (!g->ask.follows) {
 			g->state = READ_DONE;
 		} else {
-			bool looked = g->watching;
-			g->watching = !looked;
-			if (!looked)
-				watch_files(g);  /* then read again: a write may have raced */
-			else
+			if (!watch_files(g) && !g->changed)
 				g->state = READ_WAIT;
+			g->changed = false;
 			log_reader_again(&g->lines);
 		}
 		return true;
@@ -373,8 +376,8 @@ static void on_changed(struct journal *j, const struct inotify_event *ev)
 			own |= g->watches[i] == ev->wd;
 		if (!own)
 			continue;
-		g->watching = false;             /* a rotation may have replaced the watched file */
-		if (g->state != READ_WAIT)
+		g->changed = g->state != READ_WAIT;
+		if (g->changed)
 			continue;
 		g->state = READ_SEND;
 		step(g);

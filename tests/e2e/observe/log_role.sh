@@ -124,6 +124,23 @@ test_case 'a follower keeps up with rotations while it reads' '
 	timeout 60 python3 "$WORK/busy.py"
 	rm "$WORK"/node/busy.log*
 '
+test_case 'a follower stays with a log that is rotated just before its watch begins' '
+	strace -p "$role" -e trace=inotify_add_watch -e inject=inotify_add_watch:delay_enter=600s 2>"$WORK/strace" & tracer=$!
+	eventually 5 grep -q attached "$WORK/strace"
+	echo old >"$WORK/node/late.log"
+	follow late >"$WORK/events" & follower=$!
+	eventually 5 grep -q inotify_add_watch "$WORK/strace"
+	mv "$WORK/node/late.log" "$WORK/node/late.log.1"
+	echo rotated >"$WORK/node/late.log"
+	kill $tracer
+	eventually 5 grep -q rotated "$WORK/events"
+	echo newest >>"$WORK/node/late.log"
+	eventually 5 grep -q newest "$WORK/events"
+	[ "$(messages | paste -sd,)" = old,rotated,newest ]
+	kill $follower
+	wait $follower || true
+	rm "$WORK"/node/late.log*
+'
 test_case 'so many follow at a time, and no more' '
 	cat >"$WORK/many.py" <<-END
 		import socket
