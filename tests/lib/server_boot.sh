@@ -32,6 +32,7 @@ mount --bind proc/sys/net proc/sys/net
 mount -o remount,bind,ro proc/sys
 cat /proc/sys/kernel/random/uuid >run/boot_id
 mount --bind run/boot_id proc/sys/kernel/random/boot_id
+[ ! -e "$disk.meminfo" ] || mount --bind "$disk.meminfo" proc/meminfo
 mount -t sysfs -o ro sysfs sys
 mount -t cgroup2 cgroup2 sys/fs/cgroup
 mount -t bpf bpf sys/fs/bpf

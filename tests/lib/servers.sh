@@ -14,6 +14,7 @@
 #   server_copy FROM TO    copy a disk's files, as a provider's snapshot does; each is $SERVERS/NAME or another directory
 #   server_readdress NAME public|private ADDRESS     from its next boot on
 # With SERVERS_PUBLIC_ONLY=1, new servers have no private address. With SERVERS_HAVE_LOOPS=1 exported, they can mount files.
+# SERVERS_INODES sets the number of a disk's inodes. SERVERS_MEMORY_MB limits each server's memory, and its /proc/meminfo says so.
 export SERVER_ROOT=$E2E_TOP/build/deps/servers/root SERVERS=$WORK/servers INTERNET=203.0.113.1
 
 server_ip() { if [ -e "$SERVERS/$1.$2" ]; then echo "$(<"$SERVERS/$1.$2")"; else echo "$3${1#s}"; fi; } # NAME NETWORK PREFIX
@@ -57,7 +58,7 @@ server_make_disk() { # NAME
 	local disk=$SERVERS/$1 etc=$SERVERS/$1/upper/etc
 	mkdir "$disk"
 	truncate -s 20G "$disk.disk"
-	mke2fs -q -t ext4 -m 0 -E lazy_itable_init,lazy_journal_init "$disk.disk"
+	mke2fs -q -t ext4 -m 0 ${SERVERS_INODES:+-N "$SERVERS_INODES"} -E lazy_itable_init,lazy_journal_init "$disk.disk"
 	mount -o loop,noinit_itable "$disk.disk" "$disk"
 	mkdir -p "$disk"/{work,root} "$etc/systemd/network"
 	cp -a "$SERVER_ROOT/var" "$disk/var"
@@ -91,6 +92,15 @@ server_remove_cgroups() { # NAME
 	done
 }
 
+server_limit_memory() { # NAME
+	local file
+	for file in $(server_cgroups "$1" | sed 's,.*,&/memory.max &/memory.limit_in_bytes,'); do
+		[ -e "$file" ] || continue
+		echo "${SERVERS_MEMORY_MB}M" >"$file"
+		python3 -B "$E2E_TOP/tests/lib/server_meminfo.py" "$file" "$SERVERS/$1.meminfo"
+	done
+}
+
 # Runs the machine until it is switched off. After reboot(2), the first process of a pid namespace ends by SIGHUP.
 server_run() { # NAME
 	local group status=129
@@ -102,6 +112,7 @@ server_run() { # NAME
 			[ ! -e "$group/cpuset.effective_cpus" ] || cp "$group"/../cpuset.{cpus,mems} "$group"
 			[ ! -e "$group/cgroup.controllers" ] || sed 's/\w\+/+&/g' "$group/../cgroup.controllers" >"$group/../cgroup.subtree_control"
 		done
+		[ -z "${SERVERS_MEMORY_MB:-}" ] || server_limit_memory "$1"
 		# shellcheck disable=SC2046
 		unshare --net --mount --pid --fork --kill-child --uts --ipc bash "$E2E_TOP/tests/lib/server_boot.sh" "$1" $(server_cgroups "$1") 8</proc/self/ns/net
 		status=$?

@@ -2,7 +2,6 @@
 #include "roles/agent/host/gauges.h"
 
 #include <sys/statvfs.h>
-#include <sys/sysinfo.h>
 
 #include "net/base/file.h"
 #include "roles/agent/disk_pulse.h"
@@ -27,6 +26,11 @@ int64_t gauges_available_memory_bytes(void)
 {
 	const int64_t kib = kernel_number("/proc/meminfo", "MemAvailable:", -1);
 	return kib < 0 ? -1 : kib * KIB;
+}
+
+int64_t gauges_total_memory_bytes(void)
+{
+	return kernel_number("/proc/meminfo", "MemTotal:", 0) * KIB;
 }
 
 int64_t gauges_taken(const struct agent *a, const char *cgroup, protect_Supply_Kind kind)
@@ -66,12 +70,11 @@ static protect_Supply read_processes(const struct agent *a)
 
 static protect_Supply read_memory(const struct agent *a)
 {
-	struct sysinfo machine;
 	protect_Supply s = { .kind = protect_Supply_Kind_MEMORY,
-			     .left = gauges_available_memory_bytes() };
-	if (s.left < 0 || sysinfo(&machine) != 0)
+			     .left = gauges_available_memory_bytes(),
+			     .total = gauges_total_memory_bytes() };
+	if (s.left < 0)
 		return (protect_Supply){ .kind = s.kind };
-	s.total = (int64_t)machine.totalram * machine.mem_unit;
 	if (!a->config.isolate)
 		return s;
 	/* This figure is cheap, but includes cached files. */

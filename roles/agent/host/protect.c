@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/host/protect.h"
 
-#include <sys/sysinfo.h>
-
 #include "net/base/log.h"
 #include "roles/agent/host/gauges.h"
 #include "roles/node/safe_defaults.h"
@@ -25,10 +23,9 @@ static void limit(const struct agent *a, enum cgroup_ctl ctl, const char *v1_fil
 
 void protect_host(const struct agent *a)
 {
-	struct sysinfo machine;
-	if (!a->config.protect_host || !a->config.isolate || sysinfo(&machine) != 0)
+	const int64_t bytes = gauges_total_memory_bytes();
+	if (!a->config.protect_host || !a->config.isolate || bytes == 0)
 		return;
-	int64_t bytes = (int64_t)machine.totalram * machine.mem_unit;
 	int64_t pids = gauges_kernel_processes();
 	limit(a, CGROUP_MEMORY, "memory.limit_in_bytes", "memory.max",
 	      bytes - MIN(SPARED_BYTES, bytes / SPARED_PART));
