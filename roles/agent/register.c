@@ -5,6 +5,7 @@
  * and pings, and reconnects if the master goes silent.
  */
 
+#include <pb_encode.h>
 #include <signal.h>
 
 #include "gen/version.h"
@@ -240,6 +241,22 @@ static void on_registered(struct rpc_call *c, struct str reply, const struct err
 		announce_leaving(a);
 }
 
+/*
+ * A network that drops large packets would let a short registration through again and again, so
+ * the node would never count as lost. Masters skip this field, as no message has its number.
+ */
+static void add_padding(struct buf *out)
+{
+	enum { FIELD = 2047, FULL_PACKET_BYTES = 9000 };
+	static const pb_byte_t zeros[FULL_PACKET_BYTES];
+	pb_byte_t head[8];
+	pb_ostream_t stream = pb_ostream_from_buffer(head, sizeof(head));
+	if (!pb_encode_tag(&stream, PB_WT_STRING, FIELD) || !pb_encode_varint(&stream, sizeof(zeros)))
+		return;
+	buf_str(out, str_n((const char *)head, stream.bytes_written));
+	buf_str(out, str_n((const char *)zeros, sizeof(zeros)));
+}
+
 static void register_now(struct agent *a)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
@@ -258,6 +275,7 @@ static void register_now(struct agent *a)
 		LOG(ERROR, "cannot encode the registration", "reason=%s", e.text);
 		return;
 	}
+	add_padding(&out);
 	rpc_call_start(p, &a->register_call, dcos_Method_AGENT_REGISTER, buf_view(&out), REGISTER_TIMEOUT_US, on_registered);
 }
 
