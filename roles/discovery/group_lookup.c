@@ -117,7 +117,9 @@ static size_t find_named(const struct group_lookup *l, struct str name, bool eac
 	size_t count = 0;
 	map_each(members, entry) {
 		const struct group_task *t = entry->value;
-		if (count == max || (!each_task && t->app_ip4 == last_app) || !has_name(l, t, name))
+		/* Behind a single broken link, a task that was given up may still answer. */
+		const bool is_skipped = each_task ? t->given_up : t->app_ip4 == last_app;
+		if (count == max || is_skipped || !has_name(l, t, name))
 			continue;
 		const uint32_t ip4 = each_task ? t->ip4 : app_address(l, t);
 		last_app = t->app_ip4;

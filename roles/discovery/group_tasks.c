@@ -159,6 +159,7 @@ static struct group_task *task_of(const dcos_ViewName *row)
 		return NULL;
 	struct group_task *t = xcalloc(1, sizeof(*t));
 	*t = (struct group_task){ .arena = ARENA_INIT_LASTING, .rank = rank_of(row) };
+	t->given_up = row->lost && row->draining;
 	t->app = permission_app_of_task(&t->arena, str_of(row->task_id));
 	if (!t->app)
 		t->app = arena_printf(&t->arena, "task %s", row->task_id); /* in no group */

@@ -45,6 +45,7 @@ struct group_task {
 	const char *vip; /* the first virtual name of a task in no network: "shopdb.marathon" */
 	uint32_t ip4, app_ip4; /* 0: it only publishes ports */
 	bool local;
+	bool given_up;    /* its machine is lost, and its scheduler has killed it */
 	unsigned reach;   /* enum group_reach */
 	int rank;         /* an app's address leads to its tasks with the highest */
 	int64_t since_us; /* when this process learned of it */

@@ -11,7 +11,7 @@
 #define HERE "192.0.2.1"
 #define NET  0x09000000u
 
-enum condition { SERVES, UNHEALTHY, DRAINS, LOST };
+enum condition { SERVES, UNHEALTHY, DRAINS, LOST, GIVEN_UP };
 
 /* The task 9.0.0.1 is on this node. */
 static bool put(struct group_tasks *g, const char *app, char *network, int host, enum condition c)
@@ -30,9 +30,9 @@ static bool put(struct group_tasks *g, const char *app, char *network, int host,
 		.state = mesos_v1_TaskState_TASK_RUNNING,
 		.has_healthy = c == UNHEALTHY,
 		.has_draining = true,
-		.draining = c == DRAINS,
+		.draining = c == DRAINS || c == GIVEN_UP,
 		.has_lost = true,
-		.lost = c == LOST,
+		.lost = c == LOST || c == GIVEN_UP,
 	};
 	return group_tasks_put(g, str_of(row.task_id), &row, 0);
 }
@@ -96,6 +96,18 @@ TEST(group_plan, a_name_is_relative_to_the_group_of_the_network)
 	EQ_INT(resolve(&g, "db.eu"), group_app_address("/shop/eu/db"));
 	EQ_INT(resolve(&g, "tasks.cart"), NET + 3);
 	EQ_INT(resolve(&g, "web"), NET + 1);
+	group_tasks_fini(&g);
+}
+
+TEST(group_plan, the_names_of_tasks_leave_out_a_task_that_was_given_up)
+{
+	struct group_tasks g = { .node_ip = HERE };
+	put(&g, "shop_web", "/shop/a", 1, SERVES);
+	put(&g, "shop_db", "/shop/a", 2, GIVEN_UP);
+	EQ_INT(resolve(&g, "tasks.db"), 0);
+	EQ_INT(resolve(&g, "db"), group_app_address("/shop/db"));
+	put(&g, "shop_db", "/shop/a", 3, LOST);
+	EQ_INT(resolve(&g, "tasks.db"), NET + 3);
 	group_tasks_fini(&g);
 }
 
