@@ -20,6 +20,7 @@ authorization=…" lines. MODE, joined by '+':
   shaky     closes the connection at the first request for each path
   mute      the first blob over 4 KB gets its headers and then nothing
   partial   answers 404 to requests for a range, so with cut it has half of each large blob
+  tags=N    lists N tags of commits, in pages, and after them 1.99 and 2.99
   lossy     breaks the first upload of a blob over 4 KB in the middle
 """
 import base64
@@ -125,6 +126,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.note()
         mode, away = self.server.mode, self.server.away
+        if self.server.tags and "/tags/list" in self.path:
+            last = self.path.partition("last=")[2]
+            start = self.server.tags.index(last) + 1 if last else 0
+            return self.answer(200, [], json.dumps({"tags": self.server.tags[start:start + 1000]}).encode())
         if "shaky" in mode and self.path not in mode:
             mode.append(self.path)
             self.close_connection = True
@@ -200,6 +205,7 @@ for spec in sys.argv[3:]:
     server.mode = mode.split("+")
     options = dict(m.split("=", 1) for m in server.mode if "=" in m)
     server.away = options.get("away")
+    server.tags = "tags" in options and ["0-%08x" % n for n in range(int(options["tags"]))] + ["1.99", "2.99"]
     server.realm = options.get("realm", "127.0.0.1")
     if "tls" in options:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

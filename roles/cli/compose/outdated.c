@@ -30,6 +30,11 @@ static int ask_registry(struct cli *c, struct dom *image, struct err *e)
 		return 0;
 	if (image_ask(c, "tags", image->key, &tags, e) != 0)
 		return e->code;
+	if (tags.len == 0)
+		(void)fprintf(stderr,
+			      "Higher tags of %s are unknown, as its registry lists no tags or "
+			      "too many; look at the image's own page\n",
+			      image->key);
 	dom_put_text(image, "SameMajor",
 		     arena_str(a, tag_list_highest(buf_view(&tags), own, true)));
 	dom_put_text(image, "Highest", arena_str(a, tag_list_highest(buf_view(&tags), own, false)));

@@ -54,6 +54,18 @@ test_a_check_fetches_no_manifest_and_respects_a_limit() {
 	[ "$(grep -c /other/ "$log")" = 1 ]
 }
 
+test_a_long_list_of_tags_is_read_and_an_endless_one_is_named() {
+	python3 "$E2E_TOP/tests/lib/registry_front.py" 127.0.0.1:5000 "$WORK/tags.log" 5002:tags=60000 5003:tags=900000 &
+	trap 'kill $!' EXIT
+	eventually 10 curl -fs http://127.0.0.1:5003/v2/
+	project many <<<"services: {long: {image: '127.0.0.1:5002/other:1.2', init: true}, endless: {image: '127.0.0.1:5003/other:1.2', init: true}}"
+	up
+	dcos compose outdated 2>&1 | tee "$WORK/said"
+	said '^long .* current +1.99 +2.99'
+	said '^endless .* current +--- +---'
+	said 'Higher tags of 127.0.0.1:5003/other:1.2 are unknown'
+}
+
 test_a_check_that_cannot_run_is_reported() {
 	rm -r "$WORK/registry/docker"
 	refused "The check of $OTHER:1.2 has failed" outdated
