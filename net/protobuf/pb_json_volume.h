@@ -7,7 +7,7 @@
 
 /* clang-format off */
 #define VOLUME_JSON_MESSAGES(MESSAGE) \
-	MESSAGE(volume_Volume) MESSAGE(volume_Operation) MESSAGE(volume_Progress) \
+	MESSAGE(volume_Writer) MESSAGE(volume_Volume) MESSAGE(volume_Operation) MESSAGE(volume_Progress) \
 	MESSAGE(volume_Backup) MESSAGE(volume_Schedule) MESSAGE(volume_Saved) \
 	MESSAGE(volume_Status) MESSAGE(volume_Overview) MESSAGE(protect_Replica) \
 	MESSAGE(protect_Takeover) MESSAGE(volume_Upgrade) MESSAGE(volume_Database) MESSAGE(volume_Table) \

@@ -367,7 +367,8 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 	const struct container *host = runs_inside(ask) ? find_host(a, ask, e) : NULL;
 	if ((runs_inside(ask) && !host) || find_paths(f, ask, e) != 0)
 		return e->code;
-	if (ask->verb == volume_Ask_Verb_RECOVER && sealed_spec_write(a, f->arena, ask, e) != 0)
+	if ((ask->verb == volume_Ask_Verb_RECOVER || ask->verb == volume_Ask_Verb_OPEN) &&
+	    sealed_spec_write(a, f->arena, ask, e) != 0)
 		return e->code;
 	if ((ask->verb == volume_Ask_Verb_UPGRADE || ask->verb == volume_Ask_Verb_REHEARSE ||
 	     ask->verb == volume_Ask_Verb_TRY_IMAGE) &&

@@ -169,6 +169,7 @@ static standing_Question question_of(const struct cut_off *c, struct arena *aren
 		.aside = c->ordered,
 		.blind_us = blind_us(c),
 		.disk_failed = has_failed_disk(a),
+		.reaches_a_peer = link_watch_reaches_a_peer(c->links),
 	};
 	q.unreached = link_watch_unreached(c->links, arena, &q.unreached_count);
 	for (size_t i = 0; i < all.copies_count; i++)
@@ -254,7 +255,8 @@ static void ask_masters(struct cut_off *c)
 	standing_Question q = question_of(c, &a);
 	c->had_volumes |= q.dirs_count > 0;
 	note_apps_if_alone(c, &q);
-	if (!c->is_server && !c->had_volumes)
+	const bool has_cut_off_edge = c->agent->config.public && q.unreached_count > 0;
+	if (!c->is_server && !c->had_volumes && !has_cut_off_edge)
 		return;
 	const struct known_masters all = masters_in_view(n->view, &a);
 	for (const dcos_ViewMaster *m = all.rows; m && m < all.rows + all.count; m++) {
@@ -264,7 +266,8 @@ static void ask_masters(struct cut_off *c)
 		    pb_write(standing_Question_fields, &q, &body, NULL) != 0)
 			continue;
 		ask_at(c, m->ip, m->public_ip, buf_view(&body));
-		if (c->is_server) /* it may be cut off from the leader alone */
+		/* It may be cut off from the leader alone, or only in the overlay. */
+		if (c->is_server || q.unreached_count > 0)
 			ask_at(c, m->ip, m->ip, buf_view(&body));
 	}
 }
@@ -291,12 +294,13 @@ static void cut_off_on_time(struct loop_timer *t)
 	/* `lb` reads the instances from the view, which is a file. */
 	if (c->is_server && presence_works(INSTALLED_STATE_DIR, "lb") && !has_failed_disk(c->agent))
 		c->news_us = loop_now_us(l);
-	const bool misses_a_peer = c->is_server && link_watch_misses_a_peer(c->links);
+	/* A peer counts as missed only after a patience of its own. */
+	const bool misses_a_peer = link_watch_misses_a_peer(c->links);
+	const int64_t patience_us = misses_a_peer ? server_pace.patience_us : pace->patience_us;
 	if (is_in_touch(c) && blind_us(c) == 0 && !misses_a_peer) {
 		standing_in_touch(&c->standing, loop_now_us(l));
 		c->had_volumes = false;
-	} else if (c->agent->info.id &&
-		   loop_now_us(l) - c->standing.touch_us >= pace->patience_us) {
+	} else if (c->agent->info.id && loop_now_us(l) - c->standing.touch_us >= patience_us) {
 		ask_masters(c);
 	}
 	tell_edge(c);

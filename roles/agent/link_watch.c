@@ -42,7 +42,8 @@ struct link_watch {
 	struct agent *agent; /* borrowed */
 	struct link_probe probes[PROBES_MAX];
 	size_t turn;
-	char *detours; /* owned: the text of OVERLAY_DETOURS_FILE; NULL: unknown */
+	bool reaches_a_peer; /* in the last beat */
+	char *detours;       /* owned: the text of OVERLAY_DETOURS_FILE; NULL: unknown */
 	struct loop_timer timer;
 	struct problem_report problems;
 };
@@ -151,15 +152,17 @@ static void choose_way(struct link_probe *p, int64_t unix_us)
 /*
  * Pings may be filtered, so a handshake counts for a peer that answers none. Silence counts only
  * while both ends stay with the leader. A narrow link also ends that connection, but proves that
- * the peer lives.
+ * the peer lives. Returns whether the overlay has shown that it works.
  */
-static void judge_overlay(struct link_probe *p, bool is_registered)
+static bool judge_overlay(struct link_probe *p, bool is_registered)
 {
+	const bool was_tried = p->packets.is_open;
 	const struct link_answers got = link_packets_take(&p->packets);
 	p->is_narrow = got.small && !got.full;
 	const bool is_silent = p->in_overlay.is_silent && !got.full && !got.has_no_tunnel;
 	p->overlay_failures =
 		p->is_narrow || (is_silent && is_registered) ? p->overlay_failures + 1 : 0;
+	return got.full || (was_tried && !got.small && !p->in_overlay.is_silent);
 }
 
 static void try_overlay(const struct agent *a, struct link_probe *p, const char *ip,
@@ -272,8 +275,9 @@ static void link_watch_on_beat(struct loop_timer *t)
 	AUTO_BUF struct buf detours = BUF_INIT;
 	struct link_watch *w = container_of(t, struct link_watch, timer);
 	loop_timer_start_lazy(w->agent->node.loop, t, BEAT_US, link_watch_on_beat);
+	w->reaches_a_peer = false;
 	for (struct link_probe *p = w->probes; p < w->probes + PROBES_MAX; p++) {
-		judge_overlay(p, w->agent->registered);
+		w->reaches_a_peer |= judge_overlay(p, w->agent->registered);
 		if (!(p->direct.is_silent && w->agent->registered) && p->overlay_failures == 0)
 			probe_fini(p);
 	}
@@ -308,6 +312,11 @@ bool link_watch_misses_a_peer(const struct link_watch *w)
 		if (is_blocked(p))
 			return true;
 	return false;
+}
+
+bool link_watch_reaches_a_peer(const struct link_watch *w)
+{
+	return w->reaches_a_peer;
 }
 
 /* If the peer is silent outside of the overlay too, the problem is link-broken. */

@@ -23,3 +23,5 @@ void link_watch_stop(struct link_watch *w);
 bool link_watch_misses_a_peer(const struct link_watch *w);
 /* The addresses of those peers. */
 char **link_watch_unreached(const struct link_watch *w, struct arena *a, pb_size_t *out_count);
+/* Whether the overlay has carried full packets to any peer in the last beat. */
+bool link_watch_reaches_a_peer(const struct link_watch *w);

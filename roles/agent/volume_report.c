@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/volume_report.h"
 
+#include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/operations.h"
 #include "roles/agent/supply_watch.h"
 #include "roles/agent/volume_leases.h"
+#include "roles/mesos/programs.h"
 
 #define SOON_US     (2 * SEC)
 #define USUAL_US    (30 * SEC)
@@ -67,6 +69,17 @@ int64_t volume_report_bytes_of(const struct agent *a, const mesos_v1_TaskInfo *t
 	return sum;
 }
 
+static void name_missing_programs(struct arena *a, volume_Report *report)
+{
+	report->missing_programs = arena_array(a, char *, ARRAY_LEN(needed_programs));
+	for (size_t i = 0; i < ARRAY_LEN(needed_programs); i++) {
+		AUTO_FREE char *path = file_program(needed_programs[i].name);
+		if (!path)
+			report->missing_programs[report->missing_programs_count++] =
+				(char *)needed_programs[i].name;
+	}
+}
+
 static void send_report(struct volume_reporter *r)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
@@ -85,6 +98,7 @@ static void send_report(struct volume_reporter *r)
 	remember_sizes(r, &report);
 	report.leases = volume_leases_list(r->agent, &arena, &report.leases_count);
 	supply_watch_fill(r->supplies, &f, &report);
+	name_missing_programs(&arena, &report);
 	if (leader && pb_write(volume_Report_fields, &report, &out, NULL) == 0)
 		rpc_send(leader, dcos_Method_VOLUME_REPORT, buf_view(&out));
 }

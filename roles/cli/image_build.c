@@ -176,7 +176,8 @@ int image_ask(struct cli *c, const char *verb, const char *name, struct buf *out
 	    (check_registry(c, e) != 0 || export_cluster(c, &a, ca_fd, e) != 0))
 		return e->code;
 	const int rc = run_image_command(argv, out_fd, e);
-	if (lseek(out_fd, 0, SEEK_SET) != 0 || read_whole(out_fd, out) != 0 || out->len == 0)
+	if (lseek(out_fd, 0, SEEK_SET) != 0 || read_whole(out_fd, out) != 0 ||
+	    (rc != 0 && out->len == 0))
 		return err_set(e, E_IO, "`dcos-node image %s %s` printed nothing", verb, name);
 	return rc != 0 ? err_set(e, rc, "%s", last_line(&a, buf_view(out))) : 0;
 }

@@ -264,7 +264,7 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 	outcome_add_deployment(w->outcome, d);
 	buf_reset(&w->awaits);
 	AUTO_ARENA struct arena texts = ARENA_INIT;
-	if (cli_words(c) == WORDS_OF_COMPOSE)
+	if (c->reword) /* a command about a project; in a pipe, its services keep their ids */
 		buf_puts(&w->awaits, verdict_on_deployment(&texts, d, service_names(c, &texts, d)).awaits);
 	else
 		cli_deployment_text(c, d, &w->awaits);

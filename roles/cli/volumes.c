@@ -152,6 +152,10 @@ static void note_operation(const volume_Operation *o, const char *id)
 	else if (!id)
 		goes_on_note("the %s may have begun, and then continues; see `dcos volume list`",
 			     name);
+	else if (cstr_eq(name, "restore"))
+		goes_on_note("the restore continues; cancel it with `dcos volume cancel %s`. A "
+			     "restore that still waits for other work gives up after 30 s",
+			     id);
 	else
 		goes_on_note("the %s continues; cancel it with `dcos volume cancel %s`", name, id);
 }

@@ -547,7 +547,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->status = status_new(m);
 	m->adminrouter = adminrouter_new(m);
 	m->backups = backups_new(m);
-	m->storage = storage_new(m);
+	m->storage = storage_new(m, projects_running_release);
 	store_on_role(m->store, on_role, m);
 	rc = listen_all(m, ls, e);
 	if (rc == 0)

@@ -3,24 +3,47 @@
 
 #include "roles/mesos/postgres_login.h"
 
-#define FEW_ROWS 100
+#define FEW_ROWS     100
+#define FEW_MARKS    4
+#define LOWEST_MARKS " | LC_ALL=C sort -u | head -n " DATABASE_SAMPLE_TEXT " || :\n"
 
 /* clang-format off */
 /* A copy begins with a recovery, during which pg_isready ends with 1. Extensions fill their own tables. */
 static const char count_postgres[] =
 	"query=\"SELECT format('%s %s %s', count(*) FILTER (WHERE n > 0), coalesce(sum(n), 0), current_database()) FROM (SELECT 0 n\"\n"
+	"own=\"pg_class.oid >= 16384 AND relpersistence = 'p' AND relkind = 'r'\n"
+	"  AND pg_class.oid NOT IN (SELECT objid FROM pg_depend WHERE deptype = 'e')\"\n"
+	"marks=\"SELECT format('SELECT left(md5(left(%I::text, 40)), 6) FROM ONLY %s LIMIT " DATABASE_ROWS_COUNTED "', attname, attrelid::regclass)\n"
+	"  FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid JOIN pg_type t ON t.oid = atttypid WHERE typcategory = 'S' AND $own \\\\gexec\"\n"
 	"tables=\"SELECT \\$\\$$query\\$\\$ || coalesce(' UNION ALL VALUES ' ||\n"
 	"  string_agg(format('((SELECT count(*) FROM (SELECT FROM ONLY %s LIMIT " DATABASE_ROWS_COUNTED ") r))', oid::regclass), ','), '') || ') t'\n"
-	"  FROM pg_class WHERE oid >= 16384 AND relpersistence = 'p' AND relkind = 'r'\n"
-	"  AND oid NOT IN (SELECT objid FROM pg_depend WHERE deptype = 'e') \\\\gexec\"\n"
+	"  FROM pg_class WHERE $own \\\\gexec\"\n"
 	"set -- '' \"${PGPORT:-}\" /bin/sh -c '\n"
 	"while pg_isready -q; [ $? = 1 ] && [ $((n += 1)) -lt 3600 ]; do sleep 1; done\n"
 	"set -e\n"
 	"names=$(psql -XAtw template1 -c \"SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate\")\n"
 	"printf \"%s\\n\" \"$names\" | while IFS= read -r name; do\n"
 	"  printf \"%s\\n\" \"$0\" | PGDATABASE=$name psql -XqAtw --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse\n"
-	"done' \"$tables\"\n"
+	"  printf \"%s\\n\" \"$1\" | PGDATABASE=$name psql -XqAtw 2>/dev/null | grep ." LOWEST_MARKS
+	"done' \"$tables\" \"$marks\"\n"
 	POSTGRES_LOGIN;
+
+/* Needs the function `sql`. */
+#define COUNT_BY_SQL \
+	"set -e\n" \
+	"names=$(sql -e 'SHOW DATABASES')\n" \
+	"printf '%s\\n' \"$names\" | while IFS= read -r name; do\n" \
+	"  case $name in information_schema | mysql | performance_schema | sys) continue ;; esac\n" \
+	"  tables=$(sql -D \"$name\" -e \"SELECT concat('UNION ALL SELECT count(*) FROM (SELECT 1 FROM \\`'," \
+	" replace(table_name, '\\`', '\\`\\`'), '\\` LIMIT " DATABASE_ROWS_COUNTED ") r')\n" \
+	"    FROM information_schema.tables WHERE table_schema = database() AND table_type NOT LIKE '%VIEW' AND coalesce(engine, '') <> 'MEMORY'\")\n" \
+	"  printf '%s\\n' \"SELECT concat_ws(' ', sum(n > 0), sum(n), database()) FROM (SELECT 0 n $tables) t\" | sql --binary-mode -D \"$name\"\n" \
+	"  sql -D \"$name\" -e \"SELECT concat('SELECT left(sha2(left(\\`', replace(column_name, '\\`', '\\`\\`'), '\\`, 40), 256), 6) FROM \\`'," \
+	" replace(table_name, '\\`', '\\`\\`'), '\\` LIMIT " DATABASE_ROWS_COUNTED ";')\n" \
+	"    FROM information_schema.columns WHERE table_schema = database() AND data_type REGEXP 'char|text' AND table_name NOT IN\n" \
+	"    (SELECT table_name FROM information_schema.views WHERE table_schema = database())\" |\n" \
+	"    sql --binary-mode --force -D \"$name\" 2>/dev/null | grep -v NULL" LOWEST_MARKS \
+	"done\n"
 
 /* Root's password may be random. Error 2002 means that the server does not listen yet. */
 static const char count_mysql[] =
@@ -36,15 +59,7 @@ static const char count_mysql[] =
 	"log_in root \"${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}\" \"${MARIADB_ROOT_PASSWORD_FILE:-$MYSQL_ROOT_PASSWORD_FILE}\" ||\n"
 	"log_in \"${MARIADB_USER:-$MYSQL_USER}\" \"${MARIADB_PASSWORD:-$MYSQL_PASSWORD}\" \"${MARIADB_PASSWORD_FILE:-$MYSQL_PASSWORD_FILE}\" ||\n"
 	"  { echo \"$said\" >&2; exit 1; }\n"
-	"set -e\n"
-	"names=$(sql -e 'SHOW DATABASES')\n"
-	"printf '%s\\n' \"$names\" | while IFS= read -r name; do\n"
-	"  case $name in information_schema | mysql | performance_schema | sys) continue ;; esac\n"
-	"  tables=$(sql -D \"$name\" -e \"SELECT concat('UNION ALL SELECT count(*) FROM (SELECT 1 FROM \\`',"
-	" replace(table_name, '\\`', '\\`\\`'), '\\` LIMIT " DATABASE_ROWS_COUNTED ") r')\n"
-	"    FROM information_schema.tables WHERE table_schema = database() AND table_type NOT LIKE '%VIEW' AND coalesce(engine, '') <> 'MEMORY'\")\n"
-	"  printf '%s\\n' \"SELECT concat_ws(' ', sum(n > 0), sum(n), database()) FROM (SELECT 0 n $tables) t\" | sql --binary-mode -D \"$name\"\n"
-	"done\n";
+	COUNT_BY_SQL;
 
 /* An append-only file has each write already, and a server without `save` is meant to forget. */
 static const char flush_redis[] =
@@ -66,21 +81,90 @@ static const char flush_redis[] =
 	"case $said in *'Background sav'*) await ;; *) fail \"$said\" ;; esac\n"
 	"has rdb_last_bgsave_status:ok || fail 'BGSAVE has failed; see the log of the service'\n";
 
+/*
+ * Defines `give_up`, which reads the server's log. The server lacks the service's settings, modules and
+ * keys, so a failure counts as damage only with one of the signs, and without any of the excuses.
+ */
+#define GIVE_UP(excuses, signs) \
+	"give_up() {\n" \
+	"  while read -r line; do\n" \
+	"    case $line in " excuses ") sign= last=$line; break ;; " signs ") sign=${sign:-$line} ;; *ERROR*) error=${error:-$line} ;; esac\n" \
+	"    last=${error:-$line}\n" \
+	"  done <log\n" \
+	"  [ -n \"$sign\" ] || { echo \"$last\" >&2; exit 1; }\n" \
+	"  echo \"" DATABASE_SAYS_DAMAGED "$sign\"\n" \
+	"  exit\n" \
+	"}\n"
+
+/* A recovery, or a newer version of the server, changes the files for good, so it gets its own. */
+static const char open_mysql[] =
+	"server=$(command -v mariadbd || command -v mysqld) || { echo 'the image has no mysqld' >&2; exit 1; }\n"
+	"sql() { \"$(command -v mariadb || echo mysql)\" --no-defaults -NBr -u root -S \"$PWD/socket\" \"$@\"; }\n"
+	GIVE_UP("*'page size'* | *[Kk]eyring* | *'ncryption plugin'* | *'ncryption key'* | *'Unknown storage engine'* | *provider*",
+		"*[Cc]orrupt* | *[Cc]hecksum* | *'consists of zero bytes'* | *'Tablespace is missing'* | *'exist in engine'*")
+	"cp -RP \"$1\" files || exit\n"
+	"\"$server\" --no-defaults --user=root --datadir=\"$PWD/files\" --tmpdir=\"$PWD\" --socket=\"$PWD/socket\" --pid-file=\"$PWD/pid\" \\\n"
+	"  --skip-grant-tables --skip-networking --skip-log-bin --loose-skip-slave-start --loose-mysqlx=off --secure-file-priv= \\\n"
+	"  --performance-schema=off --innodb-use-native-aio=0 --innodb-read-io-threads=2 --innodb-write-io-threads=2 >>log 2>&1 &\n"
+	"until sql -e 'DO 1' 2>/dev/null; do kill -0 $! 2>/dev/null || give_up; sleep 0.2; done\n"
+	"sql -e \"SELECT concat('CHECK TABLE \\`', replace(table_schema, '\\`', '\\`\\`'), '\\`.\\`', replace(table_name, '\\`', '\\`\\`'), '\\`;')\n"
+	"  FROM information_schema.tables WHERE table_type NOT LIKE '%VIEW'\n"
+	"  AND table_schema NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys')\" >checks 2>>log &&\n"
+	"  sql --binary-mode <checks >verdicts 2>>log || give_up\n"
+	"while IFS= read -r line; do\n"
+	"  case $line in *'\tcheck\t'[Ee]'rror\t'*) echo \"$line\" >>log; has_failed=1 ;; esac\n"
+	"done <verdicts\n"
+	"[ -z \"$has_failed\" ] || give_up\n"
+	COUNT_BY_SQL;
+
+/* The server accepts a torn last command, unlike redis-check-aof. That of Valkey 9 even rejects intact files. */
+static const char open_redis[] =
+	"server=$(command -v valkey-server || command -v redis-server) || { echo 'the image has no redis-server' >&2; exit 1; }\n"
+	"cli=$(command -v valkey-cli || command -v redis-cli) || { echo 'the image has no redis-cli' >&2; exit 1; }\n"
+	"has_loaded() { case $(\"$cli\" -s socket dbsize 2>&1) in [0-9]*) ;; *) return 1 ;; esac; }\n"
+	GIVE_UP("*'module data'* | *'format version'* | *'handle more than'* | *'Unknown command'*",
+		"*'Bad file format'* | *'Wrong signature'* | *'RDB checksum'* | *'Short read'* | *'error in RDB'* | *'Unexpected'* |"
+		" *'AOF manifest'* | *\"doesn't exist\"*")
+	"case $2 in\n"
+	"*.manifest) cp -RP \"$1\" appendonlydir && set -- --appendonly yes --appendfilename \"${2%.manifest}\" ;;\n"
+	"*.aof) cp \"$1/$2\" . && set -- --appendonly yes ;;\n"
+	"*) cp \"$1/$2\" . && set -- ;;\n"
+	"esac || exit\n"
+	"unset REDISCLI_AUTH VALKEYCLI_AUTH\n"
+	"\"$server\" --port 0 --unixsocket socket --save '' \"$@\" >log 2>&1 &\n"
+	"until has_loaded; do kill -0 $! 2>/dev/null || give_up; sleep 0.2; done\n"
+	"\"$cli\" -s socket info keyspace | while IFS=':=,' read -r name word keys rest; do\n"
+	"  [ \"$word\" != keys ] || echo \"1 $keys $name\"\n"
+	"done\n";
+
 const struct database_engine database_engines[ENGINE_COUNT] = {
-	[ENGINE_POSTGRES] = { "PostgreSQL",       "/global/pg_control", { "postgres", "postmaster" },        NULL,        count_postgres },
-	[ENGINE_MYSQL]    = { "MySQL or MariaDB", "/ibdata1",           { "mysqld", "mariadbd" },            NULL,        count_mysql },
-	[ENGINE_SQLITE]   = { "SQLite",           NULL,                 { NULL },                            NULL,        NULL },
-	[ENGINE_REDIS]    = { "Redis or Valkey",  "/dump.rdb",          { "redis-server", "valkey-server" }, flush_redis, NULL },
+	[ENGINE_POSTGRES] = { "PostgreSQL",       { "postgres", "postmaster" },        NULL,        count_postgres, NULL,       { "/global/pg_control" } },
+	[ENGINE_MYSQL]    = { "MySQL or MariaDB", { "mysqld", "mariadbd" },            NULL,        count_mysql,    open_mysql, { "/ibdata1" } },
+	[ENGINE_SQLITE]   = { "SQLite",           { NULL },                            NULL,        NULL,           NULL,       { NULL } },
+	[ENGINE_REDIS]    = { "Redis or Valkey",  { "redis-server", "valkey-server" }, flush_redis, NULL,           open_redis,
+			      { "/dump.rdb", ".aof.manifest", "/appendonly.aof" } },
 };
 /* clang-format on */
 
 const struct database_engine *databases_by_file(const char *path)
 {
-	for (size_t i = 0; i < ENGINE_COUNT; i++)
-		if (database_engines[i].marker &&
-		    str_ends(str_of(path), str_of(database_engines[i].marker)))
-			return &database_engines[i];
+	for (const struct database_engine *d = database_engines;
+	     d < database_engines + ENGINE_COUNT; d++)
+		for (size_t i = 0; i < ARRAY_LEN(d->markers); i++)
+			if (d->markers[i] && str_ends(str_of(path), str_of(d->markers[i])))
+				return d;
 	return NULL;
+}
+
+bool databases_read_count(struct str line, struct database_size *out, struct str *out_name)
+{
+	uint64_t filled, rows;
+	if (!str_u64(str_cut(&line, ' '), &filled) || !str_u64(str_cut(&line, ' '), &rows) ||
+	    MAX(filled, rows) > INT32_MAX)
+		return false;
+	*out = (struct database_size){ .filled = (int64_t)filled, .rows = (int64_t)rows };
+	*out_name = line;
+	return true;
 }
 
 const struct database_engine *databases_by_command(struct str command)
@@ -95,10 +179,30 @@ const struct database_engine *databases_by_command(struct str command)
 	return NULL;
 }
 
+/* A full sample says nothing about the marks above its last. */
+static bool has_other_rows(const char *before, const char *now)
+{
+	if (!before || !now)
+		return false;
+	const size_t marks = strlen(now) / DATABASE_MARK_BYTES;
+	const char *last =
+		marks < DATABASE_SAMPLE_MARKS ? NULL : now + (marks - 1) * DATABASE_MARK_BYTES;
+	size_t sought = 0, found = 0;
+	for (size_t i = 0; i < strlen(before) / DATABASE_MARK_BYTES; i++) {
+		const char *mark = before + i * DATABASE_MARK_BYTES;
+		if (last && memcmp(mark, last, DATABASE_MARK_BYTES) > 0)
+			break;
+		sought++;
+		found += memmem(now, strlen(now), mark, DATABASE_MARK_BYTES) != NULL;
+	}
+	return sought >= FEW_MARKS && 3 * found < sought;
+}
+
 bool databases_have_vanished(struct database_size before, struct database_size now)
 {
 	const int64_t emptied = before.filled - now.filled; /* a single table may be a queue */
 	const bool lacks_tables = emptied > now.filled || (emptied == now.filled && emptied > 1);
-	return (lacks_tables && 2 * now.rows < before.rows) ||
+	return (lacks_tables &&
+		(2 * now.rows < before.rows || has_other_rows(before.sample, now.sample))) ||
 	       (before.rows >= FEW_ROWS && 10 * now.rows < before.rows);
 }

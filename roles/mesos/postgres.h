@@ -13,6 +13,9 @@
 #define POSTGRES_HEAD_FILE      "head"      /* a protect.Head, in the directory of a history */
 #define POSTGRES_HEAD_SENT_FILE "head.sent" /* the same for its copy off site */
 
+/* Why a log is not saved. The leader knows this report of the keeper by its words. */
+#define POSTGRES_SHARED_VOLUME "several services or instances use the volume"
+
 /*
  * Appends the text of POSTGRES_OWN_CONF without the lines that tie a database to its standby or its
  * primary. With them, a copy that runs by itself would wait for ever at its first commit.

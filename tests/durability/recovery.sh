@@ -95,6 +95,13 @@ test_a_proof_reads_from_there() {
 	said "Proof of the cluster's state passed"
 }
 
+test_only_an_administrator_gets_the_file() {
+	dcos security org users create --password 'made up here' dev
+	dcos security org users grant dev /shop full
+	type_in env DCOS_DIR=/root/dev dcos cluster setup "https://$(private_ip s1)" --no-check --username dev --password 'made up here'
+	refused 'dcos:superuser' type_in env DCOS_DIR=/root/dev dcos backup recovery-file
+}
+
 test_a_wrong_key_changes_nothing() {
 	server_cut s1
 	rent_with_restic s2
@@ -103,8 +110,13 @@ test_a_wrong_key_changes_nothing() {
 	not on s2 dcos-node services
 }
 
-test_one_command_brings_code_and_rows_back_with_a_new_key() {
+test_one_command_brings_code_and_rows_back_with_a_new_key_and_after_an_interruption() {
 	sed "s/='old'/='new'/; s/\$/\r/" "$WORK/recovery" | on s2 tee recovery >/dev/null
+	on s2 sh -c 'echo $$ >pid; exec "$@"' sh dcos-node install server --restore recovery "${OWN_SERVICES[@]}" >"$WORK/interrupted" 2>&1 &
+	eventually 200 grep '^Restored /' "$WORK/interrupted"
+	on s2 sh -c 'kill -9 $(cat pid)'
+	not wait $!
+	not grep 'in DNS to' "$WORK/interrupted"
 	recover
 	said "^/shop +web +.*$SITE.* working"
 	said "in DNS to $(public_ip s2)"
@@ -114,7 +126,7 @@ test_one_command_brings_code_and_rows_back_with_a_new_key() {
 	eventually 10 order 2
 	not said 'newer than the code'
 	for_each_app has_all_words
-	said 'The data of /wordpress is of release 1, so its code returns'
+	grep 'The data of /wordpress is of release 1, so its code returns' "$WORK/interrupted" "$WORK/said"
 	dcos compose -p wordpress exec -T wordpress env | not grep UPDATED
 	dcos compose -p mediawiki exec -T mediawiki env | grep -x TZ=Europe/Oslo
 }

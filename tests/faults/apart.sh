@@ -25,6 +25,7 @@ has_left() { hosts "$1" | grep -vx "$2"; }
 test_after_a_common_reboot_the_first_server_gets_only_one_instance() {
 	site /web 2
 	runs /web 2 2
+	first=$(hosts /web | head -1) # another server would get nothing until both instances are given up
 	for agent in "${agents[@]}"; do
 		dcos-node down --state-dir "$WORK/state" --node "$(short_name "$agent")" &
 		stopping+=($!)
@@ -32,10 +33,9 @@ test_after_a_common_reboot_the_first_server_gets_only_one_instance() {
 	wait "${stopping[@]}"
 	dcos-node down --state-dir "$WORK/state" --node m1
 	dcos-node up --detach --state-dir "$WORK/state" --node m1
-	node_up "${agents[0]}"
+	node_up "$first"
 	eventually 20 runs /web 1 1
-	node_up "${agents[1]}"
-	node_up "${agents[2]}"
+	for agent in "${agents[@]}"; do [ "$agent" = "$first" ] || node_up "$agent"; done
 	eventually 60 runs /web 2 2
 }
 

@@ -34,6 +34,61 @@ test_a_stop_cancels_a_waiting_release_and_no_backup_keeps_the_project_down() {
 	serves '3 first old'
 }
 
+test_a_stop_cancels_a_release_that_still_saves_its_data() {
+	cd "$WORK/shop"
+	pause_copiers
+	VERSION=8 dcos compose up -d --save-data &
+	saving=$!
+	eventually 20 is_running deploys
+	VERSION=9 up &
+	queued=$!
+	eventually 10 work 'any(.state == "waiting")'
+	dcos compose stop &
+	not wait $saving
+	not wait $queued
+	resume_copiers
+	wait $!
+	eventually 20 is_at_rest
+	dcos marathon app show /shop/web | jq -e '.instances == 0'
+	dcos compose start
+	serves '3 first old'
+}
+
+test_the_stop_of_another_service_spares_a_release() {
+	cd "$WORK/shop"
+	echo 'services: {worker: {image: master.mesos:5000/shop/box:1, command: sleep 100000, init: true}}' >compose.override.yaml
+	VERSION=3 up
+	pause_copiers
+	VERSION=4 dcos compose up -d --save-data web &
+	saving=$!
+	eventually 20 eval 'dcos compose releases --json | jq -e last.planned'
+	dcos compose stop worker &
+	eventually 20 eval 'dcos marathon app show /shop/worker | jq -e ".instances == 0"'
+	resume_copiers
+	wait $saving $!
+	serves '4 first old'
+	dcos marathon app show /shop/worker | jq -e '.instances == 0'
+	rm compose.override.yaml
+	VERSION=3 up --remove-orphans
+}
+
+test_a_waiting_restore_ends_with_its_command() {
+	cd "$WORK/shop"
+	run_backup
+	inside web sh -c 'busybox head -c 3000000 /dev/urandom >/data/bulk; echo later >/data/later'
+	dcos volume export /shop/data | { eventually 60 test -e go && cat >/dev/null; } &
+	exporting=$!
+	eventually 20 is_running sends
+	dcos backup restore --yes /shop >restore.log &
+	eventually 20 grep 'Waiting for an export' restore.log
+	kill -HUP $!
+	eventually 20 work 'all(.state != "waiting")'
+	touch go
+	wait $exporting
+	eventually 20 is_at_rest
+	inside web busybox rm /data/bulk /data/later
+}
+
 test_a_move_waits_for_the_dump_but_a_rollback_does_not() {
 	cd "$WORK/shop"
 	echo 'services: {web: {labels: {DCOS_DUMP: ": >/tmp/dumps; until test -e /tmp/go; do sleep 1; done; echo rows"}}}' >dump.yaml

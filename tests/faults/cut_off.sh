@@ -79,7 +79,7 @@ test_the_leader_steps_aside_when_it_is_cut_off_and_comes_back() {
 
 test_a_reboot_and_its_election_make_no_server_step_aside() {
 	before=$(for host in s1 s2 s3; do times_aside $host; done)
-	lead_from s1
+	eventually 10 lead_from s1 # after the last cut, the leader needs some seconds to connect to s1 again
 	server_reboot s1
 	all_is_well
 	[ "$(for host in s1 s2 s3; do times_aside $host; done)" = "$before" ]

@@ -79,11 +79,25 @@ test_the_standby_replaces_a_hung_database() {
 	last_takeover_is database-hung
 }
 
-test_a_second_hang_waits_for_the_printed_command() {
-	in_sync
+remedy_for_a_hang() { # NUMBER
+	in_sync >&2
 	hang_database
-	eventually 20 listed takeover-needed /shop/rows
-	remedy=$(jq -r '.problems[] | select(.code == "takeover-needed").remedies[].steps[].run' "$WORK/body")
+	eventually 20 listed takeover-needed /shop/rows >&2
+	jq -r ".problems[] | select(.code == \"takeover-needed\").remedies[$1].steps[].run" "$WORK/body"
+}
+
+test_a_second_hang_ends_with_the_printed_restart() {
+	remedy=$(remedy_for_a_hang 0)
+	[ "$remedy" = 'dcos marathon app kill /shop/db' ]
+	$remedy
+	eventually 30 sql 'SELECT 1'
+	eventually 30 dcos status
+	runs_on $A2
+	no_order_is_lost
+}
+
+test_a_further_hang_ends_with_the_printed_takeover() {
+	remedy=$(remedy_for_a_hang 1)
 	[ "$remedy" = "dcos volume takeover --yes /shop/rows $A1" ]
 	$remedy
 	no_order_is_lost

@@ -10,6 +10,11 @@ needs_static=1
 exec </dev/null
 e2e_cluster=1
 
+got=$WORK/got RECEIVERS=$PWD/tests/lib/alert_receivers.py
+mkdir -p "$got"
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=receivers \
+	-keyout "$got/key.pem" -out "$got/cert.pem" 2>/dev/null
+
 serves_on() { # NODE DUMP
 	eventually 30 is_on /shop/dumps "$1"
 	no_order_is_lost
@@ -64,9 +69,14 @@ test_a_failover_takes_the_last_copy_and_keeps_the_old_files() {
 		echo $word >"$files/last"
 		copy_catches_up /shop/dumps
 	done
+	/usr/bin/python3 "$RECEIVERS" 192.168.65.1 "$got" 2>/dev/null &
+	receivers=$!
+	trap 'kill $receivers' EXIT
+	eventually 5 dcos alert add --calm --name calm http://192.168.65.1:8900/calm
 	cut_off "$old"
 	echo late >"$files/last"
 	serves_on "$next" two
+	eventually 40 grep 'lost: no acknowledged commit, but perhaps the last writes to .*/shop/dumps' "$got/calm"
 	reconnect "$old"
 	dcos volume export "$(eventually 30 volume /shop/dumps UNKNOWN id)" - | tar -xO ./last | grep -x late
 	copy_catches_up /shop/dumps

@@ -86,7 +86,7 @@ test_a_shared_port_is_closed_before_the_service_has_run() {
 }
 
 test_the_service_sees_its_visitors_on_its_own_node() {
-	compose up -d 2>&1 | tee /dev/stderr | grep 'ufw allow 8080/tcp'
+	compose up -d 2>&1 | tee /dev/stderr | grep 'ufw allow 8080:8082/tcp'
 	eventually 10 sees "$S1:8081" "$INTERNET"
 	sees "$S1:8080" "$INTERNET"
 	sees "$S1:9000" "$INTERNET"

@@ -13,7 +13,11 @@ const FILE = `services:
 `;
 
 const released = (name) =>
-	wait('it is released', () => dcos('compose', '-p', name, 'releases').includes('succeeded'));
+	wait('it is released', () =>
+		JSON.parse(dcos('compose', '-p', name, 'releases', '--json')).some(
+			(release) => release.state === 'succeeded',
+		),
+	);
 
 journey('a pasted file is checked, deployed, shown as a project and taken down', async (page) => {
 	const press = (name) => page.getByRole('button', { name, exact: true }).click();

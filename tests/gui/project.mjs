@@ -343,6 +343,27 @@ task(
 	},
 );
 
+task('a service is shown by its verdict', 'projects', async ({ page, look, row }) => {
+	const file = `${process.env.WORK}/blog.yaml`;
+	const inBlog = (script) => inside('blog', 'web', 'sh', '-c', script);
+	fs.writeFileSync(
+		file,
+		`services: {web: {image: "${process.env.BOX}", init: true, command: httpd -f -h /tmp, expose: [80],
+      x-dcos: {domain: blog.example.test, probe: {path: /news}}}}`,
+	);
+	dcos('compose', '-p', 'blog', '-f', file, 'up', '-d');
+	await show(page, 'projects/blog');
+	await row(/web unknown.*answers 404, and was never seen to do better/);
+	await look('overview-unknown');
+	inBlog('echo news >/tmp/news');
+	dcos('compose', '-p', 'blog', 'probe');
+	await row(/web running/);
+	inBlog('rm /tmp/news');
+	assert.equal(spawnSync('dcos', ['compose', '-p', 'blog', 'probe']).status, 1);
+	await row(/web failing.*answers 404/);
+	dcos('compose', '-p', 'blog', 'down');
+});
+
 task(
 	'a stopped site starts by its notice, and by the advice of dcos status',
 	'projects/shop',

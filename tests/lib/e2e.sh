@@ -175,6 +175,7 @@ e2e_clean() { e2e_world >"$WORK/world.after" && cmp -s "$WORK/world.before" "$WO
 
 e2e_report() {                               # WHAT LOG: count a failure and show the end of its log
 	echo "not ok $name: $1"
+	grep -a -B3 '^failed: ' "$2" | tail -n 4 | tac | sed 's/^/    cause: /' # a summary keeps only the first lines
 	tail -n "${E2E_TAIL:-40}" "$2" | sed 's/^/    /'
 	e2e_failed=$((e2e_failed + 1))
 }

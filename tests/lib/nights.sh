@@ -42,6 +42,7 @@ night() { # DAYS from today: waits for the scheduled backup
 disk() { df --output="$1" -B1 "$DISK" | tail -1 | xargs; }
 reserve() { echo $(($(disk size) / 20)); }
 leave_free() { # BYTES
+	mountpoint -q "$DISK" || return # or the machine's own disk would be filled
 	rm -f "$DISK/filler"
 	fallocate -l $(($(disk avail) - $1)) "$DISK/filler"
 }

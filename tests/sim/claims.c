@@ -98,7 +98,7 @@ static bool may_step(struct modelled_work *w, const struct modelled_work *other)
 	const struct claim c = claim_of(w);
 	const bool other_runs = other->step > 0 && !other->has_ended;
 	if (w->kind == CLAIM_HALTS) {
-		board_halt(*w->board, "/shop", "a stop");
+		board_halt(*w->board, "/shop", "a stop", "/shop/web");
 		return true;
 	}
 	if (w->kind == CLAIM_REBOOTS) {

@@ -298,6 +298,7 @@ static void look(struct failover_world *w)
 	k->starved_us = f->primary.lacks && f->standby.answers ? k->starved_us + 2 * SEC : 0;
 	f->starved_us = k->starved_us;
 	f->starved_lately = w->has_fled;
+	f->cut_off = !f->streams && chance(w, 20);
 	f->switch_failed = f->primary.lacks && chance(w, 3);
 	f->silent_us = w->now_us - k->heard_us;
 	f->away_us =

@@ -29,7 +29,7 @@ services:
     deploy:
       replicas: 1
       resources:
-        reservations: { cpus: 0.1, memory: 256m }
+        reservations: { cpus: 0.1, memory: 128m }
 
   worker:
     <<: *app
@@ -57,7 +57,7 @@ services:
     stop_grace_period: 60s
     deploy:
       resources:
-        reservations: { cpus: 0.5, memory: 512m }
+        reservations: { cpus: 0.5, memory: 256m }
     restart: unless-stopped
 
 volumes:

@@ -22,7 +22,7 @@ copier_fn copier_dump;                                                /* dump.c 
 copier_fn copier_files, copier_console;                               /* files.c */
 copier_fn copier_base, copier_unblock;                                /* postgres.c */
 copier_fn copier_recover;                                             /* postgres_check.c */
-copier_fn copier_examine, copier_flush;                               /* examine.c */
+copier_fn copier_examine, copier_open, copier_flush;                  /* examine.c */
 copier_fn copier_upgrade;                                             /* postgres_upgrade.c */
 copier_fn copier_look, copier_convert, copier_promote, copier_demote; /* copy_change.c */
 copier_fn copier_snapshot, copier_recall, copier_borrow;              /* snapshots.c */

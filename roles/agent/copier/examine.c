@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the databases in a volume, and brings their files up to date before a copy. */
+/* Finds the databases in a volume, opens copies of them, and brings their files up to date before a copy. */
 #include <fcntl.h>
 
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/agent/copier/inside.h"
+#include "roles/agent/copier/room.h"
 #include "roles/agent/copier/sqlite.h"
 #include "roles/agent/copier/walk.h"
 #include "roles/mesos/databases.h"
+#include "roles/node/node.h"
+#include "roles/runtime/host/dir_tree.h"
 
 #define FINDINGS_MAX      64
 #define SQLITE_PAGE_BYTES 512 /* at least */
 #define FLUSH_US          (2 * MINUTE)
+#define OPEN_US           HOUR
+#define REASON_BYTES      200
 
 struct examination {
 	struct arena *arena;
@@ -42,7 +47,7 @@ static bool is_recoverable(const struct examination *x, const char *marker)
 	AUTO_FD int dir = -1;
 	if (data_dir_open(x->work->paths[0], &path, &dir, &(struct err){ 0 }) != 0 ||
 	    !cstr_eq(marker, arena_printf(x->arena, "%s%s", path,
-					  database_engines[ENGINE_POSTGRES].marker)))
+					  database_engines[ENGINE_POSTGRES].markers[0])))
 		return false;
 	data_dir_list(dir, "pg_wal", 1, &segments);
 	data_dir_list(dir, "pg_tblspc", 1, &tablespaces);
@@ -103,6 +108,83 @@ int copier_examine(struct copier_channel *c, const volume_Ask *work, struct err 
 	if (walk_tree(work->paths[0], cannot_be_sqlite, examine_entry, &x, e) != 0)
 		return e->code;
 	return channel_answer(c, &x.result, e);
+}
+
+/* The script runs as the file's owner, and can write only to its own directory. */
+static int describe_opening(struct arena *a, const volume_Ask *work, const char *script,
+			    dcos_ContainerSpec *s, struct err *e)
+{
+	AUTO_FD int volume = open(work->paths[0], O_RDONLY | O_DIRECTORY | O_CLOEXEC), file = -1;
+	char *scratch = arena_printf(a, "%s/scratch", work->stage);
+	const size_t name_at = (size_t)(str_rfind(str_of(work->path), '/') + 1);
+	const char *directory = arena_str(a, str_n(work->path, name_at));
+	struct stat st;
+	if (pb_read(a, dcos_ContainerSpec_fields, pb_bytes_view(work->spec), s, e) != 0 ||
+	    data_dir_file(volume, work->path, O_RDONLY, &file, e) != 0 ||
+	    room_check(volume, dir_tree_bytes(arena_printf(a, "%s/%s", work->paths[0], directory)),
+		       e) != 0 ||
+	    node_mkdirs(scratch, 0700, e) != 0)
+		return e->code;
+	if (fstat(file, &st) != 0 || chown(scratch, st.st_uid, st.st_gid) != 0)
+		return err_sys(e, "create '%s'", scratch);
+	assert(s->mounts_count == 1);
+	s->mounts->read_only = s->mounts->has_read_only = true;
+	const dcos_ContainerMount mounts[] = { *s->mounts,
+					       { .source = scratch, .target = "/scratch" } };
+	const char *const argv[] = { "/bin/sh",
+				     "-c",
+				     script,
+				     "sh",
+				     arena_printf(a, "%s/%s.", s->mounts->target, directory),
+				     work->path + name_at };
+	s->mounts = memcpy(arena_alloc(a, sizeof(mounts)), mounts, sizeof(mounts));
+	s->mounts_count = ARRAY_LEN(mounts);
+	s->argv = memcpy(arena_alloc(a, sizeof(argv)), argv, sizeof(argv));
+	s->argv_count = ARRAY_LEN(argv);
+	s->user = arena_printf(a, "%u:%u", (unsigned)st.st_uid, (unsigned)st.st_gid);
+	s->workdir = mounts[1].target;
+	s->writable = arena_printf(a, "%s/layer", work->stage);
+	return 0;
+}
+
+static volume_Finding read_verdict(struct arena *a, struct str said)
+{
+	volume_Finding f = { .state = volume_Finding_State_INTACT };
+	while (said.len > 0) {
+		const struct str line = str_cut(&said, '\n');
+		struct database_size size;
+		struct str name;
+		if (str_starts(line, STR(DATABASE_SAYS_DAMAGED))) {
+			f.state = volume_Finding_State_DAMAGED;
+			const struct str reason = str_from(line, strlen(DATABASE_SAYS_DAMAGED));
+			f.reason = arena_str(
+				a, str_head(reason, MIN(reason.len, (size_t)REASON_BYTES)));
+		} else if (databases_read_count(line, &size, &name)) {
+			f.filled += size.filled;
+			f.rows += size.rows;
+		}
+	}
+	return f;
+}
+
+int copier_open(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_INSIDE struct inside_program script = { 0 };
+	AUTO_BUF struct buf said = BUF_INIT;
+	const struct database_engine *engine =
+		work->path ? databases_by_file(arena_printf(&a, "/%s", work->path)) : NULL;
+	struct cgroup_host cgroups;
+	dcos_ContainerSpec spec;
+	if (!engine || !engine->open)
+		return err_set(e, E_UNSUPPORTED, "this agent cannot open such a database");
+	if (describe_opening(&a, work, engine->open, &spec, e) != 0 ||
+	    inside_seal(&spec, &cgroups, e) != 0 ||
+	    inside_start_sealed(&script, &cgroups, &spec, e) != 0 ||
+	    inside_finish(&script, OPEN_US, &said, e) != 0)
+		return e->code;
+	volume_Finding f = read_verdict(&a, buf_view(&said));
+	return channel_answer(c, &(volume_Piece){ .findings = &f, .findings_count = 1 }, e);
 }
 
 int copier_flush(struct copier_channel *c, const volume_Ask *work, struct err *e)

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include "net/base/time.h"
+#include "net/limits.h"
 #include "roles/runtime/container/limits.h"
 #include "roles/runtime/container/reaper.h"
 
@@ -159,6 +160,18 @@ int inside_wait(struct inside_program *p, struct err *e)
 	return err_set(e, E_IO, "the command ended with status %d: " STR_FMT,
 		       WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
 		       STR_ARG(said));
+}
+
+int inside_finish(struct inside_program *p, int64_t patience_us, struct buf *out, struct err *e)
+{
+	for (struct str piece = STR("?"); piece.len > 0;) {
+		if (inside_read(p, patience_us, &piece, e) != 0)
+			return e->code;
+		if (out->len + piece.len > LIMIT_VOLUME_PIECE_BYTES)
+			return err_set(e, E_TOOBIG, "the database's answer is too long");
+		buf_str(out, piece);
+	}
+	return inside_wait(p, e);
 }
 
 void inside_close(struct inside_program *p)

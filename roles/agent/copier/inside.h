@@ -26,6 +26,8 @@ int inside_start_sealed(struct inside_program *p, const struct cgroup_host *host
 			const dcos_ContainerSpec *spec, struct err *e);
 /* *out is valid until the next call, and empty at the end of the output. E_TIMEOUT. */
 int inside_read(struct inside_program *p, int64_t patience_us, struct str *out, struct err *e);
+/* Appends all of the output, and then does as inside_wait. E_TOOBIG. */
+int inside_finish(struct inside_program *p, int64_t patience_us, struct buf *out, struct err *e);
 /* After the end of the output: E_IO with its last words, unless its status is 0. */
 int inside_wait(struct inside_program *p, struct err *e);
 void inside_close(struct inside_program *p);

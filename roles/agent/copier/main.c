@@ -40,6 +40,7 @@ static copier_fn *const verbs[] = {
 	[volume_Ask_Verb_BORROW]  = copier_borrow,
 	[volume_Ask_Verb_FLUSH]   = copier_flush,
 	[volume_Ask_Verb_EXAMINE] = copier_examine,
+	[volume_Ask_Verb_OPEN]    = copier_open,
 	[volume_Ask_Verb_REHEARSE]      = copier_upgrade,
 	[volume_Ask_Verb_TRY_IMAGE]     = copier_upgrade,
 	[volume_Ask_Verb_SNAPSHOT]      = copier_snapshot,

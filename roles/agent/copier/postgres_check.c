@@ -12,7 +12,6 @@
 
 #include "net/base/file.h"
 #include "net/json.h"
-#include "net/limits.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/agent/copier/postgres.h"
@@ -109,14 +108,7 @@ static int run(struct staged_database *d, char **argv, const char *input, struct
 		return e->code;
 	(void)file_write_all(p.input, str_of(input)); /* if it has ended, its status says why */
 	(void)close(MOVE_FD(p.input));
-	for (struct str piece = STR("?"); piece.len > 0;) {
-		if (inside_read(&p, SILENT_US, &piece, e) != 0)
-			return e->code;
-		if (out->len + piece.len > LIMIT_VOLUME_PIECE_BYTES)
-			return err_set(e, E_TOOBIG, "PostgreSQL's answer is too long");
-		buf_str(out, piece);
-	}
-	return inside_wait(&p, e);
+	return inside_finish(&p, SILENT_US, out, e);
 }
 
 static int query(struct staged_database *d, char *database, const char *sql, struct buf *out,

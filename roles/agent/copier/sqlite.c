@@ -27,11 +27,24 @@
 
 static const char *const suffixes[] = { "", "-wal", "-journal" };
 
-/* Prints a query for each table. A virtual table has no root page, and may need an extension. */
+/* A virtual table has no root page, and may need an extension. */
+#define OWN_TABLES "type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*'"
+
+/* Prints a query for each table. */
 static const char tables_sql[] =
 	"SELECT printf('SELECT count(*) FROM (SELECT 1 FROM \"%w\" NOT INDEXED "
 	"LIMIT " DATABASE_ROWS_COUNTED ");', name) "
-	"FROM sqlite_master WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*';";
+	"FROM sqlite_master WHERE " OWN_TABLES ";";
+
+/* Prints the statements that make the sample. */
+static const char sample_sql[] =
+	"SELECT 'CREATE TEMP TABLE dcos_marks(mark PRIMARY KEY);';"
+	"SELECT printf('INSERT OR IGNORE INTO dcos_marks SELECT substr(hex(sha3(substr(v, 1, "
+	"40))), 1, 6) "
+	"FROM (SELECT \"%w\" v FROM main.\"%w\" NOT INDEXED LIMIT " DATABASE_ROWS_COUNTED ") "
+	"WHERE typeof(v) = ''text'';', c.name, t.name) "
+	"FROM (SELECT name FROM sqlite_master WHERE " OWN_TABLES ") t, pragma_table_info(t.name) c;"
+	"SELECT 'SELECT mark FROM dcos_marks ORDER BY 1 LIMIT " DATABASE_SAMPLE_TEXT ";';";
 
 /* ---- the copy ---- */
 
@@ -152,12 +165,25 @@ static int check_and_count(const char *scratch, volume_Finding *f, struct err *e
 	return 0;
 }
 
+/* Without a sample, the counts decide alone. */
+static char *take_sample(struct arena *a, const char *scratch)
+{
+	AUTO_BUF struct buf statements = { .max = MIB }, marks = { .max = MIB };
+	struct err e = { 0 };
+	if (run(scratch, sample_sql, &statements, &e) != 0 ||
+	    run(scratch, buf_cstr(&statements), &marks, &e) != 0 ||
+	    marks.len > (size_t)DATABASE_SAMPLE_MARKS * DATABASE_MARK_BYTES)
+		return NULL;
+	return arena_str(a, buf_view(&marks));
+}
+
 void sqlite_examine(struct arena *a, int volume, const char *scratch, volume_Finding *f)
 {
 	struct err e = { 0 };
 	if (copy_at_rest(volume, f->path, scratch, &e) == 0 &&
 	    check_and_count(scratch, f, &e) == 0) {
 		f->state = volume_Finding_State_INTACT;
+		f->sample = take_sample(a, scratch);
 	} else {
 		f->state = e.code == E_CORRUPT ? volume_Finding_State_DAMAGED
 					       : volume_Finding_State_UNCHECKED;

@@ -451,6 +451,7 @@ static int restore_several(struct cli *c, volume_Operation o, struct err *e)
 			return e->code;
 		buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", word);
 	}
+	newer_code_warn(c, &o);
 	/* A master that ignores `sources` finds no such volume, and so restores nothing. */
 	o.volume = (char *)buf_cstr(&names);
 	print_choice_of_backup(c);

@@ -168,21 +168,33 @@ static const struct dom *find_backup(const struct recovery_run *r, const struct 
 	return NULL;
 }
 
-/* The time of the data that this run restores; 0 if there is none, or if a log brings newer rows. */
-static int64_t time_of_data(const struct recovery_run *r, const struct dom *project,
-			    const struct dom *volumes)
+/* The log of a protected database also continues an older backup than its newest. */
+static bool has_base(const struct recovery_run *r, const struct dom *volume)
 {
-	int64_t newest_us = 0;
+	dom_each(r->backups, b)
+		dom_each(dom_find(b, "volumes"), v)
+			if (cstr_eq(dom_text(v, "id", ""), dom_text(volume, "id", NULL)) &&
+			    dom_number(v, "log_us", 0) != 0)
+				return !cstr_eq(dom_text(volume, "protection", "NONE"), "NONE");
+	return false;
+}
+
+/* The backup that this run restores; NULL if there is none, or if a log brings newer rows. */
+static const struct dom *backup_of_data(const struct recovery_run *r, const struct dom *project,
+					const struct dom *volumes)
+{
+	const struct dom *newest = NULL;
 	dom_each(volumes, v) {
 		const struct dom *saved,
 			*b = is_within(v, project) ? find_backup(r, v, &saved) : NULL;
 		const bool drops_log = is_lost(v) && r->cli->flags.without_log;
-		if (b && dom_number(saved, "log_us", 0) != 0 && !drops_log)
-			return 0;
-		if (b && is_lost(v))
-			newest_us = MAX(newest_us, (int64_t)dom_number(b, "unix_us", 0));
+		if (b && (dom_number(saved, "log_us", 0) != 0 || has_base(r, v)) && !drops_log)
+			return NULL;
+		if (b && is_lost(v) &&
+		    dom_number(b, "unix_us", 0) > dom_number(newest, "unix_us", 0))
+			newest = b;
 	}
-	return newest_us;
+	return newest;
 }
 
 static char *return_path(const struct recovery_run *r, const struct dom *project)
@@ -234,11 +246,15 @@ static int stop_if_newer(struct recovery_run *r, const struct dom *project,
 		return 0;
 	if (list_backups(r, e) != 0)
 		return e->code;
-	time_iso(time_of_data(r, project, volumes), when);
+	const struct dom *backup = backup_of_data(r, project, volumes);
+	if (!backup)
+		return 0;
+	time_iso((int64_t)dom_number(backup, "unix_us", 0), when);
+	yyjson_val *saved = json_at(dom_json_value(r->arena, backup), "volumes");
 	const struct project_record *record = project_record_read(r->arena, json);
 	const struct release *now = project_record_find(record, json_int(json, "current", 0));
 	const struct release *then = project_record_find(
-		record, trial_rules_release_at(json_at(json, "releases"), when));
+		record, trial_rules_release_of(record->id, json_at(json, "releases"), saved, when));
 	if (newer_code_service(now, then))
 		return stop_for_return(r, project, now, then, e);
 	if (now && then && now != then)

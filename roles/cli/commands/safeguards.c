@@ -3,6 +3,7 @@
 #include "roles/cli/commands/safeguards.h"
 
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "net/dom_json.h"
 #include "roles/cli/names.h"
@@ -22,12 +23,14 @@ struct guard_order {
 	struct dom *list;    /* the leader's last answer */
 	struct dom *chosen;  /* the names of the safeguards to switch */
 	bool has_repository; /* from before this command; known only if one is given now */
+	char *recovery_file; /* to be written once the repository works; or NULL */
 };
 
-static int exchange(struct guard_order *o, const struct dom *change, struct err *e)
+static int call_leader(struct guard_order *o, const char *path, const struct dom *change,
+		       struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	const int rc = client_call(o->cli, change ? POST : GET, SAFEGUARDS_PATH,
+	const int rc = client_call(o->cli, change ? POST : GET, path,
 				   dom_json_text(o->arena, change), NULL, &a, e);
 	if (rc == E_NOTFOUND)
 		return err_set(e, rc,
@@ -36,6 +39,20 @@ static int exchange(struct guard_order *o, const struct dom *change, struct err 
 	if (rc == 0)
 		o->list = dom_json_read(o->arena, answer_json(&a));
 	return rc;
+}
+
+static int exchange(struct guard_order *o, const struct dom *change, struct err *e)
+{
+	return call_leader(o, SAFEGUARDS_PATH, change, e);
+}
+
+/* Reads the list after the servers have looked for their programs again. */
+static int survey(struct guard_order *o, struct err *e)
+{
+	AUTO_BUF struct buf path = BUF_INIT;
+	buf_puts(&path, SAFEGUARDS_PATH "?ask=true&store=");
+	url_encode(&path, str_of(o->cli->flags.backup_store));
+	return call_leader(o, buf_cstr(&path), NULL, e);
 }
 
 static struct dom *rows_of(const struct guard_order *o)
@@ -88,6 +105,13 @@ static void print_list(const struct guard_order *o)
 	table_free(t);
 }
 
+static void print_notes(const struct guard_order *o, const struct dom *row)
+{
+	dom_each(dom_find(row, "notes"), note)
+		print_beside("", arena_printf(o->arena, "(%s)", note->text));
+	print_beside("", dom_text(row, "missing", ""));
+}
+
 static void print_gaps(const struct guard_order *o, bool of_choices, const char *heading)
 {
 	dom_each(rows_of(o), row) {
@@ -97,8 +121,7 @@ static void print_gaps(const struct guard_order *o, bool of_choices, const char 
 			printf("\n%s\n", MOVE(heading));
 		printf("  %-*s%s\n", NAME_COLUMNS, dom_text(row, "name", ""),
 		       dom_text(row, "command", ""));
-		dom_each(dom_find(row, "notes"), note)
-			print_beside("", arena_printf(o->arena, "(%s)", note->text));
+		print_notes(o, row);
 	}
 }
 
@@ -117,7 +140,7 @@ int safeguards_cmd_list(struct cli *c, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct guard_order o = { .cli = c, .arena = &a };
-	if (exchange(&o, NULL, e) != 0)
+	if (survey(&o, e) != 0)
 		return e->code;
 	print_outcome(&o);
 	if (!c->flags.json && !dom_true(o.list, "isChosen"))
@@ -250,11 +273,25 @@ static int check_repository(struct guard_order *o, struct err *e)
 	return 0;
 }
 
+static char *in_home(struct arena *a, const char *name)
+{
+	const char *home = getenv("HOME");
+	return arena_printf(a, "%s/%s", home ? home : "/root", name);
+}
+
+/* A file that is there may be the only way into another repository, so it stays. */
+static void choose_recovery_file(struct guard_order *o)
+{
+	char *file = in_home(o->arena, "recovery");
+	if (o->cli->flags.restic && lstat(file, &(struct stat){ 0 }) != 0)
+		o->recovery_file = file;
+}
+
 /* A schedule that exists stays as it is, also if it is paused. */
 static void choose_backups(struct guard_order *o)
 {
 	struct cli_flags *f = &o->cli->flags;
-	const char *proposed = dom_text(o->list, "proposedStore", NULL), *home = getenv("HOME");
+	const char *proposed = dom_text(o->list, "proposedStore", NULL);
 	const bool are_needed = is_chosen(o, "backups") || is_chosen(o, "off-site") ||
 				is_chosen(o, "proofs") || is_chosen(o, "wal");
 	choose(o, "backups", f->backup_store || (proposed && are_needed));
@@ -264,7 +301,7 @@ static void choose_backups(struct guard_order *o)
 	if (!f->backup_store)
 		f->backup_store = xstrdup(proposed);
 	if (!f->passphrase_file)
-		f->passphrase_file = xasprintf("%s/dcos-passphrase", home ? home : "/root");
+		f->passphrase_file = xstrdup(in_home(o->arena, "dcos-passphrase"));
 }
 
 static void print_plan(const struct guard_order *o)
@@ -282,10 +319,13 @@ static void print_plan(const struct guard_order *o)
 		if (cstr_eq(name, "backups") && f->passphrase_file)
 			print_beside("", arena_printf(o->arena, "The passphrase is in %s.",
 						      f->passphrase_file));
-		dom_each(dom_find(row, "notes"), note)
-			print_beside("", arena_printf(o->arena, "(%s)", note->text));
+		if (cstr_eq(name, "off-site") && o->recovery_file)
+			print_beside("", arena_printf(o->arena, "The recovery file will be %s.",
+						      o->recovery_file));
+		print_notes(o, row);
 	}
-	puts("No service restarts now.");
+	puts("No service restarts now.\n"
+	     "`dcos-node upgrade --revert` to a version without safeguards will be refused.");
 	(void)fflush(stdout);
 }
 
@@ -387,10 +427,20 @@ static int await_databases(struct guard_order *o, struct err *e)
 	goes_on_clear();
 	puts("");
 	print_outcome(o);
-	if (o->cli->flags.restic && has(row_named(o, "off-site"), "state", "on"))
-		puts("\nRun `" RECOVERY_FILE_COMMAND " ~/recovery`, and keep that file outside the "
-		     "cluster.\nIf all servers are lost, that file brings everything back.");
 	return 0;
+}
+
+static void hand_over_recovery_file(struct guard_order *o)
+{
+	if (!o->cli->flags.restic || !has(row_named(o, "off-site"), "state", "on"))
+		return;
+	puts("");
+	if (!o->recovery_file ||
+	    !run(o, "backup", "recovery-file", o->recovery_file, (struct cli_flags){ 0 }))
+		puts("Run `" RECOVERY_FILE_COMMAND
+		     " FILE`, and keep that file outside the cluster.");
+	puts("If all servers are lost, `dcos-node install server --restore FILE` brings everything "
+	     "back.");
 }
 
 static int switch_project(struct guard_order *o, bool is_on, struct err *e)
@@ -435,6 +485,9 @@ int safeguards_cmd_on(struct cli *c, struct err *e)
 	    check_repository(&o, e) != 0)
 		return e->code;
 	choose_backups(&o);
+	choose_recovery_file(&o);
+	if (survey(&o, e) != 0)
+		return e->code;
 	print_plan(&o);
 	if (f->dry_run)
 		return 0;
@@ -446,7 +499,10 @@ int safeguards_cmd_on(struct cli *c, struct err *e)
 	add_receiver(
 		&o, f->heartbeat_url,
 		(struct cli_flags){ .name = "heartbeat", .format = "heartbeat", .try_now = true });
-	return store_default(&o, true, e) != 0 ? e->code : await_databases(&o, e);
+	if (store_default(&o, true, e) != 0 || await_databases(&o, e) != 0)
+		return e->code;
+	hand_over_recovery_file(&o);
+	return 0;
 }
 
 int safeguards_cmd_off(struct cli *c, struct err *e)

@@ -10,6 +10,8 @@
 #include "roles/compose/release/record.h"
 #include "roles/compose/release/trial_rules.h"
 
+#define LOG_LAG_US (10 * SEC) /* by which the listed end of an idle WAL may be early */
+
 struct timeline_work {
 	struct arena *arena;
 	const struct timeline_facts *facts;
@@ -87,6 +89,7 @@ static void add_backup(struct timeline_work *w, yyjson_val *b)
 	add(w, (struct timeline_entry){
 		       .kind = kind,
 		       .unix_us = json_int(b, "unix_us", 0),
+		       .release = trial_rules_writer(f->id, json_at(b, "volumes")),
 		       .command = arena_printf(w->arena, "dcos backup restore %s --backup %s%s",
 					       f->id, json_str(b, "id", ""), f->store) });
 }
@@ -111,13 +114,32 @@ static void add_volume(struct timeline_work *w, yyjson_val *v)
 						       name_of(w, v)) });
 }
 
+/* Whether the listed WAL goes on only after that time. Of a store that is away, none is listed. */
+static bool has_lost_log(const struct timeline_facts *f, const char *name, int64_t unix_us)
+{
+	bool has_later = false;
+	yyjson_val *b, *v;
+	size_t i, n, k, m;
+	yyjson_arr_foreach(f->backups, i, n, b)
+		yyjson_arr_foreach(json_at(b, "volumes"), k, m, v) {
+			if (!cstr_eq(json_str(v, "name", ""), name) ||
+			    json_int(v, "log_until_us", 0) == 0)
+				continue;
+			if (json_int(v, "log_us", 0) > unix_us + SEC)
+				has_later = true;
+			else if (json_int(v, "log_until_us", 0) + LOG_LAG_US >= unix_us)
+				return false;
+		}
+	return has_later;
+}
+
 static bool has_copy(const struct timeline_facts *f, yyjson_val *point, const char *name)
 {
 	yyjson_val *v;
 	size_t i, n;
 	yyjson_arr_foreach(json_at(point, "logged"), i, n, v)
 		if (cstr_eq(yyjson_get_str(v), name))
-			return true;
+			return !has_lost_log(f, name, time_in(point, "time"));
 	yyjson_arr_foreach(f->volumes, i, n, v)
 		if (cstr_eq(json_str(v, "point", NULL), json_str(point, "id", "")) &&
 		    cstr_eq(json_str(v, "name", ""), name))

@@ -42,6 +42,7 @@ static int cmd_rollback(struct cli *c, struct err *e)
 
 #define BUILDER { "builder", FLAG_STRING, FLAG_AT(builder), NULL, 0, 0, "DCOS_BUILDER", "docker, podman, buildah or cluster (the first found)" }
 #define BUILD   SWITCH("build", compose.build, "build images even if the cluster has them"), BUILDER
+#define NO_SAVE_DATA SWITCH("no-save-data", compose.no_save_data, "copy nothing, despite `save-data on`")
 #define DRY_RUN SWITCH("dry-run", dry_run, "only show what would change")
 #define REPORT  SWITCH("json", json, "end with the outcome as JSON; other output goes to stderr")
 #define NO_DEPS SWITCH("no-deps", compose.no_deps, "leave related services alone")
@@ -88,7 +89,7 @@ static const struct flag up_flags[] = {
 	SWITCH("no-recreate", compose.no_recreate, "only start what is missing"),
 	SWITCH("save-data", compose.save_data, "first copy the volumes, for `rollback --with-data`"),
 	SWITCH("all-data", compose.all_data, "the same, also with volumes that have a `name:`"),
-	SWITCH("no-save-data", compose.no_save_data, "copy nothing, despite `save-data on`"),
+	NO_SAVE_DATA,
 	SWITCH("upgrade-postgres", compose.upgrade_postgres, "convert a database to its image's new major version"),
 	SWITCH("from-docker", compose.from_docker, "stop the project in this machine's Docker, and move it here"),
 	SWITCH("renew-anon-volumes", compose.renew, "start on empty anonymous volumes; the old go to the trash"),
@@ -191,7 +192,8 @@ static const struct flag pull_flags[] = {
 	SWITCH("quiet", quiet, "print only errors"), SWITCH("q", quiet, NULL), DRY_RUN, PROJECT, FLAG_END,
 };
 static const struct flag release_flags[] = {
-	WAITING, SWITCH("force", force, "override a running release, and changes made by hand"), FLAG_YES, DRY_RUN, PROJECT, FLAG_END,
+	WAITING, SWITCH("force", force, "override a running release, and changes made by hand"), FLAG_YES, DRY_RUN,
+	NO_SAVE_DATA, PROJECT, FLAG_END,
 };
 static const struct flag rollback_flags[] = {
 	REPORT,

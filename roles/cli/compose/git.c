@@ -366,9 +366,11 @@ static int change_following(struct project *p, const struct dom *patch, struct e
 		return e->code;
 	if (patch->first && json_at(answer_json(&a), "repository"))
 		print_repository(p, answer_json(&a));
-	if ((f->force || !patch->first) &&
-	    call(p, POST, GIT_API "/checks", f->force ? "?force=true" : "?retry=true", NULL, &a,
-		 e) != 0)
+	if ((f->force || f->yes || !patch->first) && call(p, POST, GIT_API "/checks",
+							  f->force ? "?force=true"
+							  : f->yes ? "?yes=true"
+								   : "?retry=true",
+							  NULL, &a, e) != 0)
 		return e->code;
 	if (await(p, since, &a, e) != 0)
 		return e->code;
@@ -407,8 +409,8 @@ static int cmd_follow(struct cli *c, struct err *e)
 		return e->code;
 	if (repository->first)
 		dom_put(patch, "repository", repository);
-	return patch->first || f->git.retry || f->force ? change_following(&p, patch, e)
-							: show_following(&p, e);
+	return patch->first || f->git.retry || f->force || f->yes ? change_following(&p, patch, e)
+								  : show_following(&p, e);
 }
 
 /* ---- the production file ---- */
@@ -524,7 +526,10 @@ static int cmd_production_apply(struct cli *c, struct err *e)
 	const char *since =
 		arena_strdup(&p.facts, json_str(production_of(answer_json(&a)), "time", ""));
 	if (call(&p, POST, GIT_API "/checks",
-		 c->flags.force ? "?apply=true&force=true" : "?apply=true", NULL, &a, e) != 0 ||
+		 c->flags.force ? "?apply=true&force=true"
+		 : c->flags.yes ? "?apply=true&yes=true"
+				: "?apply=true",
+		 NULL, &a, e) != 0 ||
 	    await(&p, since, &a, e) != 0)
 		return e->code;
 	yyjson_val *row = production_of(answer_json(&a));
@@ -705,6 +710,7 @@ static const struct flag source_flags[] = {
 	PROJECT, FLAG_END,
 };
 static const struct flag apply_flags[] = {
+	{ "yes", FLAG_BOOL, FLAG_AT(yes), "false", 0, 0, NULL, "as `git push -o yes`" },
 	{ "force", FLAG_BOOL, FLAG_AT(force), "false", 0, 0, NULL, "as `git push -o force`" },
 	PROJECT, FLAG_END,
 };
@@ -716,6 +722,7 @@ static const struct flag follow_flags[] = {
 	VALUES("allow", git.allow, "a further right of commits, as for a deploy token (repeat)"),
 	VALUES("wait-for", git.wait_for, "a check of CI that each commit must pass (repeat)"),
 	{ "retry", FLAG_BOOL, FLAG_AT(git.retry), "false", 0, 0, NULL, "deploy the newest commits again" },
+	{ "yes", FLAG_BOOL, FLAG_AT(yes), "false", 0, 0, NULL, "the same, with --yes of `up`" },
 	{ "force", FLAG_BOOL, FLAG_AT(force), "false", 0, 0, NULL, "the same, with --force of `up`" },
 	SETTINGS, FLAG_JSON, PROJECT, FLAG_END,
 };

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/stat.h>
 
 #include "net/dom_json.h"
 #include "roles/cli/client_int.h"
@@ -13,7 +12,6 @@
 #include "roles/compose/release/plan.h"
 #include "roles/runtime/container/parcel.h"
 #include "roles/runtime/container/stray_database.h"
-#include "roles/runtime/host/dir_tree.h"
 
 #define SEARCH_US       (5 * SEC) /* a container that hangs must not hold up its repair */
 #define TIMEOUTS_MAX    2         /* a whole server may hang */
@@ -110,45 +108,58 @@ static int import(struct project *p, const struct service_instance *one, const c
 	return operate(p, o, fd, e);
 }
 
-/* Only the database's own files: the directory of a SQLite file may hold the whole program, and mounts. */
-static int copy_database(struct project *p, const struct service_instance *one, const char *path,
-			 const char *directory, struct err *e)
+/* The caller closes *out_fd, also after an error. */
+static int join(const struct parcel_part *parts, size_t count, int *out_fd, struct err *e)
 {
-	static const char *const suffixes[] = { "", "-wal", "-journal" };
+	if (open_scratch(out_fd, e) != 0 || parcel_join(parts, count, *out_fd, e) != 0)
+		return e->code;
+	return lseek(*out_fd, 0, SEEK_SET) != 0 ? err_sys(e, "read the copy") : 0;
+}
+
+static const char *const sqlite_suffixes[] = { "", "-wal", "-journal" };
+
+/* Fetched archives, which their owner closes. */
+struct layer_parts {
+	struct parcel_part *rows;
+	size_t count;
+};
+
+/* Only the database's own files: the directory of a SQLite file may hold the whole program, and mounts. */
+static int fetch_database(struct project *p, const struct service_instance *one, const char *path,
+			  const char *place, struct layer_parts *parts, struct err *e)
+{
 	const bool is_directory = str_ends(str_of(path), STR(STRAY_DATABASE_DIRECTORY));
 	if (is_directory)
 		path = arena_printf(&p->facts, "%s/.", compose_path(&p->compose, path, ".."));
-	for (size_t i = 0; i < (is_directory ? 1 : ARRAY_LEN(suffixes)); i++) {
+	for (size_t i = 0; i < (is_directory ? 1 : ARRAY_LEN(sqlite_suffixes)); i++) {
 		AUTO_FD int file = -1;
 		const int rc =
-			fetch(p, one, arena_printf(&p->facts, "%s%s", path, suffixes[i]), &file, e);
-		if (rc == E_IO && i > 0)
-			continue;
-		if (rc != 0 ||
-		    parcel_unpack(file, &(struct parcel_target){ .path = directory }, e) != 0)
-			return e->code;
+			fetch(p, one, arena_printf(&p->facts, "%s%s", path, sqlite_suffixes[i]),
+			      &file, e);
+		if (rc == 0)
+			parts->rows[parts->count++] = (struct parcel_part){ MOVE_FD(file), place };
+		else if (rc != E_IO || i == 0)
+			return rc;
 	}
 	return 0;
 }
 
 /* The files of the first database's directory are at the top, and each other database has a numbered directory. */
-static int pack_databases(struct project *p, const struct service_instance *one,
-			  const struct dom *paths, const char *top, int fd, struct err *e)
+static int fetch_databases(struct project *p, const struct service_instance *one,
+			   const struct dom *paths, struct layer_parts *parts, struct err *e)
 {
 	const char *first = compose_path(&p->compose, paths->first->text, "..");
 	int number = 1;
+	parts->rows = arena_array(&p->facts, struct parcel_part,
+				  paths->count * ARRAY_LEN(sqlite_suffixes));
 	dom_each(paths, path) {
 		const bool is_apart = !cstr_eq(compose_path(&p->compose, path->text, ".."), first);
-		const char *directory =
-			is_apart ? arena_printf(&p->facts, "%s/database-%d", top, ++number) : top;
-		if (is_apart && mkdir(directory, 0755) != 0)
-			return err_sys(e, "create a directory in " SCRATCH);
-		if (copy_database(p, one, path->text, directory, e) != 0)
+		const char *place =
+			is_apart ? arena_printf(&p->facts, "database-%d", ++number) : ".";
+		if (fetch_database(p, one, path->text, place, parts, e) != 0)
 			return e->code;
 	}
-	if (parcel_pack(arena_printf(&p->facts, "%s/.", top), false, fd, e) != 0)
-		return e->code;
-	return lseek(fd, 0, SEEK_SET) != 0 ? err_sys(e, "read the copy") : 0;
+	return 0;
 }
 
 static int put_in_trash(struct project *p, const struct service_instance *one,
@@ -157,16 +168,14 @@ static int put_in_trash(struct project *p, const struct service_instance *one,
 	AUTO_FD int fd = -1;
 	const volume_Operation removal = { .type = volume_Operation_Type_REMOVE,
 					   .volume = (char *)volume };
-	char directory[] = SCRATCH "/dcos-XXXXXX";
+	struct layer_parts parts = { 0 };
 	if (compose_has_volume(&p->to, volume))
 		return err_set(e, E_CONFLICT, "the volume %s exists", volume);
-	if (!mkdtemp(directory))
-		return err_sys(e, "create a directory in " SCRATCH);
-	const bool failed = open_scratch(&fd, e) ||
-			    pack_databases(p, one, paths, directory, fd, e) ||
-			    import(p, one, volume, fd, e) || operate(p, removal, -1, e);
-	(void)dir_tree_remove(directory, &(struct err){ 0 });
-	return failed ? e->code : 0;
+	const bool failed =
+		fetch_databases(p, one, paths, &parts, e) || join(parts.rows, parts.count, &fd, e);
+	for (size_t i = 0; i < parts.count; i++)
+		(void)close(parts.rows[i].fd);
+	return failed || import(p, one, volume, fd, e) || operate(p, removal, -1, e) ? e->code : 0;
 }
 
 /* ---- the guard ---- */
@@ -197,6 +206,37 @@ static const char *volume_of(struct project *p, const struct service_instance *o
 					  compose_path(c, "/", dom_text(mount, "target", "")) + 1);
 	const struct dom *declared = dom_find(dom_find(c->model, "volumes"), key);
 	return dom_find(declared, "driver_opts") ? NULL : compose_volume_name(c, &p->to, declared);
+}
+
+/* Where the directory of a database goes. Without a volume, `obstacle` may say why. */
+struct layer_heir {
+	const char *directory, *volume;
+	const char *subpath; /* NULL: the whole volume */
+	const char *obstacle;
+};
+
+/* The files of ./data could be a developer's database, or new code, so nothing is mixed with them. */
+static struct layer_heir find_heir(struct project *p, yyjson_val *plan,
+				   const struct service_instance *one, const char *path)
+{
+	const struct dom *mount = new_mount(p, one->service, path);
+	struct layer_heir heir = { .directory = compose_path(&p->compose, "/",
+							     dom_text(mount, "target", "")),
+				   .volume = volume_of(p, one, mount) };
+	yyjson_val *row;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(plan, "subpaths"), i, n, row) {
+		if (!cstr_eq(json_str(row, "app", ""), json_str(one->app, "id", "")) ||
+		    !cstr_eq(json_str(row, "target", ""), heir.directory) ||
+		    cstr_eq(heir.directory, path))
+			continue;
+		if (json_bool(row, "bringsFiles", false))
+			heir.obstacle = "the project's directory has files of its own";
+		else
+			heir.volume = json_str(row, "volume", NULL);
+		heir.subpath = json_str(row, "subpath", NULL);
+	}
+	return heir;
 }
 
 static bool have_same_bytes(int a, int b)
@@ -230,13 +270,22 @@ static int fetch_at_rest(struct project *p, const struct service_instance *one, 
 	return 0;
 }
 
-static int take_over(struct project *p, const struct service_instance *one, const char *directory,
-		     const char *volume, struct err *e)
+/* Replaces the archive *fd, which the caller closes. */
+static int move_below(const char *subpath, int *fd, struct err *e)
 {
+	AUTO_FD int whole = MOVE_FD(*fd);
+	return join(&(struct parcel_part){ whole, subpath }, 1, fd, e);
+}
+
+static int take_over(struct project *p, const struct service_instance *one, struct layer_heir heir,
+		     struct err *e)
+{
+	const char *directory = heir.directory, *volume = heir.volume;
 	AUTO_FD int fd = -1;
 	bool may_be_torn = false;
 	if (fetch_at_rest(p, one, arena_printf(&p->facts, "%s/.", directory), &fd, &may_be_torn,
 			  e) != 0 ||
+	    (heir.subpath && move_below(heir.subpath, &fd, e) != 0) ||
 	    import(p, one, volume, fd, e) != 0)
 		return err_set(e, e->code,
 			       "nothing was deployed, as the database in %.100s of %s cannot be "
@@ -285,25 +334,32 @@ static void discard(struct project *p, const struct service_instance *one, const
 		     listed(p, paths), one->service, sequel);
 }
 
-/* Takes the databases that a new volume has taken over out of `paths`. */
-static int fill_volumes(struct project *p, const struct service_instance *one, struct dom *paths,
-			struct err *e)
+/*
+ * Takes the databases that a new volume has taken over out of `paths`. A volume takes one directory,
+ * which `filled` maps it to.
+ */
+static int fill_volumes(struct project *p, yyjson_val *plan, const struct service_instance *one,
+			struct dom *paths, struct dom *filled, struct err *e)
 {
-	struct dom *filled = dom_new(&p->facts, DOM_LIST);
 	dom_each(paths, path) {
-		const struct dom *mount = new_mount(p, one->service, path->text);
-		const char *volume = volume_of(p, one, mount);
-		if (volume && compose_has_volume(&p->to, volume))
+		const struct layer_heir heir = find_heir(p, plan, one, path->text);
+		const char *source = arena_printf(&p->facts, "%s:%s", one->service, heir.directory);
+		const struct dom *taken = heir.volume ? dom_find(filled, heir.volume) : NULL;
+		if (heir.obstacle)
+			compose_warn(&p->compose, NULL,
+				     "the mount at %s does not take over %s of %s, as %s",
+				     heir.directory, path->text, one->service, heir.obstacle);
+		if (!heir.volume)
+			continue;
+		if (taken ? !cstr_eq(taken->text, source)
+			  : compose_has_volume(&p->to, heir.volume)) {
 			compose_warn(
 				&p->compose, NULL,
 				"the volume %s exists already, so %s starts on that volume's data, "
 				"without the rows of %s",
-				volume, one->service, path->text);
-		if (!volume || compose_has_volume(&p->to, volume))
-			continue;
-		if (dom_lists(filled, volume) ||
-		    take_over(p, one, dom_text(mount, "target", ""), volume, e) == 0) {
-			dom_put_text(filled, NULL, volume);
+				heir.volume, one->service, path->text);
+		} else if (taken || take_over(p, one, heir, e) == 0) {
+			dom_put_text(filled, heir.volume, source);
 			dom_remove(paths, path);
 		} else if (!p->cli->flags.force) {
 			return e->code;
@@ -312,20 +368,31 @@ static int fill_volumes(struct project *p, const struct service_instance *one, s
 	return 0;
 }
 
+static bool is_in_use(const struct project *p, const char *volume)
+{
+	yyjson_val *v;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.volumes, i, n, v)
+		if (cstr_eq(json_str(v, "name", ""), volume) &&
+		    !cstr_eq(json_str(v, "state", ""), "TRASH") && json_at(v, "users.0"))
+			return true;
+	return false;
+}
+
 /* A volume that exists may be of a release that has failed after its takeover. */
-static int check_strictly(struct project *p, const struct service_instance *one,
+static int check_strictly(struct project *p, yyjson_val *plan, const struct service_instance *one,
 			  const struct dom *paths, struct err *e)
 {
 	dom_each(paths, path) {
-		const char *volume = volume_of(p, one, new_mount(p, one->service, path->text));
-		if (!volume)
+		const char *volume = find_heir(p, plan, one, path->text).volume;
+		if (!volume || is_in_use(p, volume))
 			return err_set(e, E_CONFLICT,
 				       "the project is strict, and this release would discard the "
 				       "database %.200s "
 				       "of %s, which is in no volume; mount a new named volume at "
 				       "its directory, "
 				       "list the path in the service's label " DATA_LIST_LABEL
-				       ", add --yes, or push with -o force",
+				       ", add --yes, or push with -o yes",
 				       path->text, one->service);
 		if (compose_has_volume(&p->to, volume))
 			return err_set(
@@ -333,7 +400,7 @@ static int check_strictly(struct project *p, const struct service_instance *one,
 				"the project is strict, and %s would start on the existing volume "
 				"%s, without "
 				"its database %.100s; for a new volume that takes it over, run "
-				"`dcos volume remove %s`, or else add --yes, or push with -o force",
+				"`dcos volume remove %s`, or else add --yes, or push with -o yes",
 				one->service, volume, path->text, volume);
 	}
 	return 0;
@@ -392,11 +459,12 @@ static int guard_replaced(struct project *p, const struct dom *order, yyjson_val
 			  struct err *e)
 {
 	const struct layer_finding *all = search_replaced(p, plan);
+	struct dom *filled = dom_new(&p->facts, DOM_MAP);
 	for (const struct layer_finding *f = all; f && is_refused(p, order); f = f->next)
-		if (check_strictly(p, f->one, f->paths, e) != 0)
+		if (check_strictly(p, plan, f->one, f->paths, e) != 0)
 			return e->code;
 	for (const struct layer_finding *f = all; f && !p->cli->interrupted; f = f->next) {
-		if (fill_volumes(p, f->one, f->paths, e) != 0)
+		if (fill_volumes(p, plan, f->one, f->paths, filled, e) != 0)
 			return e->code;
 		if (f->paths->first)
 			discard(p, f->one, f->paths);

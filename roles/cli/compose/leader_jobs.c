@@ -190,7 +190,7 @@ static int job_try(struct project *p, struct dom *order, struct dom *result, str
 	if (is_automatic && check_all_is_saved(p, is_partial, e) != 0)
 		return e->code;
 	dom_put_bool(order, "search", !is_automatic);
-	if (try_update_stored(p, order, &outcome, e) != 0)
+	if (try_update_stored(p, order, is_automatic && !is_partial, &outcome, e) != 0)
 		return e->code;
 	dom_put_text(result, "verdict", verdicts[outcome.verdict]);
 	if (outcome.verdict == TRIAL_FAILED)

@@ -44,6 +44,7 @@ struct proved_backup {
 	const char *id;
 	char time[32];
 	const struct dom *volumes, *previous; /* previous: those of the backup before, or NULL */
+	yyjson_val *writers;                  /* `volumes` as JSON */
 	struct dom *read;      /* the ids of the volumes on which a copy has started */
 	bool is_state_unknown; /* the state off site was not judged */
 	const char *lacking_image;
@@ -56,7 +57,8 @@ struct proved_backup {
 
 static int64_t release_of(const struct project *p, const struct proved_backup *b)
 {
-	return trial_rules_release_at(json_at(answer_json(&p->stored), "releases"), b->time);
+	return trial_rules_release_of(p->to.group, json_at(answer_json(&p->stored), "releases"),
+				      b->writers, b->time);
 }
 
 static bool is_of_earlier_release(const struct project *p, const struct proved_backup *b)
@@ -303,7 +305,10 @@ static bool compare_with_last_pass(struct project_trial *t, const struct proved_
 					  id);
 	return trial_data_count(t, &t->copy, before, contents) &&
 	       trial_data_compare(t, t->flags.force ? contents : before, contents, when, advice) &&
-	       (before || t->flags.force || trial_data_check_empty(t, contents, PROVE_ANEW));
+	       (t->flags.force || trial_data_check_empty(t, before, contents, PROVE_ANEW)) &&
+	       (t->flags.abandon_volumes ||
+		trial_data_require_counts(
+			t, contents, arena_printf(t->arena, "dcos backup prove %s --partial", id)));
 }
 
 static int store_pass(const struct project_trial *t, const struct proved_backup *b,
@@ -594,6 +599,7 @@ static int choose_backup(struct cli *c, struct arena *a, struct proved_backup *o
 		out->store = list.store;
 		out->id = arena_strdup(a, json_str(b, "id", ""));
 		out->volumes = dom_json_read(a, json_at(b, "volumes"));
+		out->writers = out->volumes ? dom_json_value(a, out->volumes) : NULL;
 		out->state_bytes = json_int(b, "bytes", 0);
 		dom_each(out->volumes, v)
 			out->state_bytes -= (int64_t)dom_number(v, "used_bytes", 0);
@@ -645,7 +651,7 @@ static int set_weekly(struct cli *c, const char *word, struct err *e)
 {
 	const bool on = cstr_eq(word, "on");
 	if ((!on && !cstr_eq(word, "off")) || c->flags.name || c->flags.backup ||
-	    c->flags.backup_store)
+	    c->flags.backup_store || c->flags.abandon_volumes)
 		return err_set(
 			e, E_USAGE,
 			"give only `--weekly on` or `--weekly off`, with or without a project");

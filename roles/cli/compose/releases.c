@@ -226,6 +226,11 @@ int project_read_variable(struct dom *variables, const char *word, struct err *e
 	return 0;
 }
 
+static int release_variables(struct project *p, struct dom *order, struct err *e)
+{
+	return points_add_to_up(p, order, e) != 0 ? e->code : project_release(p, order, false, e);
+}
+
 int compose_cmd_env_set(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
@@ -240,7 +245,7 @@ int compose_cmd_env_set(struct cli *c, struct err *e)
 	for (int i = 0; i < c->argc; i++)
 		if (project_read_variable(variables, c->args[i], e) != 0)
 			return e->code;
-	return project_release(&p, order, false, e);
+	return release_variables(&p, order, e);
 }
 
 int compose_cmd_env_unset(struct cli *c, struct err *e)
@@ -251,5 +256,5 @@ int compose_cmd_env_unset(struct cli *c, struct err *e)
 	struct dom *order = project_order(&p), *variables = dom_open(order, "variables", DOM_MAP);
 	for (int i = 0; i < c->argc; i++)
 		dom_put(variables, c->args[i], dom_new(&p.facts, DOM_NULL));
-	return project_release(&p, order, false, e);
+	return release_variables(&p, order, e);
 }

@@ -13,15 +13,19 @@ static bool is_candidate(const struct project *p, yyjson_val *v)
 }
 
 /* The plan looks at the files. E_NOTFOUND: they are not those of PostgreSQL. */
-static int protect_database(struct cli *c, const char *id, struct err *e)
+static int protect_database(struct cli *c, const char *id, bool was_done, struct err *e)
 {
 	AUTO_ANSWER struct answer plan = { 0 };
 	volume_Operation o = { .type = volume_Operation_Type_PROTECT,
 			       .volume = (char *)id,
 			       .no_standby = true,
+			       .by_default = true,
+			       .unless_unprotected = was_done,
 			       .dry_run = true };
 	const int rc = cli_volumes_run(c, &o, -1, &plan, e);
 	const char *method = json_str(answer_json(&plan), "method", NULL);
+	if (cstr_eq(method, "none"))
+		return 0;
 	if (!cstr_eq(method, "postgres"))
 		return rc != 0 && !method ? E_IO : E_NOTFOUND;
 	o.dry_run = false;
@@ -43,13 +47,13 @@ int saved_wal_job(struct project *p, struct dom *input, struct dom *result, stru
 		const char *name = arena_strdup(a, json_str(v, "name", ""));
 		const char *method = json_str(v, "protection", "NONE");
 		struct err why = { 0 };
-		if (!is_candidate(p, v) ||
-		    (!cstr_eq(method, "NONE") && !cstr_eq(method, "POSTGRES")))
-			continue;
 		const bool was_done = dom_lists(dom_find(input, "done"), id);
-		const int rc = was_done || cstr_eq(method, "POSTGRES")
-				       ? 0
-				       : protect_database(p->cli, id, &why);
+		int rc = was_done ? 0 : E_NOTFOUND; /* also while its project is down */
+		if (is_candidate(p, v) && cstr_eq(method, "POSTGRES"))
+			rc = 0;
+		else if (is_candidate(p, v) && cstr_eq(method, "NONE") &&
+			 cstr_eq(json_str(v, "state", "READY"), "READY"))
+			rc = protect_database(p->cli, id, was_done, &why);
 		if (rc == 0)
 			dom_put_text(done, NULL, id);
 		else if (rc != E_NOTFOUND)

@@ -6,6 +6,7 @@
 
 /*
  * {done} -> {done, left}. done: the ids of the volumes that were protected once, and are left alone
- * after an `unprotect`. left: the name of each unprotected database -> why.
+ * after an `unprotect`, until they are removed.
+ * left: the name of each unprotected database -> why.
  */
 int saved_wal_job(struct project *p, struct dom *input, struct dom *result, struct err *e);

@@ -39,7 +39,8 @@ const struct data_entry *trial_data_list(struct project *p)
 static struct database_size size_of(const struct dom *row)
 {
 	return (struct database_size){ (int64_t)dom_number(row, "filled", 0),
-				       (int64_t)dom_number(row, "rows", 0) };
+				       (int64_t)dom_number(row, "rows", 0),
+				       dom_text(row, "sample", NULL) };
 }
 
 static void add_size(struct dom *row, struct database_size size)
@@ -63,6 +64,7 @@ static void count_volume(struct project *p, const char *name, const struct dom *
 		o.targets[o.targets_count++] = (char *)file->key;
 	if (cli_volumes_run(p->cli, &o, -1, &a, &e) != 0) {
 		dom_put_text(row, "unchecked", arena_strdup(arena, e.text));
+		dom_put_bool(row, "unsearched", true);
 		return;
 	}
 	dom_put_number(row, "files", json_num(answer_json(&a), "files", 0));
@@ -77,12 +79,28 @@ static void count_volume(struct project *p, const char *name, const struct dom *
 		if (cstr_eq(state, "INTACT")) {
 			add_size(row, size_of(f));
 			add_size(file, size_of(f));
+			dom_put_text(file, "sample", size_of(f).sample);
 		} else {
 			dom_put_text(row, file ? "unchecked" : "damage",
 				     arena_printf(arena, "the SQLite database %s: %s", path,
 						  dom_text(f, "reason", "")));
 		}
 	}
+}
+
+/* Takes the lines of a sample from the start of `rest`. NULL: there are none. */
+static const char *cut_sample(struct arena *a, struct str *rest)
+{
+	AUTO_BUF struct buf sample = BUF_INIT;
+	for (size_t marks = 0; marks < DATABASE_SAMPLE_MARKS; marks++) {
+		struct str after = *rest;
+		const struct str line = str_cut(&after, '\n'); /* the last one has no newline */
+		if (line.len != DATABASE_MARK_BYTES - 1 || str_rfind(line, ' ') >= 0)
+			break;
+		buf_printf(&sample, STR_FMT "\n", STR_ARG(line));
+		*rest = after;
+	}
+	return sample.len > 0 ? arena_str(a, buf_view(&sample)) : NULL;
 }
 
 static bool count_server(struct project_trial *t, struct project *p,
@@ -103,15 +121,15 @@ static bool count_server(struct project_trial *t, struct project *p,
 				      DOM_MAP),
 			     "unchecked", arena_strdup(t->arena, e.text));
 	for (struct str rest = str_of(text); rest.len > 0;) {
-		struct str line = str_cut(&rest, '\n');
-		uint64_t filled, rows;
-		if (!str_u64(str_cut(&line, ' '), &filled) ||
-		    !str_u64(str_cut(&line, ' '), &rows) || MAX(filled, rows) > INT32_MAX)
+		struct database_size size;
+		struct str name;
+		if (!databases_read_count(str_cut(&rest, '\n'), &size, &name))
 			continue;
 		const char *key = arena_printf(t->arena, "the database %s/" STR_FMT, one->service,
-					       STR_ARG(line));
-		add_size(dom_open(out, key, DOM_MAP),
-			 (struct database_size){ (int64_t)filled, (int64_t)rows });
+					       STR_ARG(name));
+		struct dom *row = dom_open(out, key, DOM_MAP);
+		add_size(row, size);
+		dom_put_text(row, "sample", cut_sample(t->arena, &rest));
 	}
 	return true;
 }
@@ -140,16 +158,22 @@ static bool is_empty_database(const struct dom *row)
 	return dom_find(row, "filled") && size_of(row).filled == 0;
 }
 
-bool trial_data_check_empty(struct project_trial *t, const struct dom *now, const char *advice)
+static bool is_first_count(const struct dom *before, const struct dom *row)
+{
+	return is_empty_database(row) && !dom_find(dom_find(before, row->key), "filled");
+}
+
+bool trial_data_check_empty(struct project_trial *t, const struct dom *before,
+			    const struct dom *now, const char *advice)
 {
 	struct dom *live = dom_new(t->arena, DOM_MAP);
 	bool has_empty = false;
 	dom_each(now, row)
-		has_empty |= is_empty_database(row);
+		has_empty |= is_first_count(before, row);
 	if (has_empty && !trial_data_count(t, t->original, NULL, live))
 		return false;
 	dom_each(live, row)
-		if (size_of(row).filled > 0 && is_empty_database(dom_find(now, row->key)))
+		if (size_of(row).filled > 0 && is_first_count(before, dom_find(now, row->key)))
 			return trial_stop(t, TRIAL_NOT_JUDGED,
 					  "%s has rows, but had none at this backup; %s", row->key,
 					  advice);
@@ -188,13 +212,15 @@ static void report(const struct dom *old, const struct dom *row)
 			  dom_find(row, "files") ? "SQLite " : "", (long long)size_of(row).filled);
 }
 
-/* A queue or a cache may empty, but that has one table, or keeps the list of its migrations. */
+/* A queue or a cache may empty, but that has one table beside the list of its migrations. */
 static const char *find_emptied_file(const struct dom *old, const struct dom *row)
 {
-	dom_each(dom_find(old, "sqlite"), file)
-		if (size_of(file).filled > 1 &&
-		    is_empty_database(dom_find(dom_find(row, "sqlite"), file->key)))
+	dom_each(dom_find(old, "sqlite"), file) {
+		const struct dom *now = dom_find(dom_find(row, "sqlite"), file->key);
+		if (dom_find(now, "filled") && size_of(file).filled - size_of(now).filled > 1 &&
+		    databases_have_vanished(size_of(file), size_of(now)))
 			return file->key;
+	}
 	return NULL;
 }
 
@@ -205,6 +231,18 @@ const char *trial_data_unchecked(const struct dom *now)
 			return arena_printf(now->arena, "; %s was not checked (%s)", row->key,
 					    dom_text(row, "unchecked", ""));
 	return "";
+}
+
+/* A volume that was not searched, as by an older agent, may have no database. */
+bool trial_data_require_counts(struct project_trial *t, const struct dom *now, const char *instead)
+{
+	dom_each(now, row)
+		if (dom_find(row, "unchecked") && !dom_true(row, "unsearched"))
+			return trial_stop(t, TRIAL_NOT_JUDGED,
+					  "%s was not counted (%s). Remove that cause, or go on "
+					  "without the count with `%s`",
+					  row->key, dom_text(row, "unchecked", ""), instead);
+	return true;
 }
 
 bool trial_data_compare(struct project_trial *t, const struct dom *before, const struct dom *now,
@@ -225,6 +263,12 @@ bool trial_data_compare(struct project_trial *t, const struct dom *before, const
 			return trial_stop(t, TRIAL_NOT_JUDGED,
 					  "%s had rows %s, and cannot be counted now: %s", old->key,
 					  when, why_unchecked(now, old->key));
+		if (2 * size_of(row).rows >= size_of(old).rows)
+			return trial_stop(t, TRIAL_FAILED,
+					  "%s has lost most of its rows, and has new ones instead "
+					  "(tables with rows: %lld, %s %lld); %s",
+					  old->key, (long long)size_of(row).filled, when,
+					  (long long)size_of(old).filled, advice);
 		if (row || databases_have_vanished(total_of(before), total_of(now)))
 			return trial_stop(
 				t, TRIAL_FAILED,
@@ -236,10 +280,10 @@ bool trial_data_compare(struct project_trial *t, const struct dom *before, const
 	dom_each(before, old) {
 		const char *file = find_emptied_file(old, dom_find(now, old->key));
 		if (file)
-			return trial_stop(
-				t, TRIAL_FAILED,
-				"the SQLite database %s in %s had rows %s, and has none; %s", file,
-				old->key, when, advice);
+			return trial_stop(t, TRIAL_FAILED,
+					  "the SQLite database %s in %s had rows %s, and has lost "
+					  "most of them; %s",
+					  file, old->key, when, advice);
 	}
 	return true;
 }

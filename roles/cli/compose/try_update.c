@@ -25,6 +25,7 @@ struct update_trial {
 	struct project_trial trial;
 	const struct dom *order;
 	bool has_disk;          /* with the files. If not, the leader has checked the memory */
+	bool must_count;        /* nobody reads its report, so it may not pass with a remark */
 	yyjson_val *running;    /* the original's release */
 	struct dom *collations; /* of the copy's databases before the update */
 	struct dom *contents;   /* of the copy before the update */
@@ -79,7 +80,11 @@ static bool start_running_release(struct update_trial *u)
 	    trial_check_services(t, 0) &&
 	    trial_ask_databases(t, &t->copy, collation_script, u->collations) &&
 	    trial_data_count(t, &t->copy, NULL, u->contents))
-		return true;
+		return !u->must_count ||
+		       trial_data_require_counts(t, u->contents,
+						 arena_printf(t->arena,
+							      "%s auto-update on --partial",
+							      project_command(t->original)));
 	if (t->verdict == TRIAL_FAILED)
 		(void)trial_stop(t, TRIAL_NOT_JUDGED,
 				 "the copy does not work even before the update: %s", t->reason);
@@ -229,12 +234,15 @@ static bool check_original_unchanged(struct update_trial *u)
 			  t->original->name);
 }
 
-static int judge(struct project *p, struct dom *order, bool has_disk, struct trial_outcome *out,
-		 struct err *e)
+enum trial_starter { BY_FILES, BY_PAGE, BY_TIMER };
+
+static int judge(struct project *p, struct dom *order, enum trial_starter by,
+		 struct trial_outcome *out, struct err *e)
 {
 	const char *test = dom_text(p->compose.model, "x-dcos.trial.test", NULL);
 	struct update_trial u = { .order = order,
-				  .has_disk = has_disk,
+				  .has_disk = by == BY_FILES,
+				  .must_count = by == BY_TIMER,
 				  .running = current_release(p),
 				  .collations = dom_new(&p->facts, DOM_MAP),
 				  .contents = dom_new(&p->facts, DOM_MAP),
@@ -281,13 +289,13 @@ static int judge(struct project *p, struct dom *order, bool has_disk, struct tri
 int try_update(struct project *p, struct dom *order, struct err *e)
 {
 	struct trial_outcome outcome = { .verdict = TRIAL_NOT_JUDGED };
-	if (judge(p, order, true, &outcome, e) != 0)
+	if (judge(p, order, BY_FILES, &outcome, e) != 0)
 		return e->code;
 	return outcome.verdict == TRIAL_PASSED ? 0 : err_set(e, E_CONFLICT, "%s", "");
 }
 
-int try_update_stored(struct project *p, struct dom *order, struct trial_outcome *out,
-		      struct err *e)
+int try_update_stored(struct project *p, struct dom *order, bool must_count,
+		      struct trial_outcome *out, struct err *e)
 {
-	return judge(p, order, false, out, e);
+	return judge(p, order, must_count ? BY_TIMER : BY_PAGE, out, e);
 }

@@ -12,6 +12,9 @@ struct trial_outcome {
 	enum trial_verdict verdict;
 	const char *reason; /* unless it has passed */
 };
-/* The same for a project of deployed_load_order. Only a trial that cannot begin is an error. */
-int try_update_stored(struct project *p, struct dom *order, struct trial_outcome *out,
-		      struct err *e);
+/*
+ * The same for a project of deployed_load_order. Only a trial that cannot begin is an error.
+ * With `must_count`, a SQL database that cannot be counted ends the trial unjudged.
+ */
+int try_update_stored(struct project *p, struct dom *order, bool must_count,
+		      struct trial_outcome *out, struct err *e);

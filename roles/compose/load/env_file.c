@@ -93,7 +93,7 @@ static bool is_name(const char *name)
 static void take_stored(struct compose *c, const char *name, struct dom *value)
 {
 	const struct dom *stored = dom_find(c->stored, name);
-	value->marks |= stored ? COMPOSE_OF_STORED : 0;
+	value->marks |= stored ? variables_stored_marks(name) : 0;
 	if (!stored || cstr_eq(stored->text, value->text))
 		return;
 	compose_warn(c, value,
@@ -110,7 +110,7 @@ static bool add_stored(struct compose *c, const char *path, struct dom *into)
 		return false;
 	dom_each(c->stored, variable)
 		dom_put(into, variable->key, dom_copy(variable))->marks =
-			COMPOSE_HIDDEN | COMPOSE_OF_STORED |
+			COMPOSE_HIDDEN | variables_stored_marks(variable->key) |
 			(cstr_eq(variable->key, COMPOSE_LOGINS_VARIABLE) ? COMPOSE_LOGINS : 0);
 	return true;
 }

@@ -70,6 +70,11 @@ static struct dom *read_file(const struct compose_scope *s, const struct dom *pa
 	return c->failed ? dom_new(&c->arena, DOM_MAP) : file;
 }
 
+static const char *production_path(const struct compose *c)
+{
+	return dom_text(c->variables, COMPOSE_PRODUCTION_VARIABLE, NULL);
+}
+
 static void extend(const struct compose_scope *s, const struct dom *file, struct dom *service,
 		   int depth)
 {
@@ -96,6 +101,11 @@ static void extend(const struct compose_scope *s, const struct dom *file, struct
 	merged->file = service->file;
 	merged->line = service->line;
 	dom_remove(service, extends);
+	/* Its !override is meant for the earlier files. Released projects rely on the other reading. */
+	if (service->tag && cstr_eq(service->file, production_path(c))) {
+		merged->tag = service->tag;
+		service->tag = NULL;
+	}
 	canon_merge(merged, service);
 	dom_replace(service, merged);
 }
@@ -121,11 +131,6 @@ static void read_dot_env(struct compose *c, const struct dom *paths, const char 
 	dom_each(found, variable)
 		if (!dom_find(variables, variable->key))
 			dom_put(variables, variable->key, variable);
-}
-
-static const char *production_path(const struct compose *c)
-{
-	return dom_text(c->variables, COMPOSE_PRODUCTION_VARIABLE, NULL);
 }
 
 static struct dom *read_project(struct compose_scope *s, const struct dom *paths);

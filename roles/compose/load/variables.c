@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 
+#include "net/base/map.h"
 #include "net/limits.h"
 
 struct interpolation {
@@ -28,11 +29,18 @@ const char *variables_find(const struct variables *v, const char *name)
 	return found ? found->text : NULL;
 }
 
+unsigned variables_stored_marks(const char *name)
+{
+	const unsigned bit = map_hash(name, strlen(name)) % (32 - COMPOSE_FIRST_NAME_BIT);
+	return COMPOSE_OF_STORED | 1u << (COMPOSE_FIRST_NAME_BIT + bit);
+}
+
 unsigned variables_marks(const struct variables *v, const char *name)
 {
 	const struct dom *found = find(v, name);
-	const bool is_stored = found && (found->marks & (COMPOSE_STORED | COMPOSE_OF_STORED));
-	return COMPOSE_HIDDEN | (is_stored ? COMPOSE_OF_STORED : 0);
+	const unsigned marks = found ? found->marks : 0;
+	return COMPOSE_HIDDEN | (marks & COMPOSE_STORED ? variables_stored_marks(name) : 0) |
+	       (marks & (COMPOSE_OF_STORED | ~0u << COMPOSE_FIRST_NAME_BIT));
 }
 
 static size_t name_length(struct str s)

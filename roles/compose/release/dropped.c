@@ -7,7 +7,9 @@
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
 
-#define OR_FORCE "; to deploy the commit as it is, use `git push -o force`"
+#define OR_FORCE   "; to deploy the commit as it is, use `git push -o force`"
+#define IN_COMMAND "its command"
+#define IN_FILE    "a file"
 
 /* After `remote --dockerfile`, even a project that is not strict keeps its services and volumes. */
 static bool is_guarded(const struct release_plan *p)
@@ -105,60 +107,81 @@ static bool takes_stored(const struct compose *c, const char *service, const cha
 	return value && (value->marks & COMPOSE_OF_STORED);
 }
 
-/* All words of a text get its marks. */
-static bool has_stored_word(const struct dom *words)
+/* Whether `value`, or one of its words, has got the stored variable. */
+static bool holds(const struct dom *value, const struct dom *stored, unsigned marks)
 {
-	dom_each(words, word)
-		if (word->marks & COMPOSE_OF_STORED)
+	dom_each(value, word)
+		if (holds(word, stored, marks))
 			return true;
-	return false;
+	if (!value || !value->text || (value->marks & marks) != marks)
+		return false;
+	/* Names share marks, so the text decides, unless the splitting into words has changed it. */
+	return strstr(value->text, stored->text) ||
+	       (!value->key && strpbrk(stored->text, " \t\n\\\"'"));
 }
 
-/* Where a service gets stored values. */
-struct stored_uses {
-	size_t in_command, in_all;
-	struct dom *files; /* a map of variables that fill secrets and configs */
-};
+static void add_uses(const struct compose *c, const struct dom *value, struct dom *place)
+{
+	dom_each(value ? c->stored : NULL, stored)
+		if (holds(value, stored, variables_stored_marks(stored->key)))
+			dom_put_bool(place, stored->key, true);
+}
 
-static struct stored_uses find_stored_uses(const struct compose *c, const char *service,
-					   struct arena *a)
+/* Returns place -> the stored variables that it gets. A place is a variable, IN_COMMAND or IN_FILE. */
+static struct dom *find_stored_uses(const struct compose *c, const char *service, struct arena *a)
 {
 	static const char *const kinds[] = { "secrets", "configs" };
 	const struct dom *own = dom_find(dom_find(c->model, "services"), service);
-	struct stored_uses uses = { .files = dom_new(a, DOM_MAP) };
-	uses.in_command = has_stored_word(dom_find(own, "command")) +
-			  has_stored_word(dom_find(own, "entrypoint"));
-	uses.in_all = uses.in_command;
+	struct dom *uses = dom_new(a, DOM_MAP);
 	dom_each(dom_find(own, "environment"), value)
-		uses.in_all +=
-			(value->marks & COMPOSE_OF_STORED) || dom_find(c->stored, value->key);
+		if (value->marks & COMPOSE_OF_STORED)
+			add_uses(c, value, dom_open(uses, value->key, DOM_MAP));
+	add_uses(c, dom_find(own, "command"), dom_open(uses, IN_COMMAND, DOM_MAP));
+	add_uses(c, dom_find(own, "entrypoint"), dom_open(uses, IN_COMMAND, DOM_MAP));
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		dom_each(dom_find(own, kinds[i]), use) {
 			const char *variable = dom_text(
 				dom_find(dom_find(c->model, kinds[i]), dom_text(use, "source", "")),
 				"environment", "");
-			if (!dom_find(c->stored, variable))
-				continue;
-			dom_put_bool(uses.files, variable, true);
-			uses.in_all++;
+			if (dom_find(c->stored, variable))
+				dom_put_bool(dom_open(uses, IN_FILE, DOM_MAP), variable, true);
 		}
 	return uses;
 }
 
-/* A value that has only moved, as from the command to the environment, is not lost. */
-static void check_command_and_files(struct release_plan *p, const struct compose *standing,
-				    const char *service, struct dom *lost)
+static bool has_moved(const struct dom *before, const struct dom *after, const char *name)
 {
-	const struct stored_uses before = find_stored_uses(standing, service, lost->arena);
-	const struct stored_uses after = find_stored_uses(&p->compose, service, lost->arena);
-	if (after.in_all >= before.in_all)
-		return;
-	if (after.in_command < before.in_command)
-		dom_put_bool(lost, "its command", true);
-	dom_each(before.files, file)
-		if (!dom_find(after.files, file->key))
-			dom_put_bool(lost, arena_printf(lost->arena, "%s as a file", file->key),
-				     true);
+	dom_each(after, place)
+		if (dom_find(place, name) && !dom_find(dom_find(before, place->key), name))
+			return true;
+	return false;
+}
+
+/* A value is not lost if it has moved, as from the command to a variable, or another replaces it. */
+static void check_uses(struct release_plan *p, const struct compose *standing, const char *service,
+		       struct dom *lost)
+{
+	struct arena *a = lost->arena;
+	const struct dom *before = find_stored_uses(standing, service, a),
+			 *after = find_stored_uses(&p->compose, service, a);
+	dom_each(before, place) {
+		const struct dom *now = dom_find(after, place->key);
+		const unsigned left = now ? now->count : 0;
+		dom_each(left < place->count ? place : NULL, name) {
+			if (dom_find(now, name->key) || has_moved(before, after, name->key))
+				continue;
+			if (cstr_eq(place->key, IN_FILE))
+				dom_put_bool(lost, arena_printf(a, "%s as a file", name->key),
+					     true);
+			else if (left > 0)
+				dom_put_bool(lost,
+					     arena_printf(a, "%s in %s", name->key, place->key),
+					     true);
+			else if (cstr_eq(place->key,
+					 IN_COMMAND)) /* the caller judges whole variables */
+				dom_put_bool(lost, IN_COMMAND, true);
+		}
+	}
 }
 
 /*
@@ -183,7 +206,7 @@ static void check_variables(struct release_plan *p, const struct compose *standi
 			dom_put_bool(lost, variable->key, true);
 	}
 	if (planned)
-		check_command_and_files(p, standing, service, lost);
+		check_uses(p, standing, service, lost);
 	if (lost->first)
 		report(p, arena_printf(old->arena, "%s would no longer get the stored value of %s",
 				       service, plan_list_keys(p, lost)));

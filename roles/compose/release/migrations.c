@@ -10,26 +10,35 @@
 #define POINT_LIFE_US       (7 * DAY) /* in the trash */
 #define STOPPED_FIRST_LABEL "DCOS_COMPOSE_STOPPED_FIRST"
 
+static const struct {
+	enum database_kind kind;
+	const char *image, *directory;
+} kinds[] = {
+	{ DATABASE_POSTGRES, "postgres", "/var/lib/postgresql" },
+	{ DATABASE_MYSQL, "mariadb", "/var/lib/mysql" },
+	{ DATABASE_MYSQL, "mysql", "/var/lib/mysql" },
+};
+
 enum database_kind migrations_database_of(const struct dom *app)
 {
-	static const struct {
-		enum database_kind kind;
-		const char *image, *directory;
-	} rows[] = {
-		{ DATABASE_POSTGRES, "postgres", "/var/lib/postgresql" },
-		{ DATABASE_MYSQL, "mariadb", "/var/lib/mysql" },
-		{ DATABASE_MYSQL, "mysql", "/var/lib/mysql" },
-	};
 	const char *image = dom_text(app, IMAGE, ""), *slash = strrchr(image, '/');
 	const char *name = slash ? slash + 1 : image;
-	for (size_t i = 0; i < ARRAY_LEN(rows) && !dom_true(app, "runOnce"); i++) {
-		if (str_eq_c(str_n(name, strcspn(name, ":@")), rows[i].image))
-			return rows[i].kind;
+	for (size_t i = 0; i < ARRAY_LEN(kinds) && !dom_true(app, "runOnce"); i++) {
+		if (str_eq_c(str_n(name, strcspn(name, ":@")), kinds[i].image))
+			return kinds[i].kind;
 		dom_each(dom_at(app, "container.volumes"), mount)
-			if (cstr_starts(dom_text(mount, "containerPath", ""), rows[i].directory))
-				return rows[i].kind;
+			if (cstr_starts(dom_text(mount, "containerPath", ""), kinds[i].directory))
+				return kinds[i].kind;
 	}
 	return DATABASE_NONE;
+}
+
+bool migrations_is_data_directory(const char *path)
+{
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		if (cstr_eq(path, kinds[i].directory))
+			return true;
+	return cstr_eq(path, "/var/lib/postgresql/data"); /* before PostgreSQL 18 */
 }
 
 /* ---- the plan ---- */
@@ -81,6 +90,13 @@ bool migrations_have_priority(const struct release_input *in)
 	return json_bool(in->order, "stopFirst", false) || points_are_asked_for(in);
 }
 
+/* The cluster's safeguards give a project restore points, and take no site down for them. */
+static bool is_only_guarded(const struct release_input *in)
+{
+	return !json_bool(in->record, "guarded.saveData", true) &&
+	       !json_bool(in->order, "stopFirst", false) && !json_at(in->order, "saveData");
+}
+
 static void stop_first(struct dom *app)
 {
 	dom_put_number(dom_find(app, "upgradeStrategy"), "minimumHealthCapacity", 0);
@@ -118,7 +134,7 @@ static void keep_order(struct release_plan *p, struct dom *app)
  */
 void migrations_order_updates(struct release_plan *p)
 {
-	const bool is_wanted = migrations_have_priority(p->in);
+	const bool is_wanted = migrations_have_priority(p->in) && !is_only_guarded(p->in);
 	dom_each(p->in->kind == RELEASE_ROLLBACK ? NULL : p->apps, app) {
 		const char *id = dom_text(app, "id", "");
 		yyjson_val *running = compose_find_app(&p->to, id);

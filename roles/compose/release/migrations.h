@@ -8,6 +8,8 @@ enum database_kind { DATABASE_NONE, DATABASE_POSTGRES, DATABASE_MYSQL };
 
 /* Judges a definition by its image and mounts. */
 enum database_kind migrations_database_of(const struct dom *app);
+/* Whether the usual images of those databases keep their files at this path of a container. */
+bool migrations_is_data_directory(const char *path);
 /* Whether the plan runs other code: new images, mounted files, or one-time steps. */
 bool migrations_are_possible(const struct release_plan *p);
 /* Whether the schemas are worth comparing if the plan fails. */

@@ -6,6 +6,7 @@
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/wording.h"
 #include "roles/mesos/anchor_volume.h"
+#include "roles/mesos/volume_names.h"
 #include "store/features.h"
 
 #define KEYS_SAID 10
@@ -308,6 +309,43 @@ static void write_changes(const struct release_plan *p, struct jw *w)
 	write_dom(w, "changes", changes);
 }
 
+/* Git cannot hold an empty directory, so users put a file such as .gitkeep there. */
+static bool brings_files(const struct dom *app, const char *target)
+{
+	dom_each(dom_find(app, "files"), row) {
+		if (!cstr_eq(dom_text(row, "containerPath", ""), target))
+			continue;
+		dom_each(dom_find(row, "entries"), entry) {
+			const char *path = dom_text(entry, "path", "");
+			if (!cstr_eq(path, ".gitkeep") && !cstr_eq(path, ".gitignore") &&
+			    !cstr_eq(path, ".keep"))
+				return true;
+		}
+		return !dom_find(row, "entries");
+	}
+	return false;
+}
+
+static void write_subpaths(const struct release_plan *p, struct jw *w)
+{
+	jw_arr(w, "subpaths");
+	dom_each(p->apps, app)
+		dom_each(dom_at(app, "container.volumes"), row) {
+			const char *target = dom_text(row, "containerPath", "");
+			if (!dom_find(row, "subPath") ||
+			    !cstr_eq(dom_text(row, "external.provider", ""), VOLUME_PROVIDER))
+				continue;
+			jw_obj(w, NULL);
+			jw_str(w, "app", dom_text(app, "id", ""));
+			jw_str(w, "target", target);
+			jw_str(w, "volume", dom_text(row, "external.name", ""));
+			jw_str(w, "subpath", dom_text(row, "subPath", ""));
+			jw_bool(w, "bringsFiles", brings_files(app, target));
+			jw_end(w);
+		}
+	jw_end(w);
+}
+
 void release_plan_write(const struct release_plan *p, struct jw *w, const char *key)
 {
 	jw_obj(w, key);
@@ -322,6 +360,7 @@ void release_plan_write(const struct release_plan *p, struct jw *w, const char *
 		if (stops_first(p, app))
 			jw_str(w, NULL, dom_text(app, "id", ""));
 	jw_end(w);
+	write_subpaths(p, w);
 	write_dom(w, "differences", p->differences);
 	write_dom(w, "keptPasswords", p->kept_passwords);
 	if (p->restored_point)

@@ -247,22 +247,22 @@ static void warn_of_left_out(struct release_plan *p, const struct dom *point)
 
 /* ---- saving ---- */
 
-/* The state of the volume's saved WAL, or NULL if none is saved. */
-static const char *log_state(yyjson_val *volume)
+/* The volume's saved WAL, or NULL if none is saved. */
+static yyjson_val *saved_log(yyjson_val *volume)
 {
 	yyjson_val *replica;
 	size_t i, n;
 	yyjson_arr_foreach(json_at(volume, "replicas"), i, n, replica)
 		if (cstr_eq(json_str(replica, "kind", ""), "LOG"))
-			return json_str(replica, "state", "STARTING");
+			return replica;
 	return NULL;
 }
 
 /* After a restore, the WAL leads nowhere until it has a new base backup. A copy serves meanwhile. */
 static bool log_reaches_now(yyjson_val *volume)
 {
-	const char *state = log_state(volume);
-	return json_at(volume, "history") &&
+	const char *state = json_str(saved_log(volume), "state", "STARTING");
+	return json_at(volume, "history") && !json_bool(saved_log(volume), "lacks_base", false) &&
 	       (cstr_eq(state, "FOLLOWING") || cstr_eq(state, "IDLE"));
 }
 
@@ -297,7 +297,7 @@ static struct dom *new_point(struct release_plan *p, bool copies)
 		const struct data_entry *entry = data_list_find(data, name);
 		if (!is_saved(p, entry, copies) || !is_live(v) || foreign_user(p, v))
 			continue;
-		if (!copies && !follows_trial(p) && !log_state(v) && !json_at(v, "subvolume"))
+		if (!copies && !follows_trial(p) && !saved_log(v) && !json_at(v, "subvolume"))
 			continue;
 		struct dom *own = dom_open(point, "volumes", DOM_LIST);
 		dom_put_text(entry->place == DATA_OWN_VOLUME ? own
@@ -356,6 +356,21 @@ static const char *points_to_keep(struct release_plan *p)
 	return ids.len > 0 ? arena_str(&p->compose.arena, buf_view(&ids)) : NULL;
 }
 
+/* An `up` would deploy neither the variables nor the edit of a release that has failed. */
+static const char *advice_without_copy(const struct release_plan *p)
+{
+	if (json_at(p->in->order, "inherited"))
+		return "Nothing was deployed; after `dcos compose save-data off`, a push deploys "
+		       "without a copy, as `up --no-save-data` does";
+	if (p->in->is_edit && !plan_asks(p, "saveData"))
+		return "Nothing was deployed; after `dcos compose save-data off`, the same edit "
+		       "deploys without a copy";
+	if (p->in->kind == RELEASE_VARIABLES)
+		return "Nothing was stored or deployed; to go on without a copy, repeat the `env` "
+		       "command with --no-save-data";
+	return "Nothing was deployed; `up --no-save-data` deploys without a copy";
+}
+
 struct plan_step *plan_save_point(struct release_plan *p)
 {
 	struct dom *sources = dom_new(&p->compose.arena, DOM_LIST);
@@ -371,10 +386,7 @@ struct plan_step *plan_save_point(struct release_plan *p)
 	dom_put_text(step->body, "kept_point", points_to_keep(p));
 	dom_put_bool(step->body, "no_pause", dom_true(p->point, "automatic") && !follows_trial(p));
 	step->is_optional = dom_true(p->point, "automatic");
-	step->advice = json_at(p->in->order, "inherited")
-			       ? "Nothing was deployed; after `dcos compose save-data off`, a push "
-				 "deploys without a copy, as `up --no-save-data` does"
-			       : "Nothing was deployed; `up --no-save-data` deploys without a copy";
+	step->advice = advice_without_copy(p);
 	return step;
 }
 
@@ -546,7 +558,9 @@ static void choose_restored(struct release_plan *p)
 		state_loss(p, p->restored_point, latest);
 	} else if (other) {
 		compose_fail(&p->compose, NULL,
-			     "release %lld has no such restore point; for the newest point, run "
+			     "release %lld has no such restore point; older data is in the backups "
+			     "and the saved WAL (`dcos-node help get-data-back`). For the newest "
+			     "point, run "
 			     "`%s --before %lld`",
 			     of, undo_command(&p->compose.arena, p->in, other),
 			     number_at(other, "before"));

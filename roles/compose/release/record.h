@@ -88,6 +88,7 @@ struct project_record {
 	 *     clone       {of, domain, domains, sealed, overridden} (translate/clone.c)
 	 *     strict      a release that takes somebody's work away is refused (losses.c)
 	 *     saveData    a release that may migrate data copies the volumes first (points.h)
+	 *     guarded     which of these switches the safeguards gave: roles/master/projects/guarding.h
 	 *     probe       and answers: roles/master/projects/judging.h
 	 *     updates     and trialToken: roles/master/projects/updates.h
 	 *     bornSeconds when the record was made, since 1970; the project's history begins then

@@ -38,6 +38,35 @@ int64_t trial_rules_release_at(yyjson_val *releases, const char *iso_time)
 	return number;
 }
 
+static yyjson_val *find_writer(const char *id, yyjson_val *volumes)
+{
+	yyjson_val *volume;
+	size_t i, n;
+	yyjson_arr_foreach(volumes, i, n, volume)
+		if (cstr_eq(json_str(volume, "writer.project", NULL), id))
+			return json_at(volume, "writer");
+	return NULL;
+}
+
+int64_t trial_rules_writer(const char *id, yyjson_val *volumes)
+{
+	return json_int(find_writer(id, volumes), "release", 0);
+}
+
+int64_t trial_rules_release_of(const char *id, yyjson_val *releases, yyjson_val *volumes,
+			       const char *iso_time)
+{
+	yyjson_val *writer = find_writer(id, volumes), *release;
+	size_t i, n;
+	if (!writer)
+		return trial_rules_release_at(releases, iso_time);
+	yyjson_arr_foreach(releases, i, n, release)
+		if (json_int(release, "number", 0) == json_int(writer, "release", 0) &&
+		    cstr_eq(json_str(release, "created", NULL), json_str(writer, "created", "")))
+			return json_int(release, "number", 0);
+	return 0;
+}
+
 bool trial_rules_looks_emptied(int64_t restored, int64_t in_production)
 {
 	return 2 * restored < in_production;

@@ -20,5 +20,10 @@
 const char *trial_rules_pin(yyjson_val *release, const struct dom *only, struct dom *pins);
 /* The number of the release that ran at this time; 0 if none is kept, or one was under way. */
 int64_t trial_rules_release_at(yyjson_val *releases, const char *iso_time);
+/* The release of the project `id` that a backup's volumes name; 0 if they name none. */
+int64_t trial_rules_writer(const char *id, yyjson_val *volumes);
+/* That release, or 0 if it is not kept. A backup that names none is judged by its time. */
+int64_t trial_rules_release_of(const char *id, yyjson_val *releases, yyjson_val *volumes,
+			       const char *iso_time);
 /* Both count a database's tables with rows. A program fills a few tables of an empty one itself. */
 bool trial_rules_looks_emptied(int64_t restored, int64_t in_production);

@@ -265,6 +265,15 @@ static void write_variables(const struct new_service *f)
 	write_row(f->out, "empty", empty, NULL);
 }
 
+static void write_arguments(const struct new_service *f)
+{
+	struct dom *names = new_list(f);
+	dom_each(dom_at(f->service, "build.args"), argument)
+		ADD(names, "%s%s", argument->key,
+		    argument->marks & COMPOSE_OF_STORED ? "" : " from files");
+	write_row(f->out, "build args", names, NULL);
+}
+
 static void write_files(const struct new_service *f, const char *section)
 {
 	struct dom *names = new_list(f);
@@ -302,6 +311,7 @@ static void write_service(const struct review *r, const struct compose_target *t
 	f.program = exposed_read_program(f.dockerfile, dom_text(f.builder, "build.target", NULL));
 	buf_printf(out, "New service %s\n", service->key);
 	write_image(&f);
+	write_arguments(&f);
 	write_command(&f);
 	write_ports(&f);
 	if (write_restart(&f))

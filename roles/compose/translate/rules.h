@@ -32,6 +32,7 @@
 	X(KEPT_PASSWORDS,   6) /* a rollback of code keeps a new password that no database has confirmed */ \
 	X(LASTING_SOURCE,   7) /* no commit switches between a lone Dockerfile and Compose files */ \
 	X(PUSHED_LOSSES,    7) /* a strict project refuses a push that ends a site or a stored variable's use */ \
+	X(HIDDEN_DATABASE,  7) /* a strict project refuses a new volume over the VOLUME that has its database */ \
 	X(EDITORS_RIGHTS,   7) /* `remote --set` limits pushes to its user's rights, as an edited file does */
 /* clang-format on */
 

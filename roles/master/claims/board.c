@@ -144,10 +144,13 @@ void board_end(struct claim_board *b, struct claim *c)
 	entry_free(c);
 }
 
-void board_halt(struct claim_board *b, const char *project, const char *title)
+void board_halt(struct claim_board *b, const char *project, const char *title, const char *app)
 {
-	cancel_others(b,
-		      &(struct claim){ .project = project, .kind = CLAIM_HALTS, .title = title });
+	const struct claim halt = { .project = project, .kind = CLAIM_HALTS, .title = title };
+	cancel_others(b, &halt);
+	claim_each(b, c)
+		if (app && cstr_eq(c->project, project) && c->events && c->events->stopped)
+			c->events->stopped(c, &halt, app);
 }
 
 const char *board_describe(struct arena *a, const struct claim *c)

@@ -31,8 +31,8 @@ const struct claim *board_ask(struct claim_board *b, const struct claim *wanted,
 struct claim *board_put(struct claim_board *b, const struct claim *wanted, enum claim_state state,
 			int64_t now_us);
 void board_end(struct claim_board *b, struct claim *c); /* NULL ok */
-/* A person has stopped services, or closed sites. `title` says which. */
-void board_halt(struct claim_board *b, const char *project, const char *title);
+/* A person has stopped `app`, or with NULL has closed sites. `title` says which. */
+void board_halt(struct claim_board *b, const char *project, const char *title, const char *app);
 
 /* "a backup of /shop by ann; `dcos …` cancels that" */
 const char *board_describe(struct arena *a, const struct claim *c);

@@ -37,6 +37,8 @@ struct claim_events { /* each may be NULL */
 	void (*may_ask)(const struct claim *c);
 	/* Must end the claim. Required for releases and automatic work. */
 	void (*cancelled)(const struct claim *c, const struct claim *by);
+	/* The claim has outlasted the stop of an app, which its work must not undo. May end the claim. */
+	void (*stopped)(const struct claim *c, const struct claim *by, const char *app);
 };
 
 struct claim {

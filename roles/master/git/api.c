@@ -138,7 +138,9 @@ static void project_get(struct http_req *r)
 	if (is_writer && str_eq(http_query(r, "embed"), STR("production")))
 		dom_put(out, "production", git_production_describe(p, &r->arena));
 	dom_put_text(out, "notApplied",
-		     is_writer && p->apply_trouble.code != 0 ? p->apply_trouble.text : NULL);
+		     is_writer && p->apply_trouble.code != 0
+			     ? p->apply_trouble.text
+			     : dom_text(p->record, "state.held.notApplied", NULL));
 	hide_stand_ins(previews);
 	dom_put_text(out, "id", p->id);
 	dom_put_text(out, "publicUrl", public_url(&r->arena, ((struct git *)r->arg)->master));
@@ -212,10 +214,13 @@ static void check_post(struct http_req *r)
 	}
 	if (applies)
 		git_agenda_put_time(wishes, "apply", loop_unix_us(r->loop));
-	if (http_query_bool(r, "force", false)) {
+	const bool forces = http_query_bool(r, "force", false);
+	if (forces || http_query_bool(r, "yes", false)) {
 		git_agenda_put_time(wishes, "force", loop_unix_us(r->loop));
-		git_jobs_interrupt(p, "/");
+		dom_put_bool(wishes, "onlyAccepts", !forces);
 	}
+	if (forces)
+		git_jobs_interrupt(p, "/");
 	(void)git_record_save(p, accept_wish, r);
 	git_look_soon(p);
 }
@@ -322,7 +327,7 @@ static void remote_call(struct http_req *r)
 /* clang-format off */
 const struct route git_routes[] = {
 	/* method path                           handler         permission  body                      help */
-	{ POST,   "/dcos/v1/git/checks/{*id}",   check_post,     PERMISSION, 0,                        "Look at the followed repository now. ?retry= ?apply= ?force=" },
+	{ POST,   "/dcos/v1/git/checks/{*id}",   check_post,     PERMISSION, 0,                        "Look at the followed repository now. ?retry= ?apply= ?yes= ?force=" },
 	{ POST,   GIT_HOOKS_PATH "/{*id}",       hook_post,      "public",   LIMIT_GIT_HOOK_BYTES,     "The same, for a forge that knows the secret" },
 	{ POST,   "/dcos/v1/git/preview-tokens/{*id}", preview_token_post, PERMISSION, 4 * KIB,        "For the leader itself: the deploy token of one preview" },
 	{ DELETE, "/dcos/v1/git/previews/{*id}", preview_delete, PERMISSION, 0,                        "Remove a preview. ?branch=" },

@@ -70,7 +70,9 @@ int git_production_apply(struct git_project *p, struct http_req *r, struct err *
 	const struct str token = access_token(r, &(bool){ false });
 	const struct git_order order = {
 		.project = p,
-		.verb = http_query_bool(r, "force", false) ? "force" : "apply",
+		.verb = http_query_bool(r, "force", false) ? "force"
+			: http_query_bool(r, "yes", false) ? "accept"
+							   : "apply",
 		.token = token.p ? arena_str(&r->arena, token) : NULL,
 		.io_fd = -1,
 		.ended = apply_on_ended,

@@ -16,6 +16,7 @@ static bool is_full(const struct agent_volumes *disk)
 bool avoid_agent(const struct master *m, const struct agent_standing *agent)
 {
 	return agent->avoided || overlay_cuts_off(m, agent->ip) ||
+	       volume_index_is_isolated(m->volumes, agent->ip) ||
 	       (agent->id && m->volumes && is_full(volume_index_report(m->volumes, agent->id)));
 }
 

@@ -7,6 +7,7 @@
 
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/pull_ahead.h"
+#include "roles/master/marathon/records.h"
 #include "roles/mesos/reach_checks.h"
 #include "roles/mesos/task_cause.h"
 
@@ -123,14 +124,31 @@ bool app_was_left_unready(const struct app *app)
 	return i && i->check_count > 0 && i->checks[0].cause;
 }
 
-bool instance_may_migrate(const struct instance *i)
+/* The check that stands for an image's HEALTHCHECK passes at once if the image has none, and there is no port to wait for. */
+static bool shows_its_start(const struct instance *i)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct spec *own = NULL;
+	yyjson_val *definition = NULL;
+	if (i->port_count > 0 || i->check_reads_readiness)
+		return true;
+	if (i->check_count > 0 && records_version(i->app->ma, i->app->id, i->version, &own, &(struct err){ 0 }) == 0)
+		(void)json_parse_in(&a, str_of(own->json), &definition, NULL);      /* it was before */
+	spec_free(own);
+	return definition && !json_at(definition, "healthChecks.0.command.image");
+}
+
+enum start_state instance_start_state(const struct instance *i)
 {
 	const struct app *app = i->app;
+	int64_t age_us = loop_unix_us(app->ma->loop) - i->started_us;
 	bool has_come_up = i->visible_us != 0 || i->has_answered || listens_on_loopback(i);
 	bool twin_has_crashed = app->failure.unix_us > i->staged_us;
-	if (!instance_running(i) || (twin_has_crashed && loop_unix_us(app->ma->loop) - i->started_us < STAYS_US))
-		return false;
-	return !has_come_up || (app->spec && app->spec->run_once);
+	if (!instance_running(i) || (twin_has_crashed && age_us < STAYS_US))
+		return START_OVER;
+	if (!has_come_up || (app->spec && app->spec->run_once))
+		return START_UNDER_WAY;
+	return age_us < STARTING_US && !shows_its_start(i) ? START_UNKNOWN : START_OVER;
 }
 
 bool app_update_hangs(const struct app *app)

@@ -17,8 +17,11 @@ int64_t app_mended_us(const struct app *app);
 void app_note_vain(struct app *app, const struct instance *i);       /* it ended soon, or was never healthy */
 /* Whether its new instances have failed for so long that clients should stop waiting. */
 bool app_is_stuck(const struct app *app);
-/* Whether it is a step that runs, or a program that is still starting and not about to crash. */
-bool instance_may_migrate(const struct instance *i);
+/* A program may take this long to start, or its readySeconds if those are more. */
+#define STARTING_US (5 * MINUTE)
+/* Programs migrate their data while they start. A step that runs counts as starting, and a program that is about to crash does not. */
+enum start_state { START_OVER, START_UNDER_WAY, START_UNKNOWN };
+enum start_state instance_start_state(const struct instance *i);
 /* Whether an instance of an update has come up, and has been kept from serving for a while. */
 bool app_update_hangs(const struct app *app);
 /* Whether the app has no deployment, and a check has failed for all of an instance's readySeconds. */

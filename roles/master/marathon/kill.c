@@ -23,8 +23,11 @@ void kill_instance(struct instance *i)
 	struct marathon *ma = i->app->ma;
 	if (!i->killing) {
 		LOG(INFO, "killing task", "task=%s agent=%s", i->task_id, i->agent_id);
-		if (instance_may_migrate(i))
+		enum start_state start = instance_start_state(i);
+		if (start == START_UNDER_WAY)
 			i->app->cut_short_us = MAX(i->app->cut_short_us, i->started_us);
+		else if (start == START_UNKNOWN)
+			i->app->cut_young_us = MAX(i->app->cut_young_us, i->started_us);
 		i->killing = true;
 		records_put_instance(ma, i);
 		app_touch(i->app);

@@ -41,9 +41,9 @@ void marathon_each_app(struct marathon *ma, void (*fn)(void *arg, const char *id
 void marathon_each_waiting(struct marathon *ma, void (*fn)(void *arg, const char *id), void *arg);
 /*
  * Writes id, instances, task counts, cpus, mem, version, and deployment and waitingFor if set.
- * Writes nothing for an unknown app.
+ * Leaves the object open for the caller. For an unknown app it writes nothing, and returns false.
  */
-void marathon_live_app(struct marathon *ma, const char *id, struct jw *w);
+bool marathon_live_app(struct marathon *ma, const char *id, struct jw *w);
 /* Writes the same JSON as /v2/deployments. */
 void marathon_live_deployments(struct marathon *ma, struct jw *w);
 /* Whether `id` is an app, or a task of one, that r's client may not see. */

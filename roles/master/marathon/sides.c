@@ -71,6 +71,28 @@ unsigned marathon_sides_score(struct marathon *ma, const struct map *unreached)
 	return standing_score(apps, n);
 }
 
+bool marathon_sides_has_lone_neighbour(struct marathon *ma, const char *app_id,
+				       const char *agent_id)
+{
+	const struct str group =
+		str_head(str_of(app_id), (size_t)str_rfind(str_of(app_id), '/') + 1);
+	map_each(&ma->apps, row) {
+		const struct app *app = row->value;
+		bool is_here = false, is_elsewhere = false;
+		if (!may_serve(app) || cstr_eq(app->id, app_id) ||
+		    !str_starts(str_of(app->id), group))
+			continue;
+		for (size_t k = 0; k < app->instance_count; k++)
+			if (instance_ready(app->instances[k]))
+				*(cstr_eq(app->instances[k]->agent_id, agent_id) ? &is_here
+										 : &is_elsewhere) =
+					true;
+		if (is_here && !is_elsewhere)
+			return true;
+	}
+	return false;
+}
+
 /* A new leader sees all instances become ready, so at first only their launch counts. */
 static int64_t ready_since_us(const struct instance *i)
 {

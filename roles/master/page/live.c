@@ -17,6 +17,7 @@
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/page/rows.h"
 #include "roles/master/page/sight.h"
+#include "roles/master/projects/judging.h"
 
 #define FLUSH_US (100 * MSEC)            /* minimum time between two batches */
 #define HEARTBEAT_US (5 * SEC)
@@ -196,6 +197,14 @@ static void node_now(struct live *l, struct arena *a, struct kv_txn *txn, struct
 		agent_row(a, txn, w, id, key, value);
 }
 
+static void app_now(struct master *m, struct jw *w, const char *id)
+{
+	if (!marathon_live_app(m->marathon, id, w))
+		return;
+	judging_write_verdict(m, id, w);
+	jw_end(w);
+}
+
 /* Writes the current row, or nothing if it does not exist. */
 static void row_now(struct live *l, struct kv_txn *txn, enum kind kind, const char *id, struct buf *out)
 {
@@ -205,7 +214,7 @@ static void row_now(struct live *l, struct kv_txn *txn, enum kind kind, const ch
 	if (kind == NODES)
 		node_now(l, &a, txn, &w, id);
 	else if (kind == APPS)
-		marathon_live_app(l->master->marathon, id, &w);
+		app_now(l->master, &w, id);
 	else if (view_get(txn, dcos_ViewTable_VIEW_TASK, str_of(id), &value, NULL) == 0)
 		task_row(&a, txn, &w, id, value, loop_unix_us(l->master->node.loop));
 }
@@ -382,7 +391,7 @@ static void add_app(void *arg, const char *id)
 	struct snapshot *s = arg;
 	AUTO_BUF struct buf json = BUF_INIT;
 	struct jw w = jw_start(&json);
-	marathon_live_app(s->live->master->marathon, id, &w);
+	app_now(s->live->master, &w, id);
 	if (json.len > 0)
 		batch_row(&s->batch, buf_view(&json));
 }

@@ -16,6 +16,7 @@
 #include "roles/master/projects/began.h"
 #include "roles/master/projects/data_places.h"
 #include "roles/master/projects/expiry.h"
+#include "roles/master/projects/guarding.h"
 #include "roles/master/projects/history.h"
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/loaded.h"
@@ -231,6 +232,7 @@ static void project_get(struct http_req *r)
 		return;
 	if (!record)
 		record = project_record_new(&r->arena, id, NULL);
+	record = guarding_preview(((struct projects *)r->arg)->master, &r->arena, record);
 	jw_obj(&w, NULL);
 	jw_str(&w, "id", id);
 	jw_str(&w, "name", record->name);
@@ -582,10 +584,11 @@ static void settings_post(struct http_req *r)
 	dom_put_bool(s->record->settings, "saveData", saves);
 	if (json_at(body, "probe"))
 		dom_put_bool(s->record->settings, "probe", json_bool(body, "probe", false));
+	guarding_note_choices(s->record, body);
 	if (json_bool(body, "acceptAnswers", false))
 		judging_accept(ps, id);
 	if (json_bool(body, "maintenance", false))
-		board_halt(ps->master->claims, id, "maintenance");
+		board_halt(ps->master->claims, id, "maintenance", NULL);
 	slot_save(s);
 	slot_reply(s, r, 200, STR("{}"));
 }

@@ -68,6 +68,29 @@ bool guarding_apply(const struct master *m, const struct dom *defaults,
 	return has_changed;
 }
 
+struct project_record *guarding_preview(const struct master *m, struct arena *a,
+					struct project_record *record)
+{
+	if (record->last > 0)
+		return record;
+	struct project_record *copy = arena_alloc(a, sizeof(*copy));
+	*copy = *record;
+	copy->arena = a;
+	copy->settings = dom_json_read(a, dom_json_value(a, record->settings));
+	(void)guarding_apply(m, safeguards_read(m, a, NULL), copy);
+	return copy;
+}
+
+void guarding_note_choices(struct project_record *record, yyjson_val *switches)
+{
+	struct dom *guarded = dom_find(record->settings, "guarded");
+	for (enum safeguard_id id = 0; id < GUARD_COUNT; id++) {
+		const char *name = safeguards[id].setting;
+		if (name && dom_find(guarded, name) && json_at(switches, name))
+			dom_put_bool(guarded, name, json_bool(switches, name, false));
+	}
+}
+
 int guarding_apply_all(struct master *m, const struct dom *defaults, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;

@@ -110,6 +110,14 @@ void judging_find_problems(struct master *m, struct problem_list *l)
 		verdicts_find_problems(m->projects->verdicts, l);
 }
 
+void judging_write_verdict(struct master *m, const char *app, struct jw *w)
+{
+	struct watched_service *s =
+		m->projects ? map_find_c(&m->projects->verdicts->services, app) : NULL;
+	if (s)
+		report_for_page(s, w);
+}
+
 /* ---- releases ---- */
 
 static struct watched_service *watch_of(const struct projects *ps, const struct dom *row)
@@ -244,13 +252,16 @@ static void warn_if_worse(struct project_slot *slot, struct release *release, co
 }
 
 /* A service that the release has started, and that was killed before it came up. */
-static const char *find_interrupted(const struct projects *ps, const struct release *release)
+static const char *find_interrupted(const struct projects *ps, const struct release *release,
+				    enum start_state start)
 {
 	int64_t created_us = 0;
 	(void)time_parse_iso(str_of(release->created), &created_us);
 	dom_each(release->services, row) {
 		const struct app *app = app_find(ps->master->marathon, dom_text(row, "app", ""));
-		if (app && app->cut_short_us > created_us && !dom_find(release->schemas, row->key))
+		if (!app || dom_find(release->schemas, row->key))
+			continue;
+		if ((start == START_UNKNOWN ? app->cut_young_us : app->cut_short_us) > created_us)
 			return row->key;
 	}
 	return NULL;
@@ -259,15 +270,24 @@ static const char *find_interrupted(const struct projects *ps, const struct rele
 void judging_warn_of_interruption(struct project_slot *slot, struct release *release)
 {
 	const struct release *earlier = project_record_find(slot->record, release->number - 1);
-	const struct release *ended =
-		earlier && earlier->state == RELEASE_CANCELLED ? earlier : release;
-	const char *service = find_interrupted(slot->projects, ended);
-	if (!service || release->migrated || ended->state == RELEASE_SUCCEEDED)
+	const bool undoes_earlier =
+		earlier &&
+		(earlier->state == RELEASE_CANCELLED ||
+		 (earlier->state == RELEASE_SUCCEEDED && release->kind == RELEASE_ROLLBACK));
+	const struct release *undone = undoes_earlier ? earlier : release;
+	if (release->migrated || (!undoes_earlier && release->state == RELEASE_SUCCEEDED))
+		return;
+	const char *starting = find_interrupted(slot->projects, undone, START_UNDER_WAY);
+	const char *young = find_interrupted(slot->projects, undone, START_UNKNOWN);
+	if (!starting && !young)
 		return;
 	AUTO_FREE char *text =
-		xasprintf("%s was stopped before it had come up. If it migrates a database at its "
-			  "start, that may be half migrated; see `dcos-node help updates`",
-			  service);
+		xasprintf("%s was stopped %s. If it migrates a database at its start, that may be "
+			  "half migrated; see `dcos-node help updates`",
+			  starting ? starting : young,
+			  starting ? "before it had come up"
+				   : "soon after its start, and has no port or healthcheck "
+				     "that shows whether it had come up");
 	add_warning(slot, release, text);
 }
 
@@ -328,7 +348,8 @@ void judging_note_migration(const struct projects *ps, struct release *release,
 {
 	assert(dom_first(release->schemas));
 	release->migrated = migrations_find_changed(release->schemas, schemas);
-	release->interrupted = release->migrated ? NULL : find_interrupted(ps, release);
+	release->interrupted =
+		release->migrated ? NULL : find_interrupted(ps, release, START_UNDER_WAY);
 	if (release->interrupted)
 		release->migrated = release->schemas->first->key;
 	release->schemas = NULL;

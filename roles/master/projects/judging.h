@@ -15,6 +15,8 @@ void judging_note(struct projects *ps, const char *id, const struct project_reco
 /* The refusals with which the project's sites now answer the probe are meant. */
 void judging_accept(struct projects *ps, const char *id);
 void judging_find_problems(struct master *m, struct problem_list *l);
+/* Adds the member "judged" to an open object, if the app is a service of a project. */
+void judging_write_verdict(struct master *m, const char *app, struct jw *w);
 
 /*
  * These ask the sites that a release replaces, before its first step and after its success. Each
@@ -30,7 +32,7 @@ const char *judging_progress(const struct projects *ps, const struct release *re
 			     struct arena *a);
 /* Whether the release hangs, and a rollback waits behind it. */
 bool judging_yields(const struct projects *ps, const struct release *release);
-/* At its end: warns if it, or the cancelled release before it, was undone while a service started. */
+/* At its end: warns if it, or the release before it, was undone while a service started. */
 void judging_warn_of_interruption(struct project_slot *s, struct release *release);
 /* After a failure: compares the schemas, and notes a service that was stopped in its start. */
 void judging_note_migration(const struct projects *ps, struct release *release,

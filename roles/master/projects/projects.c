@@ -87,6 +87,18 @@ static void projects_on_halt(struct master *m, const char *app_id, bool has_fini
 	slot_save(s);
 }
 
+int64_t projects_running_release(struct master *m, const char *id, struct arena *a,
+				 char **out_created)
+{
+	AUTO_ARENA struct arena scratch = ARENA_INIT;
+	const struct project_record *record = projects_record(m->projects, id, &scratch);
+	const struct release *standing = project_record_standing(record);
+	if (!project_record_can_restore(standing) || project_record_first_pending(record))
+		return 0;
+	*out_created = arena_strdup(a, standing->created);
+	return standing->number;
+}
+
 struct projects *projects_new(struct master *m)
 {
 	struct projects *ps = xmalloc(sizeof(*ps));

@@ -20,6 +20,9 @@ void projects_lead(struct projects *ps, bool leads);
 struct project_record;
 /* On the leader: the record as it is now, valid for this turn. NULL if it is absent or unreadable. */
 const struct project_record *projects_record(struct projects *ps, const char *id, struct arena *a);
+/* On the leader: its number, or 0 if `id` is no project or a release is under way. */
+int64_t projects_running_release(struct master *m, const char *id, struct arena *a,
+				 char **out_created);
 /* Writes the releases that wait behind another, and so have no claim yet, as claims_write does. */
 void projects_write_queued(struct master *m, struct http_req *r, struct jw *w);
 

@@ -39,6 +39,15 @@ static void release_on_may_ask(const struct claim *c)
 		slot_touch(s);
 }
 
+/* Queued releases have no claim yet, so this ends none. */
+static void cancel_queue(struct project_slot *s, const struct release *head, const struct claim *by)
+{
+	AUTO_FREE char *reason = xasprintf("the waiting release gave way to %s", by->title);
+	for (struct release *later = head->next; later; later = later->next)
+		if (later->state == RELEASE_WAITING && !release_claim_find(s, later))
+			s->projects->on_cancel(s, later, reason);
+}
+
 static void release_on_cancelled(const struct claim *c, const struct claim *by)
 {
 	AUTO_FREE char *reason =
@@ -53,17 +62,33 @@ static void release_on_cancelled(const struct claim *c, const struct claim *by)
 		board_end(board_of(ps), find(ps, c->project, c->release));
 		return;
 	}
-	for (struct release *later = release->next; later; later = later->next)
-		if (later->state == RELEASE_WAITING)
-			ps->on_cancel(s, later, reason);
+	cancel_queue(s, release, by);
 	ps->on_cancel(s, release, reason);
+}
+
+/* A release that has begun to change services meets the stop in Marathon. */
+static void release_on_stopped(const struct claim *c, const struct claim *by, const char *app)
+{
+	struct project_slot *s = NULL;
+	struct release *release = NULL;
+	if (slot_open(c->owner, c->project, NULL, &s, &(struct err){ 0 }) == 0)
+		release = project_record_find(s->record, c->release);
+	if (!release)
+		return;
+	const bool spares_app = release->is_partial && release->parts[PART_PLAN] &&
+				!dom_lists(release->replaced, app);
+	if (release->rollout || release->replaces_data || spares_app)
+		cancel_queue(s, release, by);
+	else
+		release_on_cancelled(c, by);
 }
 
 /* The claim as far as the record tells it. */
 static struct claim claim_of(struct projects *ps, const struct project_record *record,
 			     const struct release *release, struct arena *a)
 {
-	static const struct claim_events events = { release_on_may_ask, release_on_cancelled };
+	static const struct claim_events events = { release_on_may_ask, release_on_cancelled,
+						    release_on_stopped };
 	const struct claim *known = find(ps, record->id, release->number);
 	const bool has_stopped = release->replaces_data && !release->rollout;
 	char secret[37];

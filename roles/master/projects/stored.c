@@ -92,6 +92,17 @@ static char *piece_key(const char *project, const char *part, size_t offset)
 	return xasprintf(PART_KEYS "%s:%s.%zu", project, part, offset / PIECE_BYTES);
 }
 
+/* A release names its plan at once, but saves it only after its images have been pulled. */
+static const struct release_part *find_unsaved(const struct projects *ps, const char *project,
+					       const char *id)
+{
+	const struct project_slot *s = map_find_c(&ps->slots, project);
+	for (size_t i = 0; s && i < s->unsaved_count; i++)
+		if (cstr_eq(s->unsaved[i].id, id))
+			return &s->unsaved[i];
+	return NULL;
+}
+
 int stored_read_part(const struct projects *ps, const struct project_record *record,
 		     const struct release *release, enum release_part_role role,
 		     struct release_part *out, struct err *e)
@@ -106,6 +117,11 @@ int stored_read_part(const struct projects *ps, const struct project_record *rec
 	size_t bytes = (size_t)dom_number(dom_find(record->parts, id), "bytes", 0);
 	(void)str_put(out->id, sizeof(out->id), str_of(id));
 	buf_init(&out->sealed, BUF_MAX_DEFAULT);
+	const struct release_part *unsaved = find_unsaved(ps, record->id, id);
+	if (unsaved) {
+		buf_str(&out->sealed, buf_view(&unsaved->sealed));
+		return 0;
+	}
 	for (size_t at = 0; at < bytes; at += PIECE_BYTES) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		AUTO_FREE char *key = piece_key(record->id, id, at);

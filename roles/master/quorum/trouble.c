@@ -79,7 +79,7 @@ static void on_look(struct loop_timer *t)
 	excluded_look(q);
 	find_laggards(q);
 	if (why)
-		(void)str_put(text, sizeof(text), str_head(str_of(why->text), sizeof(text) - 1));
+		(void)str_put(text, sizeof(text), str_n(why->text, strnlen(why->text, sizeof(text) - 1)));
 	else if (store_write_us(q->m->store) > STALLED_US)
 		(void)str_put(text, sizeof(text), STR("its disk does not finish a write; check the disk"));
 	if (text[0])
@@ -107,7 +107,8 @@ void trouble_serve(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 	if (req || !l || pb_read(&a, dcos_MasterTrouble_fields, payload, &msg, &e) != 0)
 		return;
 	l->trouble_us = loop_now_us(q->m->node.loop);
-	if (set(l->trouble, sizeof(l->trouble), str_head(str_of(msg.text ? msg.text : ""), sizeof(l->trouble) - 1)))
+	const char *text = msg.text ? msg.text : "";
+	if (set(l->trouble, sizeof(l->trouble), str_n(text, strnlen(text, sizeof(l->trouble) - 1))))
 		quorum_step(q);
 }
 

@@ -15,15 +15,14 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 		.name = "off-site", .kind = GUARD_IS_SETTING,
 		.title = "A copy of the backups outlasts your servers",
 		.cost = "a bucket; restic",
-		.plan = "Each backup is uploaded. The store's server needs the program restic.",
+		.plan = "Each backup is uploaded, and the first one tests the repository.",
 		.command = "dcos safeguards on off-site --restic REPOSITORY",
 	},
 	[GUARD_PROOFS] = {
 		.name = "proofs", .kind = GUARD_IS_SETTING,
 		.title = "Each week, projects are tried on their backup",
 		.cost = "memory for one copy",
-		.plan = "Once a week, a sealed copy of each project runs for a few minutes. "
-			"To have SQLite checked, a server needs the program sqlite3.",
+		.plan = "Once a week, a sealed copy of each project runs for a few minutes.",
 	},
 	[GUARD_WAL] = {
 		.name = "wal", .kind = GUARD_IS_DEFAULT, .setting = "savesWal",
@@ -36,14 +35,17 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 		.title = "An update can be undone with its data",
 		.cost = "disk; a brief pause",
 		.plan = "Before each update, services pause briefly while their volumes are copied. "
-			"An update whose copy does not fit is refused, unless it has --no-save-data.",
+			"An update whose copy does not fit is refused, unless it has --no-save-data. "
+			"A change of variables alone gets no copy. "
+			"PostgreSQL ends idle transactions that block a migration.",
 	},
 	[GUARD_STRICT] = {
 		.name = "strict", .kind = GUARD_IS_DEFAULT, .setting = "strict", .words = "strict on",
-		.title = "A version that breaks a site is rolled back",
+		.title = "A broken version fails its release",
 		.cost = "slower releases",
-		.plan = "A version whose site only fails is rolled back. A script or push that would "
-			"undo somebody's work is refused, unless it has --yes or -o force.",
+		.plan = "A version whose site only fails is rolled back, unless it is a pulled image "
+			"that may have changed its volume. A script or push that would "
+			"undo somebody's work is refused, unless it has --yes or -o yes.",
 	},
 	[GUARD_PROBE] = {
 		.name = "probe", .kind = GUARD_IS_DEFAULT, .setting = "probe", .words = "probe on",

@@ -6,8 +6,10 @@
 #include "roles/master/iam/table.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/mesos/maintenance.h"
+#include "roles/master/mesos/volumes.h"
 #include "roles/master/projects/data_places.h"
 #include "roles/master/projects/guarding.h"
+#include "roles/master/status/missing_programs.h"
 #include "roles/master/storage/summary.h"
 #include "roles/mesos/proofs.h"
 
@@ -25,6 +27,8 @@ struct guard_survey {
 	volume_Overview backups;
 	size_t servers;
 	const char *first_server;
+	const char *
+		store; /* "[NODE:]DIRECTORY": the wanted, the present or the proposed one; or NULL */
 };
 
 /* How many of its subjects have a safeguard, and why the others do not. */
@@ -65,6 +69,31 @@ static void name_left_out(const struct guard_survey *s, const struct project_rec
 	t->command = "dcos-node help compose-data";
 }
 
+/* ---- programs ---- */
+
+static const char *store_lacks_restic(const struct guard_survey *s)
+{
+	struct str rest = str_of(s->store);
+	const char *agent_id;
+	if (!s->store)
+		return NULL;
+	const char *node = s->store[0] == '/' ? NULL : arena_str(s->arena, str_cut(&rest, ':'));
+	if (mesos_volumes_find_agent(s->master->mesos, node, &agent_id, &(struct err){ 0 }) != 0)
+		return NULL;
+	return missing_programs_say(s->master, s->arena, PROGRAM_FOR_OFF_SITE, agent_id);
+}
+
+static const char *missing_for(const struct guard_survey *s, enum safeguard_id id)
+{
+	if (id == GUARD_OFF_SITE)
+		return store_lacks_restic(s);
+	if (id == GUARD_PROOFS)
+		return missing_programs_say(s->master, s->arena, PROGRAM_FOR_CHECKS, NULL);
+	if (id == GUARD_STANDBY && s->servers > 1)
+		return missing_programs_say(s->master, s->arena, PROGRAM_FOR_SNAPSHOTS, NULL);
+	return NULL;
+}
+
 /* ---- backups ---- */
 
 static void find_backups(const struct guard_survey *s, struct guard_tally *t)
@@ -95,6 +124,9 @@ static void find_off_site(const struct guard_survey *s, struct guard_tally *t)
 	} else if (b->status->error) {
 		lacks(t, "the last backup has failed");
 		t->command = "dcos backup create";
+	} else if (store_lacks_restic(s)) {
+		count(t, false);
+		t->command = "dcos backup create";
 	} else {
 		count(t, true);
 	}
@@ -121,6 +153,23 @@ static const char *of_project(const struct guard_survey *s, const struct project
 	return arena_printf(s->arena, "%s %s", project_record_command(s->arena, p), words);
 }
 
+static void judge_saved_log(const volume_Volume *v, struct guard_tally *t)
+{
+	for (const protect_Replica *r = v->replicas; r && r < v->replicas + v->replicas_count;
+	     r++) {
+		if (r->kind != protect_Replica_Kind_LOG)
+			continue;
+		/* A keeper reports trouble in its first rounds, until the database is set up. */
+		const bool is_troubled = r->state == protect_Replica_State_TROUBLED;
+		t->is_starting |=
+			is_troubled ? r->first : r->state == protect_Replica_State_STARTING;
+		if (!is_troubled || r->first)
+			continue;
+		lacks(t, "%s: %s", v->name, r->why ? r->why : "its WAL is not being saved");
+		t->command = "dcos status";
+	}
+}
+
 static void judge_wal(const struct guard_survey *s, const struct project_record *p,
 		      struct guard_tally *t)
 {
@@ -138,9 +187,11 @@ static void judge_wal(const struct guard_survey *s, const struct project_record 
 		lacks(t, "%s: %s", p->id, dom_text(wal, "error", ""));
 	volume_each(&s->volumes, v) {
 		const struct dom *left = dom_find(dom_find(wal, "left"), v->name);
-		if (!summary_is_of_project(v, p->id) || select_is_database(v))
+		if (!summary_is_of_project(v, p->id))
 			continue;
-		if (left) {
+		if (select_is_database(v)) {
+			judge_saved_log(v, t);
+		} else if (left) {
 			lacks(t, "%s: %s", v->name, left->text);
 		} else if (dom_lists(dom_find(wal, "done"), v->id)) {
 			lacks(t, "%s was unprotected", v->name);
@@ -320,6 +371,7 @@ static void write_row(struct jw *w, const struct guard_survey *s, enum safeguard
 	if (g->kind == GUARD_IS_DEFAULT)
 		jw_bool(w, "isDefault", safeguards_hold(s->defaults, id, NULL));
 	jw_raw(w, "notes", str_of(dom_json_text(s->arena, t.notes)));
+	jw_str(w, "missing", missing_for(s, id));
 	jw_str(w, "cost", g->cost);
 	jw_str(w, "plan", g->plan);
 	jw_str(w, "command",
@@ -352,6 +404,13 @@ void safeguard_states_write(struct master *m, struct alerts *al, struct http_req
 				  .backups = summary_backups(m, &a) };
 	struct jw w = jw_start(out);
 	mesos_each_standing(m->mesos, count_server, &s);
+	const struct str wanted = http_query(r, "store");
+	const char *proposed = !s.backups.schedule && s.first_server
+				       ? arena_printf(&a, "%s:" STORE_DIRECTORY, s.first_server)
+				       : NULL;
+	s.store = s.backups.schedule ? s.backups.schedule->store : proposed;
+	if (wanted.len > 0)
+		s.store = arena_str(&a, wanted);
 	jw_obj(&w, NULL);
 	jw_arr(&w, "safeguards");
 	for (enum safeguard_id id = 0; id < GUARD_COUNT; id++)
@@ -362,8 +421,7 @@ void safeguard_states_write(struct master *m, struct alerts *al, struct http_req
 		jw_str(&w, NULL, project->key);
 	jw_end(&w);
 	jw_bool(&w, "isChosen", s.defaults->first);
-	if (!s.backups.schedule && s.first_server)
-		jw_str(&w, "proposedStore",
-		       arena_printf(&a, "%s:" STORE_DIRECTORY, s.first_server));
+	if (proposed)
+		jw_str(&w, "proposedStore", proposed);
 	jw_end(&w);
 }

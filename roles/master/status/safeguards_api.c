@@ -7,20 +7,32 @@
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/projects/guarding.h"
 #include "roles/master/quorum/at_leader.h"
+#include "roles/master/status/missing_programs.h"
 #include "roles/master/status/safeguard_states.h"
 #include "store/features.h"
 
 #define SAFEGUARDS_PATH "/dcos/v1/safeguards"
 #define STRICT_LEVEL    6 /* of agents */
 
-static void get_safeguards(struct http_req *r)
+static void reply_list(struct http_req *r)
 {
 	const struct safeguards_api *api = r->arg;
 	AUTO_BUF struct buf out = BUF_INIT;
-	if (!at_leader(api->master, r, get_safeguards))
+	if (!at_leader(api->master, r, reply_list))
 		return;
 	safeguard_states_write(api->master, api->alerts, r, &out);
 	http_reply_json(r, 200, &out);
+}
+
+static void get_safeguards(struct http_req *r)
+{
+	struct master *m = ((const struct safeguards_api *)r->arg)->master;
+	if (!at_leader(m, r, get_safeguards))
+		return;
+	if (http_query_bool(r, "ask", false))
+		missing_programs_ask(m, r, reply_list);
+	else
+		reply_list(r);
 }
 
 static int check_name(const char *member, const char *name, struct err *e)
@@ -90,19 +102,24 @@ static int check_versions(struct master *m, const struct dom *defaults, struct e
 			    : store_use_feature(m->store, SAFEGUARDS_LEVEL, SAFEGUARDS_FEATURE, e);
 }
 
+static void post_safeguards(struct http_req *r);
+
 /* A project that misses this, because the leader dies, catches up at its next release. */
 static void api_on_stored(struct call *c, const keyval_Answer *a, const struct err *failure)
 {
 	struct http_req *r = call_request(c);
 	struct master *m = ((const struct safeguards_api *)r->arg)->master;
 	struct err e = *failure;
-	if (e.code == 0 && (!a->changed->done || !m->leads))
-		(void)err_set(&e, E_CONFLICT,
-			      "the safeguards or the leading master changed meanwhile; try again");
+	if (e.code == 0 && !m->leads)
+		(void)err_set(&e, E_CONFLICT, "the leading master has changed; try again");
+	if (e.code == 0 && !a->changed->done) {
+		post_safeguards(r); /* another request was first, so merge with its result */
+		return;
+	}
 	if (e.code != 0 || guarding_apply_all(m, safeguards_read(m, &r->arena, NULL), &e) != 0)
 		http_reply_err(r, &e);
 	else
-		get_safeguards(r);
+		reply_list(r);
 }
 
 static void post_safeguards(struct http_req *r)
@@ -131,7 +148,7 @@ static void post_safeguards(struct http_req *r)
 /* clang-format off */
 const struct route safeguard_routes[] = {
 	/* method path             handler          permission        body     help */
-	{ GET,    SAFEGUARDS_PATH, get_safeguards,  "dcos:superuser", 0,       "Each protection with its state, cost and command" },
+	{ GET,    SAFEGUARDS_PATH, get_safeguards,  "dcos:superuser", 0,       "Each protection with its state, cost and command. ?ask= ?store=" },
 	{ POST,   SAFEGUARDS_PATH, post_safeguards, "dcos:superuser", 4 * KIB, "Change the cluster's default: {on, except}" },
 	ROUTE_END,
 };

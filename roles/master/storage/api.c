@@ -248,9 +248,11 @@ static struct storage_op *find_own(struct http_req *r, void (*handler)(struct ht
 
 static void get_operation(struct http_req *r)
 {
-	const struct storage_op *op = find_own(r, get_operation);
-	if (op)
-		reply(r, 200, &volume_Progress_json, &op->progress);
+	struct storage_op *op = find_own(r, get_operation);
+	if (!op)
+		return;
+	op->followed_us = loop_now_us(r->loop);
+	reply(r, 200, &volume_Progress_json, &op->progress);
 }
 
 static void delete_operation(struct http_req *r)

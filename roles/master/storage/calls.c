@@ -11,10 +11,12 @@
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/mesos/databases.h"
 #include "roles/mesos/logged.h"
 #include "store/features.h"
 
-#define LATER 1 /* result of a verb that answers by itself */
+#define DATABASE_RANKS 4
+#define LATER          1 /* result of a verb that answers by itself */
 #define call_each(op, v)                                                                           \
 	for (const volume_Volume *v = (op)->call.volumes;                                          \
 	     v < (op)->call.volumes + (op)->call.volumes_count; v++)
@@ -175,6 +177,33 @@ static int check_arrived(struct storage_op *op, struct err *e)
 		       leaving.rows->name);
 }
 
+static volume_Writer *writer_in(struct storage_op *op, char *group)
+{
+	const struct storage *s = op->storage;
+	volume_Writer *w = arena_new(&op->call_arena, volume_Writer);
+	w->project = group;
+	w->release = s->running_release(s->master, group, &op->call_arena, &w->created);
+	return w;
+}
+
+/* A shared volume counts as its first user's. */
+static void note_writers(struct storage_op *op, struct volume_list *all)
+{
+	struct arena *a = &op->call_arena;
+	struct map writers = { 0 };
+	volume_each(all, v) {
+		const char *id = v->users_count > 0 ? v->users[0] : volume_owner(a, v->name);
+		if (id[0] != '/' || !id[1] || !select_is_live(v))
+			continue;
+		char *group = arena_strdup(a, path_parent(a, id));
+		if (!map_find_c(&writers, group))
+			(void)map_put_c(&writers, group, writer_in(op, group));
+		volume_Writer *w = map_find_c(&writers, group);
+		v->writer = w->release != 0 ? w : NULL;
+	}
+	map_fini(&writers);
+}
+
 static int call_list(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	if (op->operation->type == volume_Operation_Type_RESTORE && check_arrived(op, e) != 0)
@@ -183,6 +212,8 @@ static int call_list(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (out->waits)
 		return op->cancelled ? err_set(e, cancelled.code, "%s", cancelled.text) : 0;
 	struct volume_list all = inventory_list(op->storage, &op->call_arena);
+	if (op->operation->type == volume_Operation_Type_BACKUP_CREATE)
+		note_writers(op, &all);
 	out->volumes = all.rows;
 	out->volumes_count = all.count;
 	return 0;
@@ -328,40 +359,32 @@ static bool only_reads(const struct storage_op *op, const volume_Volume *v)
 static void make_way_for_takeover(struct storage_op *op, const volume_Volume *v)
 {
 	struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
-	if (owner && is_for_takeover(op, v) && only_reads(owner, v))
+	const bool is_planned = op->operation->type == volume_Operation_Type_TAKEOVER;
+	if (owner && (is_for_takeover(op, v) || (is_planned && job_claims_is_base_backup(owner))) &&
+	    only_reads(owner, v))
 		storage_op_kill(owner, arena_printf(&op->call_arena,
 						    "the copy of %s had to take over meanwhile; "
 						    "see `dcos status`, then try again",
 						    v->name));
 }
 
+/* A base backup pauses nothing, and a database can send several. */
+static bool only_sends(const struct storage_op *op, const volume_Volume *v)
+{
+	return op->only_sends || (op->operation->type == volume_Operation_Type_BACKUP_CREATE &&
+				  select_is_database(v) && only_reads(op, v));
+}
+
 /* A snapshot that is on its way does not keep the next one from being taken. */
-static bool may_take_lock(const struct storage_op *op, const struct storage_op *owner)
+static bool may_take_lock(const struct storage_op *op, const struct storage_op *owner,
+			  const volume_Volume *v)
 {
 	const volume_Operation_Type type = op->operation->type;
 	return !owner || owner == op ||
-	       (owner->only_sends &&
+	       (only_sends(owner, v) &&
 		(type == volume_Operation_Type_BACKUP_CREATE ||
 		 type == volume_Operation_Type_EXPORT || type == volume_Operation_Type_DUPLICATE ||
 		 type == volume_Operation_Type_POINT_SAVE));
-}
-
-/* A release's step has all the time, unless the release can do without that step. */
-static int meet_lock(struct storage_op *op, const struct storage_op *owner, const volume_Volume *v,
-		     volume_Answer *out, struct err *e)
-{
-	const char *type = volume_Operation_Type_name(owner->operation->type);
-	if (!op->inherited || op->operation->no_pause)
-		return err_set(e, E_BUSY,
-			       "another operation (%s) is working on %s; try again when it is done",
-			       type, v->name);
-	job_claims_say_wait(
-		op,
-		arena_printf(&op->call_arena,
-			     "another operation (%s) on %s; `dcos volume cancel %s` cancels that",
-			     type, v->name, owner->progress.id),
-		out);
-	return 0;
 }
 
 static int call_lock(struct storage_op *op, volume_Answer *out, struct err *e)
@@ -374,8 +397,8 @@ static int call_lock(struct storage_op *op, volume_Answer *out, struct err *e)
 			return e->code;
 		make_way_for_takeover(op, v);
 		const struct storage_op *owner = map_find_c(&op->storage->locks, select_key(v));
-		if (!may_take_lock(op, owner))
-			return meet_lock(op, owner, v, out, e);
+		if (!may_take_lock(op, owner, v))
+			return job_claims_meet_lock(op, owner, v, out, e);
 	}
 	op->only_sends = false;
 	call_each(op, v) {
@@ -544,15 +567,43 @@ static int call_pull(struct storage_op *op, volume_Answer *out, struct err *e)
 	return 0;
 }
 
+/* A helper, such as one for backups, tends to mount the volume read-only, or to have a command of its own. */
+static int rank_as_database(struct arena *a, const struct spec *s, const char *volume)
+{
+	yyjson_val *app = NULL, *row;
+	size_t i, n;
+	(void)json_parse_in(a, str_n(s->json, s->json_len), &app, NULL); /* it is our own */
+	const char *command = json_str(app, "cmd", json_str(app, "args.0", "-"));
+	const int rank = command[0] != '-' && !databases_by_command(str_of(command));
+	yyjson_arr_foreach(json_at(app, "container.volumes"), i, n, row)
+		if (cstr_eq(json_str(row, "external.name", NULL), volume) &&
+		    cstr_eq(json_str(row, "mode", ""), "RO"))
+			return DATABASE_RANKS / 2 + rank;
+	return rank;
+}
+
+static struct app *find_database(struct storage_op *op, const volume_Volume *v, uint32_t skipped)
+{
+	for (int rank = 0; rank < DATABASE_RANKS; rank++)
+		for (size_t i = 0; i < v->users_count; i++) {
+			struct app *app = app_find(op->storage->master->marathon, v->users[i]);
+			if (app && app->spec && app->spec->image && !app->spec->run_once &&
+			    !app->spec->at_most_once &&
+			    rank_as_database(&op->call_arena, app->spec, v->name) == rank &&
+			    skipped-- == 0)
+				return app;
+		}
+	return NULL;
+}
+
 static int call_image(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	struct marathon *ma = op->storage->master->marathon;
-	const char *id = standby_only_service(ma, op->call.volumes);
-	if (!id)
-		return err_set(e, E_NOTFOUND, "no service, or more than one, mounts the volume");
+	struct app *app = find_database(op, op->call.volumes, op->call.skipped);
+	if (!app)
+		return err_set(e, E_NOTFOUND, "no service with an image mounts the volume");
 	if (!volume_index_report(&op->storage->index, op->call.agent_id))
 		return err_set(e, E_CLOSED, "the server is not connected");
-	struct app *app = app_find(ma, id);
 	const int rc = pull_ahead(app, op->call.agent_id, e);
 	if (rc == 0)
 		out->image = (char *)data_image_of(ma, &op->call_arena, app->spec);

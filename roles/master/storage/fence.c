@@ -62,8 +62,34 @@ const struct fence_report *fence_report(struct storage *s, const char *agent_id)
 	return counts ? report : NULL;
 }
 
+/* A node whose own overlay carries nothing is no witness. */
+static size_t count_witnesses(const struct storage *s, const char *ip)
+{
+	size_t count = 0;
+	map_each(&s->cut_off, row) {
+		const struct fence_report *report = row->value;
+		if (!is_fresh(s, report) || !report->said.reaches_a_peer)
+			continue;
+		for (size_t i = 0; i < report->said.unreached_count; i++)
+			count += cstr_eq(report->said.unreached[i], ip);
+	}
+	return count;
+}
+
+/* New tasks then prefer other nodes. One broken link has only one witness at each end. */
+static void note_isolated(struct storage *s, const standing_Question *q)
+{
+	const intptr_t until_us = loop_now_us(s->master->node.loop) + STANDING_LEASE_US;
+	for (size_t i = 0; q->reaches_a_peer && i < q->unreached_count; i++)
+		if (count_witnesses(s, q->unreached[i]) > 1)
+			(void)map_put_c(&s->index.isolated, q->unreached[i], (void *)until_us);
+}
+
 void fence_trim(struct storage *s)
 {
+	map_each(&s->index.isolated, row)
+		if (!volume_index_is_isolated(&s->index, row->key))
+			(void)map_remove_c(&s->index.isolated, row->key);
 	map_each(&s->cut_off, row)
 		if (!is_fresh(s, row->value))
 			report_free(map_remove_c(&s->cut_off, row->key));
@@ -131,8 +157,8 @@ static standing_Answer answer_for(struct storage *s, struct http_req *r, const s
 	return a;
 }
 
-/* A link is broken if either end says so. */
-static unsigned score_of(struct storage *s, const char *server_ip)
+/* A link is broken if either end says so. The caller frees the set of addresses. */
+static struct map list_unreached(struct storage *s, const char *server_ip)
 {
 	struct map unreached = { 0 };
 	map_each(&s->cut_off, row) {
@@ -148,9 +174,47 @@ static unsigned score_of(struct storage *s, const char *server_ip)
 				(void)map_put_c(&unreached, ip, report);
 		}
 	}
+	return unreached;
+}
+
+size_t fence_count_unreached(struct storage *s, const char *agent_id)
+{
+	const char *host, *ip;
+	if (!mesos_agent_address(s->master->mesos, agent_id, &host, &ip))
+		return 0;
+	struct map unreached = list_unreached(s, ip);
+	const size_t count = map_count(&unreached);
+	map_fini(&unreached);
+	return count;
+}
+
+bool fence_reaches_a_peer(struct storage *s, const char *agent_id)
+{
+	const struct fence_report *report = map_find_c(&s->cut_off, agent_id);
+	return is_fresh(s, report) && report->said.reaches_a_peer;
+}
+
+static unsigned score_of(struct storage *s, const char *server_ip)
+{
+	struct map unreached = list_unreached(s, server_ip);
 	const unsigned score = marathon_sides_score(s->master->marathon, &unreached);
 	map_fini(&unreached);
 	return score;
+}
+
+/* Edges notice another node's fault at different times, so only their own may set them apart. */
+unsigned storage_score_missed(struct storage *s, const char *ip)
+{
+	map_each(&s->cut_off, row) {
+		const struct fence_report *report = row->value;
+		const char *host, *reporter_ip;
+		if (is_fresh(s, report) && !report->said.reaches_a_peer &&
+		    mesos_agent_address(s->master->mesos, row->key, &host, &reporter_ip) &&
+		    cstr_eq(reporter_ip, ip))
+			return marathon_sides_score(s->master->marathon, &(struct map){ 0 }) -
+			       score_of(s, ip);
+	}
+	return 0;
 }
 
 /* A removed agent must learn that it is out, so its revoked key still counts here. */
@@ -176,6 +240,8 @@ static void reply(struct storage *s, struct fence_request *f)
 	const bool is_connected = mesos_volumes_peer(s->master->mesos, q->agent_id) != NULL;
 	if (!agent.gone && (!is_connected || q->unreached_count > 0))
 		keep_report(s, q->agent_id, r->body);
+	if (!agent.gone)
+		note_isolated(s, q);
 	if (!is_connected) {
 		answer = answer_for(s, r, q, &agent);
 	} else if (q->blind_us > 0) {

@@ -269,9 +269,9 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 			continue;
 		protect_Replica *shown = &v->replicas[v->replicas_count++];
 		*shown = *r;
-		if (r->kind == protect_Replica_Kind_LOG &&
-		    r->state == protect_Replica_State_FOLLOWING &&
-		    !cstr_eq(p->record->history, p->record->based_history))
+		shown->lacks_base = r->kind == protect_Replica_Kind_LOG &&
+				    !cstr_eq(p->record->history, p->record->based_history);
+		if (shown->lacks_base && r->state == protect_Replica_State_FOLLOWING)
 			shown->state = protect_Replica_State_STARTING; /* an outdated report */
 		shown->first = p->firsts[r->kind].moved_us != 0 && !p->has_problem[r->kind] &&
 			       r->state != protect_Replica_State_UNDECIDED;

@@ -15,6 +15,7 @@
 #include "roles/mesos/logged.h"
 
 #define UNREADY_US      (30 * SEC)
+#define ABANDONED_US    (30 * SEC)
 #define BACKUP_WAITS_US HOUR /* then it saves the other projects */
 
 /* clang-format off */
@@ -54,6 +55,11 @@ static int64_t now_of(const struct storage_op *op)
 static bool is_full_backup(const struct storage_op *op)
 {
 	return op->operation->type == volume_Operation_Type_BACKUP_CREATE && !op->operation->volume;
+}
+
+bool job_claims_is_base_backup(const struct storage_op *op)
+{
+	return op->operation->type == volume_Operation_Type_BACKUP_CREATE && op->operation->volume;
 }
 
 static struct claim claim_of(struct storage_op *op, const char *project)
@@ -104,7 +110,8 @@ static bool is_on_project(const struct storage_op *op, const struct claim *c)
 void storage_op_say(struct storage_op *op, const char *line)
 {
 	volume_Progress *p = &op->progress;
-	LOG(INFO, LOGGED_VOLUME_STEP, "id=%s step=\"%s\"", p->id, line);
+	if (!op->operation->dry_run) /* `explain` would tell its plan as if it had happened */
+		LOG(INFO, LOGGED_VOLUME_STEP, "id=%s step=\"%s\"", p->id, line);
 	ARRAY_GROW_IN(&op->arena, p->lines, p->lines_count, op->line_cap, 8);
 	p->lines[p->lines_count++] = arena_strdup(&op->arena, line);
 }
@@ -248,7 +255,7 @@ static bool is_missed(const volume_Volume *v)
 static struct claim wanted_on(struct storage_op *op, const char *project)
 {
 	struct claim c = claim_of(op, project);
-	if (op->operation->type == volume_Operation_Type_BACKUP_CREATE && !is_full_backup(op))
+	if (job_claims_is_base_backup(op))
 		c.kind = CLAIM_SENDS; /* a base backup fits any release, as its log follows */
 	/* A release may wait for this very data. */
 	const struct claim *other = board_obstacle(board_of(op), &c, now_of(op));
@@ -282,6 +289,7 @@ static void take(struct storage_op *op, const char *project)
 		board_end(board_of(op), c);
 	else if (changes_data(c))
 		claims_note(op->storage->master, c, true);
+	op->has_claimed |= holds(op, project);
 }
 
 /* Returns the first obstacle, or NULL. */
@@ -299,11 +307,36 @@ static const struct claim *ask_all(struct storage_op *op, const struct volume_us
 	return other;
 }
 
-static void wait_for(struct storage_op *op, const struct claim *other, volume_Answer *out)
+/* Data must not be replaced long after the person who asked has left, and an export needs its reader. */
+static bool is_abandoned(const struct storage_op *op)
+{
+	const volume_Operation_Type type = op->operation->type;
+	return (rules[type].kind == CLAIM_REPLACES || type == volume_Operation_Type_EXPORT) &&
+	       !op->has_claimed && op->followed_us != 0 &&
+	       now_of(op) - op->followed_us > ABANDONED_US;
+}
+
+static int end_abandoned(const char *title, const char *object, struct err *e)
+{
+	return err_set(e, E_CONFLICT,
+		       "its command has ended while it waited for %s of %s, so nothing was "
+		       "replaced; repeat the command",
+		       title, object);
+}
+
+/* A base backup would keep all others from the store meanwhile, and the leader repeats it. */
+static int wait_for(struct storage_op *op, const struct claim *other, volume_Answer *out,
+		    struct err *e)
 {
 	const struct claim wanted = wanted_on(op, other->project);
+	const char *what = board_describe(&op->call_arena, other);
+	if (job_claims_is_base_backup(op))
+		return err_set(e, E_TIMEOUT, "it is in use by %s", what);
+	if (is_abandoned(op))
+		return end_abandoned(other->title, other->project, e);
 	board_put(board_of(op), &wanted, CLAIM_WAITING, now_of(op));
-	job_claims_say_wait(op, board_describe(&op->call_arena, other), out);
+	job_claims_say_wait(op, what, out);
+	return 0;
 }
 
 int job_claims_lock(struct storage_op *op, volume_Answer *out, struct err *e)
@@ -315,22 +348,43 @@ int job_claims_lock(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (other && is_full_backup(op) && other->kind != CLAIM_DEPLOYS)
 		return err_set(e, E_TIMEOUT, "it is in use by %s",
 			       board_describe(&op->call_arena, other));
-	if (other)
-		wait_for(op, other, out);
+	return other ? wait_for(op, other, out, e) : 0;
+}
+
+/*
+ * A release's step has all the time, unless the release can do without that step. A person
+ * waits for a base backup, which nobody has asked for.
+ */
+int job_claims_meet_lock(struct storage_op *op, const struct storage_op *owner,
+			 const volume_Volume *v, volume_Answer *out, struct err *e)
+{
+	const char *type = volume_Operation_Type_name(owner->operation->type);
+	const bool waits = op->inherited || (job_claims_is_base_backup(owner) &&
+					     !storage_op_is_keeper(op->operation));
+	if (!waits || op->operation->no_pause)
+		return err_set(e, E_BUSY,
+			       "another operation (%s) is working on %s; try again when it is done",
+			       type, v->name);
+	if (!op->inherited && is_abandoned(op))
+		return end_abandoned("a backup", v->name, e);
+	job_claims_say_wait(
+		op,
+		arena_printf(&op->call_arena,
+			     "another operation (%s) on %s; `dcos volume cancel %s` cancels that",
+			     type, v->name, owner->progress.id),
+		out);
 	return 0;
 }
 
-int job_claims_announce(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
+int job_claims_announce(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	op->unread = NULL;
 	claim_each(board_of(op), c)
 		if (is_on_project(op, c) && c->state == CLAIM_HELD)
 			end_claim(op, c);
 	const struct claim *other = ask_all(op, list_uses(op, &op->call_arena));
-	if (other && !(is_full_backup(op) && now_of(op) - op->begun_us > BACKUP_WAITS_US)) {
-		wait_for(op, other, out);
-		return 0;
-	}
+	if (other && !(is_full_backup(op) && now_of(op) - op->begun_us > BACKUP_WAITS_US))
+		return wait_for(op, other, out, e);
 	op->unread = list_uses(op, &op->arena);
 	for (const struct volume_use *use = op->unread; use; use = use->next)
 		take(op, use->project);

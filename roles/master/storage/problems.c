@@ -319,6 +319,9 @@ static void check_backups(struct problem_list *l, const volume_Overview *o,
 	if (o->status && o->status->unpruned)
 		problems_add(l, PROBLEM_BACKUP_UNPRUNED, "backups",
 			     "old backups off site are not deleted: %s", o->status->unpruned);
+	if (o->status->log_cut && l->unix_us - o->status->log_cut_us < DAY)
+		problems_add(l, PROBLEM_LOG_CUT, "backups", "room was short, so %s",
+			     o->status->log_cut);
 	if (o->next_us != 0 && l->unix_us - o->next_us > OVERDUE_US)
 		problems_add(l, PROBLEM_BACKUP_OVERDUE, "backups", "a backup was due %s ago",
 			     amounts_age(&l->arena, l->unix_us - o->next_us));

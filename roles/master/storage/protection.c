@@ -9,6 +9,7 @@
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/project_rules.h"
+#include "roles/master/marathon/sides.h"
 #include "roles/master/marathon/standby.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
@@ -54,7 +55,9 @@ static struct protected_volume *protected_new(struct storage *s, const protect_R
 		p->replicas[i].kind = (protect_Replica_Kind)i;
 	p->replicas[protect_Replica_Kind_OFF_SITE].state = protect_Replica_State_UNWANTED;
 	p->lease.begun_us = loop_now_us(s->master->node.loop);
-	for (size_t i = 0; r->trial_job && i < ARRAY_LEN(p->firsts); i++)
+	/* The safeguards begin a protection without a trial. It has no standby, and no base yet. */
+	const bool is_new = r->trial_job || (r->no_standby && !r->based_history);
+	for (size_t i = 0; is_new && i < ARRAY_LEN(p->firsts); i++)
 		expect_first(s, p, i);
 	(void)map_put_c(&s->protected, r->id, p);
 	return p;
@@ -396,6 +399,17 @@ static void start_base_backup(struct storage *s, struct protected_volume *p)
 	p->base_after_us = now_us + p->base_pause_us;
 }
 
+/* While other work has the store, the wish stays for the keeper's next watch. */
+static void start_making_room(struct storage *s, struct protected_volume *p)
+{
+	static const volume_Operation make_room = { .type = volume_Operation_Type_MAKE_ROOM };
+	struct storage_op *op;
+	if (job_claims_store_is_busy(s))
+		return;
+	p->wants_room = false;
+	(void)storage_op_start(s, &make_room, NULL, &op, &(struct err){ 0 }); /* it asks again */
+}
+
 static protect_Site *site_of(struct storage *s, struct arena *a, const volume_Volume *v,
 			     const char *app)
 {
@@ -421,6 +435,20 @@ static protect_Site *site_of(struct storage *s, struct arena *a, const volume_Vo
 				.free_bytes = has ? has->report.free_bytes : 0 };
 	site->has_lacks = has && supply_find_used_up(&has->report, &site->lacks);
 	return site;
+}
+
+/*
+ * One broken link has two ends. If all links are broken, the primary's node may be the first to say
+ * so. A client that runs only beside the database would lose it by a move.
+ */
+static bool is_cut_off(struct storage *s, const char *app, const volume_Volume *primary,
+		       const volume_Volume *standby)
+{
+	const size_t unreached =
+		app && primary && standby ? fence_count_unreached(s, primary->agent_id) : 0;
+	return unreached > 1 && unreached > fence_count_unreached(s, standby->agent_id) &&
+	       fence_reaches_a_peer(s, standby->agent_id) &&
+	       !marathon_sides_has_lone_neighbour(s->master->marathon, app, primary->agent_id);
 }
 
 static uint32_t count_voters(struct master *m)
@@ -567,6 +595,7 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (primary)
 		w->primary->disk_failed |= inventory_is_read_only(s, primary);
 	w->standby = site_of(s, a, standby, r ? r->standby_app : NULL);
+	w->primary->cut_off = is_cut_off(s, w->app, primary, standby);
 	mesos_each_standing(m->mesos, count_agent, &w->agents);
 	list_kin(a, &all, primary, r ? r->standby_volume : NULL, out);
 	if (r && select_copies_files(r))
@@ -578,9 +607,12 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 		if (p->watched)
 			permit_update(s, p, w, primary);
 	}
-	if (p && op->call.wants_base && !cstr_eq(r->history, r->based_history))
+	if (p && (p->wants_room |= op->call.wants_room))
+		start_making_room(s, p);
+	const bool is_base_due = p && (r->renews_base || !cstr_eq(r->history, r->based_history));
+	if (is_base_due && op->call.wants_base)
 		start_base_backup(s, p);
-	else if (p &&
+	else if (p && !r->renews_base &&
 		 p->replicas[protect_Replica_Kind_LOG].state == protect_Replica_State_FOLLOWING)
 		p->base_pause_us = 0;
 	return 0;

@@ -3,6 +3,7 @@
 #include "roles/master/marathon/model.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/mesos/postgres.h"
 #include "roles/terminal/amounts.h"
 
 /* clang-format off */
@@ -27,12 +28,24 @@ static struct remedy takeover(struct problem_list *l, const volume_Volume *v, co
 	return (struct remedy){ .summary = summary, .steps = { { .run = run } }, .loses = loses };
 }
 
+/* PostgreSQL recovers all commits from its own files after a kill. */
+static void offer_restart(struct problem_list *l, struct problem *p, const char *app)
+{
+	struct arena *a = &l->arena;
+	const char *summary = "restart the database, which keeps its commits";
+	const char *run = arena_printf(a, "dcos marathon app kill %s", remedy_word(a, app));
+	p->remedy = arena_printf(a, "%s: `%s`", summary, run);
+	problems_offer(l, p, (struct remedy){ .summary = summary, .steps = { { .run = run } } });
+}
+
 static void add_undecided(struct problem_list *l, const volume_Volume *v, const protect_Replica *r,
 			  const volume_Volume *standby)
 {
 	struct problem *p = problems_add(l, PROBLEM_TAKEOVER_NEEDED, v->name,
 					 "the database is down: %s", r->why ? r->why : "");
 	p->node = arena_strdup(&l->arena, v->node);
+	if (v->state == volume_Volume_State_READY && r->primary_silent && v->users_count > 0)
+		offer_restart(l, p, v->users[0]);
 	if (v->state == volume_Volume_State_READY && !r->primary_silent)
 		problems_offer(l, p,
 			       takeover(l, v, v->node, "go on with the primary's files",
@@ -107,6 +120,9 @@ static void check_replica(struct storage *s, struct problem_list *l, const volum
 		problems_add(l, kinds[r->kind].code, v->name, "%s %s%s%s", subject, lag_of(l, r),
 			     explains ? ": " : "", explains ? r->why : "");
 	p->breaks_promise = kinds[r->kind].code == PROBLEM_STANDBY_BEHIND && is_promised(s, v, r);
+	if (cstr_eq(r->why, POSTGRES_SHARED_VOLUME))
+		p->remedy = "leave the volume to one instance of the database; a read-only mount "
+			    "counts too";
 	if (r->kind != protect_Replica_Kind_STANDBY || !standby)
 		return;
 	p->node = arena_strdup(&l->arena, standby->node);

@@ -182,10 +182,11 @@ void storage_lead(struct storage *s, bool leads)
 		begin(s);
 }
 
-struct storage *storage_new(struct master *m)
+struct storage *storage_new(struct master *m, storage_release_fn *running_release)
 {
 	struct storage *s = xcalloc(1, sizeof(*s));
 	s->master = s->index.master = m;
+	s->running_release = running_release;
 	m->volumes = &s->index;
 	return s;
 }

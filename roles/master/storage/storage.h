@@ -13,7 +13,12 @@
 #include "roles/master/master.h"
 #include "roles/master/problems/problems.h"
 
-struct storage *storage_new(struct master *m); /* sets m->volumes */
+/* Tells a backup which release of a project has written its data; see projects_running_release. */
+typedef int64_t storage_release_fn(struct master *m, const char *project, struct arena *a,
+				   char **out_created);
+
+/* Sets m->volumes. */
+struct storage *storage_new(struct master *m, storage_release_fn *running_release);
 void storage_free(struct storage *s);
 /* Call after marathon_lead when the leadership begins, and before it when it ends. */
 void storage_lead(struct storage *s, bool leads);
@@ -23,6 +28,11 @@ void storage_peer_gone(struct storage *s, const struct rpc_peer *p);
 /* Cancels the jobs that have inherited the claim of this work. */
 void storage_cancel_steps(struct storage *s, const char *work);
 void storage_find_problems(struct master *m, struct problem_list *l);
+/*
+ * By how much the node at this address serves the sites worse than it could (standing_score), because
+ * its overlay reaches no peer. 0 while the overlay reaches any.
+ */
+unsigned storage_score_missed(struct storage *s, const char *ip);
 /* Whether the request's user may know of the volume with this name. */
 bool storage_shows(const struct storage *s, struct http_req *r, const char *volume);
 /* Appends {"volumes": […]} with those that the user may know of. `word` selects some, if word.p is set. */

@@ -35,6 +35,7 @@
 
 struct storage {
 	struct master *master;
+	storage_release_fn *running_release;
 	struct volume_index index;
 	struct map operations; /* id -> struct storage_op, owned */
 	struct map locks;      /* select_key of a volume -> its struct storage_op */
@@ -82,6 +83,7 @@ struct protected_volume {
 	int64_t start_after_us[_protect_Replica_Kind_ARRAYSIZE]; /* loop times: of its keepers, */
 	int64_t base_after_us;                                   /* and of a base backup */
 	int64_t base_pause_us;
+	bool wants_room; /* in the store, for its log */
 	struct volume_lease lease;
 	struct map followers; /* the names of the volumes that follow it, as of the last watch */
 	char *permitted_task; /* over the watched connection; owned, may be NULL */
@@ -121,6 +123,8 @@ struct storage_op {
 
 	const char *inherited;     /* the `work` of the release whose step it is, or NULL */
 	struct volume_use *unread; /* what it has announced; in the arena */
+	int64_t followed_us;       /* when a client last asked for its progress; 0: never */
+	bool has_claimed;          /* a project, at some time */
 	bool only_sends;           /* the snapshots of the volumes that it has locked */
 
 	struct child child;
@@ -200,6 +204,10 @@ void fence_serve(struct http_req *r); /* STANDING_PATH */
 /* NULL if the agent is connected, or has not been heard lately. */
 const struct fence_report *fence_report(struct storage *s, const char *agent_id);
 volume_Answer_Writers fence_writers(const struct storage_op *op, const volume_Volume *v);
+/* How many nodes the agent's containers do not reach, although both ends reach the leader. */
+size_t fence_count_unreached(struct storage *s, const char *agent_id);
+/* Whether the agent says that it still reaches some node. One that misses none says nothing. */
+bool fence_reaches_a_peer(struct storage *s, const char *agent_id);
 void fence_trim(struct storage *s);
 void fence_clear(struct storage *s);
 
@@ -229,9 +237,14 @@ void protection_find_problems(struct storage *s, const struct volume_list *all,
 void storage_op_say(struct storage_op *op, const char *line);
 void job_claims_say_wait(struct storage_op *op, const char *what, volume_Answer *out);
 bool job_claims_need_store(const volume_Operation *o);
+/* Only the leader orders one, for the log of a database, and repeats it until it succeeds. */
+bool job_claims_is_base_backup(const struct storage_op *op);
 bool job_claims_store_is_busy(const struct storage *s);
 void job_claims_ask_store(struct storage_op *op, volume_Answer *out);
 storage_call_fn job_claims_lock, job_claims_announce, job_claims_awaited, job_claims_may_prune;
+/* Lets the job wait for the owner of the volume's lock, or fails. */
+int job_claims_meet_lock(struct storage_op *op, const struct storage_op *owner,
+			 const volume_Volume *v, volume_Answer *out, struct err *e);
 void job_claims_cross_off(struct storage_op *op); /* the call's volumes have had their turn */
 void job_claims_snapshot(struct storage_op *op);  /* of the locked volumes was taken */
 void job_claims_unlock(struct storage_op *op);    /* a job that is done loses all claims */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides about the instances that wait for admission (marathon/admission.h). */
 #include "roles/master/marathon/admission.h"
+#include "roles/master/marathon/failing.h"
 #include "roles/master/verdicts/verdicts_int.h"
 
 static struct watched_instance *find_predecessor(const struct watched_service *s,
@@ -15,9 +16,28 @@ static struct watched_instance *find_predecessor(const struct watched_service *s
 	return NULL;
 }
 
-static struct service_verdict verdict_on(const struct watched_instance *w)
+/*
+ * `strict` has always let a version through that answers below 500. So a new refusal, such as 404,
+ * counts as the usual answer here, unless the project names a page or has the regular probe.
+ */
+static struct verdict_facts facts_of(const struct watched_instance *w, struct arena *a)
 {
-	const struct verdict_facts f = watched_instance_facts(w);
+	struct verdict_facts f = watched_instance_facts(w);
+	struct site_facts *sites = arena_array(a, struct site_facts, f.site_count + 1);
+	for (size_t k = 0; k < f.site_count; k++) {
+		const bool is_exacting = w->service->project->is_regular ||
+					 f.sites[k].site->is_named || f.sites[k].site->is_tried;
+		sites[k] = f.sites[k];
+		if (!is_exacting && sites[k].answer.status / 100 == 4)
+			sites[k].usual = sites[k].answer.status;
+	}
+	f.sites = sites;
+	return f;
+}
+
+static struct service_verdict verdict_on(const struct watched_instance *w, struct arena *a)
+{
+	const struct verdict_facts f = facts_of(w, a);
 	return verdict_of(&f);
 }
 
@@ -31,9 +51,9 @@ static void judge_failing(struct instance *i, struct watched_instance *w,
 		w->failed_us = watched_now_us(w->service);
 	if (old && (old->probe || old->round_us < w->failed_us))
 		watched_instance_ask(old);
-	else if (old && verdict_on(old).is_pending)
+	else if (old && verdict_on(old, &a).is_pending)
 		return;
-	else if (old && verdict_on(old).state == SERVICE_FAILING)
+	else if (old && verdict_on(old, &a).state == SERVICE_FAILING)
 		admission_grant(i);
 	else
 		admission_refuse(i,
@@ -43,8 +63,9 @@ static void judge_failing(struct instance *i, struct watched_instance *w,
 
 static void judge(struct watched_service *s, struct instance *i)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct watched_instance *w = map_find_c(&s->instances, i->task_id);
-	const struct service_verdict v = w ? verdict_on(w) : (struct service_verdict){ 0 };
+	const struct service_verdict v = w ? verdict_on(w, &a) : (struct service_verdict){ 0 };
 	if (w && v.state == SERVICE_FAILING)
 		judge_failing(i, w, v.site);
 	else if (!v.is_pending)
@@ -71,7 +92,7 @@ void guard_step(struct watched_service *s)
 static bool judge_front(struct watched_instance *w, struct deployment *d)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const struct verdict_facts f = watched_instance_facts(w);
+	const struct verdict_facts f = facts_of(w, &a);
 	if (w->round_us < d->complete_us) {
 		for (size_t k = 0; k < w->sites.count; k++) {
 			w->facts[k].asked_us = 0;
@@ -150,7 +171,7 @@ const char *guard_say_wait(const struct watched_service *s, struct arena *a)
 		const struct watched_instance *w = map_find_c(&s->instances, i->task_id);
 		if (!w || !instance_ready(i) ||
 		    !(admission_is_due(i) ||
-		      (s->is_front && s->project->held && verdict_on(w).is_pending)))
+		      (s->is_front && s->project->held && verdict_on(w, a).is_pending)))
 			continue;
 		const struct verdict_facts f = watched_instance_facts(w);
 		return verdict_say(a, &f, verdict_of(&f));

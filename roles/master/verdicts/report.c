@@ -76,6 +76,32 @@ void report_history(struct watched_service *s)
 	}
 }
 
+/* ---- the page ---- */
+
+static struct verdict_facts facts_with_visits(struct watched_service *s, struct arena *a)
+{
+	struct verdict_facts f = watched_service_facts(s, a);
+	f.visits = domains_visits(s->project->all->master->domains, s->app);
+	return f;
+}
+
+static void write_verdict(struct jw *w, struct arena *a, const struct verdict_facts *f,
+			  struct service_verdict v)
+{
+	jw_str(w, "verdict", verdict_state_name(v.state));
+	jw_str(w, "evidence", verdict_evidence_name(v.evidence));
+	jw_str(w, "reason", verdict_say(a, f, v));
+}
+
+void report_for_page(struct watched_service *s, struct jw *w)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct verdict_facts f = facts_with_visits(s, &a);
+	jw_obj(w, "judged");
+	write_verdict(w, &a, &f, verdict_of(&f));
+	jw_end(w);
+}
+
 /* ---- the API ---- */
 
 static void write_sites(struct jw *w, const struct verdict_facts *f)
@@ -100,17 +126,14 @@ static void write_service(struct jw *w, const char *name, struct watched_service
 			  int64_t watched_us)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct verdict_facts f = watched_service_facts(s, &a);
+	struct verdict_facts f = facts_with_visits(s, &a);
 	f.watched_us = watched_us;
-	f.visits = domains_visits(s->project->all->master->domains, s->app);
 	const struct service_verdict v = verdict_of(&f);
 	if (v.evidence == EVIDENCE_UNASKED)
 		watched_service_ask(s, SEC);
 	jw_obj(w, name);
 	jw_str(w, "app", s->app);
-	jw_str(w, "verdict", verdict_state_name(v.state));
-	jw_str(w, "evidence", verdict_evidence_name(v.evidence));
-	jw_str(w, "reason", verdict_say(&a, &f, v));
+	write_verdict(w, &a, &f, v);
 	jw_bool(w, "pending",
 		v.is_pending || (v.state != SERVICE_FAILING && watched_service_is_asking(s)));
 	write_sites(w, &f);

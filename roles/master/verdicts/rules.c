@@ -196,7 +196,7 @@ const char *verdict_say(struct arena *a, const struct verdict_facts *f, struct s
 		return say_site(a, v);
 	switch (v.evidence) {
 	case EVIDENCE_IDLE:
-		return "no instance is meant to run";
+		return "the service has finished, is stopped, or waits for its schedule";
 	case EVIDENCE_YOUNG:
 		return arena_printf(a, "the service has run for %lld of %lld s without a crash",
 				    (long long)(f->steady_us / SEC),
@@ -208,7 +208,10 @@ const char *verdict_say(struct arena *a, const struct verdict_facts *f, struct s
 		return "most of its requests at an edge end with a status of 500 or more, "
 		       "or get no answer";
 	default:
-		return arena_printf(a, "%lld of %lld instances are ready",
+		if (f->instances.wanted == 1)
+			return f->instances.ready > 0 ? "its container is ready"
+						      : "its container is not ready";
+		return arena_printf(a, "%lld of %lld containers are ready",
 				    (long long)f->instances.ready, (long long)f->instances.wanted);
 	}
 }

@@ -6,6 +6,7 @@
 #include "net/base/array.h"
 #include "roles/master/domains/domains.h"
 #include "roles/master/marathon/admission.h"
+#include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/problems.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/mesos/maintenance.h"

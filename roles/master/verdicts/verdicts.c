@@ -2,6 +2,7 @@
 #include "net/base/log.h"
 #include "net/tls/tls.h"
 #include "roles/master/marathon/admission.h"
+#include "roles/master/marathon/model.h"
 #include "roles/master/verdicts/verdicts_int.h"
 
 #define SWEEP_US     (2 * SEC)
@@ -34,6 +35,8 @@ static void project_step(struct watched_project *p)
 		watched_service_step(entry->value);
 		guard_step(entry->value);
 		report_history(entry->value);
+		if (watched_app(entry->value))
+			live_app_changed(watched_app(entry->value)); /* its verdict may have */
 	}
 	guard_step_project(p);
 }

@@ -90,5 +90,7 @@ const char *guard_say_wait(const struct watched_service *s, struct arena *a);
 
 /* Adds the problems of all sites, also of those that belong to no project. */
 void verdicts_find_problems(struct verdicts *v, struct problem_list *l);
+/* Adds the member "judged" to the service's row of the page. */
+void report_for_page(struct watched_service *s, struct jw *w);
 /* Answers with the verdicts of a project that r's user may read. */
 void verdicts_reply(struct verdicts *v, struct http_req *r, const char *project);

@@ -6,8 +6,6 @@
 #include "roles/master/verdicts/probe.h"
 #include "roles/master/verdicts/verdicts.h"
 
-#define STARTING_US (5 * MINUTE) /* or the service's readySeconds, if those are more */
-
 /* A running instance of a service with sites. A round asks those sites one after the other. */
 struct watched_instance {
 	struct watched_service *service;

@@ -6,6 +6,7 @@
 #include "net/limits.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/quorum/quorum.h"
+#include "roles/master/storage/storage.h"
 #include "roles/node/machine/public_ip.h"
 
 #define PADDING_BYTES    1500
@@ -138,6 +139,7 @@ void public_edges_probe(struct public_edges *all, struct master *m, bool only_se
 		if (edge->at_public.call || edge->at_private.call)
 			return;
 		edge->is.is_leader = cstr_eq(entry->key, m->node.ip);
+		edge->is.missed = storage_score_missed(m->storage, entry->key);
 		edge->is.at_public = edge->at_public.answer;
 		edge->is.at_private = edge->at_private.answer;
 		round[count++] = &edge->is;

@@ -6,6 +6,8 @@
  * Silence at a public address counts only while the leader hears another node at such an address.
  * Otherwise the cause may be NAT without a way back, or the leader's own link, and the private
  * address decides.
+ *
+ * An edge is not ready either while its overlay misses more of the sites than a ready edge's does.
  */
 #pragma once
 
@@ -18,6 +20,7 @@ enum edge_answer { EDGE_IS_SILENT, EDGE_IS_UNREADY, EDGE_IS_READY };
 struct edge_readiness {
 	bool is_leader;
 	enum edge_answer at_public, at_private; /* in this round */
+	unsigned missed;                        /* see storage_score_missed */
 	bool ready;
 	unsigned contrary_rounds, silent_rounds;
 };

@@ -176,6 +176,7 @@ void volume_index_clear(struct volume_index *x)
 	map_fini(&x->homes);
 	map_fini(&x->reports);
 	map_fini(&x->holds);
+	map_fini(&x->isolated);
 	map_fini(&x->full);
 	map_fini(&x->unrestored);
 	map_fini(&x->unadmitted);
@@ -190,6 +191,12 @@ void volume_index_clear(struct volume_index *x)
 }
 
 /* ---- for schedulers ---- */
+
+bool volume_index_is_isolated(const struct volume_index *x, const char *ip)
+{
+	return x && ip &&
+	       (intptr_t)map_find_c(&x->isolated, ip) > loop_now_us(x->master->node.loop);
+}
 
 bool volume_index_is_full(const struct volume_index *x, const char *key)
 {

@@ -59,6 +59,7 @@ struct volume_index {
 	struct map updates;   /* ids of apps whose update waits only for a switchover */
 	struct map standbys;  /* name of a standby volume -> that of its primary, borrowed */
 	struct map copies_mb; /* name -> the size of its second copies, as an intptr_t */
+	struct map isolated;  /* a node's address -> until which loop time, likewise */
 };
 
 int volume_index_load(struct volume_index *x, struct err *e);
@@ -88,6 +89,8 @@ void volume_index_set_home(struct volume_index *x, const char *name, const volum
 
 /* ---- for schedulers ---- */
 
+/* Whether several nodes with a working overlay say that it does not reach this node. */
+bool volume_index_is_isolated(const struct volume_index *x, const char *ip);
 bool volume_index_is_full(const struct volume_index *x, const char *key);
 bool volume_index_is_unadmitted(const struct volume_index *x, const char *key);
 bool volume_index_is_switchable(const struct volume_index *x, const char *key);

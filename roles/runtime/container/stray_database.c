@@ -59,7 +59,7 @@ static void examine(struct stray_search *s, int dir_fd, const char *name, const 
 	const struct database_engine *engine = databases_by_file(path);
 	const struct str whole = str_of(path);
 	if (engine && engine->count)
-		add_found(s, str_head(whole, whole.len - strlen(engine->marker)),
+		add_found(s, str_head(whole, whole.len - strlen(engine->markers[0])),
 			  STRAY_DATABASE_DIRECTORY);
 	else if (str_ends(whole, STR(WAL_SUFFIX)) && starts_with(dir_fd, name, WAL_MAGIC))
 		add_found(s, str_head(whole, whole.len - strlen(WAL_SUFFIX)), "");

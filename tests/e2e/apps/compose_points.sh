@@ -114,6 +114,14 @@ test_the_replaced_data_comes_back_as_the_manual_says() {
 	holds 14 'a c e'
 }
 
+test_variables_can_be_deployed_without_a_copy() {
+	cd "$WORK/wiki"
+	dcos compose env set --no-save-data THEN=:
+	newest '.state == "succeeded" and .point == null'
+	dcos compose env unset THEN
+	newest .point.volumes
+}
+
 test_a_volume_that_another_service_uses_is_not_replaced() {
 	cd "$WORK/wiki"
 	jq -n '{id: "/wiki/reader", cmd: "sleep 1000", instances: 0, container: {type: "MESOS", volumes: [

@@ -404,6 +404,27 @@ END
 	states_are turns 'succeeded succeeded rolled-back succeeded cancelled cancelled'
 }
 
+test_a_release_that_has_waited_shows_its_plan_while_it_pulls() {
+	project queue <<'END'
+services:
+  web:
+    image: ${IMAGE:-$BOX}
+    init: true
+    scale: ${SCALE:-1}
+    healthcheck: {test: 'test -e /tmp/open', retries: 500, interval: 1s}
+END
+	socat -u TCP-LISTEN:5999,reuseaddr,fork /dev/null & # a registry that never answers
+	registry=$!
+	trap 'kill $registry' EXIT
+	refused continues up --wait-timeout 0.1s
+	SCALE=2 IMAGE=192.168.65.1:5999/slow:1 refused 'waiting for release 1' up --wait-timeout 1s
+	eventually 10 inside web sh -c ': >/tmp/open'
+	eventually 10 eval 'dcos compose releases --json | grep "pulling .*slow"'
+	expect 200 GET '/dcos/v1/compose/releases/queue?number=2&embed=plan'
+	jq -e .plan.changes "$WORK/body"
+	dcos compose down
+}
+
 test_an_interrupted_release_names_the_command_that_undoes_it() {
 	cd "$WORK/turns"
 	WORD=first up

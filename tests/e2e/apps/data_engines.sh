@@ -55,6 +55,79 @@ test_a_small_database_hides_no_loss_of_its_neighbour() {
 	dcos compose down -v
 }
 
+test_the_lists_of_migrations_hide_no_loss_and_a_queue_may_empty() {
+	project rails <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
+	up
+	dir=$(files_of /rails/data)
+	fill() { for table in "${@:2}"; do sqlite3 "$dir/$1" "CREATE TABLE $table AS SELECT value FROM generate_series(1, 5000)"; done; }
+	for name in main cache cable queue; do sqlite3 "$dir/$name" 'CREATE TABLE migrations AS SELECT 1; CREATE TABLE metadata AS SELECT 1'; done
+	fill main users orders items
+	for name in cache cable queue; do fill $name entries; done
+	dcos backup create
+	prove /rails
+	sqlite3 "$dir/queue" 'DELETE FROM entries'
+	dcos backup create
+	prove /rails
+	sqlite3 "$dir/main" 'DELETE FROM users; DELETE FROM orders; DELETE FROM items'
+	dcos backup create
+	refused 'failed: the SQLite database main in the volume data had rows' prove /rails
+	dcos compose down -v
+}
+
+test_new_rows_hide_no_loss_and_tables_may_merge() {
+	project refilled <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
+	up
+	file=$(files_of /refilled/data)/app.db
+	for table in a b c d e f g h; do sqlite3 "$file" "CREATE TABLE $table AS SELECT '$table' || value word FROM generate_series(1, 50)"; done
+	dcos backup create
+	prove /refilled
+	sqlite3 "$file" 'CREATE TABLE merged AS SELECT 1 kind, word FROM (SELECT * FROM a UNION SELECT * FROM b UNION SELECT * FROM c UNION SELECT * FROM d UNION SELECT * FROM e);
+		DROP TABLE a; DROP TABLE b; DROP TABLE c; DROP TABLE d; DROP TABLE e'
+	dcos backup create
+	prove /refilled
+	sqlite3 "$file" "DELETE FROM merged; DELETE FROM f; DELETE FROM g; INSERT INTO f SELECT 'new' || value FROM generate_series(1, 400)"
+	dcos backup create
+	refused 'failed: the SQLite database app.db in the volume data had rows' prove /refilled
+	dcos compose down -v
+}
+
+test_sqlite_is_not_passed_unseen() {
+	project unseen <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
+	up
+	sqlite3 "$(files_of /unseen/data)/app.db" 'CREATE TABLE a AS SELECT 1'
+	dcos backup create
+	mount --bind /dev/null /usr/bin/sqlite3
+	trap 'umount -q /usr/bin/sqlite3 || true' EXIT
+	refused 'not judged: the volume data was not counted' prove /unseen
+	eval "$(grep -oP '`\Kdcos [^`]*' "$WORK/said")" | grep 'Proof of /unseen passed; the volume data was not checked'
+	dcos-node image build -t "$BOX" -e EDITION=2 --cmd '["sleep", "1000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"
+	dcos compose auto-update on --after 0s
+	refused 'install that package there' dcos compose auto-update now
+	umount /usr/bin/sqlite3
+	prove /unseen
+	dcos compose down -v
+}
+
+test_a_backup_names_its_release_and_a_proof_an_emptied_volume() {
+	project draft <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
+	up
+	up --force-recreate
+	inside web sh -c 'echo text >/data/page'
+	dcos backup create
+	dcos backup list --json | jq -e '.[0].volumes[] | select(.name == "/draft/data").writer | .project == "/draft" and .release == 2'
+	prove /draft
+	inside web busybox rm /data/page
+	dcos backup create
+	prove /draft
+	said 'the volume data has become empty'
+	dcos compose down --purge
+	up
+	up --force-recreate
+	dcos backup restore --yes /draft 2>&1 | grep 'of an earlier release 2, which is no longer kept'
+	[ "$(dcos backup restore --yes /draft /draft/data 2>&1 | grep -c 'of an earlier release 2')" = 1 ]
+	dcos compose down -v
+}
+
 test_a_project_without_a_volume_gets_a_verdict_too() {
 	project album <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['$WORK/photos:/photos']}}"
 	up
@@ -78,6 +151,9 @@ END
 	dcos compose rollback --with-data --yes
 	eventually 10 redis ping
 	[ "$(redis lrange jobs 0 -1)" = first ]
+	redis config set requirepass changed
+	dcos backup create | grep 'The copy of /jobs/store.* lacks what its database has only in memory'
+	dcos backup restore --yes /jobs | grep 'this backup of /jobs/store.* lacks what its database had only in memory'
 	dcos compose down -v
 }
 
@@ -96,6 +172,27 @@ services:
   migrate: {image: "master.mesos:5000/mariadb:1", entrypoint: mariadb -hdb -uwiki -psecret wiki -e "DROP TABLE pages"}
 END
 	refused 'the database db/wiki has lost most of its rows (counted: 0, before the update 1)' up --try
+}
+
+test_new_rows_hide_no_loss_in_mysql() {
+	sql() { inside db sh -c '$(command -v mariadb || echo mysql) -uroot -pother wiki -e "$0"' "$1"; }
+	push_real mariadb
+	project forum <<'END'
+services:
+  db:
+    image: master.mesos:5000/mariadb:1
+    environment: {MYSQL_DATABASE: wiki, MYSQL_USER: wiki, MYSQL_PASSWORD: secret, MYSQL_ROOT_PASSWORD: other}
+    volumes: ["rows:/var/lib/mysql"]
+volumes: {rows: }
+END
+	up
+	for table in a b c d; do eventually 90 sql "CREATE TABLE $table (word text) AS SELECT '$table' word UNION SELECT NULL"; done
+	dcos backup create
+	prove /forum
+	sql "DELETE FROM a; DROP TABLE b, c, d; INSERT INTO a VALUES (1), (2), (3), (4), (5)"
+	dcos backup create
+	refused 'db/wiki has lost most of its rows, and has new ones instead (tables with rows: 1' prove /forum
+	dcos compose down -v
 }
 
 run_tests

@@ -60,7 +60,10 @@ test_an_undo_returns_a_package_only_on_request() {
 	in_shop
 	refused 'does not return /shop/db:data' run dcos compose rollback --with-data --yes
 	rows_are 11
+	jq -n --arg box "$BOX" '{id: "/reports/web", instances: 0, container: {type: "MESOS", docker: {image: $box}},
+		env: {PGHOST: "shopdb.marathon.l4lb.thisdcos.directory"}}' | dcos marathon app add
 	paste_remedy --all-data --yes
+	said 'other projects use /shop/db, and lose what they have stored there since: /reports/web'
 	rows_are 10
 }
 

@@ -73,6 +73,26 @@ test_each_database_in_a_container_is_noticed_and_saved() {
 	eventually 20 not eval 'dcos status | grep "in no volume"'
 }
 
+test_a_new_directory_of_the_project_takes_a_database_over_unless_it_has_files() {
+	project blog <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
+	up
+	inside web sh -c 'sleep 2; mkdir /data /kept /code; for d in data kept code; do echo SQLite format 3 $d >/$d/app.db; done
+		echo photo >/data/upload; busybox ln /data/upload /data/link; busybox chown -R 7 /data /kept'
+	mkdir kept code
+	touch kept/.gitkeep
+	echo developer >code/app.db
+	echo 'services: {web: {volumes: ["./data:/data", "./kept:/kept", "./code:/code"]}}' >compose.override.yaml
+	dcos compose strict on
+	refused 'would discard the database /code/app.db of web' up
+	up --yes
+	said 'the new volume /blog/local.data has taken over /data'
+	said "does not take over /code/app.db of web, as the project's directory has files of its own"
+	said 'discards the database /code/app.db in the container.*brings its files back'
+	up --force-recreate
+	[ "$(inside web cat /data/app.db /data/link /kept/app.db /code/app.db | xargs)" = 'SQLite format 3 data photo SQLite format 3 kept developer' ]
+	[ "$(inside web stat -c %u /data /data/app.db /kept | xargs)" = '7 7 7' ]
+}
+
 test_strict_keeps_a_lone_wal_and_starts_on_no_stale_takeover() {
 	project stale <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
 	up
@@ -117,6 +137,24 @@ test_a_mounted_database_is_not_refused_and_the_search_leaves_signals_alone() {
 	kill "$pid"
 	wait "$pid" || status=$?
 	[ "$status" = 143 ]
+}
+
+test_strict_starts_no_empty_database_over_the_VOLUME_of_an_image() {
+	CONFIG='{"Volumes": {"/var/lib/mysql": {}}}' tests/lib/mkimage.py docker "$WORK/db.tar" db:latest
+	skopeo copy --quiet --dest-tls-verify=false "docker-archive:$WORK/db.tar" "docker://192.168.65.90:5000/${BOX#*/}v"
+	project wiki <<<"services: {db: {image: '${BOX}v', command: sleep 100000, stop_signal: SIGKILL}}"
+	up
+	dcos compose strict on
+	echo '{services: {db: {volumes: ["dumps:/var/lib/mysql-files"]}}, volumes: {dumps: }}' >compose.override.yaml
+	up
+	mkdir "$WORK/mysql"
+	echo "{services: {db: {volumes: ['dumps:/var/lib/mysql-files', '$WORK/mysql:/var/lib/mysql']}}, volumes: {dumps: }}" >compose.override.yaml
+	refused 'the project is strict' up
+	said "db would start on the files in $WORK/mysql"
+	echo '{services: {db: {volumes: ["dumps:/var/lib/mysql-files", "rows:/var/lib/mysql"]}}, volumes: {dumps: , rows: }}' >compose.override.yaml
+	refused 'the project is strict' up
+	said 'db would start an empty database in /wiki/rows'
+	up --yes
 }
 
 test_a_version_check_that_cannot_run_warns() {

@@ -78,6 +78,36 @@ test_a_followed_commit_waits_for_its_checks() {
 	inside web env | grep -x MODE=live
 	shows shop two
 	git_state '.deployments | map(.state) == ["succeeded", "waiting"]'
+}
+
+page_applies() { # MODE: the calls of Save in page/ui/project/production.js
+	expect 200 GET '/dcos/v1/git/projects/shop?embed=production'
+	expect 200 PUT /dcos/v1/git/projects/shop "$(jq --arg text "services: {web: {environment: {MODE: $1}}}" \
+		'{production: (.production | {version, whole, $text})}' "$WORK/body")"
+	expect 202 POST '/dcos/v1/git/checks/shop?apply=true&force=false'
+	eventually 30 git_state '.checking == false and (.deployments | map(.state) == ["succeeded", "waiting"])'
+}
+
+test_the_page_applies_the_production_file_while_a_commit_waits_or_learns_why_not() {
+	cd "$WORK/shop"
+	page_applies page
+	inside web env | grep -x MODE=page
+	shows shop two
+	git_state '.notApplied == null'
+	dcos compose rollback --force 1
+	page_applies late
+	shows shop one
+	git_state '.notApplied | contains("as after a rollback")'
+	refused 'as after a rollback' dcos compose production apply
+	echo "$(git rev-parse HEAD) tests success" >../checks
+	dcos compose follow --force
+	shows shop three
+	inside web env | grep -x MODE=late
+	git_state '.notApplied == null'
+	dcos compose production set - <<<'services: {web: {volumes: !reset []}}'
+	refused 'run `dcos compose follow --yes`' dcos compose follow --retry
+	dcos compose follow --yes 2>&1 | not grep 'not strict'
+	inside web test ! -e /page
 	dcos compose down --purge
 }
 

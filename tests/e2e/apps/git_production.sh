@@ -57,6 +57,7 @@ test_a_strict_project_refuses_what_would_be_lost() {
 	said 'no service would mount the volume /notes/data'
 	said 'no service would answer at notes.example.com'
 	said 'no longer get the stored value of WORD'
+	said 'to go on, add --yes'
 	compose remote --volume /data --domain web=notes.example.com --set web.environment.WORD
 }
 
@@ -188,6 +189,12 @@ END
 	refused 'the project is strict' ship
 	said 'web would no longer mount the volume /blog/data at /data'
 	said 'web would no longer get the stored value of URL'
+	git checkout -q HEAD^ compose.yaml
+	ship
+	compose remote --set 'web.environment.URL=fixed'
+	refused 'the project is strict' compose production apply
+	compose production apply --yes
+	compose exec web env | grep -x URL=fixed
 }
 
 test_a_strict_project_keeps_a_stored_value_in_a_command_and_in_a_secret() {
@@ -205,6 +212,34 @@ END
 	said 'web would no longer get the stored value of its command.* KEY as a file'
 	sed -i 's/999/&, environment: [KEY, SECONDS_AWAKE]/' compose.yaml
 	ship
+}
+
+test_a_strict_project_keeps_each_of_two_stored_values_in_one_text() {
+	project pair <<END
+services:
+  web: {image: '$BOX', $QUICK, command: sleep \$LONG \$LONGER, environment: ['URL=db://\$LOGIN:\$KEY@db/app']}
+END
+	connect
+	compose strict on
+	compose env set LOGIN=app KEY=stored LONG=1000 LONGER=2000
+	ship
+	sed -i 's/ $LONGER//; s/$LOGIN/root/' compose.yaml # "app" is still in the URL
+	refused 'the project is strict' ship
+	said 'web would no longer get the stored value of LOGIN in URL.* LONGER in its command'
+	sed -i 's/environment: ./&LOGIN, LONGER, /' compose.yaml
+	ship
+}
+
+test_a_service_of_another_file_replaces_the_one_for_development() {
+	project twin <<<"services: {web: {image: '$BOX', command: npm run dev, volumes: ['.:/app']}}"
+	echo "services: {web: {image: '$BOX', command: httpd -f}}" >live.yaml
+	connect
+	commit
+	refused 'npm run dev' push -o dry-run dcos main
+	compose production set - <<<'services: {web: !override {extends: {file: live.yaml, service: web}, restart: always}}'
+	refused 'httpd -f' push -o dry-run dcos main
+	said 'restart +always'
+	said 'mounts +none'
 }
 
 test_the_user_chooses_among_several_files_below_the_top() {

@@ -61,6 +61,7 @@ test_a_cluster_that_never_ran_it_has_none() {
 test_the_plan_changes_nothing() {
 	switch_on --dry-run
 	said '^  restore-points +Before each update, services pause'
+	tr -s ' \n' ' ' <"$WORK/said" | grep 'idle transactions.*rolled back, unless it is a pulled image'
 	refused 'use --yes' switch_on
 	refused 'there is no safeguard' guard on backup
 	refused 'dcos compose auto-update on' guard on auto-updates
@@ -91,14 +92,18 @@ test_it_takes_the_addresses_later() {
 	rm "$got/chat.down"
 	guard on --yes --alert $hooks/chat --heartbeat $hooks/ping --restic "$WORK/off-site"
 	not said 'Still unprotected'
-	said '^Run `dcos backup recovery-file'
+	said "^Wrote '$HOME/recovery'"
+	dcos backup recovery-file | cmp - "$HOME/recovery"
 	grep 'somebody has tested' "$got/chat"
 	restic -r "$WORK/off-site" -p "$WORK/pass" snapshots --json | jq -e 'length > 0'
 }
 
-test_a_repetition_doubles_no_receiver_and_replaces_no_repository() {
+test_a_repetition_doubles_no_receiver_and_replaces_no_repository_or_file() {
+	echo 'of another cluster' >"$HOME/recovery"
 	guard on --yes --alert $hooks/chat --restic "$WORK/off-site"
 	said 'Receiver alerts stays as it is'
+	said '^Run `dcos backup recovery-file'
+	grep -x 'of another cluster' "$HOME/recovery"
 	refused 'another repository already' dcos safeguards on --yes --restic /dev/null/repository
 	are on off-site
 }
@@ -125,6 +130,39 @@ test_a_future_database_saves_its_wal() {
 	are partly wal
 	dcos volume protect --no-standby --yes /shop/rows
 	are on wal
+}
+
+test_the_look_for_databases_is_no_event() {
+	dcos explain --since 1h >"$WORK/said"
+	said '/shop/rows is protected'
+	not said 'one restart of /notes'
+}
+
+test_only_the_projects_own_switch_stops_a_site_for_a_new_image() {
+	site() { # TAG
+		dcos-node image build -t "${BOX%:*}:$1" --env "TAG=$1" --cmd '["sleep", "100000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"
+		dcos compose -f compose.yaml -f - up -d <<<"{services: {site: {image: '${BOX%:*}:$1', stop_signal: SIGKILL, expose: [80]}}}" 2>&1 | tee "$WORK/said"
+	}
+	cd "$WORK/shop"
+	site one
+	site two
+	not said 'stops before|stops first'
+	dcos compose rollback --with-data --dry-run
+	dcos compose save-data on
+	site three
+	said 'site stops before its new image starts'
+	dcos compose up -d --remove-orphans --no-save-data
+}
+
+test_a_wal_that_is_not_being_saved_is_a_gap() {
+	cd "$WORK/shop"
+	dcos compose -f compose.yaml -f - up -d --no-save-data \
+		<<<"{services: {second: {image: '$BOX', stop_signal: SIGKILL, volumes: ['rows:/rows']}}}"
+	eventually 20 copy_is LOG TROUBLED
+	eventually 20 are partly wal
+	row wal | jq -e '.notes[0] | startswith("/shop/rows: ")'
+	dcos compose up -d --remove-orphans --no-save-data
+	eventually 20 are on wal
 }
 
 test_a_clone_gets_none() {
@@ -159,9 +197,14 @@ test_a_project_opts_out_and_keeps_its_own_switches() {
 	has_switches notes '[true, false, true]'
 }
 
+test_changes_at_the_same_time_all_count() {
+	seq 12 | xargs -P 12 -I{} dcos safeguards off --project /future{}
+	dcos safeguards --json | jq -e '.except | length == 12'
+}
+
 test_off_puts_the_switches_back() {
 	guard off --yes
-	has_switches shop '[false, false, false]'
+	has_switches shop '[false, false, true]'
 	are off calm rebalancing probe
 	are on backups alerts
 }

@@ -86,8 +86,11 @@ test_files_that_work_hide_no_page_that_fails() {
 test_a_new_refusal_is_an_outage_until_it_is_accepted() {
 	site closed
 	dcos compose strict on
+	dcos compose probe on
 	STATUS=403 refused 'GET / answered 403' up
-	STATUS=403 up --force
+	dcos compose probe off
+	STATUS=403 up
+	said 'web answers GET / with 403.*answered 200 before'
 	eventually 20 problem_of closed | grep 'answers 403'
 	dcos status | grep 'probe accept' || [ "${PIPESTATUS[1]}" = 0 ]
 	dcos compose probe accept

@@ -97,4 +97,22 @@ END
 	not said Warning
 }
 
+test_a_rollback_names_a_young_service_that_nothing_can_ask() {
+	local report='worker was stopped soon after its start, and has no port or healthcheck.*half migrated'
+	project young <<'END'
+services:
+  worker: {image: $BOX, stop_signal: SIGKILL, restart: always, command: "sleep 10000$VERSION"}
+  checked: {image: $BOX, stop_signal: SIGKILL, restart: always, command: "sleep 10000$CHECKED", healthcheck: {test: "$CHECK", interval: 1s}}
+END
+	VERSION=1 CHECKED=1 CHECK=true up
+	VERSION=1 CHECKED=2 CHECK=true up
+	dcos compose rollback 2>&1 | not grep 'half migrated'
+	VERSION=2 CHECKED=1 CHECK=true up
+	not said 'half migrated'
+	dcos compose rollback 2>&1 | grep "$report"
+	echo 'services: {worker: {deploy: {update_config: {order: start-first}}}, step: {image: $BOX, command: "sh -c \"sleep 5; false\""},
+  checked: {depends_on: {step: {condition: service_completed_successfully}}}}' >compose.override.yaml
+	VERSION=3 CHECKED=3 CHECK=true refused 'half migrated' up
+}
+
 run_tests

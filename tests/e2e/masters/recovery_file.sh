@@ -57,6 +57,12 @@ test_a_new_repository_is_tested_at_once() {
 	said 'The repository works. Run `dcos backup recovery-file'
 	schedule --keep 5
 	not said recovery-file
+	echo AWS_ACCESS_KEY_ID=new >>"$WORK/variables"
+	schedule --restic-env "$WORK/variables"
+	said 'Run `dcos backup recovery-file'
+	echo "it's another" >"$WORK/pass"
+	schedule --passphrase-file "$WORK/pass"
+	said 'Run `dcos backup recovery-file'
 }
 
 test_the_file_alone_opens_the_repository_and_the_state() {

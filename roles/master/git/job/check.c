@@ -340,6 +340,10 @@ static int hold_for_checks(struct git_job *j, struct git_heads *heads, struct er
 	dom_put_text(row, "state", "waiting");
 	dom_put_text(row, "reason", check.reason);
 	dom_put_bool(row, "checkIsMissing", check.is_missing);
+	if (!running && trouble.code == 0 && git_agenda_must_apply(j->record))
+		dom_put_text(row, "notApplied",
+			     "the project does not run its last followed commit, as after a "
+			     "rollback; the commit that waits for its checks will take the change");
 	return trouble.code != 0 ? err_set(e, trouble.code, "%s", trouble.text) : 0;
 }
 

@@ -179,6 +179,7 @@ static struct dom *up_command(struct git_job *j, const struct git_task *t, yyjso
 	add_flags(words, "file", dom_find(settings, "files"));
 	add_flags(words, "profile", dom_find(settings, "profiles"));
 	dom_put_text(words, NULL, t->forces ? "--force" : NULL);
+	dom_put_text(words, NULL, t->accepts ? "--yes" : NULL);
 	if (t->host) {
 		add_project(words, t->project, NULL);
 		add_flag(words, "clone-of", j->id);

@@ -179,5 +179,6 @@ int git_push_advertise(struct git_job *j, struct err *e);
 int git_push_receive(struct git_job *j, struct err *e);
 /* Both deploy the running commit again, with the present settings. */
 int git_push_apply(struct git_job *j, struct err *e);
+int git_push_apply_with_losses(struct git_job *j, struct err *e);
 int git_push_apply_by_force(struct git_job *j, struct err *e);
 int git_check(struct git_job *j, struct err *e);

@@ -15,11 +15,9 @@ static const struct {
 	const char *name;
 	int (*run)(struct git_job *j, struct err *e);
 } verbs[] = {
-	{ "advertise", git_push_advertise },
-	{ "receive", git_push_receive },
-	{ "apply", git_push_apply },
-	{ "force", git_push_apply_by_force },
-	{ "check", git_check },
+	{ "advertise", git_push_advertise },  { "receive", git_push_receive },
+	{ "apply", git_push_apply },          { "accept", git_push_apply_with_losses },
+	{ "force", git_push_apply_by_force }, { "check", git_check },
 };
 
 /* The master is the last process to be killed for memory, and its children would inherit that. */

@@ -105,19 +105,18 @@ int git_push_advertise(struct git_job *j, struct err *e)
 
 /* ---- the running commit with new settings ---- */
 
-static int apply(struct git_job *j, bool forces, struct err *e)
+static int apply(struct git_job *j, struct git_task task, struct err *e)
 {
 	yyjson_val *production = NULL;
 	if (git_cache_take_turn(j, GIT_TURN_FIRST, e) != 0 || refuse_if_following(j, e) != 0 ||
 	    git_deploy_read_project(j, j->id, j->pusher_token, &production, e) != 0)
 		return e->code;
 	const struct dom *row = git_agenda_row(j->record, j->id);
-	const struct git_task task = { .deed = GIT_DEPLOY,
-				       .project = j->id,
-				       .branch = dom_text(row, "branch", ""),
-				       .commit = dom_text(row, "deployed", NULL),
-				       .forces = forces,
-				       .is_repeated = true };
+	task.deed = GIT_DEPLOY;
+	task.project = j->id;
+	task.branch = dom_text(row, "branch", "");
+	task.commit = dom_text(row, "deployed", NULL);
+	task.is_repeated = true;
 	if (!cstr_eq(task.commit, git_deploy_running_commit(production)))
 		return err_set(
 			e, E_CONFLICT,
@@ -132,12 +131,17 @@ static int apply(struct git_job *j, bool forces, struct err *e)
 
 int git_push_apply(struct git_job *j, struct err *e)
 {
-	return apply(j, false, e);
+	return apply(j, (struct git_task){ 0 }, e);
+}
+
+int git_push_apply_with_losses(struct git_job *j, struct err *e)
+{
+	return apply(j, (struct git_task){ .accepts = true }, e);
 }
 
 int git_push_apply_by_force(struct git_job *j, struct err *e)
 {
-	return apply(j, true, e);
+	return apply(j, (struct git_task){ .forces = true }, e);
 }
 
 /* ---- receiving ---- */
@@ -339,6 +343,7 @@ static int deploy_update(struct git_job *j, const struct git_update *u, const st
 			"the branch has changed meanwhile, or the pack is incomplete; push again, "
 			"after `git config http.version HTTP/1.1` if the pack was damaged");
 	task.forces = push->forces;
+	task.accepts = push->accepts;
 	task.lacks = task.host ? NULL : find_lacking(j, &task);
 	if (check_pending(j, &task, e) != 0 || (u->new &&set_ref(j, GIT_LAST_REF, u->new, e) != 0))
 		return e->code;

@@ -136,10 +136,12 @@ static bool is_due(const struct dom *record, struct git_task *t)
 {
 	const struct dom *row = git_agenda_row(record, t->project);
 	const struct dom *wishes = dom_find(record, "wishes");
-	t->forces =
+	const bool insists =
 		row && is_wished(dom_find(wishes, "force"), row) && !is_force_of_another(record, t);
+	t->accepts = insists && dom_true(wishes, "onlyAccepts");
+	t->forces = insists && !t->accepts;
 	const bool is_repeated =
-		t->forces || is_wished(dom_find(wishes, t->host ? "previews" : "production"), row);
+		insists || is_wished(dom_find(wishes, t->host ? "previews" : "production"), row);
 	return !has(row, "state", GIT_REMOVING) &&
 	       (is_repeated || !has(row, "commit", t->commit) ||
 		(has(row, "state", GIT_DEPLOYING) && !git_agenda_awaits_release(row)));

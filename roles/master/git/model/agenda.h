@@ -6,7 +6,7 @@
  *     settings       settings.h
  *     logins         follow, previews: deploy tokens
  *     wishes         times: production, previews, force (deploy again), apply (also while a commit waits),
- *                    domains, source (were set), remove.ID
+ *                    domains, source (were set), remove.ID; onlyAccepts: `force` stands for --yes
  *     logs           the id of the project or a preview -> the end of its last output
  *     editors        the users who have changed the production file since an administrator saved it
  *     forgotten      the record goes with its last preview
@@ -43,10 +43,10 @@ enum git_deed { GIT_REST, GIT_DEPLOY, GIT_REMOVE };
 struct git_task {
 	enum git_deed deed;
 	const char *project, *branch, *commit;
-	const char *host;  /* NULL: production */
-	const char *lacks; /* the running commit, if `commit` does not contain it; or NULL */
-	bool forces;
-	bool is_repeated; /* by another login than the pusher's, to apply new settings */
+	const char *host;     /* NULL: production */
+	const char *lacks;    /* the running commit, if `commit` does not contain it; or NULL */
+	bool forces, accepts; /* as --force and --yes of `up` */
+	bool is_repeated;     /* by another login than the pusher's, to apply new settings */
 };
 
 /* Also brings `passed`, `hosts` and `waiting` up to date. */

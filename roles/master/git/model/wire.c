@@ -85,6 +85,7 @@ int git_wire_read_push(struct arena *a, struct str head, struct git_push *out, s
 	if (rc == 0 && has_options)
 		while ((rc = read_packet(&head, &line)) > 0) {
 			out->forces |= str_eq(line, STR("force"));
+			out->accepts |= str_eq(line, STR("yes"));
 			out->is_dry |= str_eq(line, STR("dry-run"));
 		}
 	return rc == 0 ? 0 : err_set(e, E_MALFORMED, "this is not a push of git; use `git push`");

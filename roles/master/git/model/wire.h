@@ -28,8 +28,9 @@ struct git_push {
 	struct git_update updates[LIMIT_GIT_PUSH_REFS];
 	size_t count;
 	bool has_bands;
-	bool forces; /* git push -o force */
-	bool is_dry; /* git push -o dry-run */
+	bool forces;  /* git push -o force */
+	bool accepts; /* git push -o yes */
+	bool is_dry;  /* git push -o dry-run */
 };
 
 /* `head` is the start of the request. Texts are in the arena. E_MALFORMED, E_TOOBIG. */

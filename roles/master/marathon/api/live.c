@@ -71,12 +71,12 @@ static void write_from_definition(struct jw *w, const struct spec *s)
 	write_addresses(w, app);
 }
 
-void marathon_live_app(struct marathon *ma, const char *id, struct jw *w)
+bool marathon_live_app(struct marathon *ma, const char *id, struct jw *w)
 {
 	const struct app *app = app_find(ma, id);
 	const struct spec *s = app ? app->spec : NULL;
 	if (!s)
-		return;
+		return false;
 	jw_obj(w, NULL);
 	jw_str(w, "id", id);
 	jw_int(w, "instances", app_wanted(app));
@@ -96,7 +96,7 @@ void marathon_live_app(struct marathon *ma, const char *id, struct jw *w)
 		jw_str(w, "deployment", app->deployment->id);
 	write_from_definition(w, s);
 	out_waiting_for_page(w, app);
-	jw_end(w);
+	return true;
 }
 
 void marathon_live_deployments(struct marathon *ma, struct jw *w)

@@ -70,7 +70,7 @@ static void announce_halts(const struct change *c)
 		const bool may_finish = app->spec->may_end && app->spec->instances > 0;
 		if ((!may_finish && list_empty(&m->claims->claims)) || is_one_off(&a, app->spec))
 			continue;
-		board_halt(m->claims, path_parent(&a, row->id), arena_printf(&a, "the stop of %s", row->id));
+		board_halt(m->claims, path_parent(&a, row->id), arena_printf(&a, "the stop of %s", row->id), row->id);
 		if (may_finish && c->ma->on_halt)
 			c->ma->on_halt(m, row->id, app_ended(app) > 0 && app->ends.exit_code == 0 && app->instance_count == 0);
 	}

@@ -75,6 +75,7 @@ struct app {
 	int64_t check_failed_us;                /* wall clock; since then its check is no verdict on an update (app_note_check); 0: it is */
 	bool needs_admission;                   /* of the new instances in an update (../admission.h) */
 	int64_t cut_short_us;                   /* wall clock: the start of the last instance that was killed before it came up */
+	int64_t cut_young_us;                   /* likewise, of one that had no check to say whether it had come up */
 	bool released;                          /* from its deployment's order, before its step (order.h) */
 	rec_Ends ends;                          /* owned strings; config NULL: none (ends.h) */
 	int64_t nodes;                          /* with everyNode: how many should have an instance */

@@ -302,8 +302,11 @@ export function checksFail(a) {
 	return cause ? `Health check failed: ${cause}` : '';
 }
 
+/* The evidence of a verdict that Marathon's own facts do not explain */
+const doubtOf = a => ['unaskable', 'incomparable', 'doubtful', 'probe', 'visitors'].includes(a.judged?.evidence) ? a.judged.reason : '';
+
 /* Why it fails, in one line; '': it does not */
-export const failingWhy = (a, last = failure(a)) => (a.failing || (last ? messageOf(last) || last.state : checksFail(a))).replace(/^./, c => c.toUpperCase());
+export const failingWhy = (a, last = failure(a)) => (a.failing || (last ? messageOf(last) || last.state : checksFail(a))).replace(/^./, c => c.toUpperCase()) || doubtOf(a);
 
 /* How many instances of a service are known to run */
 export function answering(a) {
@@ -314,14 +317,28 @@ export function answering(a) {
 export const awayNodes = a => [...new Set([...(lost.get(a.id) || [])].map(id => agentOf(rows.tasks.get(id) || {})).filter(Boolean).map(nodeName))];
 export const unreachable = a => lost.has(a.id) && answering(a) < a.instances;
 
-/* The services whose sites fail by the leader's verdict; problems.js keeps it current. */
+/* The apps outside projects whose sites fail by the leader's verdict; problems.js keeps it current. */
 export const failingSites = new Set();
 
-/* [colour, word] */
+/* Marathon's word for what is wrong with an app; '': nothing */
+function troubleOf(a) {
+	if (unreachable(a)) return 'unreachable';
+	if ((a.tasksUnhealthy > 0 && (!a.deployment || hasSickTask(a))) || checksFail(a)) return 'unhealthy';
+	return a.failing || failure(a) || failingSites.has(a.id) ? 'failing' : '';
+}
+
+/* [colour, word]. The leader's verdict decides for a service of a project that is meant to run. */
 export function appState(a) {
-	if (unreachable(a)) return ['bad', 'unreachable'];
-	if ((a.tasksUnhealthy > 0 && (!a.deployment || hasSickTask(a))) || checksFail(a)) return ['bad', 'unhealthy'];
-	if (a.failing || failure(a) || failingSites.has(a.id)) return ['bad', 'failing'];
+	const { verdict, evidence } = a.judged || {};
+	if (!verdict || evidence === 'idle') return troubleOf(a) ? ['bad', troubleOf(a)] : progressOf(a);
+	if (verdict === 'failing') return ['bad', troubleOf(a) || 'failing'];
+	if (unreachable(a)) return ['wait', 'unreachable'];
+	const progress = progressOf(a);
+	if (verdict === 'working' || progress[0] !== 'good') return progress;
+	return ['starting', 'unasked'].includes(evidence) ? ['busy', 'starting'] : ['wait', 'unknown'];
+}
+
+function progressOf(a) {
 	if (a.waitingFor && needsHelp(a.waitingForReason)) return ['wait', 'waiting'];
 	if (a.deployment && (a.waitingFor || a.tasksRunning !== a.instances)) return ['busy', 'deploying'];      /* its part of a larger deployment may be done */
 	if (a.ended && a.instances === 0) return a.ended.exitCode === 0 ? ['idle', 'finished'] : ['bad', 'failed'];

@@ -3,6 +3,8 @@
 
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/master/storage/job/service_image.h"
+#include "roles/mesos/databases.h"
 
 static int examine(struct volume_job *j, struct job_node node, char *source, volume_Piece *out)
 {
@@ -33,12 +35,38 @@ int examine_volume(struct volume_job *j)
 	return leader_call(j, &call, j->arena, &answer);
 }
 
-/* The volume's other files may be what the user needs, so a damaged SQLite file stops no restore. */
+/* In a clone or a proof, the service itself opens the files next. */
+static void open_copy(struct volume_job *j, const volume_Volume *saved, struct job_node node,
+		      char *stage, volume_Finding *f)
+{
+	const struct database_engine *engine =
+		databases_by_file(arena_printf(j->arena, "/%s", f->path));
+	const volume_Ask ask = {
+		.verb = volume_Ask_Verb_OPEN, .sources = &stage, .sources_count = 1, .path = f->path
+	};
+	struct remote_copier copier;
+	if (!engine || !engine->open || !cstr_eq(engine->name, f->kind) || j->operation->point)
+		return;
+	if (service_image_open(j, saved, node, ask, &copier) != 0) {
+		f->reason = arena_strdup(j->arena, j->err.text);
+		return;
+	}
+	if (copier.first.findings_count == 1) {
+		copier.first.findings->kind = f->kind;
+		copier.first.findings->path = f->path;
+		*f = *copier.first.findings;
+	}
+	remote_close(&copier); /* which frees the room of its copy */
+}
+
+/* The volume's other files may be what the user needs, so such damage stops no restore. */
 static void say_finding(struct volume_job *j, const char *volume, const volume_Finding *f)
 {
+	const bool has_keys = cstr_eq(f->kind, database_engines[ENGINE_REDIS].name);
 	if (f->state == volume_Finding_State_INTACT)
-		leader_say(j, "Checked %s: the %s database %s is intact (tables with rows: %lld)",
-			   volume, f->kind, f->path, (long long)f->filled);
+		leader_say(j, "Checked %s: the %s database %s is intact (%s: %lld)", volume,
+			   f->kind, f->path, has_keys ? "keys" : "tables with rows",
+			   (long long)(has_keys ? f->rows : f->filled));
 	else if (f->state == volume_Finding_State_DAMAGED)
 		leader_say(j,
 			   "Warning: the %s database %s in this backup of %s is damaged: %s; "
@@ -58,6 +86,7 @@ int examine_stage(struct volume_job *j, const volume_Volume *saved, struct job_n
 	if (examine(j, node, stage, &found) != 0)
 		leader_say(j, "%s is not searched for databases: %s", saved->name, j->err.text);
 	for (size_t i = 0; i < found.findings_count; i++) {
+		open_copy(j, saved, node, stage, &found.findings[i]);
 		if (found.findings[i].state != volume_Finding_State_RECOVERABLE)
 			say_finding(j, saved->name, &found.findings[i]);
 		else if (pg_check_stage(j, saved, node, stage) != 0)

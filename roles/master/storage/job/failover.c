@@ -139,6 +139,13 @@ static struct failover_decision leave_shortage(const struct failover_facts *f)
 					   .reason = f->primary.lacks };
 }
 
+/* The standby gets no stream, so the switchover carries the rest of the log by another way. */
+static bool flees_isolation(const struct failover_facts *f)
+{
+	return f->cut_off && f->standby.answers && !f->standby.lacks && !f->standby.leaving &&
+	       !f->locked && !f->switch_failed;
+}
+
 static struct failover_decision with_both(const struct failover_record *r,
 					  const struct failover_facts *f)
 {
@@ -156,6 +163,9 @@ static struct failover_decision with_both(const struct failover_record *r,
 		return just(FAILOVER_RELEASE);
 	if (flees_shortage(r, f))
 		return leave_shortage(f);
+	if (flees_isolation(f))
+		return (struct failover_decision){ .step = FAILOVER_SWITCH,
+						   .reason = BECAUSE_CUT_OFF };
 	if (!f->streams && !f->standby_stays && f->away_us > FAILOVER_REBUILD_US)
 		return just(FAILOVER_DROP);
 	if (!f->streams || !f->standby.answers)

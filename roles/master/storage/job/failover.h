@@ -69,7 +69,8 @@ struct failover_facts {
 
 	int64_t starved_us; /* for so long, its machine has lacked a supply and probes have failed */
 	bool starved_lately; /* the same lack has caused a takeover within FAILOVER_REPEAT_US */
-	bool switch_failed;  /* a moment ago */
+	bool cut_off; /* the primary's overlay is, and that has not moved it within FAILOVER_REPEAT_US */
+	bool switch_failed; /* a moment ago */
 
 	/* By the primary's server: */
 	uint64_t waits_for; /* the epoch of the standby that commits wait for; 0: none */

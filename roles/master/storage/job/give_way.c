@@ -2,7 +2,7 @@
 #include "roles/master/storage/job/give_way.h"
 
 #include "net/base/time.h"
-#include "roles/master/storage/job/store_rules.h"
+#include "roles/master/storage/job/postgres.h"
 #include "roles/terminal/amounts.h"
 
 #define UNLIMITED_BYTES (INT64_MAX / 2) /* more room than any disk has */
@@ -82,27 +82,13 @@ static int let_go(const struct store_survey *v, const struct stored_copy *copy)
 	return 0;
 }
 
-static bool lacks_room(const struct shelf *s, int64_t bytes, enum shortage shortage)
-{
-	const volume_Ask list = { .verb = volume_Ask_Verb_LIST,
-				  .path = s->dir,
-				  .bytes = MAX(bytes, (int64_t)1) };
-	struct remote_copier c;
-	s->job->background = shortage == SHORTAGE_LITTLE; /* then the room must be ample */
-	const int rc = remote_open(s->job, s->node, list, &c);
-	s->job->background = false;
-	if (rc == 0)
-		remote_close(&c);
-	return rc == E_NOSPACE;
-}
-
 /* The store's node deletes unused images and build caches. Returns whether room is still short. */
 static bool lacks_room_after_reclaim(const struct shelf *s, int64_t bytes)
 {
 	const int64_t end_us = time_now_us() + RECLAIM_US;
 	volume_Ask ask = { .verb = volume_Ask_Verb_RECLAIM, .bytes = MAX(bytes, (int64_t)1) };
 	struct remote_copier agent;
-	if (!lacks_room(s, bytes, SHORTAGE_LITTLE))
+	if (!shelf_lacks_room(s, bytes, SHORTAGE_LITTLE))
 		return false;
 	if (shelf_check_room(s, 0, &ask.device) != 0)
 		return true;
@@ -112,7 +98,7 @@ static bool lacks_room_after_reclaim(const struct shelf *s, int64_t bytes)
 			break;
 		master_client_pause(&s->job->client, LOOK_US);
 	}
-	return lacks_room(s, bytes, SHORTAGE_LITTLE);
+	return shelf_lacks_room(s, bytes, SHORTAGE_LITTLE);
 }
 
 /* Goes on after a copy that must stay, and returns the first such error. */
@@ -123,7 +109,7 @@ static int make_room(struct store_survey *v, int64_t bytes, enum shortage worst)
 	const size_t going = store_rules_give_way(v->copies, v->count, worst);
 	struct err first = { 0 };
 	for (size_t i = 0; i < going; i++) {
-		if (!lacks_room(v->shelf, bytes, i < early ? SHORTAGE_LITTLE : worst))
+		if (!shelf_lacks_room(v->shelf, bytes, i < early ? SHORTAGE_LITTLE : worst))
 			break;
 		if (let_go(v, &v->copies[i]) != 0 && first.code == 0)
 			first = j->err;
@@ -175,8 +161,12 @@ void give_way_to_backup(const struct shelf *s)
 		return;
 	if (make_room(&v, bytes, SHORTAGE_DIRE) != 0)
 		leader_say(s->job, "Room is short, but %s", s->job->err.text);
-	if (lacks_room(s, bytes, SHORTAGE_DIRE))
-		name_only_copies(&v);
+	if (pg_room_make(s, bytes) != 0)
+		leader_say(s->job, "Room is short, but the saved WAL stays: %s", s->job->err.text);
+	if (!shelf_lacks_room(s, bytes, SHORTAGE_DIRE))
+		return;
+	pg_room_name_logs(s);
+	name_only_copies(&v);
 }
 
 static bool has_far_backups(const struct shelf *s)
@@ -200,7 +190,12 @@ int give_way_to_production(struct volume_job *j)
 	struct store_survey v;
 	if (shelf_open(j, &s) != 0)
 		return j->err.code;
-	if (!schedule_may_delete(&s) || !lacks_room_after_reclaim(&s, 0))
+	if (!schedule_may_delete(&s))
 		return 0;
-	return survey(&s, &v) != 0 ? j->err.code : make_room(&v, 0, SHORTAGE_LITTLE);
+	const bool failed = lacks_room_after_reclaim(&s, 0) &&
+			    (survey(&s, &v) != 0 || make_room(&v, 0, SHORTAGE_LITTLE) != 0);
+	const struct err copies = failed ? j->err : (struct err){ 0 };
+	if (pg_room_make(&s, 0) == 0)
+		j->err = copies;
+	return j->err.code;
 }

@@ -3,7 +3,7 @@
  * Makes room on the disk of the schedule's store. Unused images and build caches go first, then local
  * copies of backups in the order of store_rules.h. A backup goes only after all its files were read
  * back from the repository and had their checksums. Its list of volumes stays, so it can still be
- * listed and restored; see shelf.h.
+ * listed and restored; see shelf.h. The oldest saved WAL goes last; see pg_room.c.
  */
 #pragma once
 

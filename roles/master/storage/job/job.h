@@ -86,7 +86,7 @@ typedef int remote_sink(void *arg, struct str bytes, struct err *e);
 int remote_ask(struct volume_job *j, struct job_node node, volume_Ask ask);
 int remote_open(struct volume_job *j, struct job_node node, volume_Ask ask,
 		struct remote_copier *out);
-/* Lets the databases in these volumes save what they have only in memory, or says why not. */
+/* Lets the databases in these volumes save what they have only in memory, or says and notes why not. */
 void remote_flush(struct volume_job *j, const struct volume_list *volumes);
 /* Opens a PACK session and takes its snapshot. One remote_read for each volume follows. */
 int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,

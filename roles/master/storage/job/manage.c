@@ -3,6 +3,7 @@
 #include "net/base/time.h"
 #include "roles/master/storage/job/job.h"
 #include "roles/master/storage/job/unfinished.h"
+#include "roles/master/storage/job/watch.h"
 #include "roles/terminal/amounts.h"
 
 static int create_on_node(struct volume_job *j, struct replacement *r, char *path)
@@ -157,10 +158,13 @@ static int check_removable(struct volume_job *j, const volume_Volume *v)
 static int remove_files(struct volume_job *j, volume_Volume *v)
 {
 	if (v->protection)
-		leader_say(
-			j,
-			"The protection of %s ends; a new volume needs `dcos volume protect` again",
-			v->name);
+		leader_say(j,
+			   "The protection of %s ends; a new volume needs `dcos volume protect` "
+			   "again, "
+			   "unless `dcos safeguards` saves its WAL",
+			   v->name);
+	if (select_is_live(v) && watch_note_unprotected(j, v, false) != 0)
+		return j->err.code;
 	if (v->state == volume_Volume_State_UNREACHABLE)
 		leader_say(j, "Gave up %s. Its files stay on %s; its users get an empty volume",
 			   v->name, v->node);

@@ -3,6 +3,7 @@
  * A base backup is a volume's archive in an ordinary backup, and can be restored by itself. Its entry
  * in backup.json names the history that continues it. The log is kept from the oldest scheduled
  * backup on, or for its own number of days if the repository keeps daily and older backups.
+ * pg_room.c deletes more.
  */
 #include "net/base/time.h"
 #include "net/limits.h"
@@ -133,21 +134,9 @@ static int read_backups(struct log_pruning *p, uint32_t keep)
 	struct volume_job *j = p->shelf->job;
 	uint32_t scheduled = 0;
 	int64_t earliest_us = INT64_MAX; /* a backup's date may be wrong */
-	size_t most = 0;
-	char **ids;
-	if (shelf_list(p->shelf, &ids) != 0)
+	if (shelf_read_own(p->shelf, &p->backups, &p->count) != 0)
 		return j->err.code;
-	while (ids[most])
-		most++;
-	p->backups = arena_array(j->arena, volume_Backup, most + 1);
-	for (; *ids; ids++) {
-		volume_Backup *b = &p->backups[p->count];
-		const int rc = shelf_read(p->shelf, *ids, b);
-		if (rc != 0 && rc != E_NOTFOUND && rc != E_CORRUPT)
-			return rc;
-		if (rc != 0 || !cstr_eq(b->cluster_id, j->cluster_id))
-			continue;
-		p->count++;
+	for (const volume_Backup *b = p->backups; b < p->backups + p->count; b++) {
 		earliest_us = MIN(earliest_us, b->unix_us);
 		if (b->scheduled && ++scheduled == keep && p->floor_us == 0)
 			p->floor_us = earliest_us;
@@ -251,16 +240,30 @@ static int prune_log(const struct shelf *shelf, const volume_Backup *newest, uin
 	return rc;
 }
 
-static void set_based(protect_Record *r, const void *history)
+int64_t pg_base_bytes(const volume_Backup *b, const volume_Volume *base)
 {
-	r->based_history = (char *)history;
+	int64_t bytes = b->bytes;
+	for (size_t i = 0; i < b->volumes_count; i++)
+		bytes -= b->volumes[i].used_bytes;
+	return MAX(bytes, (int64_t)0) + base->used_bytes;
+}
+
+static void set_based(protect_Record *r, const void *news)
+{
+	const protect_Record *from = news;
+	r->based_history = from->based_history;
+	r->base_bytes = from->base_bytes;
+	r->renews_base = false;
 }
 
 int pg_backup_done(const struct shelf *shelf, const volume_Backup *b, uint32_t keep)
 {
-	for (const volume_Volume *v = b->volumes; v && v < b->volumes + b->volumes_count; v++)
-		if (v->log_us != 0 && watch_change(shelf->job, v->id, set_based, v->history) != 0)
+	for (const volume_Volume *v = b->volumes; v && v < b->volumes + b->volumes_count; v++) {
+		const protect_Record news = { .based_history = v->history,
+					      .base_bytes = pg_base_bytes(b, v) };
+		if (v->log_us != 0 && watch_change(shelf->job, v->id, set_based, &news) != 0)
 			return shelf->job->err.code;
+	}
 	return prune_log(shelf, b, keep);
 }
 

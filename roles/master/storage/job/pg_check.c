@@ -1,25 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/time.h"
+#include "roles/master/storage/job/service_image.h"
 #include "roles/master/storage/job/postgres.h"
 
 #define LOOK_US (200 * MSEC)
-
-/* The service may have been renamed since the backup, or its volume removed. */
-static int fetch_image(struct volume_job *j, volume_Volume saved, struct job_node node, char **out)
-{
-	volume_Volume *live = select_matching(j->arena, &j->all, saved.name, select_is_live).rows;
-	const volume_Call call = { .verb = volume_Call_Verb_IMAGE,
-				   .agent_id = node.agent_id,
-				   .volumes = live ? live : &saved,
-				   .volumes_count = 1 };
-	for (volume_Answer answer;; master_client_pause(&j->client, LOOK_US)) {
-		if (leader_call(j, &call, j->arena, &answer) != 0)
-			return j->err.code;
-		*out = answer.image;
-		if (*out)
-			return 0;
-	}
-}
 
 /* The job's error says why. A proof has nothing to show without the check. */
 static int skip_check(struct volume_job *j, const volume_Volume *saved)
@@ -34,16 +18,14 @@ static int skip_check(struct volume_job *j, const volume_Volume *saved)
 int pg_check_stage(struct volume_job *j, const volume_Volume *saved, struct job_node node,
 		   char *stage)
 {
-	volume_Ask open = { .verb = volume_Ask_Verb_RECOVER,
-			    .sources = &stage,
-			    .sources_count = 1 };
+	const volume_Ask open = { .verb = volume_Ask_Verb_RECOVER,
+				  .sources = &stage,
+				  .sources_count = 1 };
 	struct remote_copier check;
 	volume_Piece result;
-	const bool has_image = fetch_image(j, *saved, node, &open.image) == 0;
-	const int rc = has_image ? remote_open(j, node, open, &check) : E_UNSUPPORTED;
-	/* The files hold no database, or another attempt could check them. */
-	const bool refuses = rc == E_NOTFOUND || rc == E_BUSY || rc == E_NOSPACE || rc == E_CLOSED;
-	if (rc != 0 && !refuses)
+	const int rc = service_image_open(j, saved, node, open, &check);
+	const bool refuses = rc != 0 && rc != E_UNSUPPORTED;
+	if (rc == E_UNSUPPORTED)
 		return skip_check(j, saved);
 	if (refuses || remote_step(&check, (volume_Ask){ 0 }, j->arena, &result) != 0) {
 		const struct err cause = j->err;

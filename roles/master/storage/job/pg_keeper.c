@@ -462,7 +462,9 @@ static void report_standby(struct standby_keeper *k, struct failover_decision d)
 	const struct volume_watch *w = &k->w;
 	const struct failover_facts *f = &k->facts;
 	struct arena *a = k->job->arena;
-	const bool is_stopped = !w->is.primary->task && f->connected && !f->primary.answers;
+	/* Just after a takeover, the database is about to serve, and has no standby. */
+	const bool is_stopped = !w->is.primary->task && f->connected && !f->primary.answers &&
+				(w->record->has_standby || !w->is.app_wanted);
 	/* A new standby mends neither the primary's machine nor the way to it. */
 	const bool is_hindered = f->primary.lacks || pg_stall_hinders_standby(&k->stall);
 	k->report.primary_silent = f->unresponsive || (is_hindered && d.step != FAILOVER_ASK);

@@ -3,7 +3,8 @@
  * The keeper of a database's log. Once a second it appends what the database has flushed to the same
  * segment in the store, then moves the history's head, then the slot that keeps the log. The slot has
  * a size limit, so an absent store costs a gap in the log but never the database's disk. After a gap
- * a new history begins, for which the leader makes a base backup.
+ * a new history begins, for which the leader makes a base backup. When the store is short of room,
+ * the keeper asks the leader to make some.
  */
 #include <stdio.h>
 #include <time.h>
@@ -21,7 +22,9 @@
 #define OFF_SITE_US  MINUTE
 #define STORE_US     (2 * MINUTE) /* patience with the store's disk */
 #define RETRY_US     (3 * SEC)
-#define FORGET_EVERY 10 /* uploads; then the earlier snapshots are deleted */
+#define FORGET_EVERY 10     /* uploads; then the earlier snapshots are deleted */
+#define ROOM_US      MINUTE /* between looks at the store's room, */
+#define ROOM_PART    16     /* or after a log of this part of a base backup's size */
 #define TAIL_BYTES   4096
 #define BATCH_BYTES  (64 * MIB) /* after which the head and the slot move, also within a round */
 #define GAP          1          /* a result: the database no longer has what follows the head */
@@ -36,7 +39,9 @@ struct log_keeper {
 	struct pg_console database;
 	protect_Replica reports[2]; /* of the store and of the copy off site */
 	struct log_report words[2];
-	bool wants_base;
+	bool wants_base, renews_base, wants_room;
+	uint64_t room_lsn; /* the database's end at the last look at the room */
+	int64_t room_us;   /* monotonic */
 
 	/* The store; this arena lasts while its session does: */
 	struct arena arena;
@@ -80,6 +85,18 @@ static void close_store(struct log_keeper *k)
 	arena_reset(&k->arena);
 }
 
+static bool has_volumes_on_its_disk(const struct shelf *s)
+{
+	const volume_Ask look = { .verb = volume_Ask_Verb_LOOK, .copy_id = s->job->id };
+	struct remote_copier volumes;
+	uint64_t device;
+	if (shelf_check_room(s, 0, &device) != 0 ||
+	    remote_open(s->job, s->node, look, &volumes) != 0)
+		return true;
+	remote_close(&volumes);
+	return volumes.first.device == device;
+}
+
 static int open_store(struct log_keeper *k)
 {
 	struct volume_job *j = k->job;
@@ -90,10 +107,12 @@ static int open_store(struct log_keeper *k)
 		rc = schedule_follow_store(&k->shelf);
 	if (rc == 0) {
 		k->reports[OF_STORE].place = shelf_name(&k->shelf);
-		rc = remote_open(
-			j, k->shelf.node,
-			(volume_Ask){ .verb = volume_Ask_Verb_FILES, .path = k->shelf.dir },
-			&k->store);
+		/* A copier leaves the disk's whole reserve to others if its work is large. */
+		const volume_Ask files = { .verb = volume_Ask_Verb_FILES,
+					   .path = k->shelf.dir,
+					   .bytes = has_volumes_on_its_disk(&k->shelf) ? INT64_MAX
+										       : 0 };
+		rc = remote_open(j, k->shelf.node, files, &k->store);
 	}
 	j->arena = round;
 	k->store.patience_us = STORE_US;
@@ -346,6 +365,21 @@ static int keep_off_site(struct log_keeper *k)
 
 /* ---- the rounds ---- */
 
+/* An idle database needs no room, unless its log is held up. */
+static void look_at_room(struct log_keeper *k)
+{
+	const int64_t bytes = k->w.record->base_bytes;
+	const uint64_t lsn = k->database.end.lsn, grown = lsn - k->room_lsn;
+	const bool waits =
+		grown > 0 || k->reports[OF_STORE].state != protect_Replica_State_FOLLOWING;
+	if (grown < (uint64_t)MAX(bytes / ROOM_PART, (int64_t)k->database.end.segment_bytes) &&
+	    !(waits && time_now_us() - k->room_us > ROOM_US))
+		return;
+	k->room_lsn = lsn;
+	k->room_us = time_now_us();
+	k->wants_room = pg_room_is_short(&k->shelf, bytes);
+}
+
 static int keep_log(struct log_keeper *k)
 {
 	struct volume_job *j = k->job;
@@ -354,9 +388,16 @@ static int keep_log(struct log_keeper *k)
 		close_store(k);
 	if (!k->store.session && open_store(k) != 0)
 		return err_wrap(&j->err, "the log is not saved");
-	if (continue_history(k) != 0)
+	look_at_room(k);
+	const int rc = continue_history(k);
+	if (rc == E_NOSPACE)
+		return err_set(&j->err, rc,
+			       "%s; `dcos backup create` names the WAL and the backups that can go",
+			       arena_strdup(j->arena, j->err.text));
+	if (rc != 0)
 		return j->err.code;
 	k->wants_base = !cstr_eq(k->w.record->based_history, k->history);
+	k->renews_base = k->w.record->renews_base;
 	k->reports[OF_STORE].as_of_us = polled_us;
 	report(k, OF_STORE,
 	       k->wants_base ? protect_Replica_State_STARTING : protect_Replica_State_FOLLOWING,
@@ -404,7 +445,9 @@ static int64_t log_round(void *keeper)
 	struct volume_job *j = k->job;
 	const volume_Call call = { .replicas = k->reports,
 				   .replicas_count = ARRAY_LEN(k->reports),
-				   .wants_base = k->wants_base };
+				   .wants_base = k->wants_base || k->renews_base,
+				   .wants_room = k->wants_room };
+	k->wants_room = k->renews_base = false;
 	if (watch_take(j, j->operation->volume, &call, &k->w) != 0 || !k->w.record ||
 	    !k->w.primary ||
 	    (k->w.primary->copy_id && !cstr_eq(k->w.record->database, k->w.primary->id)))
@@ -416,8 +459,7 @@ static int64_t log_round(void *keeper)
 	const char *obstacle = find_obstacle(k);
 	k->wants_base = j->outdated = false;
 	if (!k->w.is.app && k->w.primary->users_count > 0) {
-		report(k, OF_STORE, protect_Replica_State_TROUBLED,
-		       "several services or instances use the volume");
+		report(k, OF_STORE, protect_Replica_State_TROUBLED, POSTGRES_SHARED_VOLUME);
 	} else if (obstacle && !k->w.is.primary->task) {
 		report(k, OF_STORE, protect_Replica_State_IDLE, NULL);
 		if (k->reports[OF_OFF_SITE].state != protect_Replica_State_UNWANTED)

@@ -14,6 +14,7 @@
 #define PROMOTE_US    HOUR /* the standby first replays all that it has */
 #define CHECKPOINT_US (10 * MINUTE)
 #define CATCH_UP_US   (15 * SEC)
+#define CARRIED_BYTES ((size_t)(256 * KIB)) /* divides every size of a segment */
 #define LOOK_US       (20 * MSEC)
 
 static struct failover_end end_of(const protect_Position *p)
@@ -236,6 +237,72 @@ int pg_resume_take_over(struct volume_job *j, struct volume_watch *w)
 
 /* ---- planned ---- */
 
+/* Unlike a console, this session may write into the disk's reserve. */
+static int open_files(struct volume_job *j, const volume_Volume *v, struct remote_copier *out)
+{
+	char *source = v->dir;
+	const volume_Ask open = { .verb = volume_Ask_Verb_FILES,
+				  .sources = &source,
+				  .sources_count = 1 };
+	return remote_open(j, job_node_of(v), open, out);
+}
+
+/*
+ * A shutdown waits for each sender, and one whose standby is out of reach would use up the grace
+ * period. With a full socket, it also hangs in sending its last words, until it is told again.
+ */
+static int end_stream(struct pg_console *primary)
+{
+	static const char end[] = "SELECT pg_terminate_backend(pid), pg_sleep(0.2) FROM "
+				  "pg_stat_replication WHERE usename = '" POSTGRES_STANDBY "';";
+	return pg_console_run(primary, PG_QUICK_US, "%s\n%s", end, end);
+}
+
+/* From its end, so that a failure leaves no short file, whose last page no standby could replay. */
+static int carry_segment(struct remote_copier *from, struct remote_copier *to,
+			 const protect_Position *end, uint64_t lsn)
+{
+	char name[WAL_NAME_BYTES];
+	wal_segment_name(end->timeline, lsn, end->segment_bytes, name);
+	for (int64_t offset = end->segment_bytes; offset > 0;) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		const char *path = arena_printf(&a, "pg_wal/%s", name);
+		struct str piece;
+		offset -= (int64_t)CARRIED_BYTES;
+		if (remote_file_read(from, path, offset, CARRIED_BYTES, &a, &piece) != 0)
+			return from->job->err.code;
+		if (piece.len != CARRIED_BYTES)
+			return err_set(&from->job->err, E_CORRUPT,
+				       "the WAL segment %s is too short", name);
+		if (remote_file_write(to, path, offset, piece, offset == 0) != 0)
+			return to->job->err.code;
+	}
+	return 0;
+}
+
+/*
+ * The agents reach the leader outside of the overlay. Without a primary_conninfo, the standby gives
+ * up its silent stream and reads its own pg_wal. After a failure, its keeper sets that again.
+ */
+static int carry_log(struct volume_job *j, const struct volume_watch *w, struct pg_console *standby)
+{
+	struct remote_copier from, to;
+	protect_Position end;
+	if (pg_read_end(j, job_node_of(w->primary), w->primary->dir, &end) != 0 ||
+	    open_files(j, w->primary, &from) != 0 || open_files(j, w->standby, &to) != 0 ||
+	    pg_console_poll(j, standby, w->standby, w->is.standby->task) != 0)
+		return j->err.code;
+	if (!wal_is_segment_size(end.segment_bytes))
+		return err_set(&j->err, E_CORRUPT, "the WAL of %s is damaged", w->primary->name);
+	for (uint64_t lsn = standby->end.lsn - standby->end.lsn % end.segment_bytes; lsn < end.lsn;
+	     lsn += end.segment_bytes)
+		if (carry_segment(&from, &to, &end, lsn) != 0)
+			return j->err.code;
+	standby->told = 0;
+	return pg_console_run(standby, PG_QUICK_US,
+			      "ALTER SYSTEM RESET primary_conninfo;\nSELECT pg_reload_conf();");
+}
+
 static int await_standby(struct volume_job *j, const struct volume_watch *w,
 			 struct pg_console *standby)
 {
@@ -291,12 +358,14 @@ static int switch_locked(struct volume_job *j, struct volume_watch *w, struct pg
 	    (!w->is.primary->has_lacks &&
 	     pg_console_run(primary, CHECKPOINT_US, "CHECKPOINT;") != 0) ||
 	    pg_console_run(standby, CHECKPOINT_US, "CHECKPOINT;") != 0 ||
-	    pg_copy_settings(primary, standby) != 0)
+	    pg_copy_settings(primary, standby) != 0 ||
+	    (reason == BECAUSE_CUT_OFF && end_stream(primary) != 0))
 		return j->err.code;
 	pg_console_close(primary);
 	if (leader_await(j, volume_Call_Verb_STOP, &old) != 0 || take_again(j, w) != 0 ||
-	    pg_mirror_pass(&mirror, true) != 0 || await_standby(j, w, standby) != 0 ||
-	    promote(j, w, standby, reason) != 0)
+	    pg_mirror_pass(&mirror, true) != 0 ||
+	    (reason == BECAUSE_CUT_OFF && carry_log(j, w, standby) != 0) ||
+	    await_standby(j, w, standby) != 0 || promote(j, w, standby, reason) != 0)
 		return j->err.code;
 	return install(j, w, OLD_FOLLOWS);
 }

@@ -67,6 +67,8 @@ void pg_reach_fill(const struct shelf *shelf, volume_Backup *backups, size_t cou
 				base->log_until_us = until_us;
 		}
 	}
+	if (store.session)
+		remote_close(&store);
 }
 
 int pg_reach_verify(const struct shelf *shelf, const volume_Backup *backups, size_t count)

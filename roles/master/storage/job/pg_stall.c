@@ -22,6 +22,8 @@ static_assert(PROBE_AFTER_US + ROUND_MOST_US < FAILOVER_STALLED_US,
 /*
  * A temporary slot is written and synced in the data directory, and ends with its connection. It
  * needs no table, no WAL and none of max_connections. The padding fills a packet of any network.
+ * A server whose slots are all in use (53400) has taken the connection. Any other error is repeated,
+ * and then ends psql with its message.
  */
 #define PROBE_SQL                                                                                  \
 	"SELECT current_setting('primary_conninfo') ||"                                            \
@@ -29,7 +31,14 @@ static_assert(PROBE_AFTER_US + ROUND_MOST_US < FAILOVER_STALLED_US,
 	" || repeat('x', 9000) AS probe \\gset\n"                                                  \
 	"\\connect -reuse-previous=off :probe\n"                                                   \
 	"SHOW dcos.padding \\g /dev/null\n"                                                        \
-	"CREATE_REPLICATION_SLOT dcos_probe_%lld TEMPORARY PHYSICAL;"
+	"\\set slot dcos_probe_%lld\n"                                                             \
+	"\\set ON_ERROR_STOP off\n"                                                                \
+	"CREATE_REPLICATION_SLOT :slot TEMPORARY PHYSICAL;\n"                                      \
+	"\\set :SQLSTATE seen\n"                                                                   \
+	"\\set ON_ERROR_STOP on\n"                                                                 \
+	"\\if :{?00000}\n\\elif :{?53400}\n\\else\n"                                               \
+	"CREATE_REPLICATION_SLOT :slot TEMPORARY PHYSICAL;\n"                                      \
+	"\\endif\n"
 
 #define STREAMS_SQL                                                                                \
 	"SELECT json_build_object('streams',"                                                      \
@@ -152,8 +161,14 @@ void pg_stall_gather(struct volume_job *j, struct pg_stall *s, const struct volu
 		s->starved_since_us = s->starved_until_us = 0;
 	if (s->probe_after_us == 0) /* a new keeper has more urgent work */
 		s->probe_after_us = time_now_us() + ROUTINE_REST_US;
-	if (is_probed && !s->commits_wait && time_now_us() >= s->probe_after_us)
+	/* The nodes' reports outlast a repair, so only a new probe confirms them. */
+	const bool seems_cut_off =
+		w->is.primary->cut_off && !has_moved_lately(w->record, BECAUSE_CUT_OFF);
+	if (is_probed && !s->commits_wait &&
+	    (seems_cut_off || time_now_us() >= s->probe_after_us)) {
 		probe_routinely(j, s, w, primary, f);
+		f->cut_off = seems_cut_off && s->failed_probes > 0;
+	}
 	f->starved_us = s->starved_until_us - s->starved_since_us;
 	f->starved_lately = has_moved_lately(w->record, f->primary.lacks);
 

@@ -8,6 +8,7 @@
  *   stalled   it is silent towards the keeper too, and sends no WAL. A refusal, as in crash
  *             recovery, is an answer.
  *   starved   its machine has run out of a supply.
+ *   cut off   its machine's overlay reaches fewer nodes than the standby's.
  */
 #pragma once
 

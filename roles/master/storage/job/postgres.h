@@ -12,6 +12,7 @@
  *   pg_losses.c    what a standby cannot have
  *   pg_lockout.c   releases a primary that refuses the cluster's login
  *   pg_check.c     asks a restored database, before and after it replaces the volume
+ *   pg_room.c      deletes the log that is of no use, or has to give way
  *   pg_reach.c     how far the saved log continues each base backup
  *   pg_backup.c    base backups, a restore with the log, and the log's retention
  *   pg_console.c   psql in a database's container
@@ -85,6 +86,8 @@ int pg_base_finish(struct volume_job *j, volume_Volume *v, struct pg_base *base)
 int64_t pg_log_floor_us(const struct shelf *shelf, const volume_Backup *newest);
 /* After a backup to the schedule's store: records its base backups, and deletes the oldest log. */
 int pg_backup_done(const struct shelf *shelf, const volume_Backup *b, uint32_t keep);
+/* What a backup of this volume alone would take, with the cluster's state and images. */
+int64_t pg_base_bytes(const volume_Backup *b, const volume_Volume *base);
 /* Deletes the volume's present log from the store. Its keeper then begins a new history. */
 int pg_history_discard(const struct shelf *shelf, const volume_Volume *v);
 /* The volume's entry in the backup, if a saved log continues that entry; else NULL. */
@@ -116,6 +119,16 @@ char *pg_time(struct arena *a, int64_t unix_us); /* as --at takes it */
 void pg_reach_fill(const struct shelf *shelf, volume_Backup *backups, size_t count);
 /* E_CORRUPT unless the log of each protected database is whole from its newest base backup on. */
 int pg_reach_verify(const struct shelf *shelf, const volume_Backup *backups, size_t count);
+
+/* ---- pg_room.c; all but the first need the claim on the store ---- */
+/* Whether a log has to give way now, if a base backup of that size is still to fit afterwards. */
+bool pg_room_is_short(const struct shelf *shelf, int64_t base_bytes);
+/* Deletes the log that no base backup in the store can use. */
+int pg_room_sweep(const struct shelf *shelf);
+/* That, and then the oldest log while room is short or a backup of `bytes` does not fit. */
+int pg_room_make(const struct shelf *shelf, int64_t bytes);
+/* Tells the user how much each log takes, and what deletes it. */
+void pg_room_name_logs(const struct shelf *shelf);
 
 /* ---- pg_check.c ---- */
 /*

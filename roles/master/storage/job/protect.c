@@ -399,7 +399,7 @@ static int record_protection(struct volume_job *j, struct protect_plan *p)
 			.name = v->name,
 			.key = (char *)select_key(v),
 			.method = protect_Record_Method_POSTGRES,
-			.trial_job = j->id,
+			.trial_job = j->operation->by_default ? NULL : j->id,
 			.recovered_us = j->recovered_us,
 			.marks_limit = true,
 			.epoch = (uint64_t)(time_unix_us() /
@@ -520,8 +520,14 @@ static bool turn_to_database(struct volume_job *j, struct volume_watch *w)
 static int try_protect(struct volume_job *j)
 {
 	struct protect_plan p = { 0 };
-	bool as_files = false;
-	if (watch_named(j, &p.w) != 0 || choose_method(j, &p.w, &as_files) != 0)
+	const volume_Call none = { .verb = volume_Call_Verb_SAY, .method = "none" };
+	bool as_files = false, is_unwanted = false;
+	if (watch_named(j, &p.w) != 0 || (j->operation->unless_unprotected &&
+					  watch_was_unprotected(j, p.w.primary, &is_unwanted) != 0))
+		return j->err.code;
+	if (is_unwanted || (j->operation->by_default && p.w.record))
+		return leader_call(j, &none, j->arena, &(volume_Answer){ 0 });
+	if (choose_method(j, &p.w, &as_files) != 0)
 		return j->err.code;
 	as_files = as_files && !turn_to_database(j, &p.w);
 	const volume_Call method = { .verb = volume_Call_Verb_SAY,
@@ -540,6 +546,9 @@ static int try_protect(struct volume_job *j)
 	pg_console_close(&p.database);
 	if (rc != 0 || j->operation->dry_run)
 		return rc;
+	/* A watch lets the leader read the record, and start its keepers. */
+	if (j->operation->by_default)
+		return watch_take(j, p.w.primary->id, NULL, &p.w);
 	struct protect_wait wait = { .job = j,
 				     .id = p.w.primary->id,
 				     .wants_standby = !p.no_standby && p.w.is.agents > 1 };
@@ -583,6 +592,10 @@ static int try_unprotect(struct volume_job *j)
 	struct volume_watch w;
 	if (watch_protected(j, &w) != 0)
 		return j->err.code;
+	volume_each(&w.group, v)
+		if ((w.primary->copy_id || cstr_eq(v->id, w.primary->id)) &&
+		    watch_note_unprotected(j, v, true) != 0)
+			return j->err.code;
 	if (w.primary->copy_id)
 		return copy_unprotect(j, &w);
 	if (watch_change(j, w.primary->id, set_ending, NULL) != 0)

@@ -23,6 +23,7 @@
 	X(NO_INODES,      "no-inodes",      "the disk of its server has no inodes left") \
 	X(NO_PROCESSES,   "no-processes",   "its server has run out of processes") \
 	X(NO_MEMORY,      "no-memory",      "its server has run out of memory") \
+	X(CUT_OFF,        "cut-off",        "the other servers' containers cannot reach its server") \
 	/* What keeps the standby from taking over: */ \
 	X(NOT_COMPARED,   "not-compared",   "its files cannot be compared with the standby's") \
 	X(NOT_IN_SYNC,    "not-in-sync",    "the standby may lack its last commits") \

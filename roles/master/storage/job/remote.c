@@ -92,10 +92,11 @@ void remote_flush(struct volume_job *j, const struct volume_list *volumes)
 		if (v->state != volume_Volume_State_READY || v->users_count == 0)
 			continue;
 		const int rc = remote_ask(j, job_node_of(v), flush);
-		if (rc != 0 && rc != E_NOTFOUND && rc != E_UNSUPPORTED)
-			leader_say(j,
-				   "The copy of %s lacks what its database has only in memory: %s",
-				   v->name, j->err.text);
+		if (rc == 0 || rc == E_NOTFOUND || rc == E_UNSUPPORTED)
+			continue;
+		v->unflushed = arena_strdup(j->arena, j->err.text);
+		leader_say(j, "The copy of %s lacks what its database has only in memory: %s",
+			   v->name, v->unflushed);
 	}
 	j->err = before;
 }

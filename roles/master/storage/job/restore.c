@@ -21,6 +21,7 @@
 struct saved_copies {
 	const struct shelf *shelf;
 	const volume_Backup *backup;
+	const volume_Backup *newest; /* with the volume, if a log leads from `backup` beyond that */
 	struct volume_list volumes;
 	const volume_Backup **origins; /* of each volume that add_copy has added */
 	size_t origins_cap;
@@ -89,6 +90,11 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 		if (origin->id && (from->shelf->off_site || origin->off_site))
 			leader_say(j, "Fetching %s (%s) from off site", copy->name,
 				   amounts_bytes(j->arena, copy->used_bytes));
+		if (copy->unflushed)
+			leader_say(j,
+				   "Warning: this backup of %s lacks what its database had only in "
+				   "memory: %s",
+				   copy->name, copy->unflushed);
 		if (origin->id && cstr_eq(from->shelf->node.agent_id, r->to.agent_id))
 			name_archive(from->shelf, origin, copy, &unpack);
 		if (remote_open(j, r->to, unpack, &stage) != 0 ||
@@ -186,7 +192,7 @@ static bool is_unreadable(struct volume_job *j, const struct saved_backups *all,
 static void add_lost_siblings(struct volume_job *j, const struct saved_backups *all,
 			      const struct volume_list *taken, struct saved_copies *from)
 {
-	const volume_Backup *b = from->backup;
+	const volume_Backup *b = from->newest ? from->newest : from->backup;
 	if (!b->id)
 		return;
 	/* A base backup has only its database. */
@@ -201,6 +207,45 @@ static void add_lost_siblings(struct volume_job *j, const struct saved_backups *
 		    select_matching(j->arena, taken, v->id, NULL).count == 0 &&
 		    select_matching(j->arena, &j->all, v->id, is_lost).count > 0)
 			add_copy(j->arena, from, v, b);
+}
+
+static int advise_without_log(struct volume_job *j, const volume_Backup *b)
+{
+	return err_set(&j->err, j->err.code,
+		       "%s; remove the cause, or add --without-log to lose the commits since the "
+		       "backup %s",
+		       arena_strdup(j->arena, j->err.text), b->id);
+}
+
+/*
+ * The copy of a stopped database is no base backup, but its log goes on from an earlier one when it
+ * starts again. Only the store tells that, as a recovery clears the history of the volume's record.
+ */
+static int prefer_later_log(struct volume_job *j, const struct saved_backups *all,
+			    struct saved_copies *from)
+{
+	const volume_Operation *o = j->operation;
+	const volume_Volume *copy = from->volumes.rows;
+	const volume_Volume *lost = select_matching(j->arena, &j->all, copy->id, is_lost).rows;
+	const volume_Backup *b = from->backup;
+	if (!lost || copy->log_us != 0 || o->backup || o->to || o->without_log)
+		return 0;
+	while (!is_usable(j, b) || !pg_base_in(b, copy->id))
+		if (++b == all->rows + all->count)
+			return 0;
+	struct pg_replay log = { .base = pg_base_in(b, copy->id), .until_us = INT64_MAX };
+	if (pg_replay_open(from->shelf, b->cluster_id, &log) != 0) {
+		if (lost->protection)
+			return advise_without_log(j, from->backup);
+		leader_say(j, "%s is not protected, and %s", lost->name, j->err.text);
+	} else if (log.head.unix_us > from->backup->unix_us) {
+		*from = (struct saved_copies){ .shelf = from->shelf,
+					       .backup = b,
+					       .newest = from->backup,
+					       .volumes = watch_only(pg_base_in(b, copy->id)),
+					       .replay = log };
+	}
+	return 0;
 }
 
 /* A lost volume comes back with all of its log, unless the user has chosen a backup. */
@@ -223,12 +268,7 @@ static int open_log(struct volume_job *j, struct saved_copies *from)
 	from->replay.until_us = o->at_us != 0 ? o->at_us : INT64_MAX;
 	if (pg_replay_open(from->shelf, from->backup->cluster_id, &from->replay) == 0)
 		return 0;
-	if (is_asked)
-		return j->err.code;
-	return err_set(&j->err, j->err.code,
-		       "%s; remove the cause, or add --without-log to lose the commits since the "
-		       "backup %s",
-		       arena_strdup(j->arena, j->err.text), from->backup->id);
+	return is_asked ? j->err.code : advise_without_log(j, from->backup);
 }
 
 static int64_t restored_us(const struct saved_copies *from)
@@ -319,17 +359,32 @@ static void say_unrestored(struct volume_job *j, const struct saved_copies *from
 	leader_say(j, "Not restored: %s; run `%s`", buf_cstr(&names), command_for(j, from));
 }
 
+static bool has_log(struct volume_job *j, const struct saved_backups *all, const char *word)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		const volume_Volume *v = find_saved(j, &all->rows[i], word);
+		if (v && v->log_us != 0)
+			return true;
+	}
+	return false;
+}
+
+static bool saves_log(struct volume_job *j, const struct saved_backups *all, const volume_Volume *v)
+{
+	return v->history || (v->protection && has_log(j, all, v->id));
+}
+
 /* Only the volume that leads a restore gets its log, so in a lost group that is the database. */
 static const char *leading_word(struct volume_job *j, const struct saved_backups *all,
 				const char *word)
 {
 	const volume_Operation *o = j->operation;
 	const struct volume_list lost = select_matching(j->arena, &j->all, word, is_lost);
-	if (o->to || o->backup || o->at_us != 0 || lost.count != 1 || lost.rows->history ||
-	    lost.rows->backup_us == 0)
+	if (o->to || o->backup || o->at_us != 0 || lost.count != 1 ||
+	    saves_log(j, all, lost.rows) || lost.rows->backup_us == 0)
 		return word;
 	volume_each(&j->all, v)
-		if (is_lost(v) && v->history && cstr_eq(v->group, lost.rows->group) &&
+		if (is_lost(v) && saves_log(j, all, v) && cstr_eq(v->group, lost.rows->group) &&
 		    !is_unreadable(j, all, v->id))
 			return v->id;
 	return word;
@@ -383,7 +438,7 @@ static int add_part(struct volume_job *j, struct restore_plan *p, struct saved_c
 			add_copy(j->arena, from, v, found.backup);
 	if (from->volumes.count == 0)
 		return 0;
-	if (with_log && open_log(j, from) != 0)
+	if (with_log && !from->replay.base && open_log(j, from) != 0)
 		return j->err.code;
 	if (!j->operation->to)
 		add_lost_siblings(j, p->all, &p->taken, from);
@@ -422,24 +477,17 @@ static int plan_alone(struct volume_job *j, struct restore_plan *p, const char *
 {
 	struct saved_copies from;
 	const char *leading = leading_word(j, p->all, word);
-	if (find_copies(j, p->all, leading, &from) != 0 || add_part(j, p, from, true) != 0)
+	if (find_copies(j, p->all, leading, &from) != 0 ||
+	    prefer_later_log(j, p->all, &from) != 0 || add_part(j, p, from, true) != 0)
 		return j->err.code;
+	if (!j->operation->backup && p->count > 0 && !p->copies[p->count - 1].replay.base)
+		saved_warn_of_own_base(p->all, from.backup, from.volumes.rows);
 	if (leading != word && select_matching(j->arena, &p->taken, word, NULL).count == 0)
 		return err_set(&j->err, E_NOTFOUND,
 			       "the last backup of %s lacks %s; restore that database first, then "
 			       "run this command again",
 			       from.volumes.rows->name, word);
 	return 0;
-}
-
-static bool has_log(struct volume_job *j, const struct saved_backups *all, const char *word)
-{
-	for (size_t i = 0; i < all->count; i++) {
-		const volume_Volume *v = find_saved(j, &all->rows[i], word);
-		if (v && v->log_us != 0)
-			return true;
-	}
-	return false;
 }
 
 /* Whether a saved log decides which backup the volume needs. */

@@ -37,7 +37,8 @@ struct saving {
 	pb_size_t spared_count, spared_cap;
 	int relisted;
 	bool written, off_site;
-	bool may_thin; /* so `spared` is complete */
+	bool has_yielded; /* a base backup to other work or a stop; no failure of the schedule */
+	bool may_thin;    /* so `spared` is complete */
 };
 
 static void note_lacking(struct saving *s, const char *what)
@@ -211,20 +212,35 @@ static int open_base(struct volume_job *j, volume_Volume *v, struct pg_base *bas
 	}
 }
 
+/* The database's task; NULL if it does not run, or is no longer protected. */
+static const char *task_of(struct volume_job *j, const volume_Volume *v)
+{
+	const struct err before = j->err;
+	struct volume_watch w;
+	const bool is_known = watch_take(j, v->id, NULL, &w) == 0 && w.record;
+	j->err = before;
+	return is_known ? w.is.primary->task : NULL;
+}
+
 /* A database that does not answer is saved like any other volume, and its log cannot follow that. */
 static int save_base(struct saving *s, volume_Volume v)
 {
 	struct volume_job *j = s->job;
 	const struct volume_list one = watch_only(&v);
 	struct pg_base base = { 0 };
+	const char *task = task_of(j, &v);
 	if (!is_base_only(s))
 		pg_census_take(j, &v);
-	const bool failed = leader_order(j, volume_Call_Verb_LOCK, &one, NULL) ||
-			    open_base(j, &v, &base) || save_archive(s, &v, &base.archive);
+	const int locking = leader_order(j, volume_Call_Verb_LOCK, &one, NULL);
+	const bool failed =
+		locking || open_base(j, &v, &base) || save_archive(s, &v, &base.archive);
 	if (!failed && pg_base_finish(j, &v, &base) != 0)
 		note_shortfall(s, &v, "base backup");
 	if (!failed)
 		note_saved(s, &v);
+	if (is_base_only(s) && (failed || s->shortfall.code != 0))
+		s->has_yielded = locking == E_BUSY || j->err.code == E_CLOSED || !task ||
+				 !cstr_eq(task, task_of(j, &v));
 	pg_console_close(&base.console);
 	leader_unlock(j);
 	return failed ? j->err.code : 0;
@@ -361,6 +377,8 @@ static int write_backup(struct saving *s)
 	leader_say(j, "Saved the cluster's state, keys and images (%s)",
 		   amounts_bytes(j->arena, b->bytes));
 	save_volumes(s);
+	if (s->has_yielded)
+		return err_wrap(&j->err, "it was interrupted");
 	volume_each(&s->saved, v) {
 		if (!is_base_only(s))
 			save_dump(s, v);
@@ -604,8 +622,10 @@ static int record(const struct saving *s, struct err *outcome)
 		status.tried_us = time_unix_us();
 	if (s->shelf.scheduled && s->shelf.node.agent_id && !is_base_only(s))
 		status.tried_agent_id = s->shelf.node.agent_id;
-	if (s->shelf.scheduled && is_base_only(s) && (outcome->code != 0 || status.good_us == 0)) {
-		status.error = outcome->code != 0 ? outcome->text : NULL;
+	/* A base backup says nothing about the failure of a whole backup. */
+	const bool is_of_base = !status.error || cstr_eq(status.error, status.base_error);
+	if (s->shelf.scheduled && is_base_only(s) && (is_of_base || status.good_us == 0)) {
+		status.error = status.base_error = outcome->code != 0 ? outcome->text : NULL;
 	} else if (s->shelf.scheduled && !is_base_only(s)) {
 		status.error = outcome->code != 0 ? outcome->text : NULL;
 		status.good_us = outcome->code == 0 ? s->backup.unix_us : status.good_us;
@@ -626,8 +646,10 @@ static int save(struct saving *s)
 		off_site_copy_lists(&s->shelf);
 	if (!is_base_only(s) && schedule_may_delete(&s->shelf))
 		give_way_to_backup(&s->shelf);
-	if (claim_projects(s) != 0)
+	if (claim_projects(s) != 0) {
+		s->has_yielded = is_base_only(s) && j->err.code == E_TIMEOUT;
 		return j->err.code;
+	}
 	name_backup(s);
 	(void)prune(s); /* so that a lower --keep makes room in a full store */
 	if (is_ahead_of_clock(s))
@@ -641,6 +663,9 @@ static int save(struct saving *s)
 	const struct err sending = upload(s) != 0 ? j->err : (struct err){ 0 };
 	if (s->shelf.scheduled && pg_backup_done(&s->shelf, b, count_to_keep(s)) != 0)
 		return j->err.code;
+	/* A new base backup lets the log before it go. What fails here, the next backup does. */
+	if (schedule_may_delete(&s->shelf))
+		(void)pg_room_make(&s->shelf, 0);
 	if (sending.code != 0)
 		return err_set(&j->err, sending.code, "%s", sending.text);
 	if (s->off_site && schedule_may_delete(&s->shelf) && give_way_to_repository(&s->shelf) != 0)
@@ -661,7 +686,8 @@ int save_backup(struct volume_job *j)
 	leader_unlock(j);
 	if ((s.backup.state_sha256 || (s.backup.id && outcome.code == E_CLOSED)) && !s.written)
 		(void)shelf_delete(&s.shelf, s.backup.id); /* or a later backup prunes it */
-	int rc = record(&s, &outcome);
+	s.has_yielded |= is_base_only(&s) && outcome.code == E_CLOSED; /* cancelled */
+	int rc = s.has_yielded ? 0 : record(&s, &outcome);
 	map_fini(&s.frozen);
 	if (outcome.code == 0)
 		return rc;

@@ -9,6 +9,18 @@
 
 #define OFF_SITE_NEWEST 5 /* a restore looks into older ones only if it is given their id */
 
+static bool has_all_bases(const struct volume_job *j, const struct saved_backups *all)
+{
+	volume_each(&j->all, v) {
+		bool has_base = !select_is_database(v) || v->state == volume_Volume_State_READY;
+		for (size_t i = 0; !has_base && i < all->count; i++)
+			has_base = pg_base_in(&all->rows[i], v->id) != NULL;
+		if (!has_base)
+			return false;
+	}
+	return true;
+}
+
 /* Each backup that is read off site costs seconds, and a site may be down meanwhile. */
 static bool has_enough(const struct volume_job *j, const struct saved_backups *all)
 {
@@ -16,6 +28,7 @@ static bool has_enough(const struct volume_job *j, const struct saved_backups *a
 	for (size_t i = 0; i < all->count; i++)
 		whole += !all->rows[i].base_only;
 	return all->shelf.off_site && whole >= OFF_SITE_NEWEST && j->operation->at_us == 0 &&
+	       has_all_bases(j, all) &&
 	       (j->operation->type != volume_Operation_Type_BACKUP_LIST || saved_is_recovery(j));
 }
 
@@ -86,6 +99,26 @@ int saved_need(struct volume_job *j, struct saved_backups *out)
 			       shelf_name(&out->shelf),
 			       saved_advise_store(&out->shelf, "see `dcos backup list`"));
 	return 0;
+}
+
+void saved_warn_of_own_base(const struct saved_backups *all, const volume_Backup *base,
+			    const volume_Volume *v)
+{
+	struct volume_job *j = all->shelf.job;
+	for (const volume_Backup *b = base; base->base_only && b < all->rows + all->count; b++) {
+		const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
+		const volume_Volume *older = select_matching(j->arena, &saved, v->id, NULL).rows;
+		if (!older || cstr_eq(older->history, v->history) ||
+		    !cstr_eq(b->cluster_id, base->cluster_id))
+			continue;
+		leader_say(
+			j,
+			"Warning: the backup %s was made by itself, for the WAL of %s. If that "
+			"volume "
+			"had just begun empty, add `--backup %s` or --at TIME for its earlier data",
+			base->id, v->name, b->id);
+		return;
+	}
 }
 
 int saved_list(struct volume_job *j)
@@ -198,13 +231,24 @@ static bool is_base_of(const volume_Backup *b, const char *history)
 	return false;
 }
 
+/* The log of an older base backup may have given way. */
+static bool is_continued(const struct shelf *shelf, volume_Backup *b, const char *history)
+{
+	pg_reach_fill(shelf, b, 1);
+	for (size_t i = 0; i < b->volumes_count; i++)
+		if (b->volumes[i].log_until_us != 0 && cstr_eq(b->volumes[i].history, history))
+			return true;
+	return false;
+}
+
 static bool has_other_base(const struct shelf *shelf, char **ids, const char *except,
 			   const char *history)
 {
 	volume_Backup other;
 	for (; *ids; ids++)
 		if (!cstr_eq(*ids, except) && shelf_read(shelf, *ids, &other) == 0 &&
-		    is_base_of(&other, history))
+		    is_base_of(&other, history) &&
+		    (strcmp(*ids, except) > 0 || is_continued(shelf, &other, history)))
 			return true;
 	return false;
 }
@@ -258,5 +302,7 @@ int saved_remove(struct volume_job *j)
 		return j->err.code;
 	leader_say(j, "Deleted the backup %s in %s%s", id, shelf_name(&shelf),
 		   shelf.scheduled && shelf.schedule.restic ? "; its copy off site stays" : "");
+	if (pg_room_sweep(&shelf) != 0)
+		leader_say(j, "Warning: the WAL that only it has used stays: %s", j->err.text);
 	return is_readable ? forget_backup(&shelf, &backup) : 0;
 }

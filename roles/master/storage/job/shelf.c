@@ -164,6 +164,20 @@ int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device)
 	return remote_read(&c, collect, &unused);
 }
 
+bool shelf_lacks_room(const struct shelf *s, int64_t bytes, enum shortage shortage)
+{
+	const volume_Ask list = { .verb = volume_Ask_Verb_LIST,
+				  .path = s->dir,
+				  .bytes = MAX(bytes, (int64_t)1) };
+	struct remote_copier c;
+	s->job->background = shortage == SHORTAGE_LITTLE; /* then the room must be ample */
+	const int rc = remote_open(s->job, s->node, list, &c);
+	s->job->background = false;
+	if (rc == 0)
+		remote_close(&c);
+	return rc == E_NOSPACE;
+}
+
 static int open_off_site(struct volume_job *j, struct shelf *out, char ***out_ids)
 {
 	*out = (struct shelf){ .job = j, .dir = "" };
@@ -230,6 +244,26 @@ int shelf_read(const struct shelf *s, const char *id, volume_Backup *out)
 	if (may_be_far && !was_far) {
 		ARRAY_GROW_IN(j->arena, s->far->ids, s->far->count, s->far->cap, 8);
 		s->far->ids[s->far->count++] = out->id;
+	}
+	return 0;
+}
+
+int shelf_read_own(const struct shelf *s, volume_Backup **out, size_t *out_count)
+{
+	struct volume_job *j = s->job;
+	size_t most = 0;
+	char **ids;
+	if (shelf_list(s, &ids) != 0)
+		return j->err.code;
+	while (ids[most])
+		most++;
+	*out = arena_array(j->arena, volume_Backup, most + 1);
+	for (*out_count = 0; *ids; ids++) {
+		volume_Backup *b = *out + *out_count;
+		const int rc = shelf_read(s, *ids, b);
+		if (rc != 0 && rc != E_NOTFOUND && rc != E_CORRUPT)
+			return rc;
+		*out_count += rc == 0 && cstr_eq(b->cluster_id, j->cluster_id);
 	}
 	return 0;
 }

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "roles/master/storage/job/job.h"
+#include "roles/master/storage/job/store_rules.h"
 
 /* A store that is read from its copy off site. */
 struct off_site {
@@ -56,8 +57,11 @@ int shelf_list(const struct shelf *s, char ***out_ids);
 int shelf_find_mount(const struct shelf *s, char **out_mount);
 /* E_NOSPACE unless the store's disk can take so much more. */
 int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device);
+bool shelf_lacks_room(const struct shelf *s, int64_t bytes, enum shortage shortage);
 /* E_NOTFOUND: it is unfinished. */
 int shelf_read(const struct shelf *s, const char *id, volume_Backup *out);
+/* This cluster's finished and readable backups, newest first. */
+int shelf_read_own(const struct shelf *s, volume_Backup **out, size_t *out_count);
 /* Reads a file back from its disk. E_CORRUPT. */
 int shelf_check(const struct shelf *s, const char *backup, const char *file, const char *sha256);
 /* The second half of that, for a session of SUM that the caller has opened. */

@@ -94,6 +94,32 @@ int watch_repeat(struct volume_job *j, job_fn *command)
 	}
 }
 
+static char *unprotected_key(struct volume_job *j, const volume_Volume *v)
+{
+	return arena_printf(j->arena, VOLUME_KEYS "unprotected/%s", v->id);
+}
+
+int watch_note_unprotected(struct volume_job *j, const volume_Volume *v, bool is)
+{
+	keyval_Answer answer;
+	keyval_Op op = { .has_kind = true,
+			 .kind = is ? keyval_OpKind_PUT : keyval_OpKind_DELETE,
+			 .key = unprotected_key(j, v),
+			 .value = is ? pb_bytes_put(j->arena, str_of(v->name)) : NULL };
+	keyval_Change change = { .ops = &op, .ops_count = 1 };
+	return master_client_kv(&j->client, &(keyval_Call){ .change = &change }, j->arena, &answer,
+				&j->err);
+}
+
+int watch_was_unprotected(struct volume_job *j, const volume_Volume *v, bool *out)
+{
+	keyval_Answer answer;
+	const int rc = master_client_kv(&j->client, &(keyval_Call){ .get = unprotected_key(j, v) },
+					j->arena, &answer, &j->err);
+	*out = rc == 0 && answer.items_count > 0;
+	return rc == E_NOTFOUND ? 0 : rc;
+}
+
 static void end_trial(protect_Record *r, const void *arg UNUSED)
 {
 	r->trial_job = NULL;

@@ -27,6 +27,9 @@ int watch_change(struct volume_job *j, const char *id,
  * A takeover must not be repeated, as the user has confirmed a plan for the earlier record.
  */
 int watch_repeat(struct volume_job *j, job_fn *command);
+/* The user's `unprotect` is noted until the volume is removed, as a new one gets the same id. */
+int watch_note_unprotected(struct volume_job *j, const volume_Volume *v, bool is);
+int watch_was_unprotected(struct volume_job *j, const volume_Volume *v, bool *out);
 int watch_end_trial(struct volume_job *j, const char *id); /* `protect` has succeeded */
 void watch_set_members(struct arena *a, protect_Record *r, const struct volume_list *group);
 struct failover_record watch_roles(const protect_Record *r);

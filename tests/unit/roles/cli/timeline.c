@@ -74,3 +74,20 @@ TEST(timeline, only_own_volumes_and_points_with_their_copies_are_listed)
 	       "4-0 restore point, 1: compose rollback --with-data --before 3\n"
 	       "1-0 code, 1: compose rollback 1\n");
 }
+
+TEST(timeline, a_point_whose_wal_has_given_way_is_not_listed)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *releases = "[{'number': 2, 'point': {'of': 1, 'time': '1970-01-01T00:00:20Z',"
+			       "   'volumes': ['/shop/a'], 'logged': ['/shop/a']}},"
+			       " {'number': 3, 'point': {'of': 2, 'time': '1970-01-01T00:00:55Z',"
+			       "   'volumes': ['/shop/a'], 'logged': ['/shop/a']}}]";
+	const char *backups =
+		"[{'id': 'B', 'base_only': true, 'volumes':"
+		"  [{'name': '/shop/a', 'log_us': 51000000, 'log_until_us': 60000000}]},"
+		" {'id': 'A', 'base_only': true, 'volumes':"
+		"  [{'name': '/shop/a', 'log_us': 11000000}]}]";
+	EQ_STR(lines_of(&a, releases, backups, "[]"),
+	       "55-0 restore point, 2: compose rollback --with-data --before 3\n"
+	       "51-60 WAL, 0: dcos backup restore /shop/a --at TIME\n");
+}

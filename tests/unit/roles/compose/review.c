@@ -99,6 +99,7 @@ TEST(compose_review, facts_come_from_the_chosen_stage_and_show_no_value)
 		{ "image: a, environment: [KEY, A=hush, B]", "", "variables  KEY\n    from files A\n    empty      B\n" },
 		{ "image: a, environment: [A=x$KEY, B=$PASSWORD, PASSWORD, C=$TAG]", "", "variables  A, C\n    from files B, PASSWORD\n" },
 		{ "image: a, ports: ['53:53', '53:53/udp']", "", "53:53, 53:53/udp\n" },
+		{ "build: {args: [KEY, API=hush]}", "", "build args KEY, API from files\n" },
 		{ "image: a, secrets: [key]", "", "secrets    key\n" },
 	};
 	/* clang-format on */

@@ -7,7 +7,7 @@ import { Table } from '../table.js';
 
 /**
  * @typedef {{name: string, kind: string, title: string, state: string, isDefault?: boolean,
- *   notes: string[], cost: string, plan: ?string, command: string}} Safeguard
+ *   notes: string[], missing: ?string, cost: string, plan: ?string, command: string}} Safeguard
  */
 
 const API = '/dcos/v1/safeguards';
@@ -21,6 +21,9 @@ const VIEWS = {
 	alerts: '#/alerts',
 	heartbeat: '#/alerts',
 };
+
+/** @param {Safeguard} row */
+const notesOf = (row) => (row.missing ? [...row.notes, row.missing] : row.notes);
 
 /** @param {{rows: Safeguard[], isOn: boolean, close: () => void}} props */
 function Switch({ rows, isOn, close }) {
@@ -61,7 +64,8 @@ function List({ label, rows }) {
 		{
 			name: 'Protection',
 			kind: 'wraps',
-			cell: (row) => html`${row.title}${row.notes.map((n) => html`<div class="quiet">${n}</div>`)}`,
+			cell: (row) =>
+				html`${row.title}${notesOf(row).map((n) => html`<div class="quiet">${n}</div>`)}`,
 		},
 		{ name: 'Cost', kind: 'rare wraps', width: '19%', cell: (row) => row.cost },
 		{ name: 'How', kind: 'wraps', width: '21%', cell: actionOf },
@@ -70,7 +74,7 @@ function List({ label, rows }) {
 }
 
 export default function Safeguards() {
-	const state = usePoll(() => get(API), 5000);
+	const state = usePoll(() => get(`${API}?ask=true`), 5000);
 	/** @param {{safeguards: Safeguard[], except: string[]}} all */
 	const content = ({ safeguards, except }) => {
 		const missing = safeguards.filter((row) => row.kind === 'default' && !row.isDefault);

@@ -58,19 +58,43 @@ TEST(data_list, points_hold_packages_and_named_volumes_that_no_other_project_use
 	EQ_STR(data_list_left_out(&a, list, data_is_in_clones), "/p/app:data");
 }
 
+#define OLD "00000a\n00000b\n00000c\n00000d\n"
+#define NEW "f0000a\nf0000b\nf0000c\nf0000d\n"
+
 TEST(data_list, only_the_loss_of_most_rows_counts)
 {
 	static const struct {
 		struct database_size before, now;
 		bool has_vanished;
 	} rows[] = {
-		{ { 0, 0 }, { 0, 0 }, false },
-		{ { 1, 1 }, { 0, 0 }, true },
-		{ { 3, 90 }, { 1, 90 }, false },    /* merged tables */
-		{ { 9, 1500 }, { 8, 500 }, false }, /* a queue has drained */
-		{ { 4, 30 }, { 2, 2 }, true },
-		{ { 2, 1020 }, { 1, 20 }, true }, /* only the list of migrations is left */
+		{ { 0, 0, NULL }, { 0, 0, NULL }, false },
+		{ { 1, 1, NULL }, { 0, 0, NULL }, true },
+		{ { 3, 90, NULL }, { 1, 90, NULL }, false },    /* merged tables */
+		{ { 9, 1500, NULL }, { 8, 500, NULL }, false }, /* a queue has drained */
+		{ { 4, 30, NULL }, { 2, 2, NULL }, true },
+		{ { 2, 1020, NULL },
+		  { 1, 20, NULL },
+		  true }, /* only the list of migrations is left */
+		{ { 4, 11, OLD }, { 2, 30, "00000a\n" NEW }, true }, /* emptied, and filled again */
+		{ { 4, 11, OLD }, { 2, 30, OLD NEW }, false },       /* merged, and grown */
+		{ { 4, 11, OLD }, { 4, 11, NEW }, false },           /* sessions come and go */
+		{ { 4, 11, NULL }, { 2, 30, NEW }, false },
+		{ { 4, 11, OLD }, { 2, 30, NULL }, false },
+		{ { 4, 11, "00000a\n00000b\n" }, { 2, 9, NEW }, false }, /* too few texts to tell */
 	};
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		EQ_INT(databases_have_vanished(rows[i].before, rows[i].now), rows[i].has_vanished);
+}
+
+TEST(data_list, a_full_sample_says_nothing_about_higher_marks)
+{
+	AUTO_BUF struct buf low = BUF_INIT;
+	const struct database_size before = { 4, 11, NEW };
+	for (unsigned i = 0; i < 127; i++)
+		buf_printf(&low, "%06x\n", i);
+	EQ_INT(databases_have_vanished(before, (struct database_size){ 2, 900, buf_cstr(&low) }),
+	       true);
+	buf_puts(&low, "000fff\n");
+	EQ_INT(databases_have_vanished(before, (struct database_size){ 2, 900, buf_cstr(&low) }),
+	       false);
 }

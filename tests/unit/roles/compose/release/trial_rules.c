@@ -40,4 +40,13 @@ TEST(trial_rules, a_backup_belongs_to_the_release_that_ran)
 	EQ_INT(trial_rules_release_at(releases, "45"), 1);
 	EQ_INT(trial_rules_release_at(releases, "55"), 0);
 	EQ_INT(trial_rules_release_at(releases, "65"), 3);
+
+	/* A backup's own word outranks a clock that has jumped. */
+	yyjson_val *volumes =
+		parsed(&a, "[{},{'writer':{'project':'/shop','release':1,'created':'10'}},"
+			   "{'writer':{'project':'/anew','release':1,'created':'07'}}]");
+	EQ_INT(trial_rules_release_of("/shop", releases, volumes, "65"), 1);
+	EQ_INT(trial_rules_release_of("/anew", releases, volumes, "65"), 0);
+	EQ_INT(trial_rules_writer("/anew", volumes), 1);
+	EQ_INT(trial_rules_release_of("/other", releases, volumes, "65"), 3);
 }

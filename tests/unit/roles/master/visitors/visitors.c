@@ -48,6 +48,15 @@ TEST(visitors, a_verdict_changes_after_three_rounds_in_a_row)
 	EQ_STR(after(&t, 1, "RRR", "RRR"), "RRR");
 }
 
+TEST(visitors, an_edge_without_its_overlay_stays_only_while_none_is_better)
+{
+	struct three_edges t = { .edges = { { .missed = 0 }, { .missed = 1 }, { .missed = 2 } } };
+	EQ_STR(after(&t, 3, "RRR", "RRR"), "Ruu");
+	EQ_STR(after(&t, 3, "uRR", "uRR"), "uRu");
+	t.edges[2].missed = 1;
+	EQ_STR(after(&t, 3, "-RR", "-RR"), "-RR");
+}
+
 TEST(visitors, behind_nat_the_private_addresses_decide)
 {
 	struct three_edges t = { 0 };

@@ -1,0 +1,157 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A new user types what README says under "Run" into a terminal of a bare server: three commands, then one that undoes
+# a bad migration, and one that brings the burnt server back. Each case needs those before it.
+# deep: it boots two machines
+# shellcheck disable=SC2016
+needs_static=1
+export SERVERS_MEMORY_MB=1950 # the 2 GB that the tutorial asks for
+. tests/lib/e2e.sh
+. tests/lib/servers.sh
+. tests/production/outside.sh
+. tests/production/team.sh
+exec </dev/null
+unset DCOS_STEADY
+e2e_before_end() { outside_end; }
+REPOSITORY=/srv/off-site # stands in for a bucket: the test carries it to the next server
+
+# The first command under "Run" that begins so. The test's own services stand in for those of the internet.
+from_readme() { # BEGINNING
+	awk '/^## / { inside = $0 == "## Run" } inside' README.md | grep -oP "(^|\`)\K$1[^\`#]*" |
+		sed -n "1{s/EMAIL/you@example.com/; s/HOST/$SITE/; /^dcos-node install/s,\$, ${OWN_SERVICES[*]},; p}" | grep .
+}
+
+types() { # BEGINNING [ANSWER...]
+	local line
+	line=$(from_readme "$1")
+	printf '%s\n' "${@:2}" | type_in NO_COLOR=1 timeout 900 python3 -c \
+		'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(["sh", "-c", sys.argv[1]])))' "$line" |
+		tr -d '\r' | tee "$WORK/said"
+}
+
+said() { tr -s ' \n' ' ' <"$WORK/said" | grep -oE -- "$1"; }
+order() { curl -sS --fail-with-body -m 20 --cacert "$WORK/authority.pem" -X POST "https://$SITE/orders/$1"; }
+has_orders() { [ "$(shop /orders | sort -n | xargs)" = "$*" ]; }
+is_off_site() { dcos volume show --json /shop/data | jq -e "any(.[].replicas[]?; .kind == \"OFF_SITE\" and .as_of_us > $1)"; }
+install_restic() { tar -chC / usr/bin/restic | on "$1" tar -xC /; }
+all_but_the_choices_are_on() {
+	dcos safeguards --json | jq '.safeguards[] | select(.kind != "choice" and .state != "on")' >"$WORK/gaps"
+	not grep . "$WORK/gaps"
+}
+
+begin_on() { # SERVER
+	rent "$1"
+	echo "$1" >"$WORK/terminal"
+	site_points_to "$1"
+}
+
+test_the_first_command_installs_and_points_to_the_second() {
+	start_internet
+	start_mirror
+	cp "$WORK/pebble.pem" "$WORK/cert.pem"
+	cp "$WORK/pebble.key" "$WORK/key.pem"
+	daemon receivers /usr/bin/python3 tests/lib/alert_receivers.py "$INTERNET" "$WORK"
+	begin_on s1
+	on s1 grep -E '^MemTotal: +1996800 kB' /proc/meminfo
+	types 'dcos-node install server'
+	said 'dcos safeguards'
+}
+
+test_the_plan_names_the_programs_that_the_server_lacks() {
+	not on s1 sh -c 'command -v restic || command -v sqlite3'
+	not types 'dcos safeguards' $REPOSITORY '' '' '' no
+	said "Missing on $(private_ip s1): the program restic, .* Install the package restic there"
+	said "Missing on $(private_ip s1): the program sqlite3"
+	dcos safeguards --json | jq -e 'all(.safeguards[]; .state != "on")'
+}
+
+test_the_second_command_switches_everything_on() {
+	install_restic s1
+	types 'dcos safeguards' $REPOSITORY '' "http://$INTERNET:8900/chat" "http://$INTERNET:8900/ping" yes
+	not said 'the program restic'
+	not said 'Still unprotected'
+	grep 'somebody has tested' "$WORK/chat"
+	on s1 cat recovery >"$WORK/recovery"
+}
+
+test_the_third_command_gives_a_safe_site() {
+	type_in sed -i /x-dcos/d compose.yaml
+	type_in tee .env <<<PGPASSWORD=made-up
+	types 'dcos compose up'
+	eventually 20 order 1
+	eventually 60 all_but_the_choices_are_on
+	dcos status
+	dcos backup create
+	dcos backup prove /shop | grep 'Proof of /shop passed'
+}
+
+test_one_command_undoes_a_bad_migration() {
+	type_in sed -i 's/^ALTER TABLE orders ADD.*/DELETE FROM orders;\n&/' app/manage.py
+	types 'dcos compose up'
+	has_orders
+	types 'dcos compose rollback' yes
+	has_orders 1
+	order 2
+	eventually 60 all_but_the_choices_are_on
+	eventually 30 dcos status
+}
+
+test_one_command_brings_the_burnt_server_back() {
+	order 3
+	eventually 50 is_off_site "${EPOCHREALTIME/./}"
+	server_cut s1
+	begin_on s2
+	install_restic s2
+	tar -cC "$SERVERS/s1/upper" ".$REPOSITORY" | on s2 tar -xC /
+	type_in tee recovery <"$WORK/recovery" >/dev/null
+	types 'dcos-node install server --restore' yes
+	has_orders 1 2 3
+	order 4
+	eventually 50 is_off_site "${EPOCHREALTIME/./}"
+	eventually 60 all_but_the_choices_are_on
+	eventually 30 dcos status
+}
+
+# The master's unit forbids system calls that a typed command may use.
+test_a_release_that_the_leader_makes_saves_a_discarded_database() {
+	local file='services: {web: {image: "python:3.13-slim", command: sleep 100000, stop_signal: SIGKILL}}'
+	type_in sh -c "mkdir ../stray && echo '$file' >../stray/compose.yaml"
+	type_in env -C ../stray dcos compose up -d
+	dcos compose -p stray strict off # or the release is refused
+	sleep 1 # a file counts as written if it is younger than its container
+	dcos compose -p stray exec -T web python3 -c 'import sqlite3; sqlite3.connect("/a.db").execute("CREATE TABLE t (n)")'
+	jq -n --arg text "${file/100000/100001}" '{name: "stray", edit: {"compose.yaml": $text}, search: true}' |
+		curl -sSk --fail-with-body -H "Authorization: token=$(dcos compose -p stray token create page | tail -n 1)" --json @- \
+			"https://$(public_ip "$(<"$WORK/terminal")")/dcos/v1/compose/releases" | tee "$WORK/said"
+	said 'brings its files back'
+	dcos volume restore --yes /stray/web.discarded
+	dcos volume export /stray/web.discarded | tar -t | grep 'a\.db$'
+}
+
+up_big() { # TAG [FLAG...]
+	type_in sh -c "mkdir -p ../big && echo $1 >../big/code"
+	dcos compose -p big --project-directory ../big -f - up -d "${@:2}" <<<'{volumes: {files: }, services: {app: {image: python:3.13-slim,
+		command: sleep 100000, stop_grace_period: 3s, volumes: ["files:/files", "./code:/code"]}}}'
+}
+points_do_not_fit() {
+	dcos safeguards --json | jq -e '.safeguards[] | select(.name == "restore-points") |
+		any(.notes[]; test("^/big: a copy needs up to 2.* GB, and .* free$"))'
+}
+
+test_a_point_that_does_not_fit_is_refused_or_shown_as_off() {
+	up_big 1
+	dcos compose -p big exec -T app python3 -c \
+		'import os; os.posix_fallocate(os.open("/files/big", os.O_CREAT | os.O_WRONLY), 0, 11 << 30)'
+	refused 'up --no-save-data' up_big 2
+	up_big 2 --no-save-data
+	dcos safeguards off restore-points --yes
+	eventually 20 points_do_not_fit
+	dcos safeguards on restore-points --yes | tee "$WORK/said"
+	said 'restore-points partly .* Still unprotected: .* \(/big: a copy needs'
+	up_big 3
+	dcos compose -p big down 2>&1 | tee "$WORK/said"
+	said 'Stopping /big/app'
+	not said 'has to'
+}
+
+run_tests

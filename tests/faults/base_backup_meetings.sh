@@ -1,0 +1,133 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Commands that meet the work which the leader begins by itself for the WAL of a database.
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/volumes.sh
+. tests/lib/postgres.sh
+exec </dev/null
+e2e_cluster=1
+export GIT_CEILING_DIRECTORIES=$WORK
+
+# After `pause`, the next base backup waits for `go_on`.
+push_pausing_postgres() {
+	copy_postgres
+	install /dev/stdin "$WORK/postgres-image/usr/local/bin/pg_basebackup" <<-END
+		#!/bin/sh
+		if [ "\$1" = --no-password ] && [ -e /tmp/pause ] && [ ! -e /tmp/paused ]; then
+			touch /tmp/paused
+			while [ -e /tmp/pause ]; do sleep 1; done
+		fi
+		exec $POSTGRES_PREFIX/bin/pg_basebackup "\$@"
+	END
+	build_postgres
+}
+pause() { inside db sh -c 'rm -f /tmp/paused; touch /tmp/pause'; }
+is_paused() { inside db sh -c '[ -e /tmp/paused ]'; }
+go_on() {
+	inside db rm -f /tmp/pause
+	eventually 60 copy_is LOG FOLLOWING
+}
+# A restore begins a new history. Its base backup may be faster than `pause`, so that is tried again.
+pause_a_base_backup() {
+	in_shop
+	for _ in 1 2 3 4 5; do
+		dcos backup restore --yes /shop/rows
+		eventually 10 pause
+		eventually 60 eval 'is_paused || copy_is LOG FOLLOWING'
+		! is_paused || return 0
+	done
+	false
+}
+edit() { date +%N >conf/version; }
+point_is_by_wal() { expect 200 GET /dcos/v1/compose/projects/shop && json ".releases[-1].point.logged == $1"; }
+has_standby() { dcos volume show --json /shop/rows | jq -e 'any(.[].replicas[]?; .kind == "STANDBY")'; }
+
+test_a_long_stop_during_the_first_base_backup_leaves_the_wal_saved() {
+	start_cluster --agents 2 --public-agents 0
+	push_pausing_postgres
+	push_box
+	start_shop
+	mkdir conf
+	edit
+	echo "{services: {web: {image: '$BOX', init: true, volumes: ['./conf:/conf:ro']}}}" >compose.override.yaml
+	up
+	dcos backup schedule --store "a1:$WORK/store" --passphrase-file "$WORK/pass" --now
+	pause
+	dcos safeguards on --yes wal restore-points >"$WORK/switching" 2>&1 &
+	eventually 30 is_paused
+	sleep 20 # no problem may appear, so there is no event to wait for
+	not has_problem log-behind
+	dcos safeguards | grep -E '^wal +starting'
+	expect 200 POST /dcos/v1/compose/updates '{"name": "shop", "action": "check"}'
+	dcos compose stop
+	eventually 10 copy_is LOG IDLE
+	wait $!
+	dcos compose start
+	eventually 60 copy_is LOG FOLLOWING
+	not has_problem backup-failed
+	dcos backup list --json | jq -e 'length == 2 and all(.lacking | length == 0)'
+	eventually 20 dcos backup create
+}
+
+test_a_release_saves_its_point_meanwhile_and_a_cancel_is_no_failure() {
+	pause_a_base_backup
+	edit
+	up
+	said 'Copying /shop/rows to a restore point'
+	dcos volume cancel "$(dcos status | grep -A1 'a backup' | grep -oE -m1 '[0-9a-f-]{36}')"
+	go_on
+	not has_problem backup-failed
+}
+
+test_a_restore_from_the_trash_waits() {
+	pause_a_base_backup
+	dcos volume restore --yes "$(volume /shop/rows TRASH id)" --to /shop/former >"$WORK/said" 2>&1 &
+	eventually 10 said 'Waiting for another.*dcos volume cancel'
+	go_on
+	wait $!
+	volume /shop/former READY id
+}
+
+test_a_wal_without_a_base_backup_is_no_restore_point() {
+	in_shop
+	dcos compose save-data off
+	pause_a_base_backup
+	dcos compose down
+	eventually 10 copy_is LOG IDLE
+	edit
+	up
+	point_is_by_wal null
+	eventually 60 copy_is LOG FOLLOWING
+	edit
+	up
+	point_is_by_wal '["/shop/rows"]'
+}
+
+test_protect_adds_a_standby_meanwhile_which_the_safeguards_leave() {
+	pause_a_base_backup
+	dcos volume protect --yes /shop/rows &
+	eventually 30 has_standby
+	go_on
+	wait $!
+	expect 202 POST /dcos/v1/volumes/operations '{"type": "PROTECT", "volume": "/shop/rows", "no_standby": true, "by_default": true}'
+	operation=$(jq -er .id "$WORK/body")
+	has_ended() { expect 200 GET "/dcos/v1/volumes/operations/$operation" && json .done; }
+	eventually 10 has_ended
+	json '.method == "none"'
+	has_standby
+}
+
+test_a_planned_takeover_does_not_wait() {
+	in_shop
+	former=$(node_of /shop/rows)
+	pause
+	dcos backup schedule --store "a1:$WORK/second"
+	eventually 30 is_paused
+	dcos volume takeover --yes /shop/rows
+	not runs_on "$former"
+	eventually 60 copy_is LOG FOLLOWING
+}
+
+run_tests
