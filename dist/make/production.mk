@@ -24,7 +24,7 @@ $(D)/servers/guests: | $(D)/.packages-servers
 	$(Q)dist/scripts/debian-unpack $@ trixie podman runc aardvark-dns libvirt-daemon libvirt-daemon-config-network libvirt-clients
 
 # The runs of test-long on servers. In the protected weather, a standby and a second copy take over.
-RUN_weather-12 = PROTECT=yes SEED=12 bash tests/weather/weather.sh
+RUN_weather-12 = PROTECT=yes SEED=12 LAYOUT=three-public ROUNDS="setting-log:leader:drain:late power-cut:database:release:late" bash tests/weather/weather.sh
 RUN_weather-21 = SEED=21 bash tests/weather/weather.sh
 RUN_wordpress = APP=wordpress OF_DATA= THREE_SERVERS= bash tests/applications/life.sh
 RUN_take-over = ONLY="is_protected|takes_over" bash tests/faults/postgres_two_servers.sh

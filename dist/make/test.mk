@@ -14,7 +14,7 @@ E2E_DEEP += $(patsubst %,tests/e2e/%.sh,$(addprefix access/,adminrouter adminrou
 	$(addprefix containers/,docker_clients peers_containers) $(addprefix edge/,edge_crowd edge_package edge_peers edge_templates) \
 	install/install_ssh $(addprefix masters/,exhibitor zookeeper) $(addprefix mesos/,agent_steps executor) \
 	network/names_clients $(addprefix packages/,catalogue package_offline sdk_service))
-# The deep files take turns in test-rotated. That target can join .ci/run once each file has passed with this version.
+# The deep files take turns in test-long, and so in CI. The commit's hash chooses two of them.
 ROTATED = $(shell tests/rotate '$(DESCRIBE)' 2 $(sort $(E2E_DEEP)) tests/faults/*.sh)
 # CI runs these under the sanitizers too.
 E2E_SANITIZED = tests/e2e/apps/compose_updates.sh tests/e2e/masters/kv.sh
@@ -25,19 +25,16 @@ VM_E2E = isolation standalone containers exec overlay_encrypted
 ROOT := $(filter 0,$(shell id -u))
 
 # All downloads and builds, so that none fails after an hour of tests.
-prepare-tests: $(D)/programs/postgres18/.ready $(E2E_ALL_DEPS) $(SERVER_ROOT) $(SERVER_IMAGES) $(LAST_RELEASE) $(D)/programs/image.tar \
-	$(B)/musl/unit $(B)/musl/sim $(D)/.packages-check $(D)/.packages-san
+prepare-tests: deep-inputs $(LAST_RELEASE) $(B)/musl/unit $(B)/musl/sim $(D)/.packages-check $(D)/.packages-san
 # What the deep files and tests/faults need. Other makefiles add to it.
 deep-inputs: $(E2E_ALL_DEPS) $(SERVER_ROOT) $(D)/programs/image.tar
 
 ##@ Test
 test: all $(B)/musl/unit $(B)/musl/sim $(if $(ROOT),$(E2E_DEPS) $(D)/.packages-quick) ## unit tests, the simulator and, as root, one journey per subject
 	$(Q)tests/run $(B)/musl/unit $(B)/musl/sim $(JOURNEYS)
-test-long: $(E2E_ALL_DEPS) $(D)/programs/postgres18/.ready $(SERVER_RUNS) ## the other end-to-end tests, the kills during a move, some weather, and WordPress
-	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(SERVER_RUNS) tests/durability/move_kills.sh \
+test-long: deep-inputs $(SERVER_RUNS)        ## the other end-to-end tests, the kills during a move, some weather, WordPress, and two deep files
+	$(Q)E2E_SECONDS=$${E2E_SECONDS:-2400} tests/run $(ROTATED) $(SERVER_RUNS) tests/durability/move_kills.sh \
 		$(filter $(E2E_LONGEST),$(E2E)) $(filter-out $(E2E_LONGEST) $(JOURNEYS) $(E2E_DEEP),$(E2E))
-test-rotated: deep-inputs                    ## two deep files that the commit chooses
-	$(Q)E2E_SECONDS=1500 tests/run $(ROTATED)
 test-slow: deep-inputs                       ## the end-to-end files with a line `# deep: why`
 	$(Q)E2E_SECONDS=$${E2E_SECONDS:-1500} tests/run $(E2E_DEEP)
 test-SUBJECT:                                ## a folder of tests/e2e, such as test-edge
@@ -52,7 +49,7 @@ test-e2e: all $(E2E_DEPS) $(D)/.packages-test            ## drive the executable
 test-vm: all $(E2E_DEPS) $(D)/.packages-test $(D)/.packages-vm $(SERVER_ROOT) $(SERVER_IMAGES) ## tests in virtual machines: containers with cgroup v2 alone (E2E=… for others), services of systemd
 	$(Q)tests/vm/run $(if $(filter command line,$(origin E2E)),$(E2E),$(wildcard $(VM_E2E:%=tests/e2e/*/%.sh)))
 	$(Q)$(if $(filter command line,$(origin E2E)),,export E2E_SECONDS=3400; \
-		VM_CPUS=1 tests/vm/run tests/vm/apparmor.sh tests/vm/takeovers.sh && tests/vm/run tests/vm/server.sh && tests/vm/systemd)
+		VM_CPUS=1 tests/vm/run tests/vm/apparmor.sh tests/vm/takeovers.sh tests/vm/wireguard.sh && tests/vm/run tests/vm/server.sh && tests/vm/systemd)
 sim: $(B)/musl/sim                           ## simulated clusters, SEEDS=from-to; SIM=store, zookeeper or mesos: only those; V=1: saying all they do
 	$(Q)$(if $(V),SIM_VERBOSE=1) $< $(SIM) $(SEEDS)
 soak: all $(B)/musl/unit $(B)/musl/sim $(D)/.packages-test ## random tests TEST_SCALE (100) times as long, simulated clusters SEEDS (1-10000), an agent killed for 5 minutes, a busy cluster for SOAK_SECONDS (7200)
@@ -112,4 +109,4 @@ bench: all $(BENCH_DEPS) $(D)/.packages-test  ## our figures beside others'; als
 	$(Q)tests/bench/run
 bench-%: all $(BENCH_DEPS) $(D)/.packages-test    ## one of the benchmarks
 	$(Q)tests/bench/run $*
-.PHONY: deep-inputs test-rotated prepare-tests prepare-memory test test-long test-slow test-memory $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants mutants-weather bench test-deep fuzz test-orders test-large test-faults test-bare
+.PHONY: deep-inputs prepare-tests prepare-memory test test-long test-slow test-memory $(SUBJECTS:%=test-%) test-others test-fast test-e2e test-vm sim soak san mutants mutants-weather bench test-deep fuzz test-orders test-large test-faults test-bare

@@ -6,10 +6,11 @@ PACKAGES_test += postgresql          # tests/lib/postgres.sh makes an image of i
 
 # These need micromamba.
 postgis_CONDA = postgresql=17 pgvector postgis
+postgis16_CONDA = postgresql=16 pgvector postgis
 valkey_CONDA = valkey-server
 postgres17_CONDA = postgresql=17
 postgres18_CONDA = postgresql=18
-CONDA_DATABASES = $(patsubst %,$(D)/programs/%/.ready,postgis postgres17 postgres18 valkey)
+CONDA_DATABASES = $(patsubst %,$(D)/programs/%/.ready,postgis postgis16 postgres17 postgres18 valkey)
 $(CONDA_DATABASES): $(D)/programs/%/.ready:
 	@$(call say,FETCH,$*)
 	$(Q)rm -rf $(@D) && micromamba create -qy -p $(abspath $(@D)) -c conda-forge --override-channels $($*_CONDA)
@@ -43,3 +44,11 @@ test-administrator: all $(D)/.packages-test $(D)/programs/postgres17/.ready $(D)
 		POSTGRES_PREFIX=$$prefix SEEDS="$(or $(SEEDS),$$(seq $$first $$((first + 9))))" E2E_SECONDS=3000 \
 			tests/run tests/administrator/administrator.sh || exit; first=$$((first + 10)); done
 test-deep: test-administrator
+# pg_cron is not in conda-forge, so its two versions come from two releases of Debian.
+cron15_SUITE = bookworm
+cron17_SUITE = trixie
+$(D)/programs/cron15 $(D)/programs/cron17: $(D)/programs/cron%: | $(D)/.packages-servers
+	@$(call say,FETCH,pg_cron for PostgreSQL $*)
+	$(Q)dist/scripts/debian-unpack $@ $(cron$*_SUITE) postgresql-$*-cron base-files coreutils dash libc-bin
+	$(Q)rm -rf $@/usr/lib/*/libLLVM* $@/usr/lib/*/libz3* $@/usr/lib/llvm* $@/usr/lib/postgresql/*/lib/bitcode $@/usr/share/i18n $@/usr/*/perl* $@/usr/lib/*/perl*
+deep-inputs: $(addprefix $(D)/programs/,cron15 cron17 postgis16/.ready postgis/.ready)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Takes the application APP through its life on installed servers. After each stage, a user logs in and reads back
 # all that was written, and no outage may have been silent. STAGES="NAME..." runs only these stages after the set-up.
-# SAFEGUARDS=yes runs `dcos safeguards on` after the installation.
+# SAFEGUARDS=yes runs `dcos safeguards on` after the installation. SERVERS_MEMORY_MB=1950 is what a server with 2 GB has.
 #
 # An application is a folder with project/, in the shape that its makers publish, and user.sh:
 #

@@ -17,7 +17,6 @@ rent_with_restic() { # SERVER
 }
 seconds_on_bare() { # SERVER COMMAND
 	local start
-	rent_with_restic "$1" >&2
 	on "$1" tar -xC / <"$WORK/kept.tar"
 	sync
 	start=$(now_ms)
@@ -35,8 +34,10 @@ measure() {
 		dcos backup recovery-file recovery"
 	on s1 tar -cC / root/recovery srv/off-site >"$WORK/kept.tar"
 	server_kill s1
+	rent_with_restic s2 # in a command substitution, the machine would hold the pipe open
 	theirs=$(seconds_on_bare s2 "(set -a; . ./recovery; restic restore latest --tag complete --target saved); $install")
 	server_kill s2
+	rent_with_restic s3
 	ours=$(seconds_on_bare s3 "$install --restore recovery")
 	[ "$(on s3 dcos volume export /data - | tar -xO ./data | wc -c)" = $((DATA_MB << 20)) ]
 	figure "recovery of $DATA_MB MB" "$ours" s 'restic restore and installation' "$theirs" '<= 1.3 x' >&3

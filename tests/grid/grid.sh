@@ -57,6 +57,7 @@ set_up() {
 	dcos package install --yes --wait marathon-lb
 	curl -fsS -o "$GIT_SSL_CAINFO" http://192.168.65.90/ca/dcos-ca.crt
 	dcos backup schedule --store "a1:$WORK/backups" --passphrase-file "$WORK/passphrase" --cron '0 3 29 2 *'
+	dcos safeguards on --yes wal restore-points strict probe calm new-images rebalancing
 	make_images
 }
 

@@ -14,7 +14,7 @@ ROWS = {
     "service": ("plain", "login", "401", "404", "hostname", "polls", "slow", "worker"),
     "check": ("none", "real", "passes"),
     "data": ("none", "files", "sqlite", "redis", "postgres", "mariadb", "protected"),
-    "place": ("none", "volume", "named", "relative", "absolute", "layer", "shared", "catalogue"),
+    "place": tuple("none volume named relative absolute layer late shared catalogue".split()),
     "source": ("image", "build", "shared-build", "dockerfile"),
     "path": tuple("none up env page push rollback trial auto undo restore proof".split()),
     "trouble": ("none", *HTTP_TROUBLES, "crashes", "crashes-later", *MIGRATIONS, *LOSSES),
@@ -54,6 +54,8 @@ def makes_sense(r: Run) -> bool:
     demands = (
         (True, (r.data == "none") == (r.place == "none")),
         (r.place == "layer", not r.has_database_server),
+        # The data has no volume until the second version.
+        (r.place == "late", r.path in ("up", "push") and r.trouble == "none" and r.data != "files"),
         (r.place == "catalogue", r.data in ("postgres", "protected")),
         (r.data == "protected", r.place in ("volume", "named", "relative", "catalogue")),
         (r.source == "dockerfile", r.place in alone and r.path not in ("up", "page", "trial")),

@@ -11,6 +11,7 @@ import time
 import zlib
 from collections.abc import Callable
 from pathlib import Path
+from threading import Thread
 
 import shapes
 from observers import Observers, background
@@ -77,7 +78,7 @@ class Project:
     def type_in(self, command: str) -> bool:
         """The rules judge this command. After a refusal that names data, its remedy is pasted."""
         is_ok, said = self.call(command)
-        remedies = re.findall(r"`(dcos [^`]*)`", said)
+        remedies = [r for r in re.findall(r"`(dcos [^`]*)`", said) if "--accept-loss" not in r]
         if not is_ok and remedies and re.search(UNCOVERED, said):
             self.record.said += said + self.call(remedies[0])[1]
             is_ok, said = self.call(command)
@@ -117,7 +118,8 @@ class Project:
             return "compose up -d --build"
         self.must("git add -A")
         self.must(f"git commit -qm 'Version {version}'")
-        return f"git push https://{MASTER}/git/{name}.git main"
+        accepts = "-o yes " * (run.settings == "all")  # which must not end the other guards
+        return f"git push {accepts}https://{MASTER}/git/{name}.git main"
 
     # ---- the set-up ----
 
@@ -153,17 +155,17 @@ class Project:
         run = self.run
         if run.data == "protected":
             self.must("compose protect --yes")
-        if run.settings != "none":
+        if run.settings == "strict":
             self.type_in("compose strict on")
-        if run.settings == "all" or run.path == "undo":
+        if run.settings != "all" and run.path == "undo":
             self.type_in("compose save-data on")
-        if run.settings == "all":
-            self.type_in("compose probe on")
         if run.path == "auto" or (run.settings == "all" and run.source == "image"):
             rights = "--allow dcos:host:files" * (run.place == "absolute")
             self.type_in(f"compose auto-update on --after 0s --cron '0 3 29 2 *' {rights}")
 
     def set_up(self) -> None:
+        if self.run.settings != "all":  # which is the cluster's default
+            self.must(f"dcos safeguards off --project /{self.name}")
         self.prepare_data()
         if self.is_pushed:
             self.prepare_pushes()
@@ -194,7 +196,11 @@ class Project:
             time.sleep(WATCH_SECONDS - CALM_SECONDS)
 
     def by_up(self) -> None:
-        self.type_in(self.write(2, self.run.trouble))
+        began = time.time()
+        is_ok = self.type_in(self.write(2, self.run.trouble))
+        for words, since in ("from now on is lost", began), ("is new and starts empty", 0):
+            if is_ok and self.run.place == "late" and words in self.record.said:
+                self.record.given_up = since, time.time()
 
     by_push = by_up
 
@@ -213,13 +219,17 @@ class Project:
         self.say("\n".join(shown))
         self.record.said += "\n".join(shown)
 
-    def by_rollback(self) -> None:
-        """The user does not wait for the end of a release that is in trouble."""
+    def begin_update(self, is_patient: bool) -> Thread:
         update = background(self.type_in, self.write(2, self.run.trouble))
         wait_until(
             lambda: self.releases()[self.good :] or not update.is_alive(), COMMAND_SECONDS, 5
         )
-        update.join(None if self.run.trouble == "none" else 20)
+        update.join(None if is_patient else 20)
+        return update
+
+    def by_rollback(self) -> None:
+        """The user does not wait for the end of a release that is in trouble."""
+        update = self.begin_update(self.run.trouble == "none")
         self.record.rolled_back = time.time()
         self.type_in(f"compose rollback {self.good} --yes")
         update.join()
@@ -232,11 +242,13 @@ class Project:
         self.type_in("compose auto-update now")
 
     def by_undo(self) -> None:
+        """A version that hangs counts as starting for minutes, for which no user waits."""
         began = time.time()
-        self.by_up()
+        update = self.begin_update(self.run.trouble != "hangs")
         time.sleep(10)
         if self.type_in(f"compose rollback {self.good} --with-data --yes"):
             self.record.given_up = began, time.time()
+        update.join()
 
     def harm_data(self) -> None:
         if self.run.trouble != "none":

@@ -26,7 +26,7 @@ class Record:
     said: str = ""  # by all commands
     failures: list[str] = field(default_factory=list)  # of commands and releases
     passed: str = ""  # the report of a trial or proof that has passed
-    given_up: Span | None = None  # an undo or a restore was asked to lose the writes of this time
+    given_up: Span | None = None  # a command was asked to lose the writes of this time, or said so
     rolled_back: float | None = None  # when the user asked for that
     explained: str = ""
     stored: set[str] = field(default_factory=set)
@@ -72,7 +72,9 @@ def no_silent_outage(r: Record) -> Iterator[str]:
 
 
 def must_stop_update(run: Run, cause: str) -> bool:
-    """An automatic update has to raise an alert for data that no restore point holds."""
+    """A guard has to stop an update that loses a database, or whose restore point lacks data."""
+    if run.place == "late":
+        return "would start an empty database" in cause
     if (run.place, run.data) == ("layer", "sqlite"):
         return "an update would discard the database" in cause
     is_outside = run.place in ("named", "absolute", "shared", "catalogue")
@@ -88,7 +90,8 @@ def is_rebuilding(run: Run, code: str) -> bool:
 def no_false_alarm(r: Record) -> Iterator[str]:
     if r.run.trouble != "none":
         return
-    yield from (f for f in r.failures if r.run.place != "layer" or not must_stop_update(r.run, f))
+    may_refuse = r.run.place in ("layer", "late")
+    yield from (f for f in r.failures if not (may_refuse and must_stop_update(r.run, f)))
     yield from re.findall(r"Warning:.*\bweb\b.*(?:answer|fail|crash).*", r.said)
     seen = [(at, p) for at, problems in reversed(r.looks) for p in alarms(problems)]
     first = {p["code"]: (at, p) for at, p in seen if not must_stop_update(r.run, p["cause"])}

@@ -77,8 +77,8 @@ def compose_file(run: Run, name: str, version: int) -> str:
         database, directory = DATABASES[run.data]
         keeper = services["db"] = {**database, "restart": "always", "volumes": []}
         web["depends_on"] = ["db"]
-    if run.place in ("volume", "named", "shared"):
-        volumes["data"] = {} if run.place == "volume" else {"name": f"{name}-data"}
+    if run.place in ("volume", "named", "shared") or (run.place == "late" and version > 1):
+        volumes["data"] = {"name": f"{name}-data"} if run.place in ("named", "shared") else {}
         keeper["volumes"].append(f"data:{directory}")
     elif run.place in ("relative", "absolute"):
         source = "./data" if run.place == "relative" else f"{os.environ['WORK']}/srv/{name}"

@@ -71,7 +71,7 @@ step_database_dies() {
 	nothing_failed
 	start=$EPOCHSECONDS
 	server_cut "$dead"
-	alert_comes node-lost "$start"
+	loss_is_reported outage "$start"
 	give_up_newer_orders
 	not shop /orders
 	dcos backup restore --yes

@@ -136,6 +136,11 @@ alert_comes() { # CODE SINCE
 	time_is "alert $1" "$(seen pager "map(select(.message | test(\"$1\")))[0].end - $2 | round")" 90
 }
 
+# With the safeguards, a lost server makes one calm message, which tells trouble from an outage.
+loss_is_reported() { # trouble|outage SINCE
+	if [ -n "${SAFEGUARDS:-}" ]; then alert_comes "server-$1" "$2"; else alert_comes node-lost "$2"; fi
+}
+
 all_alerts_have_ended() {
 	command jq -nRc '[inputs | fromjson? | select(.who == "pager").message | fromjson.alerts[]] |
 		group_by(.kind, .object, .topic)[][-1] | select(.status != "resolved")' "$WORK/observers.log" | not grep .

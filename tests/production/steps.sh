@@ -249,7 +249,7 @@ step_power() {
 	eventually 30 web_runs_without "$host"
 	time_is 'tasks replaced' $((EPOCHSECONDS - start)) 90
 	time_is 'requests failed' "$(seen visitor "(map(select(.error).start) | max // $start) - $start | floor")" 5
-	alert_comes node-lost "$start"
+	loss_is_reported trouble "$start"
 	start=$EPOCHSECONDS
 	server "$host"
 	all_is_well

@@ -2,6 +2,9 @@
 # shellcheck shell=bash
 # What the team knows and types. It has a terminal on one of the servers, with the shop's files in /root/shop.
 OWN_SERVICES=(--acme-directory "https://$INTERNET:14000/dir" --acme-ca /root/pebble.pem --registry-mirror "http://$INTERNET:5000")
+# An agent would offer by the size of the real machine, since sysinfo(2) ignores the server's limit.
+[ -z "${SERVERS_MEMORY_MB:-}" ] ||
+	OWN_SERVICES+=(--role-flag "agent.resources=mem:$((SERVERS_MEMORY_MB < 2048 ? SERVERS_MEMORY_MB / 2 : SERVERS_MEMORY_MB - 1024))")
 
 servers() { sed 's/^203.0.113.1\(.\) .*/s\1/' "$WORK/hosts"; }
 others() { servers | grep -vx "$1"; }

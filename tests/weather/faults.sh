@@ -59,6 +59,12 @@ strike_power_cut() {
 	lasts machine server "$1"
 }
 
+reboot_all() {
+	local host
+	for host in $(machines); do on "$host" systemctl reboot || true; done # the shutdown may end the command itself
+}
+strike_all_reboot() { reboot_all; }
+
 strike_private_cut() {
 	unplug "$1" private
 	lasts 'machine network' plug "$1" private
@@ -93,6 +99,11 @@ strike_tunnel_blocked() {
 	drop_frames "oifname $(port_of "$1") udp dport 64000"
 }
 
+strike_large_packets() {
+	others "$1" >"$WORK/fault/other-ends"
+	drop_frames {i,o}"ifname $(port_of "$1") ip length gt 1400"
+}
+
 strike_private_down() {
 	machines >"$WORK/fault/other-ends"
 	drop_frames "iifname "{s1,s2,s3,s4}-private
@@ -121,6 +132,7 @@ thaw_all() {
 		[ ! -e "$SERVERS/$host.on" ] || thaw "$host"
 	done
 	nft flush ruleset bridge
+	! grep -qs ^end_leak "$WORK/fault/undo" || fault_end
 }
 
 strike_frozen() {
@@ -146,6 +158,13 @@ strike_new_address() {
 strike_disk_full() {
 	on "$1" sh -c 'fallocate -l 30G /var/full; cat /dev/zero >>/var/full; true'
 	lasts disk on "$1" rm /var/full
+}
+
+strike_no_bytes() { strike_disk_full "$1"; }
+
+strike_no_inodes() {
+	on "$1" sh -c "mkdir /var/files && cd /var/files && seq $SERVERS_INODES | xargs touch 2>/dev/null; true"
+	lasts disk on "$1" rm -r /var/files
 }
 
 reset_machine() {
@@ -214,7 +233,9 @@ strike_restore_nearby() {
 	local mode=()
 	[ $((DICE % 2)) = 0 ] || mode=(--rehearse)
 	rent "$SPARE"
-	on "$(target_backups)" tar -c -C "${STORE%/*}" "${STORE##*/}" --warning=no-file-changed --ignore-failed-read | on "$SPARE" tar -x || [ $? = 1 ]
+	# The store is in use. A WAL's head is copied first, so that it names no segment that the copy lacks.
+	on "$(target_backups)" sh -c "cd ${STORE%/*} && { find ${STORE##*/} -name head; echo ${STORE##*/}; } |
+		tar -c -T - --warning=no-file-changed --ignore-failed-read" | on "$SPARE" tar -x --skip-old-files || [ $? = 1 ]
 	put "$SPARE" "$WORK/passphrase"
 	on "$SPARE" timeout 300 dcos-node install server --restore /root/dcos --passphrase-file passphrase "${mode[@]}" "${OWN_SERVICES[@]}"
 	on "$SPARE" timeout 300 dcos backup restore --yes --store /root/dcos
@@ -230,6 +251,27 @@ signal_database() { # MACHINE SIGNAL; a backend may end meanwhile
 strike_database_hung() {
 	signal_database "$1" STOP
 	lasts machine signal_database "$1" CONT
+}
+
+# The kernel's processes are shared, so a leak uses up a lowered limit of the machine's containers.
+strike_no_processes() {
+	local group
+	group=$(find /sys/fs/cgroup -path "*/server-$1/dcos/pids.max" -printf %h -quit)
+	cp "$group/pids.max" "$WORK/fault/limit"
+	echo $(($(<"$group/pids.current") + 200)) >"$group/pids.max"
+	mkdir "$group/leak"
+	(
+		echo 0 >"$group/leak/cgroup.procs"
+		exec /usr/bin/python3 -c $'import os, time\nwhile True:\n try: os.fork() or os._exit(0)\n except OSError: time.sleep(0.01)'
+	) &
+	disown
+	lasts machine end_leak $! "$group"
+}
+
+end_leak() { # PID CGROUP
+	kill "$1"
+	cat "$WORK/fault/limit" >"$2/pids.max"
+	eventually 10 rmdir "$2/leak"
 }
 
 # Other apps reserve the memory of all machines but this one. Status may warn of that before the machine is lost.

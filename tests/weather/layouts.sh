@@ -67,6 +67,7 @@ lay_out() {
 	! has_failover || dcos volume create /shop/uploads --node $database
 	dcos compose up -d
 	dcos alert add "http://$INTERNET:9099/pager"
+	! has_failover || dcos alert add --calm --name calm "http://$INTERNET:9099/calm"
 	dcos backup schedule --store "$store:$STORE" --passphrase-file passphrase
 	type_in cat passphrase >"$WORK/passphrase"
 	if has_failover; then

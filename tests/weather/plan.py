@@ -4,7 +4,7 @@
 plan.py LAYOUT ROUND... prints them again, or says why one of them is impossible.
 A round is FAULT:TARGET:MOMENT:REPAIR. REPAIR says when a physical remedy takes effect: `late` is
 after the cluster has given the machine up, so that the operator has to do without it.
-With PROTECT=yes, a seed has three servers and two rounds, and further faults.
+With PROTECT=yes, a seed has three servers and two rounds, and thirteen seeds have the further faults too.
 """
 
 import os
@@ -34,9 +34,7 @@ TARGETS = ["leader", "follower", "database", "backups", "terminal"]
 MOMENTS = ["idle", "release", "backup", "move", "drain", "upgrade"]
 REPAIRS = ["soon", "late"]
 ROUNDS = 4
-# No seed deals these, so that the seeds keep their rounds.
-NAMED_FAULTS = ["tunnel-blocked"]
-NAMED_TARGETS = ["standby"]
+SHORTAGES = ["no-bytes", "no-inodes", "no-processes"]
 GROUP = LAYOUTS
 if os.environ.get("PROTECT") == "yes":
     FAULTS += [
@@ -47,13 +45,18 @@ if os.environ.get("PROTECT") == "yes":
         ["packet-loss"],
         ["private-down"],
         ["no-room"],
+        *([shortage] for shortage in SHORTAGES),
+        ["tunnel-blocked"],
+        ["large-packets"],
+        ["all-reboot"],
     ]
+    TARGETS.append("standby")
     ROUNDS = 2
-    GROUP = ["three", "three-public", "three", "three-agent", "three"] * 2
+    GROUP = ["three", "three-public", "three", "three-agent"] * 3 + ["three"]
 
 
 def objection(layout, fault, target, moment, repair):
-    tables = LAYOUTS, sum(FAULTS, NAMED_FAULTS), TARGETS + NAMED_TARGETS, MOMENTS, REPAIRS
+    tables = LAYOUTS, sum(FAULTS, []), TARGETS, MOMENTS, REPAIRS
     for value, table in zip((layout, fault, target, moment, repair), tables, strict=True):
         if value not in table:
             return f"'{value}' is none of {', '.join(table)}"
@@ -65,6 +68,8 @@ def objection(layout, fault, target, moment, repair):
         return "there is no command to interrupt"
     if fault in ("database-hung", "no-room") and target != "database":
         return "that fault needs the target database"
+    if fault in SHORTAGES and target not in ("database", "standby"):
+        return "that fault needs the target database or standby"
     if fault == "frozen" and repair == "soon":
         return "a machine is frozen for minutes, so its repair is late"
     return None
@@ -78,6 +83,7 @@ def deal(seed):
     """Deals all faults to the layouts of the seed's group, and fills each hand at random."""
     group, place = divmod(seed - 1, len(GROUP))
     dice = random.Random(group)
+    starved = ["database", "standby"][group % 2]
     hands = [(layout, []) for layout in GROUP]
     faults = [variants for _ in range(3) for variants in dice.sample(FAULTS, len(FAULTS))]
     for variants in faults:
@@ -85,7 +91,7 @@ def deal(seed):
             choices = [
                 (fault, target, moment, repair)
                 for fault in variants
-                for target in TARGETS
+                for target in ([starved] if fault in SHORTAGES else TARGETS)
                 for moment in MOMENTS
                 for repair in REPAIRS
                 if not objection(layout, fault, target, moment, repair)

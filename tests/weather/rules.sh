@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# The eight rules of the weather. The last three are applied by operator.sh as it works.
+# The nine rules of the weather. The last three are applied by operator.sh as it works.
 #
 #   one truth               no acknowledged order is missing or doubled, beyond what a remedy announced
 #   open means serving      no server stays open, or ready, while it cannot serve and another one can
 #   success lasts           the effect of a command that returned 0 is there, also after a reboot
 #   nobody waits            no connection stays open to an instance that was given up
 #   no silent outage        after visitors have failed for a minute, status is not clean, and `explain` lists that time
+#   calm means calm         after a power cut that healed, a calm receiver got no critical message, and at most two others
 #   "No problems" is true   without a problem the site works, backups work, and the layout survives what the manual says
 #   remedies work           a printed command succeeds and ends its problem
 #   it heals                after the fault and its remedies, no problem and no alert remains
@@ -61,7 +62,7 @@ stored_orders_are_true() {
 	eventually 10 shop /uploads | verdict uploads_are_kept 0
 }
 
-# A database that its standby cannot reach goes on alone, and serves only the instances beside it.
+# A database stays beside a service that runs only there, and then serves only the instances on its server.
 database_is_isolated() { [[ $1 = tunnel-blocked && $(target_database) = "$(<"$WORK/fault/machine")" ]]; } # FAULT
 
 # The protected shop serves in spite of one fault, unless planned work has taken a second server out.
@@ -69,7 +70,7 @@ database_is_isolated() { [[ $1 = tunnel-blocked && $(target_database) = "$(<"$WO
 needs_no_operator() { # FAULT MOMENT
 	[ "$1" != tunnel-blocked ] || must 'somebody is told' eventually 15 slowly pager_has tunnel-blocked
 	if [ "$1" = private-down ]; then
-		must 'somebody is told' eventually 15 slowly pager_has no-majority
+		must 'somebody is told' eventually 25 slowly pager_has no-majority # problems.md: after 140 s
 	elif [[ $2 =~ ^(idle|release|backup)$ && ! -e $WORK/fault/warned ]] && ! database_is_isolated "$1"; then
 		must 'nobody types a command' eventually 10 slowly verdict some_serve "$EPOCHREALTIME"
 	fi
@@ -82,13 +83,15 @@ names_dead_address() {
 
 outages_are_explained() { dcos compose explain --since "$((EPOCHSECONDS - ${1%.*} + 60))s" | verdict outages_are_explained "$1"; } # SINCE
 
-count_messages() { # SINCE
-	seen pager "map(select(.end > $1).message | fromjson.alerts | map(select(.status == \"firing\")) | select(length > 0)) |
-		\"\(length) messages, \(map(select(any(.severity == \"critical\"))) | length) of them critical\""
+messages() { # RECEIVER SINCE: those that begin something
+	seen "$1" "map(select(.end > $2).message | fromjson.alerts | map(select(.status == \"firing\")) | select(length > 0))"
 }
+count_messages() { messages "$@" | jq -r '"\(length) messages (\(map(select(any(.severity == "critical"))) | length) critical)"'; }
+was_calm() { messages calm "$1" | jq -e '., (length <= 2 and all(.[][]; .severity != "critical"))'; } # SINCE
 
-judge() { # SINCE FAULT
-	remark "the pager got $(count_messages "$1")"
+judge() { # SINCE FAULT MOMENT
+	remark "the pager got $(count_messages pager "$1")$(! has_failover || echo ", the calm receiver $(count_messages calm "$1")")"
+	! has_failover || [[ $2:$3 != power-cut:@(idle|release) ]] || must 'calm means calm' was_calm "$1"
 	must 'no silent outage' verdict outages_are_reported "$1"
 	# These faults take the history along, or keep the visitors from reaching anything that could count them.
 	[[ $2 =~ ^(disk-|public-cut|new-address|dead-log|setting-) ]] || must 'no silent outage' eventually 10 slowly outages_are_explained "$1"
@@ -156,10 +159,10 @@ one_more_cut() {
 }
 
 finale() {
-	local since=$EPOCHREALTIME host
+	local since=$EPOCHREALTIME
 	back_up
 	[ "$LAYOUT" = one ] || { [ "$LAYOUT" = two ] && database_is_on s2; } || one_more_cut
-	for host in $(machines); do on "$host" systemctl reboot || true; done # the shutdown may end the command itself
+	reboot_all
 	look_on "$HOLD_SECONDS"
 	operate
 	# shellcheck disable=SC2046

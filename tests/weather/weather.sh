@@ -10,7 +10,7 @@
 # A round begins a command (moments.sh), strikes a machine (faults.sh), lets the operator work (operator.sh), and
 # applies the rules (rules.sh). After a failed round the layout is installed anew, and its logs stay in $WORK/failed-N.
 # alone: it boots up to five machines
-export SERVERS_HAVE_LOOPS=1
+export SERVERS_HAVE_LOOPS=1 SERVERS_INODES=100000
 . tests/lib/e2e.sh
 . tests/lib/servers.sh
 . tests/production/outside.sh
@@ -38,7 +38,7 @@ play() { # FAULT TARGET MOMENT REPAIR
 	operate
 	moment_finish "$3"
 	operate
-	judge "$since" "$1"
+	judge "$since" "$1" "$3"
 }
 
 weather_case() { # NAME COMMAND...
