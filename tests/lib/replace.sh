@@ -9,6 +9,8 @@
 
 role_pid() { pgrep -f "^[^ ]*dcos-node $2 .*--node[= ]$1( |\$)"; }
 role_is() { [ "$(role_pid "$1" "$2")" = "$3" ]; }
+# A process that exits loses its command line first, and its ports and locks last.
+has_exited() { [ -z "$(ps -Lo state= -p "$1" | tr -d 'Z\n')" ]; }
 
 # The supervisor of `up` would start its own executable again, so it is paused. The new process
 # gets the old one's namespaces, cgroups, command line and environment.
@@ -27,11 +29,12 @@ replace_role() {
 			enter+=("--${kind#*:}=/proc/self/fd/$fd")
 		done
 		kill "-${4:-KILL}" "$old"
+		eventually 10 has_exited "$old"
 		eventually 10 not role_pid "$1" "$2"
 		exec nsenter "${enter[@]}" env -i "${environment[@]}" "$3" "${arguments[@]:1}"
 	) >>"$WORK/$1-$2.log" 2>&1 &
 	echo $! >"$WORK/$1-$2.replacement"
-	eventually 10 role_is "$1" "$2" $!
+	eventually 10 role_is "$1" "$2" $! || { tail -n 3 "$WORK/$1-$2.log" && false; }
 }
 
 replace_end() {
