@@ -8,10 +8,12 @@
 #include "net/base/file.h"
 #include "net/base/format.h"
 #include "net/base/parse.h"
+#include "roles/cli/client_int.h"
 #include "roles/terminal/goes_on.h"
 
 #define LOOK_MIN_US (20 * MSEC)
 #define LOOK_MAX_US (500 * MSEC)
+#define LIFELINE_US (5 * SEC) /* for the start of its response */
 
 int cli_volumes_size(const char *text, int64_t *out_mb, struct err *e)
 {
@@ -120,6 +122,62 @@ static int transfer(struct cli *c, const volume_Operation *o, const char *operat
 	return rc;
 }
 
+/*
+ * A request that stays open during an export or import. However this process ends, the kernel closes
+ * it, and the leader frees the volume. Without it, as with an older leader, that takes five minutes.
+ */
+struct lifeline {
+	struct loop *loop;
+	struct client_head head;
+	struct http_call *call; /* NULL: it has ended */
+	bool is_awaited;
+};
+
+static void lifeline_wake(struct lifeline *p)
+{
+	if (p->is_awaited)
+		loop_stop(p->loop);
+	p->is_awaited = false;
+}
+
+static void lifeline_on_body(struct http_call *call, struct str piece UNUSED)
+{
+	lifeline_wake(http_call_arg(call));
+}
+
+static void lifeline_on_done(struct http_call *call, const struct http_answer *a UNUSED,
+			     const struct err *e UNUSED)
+{
+	struct lifeline *p = http_call_arg(call);
+	p->call = NULL;
+	lifeline_wake(p);
+}
+
+static void lifeline_open(struct cli *c, const char *operation_path, struct lifeline *p)
+{
+	static const struct http_call_events events = { .body = lifeline_on_body,
+							.done = lifeline_on_done };
+	AUTO_FREE char *path = xasprintf("%s?lifeline=true", operation_path);
+	if (client_head_fill(c, path, NULL, 0, &p->head, &(struct err){ 0 }) != 0)
+		return;
+	const struct http_call_spec spec = { .method = GET,
+					     .url = p->head.url,
+					     .headers = p->head.lines,
+					     .timeout_us = LIFELINE_US,
+					     .streaming = true };
+	p->loop = c->loop;
+	p->is_awaited = true;
+	p->call = http_call_start(c->loop, &spec, &events, p);
+	while (p->is_awaited && !c->interrupted)
+		loop_run(c->loop);
+}
+
+static void lifeline_close(struct lifeline *p)
+{
+	http_call_cancel(p->call);
+	client_head_fini(&p->head);
+}
+
 /* ---- operations ---- */
 
 static void print_new_lines(const struct cli *c, yyjson_val *progress, size_t *printed, FILE *to)
@@ -156,6 +214,10 @@ static void note_operation(const volume_Operation *o, const char *id)
 		goes_on_note("the restore continues; cancel it with `dcos volume cancel %s`. A "
 			     "restore that still waits for other work gives up after 30 s",
 			     id);
+	else if (o->type == volume_Operation_Type_EXPORT || o->type == volume_Operation_Type_IMPORT)
+		goes_on_note("the %s continues; cancel it with `dcos volume cancel %s`. Unless "
+			     "the whole archive was sent, it gives up after 30 s",
+			     name, id);
 	else
 		goes_on_note("the %s continues; cancel it with `dcos volume cancel %s`", name, id);
 }
@@ -166,7 +228,10 @@ static int follow(struct cli *c, const volume_Operation *o, int fd, struct answe
 		client_path(VOLUMES_PATH "/operations", json_str(answer_json(a), "id", ""), "");
 	FILE *to = fd == STDOUT_FILENO || c->flags.json ? stderr : stdout;
 	size_t printed = 0;
+	__attribute__((cleanup(lifeline_close))) struct lifeline lifeline = { 0 };
 	note_operation(o, json_str(answer_json(a), "id", ""));
+	if (fd >= 0)
+		lifeline_open(c, path, &lifeline);
 	for (int64_t pause_us = LOOK_MIN_US; !json_bool(answer_json(a), "done", true);
 	     pause_us += LOOK_MIN_US) {
 		if (c->interrupted) { /* an earlier wait of this command has taken SIGINT over */

@@ -89,6 +89,71 @@ test_a_waiting_restore_ends_with_its_command() {
 	inside web busybox rm /data/bulk /data/later
 }
 
+exports_are() { work "map(select(.kind == \"sends\")) | length == $1"; }
+
+# The slow clients have been silent for longer than the killed one when that loses its claim.
+test_a_killed_export_ends_and_slow_ones_go_on() {
+	cd "$WORK/shop"
+	inside web sh -c 'busybox head -c 3000000 /dev/urandom >/data/bulk'
+	mkfifo slow killed
+	export DCOS_URL=https://192.168.65.90 CURL_FLAGS="--cacert $WORK/ca.crt -H @$WORK/login"
+	echo "Authorization: token=$(dcos config show core.dcos_acs_token)" >"$WORK/login"
+	expect 202 POST /dcos/v1/volumes/operations '{"type": "EXPORT", "volume": "/shop/data"}'
+	operation=/dcos/v1/volumes/operations/$(jq -er .id "$WORK/body")
+	has_data() { expect 200 GET "$operation" && json .transfers; }
+	take_piece() { expect 200 POST "$operation/data" && cat "$WORK/body" >>plain.tar; }
+	eventually 10 has_data
+	take_piece
+	dcos volume export /shop/data - >slow &
+	exporting=$!
+	exec {slow}<slow
+	dd bs=1 count=1 <&"$slow" >slow.tar
+	dcos volume export /shop/data - >killed &
+	exec {killed}<killed
+	head -c 1 <&"$killed" | wc -c | grep -x 1
+	exports_are 3
+	kill -KILL $!
+	eventually 20 exports_are 2
+	cat <&"$slow" >>slow.tar
+	wait $exporting
+	while take_piece && [ -s "$WORK/body" ]; do :; done
+	for archive in slow.tar plain.tar; do tar -xOf $archive ./bulk | cmp - "$(files_of /shop/data)/bulk"; done
+	eventually 10 is_at_rest
+	inside web busybox rm /data/bulk
+}
+
+test_an_interrupted_import_ends_and_replaces_nothing() {
+	cd "$WORK/shop"
+	mkfifo archive
+	env --default-signal=INT dcos volume import --yes /shop/data - <archive 2>"$WORK/said" &
+	exec {archive}>archive
+	tar -cC "$WORK" data.tar >&"$archive"
+	head -c 1000000 /dev/zero >&"$archive" # more than a pipe holds
+	is_running replaces
+	kill -INT $!
+	not wait $!
+	eventually 20 is_at_rest
+	said 'gives up'
+	serves '3 first old'
+}
+
+test_a_waiting_export_ends_with_its_command() {
+	cd "$WORK/shop"
+	pause_copiers
+	VERSION=5 dcos compose up -d --save-data &
+	saving=$!
+	eventually 20 is_running deploys
+	dcos volume export /shop/data waiting.tar >export.log &
+	eventually 20 grep 'Waiting for' export.log
+	kill -KILL $!
+	eventually 20 work 'all(.state != "waiting")'
+	is_running deploys
+	resume_copiers
+	wait $saving
+	VERSION=3 up
+	eventually 10 is_at_rest
+}
+
 test_a_move_waits_for_the_dump_but_a_rollback_does_not() {
 	cd "$WORK/shop"
 	echo 'services: {web: {labels: {DCOS_DUMP: ": >/tmp/dumps; until test -e /tmp/go; do sleep 1; done; echo rows"}}}' >dump.yaml

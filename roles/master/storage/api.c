@@ -246,13 +246,34 @@ static struct storage_op *find_own(struct http_req *r, void (*handler)(struct ht
 	return NULL;
 }
 
+static void lifeline_on_gone(struct http_req *r)
+{
+	struct storage_op *op = r->user;
+	op->lifeline = NULL;
+	op->left_us = loop_now_us(r->loop);
+}
+
+/* Between two pieces, nothing else tells a dead client from one whose pipe is slow. */
+static void hold_lifeline(struct storage_op *op, struct http_req *r)
+{
+	op->lifeline = r;
+	op->left_us = 0;
+	r->user = op;
+	http_stream_start(r, 200, "text/plain", -1);
+	r->gone = lifeline_on_gone;
+	(void)http_stream_write(r, "\n", 1);
+}
+
 static void get_operation(struct http_req *r)
 {
 	struct storage_op *op = find_own(r, get_operation);
 	if (!op)
 		return;
 	op->followed_us = loop_now_us(r->loop);
-	reply(r, 200, &volume_Progress_json, &op->progress);
+	if (http_query_bool(r, "lifeline", false) && !op->lifeline && !op->progress.done)
+		hold_lifeline(op, r);
+	else
+		reply(r, 200, &volume_Progress_json, &op->progress);
 }
 
 static void delete_operation(struct http_req *r)
@@ -283,6 +304,7 @@ static void post_data(struct http_req *r)
 						      : "the operation expects no data now");
 		return;
 	}
+	op->followed_us = loop_now_us(r->loop);
 	op->client = r;
 	r->user = op;
 	r->gone = data_on_gone;

@@ -15,7 +15,6 @@
 #include "roles/mesos/logged.h"
 
 #define UNREADY_US      (30 * SEC)
-#define ABANDONED_US    (30 * SEC)
 #define BACKUP_WAITS_US HOUR /* then it saves the other projects */
 
 /* clang-format off */
@@ -320,7 +319,7 @@ static int end_abandoned(const char *title, const char *object, struct err *e)
 {
 	return err_set(e, E_CONFLICT,
 		       "its command has ended while it waited for %s of %s, so nothing was "
-		       "replaced; repeat the command",
+		       "changed; repeat the command",
 		       title, object);
 }
 

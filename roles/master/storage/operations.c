@@ -19,6 +19,7 @@
 #include "store/features.h"
 
 #define ASK_US        (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
+#define IN_FLIGHT_US  (5 * SEC)   /* for the last request of a client that has died */
 #define HISTORY_LEVEL 7           /* an older release would thin the repository to `keep` */
 
 static void storage_on_wake(struct loop_defer *d)
@@ -98,6 +99,23 @@ void storage_op_transfer(struct storage_op *op)
 	storage_op_answer(op, &answer, &(struct err){ 0 });
 }
 
+/* A proxy may have broken the lifeline off. Then the client goes on asking. */
+static bool has_left(const struct storage_op *op)
+{
+	const int64_t now_us = loop_now_us(op->storage->master->node.loop);
+	return op->left_us != 0 && op->followed_us < op->left_us + IN_FLIGHT_US &&
+	       now_us - op->followed_us > ABANDONED_US;
+}
+
+void storage_op_check_client(struct storage_op *op)
+{
+	static const struct err left = { E_CLOSED, "the client has left" };
+	if (op->lifeline) /* proxies close a silent response */
+		(void)http_stream_write(op->lifeline, "\n", 1);
+	else if (op->req && op->call.verb == volume_Call_Verb_TRANSFER && has_left(op))
+		storage_op_answer(op, NULL, &left);
+}
+
 /* Returns whether there were any. */
 static bool remove_own(struct map *owners, const struct storage_op *op)
 {
@@ -152,6 +170,10 @@ void storage_op_end(struct storage_op *op, const char *error)
 	if (op->client) {
 		op->client->gone = NULL;
 		http_reply_message(MOVE(op->client), 409, "%s", error ? error : ended.text);
+	}
+	if (op->lifeline) {
+		op->lifeline->gone = NULL;
+		http_stream_end(MOVE(op->lifeline));
 	}
 	storage_op_unlock(op);
 }

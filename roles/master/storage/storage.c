@@ -102,6 +102,7 @@ static void storage_on_tick(struct loop_timer *t)
 	struct loop *l = s->master->node.loop;
 	map_each(&s->operations, row) {
 		struct storage_op *op = row->value;
+		storage_op_check_client(op);
 		if (op->progress.done && op->proposing == 0 &&
 		    loop_now_us(l) - op->ended_us > OUTCOME_KEPT_US)
 			storage_op_free(op);

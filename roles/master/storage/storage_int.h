@@ -33,6 +33,8 @@
 #include "roles/mesos/standing.h"
 #include "roles/node/identity/node_token.h"
 
+#define ABANDONED_US (30 * SEC) /* without a request, for a client that seems to have left */
+
 struct storage {
 	struct master *master;
 	storage_release_fn *running_release;
@@ -123,7 +125,7 @@ struct storage_op {
 
 	const char *inherited;     /* the `work` of the release whose step it is, or NULL */
 	struct volume_use *unread; /* what it has announced; in the arena */
-	int64_t followed_us;       /* when a client last asked for its progress; 0: never */
+	int64_t followed_us;       /* when a client last asked for progress or a piece; 0: never */
 	bool has_claimed;          /* a project, at some time */
 	bool only_sends;           /* the snapshots of the volumes that it has locked */
 
@@ -143,6 +145,9 @@ struct storage_op {
 	int proposing;
 	struct err proposal_err;
 	struct http_req *client; /* waits for the job's TRANSFER */
+
+	struct http_req *lifeline; /* a response that stays open while the client's process lives */
+	int64_t left_us;           /* when that was broken off; 0: it was not */
 };
 
 /* ---- inventory.c ---- */
@@ -174,6 +179,8 @@ int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *
 bool storage_op_is_keeper(const volume_Operation *o);
 /* Exchanges data if both the job and the client are waiting. */
 void storage_op_transfer(struct storage_op *op);
+/* Call every few seconds. Fails the TRANSFER of a job whose client has left. */
+void storage_op_check_client(struct storage_op *op);
 void storage_op_resume(struct storage_op *op);
 void storage_op_unlock(struct storage_op *op);
 /* error NULL: it has succeeded. The first outcome counts. */
