@@ -10,7 +10,7 @@ exec </dev/null
 e2e_cluster=1
 export GIT_CEILING_DIRECTORIES=$WORK
 
-# After `pause`, the next base backup waits for `go_on`.
+# After `pause`, the next base backup waits for `go_on`. All fail while /tmp/fail exists.
 push_pausing_postgres() {
 	copy_postgres
 	install /dev/stdin "$WORK/postgres-image/usr/local/bin/pg_basebackup" <<-END
@@ -18,6 +18,10 @@ push_pausing_postgres() {
 		if [ "\$1" = --no-password ] && [ -e /tmp/pause ] && [ ! -e /tmp/paused ]; then
 			touch /tmp/paused
 			while [ -e /tmp/pause ]; do sleep 1; done
+		fi
+		if [ "\$1" = --no-password ] && [ -e /tmp/fail ]; then
+			echo 'told to fail' >&2
+			exit 1
 		fi
 		exec $POSTGRES_PREFIX/bin/pg_basebackup "\$@"
 	END
@@ -42,6 +46,8 @@ pause_a_base_backup() {
 }
 edit() { date +%N >conf/version; }
 point_is_by_wal() { expect 200 GET /dcos/v1/compose/projects/shop && json ".releases[-1].point.logged == $1"; }
+log_says() { dcos volume show --json /shop/rows | jq -r '.[].replicas[]? | select(.kind == "LOG").why' | grep "$1"; }
+last_error() { expect 200 GET /dcos/v1/backups && jq -r '.status.error // "none"' "$WORK/body" | tee -a /dev/stderr | grep "$1"; }
 has_standby() { dcos volume show --json /shop/rows | jq -e 'any(.[].replicas[]?; .kind == "STANDBY")'; }
 
 test_a_long_stop_during_the_first_base_backup_leaves_the_wal_saved() {
@@ -88,6 +94,67 @@ test_a_restore_from_the_trash_waits() {
 	go_on
 	wait $!
 	volume /shop/former READY id
+}
+
+test_a_resize_waits() {
+	pause_a_base_backup
+	dcos volume resize /shop/rows 900 >"$WORK/said" 2>&1 &
+	eventually 10 said 'Waiting for another.*dcos volume cancel'
+	not said 'now has'
+	go_on
+	wait $!
+	volume /shop/rows READY size_mb | grep -x 900
+}
+
+# A new store needs a new base backup. The export keeps its lock until its archive is read.
+test_a_base_backup_yields_to_an_export_and_is_made_later() {
+	in_shop
+	mkfifo archive
+	dcos volume export /shop/rows - >archive &
+	exec {archive}<archive
+	head -c 1 <&"$archive" | wc -c | grep -x 1
+	dcos backup schedule --store "a1:$WORK/yielding"
+	eventually 30 log_says 'another operation (EXPORT)'
+	last_error '^none$'
+	cat <&"$archive" >/dev/null
+	wait $!
+	eventually 60 copy_is LOG FOLLOWING
+	last_error '^none$'
+	eventually 10 eval 'dcos backup list --json | jq -e "length == 1 and all(.lacking | length == 0)"'
+}
+
+test_a_good_base_backup_ends_the_alarm_of_a_failed_one() {
+	in_shop
+	inside db touch /tmp/fail
+	dcos backup schedule --store "a1:$WORK/failing"
+	eventually 30 last_error 'told to fail'
+	eventually 30 has_problem backup-failed
+	inside db rm /tmp/fail
+	eventually 60 copy_is LOG FOLLOWING
+	eventually 10 last_error '^none$'
+	eventually 10 not has_problem backup-failed
+}
+
+test_a_good_base_backup_leaves_the_alarm_of_a_first_whole_backup() {
+	in_shop
+	inside db touch /tmp/fail
+	refused 'told to fail' dcos backup create
+	inside db rm /tmp/fail
+	dcos backup restore --yes /shop/rows
+	eventually 60 copy_is LOG FOLLOWING
+	dcos backup verify # waits until the base backup has left the store
+	last_error 'but no base backup'
+	dcos backup create
+	last_error '^none$'
+}
+
+test_unprotect_during_a_base_backup_is_no_failure() {
+	pause_a_base_backup
+	dcos volume unprotect --yes /shop/rows
+	inside db rm /tmp/pause
+	dcos backup verify
+	last_error '^none$'
+	dcos volume protect --yes --no-standby /shop/rows
 }
 
 test_a_wal_without_a_base_backup_is_no_restore_point() {

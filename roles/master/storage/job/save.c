@@ -624,10 +624,11 @@ static int record(const struct saving *s, struct err *outcome)
 		status.tried_agent_id = s->shelf.node.agent_id;
 	/* A base backup says nothing about the failure of a whole backup. */
 	const bool is_of_base = !status.error || cstr_eq(status.error, status.base_error);
-	if (s->shelf.scheduled && is_base_only(s) && (is_of_base || status.good_us == 0)) {
+	if (s->shelf.scheduled && is_base_only(s) && is_of_base) {
 		status.error = status.base_error = outcome->code != 0 ? outcome->text : NULL;
 	} else if (s->shelf.scheduled && !is_base_only(s)) {
 		status.error = outcome->code != 0 ? outcome->text : NULL;
+		status.base_error = NULL; /* or the same words would pass for a base backup's */
 		status.good_us = outcome->code == 0 ? s->backup.unix_us : status.good_us;
 	}
 	return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
