@@ -50,7 +50,7 @@ overlap() {
 		eventually 10 work 'any(.state == "waiting")'
 	fi
 	[ "$twist" != logout ] || as_ann dcos auth logout
-	# An export would wait five minutes for its client.
+	# The export would wait 30 seconds for its client.
 	[ "$first-$twist" != export-logout ] || work '.[] | select(.user == "ann").cancel' | tail -1 | xargs sh -c
 	[ -z "${PAUSED:-}" ] || resume_copiers
 	touch go
