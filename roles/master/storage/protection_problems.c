@@ -28,7 +28,7 @@ static struct remedy takeover(struct problem_list *l, const volume_Volume *v, co
 	return (struct remedy){ .summary = summary, .steps = { { .run = run } }, .loses = loses };
 }
 
-/* PostgreSQL recovers all commits from its own files after a kill. */
+/* PostgreSQL recovers all commits from its own files after a kill, if it can write there. */
 static void offer_restart(struct problem_list *l, struct problem *p, const char *app)
 {
 	struct arena *a = &l->arena;
@@ -38,13 +38,14 @@ static void offer_restart(struct problem_list *l, struct problem *p, const char 
 	problems_offer(l, p, (struct remedy){ .summary = summary, .steps = { { .run = run } } });
 }
 
-static void add_undecided(struct problem_list *l, const volume_Volume *v, const protect_Replica *r,
-			  const volume_Volume *standby)
+static void add_undecided(struct storage *s, struct problem_list *l, const volume_Volume *v,
+			  const protect_Replica *r, const volume_Volume *standby)
 {
 	struct problem *p = problems_add(l, PROBLEM_TAKEOVER_NEEDED, v->name,
 					 "the database is down: %s", r->why ? r->why : "");
 	p->node = arena_strdup(&l->arena, v->node);
-	if (v->state == volume_Volume_State_READY && r->primary_silent && v->users_count > 0)
+	if (v->state == volume_Volume_State_READY && r->primary_silent && v->users_count > 0 &&
+	    !inventory_is_read_only(s, v))
 		offer_restart(l, p, v->users[0]);
 	if (v->state == volume_Volume_State_READY && !r->primary_silent)
 		problems_offer(l, p,
@@ -110,7 +111,7 @@ static void check_replica(struct storage *s, struct problem_list *l, const volum
 		problems_add(l, PROBLEM_TAKEOVER_LOSES, v->name, "each takeover loses %s",
 			     r->losses);
 	if (r->state == protect_Replica_State_UNDECIDED)
-		add_undecided(l, v, r, standby);
+		add_undecided(s, l, v, r, standby);
 	if (r->state == protect_Replica_State_UNDECIDED || r->state == protect_Replica_State_IDLE ||
 	    (follows && r->behind_us <= kinds[r->kind].behind_us))
 		return;
