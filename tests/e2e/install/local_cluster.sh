@@ -320,11 +320,11 @@ static_case 'virtual IPs end with the cluster, also when another process has a c
 '
 
 test_case 'down cleans up after a supervisor that was killed' '
-	eventually 30 pgrep -x sleep
+	eventually 30 pgrep -fx "sleep 100000"
 	pkill -9 -f "dcos-node up" || true
 	gone() { ! pgrep -f "dcos-node (master|dns)" >/dev/null; }
 	eventually 10 gone
-	pgrep -x sleep >/dev/null
+	pgrep -fx "sleep 100000"
 	dcos-node down --state-dir "$WORK/state"
 	not pgrep -x sleep
 	not grep -q "$WORK/state" /proc/self/mountinfo
