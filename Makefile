@@ -3,7 +3,7 @@
 # The whole build. `make` leaves one static executable, dist/dcos-node; `make help` lists the rest.
 # Everything made stands under build/ (B), the libraries under build/deps (D); nothing else is touched.
 
-VERSION = 0.6.0
+VERSION = 0.7.0
 
 # Debian packages: to build, to test, to analyse (make lint, san, fuzz-*).
 PACKAGES_build += gcc libc6-dev clang bpftool libbpf-dev linux-libc-dev protobuf-compiler python3-protobuf \

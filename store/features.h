@@ -7,7 +7,8 @@
  * The cluster's list is replicated, and each member copies it to FEATURES_FILE in its store's
  * directory. Features of one machine are listed in a file of that name in its state directory.
  *
- * Levels: 8d0dbe67 has 3, 86a8e349 has 4, 0.4.0 has 5, 0.5.0 has 6, and 0.6.0 has 7.
+ * Levels: 8d0dbe67 has 3, 86a8e349 has 4, 0.4.0 has 5, 0.5.0 has 6, 0.6.0 has 7,
+ * and 0.7.0 has 8.
  * To ask for the level
  *   of all masters          store_has_level
  *   of an agent             mesos_agent_level
@@ -17,7 +18,7 @@
 
 #include "store/state.h"
 
-#define FEATURE_LEVEL            7 /* of this build */
+#define FEATURE_LEVEL            8 /* of this build */
 #define FEATURE_LEVEL_UNNUMBERED 4 /* up to this level, agents and clusters do not state theirs */
 #define FEATURE_LEVEL_UNLISTED   3 /* releases up to this level keep no list */
 #define FEATURES_FILE            "features"
