@@ -351,13 +351,22 @@ static int start_process(struct copier_child *k, struct err *e)
 	return 0;
 }
 
+/* Those of keepers last, and the leader has only a few for each protected volume. */
+static size_t count_for_jobs(const struct agent *a)
+{
+	size_t count = 0;
+	map_each(&a->copiers, row)
+		count += !((const struct copier_child *)row->value)->work->of_keeper;
+	return count;
+}
+
 int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *req, struct err *e)
 {
 	struct agent *a = f->agent;
 	if (!ask->session || map_find_c(&a->copiers, ask->session) ||
 	    !volume_dir_is_valid(arena_printf(f->arena, VOLUME_DIR_INCOMING "%s", ask->session)))
 		return err_set(e, E_MALFORMED, "the session's id is invalid");
-	if (map_count(&a->copiers) >= LIMIT_VOLUME_COPIERS)
+	if (!ask->of_keeper && count_for_jobs(a) >= LIMIT_VOLUME_COPIERS)
 		return err_set(e, E_BUSY, "%d copies are in progress; try again later",
 			       LIMIT_VOLUME_COPIERS);
 	if (ask->verb > volume_Ask_Verb_LOOK &&

@@ -204,11 +204,40 @@ static void note_writers(struct storage_op *op, struct volume_list *all)
 	map_fini(&writers);
 }
 
+static bool is_returning(struct storage *s, const char *agent_id)
+{
+	struct agent_absence node;
+	return agent_id && !volume_index_report(&s->index, agent_id) &&
+	       mesos_volumes_absence(s->master->mesos, agent_id, &node) && !node.lost &&
+	       !node.gone && !node.from_backup;
+}
+
+/* To a new leader, the volumes and the store seem out of reach until their agents are back. */
+static bool awaits_agents(struct storage_op *op)
+{
+	struct storage *s = op->storage;
+	if (storage_op_is_urgent(op->operation))
+		return false;
+	if (!s->master->marathon->client.registered)
+		return true;
+	if (loop_now_us(s->master->node.loop) >= s->agents_back_us)
+		return false;
+	const volume_Schedule *schedule = inventory_schedule(s, &op->call_arena);
+	const struct volume_list all = inventory_list(s, &op->call_arena);
+	volume_each(&all, v)
+		if (is_returning(s, v->agent_id))
+			return true;
+	return schedule && is_returning(s, schedule->store_agent_id);
+}
+
 static int call_list(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	if (op->operation->type == volume_Operation_Type_RESTORE && check_arrived(op, e) != 0)
 		return e->code;
-	job_claims_ask_store(op, out);
+	if (awaits_agents(op))
+		job_claims_say_wait(op, "the servers to return to the master", out);
+	else
+		job_claims_ask_store(op, out);
 	if (out->waits)
 		return op->cancelled ? err_set(e, cancelled.code, "%s", cancelled.text) : 0;
 	struct volume_list all = inventory_list(op->storage, &op->call_arena);

@@ -14,6 +14,8 @@ struct volume_census {
 	struct storage *storage;
 	struct marathon *marathon;
 	struct arena *arena;
+	const char *only; /* the name of the volumes to list; NULL: all */
+	bool has_store;
 	struct volume_list list;
 	struct map listed; /* place_key of the copies that count */
 };
@@ -79,7 +81,9 @@ static void add_homes(struct volume_census *c)
 	struct map by_name = { .borrows = true };
 	map_each(&c->storage->index.homes, row) {
 		const volume_Home *home = row->value;
-		add_recorded(c, row->key, home->agent_id, home->dir)->size_mb = home->size_mb;
+		if (!c->only || cstr_eq(row->key, c->only))
+			add_recorded(c, row->key, home->agent_id, home->dir)->size_mb =
+				home->size_mb;
 	}
 	if (c->list.count == 0)
 		return;
@@ -99,7 +103,8 @@ static void add_homes(struct volume_census *c)
 static void add_reservation(struct volume_census *c, const struct reservation *rv)
 {
 	const struct app *app = app_find(c->marathon, rv->app_id);
-	if (!rv->proven || rv->given_up || !app || !app->spec)
+	if (!rv->proven || rv->given_up || !app || !app->spec ||
+	    (c->only && !cstr_starts(c->only, app->id)))
 		return;
 	for (size_t i = 0; i < app->spec->volume_count; i++) {
 		const struct persistent *p = &app->spec->volumes[i];
@@ -163,7 +168,7 @@ static void set_backup(struct volume_census *c, volume_Volume *v, const volume_S
 /* Call if the store has no complete backup. A restore does not look into the former store. */
 static void mark_former_backups(struct volume_census *c)
 {
-	const volume_Schedule *schedule = inventory_backups(c->storage, c->arena).schedule;
+	const volume_Schedule *schedule = inventory_schedule(c->storage, c->arena);
 	volume_Schedule former;
 	if (!schedule ||
 	    volume_index_read(&c->storage->index, FALLBACK_KEY_FORMER_STORE, c->arena,
@@ -202,14 +207,8 @@ static void add_backup_times(struct volume_census *c)
 
 struct protected_volume *inventory_protected(const struct storage *s, const char *id)
 {
-	struct protected_volume *found = map_find_c(&s->protected, id);
-	map_each(&s->protected, row) {
-		struct protected_volume *p = row->value;
-		for (size_t i = 0; !found && i < p->record->members_count; i++)
-			if (cstr_eq(p->record->members[i].id, id))
-				found = p;
-	}
-	return found;
+	struct protected_volume *own = map_find_c(&s->protected, id);
+	return own ? own : map_find_c(&s->protected_members, id);
 }
 
 /* A copy on a node that only a restored backup knows must not stand in the way of a restore. */
@@ -256,7 +255,7 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 	v->counts_twice =
 		!p->record->no_standby && !p->record->ending && (v->copy_id || awaits_node);
 	const bool has_log = !v->copy_id || cstr_eq(p->record->database, v->id);
-	const bool has_store = has_log && inventory_backups(s, c->arena).schedule != NULL;
+	const bool has_store = has_log && c->has_store;
 	v->protection = p->record->method;
 	v->history = has_log ? p->record->history : NULL;
 	v->replicas = arena_array(c->arena, protect_Replica, ARRAY_LEN(p->replicas));
@@ -283,6 +282,13 @@ static void add_protection(struct volume_census *c, volume_Volume *v)
 		if (is_standby && p->record->copy_agent)
 			hide_bygone_copy(s, p->record->copy_agent, shown);
 	}
+}
+
+static void add_protections(struct volume_census *c)
+{
+	c->has_store = inventory_schedule(c->storage, c->arena) != NULL;
+	volume_each(&c->list, v)
+		add_protection(c, v);
 }
 
 static void add_followers(struct volume_census *c, const volume_Volume *database)
@@ -321,11 +327,24 @@ struct volume_list inventory_list(struct storage *s, struct arena *a)
 	}
 	map_fini(&c.listed);
 	add_backup_times(&c);
-	volume_each(&c.list, v)
-		add_protection(&c, v);
+	add_protections(&c);
 	volume_each(&c.list, v)
 		if (v->protection == protect_Record_Method_POSTGRES)
 			add_followers(&c, v);
+	select_arrange(a, &c.list);
+	return c.list;
+}
+
+struct volume_list inventory_named(struct storage *s, struct arena *a, const char *name)
+{
+	struct volume_census c = {
+		.storage = s, .marathon = s->master->marathon, .arena = a, .only = name
+	};
+	add_homes(&c);
+	map_each(&c.marathon->reservations, row)
+		add_reservation(&c, row->value);
+	map_fini(&c.listed);
+	add_protections(&c);
 	select_arrange(a, &c.list);
 	return c.list;
 }
@@ -411,9 +430,21 @@ static int64_t find_due_us(struct storage *s, struct arena *a, const volume_Over
 	return has_new_store(s, a, o) ? MIN(next_us, now_us) : next_us;
 }
 
+volume_Schedule *inventory_schedule(struct storage *s, struct arena *a)
+{
+	volume_Schedule *schedule = arena_new(a, volume_Schedule);
+	if (volume_index_read(&s->index, VOLUME_KEY_SCHEDULE, a, volume_Schedule_fields, schedule,
+			      &(struct err){ 0 }) != 0)
+		return NULL;
+	schedule->sealed = NULL;
+	update_store_name(s, a, schedule);
+	schedule->paused |= schedule->recovered_us != quorum_recovered_us(s->master->quorum);
+	return schedule;
+}
+
 volume_Overview inventory_backups(struct storage *s, struct arena *a)
 {
-	volume_Overview o = { .schedule = arena_new(a, volume_Schedule),
+	volume_Overview o = { .schedule = inventory_schedule(s, a),
 			      .status = arena_new(a, volume_Status) };
 	struct cron cron;
 	struct err e = { 0 };
@@ -421,15 +452,8 @@ volume_Overview inventory_backups(struct storage *s, struct arena *a)
 			      &e) != 0)
 		*o.status = (volume_Status){ 0 };
 	o.status->volumes_count = 0;
-	if (volume_index_read(&s->index, VOLUME_KEY_SCHEDULE, a, volume_Schedule_fields, o.schedule,
-			      &e) != 0) {
-		o.schedule = NULL;
-		return o;
-	}
-	o.schedule->sealed = NULL;
-	update_store_name(s, a, o.schedule);
-	o.schedule->paused |= o.schedule->recovered_us != quorum_recovered_us(s->master->quorum);
-	if (!o.schedule->paused && cron_parse(str_of(o.schedule->cron), &cron, &e) == 0)
+	if (o.schedule && !o.schedule->paused &&
+	    cron_parse(str_of(o.schedule->cron), &cron, &e) == 0)
 		o.next_us = find_due_us(s, a, &o, &cron);
 	return o;
 }

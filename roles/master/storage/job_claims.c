@@ -390,6 +390,16 @@ int job_claims_announce(struct storage_op *op, volume_Answer *out, struct err *e
 	return 0;
 }
 
+/* The projects that the job has yet to read or dump. The keys are borrowed. */
+static struct map unread_projects(const struct storage_op *op)
+{
+	struct map projects = { .borrows = true };
+	for (struct volume_use *use = op->unread; use; use = use->next)
+		if (!use->is_read || use->has_dump)
+			(void)map_put_c(&projects, use->project, use);
+	return projects;
+}
+
 static const struct volume_use *find_unread(const struct storage_op *op, const char *project)
 {
 	const struct volume_use *use = op->unread;
@@ -422,21 +432,26 @@ void job_claims_snapshot(struct storage_op *op)
 {
 	const struct job_claim_rule *rule = &rules[op->operation->type];
 	op->only_sends = rule->title && rule->kind == CLAIM_READS;
+	struct map unread = unread_projects(op);
 	claim_each(board_of(op), c) {
-		if (!is_on_project(op, c) || c->kind != CLAIM_READS || find_unread(op, c->project))
+		if (!is_on_project(op, c) || c->kind != CLAIM_READS ||
+		    map_find_c(&unread, c->project))
 			continue;
 		warn_if_passed(op, c);
 		struct claim sends = *c;
 		sends.kind = CLAIM_SENDS;
 		board_put(board_of(op), &sends, c->state, now_of(op));
 	}
+	map_fini(&unread);
 }
 
 void job_claims_unlock(struct storage_op *op)
 {
+	struct map unread = unread_projects(op);
 	op->only_sends = false;
 	claim_each(board_of(op), c)
 		if (op->progress.done ? c->owner == op
-				      : is_on_project(op, c) && !find_unread(op, c->project))
+				      : is_on_project(op, c) && !map_find_c(&unread, c->project))
 			end_claim(op, c);
+	map_fini(&unread);
 }

@@ -78,6 +78,7 @@ int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *
 	if (!agent || !ask)
 		return err_set(e, E_CLOSED, "it is not connected; see `dcos status`");
 	ask->job = op->progress.id;
+	ask->of_keeper = storage_op_is_keeper(op->operation);
 	if (pb_write(volume_Ask_fields, ask, &bytes, e) != 0)
 		return e->code;
 	(void)map_put_c(&op->agents, agent_id, op);
@@ -244,6 +245,13 @@ bool storage_op_is_keeper(const volume_Operation *o)
 	       o->type == volume_Operation_Type_KEEP_FOLLOWERS;
 }
 
+bool storage_op_is_urgent(const volume_Operation *o)
+{
+	return storage_op_is_keeper(o) || o->type == volume_Operation_Type_TAKEOVER ||
+	       o->type == volume_Operation_Type_CANCEL ||
+	       o->type == volume_Operation_Type_BACKUP_CANCEL;
+}
+
 static int check_room(const struct storage *s, const volume_Operation *next, struct err *e)
 {
 	size_t running = 0, queued = 0;
@@ -260,9 +268,7 @@ static int check_room(const struct storage *s, const volume_Operation *next, str
 		return err_set(e, E_CONFLICT,
 			       "a backup is being made or verified; try again when it is done");
 	if (running >= LIMIT_VOLUME_JOBS && !job_claims_need_store(next) &&
-	    next->type != volume_Operation_Type_TAKEOVER &&
-	    next->type != volume_Operation_Type_CANCEL && !storage_op_is_keeper(next) &&
-	    next->type != volume_Operation_Type_BACKUP_CANCEL)
+	    !storage_op_is_urgent(next))
 		return err_set(e, E_CONFLICT,
 			       "%zu operations on volumes are in progress; try again later",
 			       running);
@@ -272,7 +278,8 @@ static int check_room(const struct storage *s, const volume_Operation *next, str
 int storage_op_start_step(struct storage *s, const volume_Operation *operation, const char *uid,
 			  const struct claim *claim, struct storage_op **out, struct err *e)
 {
-	if (!s->index.loaded || !s->master->marathon->client.registered)
+	if (!s->index.loaded ||
+	    (storage_op_is_urgent(operation) && !s->master->marathon->client.registered))
 		return err_set(e, E_BUSY,
 			       "the leading master is still starting; try again in a moment");
 	if (check_rehearsal(s, operation, e) != 0 || (!claim && check_room(s, operation, e) != 0))

@@ -36,6 +36,7 @@ static void protected_free(struct protected_volume *p)
 		free(p->replicas[i].losses);
 	}
 	free(p->permitted_task);
+	free(p->keeper_saw);
 	map_fini(&p->followers);
 	lessor_forget(p);
 	arena_fini(&p->arena);
@@ -100,6 +101,7 @@ static bool load_record(void *storage, struct str key, struct str row)
 	arena_reset(&p->arena);
 	p->record = PB_DUP(&p->arena, protect_Record, &record, &e);
 	p->revision = item.revision;
+	p->keeper_rests = false;
 	lessor_forget(p);
 	if (record.failover)
 		lessor_start(s);
@@ -174,8 +176,11 @@ static void publish(struct storage *s)
 	map_clear(&x->automatic);
 	map_clear(&x->primaries);
 	map_clear(&x->standbys);
+	map_clear(&s->protected_members);
 	map_each(&s->protected, row) {
 		struct protected_volume *p = row->value;
+		for (size_t i = 0; i < p->record->members_count; i++)
+			(void)map_put_c(&s->protected_members, p->record->members[i].id, p);
 		if (p->was_held_back && !is_held_back(p))
 			storage_wake_soon(s);
 		p->was_held_back = is_held_back(p);
@@ -216,6 +221,18 @@ bool protection_refresh(struct storage *s)
 	if (map_count(&s->protected) > 0 && !loop_timer_active(&s->protected_look))
 		loop_timer_start(s->master->node.loop, &s->protected_look, 0, protection_on_look);
 	return complete;
+}
+
+/* Cheaper than a refresh, which each of hundreds of keepers would otherwise cause every second. */
+static bool is_current(struct storage *s, const struct protected_volume *p)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_TXN struct kv_txn *txn = NULL;
+	keyval_Item item;
+	return store_read(s->master->store, &txn, NULL) == 0 &&
+	       table_get(txn, &a, arena_printf(&a, VOLUME_KEY_PROTECTED "%s", p->record->id), &item,
+			 &(struct err){ 0 }) == 0 &&
+	       item.revision == p->revision;
 }
 
 /* ---- keepers ---- */
@@ -283,13 +300,15 @@ static void protection_on_look(struct loop_timer *t)
 	struct storage *s = container_of(t, struct storage, protected_look);
 	loop_timer_start(t->loop, t, LOOK_US, protection_on_look);
 	(void)protection_refresh(s);
-	const bool has_store = inventory_backups(s, &a).schedule != NULL;
+	const bool has_store = inventory_schedule(s, &a) != NULL;
 	bool all_run = true;
 	map_each(&s->protected, row) {
 		struct protected_volume *p = row->value;
 		follow_firsts(s, p, has_store);
-		all_run &= keep_running(s, p, protect_Replica_Kind_STANDBY);
-		if (needs_log_keeper(p->record, has_store))
+		const bool keeps_log = needs_log_keeper(p->record, has_store);
+		if (!p->keeper_rests || !keeps_log)
+			all_run &= keep_running(s, p, protect_Replica_Kind_STANDBY);
+		if (keeps_log)
 			all_run &= keep_running(s, p, protect_Replica_Kind_LOG);
 		if (map_count(&p->followers) > 0)
 			all_run &= keep_running(s, p, protect_Replica_Kind_FOLLOWERS);
@@ -312,6 +331,7 @@ void protection_end(struct storage *s)
 	map_each(&s->protected, row)
 		protected_free(row->value);
 	map_fini(&s->protected);
+	map_fini(&s->protected_members);
 }
 
 void protection_peer_gone(struct storage *s, const struct rpc_peer *peer)
@@ -540,6 +560,41 @@ static bool all_mirror(struct storage *s)
 	return store_has_level(s->master->store, FOLLOWERS_LEVEL);
 }
 
+/*
+ * The standby's keeper of a database without a standby ends when it has no work. The log's keeper
+ * goes on watching, and so shows when there may be some: a restored database may wait for a standby.
+ */
+static void follow_rest(struct storage_op *op, struct protected_volume *p, const protect_Watch *w,
+			const volume_Volume *primary)
+{
+	const char *seen = arena_printf(
+		&op->call_arena, "%llu %s %s %d %d", (unsigned long long)w->revision,
+		primary ? primary->agent_id : "", w->primary->task ? w->primary->task : "",
+		w->app_wanted, w->agents > 1);
+	const bool is_same = cstr_eq(seen, p->keeper_saw);
+	if (op->operation->type != volume_Operation_Type_KEEP_STANDBY) {
+		p->keeper_rests &= is_same;
+		return;
+	}
+	p->keeper_rests = op->call.rests && is_same;
+	free(p->keeper_saw);
+	p->keeper_saw = xstrdup(seen);
+}
+
+/* The log's keeper needs only its own volume. The others decide by all copies and followers. */
+static struct volume_list list_for_watch(struct storage_op *op, struct protected_volume *p)
+{
+	struct storage *s = op->storage;
+	if (p && op->operation->type == volume_Operation_Type_KEEP_LOG && !p->record->database)
+		return inventory_named(s, &op->call_arena, p->record->name);
+	publish(s);
+	const struct volume_list all = inventory_list(s, &op->call_arena);
+	bounds_publish_copies(&s->index, &all); /* before `protect` or `unprotect` returns */
+	if (p)
+		note_followers(p, &all);
+	return all;
+}
+
 int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	struct storage *s = op->storage;
@@ -547,19 +602,18 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	struct arena *a = &op->call_arena;
 	if (!op->call.text)
 		return err_set(e, E_MALFORMED, "the job names no volume");
-	(void)protection_refresh(s);
 	struct protected_volume *p = inventory_protected(s, op->call.text);
+	if (!p || op->operation->type != volume_Operation_Type_KEEP_LOG || !is_current(s, p)) {
+		(void)protection_refresh(s);
+		p = inventory_protected(s, op->call.text);
+	}
 	if (p) {
 		take_reports(p, &op->call);
 		if (op->call.wants_base)
 			report_failed_base(s, p, op->call.text);
-		publish(s);
 	}
 	const protect_Record *r = p ? p->record : NULL;
-	const struct volume_list all = inventory_list(s, a);
-	bounds_publish_copies(&s->index, &all); /* before `protect` or `unprotect` returns */
-	if (p)
-		note_followers(p, &all);
+	const struct volume_list all = list_for_watch(op, p);
 	const volume_Volume *named = find_live(&all, op->call.text, NULL);
 	const volume_Volume *primary = r && select_copies_files(r) ? find_member(&all, r) : named;
 	const volume_Volume *standby =
@@ -570,7 +624,7 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 		primary ? map_find_c(&s->index.holds, select_key(primary)) : NULL;
 	const struct storage_op *trial =
 		r && r->trial_job ? map_find_c(&s->operations, r->trial_job) : NULL;
-	const volume_Schedule *schedule = inventory_backups(s, a).schedule;
+	const volume_Schedule *schedule = inventory_schedule(s, a);
 	protect_Watch *w = out->watch = arena_new(a, protect_Watch);
 	*w = (protect_Watch){
 		.record = (protect_Record *)r,
@@ -607,6 +661,8 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 		if (p->watched)
 			permit_update(s, p, w, primary);
 	}
+	if (p && storage_op_is_keeper(op->operation))
+		follow_rest(op, p, w, primary);
 	if (p && (p->wants_room |= op->call.wants_room))
 		start_making_room(s, p);
 	const bool is_base_due = p && (r->renews_base || !cstr_eq(r->history, r->based_history));
@@ -628,12 +684,25 @@ int protection_admit(struct storage_op *op, volume_Answer *out UNUSED, struct er
 	return 0;
 }
 
+/* Each has keepers that look at all volumes every second. */
+static size_t count_second_copies(const struct storage *s, const char *except_id)
+{
+	size_t count = 0;
+	map_each(&s->protected, row) {
+		const protect_Record *r = ((const struct protected_volume *)row->value)->record;
+		count += !cstr_eq(r->id, except_id) && (select_copies_files(r) || !r->no_standby);
+	}
+	return count;
+}
+
 int protection_may_begin(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
-	if (map_count(&op->storage->protected) >= LIMIT_VOLUME_JOBS) /* each has jobs for good */
+	if (!op->call.only_log &&
+	    count_second_copies(op->storage, op->call.text) >= LIMIT_SECOND_COPIES)
 		return err_set(e, E_TOOBIG,
-			       "%d volumes are protected, which is the most; unprotect one",
-			       LIMIT_VOLUME_JOBS);
+			       "%d volumes have a second copy or snapshots, which is the most; "
+			       "unprotect one",
+			       LIMIT_SECOND_COPIES);
 	if (op->call.any && store_use_feature(op->storage->master->store, FOLLOWERS_LEVEL,
 					      "volumes that follow a standby", e) != 0)
 		return e->code;

@@ -162,7 +162,8 @@ static void begin(struct storage *s)
 	protection_begin(s);
 	marathon_volumes_settle(s->master->marathon);
 	look_for_gaps(s);
-	s->images_after_us = s->backup_after_us = loop_now_us(l) + AGENTS_BACK_US;
+	s->agents_back_us = loop_now_us(l) + AGENTS_BACK_US;
+	s->images_after_us = s->backup_after_us = s->agents_back_us;
 	loop_timer_start_lazy(l, &s->tick, TICK_US, storage_on_tick);
 }
 

@@ -43,6 +43,7 @@ struct storage {
 	struct map locks;      /* select_key of a volume -> its struct storage_op */
 	struct loop_timer tick;
 	struct loop_defer wake;
+	int64_t agents_back_us;  /* until this loop time, jobs wait for agents to return */
 	int64_t backup_after_us; /* no scheduled backup starts before this loop time */
 	struct map used;         /* id of a volume -> its bytes when it was last within its limit */
 	int64_t images_after_us; /* the loop time of the next check of images */
@@ -52,7 +53,8 @@ struct storage {
 	struct node_tokens tokens;
 	struct weekly_proofs proofs;
 	struct own_saves own_saves;
-	struct map protected; /* id of a record -> struct protected_volume, owned */
+	struct map protected;         /* id of a record -> struct protected_volume, owned */
+	struct map protected_members; /* id of a volume in a group -> the same, borrowed */
 	struct loop_timer protected_look;
 	bool has_leases; /* then one of the next two is pending */
 	struct loop_timer lease_timer;
@@ -86,6 +88,9 @@ struct protected_volume {
 	int64_t base_after_us;                                   /* and of a base backup */
 	int64_t base_pause_us;
 	bool wants_room; /* in the store, for its log */
+	/* The standby's keeper has ended for lack of work, until what it saw last (owned) changes. */
+	bool keeper_rests;
+	char *keeper_saw;
 	struct volume_lease lease;
 	struct map followers; /* the names of the volumes that follow it, as of the last watch */
 	char *permitted_task; /* over the watched connection; owned, may be NULL */
@@ -153,6 +158,8 @@ struct storage_op {
 /* ---- inventory.c ---- */
 /* All volumes, by name. Strings may be borrowed until the end of the turn. */
 struct volume_list inventory_list(struct storage *s, struct arena *a);
+/* Only the live volumes of that name, without their backups, groups and followers. */
+struct volume_list inventory_named(struct storage *s, struct arena *a, const char *name);
 /* The agent whose copy of the volume counts, or NULL. */
 const char *inventory_home(struct storage *s, const volume_Volume *v);
 /* The volumes of removed apps that have not reached the trash yet; only their names are set. */
@@ -161,6 +168,7 @@ struct volume_list inventory_leaving(struct storage *s, struct arena *a);
 struct protected_volume *inventory_protected(const struct storage *s, const char *id);
 /* Whether its node is kept until a command lets the copy take over; see failed_disk.h. */
 bool inventory_is_read_only(struct storage *s, const volume_Volume *v);
+volume_Schedule *inventory_schedule(struct storage *s, struct arena *a); /* NULL: there is none */
 volume_Overview inventory_backups(struct storage *s, struct arena *a);
 
 /* ---- operations.c ---- */
@@ -177,6 +185,8 @@ int storage_op_ask(struct storage_op *op, struct storage_ask *slot, const char *
 		   volume_Ask *ask, storage_ask_fn *done, struct err *e);
 /* Whether it runs for as long as a volume is protected. */
 bool storage_op_is_keeper(const volume_Operation *o);
+/* Whether it must wait neither for other jobs nor for agents. */
+bool storage_op_is_urgent(const volume_Operation *o);
 /* Exchanges data if both the job and the client are waiting. */
 void storage_op_transfer(struct storage_op *op);
 /* Call every few seconds. Fails the TRANSFER of a job whose client has left. */

@@ -2,6 +2,7 @@
 /*
  * The keeper of a database's standby. Each round gathers facts, asks failover.h for one step, and
  * takes it. All that must last is in the record, so a new leader's keeper goes on where this stops.
+ * Without a standby, it ends once it has put the database in order; see ../protection.c.
  */
 #include <stdio.h>
 
@@ -549,6 +550,26 @@ static int64_t end_protection(struct standby_keeper *k)
 	return watch_store(k->job, id, w) == 0 ? 0 : USUAL_US;
 }
 
+/* Call after a round that took no step. The log's keeper goes on limiting the slots. */
+static bool may_rest(const struct standby_keeper *k)
+{
+	const struct volume_watch *w = &k->w;
+	const protect_Record *r = w->record;
+	const bool is_settled = k->facts.primary.answers
+					? !pg_has_slot(&k->primary, POSTGRES_STANDBY)
+					: !w->is.app_wanted;
+	return k->report.state == protect_Replica_State_UNWANTED && is_settled && !w->standby &&
+	       w->is.keeps_log && w->is.schedule_us != 0 && !w->is.locked && !r->ending &&
+	       !r->trial_job && r->retired_count == 0;
+}
+
+static int64_t rest(struct standby_keeper *k)
+{
+	const volume_Call call = { .replicas = &k->report, .replicas_count = 1, .rests = true };
+	(void)watch_take(k->job, k->w.record->id, &call, &k->w); /* else it is started again */
+	return 0;
+}
+
 static int64_t pause_after(struct standby_keeper *k, enum failover_step step)
 {
 	const int64_t now_us = time_now_us();
@@ -593,7 +614,7 @@ static int64_t keeper_round(void *keeper)
 		}
 		return pause_after(k, FAILOVER_WAIT);
 	}
-	return pause_after(k, step);
+	return step == FAILOVER_WAIT && may_rest(k) ? rest(k) : pause_after(k, step);
 }
 
 int pg_keep_standby(struct volume_job *j)

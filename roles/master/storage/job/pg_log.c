@@ -419,8 +419,9 @@ static const char *find_obstacle(struct log_keeper *k)
 				    k->database.failure.text);
 	if (!was_open || run != k->database.run) /* a restore may have ended the history since */
 		return "the database has just started";
-	/* In a group of files, no keeper of a standby does that. */
-	if (k->w.record->database && pg_limit_slots(&k->w, &k->database) != 0)
+	/* Otherwise the standby's keeper does that. A full disk takes no setting. */
+	if (!k->w.record->has_standby && !k->w.is.primary->has_lacks &&
+	    pg_limit_slots(&k->w, &k->database) != 0)
 		return k->job->err.text;
 	if (cstr_eq(pg_setting(&k->database, "max_slot_wal_keep_size"), "-1"))
 		return "the size of its slots is not limited yet";

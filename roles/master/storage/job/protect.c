@@ -410,6 +410,8 @@ static int record_protection(struct volume_job *j, struct protect_plan *p)
 	}
 	p->w.record->no_standby = p->no_standby != NULL;
 	const volume_Call may = { .verb = volume_Call_Verb_MAY_PROTECT,
+				  .text = v->id,
+				  .only_log = p->no_standby != NULL,
 				  .any = followers_of(j, p).count > 0 };
 	if (leader_call(j, &may, j->arena, &(volume_Answer){ 0 }) != 0)
 		return j->err.code;
