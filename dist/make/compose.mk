@@ -10,7 +10,7 @@ $(D)/compose/image.tar: | $(D)/.packages-test
 
 ##@ Test
 test-compose: all $(D)/compose/image.tar ## ten real projects, on three servers and under Docker; CORPUS=DIRS: also the Compose files there
-	$(Q)RELEASED=$(call released,8d0dbe67) E2E_SECONDS=2400 tests/run tests/compose/real_projects.sh tests/compose/compose_*.sh \
+	$(Q)E2E_SECONDS=2400 tests/run tests/compose/real_projects.sh tests/compose/compose_*.sh \
 		$(if $(CORPUS),tests/compose/corpus.sh)
 test-compose: $(addprefix $(D)/servers/,root python/index.json postgres/index.json)
 

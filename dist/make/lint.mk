@@ -13,7 +13,7 @@ $(D)/lint/conda:                             # Debian 12 has no ruff
 		{ echo "ruff is missing: put ruff 0.16 or micromamba on PATH."; exit 1; }
 
 # With UNRELEASED=1, the slow checks leave out the C files and scripts that are as in the last release.
-CHECKED = $(if $(UNRELEASED),$(shell git diff --name-only $(lastword $(RELEASES))),%)
+CHECKED = $(if $(UNRELEASED),$(shell git diff --name-only $(RELEASE_COMMIT)),%)
 
 ##@ Check
 lint: lint-tree lint-new lint-compile lint-tidy       ## no warning of gcc and clang-tidy (DEEP=1: its analyzer too), includes point down, files are in shape

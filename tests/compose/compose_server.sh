@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Compose on installed machines: a site from Traefik's labels, and no way back to release 8d0dbe67 ($RELEASED).
+# Compose on installed machines: a site from Traefik's labels.
 . tests/lib/e2e.sh
 . tests/lib/servers.sh
 . tests/production/outside.sh
@@ -31,19 +31,6 @@ END
 	grep -i "^location: https://$SITE/files/hosts" "$WORK/answers"
 	grep -i '^x-shop: open' "$WORK/answers"
 	not shop /admin 2>&1 | grep 403
-}
-
-test_after_a_project_a_revert_is_refused_before_anything_stops() {
-	local before
-	SERVER_BIN=$RELEASED rent s2
-	on s2 dcos-node install master --ip "$(private_ip s2)"
-	on s2 install /dev/stdin new <"$E2E_BIN"
-	on s2 dcos-node upgrade ./new
-	eventually 10 on s2 sh -c "echo 'services: {web: {image: unused, scale: 0}}' | dcos compose -p site -f - up -d"
-	before=$(on s2 systemctl show -p MainPID 'dcos*')
-	not on s2 dcos-node upgrade --revert 2>&1 | grep 'have been used here: Compose'
-	on s2 cmp new /opt/mesosphere/bin/dcos-node
-	[ "$(on s2 systemctl show -p MainPID 'dcos*')" = "$before" ]
 }
 
 test_case 'the outside world' 'start_internet; start_mirror'

@@ -10,14 +10,6 @@ start_stranger_task() {
 	eventually 20 grep -m1 "stranger's task" "$WORK/observers.log"
 }
 
-# Projects of releases before 0.4.0 have no schedules.
-add_report_job() {
-	put s1 tests/production/report_job.yaml
-	dcos security secrets create shop/env --text-file .env
-	dcos apply ../report_job.yaml
-	dcos job run shop.report --wait
-}
-
 step_install() {
 	rent s1
 	echo s1 >"$WORK/terminal"
@@ -31,7 +23,7 @@ step_install() {
 	dcos alert add --format heartbeat "http://$INTERNET:9099/heartbeat"
 	dcos task exec shop/db psql -U postgres -c "CREATE TABLE pictures AS SELECT n, repeat(md5(n::text), 60) FROM generate_series(1, 100000) n"
 	start_stranger_task
-	if [ -n "${WITHOUT_SCHEDULES:-}" ]; then add_report_job; else follow_tutorial 'Run a job each night'; fi
+	follow_tutorial 'Run a job each night'
 	schedule_backups
 	nothing_failed
 	pager_is_silent

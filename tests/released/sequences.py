@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sequences.py before|after RELEASE FIRST-LAST: a team's commands, chosen by seed, around an upgrade.
+"""sequences.py before|after FIRST-LAST: a team's commands, chosen by seed, around an upgrade.
 
 Before the upgrade, the release plays each sequence in one project, and its beginning in a second.
-Afterwards this build plays the rest there. Against the last release, it also plays the whole
-sequence in a new project. Each step must have the release's outcome, or one of CORRECTIONS.
+Afterwards this build plays the rest there, and the whole sequence in a new project. Each step must
+have the release's outcome.
 """
 
 import json
@@ -62,38 +62,6 @@ OTHERS = [
 
 def differing(old, new):
     return {key for key in old if old[key] != new[key] and key != "said"}
-
-
-def repeats_no_seed(step, before, old, new):
-    return differing(old, new) == {"seeded"} and "seed is not run again" in new["said"]
-
-
-def deploys_a_committed_value(step, before, old, new):
-    return "took from its env file" in old["said"] and new["status"] == int("exit 1" in step)
-
-
-def stores_no_password(step, before, old, new):
-    return (
-        "rollback" in step
-        and differing(old, new) == {"stored"}
-        and set(old["stored"]) - set(new["stored"]) == {"DB_PASSWORD"}
-    )
-
-
-def mixes_no_logins(step, before, old, new):
-    return (
-        "rollback" in step
-        and differing(old, new) <= {"stored", "DB_PASSWORD"}
-        and old["DB_USER"] != before["DB_USER"]
-        and old["DB_PASSWORD"] == before["DB_PASSWORD"] != new["DB_PASSWORD"]
-    )
-
-
-# dist/docs/upgrade-notes.md has each of these.
-CORRECTIONS = {
-    "69f58262": [],
-    "9fdf9178": [repeats_no_seed, deploys_a_committed_value, stores_no_password, mixes_no_logins],
-}
 
 
 def get(path):
@@ -157,7 +125,7 @@ def sequence(seed):
     return [FIRST, *steps], choice(range(1, STEPS // 2))
 
 
-def play_release(release, seed):
+def play_release(seed):
     steps, split = sequence(seed)
     whole, begun = Project(f"seed{seed}-released"), Project(f"seed{seed}-upgraded")
     (WORK / f"seed{seed}.json").write_text(json.dumps([whole.play(step) for step in steps]))
@@ -167,39 +135,27 @@ def play_release(release, seed):
     return True
 
 
-def compare(release, seed, project, start):
+def compare(seed, project, start):
     steps, outcomes = sequence(seed)[0], json.loads((WORK / f"seed{seed}.json").read_text())
     for n in range(start, STEPS):
         old, new = outcomes[n], project.play(steps[n])
-        if not differing(old, new):
-            continue
-        fits = [one for one in CORRECTIONS[release] if one(steps[n], outcomes[n - 1], old, new)]
-        if not fits:
-            print(
-                f"{project.name}: {differing(old, new)} differ after {steps[: n + 1]}\n{old}\n{new}"
-            )
+        if keys := differing(old, new):
+            print(f"{project.name}: {keys} differ after {steps[: n + 1]}\n{old}\n{new}")
             return False
-        print(f"{project.name}: step {n} {fits[0].__name__}")
-        if fits != [repeats_no_seed]:  # the two projects have parted
-            return True
     print(f"{project.name}: played to its end")
     return True
 
 
-def play_build(release, seed):
-    starts = {"upgraded": sequence(seed)[1]}
-    if release == list(CORRECTIONS)[-1]:
-        starts["new"] = 0
-    return all(
-        compare(release, seed, Project(f"seed{seed}-{kind}"), n) for kind, n in starts.items()
-    )
+def play_build(seed):
+    starts = {"upgraded": sequence(seed)[1], "new": 0}
+    return all(compare(seed, Project(f"seed{seed}-{kind}"), n) for kind, n in starts.items())
 
 
-def main(phase, release, seeds):
+def main(phase, seeds):
     first, last = map(int, seeds.split("-"))
     play = play_release if phase == "before" else play_build
     with ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
-        return all(list(pool.map(lambda seed: play(release, seed), range(first, last + 1))))
+        return all(list(pool.map(play, range(first, last + 1))))
 
 
 sys.exit(0 if main(*sys.argv[1:]) else 1)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# This build's client keeps the guards of a cluster that still runs $RELEASED.
+# This build's client works with a cluster that still runs $RELEASED.
 # shellcheck disable=SC2016
 needs_static=1
 . tests/lib/e2e.sh
@@ -34,14 +34,11 @@ END
 	said 'Proof of /shop passed'
 }
 
-test_a_plain_release_warns_and_a_strict_release_gets_its_check() {
+test_a_strict_release_is_guarded() {
 	cd "$WORK/shop"
-	STATUS=500 up
-	said 'web answers GET / with 500'
 	up
 	dcos compose strict on
-	STATUS=202 up
-	dcos marathon app show /shop/web | jq -e '.healthChecks[-1].command.argv[1] == "front-page"'
+	STATUS=500 refused 'answers 500' up
 }
 
 run_tests

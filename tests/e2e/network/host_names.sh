@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The machine's own programs keep the cluster's names beside other name servers.
+# deep: it installs three servers
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/servers.sh
@@ -18,25 +19,10 @@ start_vpn() { # SERVER FILE [COMMENT]
 	eventually 10 on "$1" grep $VPN "$2"
 }
 
-test_an_upgraded_cluster_still_replaces_the_file_of_a_vpn() {
+test_a_cache_on_an_address_of_the_machine_is_no_vpn() {
 	start_internet
 	printf "$INTERNET %s\n" n{0..999}.example.com >"$WORK/hosts"
 	kill -HUP "$(<"$WORK/names.pid")"
-	SERVER_BIN=$RELEASED server s1
-	on s1 dcos-node install master
-	put s1 "$E2E_BIN"
-	on s1 dcos-node upgrade ./dcos-node
-	on s1 dcos-node services stop
-	start_vpn s1 /etc/resolv.conf
-	on s1 dcos-node services start
-	eventually 10 has_names s1
-	eventually 10 awk 'END { exit NR < 3 }' "$WORK/vpn-s1.log"
-	kill "$(<"$WORK/vpn-s1.pid")"
-	rm "$WORK/vpn-s1.pid"
-	server_kill s1
-}
-
-test_a_cache_on_an_address_of_the_machine_is_no_vpn() {
 	server s2
 	on s2 cp /etc/resolv.conf /etc/cache.conf
 	start_vpn s2 /etc/cache.conf

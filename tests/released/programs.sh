@@ -1,20 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The same small programs run against each released executable ($RELEASES) and against this build. Each notes exit statuses,
-# members of JSON answers and end states, one a line. This build must give every line that a release gives; it may add members.
+# The same small programs run against the previous release ($RELEASED) and against this build. Each notes exit statuses,
+# members of JSON answers and end states, one a line. This build must give every line that the release gives; it may add members.
 needs_static=1
 . tests/lib/e2e.sh
 
-# Each program, and the releases for which it was written. They run in this order, on one cluster for each executable.
-PROGRAMS='
-	apps     7eda56f 8d0dbe67 86a8e349 69f58262 9fdf9178
-	pods     7eda56f 8d0dbe67 86a8e349 69f58262 9fdf9178
-	state    7eda56f 8d0dbe67 86a8e349 69f58262 9fdf9178
-	stores   7eda56f 8d0dbe67 86a8e349 69f58262 9fdf9178
-	jobs     8d0dbe67 86a8e349 69f58262 9fdf9178
-	doctor   8d0dbe67 69f58262 9fdf9178
-	drain    7eda56f 8d0dbe67 69f58262 9fdf9178'
-# 86a8e349 broke the last two programs; see its upgrade notes.
+# They run in this order, on one cluster for each executable.
+PROGRAMS='apps pods state stores jobs doctor drain'
 
 note() { echo "$*" >>"$NOTES"; }
 
@@ -137,9 +129,8 @@ program_jobs() {
 	exits dcos job remove exit0
 }
 
-# Only releases with `dcos status` know when an app counts as down.
 is_known_as_down() { # APP
-	expect 404 GET /dcos/v1/problems || json "any(.problems[]; .object == \"$1\" and .severity == \"critical\")"
+	expect 200 GET /dcos/v1/problems && json "any(.problems[]; .object == \"$1\" and .severity == \"critical\")"
 }
 
 program_doctor() {
@@ -181,8 +172,6 @@ program_drain() {
 	done
 }
 
-programs_for() { awk -v release="$1" 'NF && (release == "today" || index($0, release)) { print $1 }' <<<"$PROGRAMS"; }
-
 run_programs() { # NAME EXECUTABLE
 	local program
 	ln -sfn "$2" "$WORK/bin/dcos-node"
@@ -191,7 +180,7 @@ run_programs() { # NAME EXECUTABLE
 	cd "$WORK/$1" || return
 	trap 'stop_cluster; rm -rf "$WORK/state" "$HOME/.dcos"' EXIT
 	start_cluster --agents 2 --public-agents 0
-	for program in $(programs_for "$1"); do
+	for program in $PROGRAMS; do
 		NOTES=$WORK/$1.$program "program_$program"
 	done
 }
@@ -204,10 +193,7 @@ gives_the_same() { # RELEASE PROGRAM
 
 STRICT='set -o pipefail -E; trap e2e_where ERR'
 test_case 'the programs run against this build' "$STRICT; run_programs today $E2E_BIN"
-for executable in $RELEASES; do
-	release=$(basename "${executable%/*}")
-	test_case "the programs run against $release" "$STRICT; run_programs $release $executable"
-	for each in $(programs_for "$release"); do
-		test_case "$each: this build answers as $release does" "gives_the_same $release $each"
-	done
+test_case 'the programs run against the release' "$STRICT; run_programs release $RELEASED"
+for each in $PROGRAMS; do
+	test_case "$each: this build answers as the release does" "gives_the_same release $each"
 done

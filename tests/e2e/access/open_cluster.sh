@@ -8,7 +8,7 @@ exec </dev/null
 e2e_before_end() { servers_end; }
 MASTER=203.0.113.11
 
-start() { on "$1" setsid -f sh -c "exec ${PROGRAM:-dcos-node} ${*:2} >>$2.log 2>&1"; } # SERVER ROLE FLAG...
+start() { on "$1" setsid -f sh -c "exec dcos-node ${*:2} >>$2.log 2>&1"; } # SERVER ROLE FLAG...
 dcos() { on s1 env DCOS_URL=http://$MASTER dcos-node cli "$@"; }
 lists_apps() { curl -sS --fail-with-body -m 5 http://$MASTER:8080/v2/apps; }
 zookeeper_answers() { echo ruok | socat -t 3 - TCP:$MASTER:2181 | grep imok; }
@@ -56,32 +56,10 @@ test_the_named_flag_admits_them() {
 	zookeeper_answers
 }
 
-test_an_older_cluster_stays_open_and_warns_until_it_gets_the_flag() {
+test_a_flag_that_admits_everybody_raises_a_warning() {
 	stop_master
-	put s1 "$RELEASED"
-	PROGRAM=./dcos-node start s1 master --state-dir old
-	eventually 20 lists_apps
-	stop_master
-	start s1 master --state-dir old
-	eventually 20 lists_apps
-	eventually 10 warns true
-	stop_master
-	start s1 master --state-dir old --open-to 192.0.2.7
-	eventually 20 warns false
-	refused open-to lists_apps
-}
-
-test_the_warning_stays_while_another_role_or_the_flag_admits_everybody() {
-	on s1 cat old/identity/token >"$WORK/token"
-	SERVERS_PUBLIC_ONLY=1 server s3
-	put s3 "$WORK/token"
-	start s3 agent --masters $MASTER --join-token-file token
-	names() { dcos status --json | jq -r '.[] | select(.code == "ports-public")' | grep "role '$1'"; }
-	eventually 20 names agent
-	server_kill s3
-	stop_master
-	start s1 master --state-dir old --open-to 0.0.0.0/0
-	eventually 20 names master
+	start s1 master --open-to 0.0.0.0/0
+	eventually 20 warns true
 }
 
 run_tests

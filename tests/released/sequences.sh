@@ -15,7 +15,7 @@ run_with() { # EXECUTABLE
 	ln -sfn "$1" "$WORK/bin/dcos"
 	start_cluster --agents 1 --public-agents 0
 }
-play() { python3 tests/released/sequences.py "$1" "$(basename "${RELEASED%/*}")" "${SEEDS:-1-4}" | tee "$WORK/$1.txt"; }
+play() { python3 tests/released/sequences.py "$1" "${SEEDS:-1-4}" | tee "$WORK/$1.txt"; }
 all_serve() { dcos marathon app list --json | jq -e 'map(select(.id | endswith("/web"))) | all(.tasksHealthy == 1)'; }
 
 test_the_release_plays_the_sequences() {
@@ -24,7 +24,7 @@ test_the_release_plays_the_sequences() {
 	play before
 }
 
-test_this_build_gives_the_same_outcomes_or_a_listed_correction() {
+test_this_build_gives_the_same_outcomes() {
 	run_with "$E2E_BIN"
 	eventually 30 all_serve
 	play after
