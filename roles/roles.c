@@ -55,7 +55,6 @@ const struct role roles[] = {
 	{ "backup",        { NULL },                                     backup_main,        "save the cluster's state to a file; `restore FILE` loads it", false },
 	{ "restore",       { NULL },                                     restore_main,       "restore a cluster from a backup, with this node as its master", true },
 	{ "replay",        { NULL },                                     replay_main,        "re-run the scheduler on a captured state and print its offers", true },
-	{ "downgrade",     { NULL },                                     downgrade_main,     "convert a stopped master's state for the previous version", true },
 	{ "image",         { NULL },                                     image_main,         "manage local images: pull, push, build, save, load, prune", false },
 	{ "container",     { NULL },                                     container_main,     "manage local containers: run, ps, logs, exec, stop, rm", false },
 	{ "executor",      { NULL },                                     executor_main,      "supervise one container (started by the agent)", true },

@@ -17,7 +17,6 @@ extern const struct role roles[];            /* ends with .name = NULL */
 int master_main(int argc, char **argv);      /* roles/master */
 int backup_main(int argc, char **argv);      /* roles/master: write the cluster's state to a file */
 int restore_main(int argc, char **argv);     /* roles/master: restore it from the file */
-int downgrade_main(int argc, char **argv);   /* roles/master: convert the state to the previous format */
 int replay_main(int argc, char **argv);      /* roles/master: run the allocator on a captured state */
 int agent_main(int argc, char **argv);       /* roles/agent */
 int executor_main(int argc, char **argv);    /* roles/agent: supervises one container, started by the agent */

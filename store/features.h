@@ -7,21 +7,28 @@
  * The cluster's list is replicated, and each member copies it to FEATURES_FILE in its store's
  * directory. Features of one machine are listed in a file of that name in its state directory.
  *
- * Levels: 8d0dbe67 has 3, 86a8e349 has 4, 0.4.0 has 5, 0.5.0 has 6, 0.6.0 has 7,
- * and 0.7.0 has 8.
- * To ask for the level
- *   of all masters          store_has_level
- *   of an agent             mesos_agent_level
- *   of the cluster's start  cluster_id_level on masters, safe_defaults_level in other roles
+ * 0.6.0 has level 7, and 0.7.0 has 8. Nodes and clients work together only with the neighbouring
+ * levels, so code asks for no level but FEATURE_LEVEL: store_has_level for all masters, and
+ * mesos_agent_level for an agent. Those questions are deleted in the next release.
  */
 #pragma once
 
 #include "store/state.h"
 
-#define FEATURE_LEVEL            8 /* of this build */
-#define FEATURE_LEVEL_UNNUMBERED 4 /* up to this level, agents and clusters do not state theirs */
-#define FEATURE_LEVEL_UNLISTED   3 /* releases up to this level keep no list */
-#define FEATURES_FILE            "features"
+#define FEATURE_LEVEL               8 /* of this build */
+#define FEATURE_LEVEL_PREVIOUS      (FEATURE_LEVEL - 1)
+#define FEATURE_LEVEL_UNNUMBERED    4 /* up to this level, clusters do not state theirs */
+#define FEATURE_LEVEL_UNLISTED      3 /* releases up to this level keep no list */
+#define FEATURES_FILE               "features"
+#define FEATURES_HEADER             "Dcos-Feature-Level" /* in the requests of `dcos` */
+#define FEATURES_QUOTE(level)       #level
+#define FEATURES_HEADER_LINE(level) FEATURES_HEADER ": " FEATURES_QUOTE(level)
+#define FEATURES_SKIP_ADVICE        "see \"Skip releases\" in `dcos-node help upgrades`"
+
+static inline bool features_are_neighbours(uint64_t level, uint64_t other)
+{
+	return MAX(level, other) - MIN(level, other) <= 1;
+}
 
 /*
  * Leader only: call before proposing a change that releases below `level` would misread. The record

@@ -135,7 +135,7 @@ static struct log_command *propose(struct store *s, const struct envelope *v)
 	const struct op_row *row = find_row(s, v->op);
 	struct err e = { 0 };
 	int rc = check_command(s, v->op, v->payload.len, &e);
-	if (rc == 0 && row->feature_level > FEATURE_LEVEL_UNLISTED)
+	if (rc == 0 && row->feature_level > FEATURE_LEVEL_PREVIOUS)
 		rc = store_use_feature(s, row->feature_level, row->name, &e);
 	if (rc == 0)
 		return enqueue(s, v);

@@ -258,12 +258,6 @@ int store_recover(struct loop *l, const char *dir, const char *address, const st
  */
 int store_forget(const char *dir, struct err *e);
 
-/*
- * Convert the directory of a sole master, after a clean shutdown, for the previous release.
- * E_INVALID: a precondition is not met. E_CONFLICT: it already has the previous format.
- */
-int store_downgrade(struct loop *l, const char *dir, struct err *e);
-
 /* ---- dump and restore ---- */
 
 struct dump_head;

@@ -15,12 +15,10 @@
 #include "roles/agent/sealed_spec.h"
 #include "roles/mesos/databases.h"
 #include "roles/runtime/container/freezer.h"
-#include "store/features.h"
 
 #define PLACE_US      (30 * SEC)
 #define LAST_ROUND_US (30 * SEC)
 #define REAPED_US     (10 * SEC)
-#define COPIES_LEVEL  5 /* older agents mount no pool and keep no lease */
 
 #define PROCESSES_ASKED 64 /* of a container, for their names */
 
@@ -369,10 +367,6 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 	if (!ask->of_keeper && count_for_jobs(a) >= LIMIT_VOLUME_COPIERS)
 		return err_set(e, E_BUSY, "%d copies are in progress; try again later",
 			       LIMIT_VOLUME_COPIERS);
-	if (ask->verb > volume_Ask_Verb_LOOK &&
-	    features_note(a->config.common.state_dir, COPIES_LEVEL, "second copies of volumes",
-			  e) != 0)
-		return e->code;
 	const struct container *host = runs_inside(ask) ? find_host(a, ask, e) : NULL;
 	if ((runs_inside(ask) && !host) || find_paths(f, ask, e) != 0)
 		return e->code;

@@ -12,10 +12,7 @@
 int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *req, struct err *e);
 int copiers_exchange(struct agent *a, volume_Ask *ask, struct rpc_req *req, struct err *e);
 void copiers_close(struct agent *a, const char *job, const char *session); /* NULL: any */
-/*
- * After the loop: ends all copiers, and waits until the reapers of their programs have ended. The
- * next agent may be of 0.5.0, which would kill a reaper together with its children.
- */
+/* After the loop: ends all copiers, and waits until the reapers of their programs have ended. */
 void copiers_stop(struct agent *a);
 /* At shutdown: whether a second copy lacks writes from before the first call, and may yet get them. */
 bool copiers_owe_round(struct agent *a);

@@ -126,7 +126,7 @@ static void fill(struct agent *a, struct arena *arena, dcos_AgentRegister *msg)
 {
 	*msg = (dcos_AgentRegister){
 		.info = &a->info, .version = DCOS_NODE_VERSION, .ip = a->node.ip, .has_port = true, .port = a->config.port,
-		.boot_id = a->boot_id, .node = a->node.name, .has_serves_tls = true, .serves_tls = true,
+		.boot_id = a->boot_id, .node = a->node.name,
 		.has_feature_level = true, .feature_level = FEATURE_LEVEL,
 		.public_ip = public_ip_read(&a->node, arena_alloc(arena, INET_ADDRSTRLEN)),
 	};

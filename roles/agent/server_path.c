@@ -11,12 +11,10 @@
 #include "roles/agent/copier/pool.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"
-#include "store/features.h"
 
-#define PATHS_LEVEL 7
-#define PATHS       "paths"
-#define TOPS        "tops"
-#define PROBE       ".dcos-probe"
+#define PATHS "paths"
+#define TOPS  "tops"
+#define PROBE ".dcos-probe"
 
 static char *link_of(struct arena *a, const char *home, const char *kind, const char *dir)
 {
@@ -171,8 +169,7 @@ int server_path_include(struct arena *a, const struct server_path_wish *w, struc
 				       "writable directory that is no subvolume",
 				       top, path);
 	}
-	if (features_note(w->state_dir, PATHS_LEVEL, "paths of the server as volumes", e) != 0 ||
-	    put_link(a, top, link_of(a, w->home, TOPS, w->dir), e) != 0)
+	if (put_link(a, top, link_of(a, w->home, TOPS, w->dir), e) != 0)
 		return e->code;
 	return put_link(a, path, link_of(a, w->home, PATHS, w->dir), e);
 }

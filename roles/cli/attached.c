@@ -446,12 +446,6 @@ static void on_head(struct http_call *call, const struct http_answer *answer)
 	a->status = answer->status;
 	if (a->status != 200)
 		return;
-	if (a->resumable && !resumable) {
-		(void)err_set(&a->err, E_UNSUPPORTED, "The server now runs an older version, which "
-			      "cannot resume the command. Run the command again");
-		end(a);
-		return;
-	}
 	a->resumable = resumable;
 	if (!a->began && !a->spec->detached)
 		start_input(a);

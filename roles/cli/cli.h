@@ -261,6 +261,8 @@ int client_call(struct cli *c, enum http_method method, const char *path, const 
 /* Returns above + "/" + id (percent-encoded, without a leading '/') + rest. Caller frees. */
 char *client_path(const char *above, const char *id, const char *rest);
 int client_get(struct cli *c, const char *path, struct answer *out, struct err *e);
+/* For an answer that only a cluster from before the previous release gives. */
+int client_refuse_old_cluster(struct err *e);
 /* Streams a GET response of any size to a file. `path` is as for client_call. */
 int client_download(struct cli *c, const char *path, const char *to, struct err *e);
 /* Makes Ctrl-C set c->interrupted and end the current wait. */

@@ -13,6 +13,7 @@
 #include "roles/cli/failover.h"
 #include "roles/cli/masters.h"
 #include "roles/cli/wording.h"
+#include "store/features.h"
 
 #define PROBE_TIMEOUT_US (5 * SEC)
 #define HINT_AFTER_US (3 * SEC)
@@ -166,6 +167,7 @@ int client_head_fill(struct cli *c, const char *path, const char *accept, size_t
 		return trust_prepare(c, h->url, e);
 	}
 	h->url = xasprintf("%s%s", c->urls[at], path);
+	h->lines[n++] = FEATURES_HEADER_LINE(FEATURE_LEVEL);
 	h->lines[n++] = c->authorization;        /* last, because it may be NULL */
 	return trust_prepare(c, h->url, e);
 }
@@ -186,6 +188,12 @@ int client_unreachable(const struct cli *c, const char *path, const struct err *
 		return err_set(e, why->code, "%s; is a master of the cluster at %s up? All its %zu addresses were tried",
 			       why->text, c->own_url ? c->own_url : c->urls[0], c->url_count);
 	return err_set(e, why->code, "%s; is the cluster at %s up?", why->text, c->url_count > 0 ? c->urls[0] : "that address");
+}
+
+int client_refuse_old_cluster(struct err *e)
+{
+	return err_set(e, E_UNSUPPORTED, "the cluster is more than one release older than this `dcos`; use the `dcos` of its "
+		       "version, or " FEATURES_SKIP_ADVICE);
 }
 
 struct call_state {

@@ -11,7 +11,7 @@
 /* A request's URL and headers. Credentials are sent only to the attached cluster. */
 struct client_head {
 	char *url;
-	const char *lines[5];
+	const char *lines[6];
 };
 void client_head_fini(struct client_head *h);
 #define AUTO_HEAD __attribute__((cleanup(client_head_fini)))

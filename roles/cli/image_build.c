@@ -26,7 +26,7 @@ static int read_authorities_in_use(const struct cli *c, struct buf *pem, struct 
 	}
 	if (config_path_in_use(&toml, NULL) == 0 && settings_load(&s, toml, e) != 0)
 		return e->code;
-	int rc = trust_read(trust_setting(c->urls[0], &s, toml), toml, pem, e);
+	int rc = trust_read(trust_setting(c->urls[0], &s), toml, pem, e);
 	if (rc == 0 && pem->len == 0)
 		return err_set(e, E_DENIED,
 			       "images go only to a cluster whose certificate is verified; run "
@@ -134,12 +134,7 @@ static int build(const struct cli *c, struct arena *a, struct image_order o, con
 static int check_registry(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer registry = { 0 };
-	int rc = client_get(c, "/v2/", &registry, e);
-	if (registry.status == 404)
-		return err_set(
-			e, E_UNSUPPORTED,
-			"the cluster is too old for this; use `dcos-node image build --push`");
-	return rc;
+	return client_get(c, "/v2/", &registry, e);
 }
 
 int image_build_and_push(struct cli *c, struct arena *a, const struct image_order *o,

@@ -367,7 +367,7 @@ static void export_cluster(struct cli *c, const char *command)
 	if (config_path_in_use(&toml, &ignored) == 0 && settings_load(&s, toml, &ignored) != 0)
 		return;
 	bool token = c->authorization && cstr_starts(c->authorization, header);
-	export_trust(url, trust_setting(url, &s, toml));
+	export_trust(url, trust_setting(url, &s));
 	export_settings(&s, command);
 	(void)setenv("DCOS_URL", url, 1);
 	(void)setenv("DCOS_ACS_TOKEN", token ? c->authorization + strlen(header) : "", 1);

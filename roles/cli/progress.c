@@ -401,7 +401,7 @@ static void quote_tasks_in(struct cli *c, const char *text)
 			cli_task_last_words(c, t.rows[i].id);
 }
 
-/* E_CONFLICT if the deployment was rolled back or cancelled. Older masters do not report this. */
+/* E_CONFLICT if the deployment was rolled back or cancelled. */
 static int tell_rollback(struct cli *c, const char *id, const struct wait_outcome *o, struct err *e)
 {
 	static const int allow[] = { 403, 404, 405, 0 };

@@ -44,18 +44,10 @@ static const char *explicit_setting(const char *url, struct cli_settings *s)
 	return setting ? setting : canonical(settings_get(s, KEY_VERIFY, NULL));
 }
 
-/* Earlier releases recorded `cluster setup --insecure` by leaving the setting out. */
-static bool was_set_up_insecure(struct cli_settings *s, const char *toml)
-{
-	return toml && !settings_get(s, KEY_VERIFIES, NULL);
-}
-
-const char *trust_setting(const char *url, struct cli_settings *s, const char *toml)
+const char *trust_setting(const char *url, struct cli_settings *s)
 {
 	const char *setting = explicit_setting(url, s);
-	if (setting || !is_https(url))
-		return setting;
-	return was_set_up_insecure(s, toml) ? "false" : "true";
+	return setting || !is_https(url) ? setting : "true";
 }
 
 /* The system's authorities know only a cluster's public name, its own one the masters' addresses. */
@@ -96,7 +88,7 @@ int trust_apply(struct cli *c, const char *setting, const char *toml, const char
 
 int trust_cluster(struct cli *c, struct cli_settings *s, const char *toml, struct err *e)
 {
-	const char *url = c->urls[0], *setting = trust_setting(url, s, toml);
+	const char *url = c->urls[0], *setting = trust_setting(url, s);
 	if (cstr_eq(setting, "false") && !explicit_setting(url, s))
 		(void)fprintf(stderr,
 			      "Warning: the cluster's certificate is not verified; run `dcos "

@@ -10,7 +10,7 @@
 
 #define KEY_VERIFY   "core.ssl_verify"
 #define CA_FILE      "dcos_ca.crt"      /* beside a cluster's dcos.toml */
-#define KEY_VERIFIES "cluster.verifies" /* a missing KEY_VERIFY means "true"; see trust.c */
+#define KEY_VERIFIES "cluster.verifies" /* without it, the `dcos` of 0.6.0 would not verify */
 #define TRUST_ADVICE                                                                               \
 	"run `dcos cluster setup URL` with a name in the certificate, and with --ca-certs FILE "   \
 	"if its authority is private; with DCOS_URL, set DCOS_SSL_VERIFY to that file"
@@ -21,7 +21,7 @@ char *trust_file(const char *toml);
  * The setting for the cluster at `url`, from the environment or else from s, the contents of `toml`
  * (NULL: none). Returns NULL for plain HTTP without a setting: see client_use_tls.
  */
-const char *trust_setting(const char *url, struct cli_settings *s, const char *toml);
+const char *trust_setting(const char *url, struct cli_settings *s);
 /* Appends the authorities of a setting; none for "false". */
 int trust_read(const char *setting, const char *toml, struct buf *pem, struct err *e);
 /* Puts a setting into effect for later requests. more_pem: a further authority, or NULL. */

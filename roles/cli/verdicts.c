@@ -23,13 +23,10 @@ static int fetch(struct cli *c, const struct verdicts_wait *w, bool probes, stru
 		xasprintf("?steadySeconds=%lld&probe=%s", (long long)(w->steady_us / SEC),
 			  probes ? "true" : "false");
 	AUTO_FREE char *path = client_path(VERDICTS_PATH, w->project, query);
-	if (client_call(c, GET, path, NULL, (const int[]){ 404, 0 }, &answer, e) != 0)
+	if (client_call(c, GET, path, NULL, NULL, &answer, e) != 0)
 		return e->code;
 	*out = dom_json_read(a, json_at(answer_json(&answer), "services"));
-	return answer.status != 404 ? 0
-				    : err_set(e, E_UNSUPPORTED,
-					      "the leading master is older than 0.6.0, and cannot "
-					      "probe sites; see `dcos-node help upgrades`");
+	return 0;
 }
 
 /* For how long the row's failure may still end by itself. */

@@ -15,7 +15,7 @@ struct verdicts_wait {
 
 /*
  * Has the sites probed, and waits until no verdict is pending or a service fails. *out maps services
- * to the rows of the API, in the arena. E_UNSUPPORTED: the leader is older than 0.6.0.
+ * to the rows of the API, in the arena.
  */
 int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a, struct dom **out,
 		   struct err *e);

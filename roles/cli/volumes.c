@@ -124,7 +124,7 @@ static int transfer(struct cli *c, const volume_Operation *o, const char *operat
 
 /*
  * A request that stays open during an export or import. However this process ends, the kernel closes
- * it, and the leader frees the volume. Without it, as with an older leader, that takes five minutes.
+ * it, and the leader frees the volume. Without it, that takes five minutes.
  */
 struct lifeline {
 	struct loop *loop;
@@ -323,12 +323,7 @@ int cli_volumes_evacuate(struct cli *c, const char *agent_id, struct err *e)
 			       .node = (char *)agent_id,
 			       .retire = c->flags.decommission,
 			       .abandon = c->flags.abandon_volumes };
-	int rc = cli_volumes_run(c, &o, -1, NULL, e);
-	if (rc != E_UNSUPPORTED || c->flags.move_volumes)
-		return rc;
-	(void)fputs("Warning: these masters are older, and leave volumes and images on the node\n",
-		    stderr);
-	return 0;
+	return cli_volumes_run(c, &o, -1, NULL, e);
 }
 
 void cli_volumes_warn(struct cli *c, const char *agent_id)
@@ -336,7 +331,7 @@ void cli_volumes_warn(struct cli *c, const char *agent_id)
 	AUTO_ANSWER struct answer a = { 0 };
 	yyjson_val *v;
 	size_t i, n, lost = 0;
-	(void)cli_volumes_get(c, NULL, &a, &(struct err){ 0 }); /* older masters have no list */
+	(void)cli_volumes_get(c, NULL, &a, &(struct err){ 0 }); /* it only warns */
 	yyjson_arr_foreach(json_at(answer_json(&a), "volumes"), i, n, v) {
 		if (!cstr_eq(json_str(v, "agent_id", NULL), agent_id) ||
 		    cstr_eq(json_str(v, "state", NULL), "TRASH"))

@@ -8,7 +8,6 @@
 #include "net/base/parse.h"
 #include "net/limits.h"
 #include "net/tls/htpasswd.h"
-#include "net/tls/sha512_crypt.h"
 #include "roles/discovery/edge_headers.h"
 #include "roles/discovery/edge_labels.h"
 #include "roles/discovery/edge_rewrite.h"
@@ -571,19 +570,6 @@ const struct edge_label *edge_label_find(struct str name)
 		if (str_eq_c(name, labels[i].name))
 			return &labels[i];
 	return NULL;
-}
-
-bool edge_label_is_new(struct str name, struct str value)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct str setting, hash = value;
-	if (!str_eq_c(name, "AUTH"))
-		return str_eq_c(name, "DEFAULTS") || str_eq_c(name, "REDIRECT_REGEX") || str_eq_c(name, "REWRITE_PATH");
-	if (!take_auth(&a, &(struct edge_service){ 0 }, value))
-		return false;
-	(void)str_cut(&hash, ':');       /* the realm */
-	(void)str_cut(&hash, ':');       /* the first user */
-	return !sha512_crypt_is_hash(hash, &setting);
 }
 
 bool edge_label_is_template(struct str name)

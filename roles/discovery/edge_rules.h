@@ -89,8 +89,6 @@ struct edge_label {
 };
 /* Return the label of that name, or NULL. */
 const struct edge_label *edge_label_find(struct str name);
-/* Whether an edge before release 0.4.0 would ignore the label, or close the port for it. */
-bool edge_label_is_new(struct str name, struct str value);
 /* Whether the label is an HAProxy configuration template, which we do not support. */
 bool edge_label_is_template(struct str name);
 /* Whether the label holds raw HAProxy configuration that keeps out clients whom `r` admits. */

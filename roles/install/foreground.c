@@ -9,10 +9,8 @@
 #include "net/base/spawn.h"
 #include "roles/install/supervisor.h"
 #include "roles/node/machine/boot.h"
-#include "store/features.h"
 
-#define FOREGROUND_LEVEL 7
-#define LOOK_US          (20 * MSEC)
+#define LOOK_US (20 * MSEC)
 
 static pid_t supervisor;
 
@@ -35,10 +33,8 @@ int foreground_check(const struct settings *s, struct err *e)
 
 int foreground_choose(const struct settings *s, struct err *e)
 {
-	if (s->all_roles) {
-		const int rc = features_note(STATE_DIR, FOREGROUND_LEVEL, "--all-roles", e);
-		return rc == 0 ? file_write_text(FOREGROUND_MARK, 0644, "", e) : rc;
-	}
+	if (s->all_roles)
+		return file_write_text(FOREGROUND_MARK, 0644, "", e);
 	if (!s->names_kind || !machine_is_foreground())
 		return 0;
 	const int rc = services_stop(e);

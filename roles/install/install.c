@@ -36,7 +36,6 @@
 #include "roles/node/rehearsal.h"
 #include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
-#include "store/features.h"
 
 
 static const char install_help[] =
@@ -223,17 +222,6 @@ static int check_input(struct settings *s, enum machine_kind before, enum machin
 	return rc;
 }
 
-/* Earlier releases would not run these machines, or not read their settings. */
-static int note_features(const struct settings *s, enum machine_kind k, struct err *e)
-{
-	if (has_master(k) && has_agent(k))
-		return features_note(STATE_DIR, 4, "a master that runs tasks", e);
-	if (s->given_public_ip || s->cluster_network || s->registry_mirrors || s->acme_contact ||
-	    s->acme_directory || s->page_names || s->guards_host_ports)
-		return features_note(STATE_DIR, 4, "new settings of `dcos-node install`", e);
-	return 0;
-}
-
 /* A role deletes the token when it joins with it. This is for a machine that had joined before. */
 static void forget_token(void)
 {
@@ -318,8 +306,6 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = settings_write_public_ip(s, e);
 	if (rc == 0 && !again)
 		rc = protect_roles(e);
-	if (rc == 0)
-		rc = note_features(s, k, e);
 	if (rc == 0)
 		rc = close_plan(s, k, e);
 	if (rc == 0 && firewall)

@@ -164,16 +164,12 @@ static int read_saved(struct settings *out, struct err *e)
 	return flag_parse(tables, out, 1, argv, true, &argi, e);
 }
 
-/* A machine that an earlier release has installed without the list stays installable. */
 static int check_proxy_senders(const struct settings *s, struct err *e)
 {
-	struct settings before = { 0 };
 	if (!lacks_proxy_senders(s->role_flags))
 		return 0;
-	const bool is_old = read_saved(&before, e) == 0 && lacks_proxy_senders(before.role_flags);
-	settings_free(&before);
-	return is_old ? 0 : err_set(e, E_USAGE, "edge.accept-proxy alone lets every private address name any visitor; "
-				    "add your balancer's network, such as --role-flag edge.trusted-proxies=10.0.0.0/24");
+	return err_set(e, E_USAGE, "edge.accept-proxy alone lets every private address name any visitor; "
+		       "add your balancer's network, such as --role-flag edge.trusted-proxies=10.0.0.0/24");
 }
 
 static int merge_with_file(struct settings *s, struct err *e)

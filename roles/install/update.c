@@ -5,12 +5,15 @@
  */
 #include "roles/install/install.h"
 
+#include <stdio.h>
+
 #include "roles/install/name_ports.h"
-#include "roles/install/old_consoles.h"
 #include "roles/install/scripts.h"
 #include "roles/install/settings.h"
 #include "roles/install/supervisor.h"
+#include "roles/install/upgrade_int.h"
 #include "roles/node/notify.h"
+#include "store/features.h"
 
 /* Return the process of a service, or 0. */
 static pid_t pid_of(const struct service *s)
@@ -26,13 +29,11 @@ static pid_t pid_of(const struct service *s)
 	return 0;
 }
 
-static int restart_one(const struct service *s, size_t old_consoles, struct err *e)
+static int restart_one(const struct service *s, struct err *e)
 {
 	struct name_ports ports = { .count = 0 };
 	if (strcmp(s->role, "dns") == 0)
 		name_ports_hold(&ports, pid_of(s));
-	if (strcmp(s->role, "agent") == 0)
-		old_consoles_await(old_consoles);
 	int rc = service_restart(s, e);
 	if (rc == 0)
 		rc = services_wait_ready(services_patience(), e);
@@ -48,14 +49,13 @@ static int restart_in_turn(struct err *e)
 {
 	struct service_state states[SERVICES_MAX];
 	size_t count = 0;
-	const size_t old_consoles = old_consoles_count();
 	int rc = services_states(states, &count, e);
 	for (size_t i = 0; i < count && rc == 0; i++)
 		if (!states[i].ready)
 			rc = service_restart(states[i].service, e);
 	for (size_t i = 0; i < count && rc == 0; i++)
 		if (states[i].ready && !service_is_edge(states[i].service))
-			rc = restart_one(states[i].service, old_consoles, e);
+			rc = restart_one(states[i].service, e);
 	return rc == 0 ? services_wait_ready(services_patience(), e) : rc;
 }
 
@@ -86,11 +86,23 @@ static int start_new(enum machine_kind k, struct err *e)
 	return rc == 0 ? services_start(e) : rc;
 }
 
+static bool has_skipped_releases(void)
+{
+	char before[PACKAGE_ID_MAX];
+	return package_previous(before) && version_feature_level(before) < FEATURE_LEVEL_PREVIOUS;
+}
+
 int services_update(struct err *e)
 {
 	enum machine_kind k;
+	bool stopped;
 	if (!machine_installed(&k))
 		return err_set(e, E_NOTFOUND, "nothing is installed on this machine; run `dcos-node install`");
+	/* The `upgrade` of an older release asks this version nothing else. */
+	if (version_check_running(FEATURE_LEVEL, &stopped, e) != 0)
+		return e->code;
+	/* One master alone would not become ready, and no older version could take its state back. */
+	const bool starts = !stopped || !has_skipped_releases();
 	services_mark_outdated(true);
 	/* A role that is new in this version gets its config file from the saved settings. */
 	int rc = lacks_config(k) ? program_reinstall(false, e) : machine_write_services(k, e);
@@ -100,10 +112,12 @@ int services_update(struct err *e)
 		rc = shell_files_link_log(k, e);
 	if (rc == 0)
 		rc = add_detect_ip(k, e);
-	if (rc == 0)
+	if (rc == 0 && starts)
 		rc = start_new(k, e);
-	if (rc == 0)
+	if (rc == 0 && starts)
 		rc = restart_in_turn(e);
+	if (rc == 0 && !starts)
+		(void)fputs("The services stay stopped. Once all machines have this version, run `dcos-node services start` on each.\n", stderr);
 	services_mark_outdated(rc != 0);
 	return rc;
 }

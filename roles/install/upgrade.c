@@ -16,7 +16,6 @@
 #include "net/base/flag.h"
 #include "net/base/time.h"
 #include "roles/install/deploy.h"
-#include "roles/install/old_points.h"
 #include "roles/install/remote.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
@@ -58,34 +57,55 @@ static int finish_switch(const char *id, struct err *e)
 	return 0;
 }
 
-/* Older releases refuse the flag. */
-uint32_t version_feature_level(const char *id)
+/* 0: it is so old that it refuses the flag. */
+static uint32_t feature_level_of(const char *file)
 {
-	AUTO_FREE char *file = xasprintf(PACKAGES_DIR "/%s/bin/dcos-node", id);
 	const char *const argv[] = { "sh", "-c", "exec \"$0\" upgrade --feature-level 2>/dev/null", file, NULL };
 	AUTO_BUF struct buf said = BUF_INIT;
 	struct err ignored;
 	if (access(file, X_OK) != 0)
 		return FEATURE_LEVEL;            /* activating it reports what is wrong */
-	if (program_run(argv, STR(""), &said, &ignored) != 0)
-		return FEATURE_LEVEL_UNLISTED;
-	return (uint32_t)strtoul(buf_cstr(&said), NULL, 10);
+	return program_run(argv, STR(""), &said, &ignored) == 0 ? (uint32_t)strtoul(buf_cstr(&said), NULL, 10) : 0;
+}
+
+uint32_t version_feature_level(const char *id)
+{
+	AUTO_FREE char *file = xasprintf(PACKAGES_DIR "/%s/bin/dcos-node", id);
+	return feature_level_of(file);
+}
+
+int version_check_running(uint32_t level, bool *out_stopped, struct err *e)
+{
+	struct service_state states[SERVICES_MAX];
+	size_t count = 0;
+	(void)services_states(states, &count, &(struct err){ 0 });      /* without a supervisor, none runs */
+	*out_stopped = true;
+	for (size_t i = 0; i < count; i++) {
+		if (states[i].pid <= 0 || service_is_edge(states[i].service))
+			continue;
+		AUTO_FREE char *file = xasprintf("/proc/%lld/exe", (long long)states[i].pid);
+		*out_stopped = false;
+		if (!features_are_neighbours(feature_level_of(file), level))
+			return err_set(e, E_UNSUPPORTED, "a running cluster upgrades by one release at a time, and this machine runs "
+				       "one that is further away. Its data and settings are unchanged; " FEATURES_SKIP_ADVICE);
+	}
+	return 0;
 }
 
 static int features_lacking(uint32_t level, struct buf *out, struct err *e)
 {
-	buf_reset(out);
 	int rc = features_above(STATE_DIR, level, out, e);
 	return rc == 0 ? features_above(STATE_DIR "/master", level, out, e) : rc;
 }
 
 /* Refuse a version that would misread what this machine or its cluster has stored. */
-static int check_features(const char *id, struct err *e)
+static int check_features(const char *id, uint32_t level, struct err *e)
 {
 	AUTO_BUF struct buf names = BUF_INIT;
-	int rc = features_lacking(FEATURE_LEVEL_UNLISTED, &names, e);
-	if (rc == 0 && names.len > 0)
-		rc = features_lacking(version_feature_level(id), &names, e);
+	if (level < FEATURE_LEVEL_PREVIOUS)
+		return err_set(e, E_UNSUPPORTED, "%s is older than the previous release. Nothing was changed; to return to it, "
+			       "install it anew with one of its backups", id);
+	const int rc = features_lacking(level, &names, e);
 	if (rc != 0 || names.len == 0)
 		return rc;
 	return err_set(e, E_CONFLICT, "%s lacks features that have been used here: %s. Nothing was changed; to return "
@@ -93,12 +113,12 @@ static int check_features(const char *id, struct err *e)
 }
 
 /* An older version would not start with a flag that it lacks. It names the flag on stderr. */
-static int check_flags(const char *id, struct err *e)
+static int check_flags(const char *id, uint32_t level, struct err *e)
 {
 	enum { EXIT_MISUSED = 2 };
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	enum machine_kind k;
-	if (!machine_installed(&k) || version_feature_level(id) >= FEATURE_LEVEL)
+	if (!machine_installed(&k) || level >= FEATURE_LEVEL)
 		return 0;
 	for (const struct service *s = services; s->unit; s++) {
 		AUTO_FREE char *arguments = service_arguments(s);
@@ -112,8 +132,11 @@ static int check_flags(const char *id, struct err *e)
 
 int version_check(const char *id, struct err *e)
 {
-	int rc = check_features(id, e);
-	return rc == 0 ? check_flags(id, e) : rc;
+	const uint32_t level = version_feature_level(id);
+	bool stopped;
+	if (check_features(id, level, e) != 0 || version_check_running(level, &stopped, e) != 0)
+		return e->code;
+	return check_flags(id, level, e);
 }
 
 static int switch_to(const char *id, struct err *e)
@@ -126,15 +149,16 @@ static int switch_to(const char *id, struct err *e)
 		return finish_switch(id, e);
 	bool reverts = package_reverted(id);
 	int rc = version_check(id, e);
-	if (rc == 0 && version_feature_level(id) < OLD_POINTS_LEVEL)       /* only automatic points pass that check */
-		rc = old_points_expire(WORK_DIR, e);
 	if (rc == 0)
 		rc = activate(id, e);
 	if (rc != 0)
 		return rc;
 	if (update_services(&why) == 0) {
 		edges_wait();
-		printf("%s is active; `dcos-node pkgpanda rollback` returns to %s.\n", id, before);
+		if (version_feature_level(before) < FEATURE_LEVEL_PREVIOUS)
+			printf("%s is active.\n", id);
+		else
+			printf("%s is active; `dcos-node pkgpanda rollback` returns to %s.\n", id, before);
 		return 0;
 	}
 	rc = activate(before, e);

@@ -7,6 +7,8 @@
 
 /* ---- upgrade.c: this machine ---- */
 uint32_t version_feature_level(const char *id);
+/* Refuses a feature level that is more than one release from that of the running services. */
+int version_check_running(uint32_t level, bool *out_stopped, struct err *e);
 /* Refuses a version that would misread this machine's state or settings. Changes nothing. */
 int version_check(const char *id, struct err *e);
 /* Like version_switch, but a later `upgrade --revert` stays at this version. */

@@ -14,7 +14,6 @@
 #include "roles/install/upgrade_int.h"
 #include "roles/node/identity/identity_files.h"
 #include "roles/terminal/goes_on.h"
-#include "store/features.h"
 
 #define LOOK_US      (250 * MSEC)
 #define NO_LEADER_US (10 * MINUTE) /* covers a single master's failed switch and its rollback */
@@ -53,30 +52,10 @@ static int link_call(struct upgrade_link *l, uint32_t method, const pb_msgdesc_t
 	return rc == 0 ? master_call_leader(&l->caller, method, buf_view(&payload), e) : rc;
 }
 
-static int take_the_lead(struct upgrade_link *l, struct err *e)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	dcos_MasterMembers all;
-	if (master_call_leader(&l->caller, dcos_Method_MASTER_MEMBERS, STR(""), e) != 0 ||
-	    pb_read(&a, dcos_MasterMembers_fields, buf_view(&l->caller.reply), &all, e) != 0)
-		return e->code;
-	for (size_t i = 0; i < all.members_count; i++)
-		if (cstr_eq(all.members[i].fingerprint, l->node.identity.fingerprint))
-			return link_call(l, dcos_Method_MASTER_TRANSFER, dcos_MasterName_fields,
-					 &(dcos_MasterName){ .name = all.members[i].name }, e);
-	return err_set(e, E_NOTFOUND, "this machine is no longer a master of the cluster");
-}
-
-/* A leader of a release before 0.4.0 lacks the call, so this machine's master takes its place. */
 static int call_plan(struct upgrade_link *l, const upgrade_Call *call, struct arena *a,
 		     upgrade_Progress *out, struct err *e)
 {
 	int rc = link_call(l, dcos_Method_UPGRADE_CALL, upgrade_Call_fields, call, e);
-	if (rc == E_UNSUPPORTED && take_the_lead(l, e) != 0)
-		return err_wrap(e, "the leading master runs a release before 0.4.0, and did not "
-				   "hand over to this one");
-	if (rc == E_UNSUPPORTED)
-		rc = link_call(l, dcos_Method_UPGRADE_CALL, upgrade_Call_fields, call, e);
 	return rc == 0 ? pb_read(a, upgrade_Progress_fields, buf_view(&l->caller.reply), out, e)
 		       : rc;
 }
@@ -125,42 +104,6 @@ static int find_target(struct upgrade_run *r, const char *file, struct err *e)
 		return e->code;
 	r->target = (upgrade_Target){ r->sha256, version_feature_level(r->id), !file };
 	return version_check(r->id, e);
-}
-
-static void print_fetch_command(const char *origin, const char *id)
-{
-	printf("  dcos-node pkgpanda fetch --repository-url=http://%s %s && "
-	       "dcos-node pkgpanda activate %s\n",
-	       origin, id, id);
-}
-
-static int refuse_old_origin(const struct upgrade_run *r, struct err *e)
-{
-	if (r->target.revert)
-		return err_set(
-			e, E_UNSUPPORTED,
-			"this machine runs a release before 0.4.0; run the command on a master "
-			"that is still upgraded, or `dcos-node upgrade --revert` on each machine");
-	printf("First upgrade this machine, as root:\n  dcos-node pkgpanda activate %s\n"
-	       "Then run this as root on each other machine, one at a time, masters first:\n",
-	       r->id);
-	print_fetch_command(r->origin, r->id);
-	return err_set(e, E_UNSUPPORTED,
-		       "this machine runs a release before 0.4.0, which the masters cannot "
-		       "upgrade. No service was changed; run the commands above");
-}
-
-static int refuse_old_nodes(const struct upgrade_run *r, const upgrade_Progress *p,
-			    const char *active, struct err *e)
-{
-	printf("Run this on each of these machines, one at a time:");
-	for (size_t i = 0; i < p->too_old_count; i++)
-		printf(" %s", p->too_old[i]);
-	printf("\n");
-	print_fetch_command(r->origin, active);
-	return err_set(e, E_UNSUPPORTED,
-		       "the masters cannot upgrade a machine that runs a release before 0.4.0. No "
-		       "service was changed; run the command above, then repeat this one");
 }
 
 static void print_finished(const upgrade_Plan *p, size_t from)
@@ -228,51 +171,33 @@ static int follow(struct upgrade_link *l, const upgrade_Plan *begun, struct err 
 	return rc;
 }
 
-/* No master of such a release could see the end of the plan, so this machine comes after it. */
-static int switch_origin_last(const struct upgrade_run *r, struct err *e)
-{
-	if (machine_lock(e) != 0)
-		return e->code;
-	return r->target.revert ? version_revert_to(r->id, e) : version_switch(r->id, e);
-}
-
 static int run_plan(struct upgrade_run *r, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	char active[PACKAGE_ID_MAX] = "", plan_id[37];
+	char plan_id[37];
 	upgrade_Call call = { .has_start = true, .start = { plan_id, r->target, r->origin } };
 	upgrade_Progress begun;
 	rnd_uuid4(plan_id);
-	if (!package_active(active) || version_feature_level(active) <= FEATURE_LEVEL_UNNUMBERED)
-		return refuse_old_origin(r, e);
-	bool origin_last = r->target.feature_level <= FEATURE_LEVEL_UNNUMBERED;
-	if (origin_last && r->only_begins)
-		return err_set(e, E_UNSUPPORTED,
-			       "the file is a release before 0.4.0; to return to it, run "
-			       "`dcos-node upgrade FILE --all` as root on a server");
 	goes_on_note("the masters may have begun to switch machines, and then go on; repeat the "
 		     "command, or stop them with `dcos-node upgrade --all --cancel`");
 	if (call_plan(&r->link, &call, &a, &begun, e) != 0)
 		return e->code;
-	if (begun.too_old_count > 0)
-		return refuse_old_nodes(r, &begun, active, e);
 	if (r->only_begins) {
 		printf("%s\n", begun.plan.id);
 		return 0;
 	}
-	size_t count = begun.plan.nodes_count + (size_t)origin_last;
-	printf("Switching %zu machine%s to %s, one at a time.\n%s\n", count, count == 1 ? "" : "s",
-	       r->id,
-	       origin_last ? "If this command is interrupted, repeat it."
-			   : "The masters go on if this command ends.");
+	const size_t count = begun.plan.nodes_count;
+	printf("Switching %zu machine%s to %s, one at a time.\n"
+	       "The masters go on if this command ends.\n",
+	       count, count == 1 ? "" : "s", r->id);
 	(void)fflush(stdout);
 	goes_on_note(
 		"the masters go on switching machines; repeat the command to follow them, or stop "
 		"them with `dcos-node upgrade --all --cancel`");
 	int rc = follow(&r->link, &begun.plan, e);
 	goes_on_clear();
-	if (rc != 0 || (origin_last && switch_origin_last(r, e) != 0))
-		return e->code;
+	if (rc != 0)
+		return rc;
 	printf("%zu %s %s%s after %.1f s.\n", count, count == 1 ? "machine is" : "machines are",
 	       r->target.revert ? "back at " : "upgraded", r->target.revert ? r->id : "",
 	       (double)(time_now_us() - r->began_us) / SEC);
@@ -355,7 +280,7 @@ static int obtain(const char *sha256, int count, char **sources, char out_id[PAC
 	return rc;
 }
 
-/* The leader may be restarting, or be of an older release until the operator's command acts. */
+/* The leader may be restarting. */
 static int report(enum machine_kind k, const upgrade_Report *outcome, struct err *e)
 {
 	AUTO_FREE struct upgrade_link *l = xcalloc(1, sizeof(*l));

@@ -9,10 +9,8 @@
 #include "roles/mesos/published.h"
 #include "roles/runtime/network/config.h"
 #include "roles/runtime/network/group_rules.h"
-#include "store/features.h"
 
-#define SHARED_PORT_LEVEL 5              /* older releases leave the component open to visitors */
-#define SHARED_FILE       "shared-ports" /* in the state directory; lines such as "8080/tcp" */
+#define SHARED_FILE "shared-ports" /* in the state directory; lines such as "8080/tcp" */
 
 struct port_targets {
 	size_t count;
@@ -119,15 +117,11 @@ static void write_shared(const struct port_paths *p)
 
 void port_paths_share(struct port_paths *p, const struct vip_front *at)
 {
-	struct err e;
 	assert(vip_front_ip4(at) == p->node->ip4);
 	if (map_put(&p->shared, key_of(at), p))
 		return;
 	LOG(INFO, "only nodes and tasks reach the component on this port from now on", "port=%u",
 	    at->port);
-	if (features_note(p->node->config->state_dir, SHARED_PORT_LEVEL,
-			  "a published port that a component has too", &e) != 0)
-		LOG(ERROR, "a revert may open a shared port", "reason=\"%s\"", e.text);
 	write_shared(p);
 	note_change(p, at);
 	port_paths_settle(p);

@@ -9,7 +9,6 @@
 #include "proto/cluster.pb.h"
 #include "roles/node/access/node_peers.h"
 #include "roles/node/safe_defaults.h"
-#include "store/features.h"
 
 #define DISCARD_PORT 9
 
@@ -66,24 +65,20 @@ void tunnel_ports_follow_masters(struct tunnel_ports *p)
 	(void)add_rules(p);
 }
 
-/* The lb of an earlier release would leave the routes, but accept nothing that follows them. */
 static void set_up(struct tunnel_ports *p, const struct tunnel_wg_config *c)
 {
 	const struct node *n = p->node;
-	if (features_note(n->config->state_dir, 4, "WireGuard for the ports of nodes", &p->error) ==
-		    0 &&
-	    add_rules(p) == 0 &&
+	if (add_rules(p) == 0 &&
 	    port_routes_set_source(n->ip4, c->networks, c->network_count, &p->error) == 0)
 		p->error.code = 0;
 }
 
-/* Nodes of an earlier release would drop such packets. */
 bool tunnel_ports_are_wanted(const struct tunnel_ports *p)
 {
 	bool wanted;
 	if (!p->setting || !parse_bool(str_of(p->setting), &wanted))
 		wanted = safe_defaults_apply(p->node);
-	return wanted && !roster_is_mixed(node_peers_roster(p->node), p->node->view);
+	return wanted;
 }
 
 void tunnel_ports_open(struct tunnel_ports *p, const struct tunnel_wg_config *c)

@@ -46,7 +46,6 @@
 #include "roles/master/storage/storage.h"
 #include "roles/master/tenants/tenants.h"
 #include "roles/master/upgrade/upgrade.h"
-#include "roles/master/upgraded.h"
 #include "roles/master/zookeeper/tree.h"
 #include "roles/master/zookeeper/zoo_cfg.h"
 #include "roles/master/zookeeper/zookeeper.h"
@@ -277,7 +276,6 @@ static void on_prepared(void *arg)
 	LOG(INFO, LOGGED_LEADING, "master=%s ip=%s term=%llu", m->id, m->node.ip, (unsigned long long)store_term(m->store));
 	view_new_term(m->node.view, store_term(m->store));
 	if (!m->config.only) {
-		upgraded_lead(m, true);
 		mesos_lead(m->mesos, true);
 		marathon_lead(m->marathon, true);
 		metronome_lead(m->metronome, true);
@@ -326,7 +324,6 @@ static void on_role(void *arg, bool leads)
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
 	mesos_lead(m->mesos, false);
-	upgraded_lead(m, false);
 	keyval_lead(m->keyval, false);
 	iam_lead(m->iam, false);
 	overlay_lead(m->overlay, false);
@@ -681,7 +678,6 @@ static void stop(struct master *m, struct listeners *ls)
 	metronome_lead(m->metronome, false);
 	marathon_lead(m->marathon, false);
 	mesos_lead(m->mesos, false);
-	upgraded_lead(m, false);
 	http_server_free(ls->exhibitor);
 	https_free(ls->https);
 	http_server_free(ls->adminrouter);

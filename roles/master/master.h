@@ -106,8 +106,6 @@ struct master {
 	struct cluster_status *status;
 	char id[37];                   /* uuid of this process; prefix of agent and framework ids */
 	bool leads;
-	bool all_upgraded;              /* these two: see upgraded.h */
-	struct loop_timer upgrade_look;
 	int64_t elected_unix_us;
 	char **argv;                   /* original command line; borrowed */
 	struct listeners *listeners;   /* master.c */

@@ -35,7 +35,6 @@
 	X(PORT_OF_APP,       "portOfApp",        WAIT,    ", ", "port {number} is in use by {app}" ON_SOME) \
 	X(NO_VOLUMES,        "noVolumes",        WAIT,    ", ", "none of its volumes" ON_SOME) \
 	X(MAINTENANCE,       "maintenance",      WAIT,    ", ", "in maintenance, drained or deactivated" ON_SOME) \
-	X(OLD_AGENTS,        "oldAgents",        WAIT,    ", ", "in maintenance, drained, deactivated or of an older release" ON_SOME) \
 	X(GPUS_KEPT,         "gpusKept",         WAIT,    ", ", "GPUs that are kept for [apps|services] with gpus" ON_SOME) \
 	X(NO_PUBLIC_AGENT,   "noPublicAgent",    WAIT,    "; ", "the cluster has no public [agent|server] with room, so add one with `--public`") \
 	X(FITS_AFTER_STOP,   "fitsAfterStop",    DETAIL,  "; ", "with [\"upgradeStrategy\": {\"minimumHealthCapacity\": {number}, \"maximumOverCapacity\": 0}|'deploy.update_config.order: stop-first'] an old instance ends first, and it fits on {host}") \

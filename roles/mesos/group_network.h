@@ -16,10 +16,8 @@
 /* What a Compose project reaches by default, in clusters that began at this feature level. */
 #define PROJECT_REACH       "outside,published,group"
 #define PROJECT_REACH_LEVEL 5
-/* The reach of sealed clones, which stands alone in its label, and the level that enforces it. */
+/* The reach of sealed clones, which stands alone in its label. */
 #define GROUP_REACH_SEALED  "sealed"
-#define SEALED_LEVEL        6
-#define SEALED_FEATURE      "sealed clones"
 /* Labels of a project's apps and tasks, as roles/compose writes them. */
 #define GROUP_LABEL_PROJECT "DCOS_COMPOSE_PROJECT"
 #define GROUP_LABEL_SERVICE "DCOS_COMPOSE_SERVICE"

@@ -2,9 +2,6 @@
 #include "roles/node/rehearsal.h"
 
 #include "net/base/file.h"
-#include "store/features.h"
-
-#define REHEARSAL_LEVEL 5
 
 bool rehearsal_is_marked(const char *state_dir)
 {
@@ -15,8 +12,6 @@ bool rehearsal_is_marked(const char *state_dir)
 int rehearsal_mark(const char *state_dir, struct err *e)
 {
 	AUTO_FREE char *path = xasprintf("%s/" REHEARSAL_FILE, state_dir);
-	if (features_note(state_dir, REHEARSAL_LEVEL, "a rehearsal", e) != 0)
-		return e->code;
 	return file_write_text(path, 0644, "restored with --rehearse\n", e);
 }
 

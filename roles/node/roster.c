@@ -41,7 +41,6 @@ static bool add_master(void *roster, struct str key UNUSED, struct str value)
 	if (pb_read(&a, dcos_ViewMaster_fields, value, &row, NULL) != 0 || !row.ip)
 		return true;
 	node_at(r, row.ip)->is_master = true;
-	r->mixed = !row.all_upgraded;
 	return true;
 }
 
@@ -101,12 +100,6 @@ const struct roster_node *roster_find(struct roster *r, struct view *v, const ch
 {
 	catch_up(r, v);
 	return roster_recall(r, ip);
-}
-
-bool roster_is_mixed(struct roster *r, struct view *v)
-{
-	catch_up(r, v);
-	return r->mixed;
 }
 
 bool roster_has_key(struct roster *r, struct view *v, const char *key)

@@ -5,8 +5,6 @@
 #include "net/base/map.h"
 #include "store/view.h"
 
-#define UPGRADED_KEY "dcos/all-upgraded" /* of the key-value service: roles/master/upgraded.h */
-
 struct roster_node {
 	bool is_master;
 	bool agent_connected;
@@ -18,7 +16,6 @@ struct roster_node {
 struct roster {
 	struct map nodes; /* address -> struct roster_node, owned */
 	struct map keys;  /* of all agents */
-	bool mixed;
 	struct view_version seen;
 	bool complete;
 };
@@ -28,6 +25,4 @@ void roster_fini(struct roster *r);
 const struct roster_node *roster_find(struct roster *r, struct view *v, const char *ip);
 /* The same without catching up. */
 const struct roster_node *roster_recall(const struct roster *r, const char *ip);
-/* Whether the masters still allow for nodes of a release without TLS between them. */
-bool roster_is_mixed(struct roster *r, struct view *v);
 bool roster_has_key(struct roster *r, struct view *v, const char *key);

@@ -6,6 +6,6 @@
 
 /*
  * Appends "-> SENTENCE", and below it the remedies with commands. Leaves out a remedy if the
- * sentence quotes all of its commands. `remedies` is the JSON array; older masters send none.
+ * sentence quotes all of its commands. `remedies` is the JSON array, or NULL.
  */
 void remedies_print(struct buf *out, int indent, const char *sentence, yyjson_val *remedies);

@@ -22,6 +22,7 @@
 #include "roles/node/masters/standby.h"
 #include "roles/node/known_masters.h"
 #include "roles/mesos/task_digest.h"
+#include "store/features.h"
 
 #define HANDSHAKES_MAX 256         /* at a time: the others wait here, not in the master's queue of connections */
 #define PATIENCE_US (30 * SEC)     /* with the standby connections */
@@ -304,7 +305,8 @@ static void register_now(struct emu *a)
 	(void)snprintf(host, sizeof(host), "agent-%zu", a->number);
 	mesos_v1_AgentInfo info = { .hostname = host, .id = a->id ? &id : NULL, .resources = resources,
 				    .resources_count = ARRAY_LEN(resources) - !getenv("EMULATED_DISK") };
-	dcos_AgentRegister msg = { .info = &info, .version = "1.8.1", .ip = ip, .has_port = true, .port = 5051, .node = host,
+	dcos_AgentRegister msg = { .info = &info, .version = "1.8.1", .has_feature_level = true, .feature_level = FEATURE_LEVEL,
+				   .ip = ip, .has_port = true, .port = 5051, .node = host,
 				   .has_tells_open = true, .tells_open = false };
 	if (a->by_list || !a->id)
 		fill_list(a, &arena, &msg);

@@ -313,9 +313,9 @@ def framework_metrics(c):
     offer = f.offer()
     f.launch(offer, task(offer, "s28", "exit 0"))
     f.update("s28", "TASK_FINISHED")
-    eventually(lambda: numbers().get("tasks/terminal/TASK_FINISHED") == 1)
+    eventually(lambda: numbers().get("tasks/terminal/task_finished") == 1)
     now = numbers()
-    assert now["calls/ACCEPT"] == 1 and now["events/SUBSCRIBED"] == 1 and now["calls"] >= 3 and now["events"] >= 4
+    assert now["calls/accept"] == 1 and now["events/subscribed"] == 1 and now["calls"] >= 3 and now["events"] >= 4
     assert now["offers/accepted"] == 1 and now["offers/sent"] == now["offers/accepted"] + now["offers/declined"]
     f.hang_up()
     eventually(lambda: numbers()["subscribed"] == 0)

@@ -2,7 +2,7 @@
 /*
  * The snapshots of the last day, to which `backup restore --at` returns the volumes of a pool:
  *
- *   POOL/top/backup-at-FROM-UNTIL   see snapshot_rules.h; version 0.4.0 deletes these names
+ *   POOL/top/backup-at-FROM-UNTIL   see snapshot_rules.h
  *   POOL/peak                       the most bytes that the volumes were found to have
  *
  * The group's keeper orders each snapshot, as only the leader knows which files count. The agent

@@ -4,8 +4,8 @@
  * pass the receiver reads back what it has written; after the last, the two trees' digests must be
  * equal.
  *
- * Copiers of 0.4.0 know no key for the digests (scan.h), so it counts only after a full circle, as
- * the `data` of these messages:
+ * The key for the digests (scan.h) counts only after a full circle, as the `data` of these
+ * messages:
  *
  *   the sender's first answer --> RECEIVE --> the receiver's first answer --> the asks of each pass
  */
@@ -191,7 +191,7 @@ static int stored_on_read(void *archive, struct str *out, struct err *e)
 	return 0;
 }
 
-/* `end` tells the job to send nothing; older agents ignore where the archive is. */
+/* `end` tells the job to send nothing. */
 static int unpack_from(struct copier_channel *c, struct tree_writer *w, const volume_Ask *work,
 		       int fd, struct err *e)
 {

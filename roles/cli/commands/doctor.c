@@ -152,7 +152,7 @@ static bool fails_a_machine(yyjson_val *problem)
 	       (cstr_eq(kind, "node") || cstr_eq(kind, "master"));
 }
 
-/* Clusters of earlier releases have no such list. A lost node is reported already. */
+/* A lost node is reported already. */
 static void report_cluster(struct visit *v)
 {
 	AUTO_ANSWER struct answer a = { 0 };

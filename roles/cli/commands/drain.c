@@ -15,16 +15,16 @@
 #define LOOK_US    (200 * MSEC)
 #define BLOCKED_US (15 * SEC) /* then --wait gives up; a new leader needs a moment to see room */
 
-/* Older masters have no plan, and a user who may drain need not be allowed to see all apps. */
+/* A user who may drain need not be allowed to see all apps. */
 static int ask_plan(struct cli *c, const char *agent_id, bool force, struct answer *out,
 		    struct err *e)
 {
-	static const int optional[] = { 403, 404, 0 }, older[] = { 404, 0 };
+	static const int optional[] = { 403, 0 };
 	AUTO_BUF struct buf path = BUF_INIT;
 	buf_puts(&path, MARATHON "/v2/drain?agent=");
 	url_encode(&path, str_of(agent_id));
 	return client_call(c, force ? POST : GET, buf_cstr(&path), NULL,
-			   force && c->flags.force ? older : optional, out, e);
+			   force && c->flags.force ? NULL : optional, out, e);
 }
 
 static const char *harm_to(yyjson_val *app)
@@ -329,11 +329,8 @@ static int cmd_drain(struct cli *c, struct err *e)
 	if (a.status == 200)
 		cli_drain_print(c->args[0], plan);
 	else
-		(void)fprintf(
-			stderr, "Warning: %s\n",
-			a.status == 403
-				? "no plan is shown, because you may not read all apps"
-				: "these masters are older and stop tasks before replacing them");
+		(void)fputs("Warning: no plan is shown, because you may not read all apps\n",
+			    stderr);
 	if (!c->flags.force && get_consent(c, plan, e) != 0)
 		return e->code;
 	if (c->flags.dry_run)

@@ -159,7 +159,7 @@ static void print_edge_failures(yyjson_val *failures)
 	table_free(t);
 }
 
-/* NULL if `id` is no app or group, or the masters are too old to know. */
+/* NULL if `id` is no app or group. */
 static yyjson_val *get_edge_failures(struct cli *c, const char *id, struct answer *a)
 {
 	AUTO_FREE char *path = xasprintf("/dcos/v1/edge-failures%s", id);

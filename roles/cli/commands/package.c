@@ -503,9 +503,6 @@ static int wait_gone(struct cli *c, yyjson_val *results, struct err *e)
 /* Scripts written for DC/OS confirm with the package's name, the app's ID or "uninstall all NAME". */
 static int confirm_uninstall(const struct cli *c, const char *question, struct err *e)
 {
-	/* It has no data, and scripts for the first release remove it without --yes. */
-	if (strcmp(c->args[0], "marathon-lb") == 0 && !isatty(STDIN_FILENO))
-		return 1;
 	AUTO_FREE char *all = xasprintf("uninstall all %s", c->args[0]);
 	const char *one = c->flags.app_id ? c->flags.app_id : c->args[0];
 	return cli_confirm_or(c, question, c->flags.all ? all : one, e);

@@ -527,9 +527,7 @@ static int cmd_recovery_file(struct cli *c, struct err *e)
 	const char *file = c->argc > 0 && !cstr_eq(c->args[0], "-") ? c->args[0] : NULL;
 	const int rc = client_get(c, RECOVERY_FILE_PATH, &a, e);
 	if (rc == E_NOTFOUND)
-		return err_set(e, E_UNSUPPORTED,
-			       "the leading master is older than 0.6.0, and has no recovery file; "
-			       "see `dcos-node help upgrades`");
+		return client_refuse_old_cluster(e);
 	if (rc != 0)
 		return rc;
 	if (!file) {

@@ -33,9 +33,7 @@ static int call_leader(struct guard_order *o, const char *path, const struct dom
 	const int rc = client_call(o->cli, change ? POST : GET, path,
 				   dom_json_text(o->arena, change), NULL, &a, e);
 	if (rc == E_NOTFOUND)
-		return err_set(e, rc,
-			       "the masters are older than 0.6.0, and have no safeguards; see "
-			       "`dcos-node help upgrades`");
+		return client_refuse_old_cluster(e);
 	if (rc == 0)
 		o->list = dom_json_read(o->arena, answer_json(&a));
 	return rc;

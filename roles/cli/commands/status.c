@@ -81,8 +81,6 @@ static int print_if_lost(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	const int rc = client_get(c, "/dcos/v1/if-lost", &a, e);
-	if (rc == E_NOTFOUND)
-		return err_set(e, rc, "--if-lost needs masters of version 0.5.0; upgrade them");
 	if (rc != 0)
 		return rc;
 	yyjson_val *outcomes = json_at(answer_json(&a), "outcomes"), *o;
@@ -110,7 +108,7 @@ static int fetch_problems(struct cli *c, struct answer *a, struct err *e)
 {
 	const bool for_scripts = c->flags.json || names_are_ids();
 	const char *path = for_scripts ? PROBLEMS_PATH : PROBLEMS_PATH "?words=compose";
-	while (client_call(c, GET, path, NULL, (const int[]){ 404, 0 }, a, e) == 0) {
+	while (client_call(c, GET, path, NULL, NULL, a, e) == 0) {
 		const char *worst = json_str(answer_json(a), "problems.0.severity", "notice");
 		if (!json_bool(answer_json(a), "settling", false) || !cstr_eq(worst, "notice"))
 			return 0;
@@ -127,10 +125,6 @@ static int cmd_status(struct cli *c, struct err *e)
 		return print_if_lost(c, e);
 	AUTO_ANSWER struct answer a = { 0 };
 	const int rc = fetch_problems(c, &a, e);
-	if (rc == 0 && a.status == 404)
-		return err_set(
-			e, E_NOTFOUND,
-			"the cluster is too old to list its problems; run `dcos node doctor`");
 	if (rc != 0)
 		return rc;
 

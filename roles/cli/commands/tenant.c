@@ -215,16 +215,12 @@ static void add_usage(struct table *t, const char *path, yyjson_val *row)
 				    share_text(&a, row, "images") });
 }
 
-/* Masters of an older release take the mark for an ordinary resource. */
 static int show_confined(const struct tenant_call *t, struct err *e)
 {
 	AUTO_ANSWER struct answer all = { 0 };
 	if (group_quotas_get(t->cli, &all, e) != 0)
 		return e->code;
 	yyjson_val *row = group_quota_find(&all, t->path);
-	if (!json_bool(row, "tenant", false))
-		return err_set(e, E_UNSUPPORTED,
-			       "this cluster's release has no tenants; upgrade it");
 	struct table *table = usage_table();
 	add_usage(table, t->path, row);
 	table_print(table);

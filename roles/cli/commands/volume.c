@@ -129,10 +129,7 @@ static int check_paths_are_known(struct cli *c, struct err *e)
 	AUTO_ANSWER struct answer a = { 0 };
 	if (client_call(c, GET, RECOVERY_PATH, NULL, (const int[]){ 404, 0 }, &a, e) != 0)
 		return e->code;
-	return a.status != 404 ? 0
-			       : err_set(e, E_UNSUPPORTED,
-					 "the leading master is older than 0.6.0; see `dcos-node "
-					 "help upgrades`");
+	return a.status == 404 ? client_refuse_old_cluster(e) : 0;
 }
 
 static int cmd_create(struct cli *c, struct err *e)

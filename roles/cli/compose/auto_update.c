@@ -6,8 +6,8 @@
 #include "net/base/parse.h"
 #include "net/base/time.h"
 #include "net/dom_json.h"
-#include "roles/cli/compose/questions.h"
 #include "roles/cli/compose/rows.h"
+#include "roles/cli/compose/project_int.h"
 #include "roles/cli/progress.h"
 #include "roles/compose/release/trial_rules.h"
 #include "roles/terminal/amounts.h"
@@ -194,9 +194,6 @@ int compose_cmd_auto_update(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE, "--partial is a setting; add `on`");
 	if (project_open_stored(&p, c, false, e) != 0)
 		return e->code;
-	if (!questions_are_known(&p))
-		return err_set(e, E_UNSUPPORTED,
-			       "a master is older than 0.5.0; see `dcos-node help upgrades`");
 	if (action && act(&p, action, e) != 0)
 		return e->code;
 	const bool awaits = action && !cstr_eq(action, "off");

@@ -349,13 +349,6 @@ static void find_login(struct project *p, struct dom *logins, const struct dom *
 	const char *login = image_private_login(logins->arena, wanted);
 	if (!login)
 		login = stored_login(p, wanted);
-	if (login && !p->keeps_logins) {
-		compose_warn(&p->compose, service,
-			     "%s is private, and runs only on servers that have a login of their "
-			     "own; upgrade the masters, so that `up` can send yours along",
-			     name);
-		return;
-	}
 	if (login)
 		(void)fprintf(stderr,
 			      "%s: your login for %s is stored with the project, sealed, so that "

@@ -47,7 +47,7 @@ static int put_seal(const struct project *p, struct dom *order, struct err *e)
 			e);
 	if (sealed < 0)
 		return e->code;
-	if (sealed) /* masters of 0.4.0 refuse the member */
+	if (sealed)
 		dom_put_bool(order, "sealed", true);
 	return 0;
 }

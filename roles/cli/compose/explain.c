@@ -411,8 +411,7 @@ static void print_missing(yyjson_val *history)
 	yyjson_val *server;
 	size_t i, n;
 	yyjson_arr_foreach(json_at(history, "missing"), i, n, server)
-		printf("The figures of %s are missing: that server does not answer, or is older "
-		       "than 0.5.0.\n",
+		printf("The figures of %s are missing: that server does not answer.\n",
 		       yyjson_get_str(server));
 }
 

@@ -37,13 +37,7 @@ static int call(struct project *p, enum http_method method, const char *list, co
 {
 	AUTO_FREE char *path = client_path(list, p->to.group, query);
 	answer_fini(out);
-	const int rc =
-		client_call(p->cli, method, path, body ? project_json(body) : NULL, NULL, out, e);
-	if (rc == E_NOTFOUND && method == PUT)
-		return err_set(e, E_UNSUPPORTED,
-			       "the cluster does not deploy from git before its masters run 0.4.0; "
-			       "see `dcos-node help upgrades`");
-	return rc;
+	return client_call(p->cli, method, path, body ? project_json(body) : NULL, NULL, out, e);
 }
 
 static int get(struct project *p, struct answer *out, struct err *e)

@@ -95,8 +95,7 @@ int instances_run_tool(struct project *p, const struct service_instance *instanc
 	c->exit_code = 0;
 	if (strstr(complaint, "'" TOOLS_PROGRAM "'"))
 		return err_set(e, E_UNSUPPORTED,
-			       "the server %s is too old for this command, or runs without "
-			       "isolation; see `dcos-node help upgrades`",
+			       "the server %s runs without isolation, which this command needs",
 			       json_str(instance->task, "host", ""));
 	if (rc == 0 && c->interrupted)
 		return err_set(e, E_CLOSED, "interrupted");

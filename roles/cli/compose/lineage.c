@@ -3,10 +3,10 @@
 
 #include "net/dom_json.h"
 #include "net/tls/tls.h"
-#include "roles/cli/compose/questions.h"
 #include "roles/compose/release/uncommitted.h"
 #include "roles/node/machine/program_output.h"
 #include "roles/runtime/host/read.h"
+#include "roles/cli/compose/project_int.h"
 
 #define GIT_US       (10 * SEC)
 #define SUMMED_BYTES ((size_t)(64 * MIB))
@@ -60,14 +60,14 @@ void lineage_compare(struct project *p, const char *commit, struct dom *order)
 	const char *running = running_commit(p);
 	const bool differs = commit && running && !cstr_eq(commit, running);
 	const bool is_behind = differs && lacks(p, running);
-	if (is_behind && questions_are_known(p))
+	if (is_behind && p->is_stored)
 		dom_put_text(order, "lacksCommit", arena_strdup(order->arena, running));
-	if (commit && running && questions_are_known(p))
+	if (commit && running && p->is_stored)
 		dom_put_text(order, "comparedCommit", arena_strdup(order->arena, running));
 	dom_each(p->services, service) {
 		if (!keeps_image(p, service))
 			continue;
-		if (questions_are_known(p))
+		if (p->is_stored)
 			dom_put_text(dom_open(order, "unbuilt", DOM_LIST), NULL, service->key);
 		if (differs && !is_behind && !p->cli->flags.compose.no_build)
 			compose_warn(&p->compose, NULL,
@@ -157,7 +157,7 @@ static void add_changed_files(struct project *p, struct dom *order)
 
 void lineage_add_uncommitted(struct project *p, struct dom *order)
 {
-	if (!questions_are_known(p))
+	if (!p->is_stored)
 		return;
 	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "uncommitted")), name)
 		(void)add_sum(p, compose_path(&p->compose, p->compose.directory, name->text),

@@ -37,12 +37,12 @@ static bool is_newer(struct project *p, const struct dom *image)
 
 int loaded_add_to_order(struct project *p, struct dom *order, struct err *e)
 {
-	static const int of_older_masters[] = { 403, 404, 405, 0 };
+	static const int optional[] = { 403, 0 };
 	AUTO_ANSWER struct answer a = { 0 };
 	AUTO_FREE char *path = client_path(COMPOSE_API "/loaded", p->to.group, "");
 	if (!json_at(answer_json(&p->stored), "releases.0"))
 		return 0;
-	if (client_call(p->cli, GET, path, NULL, of_older_masters, &a, e) != 0)
+	if (client_call(p->cli, GET, path, NULL, optional, &a, e) != 0)
 		return e->code;
 	const struct dom *found = dom_json_read(&p->facts, answer_json(&a));
 	dom_each(dom_find(found, "silent"), host)

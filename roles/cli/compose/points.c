@@ -2,18 +2,8 @@
 #include "roles/cli/compose/points.h"
 
 #include "roles/cli/client_int.h"
-#include "roles/cli/compose/questions.h"
 #include "roles/cli/volumes.h"
-
-static int require_points(const struct project *p, struct err *e)
-{
-	if (project_require_stored(p, e) != 0)
-		return e->code;
-	if (!questions_are_known(p))
-		return err_set(e, E_UNSUPPORTED,
-			       "a master is older than 0.5.0; see `dcos-node help upgrades`");
-	return 0;
-}
+#include "roles/cli/compose/project_int.h"
 
 int points_add_to_up(struct project *p, struct dom *order, struct err *e)
 {
@@ -23,9 +13,9 @@ int points_add_to_up(struct project *p, struct dom *order, struct err *e)
 	if (saves && (f->compose.no_save_data || f->compose.renew))
 		return err_set(e, E_USAGE, "this release saves the data; leave out %s",
 			       f->compose.renew ? "--renew-anon-volumes" : "--no-save-data");
-	if (saves && require_points(p, e) != 0)
+	if (saves && project_require_stored(p, e) != 0)
 		return e->code;
-	if (saves || (f->compose.no_save_data && questions_are_known(p)))
+	if (saves || (f->compose.no_save_data && p->is_stored))
 		dom_put_bool(order, "saveData", saves);
 	if (f->compose.upgrade_postgres)
 		dom_put_bool(order, "upgradePostgres", true);
@@ -61,7 +51,7 @@ int points_add_to_rollback(struct project *p, struct dom *order, struct err *e)
 	if (!f->compose.with_data && !f->compose.all_data)
 		return f->compose.before > 0 ? err_set(e, E_USAGE, "--before needs --with-data")
 					     : 0;
-	if (require_points(p, e) != 0)
+	if (project_require_stored(p, e) != 0)
 		return e->code;
 	dom_put_bool(order, "restoreData", true);
 	dom_put_bool(order, "acceptLosses", true);

@@ -232,6 +232,9 @@ int project_ask_stored(struct project *p, bool with_variables, struct err *e)
 					   with_variables ? "?embed=variables" : "");
 	int rc = client_call(p->cli, GET, path, NULL, not_stored, &p->stored, e);
 	p->is_stored = rc == 0 && json_at(answer_json(&p->stored), "releases");
+	const bool is_refused = p->stored.status == 403 || p->stored.status == 422;
+	if (rc == 0 && !is_refused && !json_at(answer_json(&p->stored), "probe"))
+		return client_refuse_old_cluster(e);
 	yyjson_val *clone = json_at(answer_json(&p->stored), "clone");
 	if (clone || p->cli->flags.compose.clone_of)
 		p->to.clone = dom_json_read(&p->facts, clone);
@@ -240,13 +243,7 @@ int project_ask_stored(struct project *p, bool with_variables, struct err *e)
 
 int project_require_stored(const struct project *p, struct err *e)
 {
-	if (p->is_stored)
-		return 0;
-	if (p->stored.status == 403 || p->stored.status == 422 || p->stored.status == 501)
-		return client_explain_answer(p->cli, &p->stored, e);
-	return err_set(e, E_UNSUPPORTED,
-		       "the cluster keeps no releases before its masters run 0.4.0; see `dcos-node "
-		       "help upgrades`");
+	return p->is_stored ? 0 : client_explain_answer(p->cli, &p->stored, e);
 }
 
 int project_open_stored(struct project *p, struct cli *c, bool with_variables, struct err *e)
@@ -308,30 +305,10 @@ int project_open_running(struct project *p, struct cli *c, enum project_needs ne
 	return 0;
 }
 
-/* An older master would ignore the fields that keep data safe. */
-#define LOGINS_LEVEL 5
-
-static int check_cluster(struct project *p, struct err *e)
-{
-	AUTO_ANSWER struct answer limits = { 0 };
-	int rc = p->is_stored ? 0
-			      : client_call(p->cli, GET, COMPOSE_API, NULL, (const int[]){ 404, 0 },
-					    &limits, e);
-	if (rc == 0 && limits.status == 404)
-		return err_set(e, E_UNSUPPORTED,
-			       "the cluster is too old for Compose projects; see `dcos-node help "
-			       "upgrades`");
-	p->keeps_logins =
-		p->is_stored || json_int(answer_json(&limits), "featureLevel", 0) >= LOGINS_LEVEL;
-	return rc;
-}
-
 int project_survey(struct project *p, struct err *e)
 {
 	static const int allow[] = { ANY_STATUS, 0 };
 	struct compose_survey survey = { &p->compose, &p->to, p->cli->flags.compose.mounts, 0 };
-	if (check_cluster(p, e) != 0)
-		return e->code;
 	for (const char *path; (path = compose_survey_next(&survey));) {
 		AUTO_ANSWER struct answer a = { 0 };
 		yyjson_val *json = NULL;

@@ -24,7 +24,6 @@ struct project {
 	struct answer apps;        /* `to` borrows from it */
 	struct answer stored;      /* its releases, or why the cluster does not show them */
 	bool is_stored;            /* the cluster keeps its releases, though it may have none yet */
-	bool keeps_logins;         /* the masters can store a registry's login with a service */
 	struct map files;
 	struct dom *given_images;    /* that prepare.c has chosen, as in `to`; or NULL */
 	struct dom *names;           /* app id -> service, of all that the command has seen */

@@ -514,18 +514,9 @@ static int prove_recovery(struct cli *c, const struct proved_backup *b, size_t *
 static int check_recovery(struct cli *c, const struct proved_backup *b, size_t *counts,
 			  struct err *e)
 {
-	AUTO_ANSWER struct answer a = { 0 };
 	if (!b->is_off_site)
 		return is_recorded(&c->flags) ? put_key(c, PROOFS_KEY_DAMAGE, NULL, NULL, e) : 0;
-	if (c->flags.backup)
-		return 0;
-	if (client_call(c, GET, RECOVERY_PATH, NULL, (const int[]){ 404, 0 }, &a, e) != 0)
-		return e->code;
-	if (a.status != 404)
-		return prove_recovery(c, b, counts, e);
-	/* That leader would accept the operation, and read nothing. */
-	trial_say("The cluster's state is not checked, as the leading master is older than 0.6.0");
-	return 0;
+	return c->flags.backup ? 0 : prove_recovery(c, b, counts, e);
 }
 
 /* The volumes of other apps, and of projects without a proof, are only read. */

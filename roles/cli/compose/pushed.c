@@ -40,7 +40,7 @@ static void guard(struct project *p, const char *service, struct str found, cons
 	const char *database = arena_str(&p->facts, str_cut(&found, '\n'));
 	const char *directory = compose_path(&p->compose, database, "..");
 	if (str_ends(str_of(database), STR(STRAY_DATABASE_DIRECTORY)))
-		return; /* 0.5.0 did not refuse these, so only layer_data_guard judges them */
+		return; /* only layer_data_guard judges them */
 	dom_each(dom_find(dom_find(p->services, service), "volumes"), mount)
 		if (cstr_starts(database,
 				arena_printf(&p->facts, "%s/", dom_text(mount, "target", ""))))

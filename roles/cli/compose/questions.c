@@ -41,16 +41,11 @@ static int ask_about_losses(struct project *p, yyjson_val *losses, struct dom *o
 	return answer == 0 ? err_set(e, E_CONFLICT, "nothing was deployed") : 0;
 }
 
-bool questions_are_known(const struct project *p)
-{
-	return p->is_stored && json_at(answer_json(&p->stored), "strict");
-}
-
 int questions_ask(struct project *p, struct dom *order, struct err *e)
 {
 	static const int allow[] = { ANY_STATUS, 0 }; /* the release itself reports a refusal */
 	AUTO_ANSWER struct answer a = { 0 };
-	if (!questions_are_known(p) || dom_find(order, "acceptLosses"))
+	if (!p->is_stored || dom_find(order, "acceptLosses"))
 		return 0;
 	if (p->cli->flags.yes)
 		dom_put_bool(order, "acceptLosses", true);

@@ -6,7 +6,5 @@
 
 /* Whether a user has typed the command on a terminal, and may be asked. */
 bool project_has_user(const struct cli *c);
-/* Whether the masters take the members of a request that are about the work of others. */
-bool questions_are_known(const struct project *p);
 /* Puts the answers into `order`. Fails if the user declines. */
 int questions_ask(struct project *p, struct dom *order, struct err *e);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Makes a release, and shows its plan, its progress and its outcome. The leading master plans and
- * deploys it. If the cluster cannot store it, because a master is older or the user may change only
- * some of the project's apps, this command drives the same rollout itself.
+ * deploys it. If the user may change only some of the project's apps, the cluster cannot store it,
+ * and this command drives the same rollout itself.
  */
 #include <stdio.h>
 
@@ -10,7 +10,6 @@
 #include "roles/cli/client_int.h"
 #include "roles/cli/compose/json_report.h"
 #include "roles/cli/compose/layer_data.h"
-#include "roles/cli/compose/old_leader.h"
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/compose/questions.h"
 #include "roles/cli/progress.h"
@@ -31,7 +30,6 @@ struct release_watch {
 	bool only_checks;            /* nothing is shown but refusals */
 	yyjson_val *plan;            /* that has been shown; in the project's `facts` */
 	const struct dom *variables; /* that a new release stores or removes; or NULL */
-	const struct dom *answers;   /* of old_leader_ask_sites */
 	int64_t start_us, end_us;
 	struct progress progress;
 };
@@ -278,7 +276,6 @@ static int show_outcome(struct release_watch *w, yyjson_val *release, struct err
 			printf("This is release %lld of %s\n", number, p->name);
 		print_sites(w);
 		(void)fflush(stdout);
-		old_leader_compare_sites(p, w->answers, w->plan);
 		print_release_warnings(p, release);
 		return 0;
 	}
@@ -564,9 +561,6 @@ int project_release(struct project *p, struct dom *order, bool only_checks, stru
 		dom_put_number(order, "stopSeconds", strtod(c->flags.grace, NULL));
 	if (questions_ask(p, order, e) != 0)
 		return e->code;
-	w.answers = only_checks ? NULL : old_leader_ask_sites(p, order);
-	if (w.answers && c->interrupted)
-		return err_set(e, E_CONFLICT, "nothing was deployed");
 	progress_init(&w.progress);
 	int rc = p->is_stored ? release_on_master(&w, e) : release_here(&w, e);
 	progress_fini(&w.progress);

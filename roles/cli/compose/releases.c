@@ -8,7 +8,6 @@
 #include "roles/cli/compose/explain.h"
 #include "roles/cli/compose/points.h"
 #include "roles/cli/compose/project_int.h"
-#include "roles/cli/compose/questions.h"
 #include "roles/cli/compose/rows.h"
 #include "roles/compose/load/env_file.h"
 #include "roles/terminal/amounts.h"
@@ -142,8 +141,7 @@ int compose_cmd_rollback(struct cli *c, struct err *e)
 		return e->code;
 	struct dom *order = project_order(&p);
 	dom_put_number(order, "restore", (double)number);
-	if (c->flags.compose.code_only ||
-	    (c->flags.compose.with_variables && questions_are_known(&p)))
+	if (c->flags.compose.code_only || (c->flags.compose.with_variables && p.is_stored))
 		dom_put_bool(order, "keepVariables", c->flags.compose.code_only);
 	if (points_add_to_rollback(&p, order, e) != 0)
 		return e->code;

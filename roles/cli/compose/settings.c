@@ -4,9 +4,9 @@
 #include <stdio.h>
 
 #include "net/dom_json.h"
-#include "roles/cli/compose/questions.h"
 #include "roles/cli/verdicts.h"
 #include "roles/discovery/edge_rules.h"
+#include "roles/cli/compose/project_int.h"
 
 /* Sets the switch if the command has an argument, and prints its state. */
 static int run_switch(struct project *p, struct cli *c, const char *name, const char *state,
@@ -17,9 +17,6 @@ static int run_switch(struct project *p, struct cli *c, const char *name, const 
 		return err_set(e, E_USAGE, "'%s' is no setting; write on or off", c->args[0]);
 	if (project_open_stored(p, c, false, e) != 0)
 		return e->code;
-	if (!questions_are_known(p))
-		return err_set(e, E_UNSUPPORTED,
-			       "a master is older than 0.5.0; see `dcos-node help upgrades`");
 	const bool is_on = c->argc > 0 ? cstr_eq(c->args[0], "on")
 				       : json_bool(answer_json(&p->stored), name, false);
 	struct dom *order = project_order(p);

@@ -26,10 +26,6 @@ struct project_trial {
 		*verdicts; /* of the original's services, and the last of the copy's; or NULL */
 	bool has_test;     /* a service of the user judges the copy too */
 	pid_t holder;      /* of the lease; or 0 */
-	struct {
-		struct dom *statuses;      /* site -> its first good answer */
-		const struct dom *updated; /* the apps for the next check; NULL: the original's */
-	} old_leader;
 	enum trial_verdict verdict;
 	const char *reason; /* unless it has passed */
 };

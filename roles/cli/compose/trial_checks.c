@@ -4,7 +4,6 @@
 #include "net/dom_json.h"
 #include "roles/cli/compose/deployed.h"
 #include "roles/cli/compose/instances.h"
-#include "roles/cli/compose/old_leader.h"
 #include "roles/cli/compose/run.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/progress.h"
@@ -16,15 +15,6 @@
 #define MEND_US     (30 * SEC)   /* a service may restart until the copy's database has recovered */
 #define SUPPORT_US  (2 * MINUTE) /* and a site may answer with errors */
 #define VERDICT_US  (10 * MINUTE)
-
-static const struct dom *original_apps(struct project_trial *t)
-{
-	struct dom *apps = dom_json_read(t->arena, t->original->to.apps);
-	dom_each(apps, app)
-		if (!dom_find(t->original->names, dom_text(app, "id", "")))
-			dom_remove(apps, app);
-	return apps;
-}
 
 /* ---- memory ---- */
 
@@ -94,8 +84,7 @@ void trial_ask_original(struct project_trial *t)
 	const struct verdicts_wait w = { .project = t->original->to.group,
 					 .timeout_us = ORIGINAL_US };
 	struct dom *rows = NULL;
-	if (!old_leader_keeps(t->original))
-		(void)verdicts_await(t->copy.cli, &w, t->arena, &rows, &(struct err){ 0 });
+	(void)verdicts_await(t->copy.cli, &w, t->arena, &rows, &(struct err){ 0 });
 	t->usual = rows;
 }
 
@@ -136,8 +125,6 @@ bool trial_check_services(struct project_trial *t, int64_t steady_us)
 	struct dom *rows = NULL;
 	struct err e = { 0 };
 	bool has_evidence = t->has_test;
-	if (old_leader_keeps(t->original))
-		return old_leader_check_copy(t, original_apps(t));
 	client_begin_wait(t->copy.cli, loop_now_us(t->copy.cli->loop) + VERDICT_US);
 	if (verdicts_await(t->copy.cli, &w, t->arena, &rows, &e) != 0 ||
 	    project_fetch(&t->copy, &e) != 0)
@@ -329,6 +316,5 @@ bool trial_run_test(struct project_trial *t, const char *service, const struct d
 		return trial_stop(t, TRIAL_FAILED, "the test %s has ended with status %d", service,
 				  status);
 	trial_say("  the test %s has passed", service);
-	return old_leader_keeps(t->original) ? old_leader_check_running(t)
-					     : trial_check_services(t, 0);
+	return trial_check_services(t, 0);
 }

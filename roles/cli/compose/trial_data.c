@@ -3,7 +3,6 @@
 
 #include "net/dom_json.h"
 #include "roles/cli/compose/layer_data.h"
-#include "roles/cli/compose/old_leader.h"
 #include "roles/cli/compose/trial_checks.h"
 #include "roles/cli/volumes.h"
 
@@ -13,8 +12,7 @@ static struct data_entry *list_mounted(struct project *p, struct arena *a)
 	yyjson_val *app;
 	size_t i, n;
 	yyjson_arr_foreach(p->to.apps, i, n, app)
-		if (project_service_of(p, app) ||
-		    (members_is_package(p->to.group, app) && !old_leader_keeps(p)))
+		if (project_service_of(p, app) || members_is_package(p->to.group, app))
 			dom_put(apps, NULL, dom_json_read(a, app));
 	return data_list(p->to.group, apps, dom_json_read(a, p->to.volumes));
 }
@@ -233,7 +231,7 @@ const char *trial_data_unchecked(const struct dom *now)
 	return "";
 }
 
-/* A volume that was not searched, as by an older agent, may have no database. */
+/* A volume that was not searched may have no database. */
 bool trial_data_require_counts(struct project_trial *t, const struct dom *now, const char *instead)
 {
 	dom_each(now, row)

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "net/dom_json.h"
-#include "roles/cli/compose/old_leader.h"
 #include "roles/cli/compose/trial_checks.h"
 #include "roles/cli/compose/trial_data.h"
 #include "roles/compose/release/trial_rules.h"
@@ -108,10 +107,7 @@ static bool update_copy(struct update_trial *u)
 		return false;
 	trial_say("  the update took %s, with its migrations",
 		  amounts_age(t->arena, loop_now_us(p->cli->loop) - start_us));
-	if (old_leader_keeps(p))
-		old_leader_expect_update(t, u->has_disk);
-	else
-		trial_say("  watching the services for %d s", (int)(WATCH_US / SEC));
+	trial_say("  watching the services for %d s", (int)(WATCH_US / SEC));
 	return trial_check_services(t, WATCH_US) && trial_check_alike(t, before) &&
 	       pin_images(t, t->release, p->to.services, u->pins);
 }

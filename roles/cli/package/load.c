@@ -150,7 +150,7 @@ static int trust_also(struct cli *c, const char *pem, struct err *e)
 		return 0;
 	if (config_path_in_use(&toml, NULL) == 0 && settings_load(&s, toml, e) != 0)
 		return e->code;
-	return trust_apply(c, trust_setting(c->urls[0], &s, toml), toml, pem, e);
+	return trust_apply(c, trust_setting(c->urls[0], &s), toml, pem, e);
 }
 
 /*

@@ -103,7 +103,7 @@ void points_drop_copies(struct release *release, const char *error)
 		dom_remove(point, dom_find(point, "of"));
 }
 
-bool points_need_level(const struct release_plan *plan)
+static bool needs_copies(const struct release_plan *plan)
 {
 	return plan->restored_point || (plan->point && !dom_true(plan->point, "automatic"));
 }
@@ -172,7 +172,7 @@ bool points_await_servers(const struct release_plan *plan)
 {
 	yyjson_val *v;
 	size_t i, n;
-	yyjson_arr_foreach(points_need_level(plan) ? plan->to.volumes : NULL, i, n, v)
+	yyjson_arr_foreach(needs_copies(plan) ? plan->to.volumes : NULL, i, n, v)
 		if (holds_project_data(plan, v) && cstr_eq(json_str(v, "state", ""), "UNREACHABLE"))
 			return true;
 	return plan_asks(plan, "restoreData") && !plan->restored_point;

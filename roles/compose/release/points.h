@@ -22,8 +22,6 @@
 
 #include "roles/compose/release/plan.h"
 
-#define POINTS_LEVEL   6
-#define POINTS_FEATURE "restore points of Compose projects"
 /* Arguments: the release's number, and the project's command. */
 #define POINTS_MUST_FINISH                                                                         \
 	"release %lld is replacing data, and the project would stay down without it; wait until "  \
@@ -50,8 +48,6 @@ void points_record(struct project_record *record, struct release *release,
 		   const struct release_plan *plan, const char *now);
 /* The copies of the release's automatic point were not made. Borrows `error`. */
 void points_drop_copies(struct release *release, const char *error);
-/* Whether the plan does what a master of version 0.4.0 would leave out. */
-bool points_need_level(const struct release_plan *plan);
 /* Whether the plan may lack copies because a server has not reported them, as after an election. */
 bool points_await_servers(const struct release_plan *plan);
 /* What to add to the reason of a pending release that fails; may be empty. */

@@ -6,6 +6,3 @@
 #define PROBE_TEXT_LABEL "DCOS_PROBE_TEXT"
 /* Stands for HAPROXY in the labels of a trial's copy, whose sites no edge may serve. */
 #define PROBE_TRIED_SITE "DCOS_TRIED"
-
-#define PROBE_LEVEL   7
-#define PROBE_FEATURE "x-dcos.probe in Compose files"

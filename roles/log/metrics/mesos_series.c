@@ -67,7 +67,7 @@ static const char *family_of(const char *path, struct arena *a, struct buf *labe
 	return cstr_starts(path, "marathon.") ? path : arena_printf(a, "mesos_%s", path);
 }
 
-/* A snapshot repeats a framework's calls, events and task states in capitals. */
+/* A master of 0.6.0 repeats a framework's calls, events and task states in capitals. */
 static bool is_repeated(struct str path)
 {
 	return str_starts(path, STR("master/frameworks/")) && path.p[path.len - 1] >= 'A' &&

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/adminrouter/allowed.h"
 
+#include "gen/version.h"
 #include "roles/discovery/edge_rules.h"
 #include "roles/node/access/members.h"
+#include "store/features.h"
 
 struct allowed_networks {
 	const struct master *master; /* borrowed */
@@ -55,16 +57,38 @@ static void refuse(struct http_req *r)
 			   address);
 }
 
-static const struct route *gate(void *arg, const struct http_req *r)
+static bool is_of_distant_release(const struct http_req *r)
 {
+	uint64_t level;
+	return str_u64(http_req_header(r, FEATURES_HEADER), &level) &&
+	       !features_are_neighbours(level, FEATURE_LEVEL);
+}
+
+static void refuse_release(struct http_req *r)
+{
+	http_reply_message(r, 400,
+			   "This `dcos` is more than one release from the cluster, which runs "
+			   "version " DCOS_NODE_VERSION "; use the `dcos` of that version");
+}
+
+static const struct route *gate(void *networks, const struct http_req *r)
+{
+	static const struct route other_release = { .path = "/",
+						    .fn = refuse_release,
+						    .permission = "public",
+						    .body_max = HTTP_BODY_STREAM };
 	static const struct route refusal = {
 		.path = "/", .fn = refuse, .permission = "public", .body_max = HTTP_BODY_STREAM
 	};
-	return members_are_not_required(r) || is_allowed(arg, &r->peer) ? NULL : &refusal;
+	if (networks && !members_are_not_required(r) && !is_allowed(networks, &r->peer))
+		return &refusal;
+	return is_of_distant_release(r) ? &other_release : NULL;
 }
 
 struct allowed_networks *allowed_networks_new(const struct master *m, struct http_routes *routes)
 {
+	assert(!routes->gate);
+	routes->gate = gate;
 	if (!is_set(&m->config))
 		return NULL;
 	struct allowed_networks *n = xmalloc(sizeof(*n));
@@ -72,8 +96,6 @@ struct allowed_networks *allowed_networks_new(const struct master *m, struct htt
 	const bool read =
 		edge_proxies_read(&n->arena, str_of(m->config.allowed_networks), &n->listed);
 	assert(read);
-	assert(!routes->gate);
-	routes->gate = gate;
 	routes->gate_arg = n;
 	return n;
 }

@@ -21,10 +21,6 @@ static bool serves(struct http_req *r, void (*handler)(struct http_req *r))
 		return false;
 	if (bs->trouble.code != 0)
 		http_reply_err(r, &bs->trouble);
-	else if (!store_has_level(bs->master->store, BUILDS_LEVEL))
-		http_reply_message(
-			r, 501,
-			"a master runs a release before 0.4.0, which cannot build; upgrade it");
 	else
 		return true;
 	return false;

@@ -24,8 +24,6 @@
 #include "roles/master/kv/call.h"
 #include "roles/master/sched_client/sched_client.h"
 
-#define BUILDS_LEVEL 5
-
 #define BUILD_QUEUED    "queued"
 #define BUILD_STARTING  "starting"
 #define BUILD_RUNNING   "running"

@@ -68,8 +68,7 @@ static bool may_build(const struct builds *bs, const char *agent, const char *no
 		return false;
 	for (struct str rest = str_of(nodes), name; parse_item(&rest, &name);)
 		listed |= str_eq(name, str_of(s.host)) || str_eq(name, str_of(s.ip));
-	return listed && s.connected && !s.deactivated &&
-	       mesos_agent_level(bs->master->mesos, agent) >= BUILDS_LEVEL;
+	return listed && s.connected && !s.deactivated;
 }
 
 /* The agent that the build waits for, or NULL if it takes any. */
@@ -251,12 +250,11 @@ static void explain_wait(const struct builds *bs, struct cluster_build *b)
 		(void)snprintf(b->progress, sizeof(b->progress), "waiting for build %lld",
 			       (long long)build_number(ahead));
 	else
-		(void)snprintf(
-			b->progress, sizeof(b->progress), "%s",
-			is_busy(bs, NULL)
-				? "waiting for the build of another project"
-				: "waiting for a server that has 32 MB unreserved, runs 0.4.0 "
-				  "or later, and is among the builds' setting `nodes`");
+		(void)snprintf(b->progress, sizeof(b->progress), "%s",
+			       is_busy(bs, NULL)
+				       ? "waiting for the build of another project"
+				       : "waiting for a server that has 32 MB unreserved, "
+					 "and is among the builds' setting `nodes`");
 }
 
 static void step_build(struct builds *bs, struct cluster_build *b, int64_t now_us)

@@ -432,7 +432,7 @@ static const struct { const char *keyword; void (*fn)(const struct schema_check 
 	{ "initialOnly", NULL },                { "patternProperties", NULL },
 	{ "default", NULL },                { "description", NULL },            { "title", NULL },
 	{ "exclusiveMinimum", NULL },       { "exclusiveMaximum", NULL },       { "media", NULL },
-	{ "examples", NULL },               { "generatedSecret", NULL },        { "formerDefault", NULL },
+	{ "examples", NULL },               { "generatedSecret", NULL },
 };
 
 static void check_value(struct option_faults *f, const char *pointer, yyjson_val *schema, yyjson_val *v)

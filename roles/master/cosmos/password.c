@@ -121,10 +121,9 @@ void password_default(struct http_req *r, struct render_wish *wish,
 		set_option(a, wish, o.section, LOGIN, NULL);     /* its clients send no password */
 	if (yyjson_mut_is_false(login_of(a, wish, o.section)))
 		return;
-	const char *former = json_str(o.schema, "formerDefault", NULL);
 	const char *secret = installed ? kept_secret(r, wish, installed, &o) : NULL;
 	if (!secret || !secret[0])
-		secret = former && secret_exists(r->arg, former) ? former : own_secret(a, wish);
+		secret = own_secret(a, wish);
 	if (secret)
 		set_option(a, wish, o.section, o.name, secret);
 }

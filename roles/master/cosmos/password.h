@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Generated passwords. A package's schema may mark one option SECTION.NAME, whose value names a
- * secret, with these keywords:
+ * secret, with this keyword:
  *
  *   "generatedSecret"  "always": an empty option means APP/password. "optional": it means no login.
- *   "formerDefault"    the secret that earlier releases used by default. It wins if it exists, so
- *                      that scripts which create it keep working.
  *
  * If the section also has the boolean option `login`, false turns the password off. An app that
  * was installed without a password gets none by an update, unless the user asks for it.

@@ -200,7 +200,7 @@ static void patch_settings(struct http_req *r)
 	if (!d)
 		return;
 	domains_Settings s = d->shelf.settings;
-	if (read_settings(r, &s, &e) != 0 || domains_use(d, &e) != 0) {
+	if (read_settings(r, &s, &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}
@@ -290,7 +290,7 @@ static void post_own(struct http_req *r)
 	struct err e;
 	if (!on_leader(r, post_own))
 		return;
-	if (read_own(r, &record, &e) != 0 || domains_use(r->arg, &e) != 0) {
+	if (read_own(r, &record, &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}

@@ -7,7 +7,6 @@
 #include "net/base/log.h"
 #include "roles/master/domains/domains_int.h"
 #include "roles/master/marathon/sites.h"
-#include "store/features.h"
 
 #define SOON_US     (200 * MSEC) /* after a change of the state */
 #define CATCH_UP_US (20 * SEC)   /* without a leader, this master's own copy must do */
@@ -91,11 +90,6 @@ int domains_check_flags(const struct master_config *c, struct err *e)
 	if (c->edge_dir && domains_check_settings(&s, e) != 0)
 		return e->code = E_USAGE;
 	return 0;
-}
-
-int domains_use(const struct domains *d, struct err *e)
-{
-	return store_use_feature(d->master->store, 4, "certificates kept by the cluster", e);
 }
 
 bool domains_enabled(const struct domains *d)
@@ -259,10 +253,6 @@ void domains_look(struct domains *d, bool with_names)
 	const bool leads = d->master->leads && !d->master->config.only;
 	if (domain_shelf_revision(d) != d->revision)
 		read_state(d);
-	/* This fails, and is repeated, until all masters are upgraded. */
-	if (leads && marathon_sites_need_new_edge(d->master->marathon))
-		(void)store_use_feature(d->master->store, 4, "labels of `dcos-node help sites`",
-					&(struct err){ 0 });
 	d->package_asks = leads && marathon_sites_have_edge(d->master->marathon);
 	const bool orders =
 		leads && d->thumbprint[0] && domains_enabled(d) && !d->master->node.rehearsal;
@@ -272,8 +262,6 @@ void domains_look(struct domains *d, bool with_names)
 		domain_orders_free(MOVE(d->orders));
 		return;
 	}
-	if (!d->orders && domains_use(d, &(struct err){ 0 }) != 0)
-		return; /* until all masters are upgraded */
 	if (!d->orders)
 		d->orders = domain_orders_new(d);
 	seed(d);

@@ -51,8 +51,6 @@ struct domains {
 /* ---- domains.c ---- */
 /* Bring the shelf and the orders up to date; the names too if they are needed or asked for. */
 void domains_look(struct domains *d, bool with_names);
-/* Record that older releases would no longer serve the sites. E_UNSUPPORTED: a master runs one. */
-int domains_use(const struct domains *d, struct err *e);
 bool domains_enabled(const struct domains *d);
 /* The name's record if it needs a certificate and the last order has failed; else NULL. */
 const domains_Record *domains_failed(const struct domains *d, const struct domain *n);

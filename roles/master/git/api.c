@@ -38,10 +38,6 @@ static bool serves(struct http_req *r, void (*handler)(struct http_req *r))
 		return false;
 	if (g->trouble.code != 0)
 		http_reply_err(r, &g->trouble);
-	else if (!store_has_level(g->master->store, GIT_LEVEL))
-		http_reply_message(r, 501,
-				   "a master runs a release before 0.4.0, which does not deploy "
-				   "from git; upgrade it");
 	else
 		return true;
 	return false;

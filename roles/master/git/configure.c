@@ -7,10 +7,6 @@
 #include "roles/master/git/git_int.h"
 #include "roles/master/git/model/settings.h"
 #include "roles/master/iam/delegate.h"
-#include "store/features.h"
-
-#define NEW_SETTINGS_LEVEL 6
-#define PRODUCTION_LEVEL   7
 
 /* In the request's arena. The request has no `gone`, so it lasts until it is answered. */
 struct git_change {
@@ -206,41 +202,15 @@ static void apply(struct git_change *c, struct git_project *p, struct dom *setti
 	git_look_soon(p);
 }
 
-/* Version 0.4.0 would ignore these settings, and would show stand-ins to all readers. */
-static bool has_new_settings(const struct dom *settings)
-{
-	static const char *const paths[] = {
-		"volumes",           "dockerfile",         "context",   "target",
-		"buildArgs",         "preStart",           "databases", "standIns",
-		"previews.standIns", "repository.waitFor", "set"
-	};
-	for (size_t i = 0; i < ARRAY_LEN(paths); i++)
-		if (dom_text(settings, paths[i], NULL) || dom_first(dom_at(settings, paths[i])))
-			return true;
-	return false;
-}
-
-/* *out is a changed copy of the record. An older leader would follow nothing, and end no preview. */
+/* *out is a changed copy of the record. */
 static int draft(const struct git_change *c, const struct git_project *p, struct dom **out,
 		 struct err *e)
 {
 	struct arena *a = &c->req->arena;
 	*out = dom_json_read(a, p ? dom_json_value(a, p->record) : NULL);
-	if (git_settings_merge(dom_open(*out, "settings", DOM_MAP), c->patch, e) != 0 ||
-	    check_address(c, e) != 0)
+	if (git_settings_merge(dom_open(*out, "settings", DOM_MAP), c->patch, e) != 0)
 		return e->code;
-	if (dom_at(*out, "settings.production") && !http_query_bool(c->req, "dryRun", false) &&
-	    store_use_feature(c->git->master->store, PRODUCTION_LEVEL, "edited production files",
-			      e) != 0)
-		return e->code;
-	if (has_new_settings(dom_find(*out, "settings")) &&
-	    store_use_feature(c->git->master->store, NEW_SETTINGS_LEVEL, "new settings of pushes",
-			      e) != 0)
-		return e->code;
-	if (!dom_at(*out, "settings.repository") && !dom_at(*out, "settings.previews"))
-		return 0;
-	return store_use_feature(c->git->master->store, GIT_LEVEL,
-				 "followed repositories and previews", e);
+	return check_address(c, e);
 }
 
 /* Starts over after each token, since the record may have changed meanwhile. */

@@ -18,8 +18,6 @@
 #include "roles/master/git/git.h"
 #include "roles/master/git/model/agenda.h"
 
-#define GIT_LEVEL 5
-
 struct git {
 	struct master *master; /* borrowed */
 	uint8_t key[SEAL_KEY_BYTES];

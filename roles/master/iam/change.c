@@ -9,7 +9,6 @@
 #include "roles/master/iam/iam_int.h"
 #include "roles/master/quorum/leadership.h"
 #include "roles/node/access/tenant.h"
-#include "store/features.h"
 
 #define CHANGE_TIMEOUT_US (10 * SEC)
 #define POLL_US (10 * MSEC)
@@ -95,24 +94,6 @@ static int check_room(struct iam *iam, const iam_Change *c, struct err *e)
 	return rc == 0 ? iam_check_room(txn, access_facts(iam->access)->count, c->kind, e) : rc;
 }
 
-/* On the leader: older masters would drop the provider settings that they do not know, and confine nobody. */
-static int use_features(struct store *s, struct str payload, struct err *e)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	iam_Change c;
-	int rc = pb_read(&a, iam_Change_fields, payload, &c, e);
-	const iam_Provider *p = rc == 0 ? c.provider : NULL;
-	if (p && (p->user_claim || p->groups_claim || p->create_users || p->scopes))
-		rc = store_use_feature(s, 4, "claims of login providers", e);
-	if (rc == 0 && c.kind == iam_Kind_RESOURCE_CREATE && c.rid && cstr_starts(c.rid, TENANT_RID))
-		rc = store_use_feature(s, 4, "tenants", e);
-	if (rc == 0 && c.user && c.user->delegation)
-		rc = store_use_feature(s, 5, "deploy tokens", e);
-	if (rc == 0 && (c.kind == iam_Kind_FACTOR_ENABLE || c.kind == iam_Kind_FACTOR_REQUIRE))
-		rc = store_use_feature(s, 6, "second factors of logins", e);
-	return rc;
-}
-
 void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)(struct http_req *r, void *arg, const struct err *e))
 {
 	AUTO_BUF struct buf payload = BUF_INIT;
@@ -120,8 +101,7 @@ void iam_change(struct http_req *r, const iam_Change *c, void *arg, void (*done)
 	struct master *m = ask->iam->master;
 	struct err e = { 0 };
 	struct rpc_peer *leader = leadership_peer(m->lead);
-	if (check_room(ask->iam, c, &e) != 0 || pb_write(iam_Change_fields, c, &payload, &e) != 0 ||
-	    (store_leads(m->store) && use_features(m->store, buf_view(&payload), &e) != 0)) {
+	if (check_room(ask->iam, c, &e) != 0 || pb_write(iam_Change_fields, c, &payload, &e) != 0) {
 		finish(ask, &e);
 	} else if (store_leads(m->store)) {
 		iam_commit_start(ask->iam, &ask->commit, buf_view(&payload), CHANGE_TIMEOUT_US, on_committed);
@@ -163,14 +143,8 @@ void iam_change_encoded(struct iam *iam, struct str change, struct rpc_req *req)
 static void serve_change(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
 	struct master *m = rpc_peer_arg(p);
-	struct err e = { 0 };
-	if (!req)
-		return;
-	if (use_features(m->store, payload, &e) != 0) {
-		rpc_fail(req, &e);
-		return;
-	}
-	iam_change_encoded(m->iam, payload, req);
+	if (req)
+		iam_change_encoded(m->iam, payload, req);
 }
 
 const struct rpc_method iam_rpc_methods[] = {

@@ -10,10 +10,8 @@
 #include "roles/master/kv/image_quota.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/quorum/at_leader.h"
-#include "store/features.h"
 
 #define KEYS QUOTA_KEYS "/"
-#define DISK_LEVEL 4                     /* older releases ignore a whole quota that has "disk" or "images" */
 #define MOST 1e12                        /* largest limit; its thousandths fit in 64 bits */
 
 static const struct { const char *name; size_t at; double unit; } members[] = {
@@ -143,8 +141,6 @@ void quota_put(struct http_req *r)
 	int rc = json_parse(r->body.p, r->body.len, &doc, &e);
 	if (rc == 0)
 		rc = group_quota_read(yyjson_doc_get_root(doc), &q, &e);
-	if (rc == 0 && (yyjson_obj_get(yyjson_doc_get_root(doc), "disk") || yyjson_obj_get(yyjson_doc_get_root(doc), "images")))
-		rc = store_use_feature(((struct iam *)r->arg)->master->store, DISK_LEVEL, "disk quotas of groups", &e);
 	if (rc != 0)
 		iam_reply_err(r, &e);
 	else

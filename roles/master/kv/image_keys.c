@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/kv/image_keys.h"
 
-#include "roles/node/access/node_peers.h"
 #include "roles/runtime/image/names.h"
 
 #define IMAGE_KEYS "dcos/registry/"
@@ -34,12 +33,6 @@ static bool may_push(struct access *access, const char *login, const char *key)
 	return uid && policy_allows(access_policy(access), uid, rid, MAY_UPDATE, NULL);
 }
 
-/* The registries of earlier releases send no login. */
-static bool is_being_upgraded(struct node *n)
-{
-	return roster_is_mixed(node_peers_roster(n), n->view);
-}
-
 int image_keys_authorize(struct access *access, const keyval_Call *call, struct err *e)
 {
 	if (!call->change || access_mode(access) != iam_Mode_STRICT)
@@ -47,8 +40,7 @@ int image_keys_authorize(struct access *access, const keyval_Call *call, struct 
 	for (size_t i = 0; i < call->change->ops_count; i++) {
 		const keyval_Op *op = &call->change->ops[i];
 		if (op->kind != keyval_OpKind_CHECK && op->key &&
-		    cstr_starts(op->key, IMAGE_KEYS) && !may_push(access, call->login, op->key) &&
-		    !is_being_upgraded(access_node(access)))
+		    cstr_starts(op->key, IMAGE_KEYS) && !may_push(access, call->login, op->key))
 			return err_set(e, E_DENIED,
 				       "a node cannot change images by itself; push with the login "
 				       "of a user");

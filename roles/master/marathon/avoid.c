@@ -4,7 +4,6 @@
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/supplies.h"
-#include "store/features.h"
 
 #define NEW_LEADER_US (3 * SEC)
 
@@ -69,12 +68,4 @@ void avoid_note_start(struct master *m, struct strikes *s, const char *id, const
 	strikes_work(s, agent_id);
 	mesos_avoid_end(m->mesos, agent_id, id);
 	report_culprit(m, s, id);
-}
-
-bool avoid_as_too_old(const struct master *m, const struct spec *s, const char *agent_id)
-{
-	if (s->reach_level > 0)
-		return mesos_agent_level(m->mesos, agent_id) < s->reach_level;
-	return s->needs_new_agent &&
-	       mesos_agent_level(m->mesos, agent_id) <= FEATURE_LEVEL_UNLISTED;
 }

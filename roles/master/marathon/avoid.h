@@ -18,5 +18,3 @@ void avoid_note_failure(struct master *m, struct strikes *s, const char *id, con
 void avoid_note_start(struct master *m, struct strikes *s, const char *id, const char *agent_id);
 /* Forgets failures on agents that were reactivated since. */
 void avoid_forget_mended(struct master *m, struct strikes *s);
-/* Whether the agent is of a release that would misread the app's tasks, or has not shown otherwise yet. */
-bool avoid_as_too_old(const struct master *m, const struct spec *s, const char *agent_id);

@@ -25,7 +25,6 @@
 #include "roles/master/overlay/overlay.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/logged.h"
-#include "store/features.h"
 
 #define PACKED_FROM (1 * MIB)
 #define APPS_AT_ONCE 1000       /* a change of more takes its first step in a later turn */
@@ -388,9 +387,8 @@ static int encode(const struct change *c, struct buf *out, struct err *e)
 	}
 	if (c->deployment)
 		apps.started = deployment_record(&a, c->deployment);
-	/* Older masters would ignore the field, and their state would differ from ours. */
 	size_t cancelled = *c->version ? c->ended_count : 0;      /* a regular end has no version */
-	if (apps.removed_count + c->group_count + cancelled > 0 && store_has_level(c->ma->store, 3))
+	if (apps.removed_count + c->group_count + cancelled > 0)
 		apps.removed_at = (char *)c->version;
 	apps.ended = c->ended;
 	apps.ended_count = (pb_size_t)c->ended_count;
@@ -599,41 +597,6 @@ static void pack_cancel(struct change *c)
 		packing_free(p);                /* else on_packed frees it */
 }
 
-/* Earlier releases take pullConfig only for containers of the type MESOS, as Marathon does. */
-static bool has_docker_login(const struct spec *s)
-{
-	return s && strstr(s->json, "\"pullConfig\":") && strstr(s->json, "\"type\":\"DOCKER\"");
-}
-
-/* Earlier releases would cut such an app off. */
-static bool needs_new_network(const struct marathon *ma, const struct spec *s)
-{
-	return s && group_network_is(s->network_name) && (s->reach_level > 0 || overlay_private_range(ma->master));
-}
-
-static int note_features(const struct change *c, struct err *e)
-{
-	for (size_t i = 0; i < c->count; i++)
-		if (c->rows[i].after && c->rows[i].after->reach_level == SEALED_LEVEL &&
-		    store_use_feature(c->ma->store, SEALED_LEVEL, SEALED_FEATURE, e) != 0)
-			return e->code;
-	for (size_t i = 0; i < c->count; i++)
-		if (needs_new_network(c->ma, c->rows[i].after) &&
-		    store_use_feature(c->ma->store, 5, "private addresses or confinement of projects", e) != 0)
-			return e->code;
-	for (size_t i = 0; i < c->count; i++)
-		if (has_docker_login(c->rows[i].after) && store_use_feature(c->ma->store, 5, "registry logins of Docker containers", e) != 0)
-			return e->code;
-	for (size_t i = 0; i < c->count; i++)
-		if (c->rows[i].after && marathon_site_has_new_label(c->rows[i].after) &&
-		    store_use_feature(c->ma->store, 5, "labels of `dcos-node help edge-defaults`", e) != 0)
-			return e->code;
-	for (size_t i = 0; i < c->count; i++)
-		if (c->rows[i].after && c->rows[i].after->needs_new_master)
-			return store_use_feature(c->ma->store, 4, "Compose projects, or their fields in apps", e);
-	return 0;
-}
-
 static void submit(struct change *c)
 {
 	AUTO_BUF struct buf bytes = BUF_INIT;
@@ -650,8 +613,6 @@ static void submit(struct change *c)
 			     "these definitions total %zu MiB, but one change is limited to %d "
 			     "MiB; send them in several requests",
 			     (size_t)((bytes.len + MIB - 1) / MIB), LIMIT_REQUEST_APPS_BYTES / (int)MIB);
-	if (rc == 0)
-		rc = note_features(c, &e);
 	if (rc == 0)
 		outcomes_record(c);
 	if (rc != 0)

@@ -427,8 +427,7 @@ rec_Instance instance_record(const struct instance *i)
 		.has_since_us = true, .since_us = i->since_us, .checks = i->checks, .checks_count = (pb_size_t)i->check_count,
 		.has_awaits_readiness = i->check_reads_readiness, .awaits_readiness = i->awaits_readiness, .home = i->reservation, .role = i->role,
 		.placement = i->placement, .has_secrets_index = i->secrets_index > 0, .secrets_index = i->secrets_index,
-		/* An older master would drop the field, and its tables would differ. */
-		.has_forced_us = i->forced_us != 0 && store_has_level(i->app->ma->store, 4), .forced_us = i->forced_us,
+		.has_forced_us = i->forced_us != 0, .forced_us = i->forced_us,
 		.members = member_records(i), .members_count = (pb_size_t)i->member_count,
 	};
 }

@@ -226,7 +226,6 @@ static bool cut_one(struct launch *l, struct launch_offer *lo, const struct seek
 			   (!k->company || cstr_eq(k->company, lo->offer->agent_id->value)) &&
 			   volume_index_admits(l->ma->master->volumes, &s->mounts, lo->offer->agent_id->value);
 	unsigned why = !has_volumes ? 1u << REJECT_RESERVATION :
-		       avoid_as_too_old(l->ma->master, s, lo->offer->agent_id->value) ? 1u << REJECT_MAINTENANCE :
 		       lo->in_window && (make || !departure_is_bound(s)) ? 1u << REJECT_MAINTENANCE :
 		       lo->cpus_left < s->cpus_milli ? 1u << REJECT_CPUS : lo->mem_left < s->mem_milli ? 1u << REJECT_MEM :
 		       make ? match_new_reservation(lo, k, &taken) :

@@ -97,13 +97,11 @@ bool reservations_clean_up(struct marathon *ma, struct arena *a, const mesos_v1_
 	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = 0 };
 	mesos_v1_scheduler_Call_Accept accept = { .offer_ids = offer->id, .offer_ids_count = 1, .operations = ops, .filters = &filters };
 	mesos_v1_scheduler_Call call = { .has_type = true, .type = mesos_v1_scheduler_Call_Type_ACCEPT, .accept = &accept };
-	/* An agent of an older release would erase the files, so they wait for its upgrade. */
-	bool has_trash = !ma->master->volumes || mesos_agent_level(ma->master->mesos, offer->agent_id->value) >= VOLUME_FEATURE_LEVEL;
 	for (size_t i = 0; i < offer->resources_count; i++) {
 		const mesos_v1_Resource *r = &offer->resources[i];
 		const struct reservation *rv = reservation_find(ma, match_reservation(r));
 		bool recorded = rv && cstr_eq(rv->agent_id, offer->agent_id->value);
-		if (!reservation_is_ours(ma, r) || (recorded ? !rv->given_up : has_volume(r)) || (has_volume(r) && !has_trash))
+		if (!reservation_is_ours(ma, r) || (recorded ? !rv->given_up : has_volume(r)))
 			continue;
 		if (has_volume(r))
 			destroy.volumes[destroy.volumes_count++] = *r;

@@ -15,37 +15,6 @@ uint64_t marathon_sites_mark(struct marathon *ma)
 	return mark;
 }
 
-bool marathon_sites_need_new_edge(struct marathon *ma)
-{
-	map_each(&ma->apps, entry) {
-		const struct spec *s = ((const struct app *)entry->value)->spec;
-		if (s && s->needs_new_edge)
-			return true;
-	}
-	return false;
-}
-
-bool marathon_site_has_new_label(const struct spec *s)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	yyjson_val *app = NULL, *key, *value;
-	size_t i, n;
-	for (i = 0; i < s->member_count; i++)
-		if (marathon_site_has_new_label(s->members[i].app))
-			return true;
-	if (!s->edge_labels || json_parse_in(&a, str_of(s->json), &app, NULL) != 0)
-		return false;
-	yyjson_val *labels = yyjson_obj_get(app, "labels");
-	yyjson_obj_foreach(labels, i, n, key, value) {
-		struct str name = str_of(yyjson_get_str(key));
-		if (str_eq_c(str_cut(&name, '_'), "HAPROXY") && name.p &&
-		    str_cut(&name, '_').len > 0 &&
-		    edge_label_is_new(name, str_trim(str_of(yyjson_get_str(value)))))
-			return true;
-	}
-	return false;
-}
-
 /* Append ",GROUP" for the groups that edges serve with the cluster's certificates. */
 static void add_certified_groups(struct marathon *ma, struct buf *out)
 {

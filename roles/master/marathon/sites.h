@@ -8,10 +8,6 @@ struct spec;
 
 /* A number, never 0, that changes when a definition that concerns edges does. */
 uint64_t marathon_sites_mark(struct marathon *ma);
-/* Whether an app depends on a label that edges of the previous release ignore. */
-bool marathon_sites_need_new_edge(struct marathon *ma);
-/* Whether an app, or a container of a pod, has a label that edges before release 0.4.0 misread. */
-bool marathon_site_has_new_label(const struct spec *s);
 /* Whether an app is an edge that takes the cluster's certificates. */
 bool marathon_sites_have_edge(struct marathon *ma);
 /* Whether any app looks like an edge. An edge that was started by hand is unknown here. */

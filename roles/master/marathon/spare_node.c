@@ -3,7 +3,6 @@
 
 #include "roles/master/marathon/pull_ahead.h"
 #include "roles/master/mesos/maintenance.h"
-#include "store/features.h"
 
 #define SPARE_NODES_ASKED 3
 #define SETTLED_US        MINUTE
@@ -82,7 +81,6 @@ static void consider(void *arg, const mesos_v1_AgentInfo *info,
 	struct spare_search *s = arg;
 	const char *id = info->id ? info->id->value : NULL;
 	if (s->count < SPARE_NODES_ASKED && id && !(why & never) && !cstr_eq(id, s->own_agent) &&
-	    mesos_agent_level(s->mesos, id) > FEATURE_LEVEL_UNNUMBERED &&
 	    mesos_standing(s->mesos, id, &s->found[s->count]) && s->found[s->count].connected)
 		s->count++;
 }

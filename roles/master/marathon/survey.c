@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Surveys agents for an app (survey.h), with the same rules that match offers (match.c). */
 #include "net/json.h"
-#include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
@@ -164,8 +163,6 @@ static bool survey_agent(void *arg, const mesos_v1_AgentInfo *info, const struct
 	if (info->id && !volume_index_admits(s->app->ma->master->volumes, &s->app->spec->mounts, info->id->value))
 		why |= 1u << REJECT_RESERVATION;
 	if (info->id && mesos_agent_trouble(s->app->ma->master->mesos, info->id->value, &a, &host))
-		why |= 1u << REJECT_MAINTENANCE;
-	if (info->id && avoid_as_too_old(s->app->ma->master, s->app->spec, info->id->value))
 		why |= 1u << REJECT_MAINTENANCE;
 	struct agent_standing agent;
 	if (!s->bound && info->id && mesos_standing(s->app->ma->master->mesos, info->id->value, &agent) && agent.in_window)

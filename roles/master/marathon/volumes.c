@@ -48,7 +48,7 @@ void marathon_volumes_wake(struct marathon *ma)
 	list_each(&ma->queue, it) {
 		struct app *app = list_entry(it, struct app, queued);
 		if (app->spec && (app->spec->volume_count > 0 || app->spec->mounts.count > 0 ||
-				  app->spec->needs_new_agent)) {
+				  app->spec->extends_container)) {
 			app_delay_reset(app);
 			roles_ask(app);
 			app_touch(app);

@@ -83,8 +83,6 @@ static void shortage(struct causes *out, const struct survey *s, enum reject r)
 		c.code = DUE_NO_SUCH_DISK;
 	else if (r == REJECT_PORTS && s->taken_port.port > 0)
 		port_shortage(&c, s);
-	else if (r == REJECT_MAINTENANCE && spec->needs_new_agent)
-		c.code = DUE_OLD_AGENTS;
 	c.count = (double)s->short_of[r];
 	c.total = (double)s->agents;
 	causes_append(out, c);

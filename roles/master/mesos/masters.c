@@ -13,7 +13,7 @@ static void put_master(struct master *m, dcos_ViewMaster *v)
 	size_t count = quorum_masters(m->quorum, all);
 	v->trouble = NULL;
 	v->has_all_upgraded = true;
-	v->all_upgraded = m->all_upgraded;
+	v->all_upgraded = true;                  /* otherwise nodes of 0.6.0 would leave TLS out */
 	for (size_t i = 0; i < count; i++) {
 		if (strcmp(all[i].host, v->ip) != 0)
 			continue;

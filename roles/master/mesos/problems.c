@@ -3,9 +3,6 @@
 
 #include "roles/master/iam/iam.h"
 #include "roles/master/mesos/mesos_int.h"
-#include "roles/node/roster.h"
-#include "store/cluster_id.h"
-#include "store/features.h"
 
 /* A machine that has announced its shutdown may be away for so long. */
 #define REBOOT_US (2 * MINUTE)
@@ -87,27 +84,6 @@ static void add_drained(struct problem_list *l, const struct agent *a)
 	problems_excuse_node(l, a->ip); /* a master on that machine is known by its address */
 }
 
-static bool lacks_tls(const struct agent *a)
-{
-	return a->feature_level > 0 && a->feature_level <= FEATURE_LEVEL_UNLISTED;
-}
-
-static void add_old(const struct master *m, struct problem_list *l, const char *host)
-{
-	if (!m->all_upgraded) {
-		(void)problems_add(l, PROBLEM_NODE_OLD, host,
-				   "it runs an earlier release, so the [nodes|servers] call each "
-				   "other without TLS");
-		return;
-	}
-	struct problem *p = problems_add(
-		l, PROBLEM_NODE_LACKS_TLS, host,
-		"it runs an earlier release, so its logs, terminals and images are out of reach");
-	if (!cluster_id_has_safe_defaults(store_cluster_id(m->store)))
-		p->remedy = "upgrade it; if you have reverted it, allow plain HTTP with `dcos-node "
-			    "kv delete " UPGRADED_KEY "` on a master";
-}
-
 void mesos_find_problems(struct master *m, struct problem_list *l)
 {
 	if (!m->mesos->model)
@@ -120,8 +96,6 @@ void mesos_find_problems(struct master *m, struct problem_list *l)
 			continue;
 		if (is_silent(a))
 			add_silent(l, a);
-		else if (lacks_tls(a) && iam_is_strict(m->iam))
-			add_old(m, l, a->info->hostname);
 		if (a->life.deactivated)
 			add_drained(l, a);
 		if (a->avoided.until_us > loop_now_us(m->node.loop))
@@ -130,20 +104,6 @@ void mesos_find_problems(struct master *m, struct problem_list *l)
 				     "starts only on others: %s",
 				     a->avoided.witness, a->avoided.cause);
 	}
-}
-
-/* An agent that stays away becomes unreachable, and then delays nothing. */
-bool mesos_may_have_old_agent(const struct mesos *ms)
-{
-	if (!ms->model)
-		return true;
-	list_each(&ms->model->agent_list, it) {
-		const struct agent *a = list_entry(it, struct agent, link);
-		if (a->sm.state == AGENT_RECOVERED ||
-		    (lacks_tls(a) && a->sm.state != AGENT_UNREACHABLE))
-			return true;
-	}
-	return false;
 }
 
 const char *mesos_absent_host(const struct mesos *ms, const char *agent_id)

@@ -8,5 +8,3 @@
 void mesos_find_problems(struct master *m, struct problem_list *l);
 /* The host name of the agent if it is silent or drained, else NULL. Borrowed for this turn. */
 const char *mesos_absent_host(const struct mesos *ms, const char *agent_id);
-/* Whether an agent runs a release without TLS between nodes, or has not told this leader yet. */
-bool mesos_may_have_old_agent(const struct mesos *ms);

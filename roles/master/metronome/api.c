@@ -12,7 +12,6 @@
 #include "roles/master/metronome/may.h"
 #include "roles/master/metronome/metronome_int.h"
 #include "roles/master/quorum/leadership.h"
-#include "store/features.h"
 
 #define VIA "X-VIA"
 #define BATCH_BYTES_MAX (8 * MIB)      /* each run of a batch has its own copy of definition and env */
@@ -432,13 +431,7 @@ static struct job_definition *definition_asked(struct http_req *r, const char *i
 		http_reply_err(r, &e);
 		return NULL;
 	}
-	const struct metronome *me = r->arg;
-	if (is_dry_run(r))       /* the jobs that it depends on may be about to be created */
-		return d;
-	if ((d->awaits_agent && store_use_feature(me->store, 4, "unreachableStrategy of jobs", &e) != 0) ||
-	    (d->in_group_network && store_use_feature(me->store, 4, "networks of groups", &e) != 0))
-		http_reply_err(r, &e);
-	else if (dependencies_ok(r, d))
+	if (is_dry_run(r) || dependencies_ok(r, d))      /* the jobs that a dry run depends on may be about to be created */
 		return d;
 	definition_free(d);
 	return NULL;

@@ -432,7 +432,6 @@ static int read_members(struct job_definition *d, yyjson_val *job, struct err *e
 		d->dependencies[d->dependency_count++] = arena_strdup(&d->arena, json_str(row, "id", ""));
 	d->cpus_milli = llround(MIN(json_num(job, "run.cpus", 0), 1e9) * 1000);
 	d->mem_milli = llround(MIN(json_num(job, "run.mem", 0), 1e9) * 1000);
-	d->in_group_network = group_network_is(json_str(job, "run.networks.0.name", NULL));
 	d->disk_milli = llround(MIN(json_num(job, "run.disk", 0), 1e9) * 1000);
 	d->timeout_us = json_int(job, "run.timeoutSeconds", 0) * SEC;
 	d->awaits_agent = cstr_eq(json_str(job, "run.unreachableStrategy", ""), "disabled");

@@ -30,7 +30,6 @@ struct job_definition {
 	char **dependencies;           /* jobs that have to succeed first */
 	size_t dependency_count;
 	int64_t timeout_us;            /* run.timeoutSeconds; 0: none */
-	bool in_group_network;
 	bool awaits_agent;             /* run.unreachableStrategy is "disabled" */
 	/* From run.restart. */
 	bool retry;                    /* policy ON_FAILURE */

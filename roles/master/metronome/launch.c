@@ -116,7 +116,6 @@ static void cut(struct launch_batch *b, struct run_size *least, struct run_quota
 		}
 		struct run_size needs = { r->spec->cpus_milli, r->spec->mem_milli };
 		if (!size_fits(needs, room) || !volume_index_admits(me->master->volumes, &r->spec->mounts, o->agent_id->value) ||
-		    avoid_as_too_old(me->master, r->spec, o->agent_id->value) ||
 		    run_quota_exceeded(quotas, &b->arena, r->spec) ||
 		    match_offer(r->spec, NULL, at, &pool, loop_rnd(me->loop), &taken) != 0) {
 			refused = (struct run_size){ MIN(refused.cpus, needs.cpus), MIN(refused.mem, needs.mem) };

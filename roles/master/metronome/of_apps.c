@@ -5,7 +5,6 @@
 #include "roles/compose/translate/target.h"
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/metronome/metronome_int.h"
-#include "store/features.h"
 
 #define FOLLOW_US (200 * MSEC)
 #define SPACE     "DCOS_SPACE"
@@ -16,11 +15,6 @@ static char *job_id_of(struct arena *a, const char *app_id)
 	for (char *p = id; (p = strchr(p, '/'));)
 		*p = '.';
 	return id;
-}
-
-int of_apps_use_feature(struct metronome *me, struct err *e)
-{
-	return store_use_feature(me->store, 5, "schedules of Compose services", e);
 }
 
 int of_apps_check(const struct metronome *me, const char *app_id, const char *cron,
@@ -151,7 +145,7 @@ static void store(struct metronome *me, const char *id, const char *json)
 			      .json = (char *)json,
 			      .has_last_due_us = true,
 			      .last_due_us = loop_unix_us(me->loop) };
-	if (is_being_stored(me, id) || (json && of_apps_use_feature(me, &(struct err){ 0 }) != 0))
+	if (is_being_stored(me, id))
 		return;
 	const metronome_Change change = { .jobs = &row,
 					  .jobs_count = json != NULL,

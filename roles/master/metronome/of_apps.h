@@ -20,7 +20,6 @@ void of_apps_follow(struct metronome *me);
 /* Whether the app can have a job with this schedule. `zone` may be NULL. E_INVALID, E_CONFLICT. */
 int of_apps_check(const struct metronome *me, const char *app_id, const char *cron,
 		  const char *zone, struct err *e);
-int of_apps_use_feature(struct metronome *me, struct err *e);
 
 /* For a job that has an `app`: its run as an app with one instance, or NULL. Free with spec_free. */
 struct spec *of_apps_spec(const struct metronome *me, const struct job_definition *d,

@@ -10,7 +10,6 @@
 #include "roles/master/page/paste.h"
 #include "roles/node/access/access.h"
 #include "roles/master/quorum/quorum.h"
-#include "store/features.h"
 
 #define REGISTRY_PORT 5000
 #define REGISTRY_PATH "/dcos/v1/registry"
@@ -124,16 +123,6 @@ static void to_registry_as_is(struct http_req *r)
 	pass_to_registry(r, "/v2", r->uid ? headers : NULL);
 }
 
-static void get_compose(struct http_req *r)
-{
-	const struct page *p = r->arg;
-	struct quorum_master all[STORE_MEMBERS_MAX];
-	uint32_t lowest = FEATURE_LEVEL;
-	for (size_t i = quorum_masters(p->master->quorum, all); i-- > 0;)
-		lowest = MIN(lowest, all[i].feature_level);
-	paste_get_limits(r, lowest);
-}
-
 static void post_compose(struct http_req *r)
 {
 	const struct page *p = r->arg;
@@ -145,7 +134,7 @@ const struct route page_routes[] = {
 	{ GET,     "/",             get_page,  "public",                   0,    "The page" },
 	{ GET,     "/assets/{version}/{*name}", get_asset, "public",        0,    "Scripts and styles of the page" },
 	{ GET,     "/dcos/v1/live", get_live,  "login",                    0,  "The page's data as server-sent events" },
-	{ GET,     "/dcos/v1/compose", get_compose, "login",               0,  "The limits of Compose projects" },
+	{ GET,     "/dcos/v1/compose", paste_get_limits, "login",               0,  "The limits of Compose projects" },
 	{ POST,    "/dcos/v1/compose", post_compose, "login", LIMIT_YAML_BYTES, "Translate Compose files into apps; changes nothing" },
 	{ GET | HEAD | DELETE, "/dcos/v1/registry/{*rest}", to_registry, "dcos:adminrouter:package", HTTP_BODY_STREAM, "Proxy to /v2/ of the cluster's registry" },
 	{ GET | HEAD | POST | PUT | PATCH, "/v2/{*rest}", to_registry_as_is, "login", HTTP_BODY_STREAM, "Push to and pull from the cluster's registry" },

@@ -4,6 +4,7 @@
 #include "net/json_request.h"
 #include "net/limits.h"
 #include "roles/compose/translate/pasted.h"
+#include "store/features.h"
 
 struct paste {
 	struct work work;
@@ -47,10 +48,10 @@ void paste_post(struct loop *loop, struct http_req *r)
 	work_submit(loop, &p->work, paste_work, paste_done);
 }
 
-void paste_get_limits(struct http_req *r, uint32_t feature_level)
+void paste_get_limits(struct http_req *r)
 {
 	struct buf out = BUF_INIT;
 	buf_printf(&out, "{\"bytes\":%d,\"releaseBytes\":%lld,\"services\":%d,\"featureLevel\":%u}",
-		   LIMIT_YAML_BYTES, LIMIT_RELEASE_BYTES, LIMIT_COMPOSE_SERVICES, feature_level);
+		   LIMIT_YAML_BYTES, LIMIT_RELEASE_BYTES, LIMIT_COMPOSE_SERVICES, FEATURE_LEVEL);
 	http_reply_json(r, 200, &out);
 }

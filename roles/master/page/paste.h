@@ -8,5 +8,4 @@
 #include "net/http/http.h"
 
 void paste_post(struct loop *loop, struct http_req *r);
-/* Clients also learn from this that the cluster knows the fields of Compose projects. */
-void paste_get_limits(struct http_req *r, uint32_t feature_level); /* the masters' lowest */
+void paste_get_limits(struct http_req *r);

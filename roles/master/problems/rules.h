@@ -61,8 +61,6 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(NODE_DRAINING,     "node-draining",      NODE,    "drained",  NOTICE,   0,        "keep it running until it is empty; `dcos node drain --dry-run {}` shows what is left") \
 	X(NODE_DRAINED,      "node-drained",       NODE,    "drained",  NOTICE,   0,        "when the work on it is done, run `dcos node reactivate {}`") \
 	X(NODE_AVOIDED,      "node-avoided",       NODE,    "launches", WARNING,  5 * SEC,  "run `dcos-node doctor` on it; once it is mended, `dcos node reactivate {}`") \
-	X(NODE_OLD,          "node-old",           NODE,    "release",  NOTICE,   0,        "upgrade it: `dcos-node help upgrades`") \
-	X(NODE_LACKS_TLS,    "node-lacks-tls",     NODE,    "release",  WARNING,  0,        "upgrade it: `dcos-node help upgrades`") \
 	X(LINK_BROKEN,       "link-broken",        NODE,    "links",    WARNING,  0,        "containers take a detour, but host ports and copies of volumes cannot; check their firewalls and routes: `dcos-node help firewall`") \
 	X(TUNNEL_BLOCKED,    "tunnel-blocked",     NODE,    "overlay",  CRITICAL, 0,        "let UDP port 64000 and packets of the interface's full size pass between them: `dcos-node help firewall`") \
 	X(TUNNEL_FAILED,     "tunnel-failed",      NODE,    "tunnel",   WARNING,  30 * SEC, "run `dcos-node netcheck` on it") \

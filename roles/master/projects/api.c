@@ -28,17 +28,10 @@
 #include "roles/master/secrets/secret.h"
 #include "roles/master/verdicts/verdicts.h"
 #include "roles/node/access/permissions.h"
-#include "store/features.h"
 
-#define PERMISSION     PROJECTS_PERMISSION
-#define SWITCHES_LEVEL 6
+#define PERMISSION PROJECTS_PERMISSION
 
-static const struct {
-	const char *name, *feature;
-} switches[] = {
-	{ "strict", "strict Compose projects" },
-	{ "maintenance", "maintenance of Compose projects" },
-};
+static const char *const switches[] = { "strict", "maintenance" };
 
 static const struct access_door *door_of(const struct http_req *r)
 {
@@ -50,18 +43,9 @@ static const char *rid_of(struct http_req *r, const char *id)
 	return arena_printf(&r->arena, PERMISSION_APPS ":%s", id);
 }
 
-/* An earlier release would not go on with a release if it became the leader. */
 static bool serves(struct http_req *r, void (*handler)(struct http_req *r))
 {
-	struct projects *ps = r->arg;
-	if (!at_leader(ps->master, r, handler))
-		return false;
-	if (store_has_level(ps->master->store, PROJECTS_LEVEL))
-		return true;
-	http_reply_message(
-		r, 501,
-		"a master runs a release before 0.4.0, which keeps no projects; upgrade it");
-	return false;
+	return at_leader(((struct projects *)r->arg)->master, r, handler);
 }
 
 /* Each of these returns false after it has answered r, or has left it to `handler` for later. */
@@ -237,9 +221,8 @@ static void project_get(struct http_req *r)
 	jw_str(&w, "id", id);
 	jw_str(&w, "name", record->name);
 	jw_int(&w, "current", project_record_number(project_record_standing(record)));
-	if (store_has_level(((struct projects *)r->arg)->master->store, SWITCHES_LEVEL))
-		for (size_t i = 0; i < ARRAY_LEN(switches); i++)
-			jw_bool(&w, switches[i].name, dom_true(record->settings, switches[i].name));
+	for (size_t i = 0; i < ARRAY_LEN(switches); i++)
+		jw_bool(&w, switches[i], dom_true(record->settings, switches[i]));
 	jw_int(&w, "began", began_of(record));
 	if (dom_true(record->settings, "saveData"))
 		jw_bool(&w, "saveData", true);
@@ -519,36 +502,6 @@ static void pulls_post(struct http_req *r)
 	slot_reply(s, r, 200, STR("{}"));
 }
 
-struct old_agent_search {
-	const struct mesos *mesos;
-	struct err *refusal;
-};
-
-static bool check_agent(void *arg, const mesos_v1_AgentInfo *info,
-			const struct resources *total UNUSED, const struct resources *free UNUSED)
-{
-	struct old_agent_search *s = arg;
-	if (mesos_agent_level(s->mesos, info->id->value) < SWITCHES_LEVEL)
-		(void)err_set(s->refusal, E_CONFLICT,
-			      "the node %s is older than 0.5.0, and would not follow this setting; "
-			      "see `dcos-node help upgrades`",
-			      info->hostname);
-	return s->refusal->code == 0;
-}
-
-static int check_settings(struct master *m, yyjson_val *body, struct err *e)
-{
-	for (size_t i = 0; i < ARRAY_LEN(switches); i++) {
-		if (!json_bool(body, switches[i].name, false))
-			continue;
-		mesos_each_agent(m->mesos, check_agent, &(struct old_agent_search){ m->mesos, e });
-		if (e->code != 0 ||
-		    store_use_feature(m->store, SWITCHES_LEVEL, switches[i].feature, e) != 0)
-			return e->code;
-	}
-	return 0;
-}
-
 static void settings_post(struct http_req *r)
 {
 	AUTO_JSON yyjson_doc *doc = NULL;
@@ -569,18 +522,10 @@ static void settings_post(struct http_req *r)
 		       json_bool(body, "strict", false) ? json_str(body, "name", NULL) : NULL, &s))
 		return;
 	const bool saves = json_bool(body, "saveData", dom_true(s->record->settings, "saveData"));
-	if (saves && store_use_feature(ps->master->store, POINTS_LEVEL, POINTS_FEATURE, &e) != 0) {
-		http_reply_err(r, &e);
-		return;
-	}
-	if (check_settings(ps->master, body, &e) != 0) {
-		http_reply_err(r, &e);
-		return;
-	}
 	for (size_t i = 0; i < ARRAY_LEN(switches); i++)
-		if (json_at(body, switches[i].name))
-			dom_put_bool(s->record->settings, switches[i].name,
-				     json_bool(body, switches[i].name, false));
+		if (json_at(body, switches[i]))
+			dom_put_bool(s->record->settings, switches[i],
+				     json_bool(body, switches[i], false));
 	dom_put_bool(s->record->settings, "saveData", saves);
 	if (json_at(body, "probe"))
 		dom_put_bool(s->record->settings, "probe", json_bool(body, "probe", false));

@@ -31,7 +31,6 @@
 #include "roles/node/access/access.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/task_cause.h"
-#include "store/features.h"
 
 #define SCHEMAS_US (10 * SEC) /* a database that hangs must not hold up its repair */
 
@@ -494,14 +493,6 @@ static void driver_on_schemas(void *arg, const struct dom *result)
 
 /* ---- its plan ---- */
 
-static bool has_schedules(const struct release_plan *plan)
-{
-	dom_each(plan->apps, app)
-		if (dom_at(app, "labels." COMPOSE_SCHEDULE_LABEL))
-			return true;
-	return false;
-}
-
 /* Returns the last refusal, which it has also added to the plan. */
 static int check_schedules(struct release_driver *d, struct err *e)
 {
@@ -517,31 +508,6 @@ static int check_schedules(struct release_driver *d, struct err *e)
 		compose_fail(&plan->compose, NULL, "%s", e->text);
 	}
 	return e->code;
-}
-
-/* An earlier release would run without the variables, run no jobs, and keep no clone apart. */
-static int note_features(struct release_driver *d, struct err *e)
-{
-	struct store *store = d->projects->master->store;
-	const struct release_plan *plan = d->rollout->plan;
-	if (dom_first(dom_find(plan->variables, "stored")) &&
-	    store_use_feature(store, PROJECTS_LEVEL, "stored variables of Compose projects", e) !=
-		    0)
-		return e->code;
-	if (plan->to.clone &&
-	    store_use_feature(store, PROJECTS_LEVEL, "clones of Compose projects", e) != 0)
-		return e->code;
-	if (dom_true(plan->to.clone, "sealed") &&
-	    store_use_feature(store, SEALED_LEVEL, SEALED_FEATURE, e) != 0)
-		return e->code;
-	if (points_need_level(plan) &&
-	    store_use_feature(store, POINTS_LEVEL, POINTS_FEATURE, e) != 0)
-		return e->code;
-	dom_each(dom_find(plan->compose.model, "services"), service)
-		if (dom_at(service, "x-dcos.probe") &&
-		    store_use_feature(store, PROBE_LEVEL, PROBE_FEATURE, e) != 0)
-			return e->code;
-	return has_schedules(plan) ? of_apps_use_feature(d->projects->master->metronome, e) : 0;
 }
 
 static void record_plan(struct release_driver *d)
@@ -662,8 +628,7 @@ static void admit(struct release_driver *d)
 	AUTO_BUF struct buf answer = BUF_INIT;
 	struct project_slot *s = NULL;
 	struct err e = { 0 };
-	if (note_features(d, &e) != 0 ||
-	    slot_open(d->projects, d->in.group, d->in.name, &s, &e) != 0) {
+	if (slot_open(d->projects, d->in.group, d->in.name, &s, &e) != 0) {
 		fail(d, &e);
 		return;
 	}
@@ -727,8 +692,6 @@ static void on_planned(struct release_driver *d)
 		slot_attach(d->slot, d->release, PART_PLAN, &d->outputs[NEW_PLAN]);
 		if (e.code == 0) /* the plan's own notes may quote variables */
 			(void)err_set(&e, E_INVALID, "the release was refused when its turn came");
-		fail(d, &e);
-	} else if (note_features(d, &e) != 0) {
 		fail(d, &e);
 	} else {
 		record_plan(d);

@@ -11,8 +11,7 @@
 #include "roles/master/mesos/volumes.h"
 #include "roles/runtime/image/names.h"
 
-#define ANSWER_US    (5 * SEC)
-#define LOADED_LEVEL 6
+#define ANSWER_US (5 * SEC)
 
 /* These two are in the request's arena. */
 struct loaded_search {
@@ -86,7 +85,7 @@ static bool ask_agent(void *arg, const mesos_v1_AgentInfo *info,
 {
 	struct loaded_search *s = arg;
 	struct rpc_peer *agent = mesos_volumes_peer(s->master->mesos, info->id->value);
-	if (!agent || mesos_agent_level(s->master->mesos, info->id->value) < LOADED_LEVEL)
+	if (!agent)
 		return true;
 	struct loaded_call *c = arena_new(&s->req->arena, struct loaded_call);
 	c->search = s;

@@ -29,7 +29,6 @@
 #include "roles/master/kv/call.h"
 #include "roles/master/projects/projects.h"
 
-#define PROJECTS_LEVEL      5
 #define PROJECTS_PERMISSION "dcos:adminrouter:service:marathon"
 #define PROJECTS_EDIT_IS_STALE                                                                     \
 	"the project has a newer release than the one that was edited; when that has ended, edit " \

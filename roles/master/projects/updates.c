@@ -14,9 +14,7 @@
 #include "roles/master/projects/update_rules.h"
 #include "roles/master/quorum/own_client.h"
 #include "roles/node/access/access.h"
-#include "store/features.h"
 
-#define UPDATES_LEVEL 6
 #define LOOK_EVERY_US (10 * SEC)
 #define SETTLE_US     (20 * SEC) /* for agents to find a new leader */
 #define SHORT_JOB_US  (10 * MINUTE)
@@ -553,12 +551,8 @@ static int change(struct project_slot *s, struct http_req *r, yyjson_val *body, 
 	struct update_watch *w = watch_open(s->projects->updates, s->id);
 	const char *action = json_str(body, "action", "");
 	struct dom *state = state_in(s);
-	if (cstr_eq(action, "on")) {
-		if (store_use_feature(s->projects->master->store, UPDATES_LEVEL,
-				      "automatic updates of Compose projects", e) != 0)
-			return e->code;
+	if (cstr_eq(action, "on"))
 		return update_rules_turn_on(s->record, body, unix_s(w->updates), e);
-	}
 	if (cstr_eq(action, "off")) {
 		if (is_doing(w, JOB_WINDOW))
 			project_job_cancel(MOVE(w->job));

@@ -22,6 +22,7 @@
 #include "roles/master/quorum/leadership.h"
 #include "roles/node/machine/boot.h"
 #include "roles/node/machine/switch.h"
+#include "store/features.h"
 
 #define HELLO_TIMEOUT_US (3 * SEC)
 #define BACKOFF_MIN_US (20 * MSEC)
@@ -100,6 +101,9 @@ static int check_admitted(struct quorum *q, const struct master_row *is, const d
 	size_t count = store_members(q->m->store, all);
 	if (own[0] && h->cluster_id && h->cluster_id[0] && strcmp(own, h->cluster_id) != 0)
 		return err_set(e, E_DENIED, "it belongs to another cluster");
+	if (!features_are_neighbours(is->feature_level, FEATURE_LEVEL))
+		return err_set(e, E_DENIED, "the versions %s and " DCOS_NODE_VERSION " are more than one release apart; " FEATURES_SKIP_ADVICE,
+			       is->version);
 	for (size_t i = 0; i < count; i++)
 		if (all[i].id == is->member_id && strcmp(all[i].address, is->fingerprint) != 0)
 			return err_set(e, E_CONFLICT, "it calls itself member %llu, which has another key",

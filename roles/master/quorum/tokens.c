@@ -2,7 +2,6 @@
 #include "roles/master/quorum/tokens.h"
 
 #include "roles/node/identity/identity_files.h"
-#include "store/features.h"
 
 #define TIMED              "00000000"
 #define REVOKED            "ffffffff"
@@ -186,7 +185,7 @@ int tokens_answer(struct quorum *q, struct arena *a, const tokens_Request *in, t
 	}
 	if (cstr_eq(in->revoke, LASTING_ID)) {
 		book_write_token(key_of(a, &lasting), INT64_MAX, out_change);
-		return store_use_feature(q->m->store, 4, "a revoked lasting join token", e);
+		return 0;
 	}
 	if (in->revoke)
 		return revoke_row(&all, in->revoke, out_change, e);

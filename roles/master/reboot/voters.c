@@ -18,7 +18,6 @@ struct voter_facts voter_facts_of(struct quorum *q, const char *ip)
 		f.votes = all[i].voter;
 		f.leads = all[i].self;
 		f.unsound = !sound;
-		f.level = all[i].feature_level;
 	}
 	return f;
 }

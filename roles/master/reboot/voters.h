@@ -9,8 +9,7 @@ struct quorum;
 struct voter_facts {
 	size_t voters, other_sound_voters;
 	bool votes, leads;
-	bool unsound;   /* the node's master is down or cannot write */
-	uint32_t level; /* of the node's master; 0: the node has none, or it was never seen */
+	bool unsound; /* the node's master is down or cannot write */
 };
 
 /* Call on the leader. */

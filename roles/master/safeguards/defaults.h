@@ -9,9 +9,7 @@
 #include "roles/master/master.h"
 #include "roles/master/safeguards/table.h"
 
-#define SAFEGUARDS_KEY     "dcos/projects/safeguards"
-#define SAFEGUARDS_LEVEL   7
-#define SAFEGUARDS_FEATURE "safeguards"
+#define SAFEGUARDS_KEY "dcos/projects/safeguards"
 
 /* Reads the default into the arena; an empty map if there is none. out_revision may be NULL. */
 struct dom *safeguards_read(const struct master *m, struct arena *a, uint64_t *out_revision);

@@ -9,10 +9,8 @@
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/status/missing_programs.h"
 #include "roles/master/status/safeguard_states.h"
-#include "store/features.h"
 
 #define SAFEGUARDS_PATH "/dcos/v1/safeguards"
-#define STRICT_LEVEL    6 /* of agents */
 
 static void reply_list(struct http_req *r)
 {
@@ -77,31 +75,6 @@ static int merge(struct dom *defaults, const struct dom *request, struct err *e)
 	return 0;
 }
 
-struct old_server_search {
-	const struct mesos *mesos;
-	struct err *refusal;
-};
-
-static void check_server(void *arg, const struct agent_standing *agent)
-{
-	const struct old_server_search *s = arg;
-	if (agent->connected && mesos_agent_level(s->mesos, agent->id) < STRICT_LEVEL)
-		(void)err_set(
-			s->refusal, E_CONFLICT,
-			"the node %s is older than 0.5.0, and would not follow the safeguards; "
-			"see `dcos-node help upgrades`",
-			agent->host);
-}
-
-static int check_versions(struct master *m, const struct dom *defaults, struct err *e)
-{
-	if (!dom_first(dom_find(defaults, "on")))
-		return 0;
-	mesos_each_standing(m->mesos, check_server, &(struct old_server_search){ m->mesos, e });
-	return e->code != 0 ? e->code
-			    : store_use_feature(m->store, SAFEGUARDS_LEVEL, SAFEGUARDS_FEATURE, e);
-}
-
 static void post_safeguards(struct http_req *r);
 
 /* A project that misses this, because the leader dies, catches up at its next release. */
@@ -132,8 +105,7 @@ static void post_safeguards(struct http_req *r)
 		return;
 	struct dom *defaults = safeguards_read(m, &r->arena, &revision);
 	if (json_parse_in(&r->arena, r->body, &request, &e) != 0 ||
-	    merge(defaults, dom_json_read(&r->arena, request), &e) != 0 ||
-	    check_versions(m, defaults, &e) != 0) {
+	    merge(defaults, dom_json_read(&r->arena, request), &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}

@@ -13,7 +13,6 @@
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/databases.h"
 #include "roles/mesos/logged.h"
-#include "store/features.h"
 
 #define DATABASE_RANKS 4
 #define LATER          1 /* result of a verb that answers by itself */
@@ -336,9 +335,6 @@ static int check_agent(const struct storage_op *op, const volume_Volume *v, stru
 	struct mesos *ms = op->storage->master->mesos;
 	if (!mesos_volumes_peer(ms, v->agent_id))
 		return 0;
-	if (mesos_agent_level(ms, v->agent_id) < VOLUME_FEATURE_LEVEL)
-		return err_set(e, E_UNSUPPORTED, "%s runs an older release; upgrade it first",
-			       v->node);
 	if (!volume_index_report(&op->storage->index, v->agent_id))
 		return err_set(e, E_BUSY, "%s has not reported its volumes yet; try again",
 			       v->node);
@@ -443,8 +439,6 @@ static int call_lock(struct storage_op *op, volume_Answer *out, struct err *e)
 static int call_reserve(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	struct master *m = op->storage->master;
-	if (store_use_feature(m->store, VOLUME_FEATURE_LEVEL, VOLUME_FEATURE, e) != 0)
-		return e->code;
 	(void)map_put_c(&op->agents, op->call.agent_id, op); /* it reports when the job ends */
 	call_each(op, v) {
 		if (bounds_admit(op->storage, v, &out->bytes, e) != 0)

@@ -42,9 +42,6 @@ static int check_usable(const struct agent_choice *c, const mesos_v1_AgentInfo *
 							 &a, &host);
 	if (trouble)
 		return err_set(e, E_CONFLICT, "%s %s", host, trouble);
-	if (mesos_agent_level(c->storage->master->mesos, info->id->value) <
-	    (c->call->volumes[0].protection ? PROTECTED_FEATURE_LEVEL : VOLUME_FEATURE_LEVEL))
-		return err_set(e, E_CONFLICT, "%s runs an older release", host);
 	if (!has)
 		return err_set(e, E_CONFLICT, "%s has not reported its volumes yet", host);
 	return check_names(c->call, info, has, e);

@@ -16,11 +16,9 @@
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/backup_history.h"
 #include "roles/node/rehearsal.h"
-#include "store/features.h"
 
-#define ASK_US        (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
-#define IN_FLIGHT_US  (5 * SEC)   /* for the last request of a client that has died */
-#define HISTORY_LEVEL 7           /* an older release would thin the repository to `keep` */
+#define ASK_US       (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
+#define IN_FLIGHT_US (5 * SEC)   /* for the last request of a client that has died */
 
 static void storage_on_wake(struct loop_defer *d)
 {
@@ -283,9 +281,6 @@ int storage_op_start_step(struct storage *s, const volume_Operation *operation, 
 		return err_set(e, E_BUSY,
 			       "the leading master is still starting; try again in a moment");
 	if (check_rehearsal(s, operation, e) != 0 || (!claim && check_room(s, operation, e) != 0))
-		return e->code;
-	if (backup_history_is_set(operation->history) &&
-	    store_use_feature(s->master->store, HISTORY_LEVEL, "a history of backups", e) != 0)
 		return e->code;
 	struct storage_op *op = xcalloc(1, sizeof(*op));
 	*op = (struct storage_op){ .storage = s,

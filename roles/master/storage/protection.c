@@ -17,14 +17,11 @@
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/logged.h"
 #include "roles/mesos/supplies.h"
-#include "store/features.h"
 
 #define LOOK_US    (250 * MSEC)
 #define RESTART_US SEC /* between two starts of a keeper */
 #define BASE_US    (15 * SEC)
 #define NEAR_US    MINUTE /* a drain does not wait for a standby that is further behind */
-
-#define FOLLOWERS_LEVEL 6 /* an older leader would give their standby up */
 
 /* ---- the records ---- */
 
@@ -551,15 +548,6 @@ static void note_followers(struct protected_volume *p, const struct volume_list 
 			(void)map_put_c(&p->followers, v->name, p);
 }
 
-static bool all_mirror(struct storage *s)
-{
-	map_each(&s->index.reports, row)
-		if (volume_index_report(&s->index, row->key) &&
-		    mesos_agent_level(s->master->mesos, row->key) < FOLLOWERS_LEVEL)
-			return false;
-	return store_has_level(s->master->store, FOLLOWERS_LEVEL);
-}
-
 /*
  * The standby's keeper of a database without a standby ends when it has no work. The log's keeper
  * goes on watching, and so shows when there may be some: a restored database may wait for a standby.
@@ -635,7 +623,6 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 		.trial_goes_on = trial && !trial->progress.done,
 		.keeps_log = is_running(s, op->call.text, volume_Operation_Type_KEEP_LOG),
 		.voters = count_voters(m),
-		.all_mirror = all_mirror(s),
 		.app = named ? (char *)standby_only_service(m->marathon, named) : NULL,
 		.schedule_us = schedule ? schedule->since_us : 0,
 		.schedule_paused = schedule && schedule->paused
@@ -703,11 +690,7 @@ int protection_may_begin(struct storage_op *op, volume_Answer *out UNUSED, struc
 			       "%d volumes have a second copy or snapshots, which is the most; "
 			       "unprotect one",
 			       LIMIT_SECOND_COPIES);
-	if (op->call.any && store_use_feature(op->storage->master->store, FOLLOWERS_LEVEL,
-					      "volumes that follow a standby", e) != 0)
-		return e->code;
-	return store_use_feature(op->storage->master->store, PROTECTED_FEATURE_LEVEL,
-				 PROTECTED_FEATURE, e);
+	return 0;
 }
 
 int protection_serve_standby(struct storage_op *op, volume_Answer *out, struct err *e)

@@ -268,7 +268,6 @@ void job_claims_unlock(struct storage_op *op);    /* a job that is done loses al
 
 /* ---- unrestored.c ---- */
 bool unrestored_load(struct storage *s); /* returns whether marks have gone */
-void unrestored_note_feature(struct storage *s);
 void unrestored_find_problems(struct storage *s, struct problem_list *l);
 
 /* ---- choose.c, commit.c, relay.c ---- */

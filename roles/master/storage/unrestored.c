@@ -6,9 +6,6 @@
 #include "net/protobuf/pb_util.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/storage/storage_int.h"
-#include "store/features.h"
-
-#define UNRESTORED_LEVEL 7
 
 static bool add_mark(void *arg, struct str key, struct str row UNUSED)
 {
@@ -29,15 +26,6 @@ bool unrestored_load(struct storage *s)
 	map_clear(marks);
 	(void)kv_each(txn, &keyval_rows, STR(VOLUME_KEY_UNRESTORED), add_mark, marks, NULL);
 	return map_count(marks) < before;
-}
-
-/* An older release would start the services. Beside an older master, the marks still help. */
-void unrestored_note_feature(struct storage *s)
-{
-	map_each(&s->index.unrestored, row)
-		if (!map_find_c(&s->locks, row->key))
-			(void)store_use_feature(s->master->store, UNRESTORED_LEVEL,
-						"unfinished restores", &(struct err){ 0 });
 }
 
 static const char *remedy_of(struct storage *s, struct arena *a, const char *name)

@@ -6,6 +6,7 @@
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/reboot/reboot.h"
 #include "roles/master/upgrade/upgrade_int.h"
+#include "store/features.h"
 
 #define NODES_MAX    1000 /* each phase of each node stores the whole plan */
 #define SHA256_CHARS 64
@@ -15,7 +16,7 @@
 
 struct known_node {
 	upgrade_Node node;
-	uint32_t level;
+	uint32_t level; /* of its agent, or else its master */
 	bool agent_away, master_away;
 };
 
@@ -60,16 +61,13 @@ static void find_nodes(struct node_census *c)
 	mesos_each_standing(c->m->mesos, add_agent, c);
 }
 
-enum turn { TURN_ORIGIN, TURN_FOLLOWER, TURN_LEADER, TURN_AGENT, TURN_NEVER };
+enum turn { TURN_ORIGIN, TURN_FOLLOWER, TURN_LEADER, TURN_AGENT };
 
-/*
- * The origin has the executable, so it goes first. If the target knows no plans, the origin must
- * remain to lead, and the command switches it after the plan.
- */
+/* The origin has the executable, so it goes first. */
 static enum turn turn_of(const struct master *m, const upgrade_Start *s, const upgrade_Node *node)
 {
 	if (cstr_eq(node->ip, s->origin))
-		return s->target.feature_level >= UPGRADE_LEVEL ? TURN_ORIGIN : TURN_NEVER;
+		return TURN_ORIGIN;
 	if (!node->master)
 		return TURN_AGENT;
 	return cstr_eq(node->ip, m->node.ip) ? TURN_LEADER : TURN_FOLLOWER;
@@ -95,6 +93,11 @@ static int check_nodes(struct node_census *c, const upgrade_Start *s, struct err
 				"it back or decommission it, or switch each machine without "
 				"--all",
 				k->master_away ? "master" : "agent", k->node.ip);
+		if (!features_are_neighbours(k->level, s->target.feature_level))
+			return err_set(e, E_UNSUPPORTED,
+				       "%s runs a version that is more than one release from this "
+				       "one, so nothing was changed; upgrade that machine first",
+				       k->node.ip);
 	}
 	return 0;
 }
@@ -104,15 +107,11 @@ static void list_nodes(struct node_census *c, const upgrade_Start *s, upgrade_Pr
 	upgrade_Plan *p = &out->plan;
 	*p = (upgrade_Plan){ .id = s->id, .target = s->target };
 	p->nodes = arena_array(c->arena, upgrade_Node, map_count(&c->by_ip));
-	out->too_old = arena_array(c->arena, char *, map_count(&c->by_ip));
-	for (enum turn turn = TURN_ORIGIN; turn < TURN_NEVER; turn++)
+	for (enum turn turn = TURN_ORIGIN; turn <= TURN_AGENT; turn++)
 		map_each(&c->by_ip, entry) {
 			const struct known_node *k = entry->value;
-			if (turn_of(c->m, s, &k->node) != turn)
-				continue;
-			p->nodes[p->nodes_count++] = k->node;
-			if (upgrade_is_too_old(k->level, s->target.feature_level))
-				out->too_old[out->too_old_count++] = k->node.ip;
+			if (turn_of(c->m, s, &k->node) == turn)
+				p->nodes[p->nodes_count++] = k->node;
 		}
 }
 
@@ -137,7 +136,7 @@ static bool does_the_same(const upgrade_Plan *p, const upgrade_Start *s)
 	for (size_t i = 0; i < p->nodes_count; i++)
 		has_origin |= cstr_eq(p->nodes[i].ip, s->origin);
 	return upgrade_is_running(p) && p->id && cstr_eq(p->target.sha256, s->target.sha256) &&
-	       has_origin == (s->target.feature_level >= UPGRADE_LEVEL);
+	       has_origin;
 }
 
 /* Replaces out->plan, unless it is the one that was asked for. */
@@ -156,7 +155,7 @@ static int start(struct upgrade *u, const upgrade_Start *s, struct arena *a, upg
 			       "another upgrade is under way; wait for that, or end "
 			       "it with `dcos-node upgrade --all --cancel`");
 	int rc = make_plan(u->m, s, a, out, e);
-	*out_changed = rc == 0 && out->too_old_count == 0;
+	*out_changed = rc == 0;
 	return rc;
 }
 

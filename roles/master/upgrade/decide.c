@@ -8,22 +8,6 @@ static const int64_t patience_us[] = {
 	[upgrade_Phase_RECOVER] = 5 * MINUTE,
 };
 
-static bool knows_no_plans(uint32_t level)
-{
-	return level > 0 && level < UPGRADE_LEVEL;
-}
-
-bool upgrade_is_too_old(uint32_t level, uint32_t target_level)
-{
-	return knows_no_plans(level) && level != target_level;
-}
-
-/* Such a node cannot name its executable, but each release before 0.4.0 has a level of its own. */
-static bool runs_old_target(const struct upgrade_facts *f)
-{
-	return knows_no_plans(f->level) && f->level == f->target_level;
-}
-
 static const char *obstacle(const struct upgrade_facts *f)
 {
 	if (f->phase == upgrade_Phase_SWITCH)
@@ -32,8 +16,6 @@ static const char *obstacle(const struct upgrade_facts *f)
 		return "its agent is not connected";
 	if (f->master.unsound)
 		return "its master is not working";
-	if (runs_old_target(f))
-		return NULL;
 	if (!f->answered)
 		return "it has not answered yet";
 	if (f->busy)
@@ -49,14 +31,12 @@ struct upgrade_decision upgrade_decide(const struct upgrade_facts *f)
 {
 	if (f->refusal)
 		return (struct upgrade_decision){ UPGRADE_STOP, f->refusal };
-	if (f->phase == upgrade_Phase_CHECK && upgrade_is_too_old(f->level, f->target_level))
-		return (struct upgrade_decision){ UPGRADE_STOP, "it runs a release before 0.4.0" };
 	const char *why = obstacle(f);
 	if (why)
 		return (struct upgrade_decision){
 			f->phase_us > patience_us[f->phase] ? UPGRADE_STOP : UPGRADE_WAIT, why
 		};
 	/* A node that runs the target gets the order too, which finishes an interrupted switch. */
-	bool needs_order = f->phase == upgrade_Phase_CHECK && !runs_old_target(f);
+	bool needs_order = f->phase == upgrade_Phase_CHECK;
 	return (struct upgrade_decision){ needs_order ? UPGRADE_ORDER : UPGRADE_NEXT_NODE, NULL };
 }

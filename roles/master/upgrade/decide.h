@@ -12,16 +12,12 @@
 #include "proto/upgrade.pb.h"
 #include "roles/master/reboot/voters.h"
 
-#define UPGRADE_LEVEL 5 /* nodes and leaders of lower feature levels know no plans */
-
 struct upgrade_facts {
 	upgrade_Phase phase;
 	int64_t phase_us; /* time in this phase */
-	uint32_t target_level;
 
 	struct voter_facts master;
 	bool agent_away;
-	uint32_t level; /* of the role that takes the node's orders; 0: not known */
 
 	bool answered, busy, runs_target; /* from its answer to MACHINE_SWITCH */
 	const char *refusal;              /* why it cannot switch, or NULL */
@@ -35,6 +31,3 @@ struct upgrade_decision {
 };
 
 struct upgrade_decision upgrade_decide(const struct upgrade_facts *f);
-
-/* Whether a node of this level can neither take an order nor be at the target already. */
-bool upgrade_is_too_old(uint32_t level, uint32_t target_level);

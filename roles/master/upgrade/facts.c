@@ -9,7 +9,6 @@ static void add_agent(struct master *m, const char *agent_id, struct upgrade_fac
 	if (!mesos_standing(m->mesos, agent_id, &agent))
 		f->refusal = "its agent is no longer in the cluster";
 	f->agent_away = !agent.connected;
-	f->level = mesos_agent_level(m->mesos, agent_id);
 }
 
 struct upgrade_facts upgrade_facts_of(const struct upgrade *u, const upgrade_Plan *p)
@@ -20,14 +19,12 @@ struct upgrade_facts upgrade_facts_of(const struct upgrade *u, const upgrade_Pla
 		.phase = p->phase,
 		/* A phase's timeout restarts at an election, because nodes need time to reconnect. */
 		.phase_us = loop_unix_us(m->node.loop) - MAX(p->since_us, m->elected_unix_us),
-		.target_level = p->target.feature_level,
 		.master = voter_facts_of(m->quorum, node->ip),
 		.answered = u->running[0] != '\0',
 		.busy = u->busy,
 		.runs_target = version_has_digest(u->running, p->target.sha256),
 		.refusal = u->refusal.code != 0 ? u->refusal.text : NULL,
 	};
-	f.level = f.master.level;
 	if (node->agent_id)
 		add_agent(m, node->agent_id, &f);
 	return f;

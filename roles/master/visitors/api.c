@@ -5,7 +5,6 @@
 #include "roles/master/visitors/hooks.h"
 #include "roles/master/visitors/visitors.h"
 #include "roles/node/rehearsal.h"
-#include "store/features.h"
 
 #define BODY_MAX ((size_t)(16 * KIB))
 
@@ -91,8 +90,7 @@ static void store_hook(struct http_req *r, const char *name, yyjson_val *json, u
 	struct err e = { 0 };
 	if (rehearsal_forbids(&m->node, "calls no hooks", &e) != 0 ||
 	    hook_settings_read(&r->arena, json, &settings, &e) != 0 ||
-	    address_hook_seal(m, name, json, &sealed, &e) != 0 ||
-	    store_use_feature(m->store, 6, "hooks of `dcos domain hook`", &e) != 0) {
+	    address_hook_seal(m, name, json, &sealed, &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}

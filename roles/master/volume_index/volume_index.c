@@ -10,7 +10,6 @@
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/recovery.h"
 #include "roles/mesos/causes.h"
-#include "store/features.h"
 
 #define HOME_KEYS VOLUME_KEYS "homes" /* a name follows, with its slash */
 
@@ -282,8 +281,7 @@ static bool admits(const struct volume_index *x, const struct volume_mount *m, c
 	if (volume_index_is_standby(x, m->name)) /* only its keeper creates it */
 		return false;
 	return !is_named(m) ||
-	       (volume_index_report(x, agent_id) && !x->has_gaps && !has_unknown_copy(x, m) &&
-		store_has_level(x->master->store, VOLUME_FEATURE_LEVEL));
+	       (volume_index_report(x, agent_id) && !x->has_gaps && !has_unknown_copy(x, m));
 }
 
 bool volume_index_admits(const struct volume_index *x, const struct volume_mounts *mounts,
@@ -311,22 +309,17 @@ static void tell_agent(struct volume_index *x, const char *agent_id, volume_Ask_
 }
 
 /* The launch follows on the same connection, and in the same log. */
-static int place(struct volume_index *x, const struct volume_mount *m, const char *agent_id,
-		 struct err *e)
+static void place(struct volume_index *x, const struct volume_mount *m, const char *agent_id)
 {
 	volume_Home home = { .dir = m->dir, .agent_id = (char *)agent_id };
 	if (cstr_eq(agent_of(x, m), agent_id)) {
 		if (!is_named(m))
 			tell_agent(x, agent_id, volume_Ask_Verb_EXPECT, m->dir);
-		return 0;
+		return;
 	}
-	if (is_named(m) &&
-	    store_use_feature(x->master->store, VOLUME_FEATURE_LEVEL, VOLUME_FEATURE, e) != 0)
-		return e->code;
 	tell_agent(x, agent_id, volume_Ask_Verb_CREATE, m->dir);
 	volume_index_set_home(x, m->name, &home);
 	LOG(INFO, "volume placed", "volume=%s agent=%s", m->name, agent_id);
-	return 0;
 }
 
 /* Writes the home for every launch: the first attempt may have failed together with its launch. */
@@ -337,9 +330,9 @@ void volume_index_settle(struct volume_index *x, const struct volume_mounts *mou
 		const struct volume_mount *m = &mounts->rows[i];
 		AUTO_BUF struct buf change = BUF_INIT;
 		struct err e = { 0 };
-		int rc = place(x, m, agent_id, &e);
-		if (rc == 0 && volume_index_write_home(&change, m->name,
-						       map_find_c(&x->homes, m->name), &e) == 0)
+		place(x, m, agent_id);
+		if (volume_index_write_home(&change, m->name, map_find_c(&x->homes, m->name), &e) ==
+		    0)
 			store_propose_forget(x->master->store, rec_Op_OP_KV, buf_view(&change));
 		else
 			LOG(ERROR, "the place of a volume is not recorded",

@@ -28,14 +28,6 @@
 /* With a volume's key: the command that finishes its restore, or "". */
 #define VOLUME_KEY_UNRESTORED VOLUME_KEYS "unrestored/"
 
-/* Older releases would start a database that waits for its standby for ever. */
-#define PROTECTED_FEATURE       "protected volumes"
-#define PROTECTED_FEATURE_LEVEL 5
-
-/* Older releases cannot tell a volume from the copy that a move or restore has left behind. */
-#define VOLUME_FEATURE       "named, moved or restored volumes"
-#define VOLUME_FEATURE_LEVEL 4
-
 struct agent_volumes {
 	struct arena arena;
 	volume_Report report;
@@ -72,7 +64,7 @@ int volume_index_take_report(struct volume_index *x, const char *agent_id, struc
 			     struct err *e);
 /* Forgets the reports of agents that were removed. */
 void volume_index_trim(struct volume_index *x);
-/* NULL if the agent is not connected, or too old to report. */
+/* NULL if the agent is not connected. */
 const struct agent_volumes *volume_index_report(const struct volume_index *x, const char *agent_id);
 
 /* Sends an ask that needs no answer, if the agent is connected. */

@@ -30,8 +30,9 @@ static int peers_choose(struct http_peers *http, const char *ip, struct tls_ctx 
 			struct err *e)
 {
 	struct node_peers *p = container_of(http, struct node_peers, http);
-	bool plain = policy_mode(*p->policy) != iam_Mode_STRICT || cstr_eq(ip, p->node->ip) ||
-		     roster_is_mixed(&p->roster, p->node->view);
+	bool plain = policy_mode(*p->policy) != iam_Mode_STRICT || cstr_eq(ip, p->node->ip);
+	if (!plain)
+		(void)roster_find(&p->roster, p->node->view, ip); /* for find() */
 	if (!plain && !p->tls && make_context(p, e) != 0)
 		return e->code;
 	*out = plain ? NULL : p->tls;

@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/prctl.h>
@@ -17,7 +16,6 @@
 #include "net/base/file.h"
 #include "net/base/time.h"
 #include "net/json.h"
-#include "net/sock.h"
 #include "roles/runtime/container/front_page.h"
 #include "roles/runtime/container/parcel.h"
 #include "roles/runtime/container/stray_database.h"
@@ -226,41 +224,6 @@ static int tool_database(const dcos_ContainerSpec *s, char *const *args UNUSED, 
 
 /* ---- sites ---- */
 
-static bool becomes_ready(int fd, short event)
-{
-	enum { PATIENCE_MS = 30000 };
-	return poll(&(struct pollfd){ .fd = fd, .events = event }, 1, PATIENCE_MS) == 1;
-}
-
-static uint64_t http_status_of(const struct sock_addr *to, struct str request)
-{
-	AUTO_FD int fd = -1;
-	char head[sizeof("HTTP/1.1 200")] = "";
-	uint64_t status = 0;
-	if (sock_connect(to, &fd, &(struct err){ 0 }) != 0 || !becomes_ready(fd, POLLOUT) ||
-	    send(fd, request.p, request.len, MSG_NOSIGNAL) != (ssize_t)request.len)
-		return 0;
-	for (size_t i = 0; i + 1 < sizeof(head); i++)
-		if (!becomes_ready(fd, POLLIN) || read(fd, head + i, 1) != 1)
-			return 0;
-	return cstr_starts(head, "HTTP/1.") && str_u64(str_of(head + strlen("HTTP/1.1 ")), &status)
-		       ? status
-		       : 0;
-}
-
-/* Without the edge's X-Forwarded-Proto, many programs would only redirect to HTTPS. */
-static int tool_get(const dcos_ContainerSpec *s UNUSED, char *const *args, struct err *e)
-{
-	struct sock_addr to;
-	AUTO_FREE char *request = xasprintf("GET %s HTTP/1.1\r\nHost: %s\r\nAccept: */*\r\n"
-					    "X-Forwarded-Proto: https\r\nConnection: close\r\n\r\n",
-					    args[2], args[1]);
-	if (sock_addr_parse_hostport(&to, args[0], 0, e) != 0)
-		return e->code;
-	const unsigned status = (unsigned)http_status_of(&to, str_of(request));
-	return dprintf(STDOUT_FILENO, "%u\n", status) < 0 ? err_sys(e, "print") : 0;
-}
-
 static int tool_front_page(const dcos_ContainerSpec *s UNUSED, char *const *args, struct err *e)
 {
 	return front_page_ask(args[0], args[1], e);
@@ -275,7 +238,6 @@ static const struct {
 	int (*fn)(const dcos_ContainerSpec *s, char *const *args, struct err *e);
 } tools[] = {
 	{ "database", 0, tool_database },
-	{ "get",    3, tool_get },
 	{ "front-page", 2, tool_front_page },
 	{ "id",     0, tool_id },
 	{ "pack",   2, tool_pack },

@@ -87,16 +87,18 @@ test_all_nodes_reboot_in_turn_and_no_request_fails() {
 	[ "$(on s1 dcos node list | grep -c 'agent.* ACTIVE')" = 2 ]
 }
 
-test_an_older_release_is_refused_for_a_new_feature_but_not_for_reboots() {
-	on s1 dcos-node master revoke lasting
-	on s1 tee older <<-'END'
-		#!/bin/sh
-		[ "$1" = --version ] && echo dcos-node 0.0.9
-	END
-	on s1 chmod +x older
-	not on s1 dcos-node upgrade ./older 2>"$WORK/said"
-	grep 'lacks features .*Nothing was changed' "$WORK/said"
-	not grep reboot "$WORK/said"
+test_a_release_that_is_two_steps_away_is_refused() {
+	local level
+	level=$(dcos-node upgrade --feature-level)
+	pretend() { # LEVEL
+		printf '#!/bin/sh\nif [ "$1" = --version ]; then echo dcos-node 9.%s; else echo %s; fi\n' "$1" "$1" | on s1 tee other
+		on s1 chmod +x other
+	}
+	pretend $((level - 2))
+	refused 'older than the previous release. Nothing was changed' on s1 dcos-node upgrade ./other
+	pretend $((level + 2))
+	refused 'by one release at a time' on s1 dcos-node upgrade ./other
+	refused 'by one release at a time' on s1 dcos-node upgrade ./other --all
 }
 
 run_tests

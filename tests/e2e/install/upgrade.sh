@@ -1,11 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A state directory of format 1, with two apps in it, as the version before the quorum wrote it (tests/data/state-format-1.tar.xz):
-# it is brought up to this version, whatever way that one ended, and back again. What only a newer one can have written is refused.
+# it is brought up to this version, whatever way that one ended. What only a newer one can have written is refused.
 . tests/lib/e2e.sh
 
 MARATHON=http://127.0.0.1:8080
-export JOBS=http://127.0.0.1:8000/service/metronome/v1/jobs
 STATE=$WORK/old/state
 unpack() { rm -rf "$WORK/old" && mkdir "$WORK/old" && tar -C "$WORK/old" -xJf tests/data/state-format-1.tar.xz; }
 start_master() {
@@ -35,38 +34,12 @@ test_case 'a directory of format 1 that was left in order starts with its apps' 
 	expect 200 PUT http://127.0.0.1:5050/weights "[{\"role\": \"ops\", \"weight\": 2}]"
 '
 
-test_case 'while it runs there is no way back' '
-	not dcos-node downgrade --state-dir "$STATE" 2>"$WORK/said"
-	grep "is in use by process" "$WORK/said"
-'
-
 test_case 'it starts again after its master was killed' '
 	stop_master KILL
-	not dcos-node downgrade --state-dir "$STATE" 2>"$WORK/said"
-	grep "was not shut down cleanly" "$WORK/said"
 	start_master
 	has_apps "[\"/a\", \"/group/b\", \"/new\"]"
-	stop_master TERM
-'
-
-weights() { expect 200 GET http://127.0.0.1:5050/weights && json "$1"; }
-test_case 'it goes back to what the version before reads: what only this one knows is gone' '
-	start_master
-	weights "length == 1"
-	eventually 10 expect 201 POST $JOBS "{\"id\": \"report\", \"run\": {\"cmd\": \"true\"}}"
-	stop_master TERM
-	dcos-node downgrade --state-dir "$STATE"
-	[ "$(cat "$STATE/master/format")" = "dcos-node state 2" ]
-	[ -e "$STATE/master/clean" ]
-	grep -q mesos.frameworks "$STATE/master/checkpoint"
-	not grep -q metronome.jobs "$STATE/master/checkpoint"
-'
-
-test_case 'and up again, with everything else' '
-	start_master
-	has_apps "[\"/a\", \"/group/b\", \"/new\"]"
-	weights "length == 1"
-	eventually 10 expect 404 GET $JOBS/report
+	expect 200 GET http://127.0.0.1:5050/weights
+	json "length == 1"
 	stop_master TERM
 '
 

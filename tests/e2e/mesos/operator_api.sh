@@ -174,7 +174,7 @@ test_case 'numbers come in three forms, the log is louder for a while' '
 	grep "^dcos_master_framework_tasks_active{framework=\"marathon\",id=\".*\",state=\"TASK_RUNNING\"} 1.0$" "$WORK/metrics"
 	[ "$(grep "^# TYPE" "$WORK/metrics" | sort | uniq -d)" = "" ]
 	expect 200 GET "$api/metrics/snapshot"
-	json "to_entries | any(.key | test(\"^master/frameworks/marathon/.*/calls/ACCEPT$\"))"
+	json "to_entries | any(.key | test(\"^master/frameworks/marathon/.*/calls/accept$\"))"
 	for name in calls/accept events/offers tasks/active/task_running tasks/terminal/task_gone; do
 		json "keys | any(test(\"^master/frameworks/marathon/.*/$name$\"))"
 	done

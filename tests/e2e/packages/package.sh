@@ -146,14 +146,13 @@ test_case 'a database gets a generated password that only its app may use' '
 	not dcos security secrets get Shop/password
 '
 
-test_case 'the secret of earlier releases keeps working, also through an update of their app' '
+test_case 'an app keeps its secret through an update, and a new app takes none that it finds' '
 	dcos package install --yes minio
 	dcos security secrets create --value old-secret minio-password
 	dcos package update --replace minio
 	[ "$(secret_of minio)" = minio/password ]
-	dcos package install --yes --app-id=/script minio 2>"$WORK/err"
-	says "Every app can read the secret [minio-password]" "$WORK/err"
-	[ "$(secret_of script)" = minio-password ]
+	dcos package install --yes --app-id=/script minio
+	[ "$(secret_of script)" = script/password ]
 	dcos package uninstall --yes --wait --all minio
 
 	dcos package describe minio | jq "{name: \"old\", packages: [.package | .config.properties.minio.properties.password_secret =
@@ -552,7 +551,7 @@ test_case 'an installed package is given other options' '
 '
 
 test_case 'uninstalled, it is gone' '
-	dcos package uninstall marathon-lb </dev/null >"$WORK/out"       # scripts need no --yes for this one
+	dcos package uninstall --yes marathon-lb >"$WORK/out"
 	says "Uninstalled package [marathon-lb] version [1.14.2]" "$WORK/out"
 	says "Marathon-LB is gone" "$WORK/out"
 	gone() { dcos marathon app list --json | jq -e ". == []" && ! dcos task | grep marathon-lb; }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A state directory as a whole: dumped and restored, taken one step back and up again. */
+/* A state directory as a whole: dumped and restored. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -10,7 +10,6 @@
 #include "store/state_int.h"
 #include "tests/lib/test.h"
 
-/* One table that the version before had, one that it did not. */
 static const struct kv_table apps = { .name = "marathon_apps", .version = 1 }, fresh = { .name = "fresh", .version = 1 };
 static const struct kv_table *const tables[] = { &apps, &fresh, NULL };
 enum { OP_PUT_APP = 1000, OP_PUT_FRESH };
@@ -89,78 +88,6 @@ static bool has(struct store *s, const struct kv_table *t, const char *key)
 	kv_abort(txn);
 	return rc == 0;
 }
-
-static bool there(const char *dir, const char *name)
-{
-	AUTO_FREE char *path = xasprintf("%s/%s", dir, name);
-	return access(path, F_OK) == 0;
-}
-
-static void dir_format(const char *dir, char out[64])
-{
-	AUTO_FREE char *path = xasprintf("%s/format", dir);
-	AUTO_FD int fd = open(path, O_RDONLY);
-	ssize_t n = read(fd, out, 63);
-	out[n > 0 ? n : 0] = '\0';
-}
-
-TEST(migrate, one_step_back_leaves_what_the_version_before_reads_and_nothing_else)
-{
-	static const struct kv_table *const former[] = { &apps, NULL };
-	AUTO_FREE char *dir = xasprintf("%s/m", test_dir()), *clean = xasprintf("%s/m/clean", test_dir());
-	char format[64];
-	struct err e;
-	struct store *s = started(dir, 0);
-	uint64_t id = store_member_id(s);
-	put(s, OP_PUT_APP, "/a");
-	put(s, OP_PUT_FRESH, "x");
-	store_close(s);
-	for (int i = 0; i < 2; i++)                    /* harmless twice */
-		if (store_downgrade(loop, dir, &e) != 0)
-			FAIL("%s", e.text);
-	dir_format(dir, format);
-	EQ_STR(format, "dcos-node state 2\n");
-	TRUE(there(dir, "clean"));
-
-	/* The version before knows neither the table nor the command; it has to replay as little as possible. */
-	for (int i = 0; i < 2; i++) {
-		struct store_config c = { .dir = dir, .address = "ab12" };
-		EQ_INT(store_open(loop, &c, &s, &e), 0);
-		store_register(s, former, ops, 1, NULL);
-		if (store_start(s, &e) != 0)
-			FAIL("%s", e.text);
-		store_on_role(s, stop_when_leading, NULL);
-		loop_run(loop);
-		EQ_INT(store_member_id(s), id);
-		TRUE(has(s, &apps, "/a"));
-		put(s, OP_PUT_APP, "/b");
-		store_close(s);
-		EQ_INT(unlink(clean), 0);              /* next: as if it had been killed, and the machine too */
-	}
-	s = started(dir, 0);
-	TRUE(has(s, &apps, "/a") && has(s, &apps, "/b"));
-	FALSE(has(s, &fresh, "x"));
-	store_close(s);
-}
-
-TEST(migrate, a_step_back_is_refused_on_a_directory_that_is_in_use_not_left_in_order_or_none)
-{
-	AUTO_FREE char *dir = xasprintf("%s/m", test_dir()), *clean = xasprintf("%s/m/clean", test_dir());
-	struct err e;
-	struct store *s = started(dir, 0);
-	put(s, OP_PUT_APP, "/a");
-	EQ_INT(store_downgrade(loop, dir, &e), E_BUSY);
-	store_close(s);
-	EQ_INT(unlink(clean), 0);
-	EQ_INT(store_downgrade(loop, dir, &e), E_INVALID);
-	HAS(e.text, "was not shut down cleanly; start it again");
-	EQ_INT(store_downgrade(loop, "/nonexistent", &e), E_NOTFOUND);
-	s = started(dir, 0);
-	TRUE(has(s, &apps, "/a"));
-	store_close(s);
-}
-
-/* ---- dumped and restored ---- */
 
 struct memory {
 	struct buf b;

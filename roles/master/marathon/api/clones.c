@@ -42,8 +42,9 @@ void api_check_clones(const struct change *c, struct faults *f)
 		fault_add(
 			f, "/",
 			"%s is a clone, and this client would not keep it apart from its original; "
-			"use `dcos` %s or later, with the right to update the whole group",
-			group, needs_seal ? "0.5.0" : "0.4.0");
+			"use the `dcos` of this cluster's version, with the right to update the "
+			"whole group",
+			group);
 		return;
 	}
 }

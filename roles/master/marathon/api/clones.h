@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A `dcos` before 0.4.0 translates Compose files itself, and would give a clone the volumes, ports
- * and names of its original. So a service of a clone must bear the label of the clone's translation.
- * A `dcos` of 0.4.0 knows no seal, so a sealed clone's service must also be sealed.
+ * A client that translates Compose files itself could give a clone the volumes, ports and names of
+ * its original. So a service of a clone must bear the label of the clone's translation, and that
+ * of a sealed clone must be sealed.
  */
 #pragma once
 

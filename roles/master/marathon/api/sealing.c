@@ -87,7 +87,7 @@ void sealing_apply(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *app, c
 	size_t i, n;
 	if (yyjson_mut_obj_size(secrets) == 0 || yyjson_mut_obj_size(secrets) > LIMIT_APP_ELEMENTS)
 		return;
-	if (before && before->needs_new_master && may_compare_values(c, id))
+	if (before && before->has_extensions && may_compare_values(c, id))
 		old = yyjson_mut_obj_get(spec_definition(doc, before), "secrets");
 	yyjson_mut_obj_foreach(secrets, i, n, name, row) {
 		yyjson_mut_val *was = yyjson_mut_obj_get(old, yyjson_mut_get_str(name));

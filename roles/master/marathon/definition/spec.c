@@ -14,16 +14,6 @@ static int64_t milli(yyjson_val *app, const char *member)
 	return llround(MIN(json_num(app, member, 0) * 1000, MILLI_MAX));
 }
 
-static void read_edge_label(struct spec *s, struct str name)
-{
-	static const char *const vital[] = {
-		"_BACKEND_CA", "_BACKEND_TLS", "_FORWARD_AUTH", "_REQUEST_HEADERS", "_TLS_PASSTHROUGH", "_TRUSTED_PROXIES",
-	};
-	s->edge_labels = true;
-	for (size_t i = 0; i < ARRAY_LEN(vital); i++)
-		s->needs_new_edge |= str_ends(name, str_of(vital[i]));
-}
-
 static void read_edge(struct spec *s, yyjson_val *app)
 {
 	yyjson_val *labels = yyjson_obj_get(app, "labels"), *volumes = json_at(app, "container.volumes"), *key, *row;
@@ -31,7 +21,7 @@ static void read_edge(struct spec *s, yyjson_val *app)
 	s->edge_group = arena_strdup(&s->arena, json_str(labels, "HAPROXY_GROUP", NULL));
 	yyjson_obj_foreach(labels, i, n, key, row)
 		if (cstr_starts(yyjson_get_str(key), "HAPROXY_") && yyjson_is_str(row))
-			read_edge_label(s, str_of(yyjson_get_str(key)));
+			s->edge_labels = true;
 	yyjson_arr_foreach(volumes, i, n, row) {
 		yyjson_val *secret = yyjson_obj_get(yyjson_obj_get(app, "secrets"), json_str(row, "secret", ""));
 		if (cstr_eq(json_str(secret, "source", NULL), SECRET_EDGE))

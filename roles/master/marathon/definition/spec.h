@@ -128,7 +128,6 @@ struct spec {
 	uint32_t *readiness_codes;              /* HTTP statuses that pass it */
 	size_t readiness_code_count;
 	bool edge_labels;                       /* it has a label for edges */
-	bool needs_new_edge;                    /* one of feature level 3 would leave it open or unreachable */
 	const char *certified_groups;           /* it is an edge that serves these with SECRET_EDGE; or NULL */
 	const char *edge_group;                 /* label HAPROXY_GROUP: edges that serve it; NULL: none */
 	const char *managed_by;                 /* the `dcos apply` set that it belongs to, or NULL */
@@ -150,8 +149,8 @@ struct spec {
 	char *anchor;                           /* among `mounts`, see anchor_volume.h; or NULL */
 	const char *image_volume;               /* among `mounts`; NULL: the image is not known to need it */
 	struct published_ports published;
-	bool needs_new_agent, needs_new_master; /* those of feature level 3 would misread it */
-	uint8_t reach_level;                    /* the feature level that its labels `reach` need, or 0 */
+	bool has_extensions;                    /* it uses something that Marathon lacks */
+	bool extends_container;                 /* such a thing is up to the agent */
 };
 
 /*

@@ -117,8 +117,7 @@ static void read_data(struct spec *s, yyjson_val *app)
 				  cstr_eq(json_str(row, "mode", ""), "RW");
 }
 
-/* Whether an agent of feature level 3 would run the task without something that it asks for. */
-static bool needs_new_agent(const struct spec *s, yyjson_val *app)
+static bool extends_container(const struct spec *s, yyjson_val *app)
 {
 	yyjson_val *row;
 	size_t i, n;
@@ -134,7 +133,7 @@ static bool needs_new_agent(const struct spec *s, yyjson_val *app)
 	       (json_at(app, "secrets") && strstr(s->json, SECRET_WORD_OPEN));
 }
 
-static bool needs_new_master(const struct spec *s, yyjson_val *app)
+static bool has_extensions(const struct spec *s, yyjson_val *app)
 {
 	yyjson_val *name, *row;
 	size_t i, n;
@@ -144,22 +143,9 @@ static bool needs_new_master(const struct spec *s, yyjson_val *app)
 	yyjson_arr_foreach(json_at(app, "healthChecks"), i, n, row)
 		if (json_at(row, "command.argv"))
 			return true;
-	return s->needs_new_agent || s->may_end || s->every_node || s->start_suffices ||
+	return s->extends_container || s->may_end || s->every_node || s->start_suffices ||
 	       s->irreversible || s->ready_us > 0 || s->published.count > 0 ||
 	       !json_bool(app, "portVariables", true);
-}
-
-static uint8_t reach_level(yyjson_val *app)
-{
-	yyjson_val *row;
-	size_t i, n;
-	unsigned all = 0, reach;
-	yyjson_arr_foreach(json_at(app, "networks"), i, n, row)
-		if (group_reach_parse(json_str(row, "labels." GROUP_LABEL_REACH, NULL), &reach))
-			all |= reach;
-	if (all & REACH_SEALED)
-		return SEALED_LEVEL;
-	return all & ~(unsigned)REACH_ALL ? PROJECT_REACH_LEVEL : 0;
 }
 
 void spec_read_extensions(struct spec *s, yyjson_val *app)
@@ -176,9 +162,8 @@ void spec_read_extensions(struct spec *s, yyjson_val *app)
 	read_order(s, yyjson_obj_get(app, "startAfter"));
 	read_data(s, app);
 	(void)spec_read_published(&s->arena, app, &s->published); /* they were validated */
-	s->reach_level = reach_level(app);
-	s->needs_new_agent = needs_new_agent(s, app);
-	s->needs_new_master = needs_new_master(s, app);
+	s->extends_container = extends_container(s, app);
+	s->has_extensions = has_extensions(s, app);
 }
 
 void spec_add_image_volume(struct spec *s)

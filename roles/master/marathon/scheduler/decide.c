@@ -93,8 +93,8 @@ static bool image_may_fail(const struct app *app, const struct deployment *d)
 {
 	if (app->deployment != d || !rolls_back(app) || app->spec->instances == 0 || app->has_run)
 		return false;
-	/* A definition that earlier releases accept may rely on an earlier step to provide its image. */
-	return app->spec->needs_new_master || app->deployment_step <= d->step;
+	/* A plain Marathon definition may rely on an earlier step to provide its image. */
+	return app->spec->has_extensions || app->deployment_step <= d->step;
 }
 
 /* Whether the image of another app may still roll the deployment back, or does so now. */

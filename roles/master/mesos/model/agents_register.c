@@ -28,7 +28,6 @@
 #include "roles/mesos/logged.h"
 #include "store/features.h"
 
-#define AGENT_VERSION_LEAST "0.1.0"            /* older agents lack parts of the protocol */
 #define DOWN_LOOK_US (10 * SEC)                /* retry interval while its machine is DOWN */
 #define ANSWER_US (2 * SEC)                    /* a live connection answers a ping within this */
 #define ASKED_FOR_US MINUTE                    /* how long that answer stays valid */
@@ -156,14 +155,6 @@ static void announce_move(struct model *m, struct agent *a)
 	}
 }
 
-/* Agents before release 0.4.0 state no level. Those of level 4 were the first to serve TLS. */
-static uint32_t feature_level_of(const dcos_AgentRegister *reg)
-{
-	if (reg->feature_level > 0)
-		return reg->feature_level;
-	return reg->serves_tls ? FEATURE_LEVEL_UNNUMBERED : FEATURE_LEVEL_UNLISTED;
-}
-
 /* as_known: it describes itself as the registry does, which has no version. */
 static void admit(struct model *m, struct agent *a, struct conn *conn, void *req, const dcos_AgentRegister *reg, bool as_known)
 {
@@ -186,7 +177,7 @@ static void admit(struct model *m, struct agent *a, struct conn *conn, void *req
 	a->conn = conn;
 	conn->agent = a;
 	(void)str_put(a->public_ip, sizeof(a->public_ip), str_of(reg->public_ip));
-	a->feature_level = feature_level_of(reg);
+	a->feature_level = reg->feature_level;
 	a->missed_pings = 0;
 	a->changing = a->leaving = false;
 	a->unreachable_us = 0;
@@ -487,21 +478,6 @@ static int check_info(const mesos_v1_AgentInfo *info, const mesos_v1_Resource *c
 	return rc;
 }
 
-/* Whether `version` is older than `than`, by their first three numbers. */
-static bool older(const char *version, const char *than)
-{
-	struct str a = str_of(version), b = str_of(than);
-	for (int i = 0; i < 3; i++) {
-		uint64_t x = 0, y = 0;
-		struct str number = str_cut(&a, '.');
-		(void)str_u64(str_cut(&number, ' '), &x);      /* "0.1.0 (1a2b3c4)" */
-		(void)str_u64(str_cut(&b, '.'), &y);
-		if (x != y)
-			return x < y;
-	}
-	return false;
-}
-
 static int check_register(struct model *m, struct arena *arena, struct str payload, dcos_AgentRegister *reg, struct err *e)
 {
 	int rc = pb_read(arena, dcos_AgentRegister_fields, payload, reg, e);
@@ -509,10 +485,10 @@ static int check_register(struct model *m, struct arena *arena, struct str paylo
 		rc = err_set(e, E_MALFORMED, "a registration needs info, ip and port");
 	if (rc == 0)
 		rc = check_info(reg->info, reg->converted, reg->converted_count, e);
-	if (rc == 0 && reg->version && older(reg->version, AGENT_VERSION_LEAST))
+	if (rc == 0 && reg->version && !features_are_neighbours(reg->feature_level, FEATURE_LEVEL))
 		rc = err_set(e, E_INVALID,
-			     "an agent of version %s is too old: this master "
-			     "requires " AGENT_VERSION_LEAST " at least",
+			     "this agent's version %s is more than one release from the leading "
+			     "master's; " FEATURES_SKIP_ADVICE,
 			     reg->version);
 	if (rc == 0 && reg->info->domain && reg->info->domain->fault_domain && !m->config.region)
 		rc = err_set(e, E_INVALID,

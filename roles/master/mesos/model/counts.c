@@ -92,7 +92,7 @@ static const struct by_kind kinds[] = {
 	{ "master/framework_tasks_ended",  "state", "tasks/terminal", NULL,     "ended tasks of the framework, by state", METRIC_COUNTER, COUNTS(ended), state_name },
 };
 
-/* Mesos writes the member in lower case. Clients of earlier releases read it in capitals. */
+/* Mesos writes the member in lower case. */
 static void tell_member(struct teller *t, const struct framework *f, const struct by_kind *k,
 			const char *member, uint32_t n)
 {
@@ -101,11 +101,6 @@ static void tell_member(struct teller *t, const struct framework *f, const struc
 	put_lower(&t->name, member);
 	metric_label(&t->labels, k->label, str_of(member));
 	tell(t, k->type, k->family, k->help, n);
-	if (n == 0)
-		return;
-	begin_framework(t, f);
-	buf_printf(&t->name, "%s/%s", k->path, member);
-	tell(t, k->type, k->family, NULL, n);
 }
 
 /* An alert on the increase of a counter misses the first failure unless the counter starts at 0. */

@@ -91,10 +91,7 @@ const FORMS = [
 	[/^backup-beside$/, () => hasSeveralServers() && anotherStore()],
 	[/^backup-beside$/, () => schedule('Add a copy off site…')],
 	[/^(backup-store-gone|log-behind)$/, anotherStore],
-	[
-		/^(node-old|node-lacks-tls|upgrade-stopped)$/,
-		() => ({ name: 'Upgrade…', run: lazy('./views/machines.js', 'Upgrade') }),
-	],
+	[/^upgrade-stopped$/, () => ({ name: 'Upgrade…', run: lazy('./views/machines.js', 'Upgrade') })],
 	[/^(volume-f|volumes-apart|trash-|backup-freezes)/, () => ({ name: 'Volumes', to: '#/volumes' })],
 	[/^package-(outdated|unsafe)$/, () => ({ name: 'Catalogue', to: '#/catalog' })],
 	[/^ports-open$/, () => ({ name: 'Choose the mode', to: '#/users' })],

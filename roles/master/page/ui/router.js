@@ -8,14 +8,11 @@ import { useState, useEffect } from './lib.js';
 /* Links to DC/OS' and Mesos' pages that have another name here. */
 const elsewhere = { slaves: 'nodes', agents: 'nodes', universe: 'catalog', catalogue: 'catalog', system: 'components', organization: 'users', login: 'projects', '': 'projects' };
 
-/* #/compose, #/compose/detail/ID and #/compose/up are the addresses of earlier releases. */
-const fromCompose = ([, what, id]) => what === 'up' ? ['new', 'file'] : id ? ['projects', id.replace(/^\//, '')] : ['projects'];
-
 export function route() {
 	const [path, query] = location.hash.replace(/^#!?\/?/, '').split('?');
 	const parts = path.split('/').filter(Boolean).map(part => { try { return decodeURIComponent(part); } catch { return part; } });
 	parts[0] = elsewhere[parts[0] || ''] || parts[0];
-	return { parts: parts[0] === 'compose' ? fromCompose(parts) : parts, query: new URLSearchParams(query || '') };
+	return { parts, query: new URLSearchParams(query || '') };
 }
 
 /* link('services', 'detail', '/web'): "#/services/detail/%2Fweb"; an object at the end becomes the query */

@@ -131,7 +131,6 @@ export class Session {
 				if (!passes(e) || Date.now() > until) throw e.status === 404 ? new Error('The shell ended while the connection was lost.') : e;
 			});
 			if (!answer) continue;
-			if (!answer.headers.has('Dcos-Session')) throw new Error('The agent now runs an older version, which cannot resume the shell.');
 			this.rewind();
 			return answer;
 		}

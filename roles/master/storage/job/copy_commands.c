@@ -127,7 +127,6 @@ static int check_nodes(struct volume_job *j, struct copy_plan *p)
 	const protect_Record *r = w->record;
 	volume_Ask look = copy_ask(j->arena, volume_Ask_Verb_LOOK, r, &w->group);
 	struct remote_copier found;
-	look.path = "/"; /* given a path, an agent of an older release says that it is one */
 	if (remote_open(j, job_node_of(w->primary), look, &found) != 0)
 		return j->err.code;
 	p->bytes = found.bytes;

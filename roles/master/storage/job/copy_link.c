@@ -88,7 +88,6 @@ int copy_choose(struct volume_job *j, const protect_Record *r, const struct volu
 	volume_Ask look = copy_ask(j->arena, volume_Ask_Verb_LOOK, r, NULL);
 	look.bytes = copy_room_bytes(r, bytes);
 	look.patience_us = LOOK_US;
-	look.path = "/"; /* given a path, an agent of an older release says that it is one */
 	if (leader_choose(j, group, NULL, false, out) != 0)
 		return j->err.code;
 	if (remote_ask(j, *out, look) == 0)

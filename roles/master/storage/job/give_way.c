@@ -92,7 +92,6 @@ static bool lacks_room_after_reclaim(const struct shelf *s, int64_t bytes)
 		return false;
 	if (shelf_check_room(s, 0, &ask.device) != 0)
 		return true;
-	/* An older agent refuses. */
 	for (; remote_open(s->job, s->node, ask, &agent) == 0; ask.bytes = 0) {
 		if (agent.first.end || time_now_us() > end_us)
 			break;

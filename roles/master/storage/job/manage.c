@@ -21,20 +21,9 @@ int manage_fill_empty(struct volume_job *j, struct replacement *r)
 	return create_on_node(j, r, NULL);
 }
 
-/* An older agent would create an empty directory, which services would then get for the path. */
 static int fill_with_path(struct volume_job *j, struct replacement *r)
 {
-	const volume_Call call = { .verb = volume_Call_Verb_LIST };
-	volume_Answer all;
-	if (create_on_node(j, r, j->operation->store) != 0 ||
-	    leader_call(j, &call, j->arena, &all) != 0)
-		return j->err.code;
-	for (size_t i = 0; i < all.volumes_count; i++)
-		if (cstr_eq(all.volumes[i].dir, r->sources[0]) &&
-		    !select_is_trash(&all.volumes[i]) && select_is_server_path(&all.volumes[i]))
-			return 0;
-	return err_set(&j->err, E_UNSUPPORTED, "%s is older than the master; upgrade it",
-		       r->to.name);
+	return create_on_node(j, r, j->operation->store);
 }
 
 /* Several servers may have that path, so only a cluster of one needs no name. */

@@ -28,8 +28,7 @@ const char *pg_standby_obstacle(struct volume_job *j, const struct volume_watch 
 	const char *names = pg_setting(primary, "synchronous_standby_names");
 	volume_each(&w->kin, v)
 		if (v != w->primary && cstr_eq(v->group, w->primary->group) &&
-		    (!select_can_follow(v, w->primary) ||
-		     !(w->is.all_mirror || (w->record && w->record->has_standby))))
+		    !select_can_follow(v, w->primary))
 			return arena_printf(j->arena,
 					    "%s also needs the volume %s, which would stay behind; "
 					    "remove that mount, or make it a named volume of this "

@@ -153,8 +153,5 @@ int pg_upgrade_volume(struct volume_job *j)
 		return 0;
 	if (check_room(j, &v) != 0)
 		return j->err.code;
-	if (!o->dry_run)
-		return replace_run(j, &r);
-	const bool can_rehearse = check.first.warning; /* agents of 0.5.0 send none */
-	return can_rehearse ? try_on_copy(j, &v) : 0;
+	return o->dry_run ? try_on_copy(j, &v) : replace_run(j, &r);
 }

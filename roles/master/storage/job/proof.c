@@ -95,7 +95,6 @@ static int prove_state(struct volume_job *j)
 		leader_say(j, "Not proved: %s", recovery_file_lacks(j->arena, &file));
 	volume_Ask ask = shelf.off_site->ask;
 	ask.verb = volume_Ask_Verb_PROVE_OFF_SITE;
-	ask.path = "/"; /* so that an older agent gets as far as saying that it is too old */
 	ask.data = pb_bytes_put(j->arena, buf_view(&text));
 	return remote_ask(j, shelf.node, ask);
 }

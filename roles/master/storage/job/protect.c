@@ -78,10 +78,9 @@ static int choose_method(struct volume_job *j, const struct volume_watch *w, boo
 	if (v->state != volume_Volume_State_READY)
 		return err_set(&j->err, E_CONFLICT,
 			       "the files of %s cannot be read; see `dcos status`", v->name);
-	/* Given a path, an agent of an older release says that it is one. */
-	const volume_Ask look = {
-		.verb = volume_Ask_Verb_FILES, .sources = &dir, .sources_count = 1, .path = "/"
-	};
+	const volume_Ask look = { .verb = volume_Ask_Verb_FILES,
+				  .sources = &dir,
+				  .sources_count = 1 };
 	*out_as_files = w->record ? v->copy_id != NULL
 				  : w->group.count > 1 && w->is.agents > 1 &&
 					    !j->operation->no_standby &&
@@ -411,8 +410,7 @@ static int record_protection(struct volume_job *j, struct protect_plan *p)
 	p->w.record->no_standby = p->no_standby != NULL;
 	const volume_Call may = { .verb = volume_Call_Verb_MAY_PROTECT,
 				  .text = v->id,
-				  .only_log = p->no_standby != NULL,
-				  .any = followers_of(j, p).count > 0 };
+				  .only_log = p->no_standby != NULL };
 	if (leader_call(j, &may, j->arena, &(volume_Answer){ 0 }) != 0)
 		return j->err.code;
 	return watch_store(j, v->id, &p->w);

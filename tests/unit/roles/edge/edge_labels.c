@@ -969,13 +969,3 @@ TEST(edge_labels, a_rewrite_lets_no_visitor_choose_a_restricted_path)
 	FALSE(may_rewrite("/en/office", "/office", "/"));        /* that route hides this page of the root app */
 	edge_table_fini(&table);
 }
-
-TEST(edge_labels, labels_that_older_edges_misread_are_known)
-{
-	TRUE(edge_label_is_new(STR("REWRITE_PATH"), STR("a /b")));
-	TRUE(edge_label_is_new(STR("AUTH"), STR("r:paul:" HASH ",anna:" HASH)));
-	TRUE(edge_label_is_new(STR("AUTH"), STR("r:paul:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=")));
-	FALSE(edge_label_is_new(STR("AUTH"), STR("r:paul:" HASH)));
-	FALSE(edge_label_is_new(STR("AUTH"), STR("r:paul:plain")));
-	FALSE(edge_label_is_new(STR("VHOST"), STR("a")));
-}

@@ -4,7 +4,7 @@ import { call } from '../api.js';
 import { toast } from '../parts.js';
 import { COMPOSE } from './model.js';
 
-/** A cluster with an older server refuses. @param {{ name?: unknown, group?: unknown }} address */
+/** @param {{ name?: unknown, group?: unknown }} address */
 export const beginStrict = ({ name, group }) =>
 	call('POST', `${COMPOSE}/settings`, { name, group, strict: true }).catch(
 		(/** @type {Error} */ error) => toast(`${name} is not strict: ${error.message}`, 'wait'),

@@ -2,6 +2,7 @@
 /* The smallest offer, the list of agents and regions, as operators and frameworks say them. */
 #include "roles/master/mesos/model/agents.h"
 #include "roles/master/mesos/model/offers.h"
+#include "store/features.h"
 #include "tests/lib/mesos_world.h"
 
 static void begin(struct world *w)
@@ -87,26 +88,28 @@ static const char *refusal(struct world *w, dcos_AgentRegister reg)
 	return w->refused.text;
 }
 
-static uint32_t level_after(dcos_AgentRegister reg)
+static const char *refusal_of_level(uint32_t level)
 {
+	static char text[sizeof(((struct err *)0)->text)];
 	struct world w;
 	mesos_v1_AgentInfo info = mesos_v1_AgentInfo_init_zero;
-	reg.info = &info;
+	const dcos_AgentRegister reg = { .info = &info, .version = "1.2.3", .has_feature_level = level > 0, .feature_level = level };
 	world_init(&w);
-	EQ_STR(refusal(&w, reg), "");
-	uint32_t level = w.conn.agent->feature_level;
+	(void)str_put(text, sizeof(text), str_of(refusal(&w, reg)));
 	world_fini(&w);
-	return level;
+	return text;
 }
 
-TEST(mesos_rules, an_agent_states_its_feature_level_and_that_of_older_agents_is_inferred)
+TEST(mesos_rules, an_agent_may_differ_from_the_leader_by_one_release)
 {
-	EQ_INT(level_after((dcos_AgentRegister){ .has_feature_level = true, .feature_level = 7 }), 7);
-	EQ_INT(level_after((dcos_AgentRegister){ .has_serves_tls = true, .serves_tls = true }), 4);
-	EQ_INT(level_after((dcos_AgentRegister){ 0 }), 3);
+	HAS(refusal_of_level(0), "version 1.2.3 is more than one release from");
+	HAS(refusal_of_level(FEATURE_LEVEL - 2), "more than one release");
+	EQ_STR(refusal_of_level(FEATURE_LEVEL - 1), "");
+	EQ_STR(refusal_of_level(FEATURE_LEVEL + 1), "");
+	HAS(refusal_of_level(FEATURE_LEVEL + 2), "more than one release");
 }
 
-TEST(mesos_rules, agents_that_are_too_old_or_elsewhere_are_refused)
+TEST(mesos_rules, agents_that_are_in_a_region_need_masters_with_one)
 {
 	struct world w;
 	mesos_v1_AgentInfo info = mesos_v1_AgentInfo_init_zero;
@@ -115,11 +118,9 @@ TEST(mesos_rules, agents_that_are_too_old_or_elsewhere_are_refused)
 	mesos_v1_DomainInfo_FaultDomain fault = { &region, &zone };
 	mesos_v1_DomainInfo domain = { &fault };
 	world_init(&w);
-	HAS(refusal(&w, (dcos_AgentRegister){ .info = &info, .version = "0.0.9 (1a2b3c4)" }), "too old: this master requires 0.1.0 at least");
 	info.domain = &domain;
-	HAS(refusal(&w, (dcos_AgentRegister){ .info = &info, .version = "0.1.0 (1a2b3c4)" }), "the masters have none");
+	HAS(refusal(&w, (dcos_AgentRegister){ .info = &info }), "the masters have none");
 	w.m.config.region = "us";
-	EQ_STR(refusal(&w, (dcos_AgentRegister){ .info = &info, .version = "0.1.0 (1a2b3c4)" }), "");
-	EQ_STR(refusal(&w, (dcos_AgentRegister){ .info = &info, .version = "0.10" }), "");
+	EQ_STR(refusal(&w, (dcos_AgentRegister){ .info = &info }), "");
 	world_fini(&w);
 }

@@ -8,9 +8,7 @@ static struct upgrade_facts ready_in(upgrade_Phase phase)
 {
 	return (struct upgrade_facts){
 		.phase = phase,
-		.target_level = 6,
 		.master = { .voters = 3, .other_sound_voters = 2, .votes = true },
-		.level = 5,
 		.answered = true,
 		.runs_target = phase == upgrade_Phase_RECOVER,
 	};
@@ -63,8 +61,6 @@ TEST(upgrade_decide, only_the_report_of_the_node_ends_a_switch)
 	struct upgrade_facts f = ready_in(upgrade_Phase_SWITCH);
 	f.runs_target = true;
 	waits_and_then_stops(f, "not all restarted");
-	f.level = f.target_level = 4;
-	waits_and_then_stops(f, "not all restarted");
 }
 
 TEST(upgrade_decide, a_reported_success_counts_only_with_its_effect)
@@ -75,21 +71,6 @@ TEST(upgrade_decide, a_reported_success_counts_only_with_its_effect)
 	waits_and_then_stops(f, "another version");
 	f.master.unsound = true;
 	waits_and_then_stops(f, "its master");
-	f.agent_away = true;
-	waits_and_then_stops(f, "its agent");
-}
-
-TEST(upgrade_decide, a_node_of_an_older_release_is_judged_by_its_level)
-{
-	struct upgrade_facts f = ready_in(upgrade_Phase_CHECK);
-	f.answered = false;
-	f.level = 4;
-	EQ_INT(upgrade_decide(&f).act, UPGRADE_STOP);
-	HAS(upgrade_decide(&f).why, "before 0.4.0");
-	f.target_level = 4;
-	EQ_INT(upgrade_decide(&f).act, UPGRADE_NEXT_NODE);
-	f.phase = upgrade_Phase_RECOVER;
-	EQ_INT(upgrade_decide(&f).act, UPGRADE_NEXT_NODE);
 	f.agent_away = true;
 	waits_and_then_stops(f, "its agent");
 }
