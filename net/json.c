@@ -9,11 +9,10 @@
 #include <math.h>
 
 #include "net/base/map.h"
+#include "net/base/text_file.h"
 #include "net/base/time.h"
 #include "net/json_cause.h"
 #include "net/limits.h"
-
-#define BOM "\xef\xbb\xbf"
 
 static int broken(const char *text, size_t len, size_t pos, const char *what, struct err *e)
 {
@@ -62,10 +61,9 @@ static ssize_t too_deep_at(const char *text, size_t len)
 
 static int parse(const char *text, size_t len, const yyjson_alc *memory, yyjson_doc **out, struct err *e)
 {
-	if (str_starts(str_n(text, len), STR(BOM))) {        /* written by some Windows editors */
-		text += strlen(BOM);
-		len -= strlen(BOM);
-	}
+	const struct str plain = text_file_without_bom(str_n(text, len));
+	text = plain.p;
+	len = plain.len;
 	if (len == 0)
 		return err_set(e, E_MALFORMED, "invalid JSON: the text is empty");
 	ssize_t deep = too_deep_at(text, len);

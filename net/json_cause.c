@@ -3,6 +3,8 @@
 
 #include <ctype.h>
 
+#include "net/base/text_file.h"
+
 static const struct { struct str begins; const char *cause; } causes[] = {
 	{ STR("//"),           "a comment; JSON has none" },
 	{ STR("/*"),           "a comment; JSON has none" },
@@ -17,7 +19,7 @@ static const struct { struct str begins; const char *cause; } causes[] = {
 	{ STR("\xc2\xa0"),     "a no-break space; write an ordinary one instead" },
 	{ STR("\xe2\x80\xaf"), "a no-break space; write an ordinary one instead" },
 	{ STR("\xe2\x80\x8b"), "an invisible space; remove it" },
-	{ STR("\xef\xbb\xbf"), "an invisible mark (BOM); remove it" },
+	{ STR(TEXT_FILE_BOM), "an invisible mark (BOM); remove it" },
 	{ STR("```"),          "a Markdown code fence; remove it" },
 	{ STR("<"),            "this looks like a page (HTML or XML)" },
 	{ STR("PK\3\4"),       "this is a zip archive; unpack it first" },

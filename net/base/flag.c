@@ -9,6 +9,7 @@
 #include "net/base/closest.h"
 #include "net/base/parse.h"
 #include "net/base/read_whole.h"
+#include "net/base/text_file.h"
 #include "net/base/time.h"
 
 #define FILE_BYTES_MAX (1 << 20)
@@ -251,9 +252,7 @@ static int set_file(const struct flag *const tables[], void *config, const char 
 	for (char *c = text; *c; c++)
 		if (*c == '\r' && c[1] != '\n')
 			*c = '\n';              /* classic Mac OS line endings */
-	struct str rest = str_of(text);
-	if (str_starts(rest, STR("\xef\xbb\xbf")))
-		rest = str_from(rest, 3);       /* a byte order mark, as Windows writes it */
+	struct str rest = text_file_without_bom(str_of(text));
 	for (int line = 1; rest.p && rest.len > 0; line++) {
 		int rc = set_line(tables, config, str_cut(&rest, '\n'), e);
 		if (rc != 0)

@@ -4,10 +4,10 @@
 
 #include <stdio.h>
 
+#include "net/base/text_file.h"
 #include "net/yaml_dom.h"
 #include "roles/cli/progress.h"
 
-#define BOM "\xef\xbb\xbf"               /* written by some Windows editors */
 #define DEFINITION_BYTES_MAX ((size_t)(16 * MIB))
 
 char *marathon_path(const char *collection, const char *id, const char *rest)
@@ -141,8 +141,7 @@ static int read_json(struct cli *c, const char *source, const char *what, bool l
 	yyjson_doc *doc = NULL;
 	if (rc != 0)
 		return rc;
-	if (str_starts(buf_view(&text), STR(BOM)))       /* the text becomes part of a request */
-		buf_drop(&text, strlen(BOM));
+	buf_drop(&text, text.len - text_file_without_bom(buf_view(&text)).len);      /* the text becomes part of a request */
 	if (needs_yaml(source, buf_view(&text)) && yaml_to_json(source ? source : "stdin", &text, e) != 0)
 		return e->code;
 	if (json_parse((const char *)text.data, text.len, &doc, e) != 0)

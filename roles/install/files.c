@@ -8,6 +8,8 @@
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 
+#include "net/base/text_file.h"
+
 static int copy_beside(const char *from, const char *to, const char *next, int mode, struct err *e)
 {
 	AUTO_FD int in = open(from, O_RDONLY | O_CLOEXEC);
@@ -43,7 +45,7 @@ int file_copy(const char *from, const char *to, int mode, struct err *e)
 char *text_to_unix(char *text)
 {
 	char *to = text;
-	for (const char *c = text + (cstr_starts(text, "\xef\xbb\xbf") ? 3 : 0); *c; c++)
+	for (const char *c = text_file_without_bom(str_of(text)).p; *c; c++)
 		if (c[0] != '\r' || c[1] != '\n')
 			*to++ = *c;
 	*to = '\0';

@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 
 #include "net/base/file.h"
-#include "net/base/parse.h"
+#include "net/base/text_file.h"
 #include "roles/node/backup_magic.h"
 
 #define CLUSTER_ID "DCOS_CLUSTER_ID"
@@ -110,27 +110,6 @@ void recovery_file_write(const struct recovery_file *f, struct buf *out)
 	}
 }
 
-/* NULL if a quote is not closed. */
-static char *unquote(struct arena *a, struct str value)
-{
-	if (value.len == 0 || (value.p[0] != '\'' && value.p[0] != '"'))
-		return arena_printf(a, STR_FMT, STR_ARG(value));
-	if (value.len < 2 || value.p[value.len - 1] != value.p[0])
-		return NULL;
-	char *plain = arena_alloc(a, value.len), *end = plain;
-	for (struct str rest = str_n(value.p + 1, value.len - 2); rest.len > 0;) {
-		*end++ = rest.p[0];
-		rest = str_from(rest, str_starts(rest, STR(QUOTE)) ? strlen(QUOTE) : 1);
-	}
-	*end = '\0';
-	return plain;
-}
-
-static struct str without(struct str s, struct str prefix)
-{
-	return str_starts(s, prefix) ? str_from(s, prefix.len) : s;
-}
-
 static int check_complete(const struct recovery_file *f, struct err *e)
 {
 	const char *const needed[][2] = {
@@ -150,29 +129,17 @@ static int check_complete(const struct recovery_file *f, struct err *e)
 
 int recovery_file_parse(struct arena *a, struct str text, struct recovery_file *out, struct err *e)
 {
-	struct recovery_file f = { .env = arena_array(a, char *, text.len / 2 + 1) };
-	if (!str_is_text(text))
-		return err_set(e, E_INVALID, "it is not text; save it as UTF-8");
-	struct str rest = without(text, STR("\xef\xbb\xbf"));
-	for (int number = 1; rest.len > 0; number++) {
-		struct str line = str_cut(&rest, '\n'), name, quoted;
-		line.len -= str_ends(line, STR("\r"));
-		line = without(str_trim(line), STR("export "));
-		if (line.len == 0 || line.p[0] == '#')
-			continue;
-		char *value =
-			parse_pair(line, &name, &quoted) ? unquote(a, str_trim(quoted)) : NULL;
-		if (!value)
-			return err_set(e, E_INVALID, "line %d is not NAME='VALUE'; correct it",
-				       number);
-		name = str_trim(name);
-		if (str_eq_c(name, CLUSTER_ID))
-			f.cluster_id = value;
-		else if (str_eq_c(name, PASSPHRASE))
-			f.passphrase = value;
+	struct assignments all;
+	if (text_file_assignments(a, text, &all, e) != 0)
+		return e->code;
+	struct recovery_file f = { .env = arena_array(a, char *, all.count + 1) };
+	for (size_t i = 0; i < all.count; i++)
+		if (cstr_starts(all.rows[i], CLUSTER_ID "="))
+			f.cluster_id = all.rows[i] + strlen(CLUSTER_ID "=");
+		else if (cstr_starts(all.rows[i], PASSPHRASE "="))
+			f.passphrase = all.rows[i] + strlen(PASSPHRASE "=");
 		else
-			put_line(&f, arena_printf(a, STR_FMT "=%s", STR_ARG(name), value));
-	}
+			put_line(&f, all.rows[i]);
 	if (check_complete(&f, e) != 0)
 		return e->code;
 	*out = f;

@@ -8,6 +8,7 @@
 #include "net/base/file.h"
 #include "net/base/parse.h"
 #include "net/base/rnd.h"
+#include "net/base/text_file.h"
 #include "net/base/time.h"
 #include "roles/cli/commands/newer_code.h"
 #include "roles/cli/commands/timeline.h"
@@ -55,32 +56,16 @@ static int read_passphrase(struct arena *a, const char *file, volume_Operation *
 	return 0;
 }
 
-static struct str without_prefix(struct str s, struct str prefix)
-{
-	return str_starts(s, prefix) ? str_from(s, prefix.len) : s;
-}
-
 static int read_variables(struct arena *a, const char *file, volume_Operation *o, struct err *e)
 {
-	struct str rest, name, value;
-	if (read_text(a, file, &rest, e) != 0)
+	struct str text;
+	struct assignments variables;
+	if (read_text(a, file, &text, e) != 0)
 		return e->code;
-	rest = without_prefix(rest, STR("\xef\xbb\xbf"));
-	o->restic_env = arena_array(a, char *, rest.len + 1);
-	for (int number = 1; rest.len > 0; number++) {
-		struct str line = without_prefix(str_trim(cut_line(&rest)), STR("export "));
-		if (line.len == 0 || line.p[0] == '#')
-			continue;
-		if (!parse_pair(line, &name, &value))
-			return err_set(e, E_INVALID, "line %d of '%s' is not NAME=VALUE", number,
-				       file);
-		value = str_trim(value);
-		if (value.len >= 2 && strchr("\"'", value.p[0]) &&
-		    value.p[value.len - 1] == value.p[0])
-			value = str_n(value.p + 1, value.len - 2);
-		o->restic_env[o->restic_env_count++] =
-			arena_printf(a, STR_FMT "=" STR_FMT, STR_ARG(name), STR_ARG(value));
-	}
+	if (text_file_assignments(a, text, &variables, e) != 0)
+		return err_wrap(e, "'%s'", file);
+	o->restic_env = variables.rows;
+	o->restic_env_count = (pb_size_t)variables.count;
 	return 0;
 }
 

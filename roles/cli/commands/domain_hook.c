@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "net/base/text_file.h"
 #include "roles/terminal/term.h"
 
 #define HOOKS           "/dcos/v1/address-hooks"
@@ -67,8 +68,7 @@ static int await_call(struct cli *c, const char *name, struct err *e)
 /* As editors and env files have it. Base64 has '=' only at its end. */
 static struct str bare_token(struct str text)
 {
-	const struct str mark = STR("\xef\xbb\xbf");
-	text = str_trim(str_from(text, str_starts(text, mark) ? mark.len : 0));
+	text = str_trim(text_file_without_bom(text));
 	const size_t name = strspn(text.p, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_");
 	if (name > 0 && name + 1 < text.len && text.p[name] == '=' && text.p[name + 1] != '=')
 		text = str_from(text, name + 1);

@@ -2,6 +2,7 @@
 /* `dcos compose remote`, `production`, `follow`, `unfollow` and `previews`: clients of dist/docs/git-api.md. */
 #include <stdio.h>
 
+#include "net/base/text_file.h"
 #include "net/base/parse.h"
 #include "net/dom_json.h"
 #include "net/http/http.h"
@@ -12,7 +13,6 @@
 #define GIT_API       "/dcos/v1/git"
 #define LOOK_EVERY_US (200 * MSEC)
 #define COMMIT_SHOWN  8
-#define BOM           "\xef\xbb\xbf"
 
 /* -f names files of the repository, which need not be here. A lone Dockerfile's project is its folder. */
 static int open_project(struct project *p, struct cli *c, struct err *e)
@@ -94,8 +94,7 @@ static int put_file(struct dom *patch, const char *key, const char *path, struct
 		return 0;
 	if (cli_read_file(cstr_eq(path, "-") ? NULL : path, &content, e) != 0)
 		return e->code;
-	struct str text = buf_view(&content);
-	text = str_from(text, str_starts(text, STR(BOM)) ? strlen(BOM) : 0);
+	struct str text = text_file_without_bom(buf_view(&content));
 	while (str_ends(text, STR("\n")) || str_ends(text, STR("\r")))
 		text.len--;
 	if (!str_is_text(text))
@@ -455,7 +454,7 @@ static int store_production(struct project *p, yyjson_val *shown, const char *pa
 		return err_set(e, E_INVALID,
 			       "'%s' is empty; to drop all edits, run `%s production reset`", path,
 			       project_command(p));
-	for (rest = str_from(rest, str_starts(rest, STR(BOM)) ? strlen(BOM) : 0); rest.len > 0;) {
+	for (rest = text_file_without_bom(rest); rest.len > 0;) {
 		const struct str line = str_cut(&rest, '\n');
 		buf_printf(&text, "%.*s\n", (int)(line.len - str_ends(line, STR("\r"))), line.p);
 	}

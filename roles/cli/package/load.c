@@ -16,6 +16,7 @@
 #include "net/base/base64.h"
 #include "net/base/file.h"
 #include "net/base/parse.h"
+#include "net/base/text_file.h"
 #include "net/tls/chain.h"
 #include "net/tls/tls.h"
 #include "roles/cli/config.h"
@@ -58,8 +59,7 @@ static int copy_document(const struct scratch *s, const char *file, struct err *
 	AUTO_FREE char *to = scratch_path(s, "repository.json");
 	AUTO_BUF struct buf text = { .max = LIMIT_REPOSITORY_BYTES };
 	int rc = cli_read_file(file, &text, e);
-	size_t bom = str_starts(buf_view(&text), STR("\xef\xbb\xbf")) ? 3 : 0;
-	return rc == 0 ? file_write(to, 0600, str_from(buf_view(&text), bom), e) : rc;
+	return rc == 0 ? file_write(to, 0600, text_file_without_bom(buf_view(&text)), e) : rc;
 }
 
 /*

@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 
+#include "net/base/text_file.h"
 #include "net/limits.h"
 
 struct env_cursor {
@@ -63,11 +64,8 @@ static void read_quoted(struct env_cursor *r, struct dom *value)
 
 static void read_bare(struct env_cursor *r, struct dom *value)
 {
-	struct str line = take_until(r, "\n");
-	const char *comment = memmem(line.p, line.len, " #", 2);
-	if (!r->raw)
-		line = str_trim(comment ? str_head(line, (size_t)(comment - line.p)) : line);
-	value->text = arena_str(value->arena, line);
+	const struct str line = take_until(r, "\n");
+	value->text = arena_str(value->arena, r->raw ? line : text_file_bare_value(line));
 }
 
 static void read_value(struct env_cursor *r, struct dom *value)
@@ -150,7 +148,8 @@ static void read_variable(struct env_cursor *r, struct dom *into)
 static const char *unix_text(struct arena *a, struct str text)
 {
 	char *out = arena_array(a, char, text.len + 1), *to = out;
-	for (size_t i = str_starts(text, STR("\xef\xbb\xbf")) ? 3 : 0; i < text.len; i++)
+	text = text_file_without_bom(text);
+	for (size_t i = 0; i < text.len; i++)
 		if (text.p[i] != '\r')
 			*to++ = text.p[i];
 		else if (i + 1 == text.len || text.p[i + 1] != '\n')

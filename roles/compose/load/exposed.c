@@ -3,6 +3,8 @@
 
 #include <ctype.h>
 
+#include "net/base/text_file.h"
+
 #define STAGES_MAX 64 /* later ones replace the last */
 
 struct exposed_stage {
@@ -156,8 +158,7 @@ static struct exposed_stage read_stage(struct str dockerfile, const char *target
 {
 	struct exposed_stage stages[STAGES_MAX] = { { .name = STR("") } };
 	size_t at = 0;
-	if (str_starts(dockerfile, STR("\xef\xbb\xbf"))) /* a byte order mark */
-		dockerfile = str_from(dockerfile, 3);
+	dockerfile = text_file_without_bom(dockerfile);
 	while (dockerfile.len > 0) {
 		struct str words = next_instruction(&dockerfile);
 		const struct str verb = next_word(&words);

@@ -3,11 +3,11 @@
 
 #include <ctype.h>
 
+#include "net/base/text_file.h"
 #include "net/limits.h"
 
 #define NAME_BYTES_MAX 1024
 #define MOUNT          "--mount="
-#define BOM            "\xef\xbb\xbf"
 
 struct base_search {
 	const struct dom *arguments;
@@ -163,7 +163,7 @@ struct dockerfile_reading bases_find(struct arena *a, struct str dockerfile,
 				 .stages = dom_new(a, DOM_LIST),
 				 .untyped = dom_new(a, DOM_LIST),
 				 .found = dom_new(a, DOM_LIST) };
-	struct str rest = str_from(dockerfile, str_starts(dockerfile, STR(BOM)) ? strlen(BOM) : 0);
+	struct str rest = text_file_without_bom(dockerfile);
 	while (rest.p) {
 		struct str line = str_cut(&rest, '\n');
 		line = str_trim(str_head(line, line.len - str_ends(line, STR("\r"))));

@@ -5,13 +5,13 @@
 #include <fcntl.h>
 
 #include "net/base/array.h"
+#include "net/base/text_file.h"
 #include "net/limits.h"
 #include "roles/runtime/host/read.h"
 #include "roles/mesos/docker_volume.h"
 #include "roles/node/node.h"
 
 #define FILE_MAX_BYTES (1 * MIB)
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"   /* written by Windows editors, along with CR LF */
 
 /* ---- "NAME=value" from files and the command line ---- */
 
@@ -42,9 +42,7 @@ static int add_file(struct env_list *p, const char *path, struct err *e)
 	AUTO_BUF struct buf text = BUF_INIT;
 	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
 	int rc = fd < 0 ? err_sys(e, "read '%s'", path) : read_fd(fd, path, FILE_MAX_BYTES, &text, e);
-	struct str rest = buf_view(&text);
-	if (str_starts(rest, STR(BYTE_ORDER_MARK)))
-		rest = str_from(rest, strlen(BYTE_ORDER_MARK));
+	struct str rest = text_file_without_bom(buf_view(&text));
 	while (rc == 0 && rest.p && rest.len > 0) {
 		struct str line = str_cut(&rest, '\n');
 		if (str_ends(line, STR("\r")))

@@ -7,6 +7,7 @@
 #include "net/base/array.h"
 #include "net/base/spawn.h"
 #include "net/base/file.h"
+#include "net/base/text_file.h"
 #include "net/tls/tls.h"
 #include "roles/runtime/host/dir_tree.h"
 #include "roles/runtime/image/installed.h"
@@ -146,8 +147,7 @@ static int write_marked(struct image_cmd *c, const char *dockerfile, char *copy,
 		struct str verb = str_head(words, MIN(words.len, strcspn(words.p, " \t")));
 		if (in_stage && !continued && str_ieq(verb, STR("ARG")))
 			buf_printf(&out, "LABEL dcos.build-args=%.16s\n", digest);
-		in_stage |=
-			str_ieq(verb, STR("FROM")) || str_ends(verb, STR("FROM")); /* after a BOM */
+		in_stage |= str_ieq(text_file_without_bom(verb), STR("FROM"));
 		continued = str_ends(words, STR("\\"));
 		buf_printf(&out, STR_FMT "\n", STR_ARG(line));
 	}

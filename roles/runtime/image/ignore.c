@@ -3,6 +3,8 @@
 
 #include <fnmatch.h>
 
+#include "net/base/text_file.h"
+
 #define PARTS_MAX 63 /* a set of positions in a pattern is one uint64_t */
 
 struct ignore_rule {
@@ -42,8 +44,7 @@ int ignore_read(struct arena *a, struct str text, struct ignore_list *out, struc
 	struct ignore_list list = { 0 };
 	if (text.len > 0 && str_find(text, '\0') >= 0)
 		return err_set(e, E_INVALID, ".dockerignore is not plain text; save it as UTF-8");
-	if (str_starts(text, STR("\xef\xbb\xbf")))
-		text = str_from(text, 3);
+	text = text_file_without_bom(text);
 	for (size_t number = 1; text.p; number++) {
 		struct str line = str_cut(&text, '\n');
 		bool comment = str_starts(line, STR("#"));
