@@ -12,6 +12,9 @@
 #define MARK_AT        18
 #define MARK           "-8dc0-5dc0" /* one random id of level 4 in a billion has it too */
 
+#define LEVEL_OF_RANDOM_ID 3
+#define LEVEL_WITHOUT_MARK 4
+
 static_assert(FEATURE_LEVEL <= 0xfff, "the level has three digits");
 
 void cluster_id_make(char out[CLUSTER_ID_BYTES])
@@ -27,13 +30,8 @@ uint32_t cluster_id_level(const char *id)
 	if (!id[0])
 		return 0;
 	if (strlen(id) != CLUSTER_ID_BYTES - 1 || id[VERSION_AT] != VERSION_CUSTOM)
-		return FEATURE_LEVEL_UNLISTED;
+		return LEVEL_OF_RANDOM_ID;
 	if (strncmp(id + MARK_AT, MARK, strlen(MARK)) != 0)
-		return FEATURE_LEVEL_UNNUMBERED;
+		return LEVEL_WITHOUT_MARK;
 	return (uint32_t)strtoul(id + LEVEL_AT, NULL, 16);
-}
-
-bool cluster_id_has_safe_defaults(const char *id)
-{
-	return cluster_id_level(id) >= CLUSTER_LEVEL_SAFE_DEFAULTS;
 }

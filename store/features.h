@@ -17,8 +17,6 @@
 
 #define FEATURE_LEVEL               8 /* of this build */
 #define FEATURE_LEVEL_PREVIOUS      (FEATURE_LEVEL - 1)
-#define FEATURE_LEVEL_UNNUMBERED    4 /* up to this level, clusters do not state theirs */
-#define FEATURE_LEVEL_UNLISTED      3 /* releases up to this level keep no list */
 #define FEATURES_FILE               "features"
 #define FEATURES_HEADER             "Dcos-Feature-Level" /* in the requests of `dcos` */
 #define FEATURES_QUOTE(level)       #level

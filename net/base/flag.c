@@ -224,8 +224,25 @@ static struct str without_quotes(struct str value)
 	return quoted ? str_n(value.p + 1, value.len - 2) : value;
 }
 
+/* The FLAG_LIST flags that one source has already set. */
+struct seen_lists {
+	const struct flag *rows[32];
+	size_t count;
+};
+
+/* Whether this is a list's first occurrence in its source, which replaces the values of lower ones. */
+static bool is_first(struct seen_lists *seen, const struct flag *f)
+{
+	for (size_t i = 0; i < seen->count; i++)
+		if (seen->rows[i]->offset == f->offset)      /* -f and --file are one list */
+			return false;
+	if (seen->count < ARRAY_LEN(seen->rows))
+		seen->rows[seen->count++] = f;
+	return true;
+}
+
 /* One line of a config file: "name = value", "name: value"; empty lines and '#' comments are skipped. */
-static int set_line(const struct flag *const tables[], void *config, struct str line, struct err *e)
+static int set_line(const struct flag *const tables[], void *config, struct str line, struct seen_lists *seen, struct err *e)
 {
 	line = str_trim(line);
 	if (line.len > 0 && line.p[line.len - 1] == '\r')
@@ -241,7 +258,7 @@ static int set_line(const struct flag *const tables[], void *config, struct str 
 	const struct flag *f = flag_find(tables, name);
 	if (!f)
 		return err_set(e, E_USAGE, "unknown setting '" STR_FMT "'", STR_ARG(name));
-	return flag_set(f, config, value, f->type != FLAG_LIST, e);
+	return flag_set(f, config, value, f->type != FLAG_LIST || (!f->def && is_first(seen, f)), e);
 }
 
 static int set_file(const struct flag *const tables[], void *config, const char *path, struct err *e)
@@ -253,8 +270,9 @@ static int set_file(const struct flag *const tables[], void *config, const char 
 		if (*c == '\r' && c[1] != '\n')
 			*c = '\n';              /* classic Mac OS line endings */
 	struct str rest = text_file_without_bom(str_of(text));
+	struct seen_lists seen = { .count = 0 };
 	for (int line = 1; rest.p && rest.len > 0; line++) {
-		int rc = set_line(tables, config, str_cut(&rest, '\n'), e);
+		int rc = set_line(tables, config, str_cut(&rest, '\n'), &seen, e);
 		if (rc != 0)
 			return err_wrap(e, "config file '%s' line %d", path, line);
 	}
@@ -267,8 +285,7 @@ struct argv_walk {
 	char **argv;
 	void *config;        /* NULL: only look for --config */
 	const char *config_path;
-	const struct flag *lists[32];   /* FLAG_LIST flags already seen on this command line */
-	size_t list_count;
+	struct seen_lists lists;
 };
 
 static int unknown_flag(const struct flag *const tables[], struct str name, struct err *e)
@@ -277,20 +294,6 @@ static int unknown_flag(const struct flag *const tables[], struct str name, stru
 	if (near)
 		return err_set(e, E_USAGE, "unknown flag --" STR_FMT ", did you mean --%s?", STR_ARG(name), near);
 	return err_set(e, E_USAGE, "unknown flag --" STR_FMT "; --help lists the flags", STR_ARG(name));
-}
-
-/*
- * Whether this is a list's first occurrence in argv, which replaces values from the environment or
- * a file.
- */
-static bool is_first(struct argv_walk *w, const struct flag *f)
-{
-	for (size_t i = 0; i < w->list_count; i++)
-		if (w->lists[i]->offset == f->offset)      /* -f and --file are one list */
-			return false;
-	if (w->list_count < ARRAY_LEN(w->lists))
-		w->lists[w->list_count++] = f;
-	return true;
 }
 
 /* Whether each letter is a switch of its own, as in Docker's `rm -fsv`. */
@@ -343,7 +346,7 @@ static int walk_flag(struct argv_walk *w, struct err *e)
 			w->config_path = value.p;
 		return 0;
 	}
-	return flag_set(f, w->config, value, f->type != FLAG_LIST || is_first(w, f), e);
+	return flag_set(f, w->config, value, f->type != FLAG_LIST || is_first(&w->lists, f), e);
 }
 
 static bool is_flag(const char *word) { return word[0] == '-' && word[1] != '\0'; }
@@ -379,12 +382,15 @@ static int walk(struct argv_walk *w, bool permute, int *out_argi, struct err *e)
 	return 0;
 }
 
-int flag_parse(const struct flag *const tables[], void *config, int argc, char **argv, bool permute, int *out_argi, struct err *e)
+int flag_parse_over(const char *base, const struct flag *const tables[], void *config, int argc, char **argv, bool permute,
+		    int *out_argi, struct err *e)
 {
 	struct argv_walk look = { .tables = tables, .argc = argc, .argv = argv };
 	struct argv_walk set = { .tables = tables, .argc = argc, .argv = argv, .config = config };
 	int argi = argc;
 	int rc = set_defaults(tables, config, e);
+	if (rc == 0 && base)
+		rc = set_file(tables, config, base, e);
 	if (rc == 0)
 		rc = walk(&look, permute, &argi, e);
 	if (rc == 0 && look.config_path)
@@ -396,6 +402,11 @@ int flag_parse(const struct flag *const tables[], void *config, int argc, char *
 	if (rc == 0)
 		*out_argi = argi;
 	return rc;
+}
+
+int flag_parse(const struct flag *const tables[], void *config, int argc, char **argv, bool permute, int *out_argi, struct err *e)
+{
+	return flag_parse_over(NULL, tables, config, argc, argv, permute, out_argi, e);
 }
 
 #define HELP_LEFT_MAX 32           /* widest name column; longer names are not aligned */

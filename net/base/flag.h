@@ -44,6 +44,9 @@ struct flag {
  */
 int flag_parse(const struct flag *const tables[], void *config, int argc, char **argv, bool permute,
 	       int *out_argi, struct err *e);
+/* The same, with a further config file that all other sources override. `base` may be NULL. */
+int flag_parse_over(const char *base, const struct flag *const tables[], void *config, int argc, char **argv,
+		    bool permute, int *out_argi, struct err *e);
 /* Append the help text: one line per flag with its [default], grouped under headings. */
 void flag_help(const struct flag *const tables[], struct buf *out);
 /*

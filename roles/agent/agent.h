@@ -23,7 +23,7 @@ struct agent_config {
 	struct node_config common;
 	uint16_t port;
 	char *work_dir, *run_dir, *image_dir, *store_dir;
-	char *attributes, *domain, *resources, *oversubscribed, *default_role, *executor_env;
+	char *attributes, *domain, *resources, *oversubscribed, *default_role, *default_user, *executor_env;
 	char *dns;                       /* FLAG_LIST of nameservers for containers */
 	char *withheld_ports, *host_ports_from, *public_host_ports;
 	bool public, isolate, cfs, favor_moves, limit_swap, protect_host;

@@ -3,6 +3,7 @@
 #include "net/base/address.h"
 #include "net/limits.h"
 #include "roles/agent/agent.h"
+#include "roles/node/access/host_needs.h"
 
 #define AT(field) offsetof(struct agent_config, field)
 const struct flag agent_flags[] = {
@@ -17,6 +18,7 @@ const struct flag agent_flags[] = {
 	{ "resources",           FLAG_TEXT,     AT(resources),                 NULL,                  0, 0,           "MESOS_RESOURCES",         "cpus:4;mem:2048;… or JSON or file://PATH; the rest is detected" },
 	{ "withheld-ports",      FLAG_STRING,   AT(withheld_ports),            NULL,                  0, 0,           "DCOS_WITHHELD_PORTS",     "ports of other programs, not to offer: 3306,9000-9010" },
 	{ "protect-host",        FLAG_BOOL,     AT(protect_host),              "false",               0, 0,           "DCOS_PROTECT_HOST",       "keep memory, CPU, disk and keys of a master from tasks" },
+	{ "default-user",        FLAG_STRING,   AT(default_user),              HOST_SAFE_USER,        0, 0,           "DCOS_DEFAULT_USER",       "with --protect-host: of tasks without an image or a user" },
 	{ "oversubscribed-resources", FLAG_TEXT, AT(oversubscribed),           NULL,                  0, 0,           "DCOS_OVERSUBSCRIBED_RESOURCES", "additional revocable resources to offer, such as cpus:2" },
 	{ "nvidia-gpu-devices",  FLAG_STRING,   AT(gpu_devices),               NULL,                  0, 0,           "MESOS_NVIDIA_GPU_DEVICES", "GPUs to offer, by index or device path, such as 0,1" },
 	{ "volume-plugins-dir",  FLAG_STRING,   AT(volume_plugins_dir),        "/opt/dcos/volume-plugins", 0, 0,      "DCOS_VOLUME_PLUGINS_DIR", "plugins for external volumes" },
@@ -26,7 +28,7 @@ const struct flag agent_flags[] = {
 	{ "isolate",             FLAG_BOOL,     AT(isolate),                   "true",                0, 0,           "DCOS_ISOLATE",            "run tasks in namespaces and cgroups; needs root" },
 	{ "cgroups-favor-moves", FLAG_BOOL,     AT(favor_moves),               "true",                0, 0,           "DCOS_CGROUPS_FAVOR_MOVES", "start containers 10 ms sooner; forks get slower" },
 	{ "cgroups-enable-cfs",  FLAG_BOOL,     AT(cfs),                       "true",                0, 0,           "MESOS_CGROUPS_ENABLE_CFS", "enforce CPU limits with CFS quotas, not only shares" },
-	{ "cgroups-limit-swap",  FLAG_BOOL,     AT(limit_swap),                "false",               0, 0,           "MESOS_CGROUPS_LIMIT_SWAP", "give tasks no swap; always so in new clusters" },
+	{ "cgroups-limit-swap",  FLAG_BOOL,     AT(limit_swap),                "true",                0, 0,           "MESOS_CGROUPS_LIMIT_SWAP", "give tasks no swap" },
 	{ "executor-environment-variables", FLAG_TEXT, AT(executor_env),      NULL,                  0, 0,           "MESOS_EXECUTOR_ENVIRONMENT_VARIABLES", FLAG_UNDER("Executors") "default environment of tasks as a JSON object" },
 	{ "executor-registration-timeout", FLAG_DURATION, AT(registration_timeout_us), "10mins",      SEC, DAY,       "MESOS_EXECUTOR_REGISTRATION_TIMEOUT", "time for a new executor to register" },
 	{ "executor-reregistration-timeout", FLAG_DURATION, AT(reregistration_timeout_us), "10secs",  SEC, HOUR,      "MESOS_EXECUTOR_REREGISTRATION_TIMEOUT", "time to reconnect after an agent restart" },

@@ -5,7 +5,6 @@
 #include "roles/node/access/access.h"
 #include "roles/node/access/host_needs.h"
 #include "roles/node/machine/versions.h"
-#include "roles/node/safe_defaults.h"
 
 /* Symlinks are resolved now, since they may be in a directory that is hidden first. */
 static void hide(struct arena *arena, const char *dir, struct runtime_tenancy *t)
@@ -44,9 +43,10 @@ void tenancy_choose_user(const struct agent *a, const mesos_v1_FrameworkInfo *fr
 								  : task->container };
 	const bool inherits_root =
 		str_of(framework->user).len == 0 || cstr_eq(framework->user, "root");
+	/* Only a task that names root itself gets the whole machine; see tenancy_of. */
 	if (a->config.protect_host && command && str_of(command->user).len == 0 && inherits_root &&
-	    !host_has_image(&program) && safe_defaults_apply(&a->node))
-		command->user = (char *)HOST_SAFE_USER;
+	    !host_has_image(&program) && !cstr_eq(a->config.default_user, "root"))
+		command->user = a->config.default_user;
 }
 
 struct runtime_tenancy tenancy_of(const struct agent *a, struct arena *arena,
@@ -59,7 +59,7 @@ struct runtime_tenancy tenancy_of(const struct agent *a, struct arena *arena,
 	/* Only administrators may name root for a task on the host's files; they get all of it. */
 	t.beside_master =
 		a->config.protect_host && !(task->command && cstr_eq(task->command->user, "root"));
-	t.no_swap = a->config.limit_swap || safe_defaults_apply(&a->node);
+	t.no_swap = a->config.limit_swap;
 	if ((t.confined || t.beside_master) && !has_image)
 		hide_node(a, arena, &t);
 	return t;

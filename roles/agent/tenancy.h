@@ -5,7 +5,7 @@
 #include "roles/agent/agent.h"
 
 /*
- * Beside the master of a new cluster, a task without an image and a user runs as HOST_SAFE_USER:
+ * Beside a master, a task without an image and a user runs as --default-user:
  * root on the host's files could get at the cluster's keys in many ways.
  */
 void tenancy_choose_user(const struct agent *a, const mesos_v1_FrameworkInfo *framework,

@@ -3,7 +3,6 @@
 
 #include "roles/agent/sandbox.h"
 #include "roles/node/access/host_needs.h"
-#include "roles/node/safe_defaults.h"
 
 bool tenant_limits_hold(const struct container *c)
 {
@@ -34,7 +33,7 @@ int tenant_limits_apply(struct container *c, dcos_ContainerSpec *s, struct err *
 		limit_processes(s->limits);
 
 	/* With hidden_dir it runs as the one user that all tenants share. */
-	if (!s->hidden_dir || !(limited || safe_defaults_apply(&c->agent->node)))
+	if (!s->hidden_dir)
 		return 0;
 	AUTO_FREE char *writable = sandbox_writable(c->agent, c->id);
 	s->writable = arena_strdup(&c->spec_arena, writable);

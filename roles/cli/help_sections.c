@@ -18,7 +18,7 @@ const struct help_section help_command_sections[] = {
 	{ "compose", "Update and automate",    "remote follow previews production token outdated auto-update", false },
 	{ "compose", "Guard a project",        "strict probe maintenance cancel", false },
 	{ "compose", "As in Docker",           "build config cp images kill ls port pull restart rm scale start stats stop top version", true },
-	{ "compose", "More",                   "builds unfollow unprotect", true },
+	{ "compose", "More",                   "builds defaults unfollow unprotect", true },
 	{ .of = NULL },
 };
 

@@ -301,22 +301,6 @@ bool edge_proxies_read(struct arena *a, struct str text, struct edge_proxies *ou
 	return str_ieq(text, STR("none")) || read_nets(a, text, &out->nets, &out->count);
 }
 
-bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_addr *ip, bool old_cluster)
-{
-	static const char *const private_nets[] = {
-		"10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16",
-		"::1/128", "fc00::/7", "fe80::/10",
-	};
-	if (!old_cluster || (p->given && !p->implied))
-		return edge_proxies_have(p, ip);
-	for (size_t i = 0; i < ARRAY_LEN(private_nets); i++) {
-		struct edge_net net;
-		if (read_net(str_of(private_nets[i]), &net) && net_contains(&net, ip))
-			return true;
-	}
-	return false;
-}
-
 static bool take_proxies(struct arena *a, struct edge_service *s, struct str v) { return edge_proxies_read(a, v, &s->rules.proxies); }
 
 /* Whether the text can be part of a request line or a Location. */

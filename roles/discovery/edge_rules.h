@@ -29,11 +29,6 @@ struct edge_proxies {
 /* Parse networks separated by spaces or commas, or "none". */
 bool edge_proxies_read(struct arena *a, struct str text, struct edge_proxies *out);
 bool edge_proxies_have(const struct edge_proxies *p, const struct in6_addr *ip);
-/*
- * Whether a PROXY header from that address counts. In a cluster that began before release 0.4.0,
- * private networks stand in for a missing list: its balancers needed none, and must keep working.
- */
-bool edge_proxies_may_send_line(const struct edge_proxies *p, const struct in6_addr *ip, bool old_cluster);
 
 struct edge_rules {
 	enum edge_defaults defaults;

@@ -33,7 +33,6 @@
 #include "roles/node/machine/private_ip.h"
 #include "roles/node/machine/resolv_conf.h"
 #include "roles/node/machine/versions.h"
-#include "roles/node/safe_defaults.h"
 
 #define RESOLVED_STUB "127.0.0.53"
 #define UPSTREAM_MS 2000
@@ -413,10 +412,6 @@ static void check_outside_names(const struct node *n, struct finding *f)
 	else if (ask("198.51.100.1", name, UPSTREAM_MS, answer) == 0 || (answer[3] & 0x0f) == DNS_SERVFAIL)
 		found(f, CHECK_WARN, "`dcos-node install` takes this machine's present name servers, and --upstream others",
 		      "the upstream name servers, such as %s, do not answer: outside names do not resolve", setting);
-	else if (check_serves(n, "master", note) && !private_ip_is(n->ip4) && !safe_defaults_apply(n) &&
-		 !installed_setting("dns", "clients", setting, sizeof(setting)))
-		found(f, CHECK_WARN, "dcos-node install --role-flag dns.clients=127.0.0.1 limits it to the nodes",
-		      "%s resolves all names for anybody: an open resolver", n->ip);
 	else
 		found(f, CHECK_OK, "", "the upstream name servers answer");
 }

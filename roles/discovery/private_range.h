@@ -13,8 +13,6 @@
 #include "net/base/buf.h"
 #include "roles/discovery/overlay.h"
 
-#define PRIVATE_RANGE_LEVEL 5 /* clusters that begin at this feature level get one */
-
 /* All zeros: the cluster has none. */
 struct private_range {
 	uint32_t ip4; /* host byte order */

@@ -18,8 +18,7 @@ enum audience audience_of(const struct dns_listener *l, const struct sock_addr *
 {
 	struct dns *d = l->dns;
 	char host[SOCK_ADDR_TEXT];
-	/* The machine's name servers, which nobody has named, must not make an open resolver. */
-	if (!l->outward || (d->answers_everybody && d->config.upstream))
+	if (!l->outward)
 		return AUDIENCE_ALL_NAMES;
 	bool is_private = private_ip_is(sock_addr_ip4(from));
 	if (is_private && !access_is_closed(access_door_of(&d->routes)))
@@ -27,9 +26,8 @@ enum audience audience_of(const struct dns_listener *l, const struct sock_addr *
 	sock_addr_host(from, host);
 	if (is_among(d->config.clients, host) || insiders_have(&d->insiders, &d->node, host))
 		return AUDIENCE_ALL_NAMES;
-	return is_private || d->answers_everybody || is_among(d->config.transfer_to, host)
-		       ? AUDIENCE_OUR_NAMES
-		       : AUDIENCE_NOTHING;
+	return is_private || is_among(d->config.transfer_to, host) ? AUDIENCE_OUR_NAMES
+								   : AUDIENCE_NOTHING;
 }
 
 int audience_check_flag(const char *clients, struct err *e)

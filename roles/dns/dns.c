@@ -20,7 +20,6 @@
 #include "roles/node/masters/leader_client.h"
 #include "roles/node/machine/public_ip.h"
 #include "roles/node/identity/own_user.h"
-#include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
 
 #define AT(field) offsetof(struct dns_config, field)
@@ -59,7 +58,6 @@ static void on_names(struct records_view *v)
 	if (d->ready || d->names.records.leader_ip4 == 0)
 		return;
 	add_own_names(d);
-	d->answers_everybody = !d->config.clients && !safe_defaults_apply(&d->node);
 	d->ready = true;
 	node_ready(&d->node);
 }

@@ -57,7 +57,7 @@ struct dns {
 	struct dns_client clients[DNS_CLIENTS];
 	struct rnd order;                /* of records; a counter would fall in step with A and AAAA pairs */
 	struct insiders insiders;
-	bool ready, answers_everybody;
+	bool ready;
 	uint8_t in[DNS_UDP_BATCH][DNS_UDP_MAX];  /* UDP queries, each then replaced by its answer */
 	uint8_t out[DNS_TCP_MAX];        /* the answer being written */
 };

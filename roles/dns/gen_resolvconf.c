@@ -17,14 +17,12 @@
 #include "roles/node/node.h"
 #include "roles/node/machine/resolv_conf.h"
 #include "roles/node/machine/versions.h"
-#include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
 
 #define ASK_EVERY (2 * SEC)
 #define FIRST_EVERY (100 * MSEC)      /* the name server may be starting, too */
 #define FIRST_MAX (3 * SEC)
 #define SILENCES_MAX 2
-#define YIELDING_LEVEL 7              /* clusters that began earlier replace a VPN's file like any other */
 
 struct resolvconf_config {
 	struct node_config common;      /* first */
@@ -94,9 +92,8 @@ static void on_answer(struct loop_fd *watch, int events)
 static int take(const struct resolvconf *rc, struct err *e)
 {
 	const struct resolvconf_config *c = &rc->config;
-	const uint32_t level = safe_defaults_level(&rc->node);
 	char upstream[256];
-	if (c->replace_vpn || (level > 0 && level < YIELDING_LEVEL))
+	if (c->replace_vpn)
 		return resolv_conf_take(c->file, servers_of(rc), c->search, e);
 	const bool is_known = installed_setting("dns", "upstream", upstream, sizeof(upstream));
 	return resolv_conf_offer(c->file, servers_of(rc), c->search, is_known ? upstream : NULL, e);

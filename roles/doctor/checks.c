@@ -26,7 +26,6 @@
 #include "roles/node/log_reason.h"
 #include "roles/node/identity/own_user.h"
 #include "roles/node/presence.h"
-#include "roles/node/safe_defaults.h"
 #include "roles/node/machine/program_output.h"
 #include "roles/node/machine/versions.h"
 #include "roles/runtime/container/apparmor.h"
@@ -440,34 +439,6 @@ static void check_logins(const struct node *n, struct finding *f)
 		      "whoever reaches port 8080, 5050 or 5051 can run commands as root, without a login");
 }
 
-/* Older clusters keep their behaviour until the operator sets these flags. */
-static void check_defaults(const struct node *n, struct finding *f)
-{
-	static const struct { const char *role, *flag, *value, *risk; } rows[] = {
-		{ "agent", "cgroups-limit-swap", "true",  "tasks can swap beyond `mem`" },
-		{ "agent", "withheld-ports",     "5000",  "a task may get the registry's port" },
-		{ "agent", "host-ports-from",    "RANGE", "mapped ports answer anybody" },
-		{ "dns",   "clients",            "RANGE", "DNS answers anybody" },
-	};
-	AUTO_BUF struct buf risks = BUF_INIT, remedy = BUF_INIT;
-	char value[1024];
-	if (!cstr_eq(n->config->state_dir, "/var/lib/dcos") || geteuid() != 0 || !installed_address("dns", value)) {
-		found(f, CHECK_SKIP, "", "this check needs root on an installed machine");
-		return;
-	}
-	buf_puts(&remedy, "dcos-node install");
-	for (size_t i = 0; i < ARRAY_LEN(rows) && !safe_defaults_apply(n); i++) {
-		if (!installed_address(rows[i].role, value) || installed_setting(rows[i].role, rows[i].flag, value, sizeof(value)))
-			continue;
-		buf_printf(&risks, "%s%s", risks.len > 0 ? "; " : "", rows[i].risk);
-		buf_printf(&remedy, " --role-flag %s.%s=%s", rows[i].role, rows[i].flag, rows[i].value);
-	}
-	if (risks.len > 0)
-		found(f, CHECK_WARN, buf_cstr(&remedy), "as in earlier releases, %s", buf_cstr(&risks));
-	else
-		found(f, CHECK_OK, "", "as strict as those of a new cluster");
-}
-
 static void check_own_users(const struct node *n, struct finding *f)
 {
 	AUTO_FREE char *mark = node_path(n, OWN_USERS_FILE);
@@ -510,7 +481,6 @@ const struct check confined_checks[] = {
 const struct check node_checks[] = {
 	{ "This node",    "roles",              check_roles },
 	{ "This node",    "logins",             check_logins },
-	{ "This node",    "defaults",           check_defaults },
 	{ "This node",    "own users",          check_own_users },
 	{ "This node",    "crashes",            check_crashes },
 	{ "This node",    "masters",            check_masters },

@@ -213,7 +213,7 @@ static int start(struct edge_role *r, struct err *err)
 		.loop = r->node.loop, .groups = by_commas(c->groups), .strict = c->strict, .http_https = c->bind_http_https, .app_ids = c->bind_http_https,
 		.http_port = c->http_port, .https_port = c->https_port, .app_id_port = c->app_id_port, .stats_port = c->stats_port,
 		.accept_proxy = c->accept_proxy, .trace = c->trace,
-		.sets_source = r->sets_source, .proxies = r->proxies, .old_cluster = true, .router_fd = -1, .bundle_texts = ARENA_INIT,
+		.sets_source = r->sets_source, .proxies = r->proxies, .of_node_text = ARENA_INIT, .router_fd = -1, .bundle_texts = ARENA_INIT,
 		.times = { .connect_us = c->connect_us, .head_us = c->head_us, .idle_us = c->idle_us, .server_us = c->server_us, .tunnel_us = c->tunnel_us },
 	};
 	list_init(&e->fronts);
@@ -535,6 +535,7 @@ int edge_main(int argc, char **argv)
 	}
 	flag_free(flag_tables, &r->config);
 	arena_fini(&r->arena);
+	arena_fini(&r->edge.of_node_text);
 	free(r);
 	return code;
 }

@@ -190,7 +190,8 @@ struct edge {
 	char detour[SOCK_ADDR_TEXT];    /* another server that is cut off and still serves, or "" */
 	struct loop_timer aside_look;
 	struct visitor_source visitors; /* as lb says */
-	bool old_cluster;               /* it began before release 0.4.0, or lb does not say */
+	struct edge_proxies of_node;    /* senders of PROXY lines, as lb says */
+	struct arena of_node_text;      /* holds them */
 	bool node_drains;               /* this node is about to stop */
 	struct buf scratch;             /* a head being written */
 	struct edge_slot *slot;         /* held; totals of the whole edge */

@@ -160,7 +160,9 @@ static void take_claim(struct greeting *g, const struct edge_client *claimed)
 	const struct edge_front *f = g->front;
 	const struct edge_proxies *senders =
 		f->svc && f->svc->rules.proxies.given ? &f->svc->rules.proxies : &f->edge->proxies;
-	if (edge_proxies_may_send_line(senders, &g->client.ip, f->edge->old_cluster)) {
+	if (!senders->given || senders->implied)
+		senders = &f->edge->of_node;
+	if (edge_proxies_have(senders, &g->client.ip)) {
 		g->client = *claimed;
 		return;
 	}

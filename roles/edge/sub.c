@@ -351,7 +351,9 @@ static void group_end(struct edge_sub *s, yyjson_val *in)
 		list_push(&s->complete, it);
 	s->newest = (struct view_version){ (uint64_t)json_int(in, "term", 0), (uint64_t)json_int(in, "seq", 0) };
 	s->edge->node_drains = json_bool(in, "draining", false);
-	s->edge->old_cluster = !json_bool(in, "namedProxies", false);
+	arena_reset(&s->edge->of_node_text);
+	if (!edge_proxies_read(&s->edge->of_node_text, str_of(json_str(in, "trustedProxies", "none")), &s->edge->of_node))
+		s->edge->of_node = (struct edge_proxies){ 0 };
 	s->edge->visitors = (struct visitor_source){ .range = private_range_of(json_str(in, "privateRange", NULL)),
 						     .ip4 = (uint32_t)json_int(in, "visitorSource", 0) };
 	s->outdated = true;

@@ -13,7 +13,6 @@
 #include "roles/install/supervisor.h"
 #include "roles/node/machine/components.h"
 #include "roles/node/node.h"
-#include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
 #include "roles/terminal/term.h"
 #include "roles/terminal/verb.h"
@@ -95,13 +94,11 @@ static int cmd_start(const char *unit, struct err *e)
 /* Edges and virtual IPs keep sending requests to these tasks. Scripts only get the warning. */
 static int confirm_stop(struct err *e)
 {
-	struct node_config config = { .state_dir = (char *)STATE_DIR };
 	AUTO_FREE char *answer = NULL;
 	(void)fputs("warning: this machine's tasks keep getting requests, but have no DNS\n"
 		    "until `dcos-node services start`; `dcos node drain` moves them away.\n",
 		    stderr);
-	if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO) ||
-	    !safe_defaults_apply(&(struct node){ .config = &config }))
+	if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
 		return 0;
 	if (term_ask("Type yes to stop anyway", false, &answer, e) == 0 && cstr_eq(answer, "yes"))
 		return 0;

@@ -34,7 +34,6 @@
 #include "roles/node/node.h"
 #include "roles/node/machine/resolv_conf.h"
 #include "roles/node/rehearsal.h"
-#include "roles/node/safe_defaults.h"
 #include "roles/roles.h"
 
 
@@ -227,9 +226,7 @@ static void forget_token(void)
 {
 	AUTO_FREE char *text = NULL;
 	struct join_token token;
-	struct node_config config = { .state_dir = (char *)STATE_DIR };
-	enum join_kind kind = safe_defaults_apply(&(struct node){ .config = &config }) ? JOIN_NODE : JOIN_NODE_TIMED;
-	if (file_read(TOKEN_FILE, &text, NULL) == 0 && join_token_read(str_of(text), kind, &token, NULL) == 0)
+	if (file_read(TOKEN_FILE, &text, NULL) == 0 && join_token_read(str_of(text), JOIN_NODE, &token, NULL) == 0)
 		(void)unlink(TOKEN_FILE);
 }
 
@@ -345,11 +342,9 @@ static int read_token(const char *word, int64_t life_us, char **out, struct err 
 /* Scripts put the agents' token into images of machines, so theirs lasts unless they say otherwise. */
 static int64_t token_life_us(const struct settings *s, const char *word)
 {
-	struct node_config config = { .state_dir = (char *)STATE_DIR };
-	struct node n = { .config = &config };
 	if (s->expires_us > 0)
 		return s->expires_us;
-	return !cstr_eq(word, "agent") || s->as_line || (isatty(STDOUT_FILENO) && safe_defaults_apply(&n)) ? DAY : 0;
+	return !cstr_eq(word, "agent") || s->as_line || isatty(STDOUT_FILENO) ? DAY : 0;
 }
 
 /* The settings that all machines of a cluster should share. */

@@ -373,8 +373,22 @@ static int upgrade_all(const char *file, const char *config, bool revert, struct
 
 struct upgrade_config {
 	char *site, *order;
-	bool all, revert, cancel, begin, level;
+	bool all, revert, cancel, begin, level, dry_run;
 };
+
+/* Only the new executable knows its changes. Its `dcos` finds the cluster, and says why it fails. */
+static int preview(const char *file, struct err *e)
+{
+	AUTO_FREE char *path = realpath(file, NULL);
+	if (!path)
+		return err_sys(e, "find '%s'", file);
+	const char *const argv[] = { path, "cli", "__upgrade", NULL };
+	enum machine_kind k;
+	if (machine_installed(&k))
+		(void)setenv("DCOS_DIR", NO_CLUSTERS_DIR, 1);
+	(void)execv(path, (char *const *)argv);
+	return err_sys(e, "run '%s'", file);
+}
 
 /* words: the arguments that are no flags. */
 static int upgrade_run(const struct upgrade_config *c, int count, char **words, struct err *e)
@@ -386,6 +400,10 @@ static int upgrade_run(const struct upgrade_config *c, int count, char **words, 
 	if (count > !(c->revert || c->cancel))
 		return err_set(e, E_USAGE, "unexpected argument '%s': give one FILE, or --%s "
 			       "without one", words[count - 1], c->cancel ? "cancel" : "revert");
+	if (c->dry_run && (c->revert || c->cancel || c->begin))
+		return err_set(e, E_USAGE, "--dry-run shows only an upgrade; leave it out, or --revert and --cancel");
+	if (c->dry_run)
+		return preview(file, e);
 	if (!c->all && names_site)
 		(void)fprintf(stderr, "Without --all, only this machine changes, not those of %s.\n", c->site);
 	if (c->level) {
@@ -419,6 +437,7 @@ int upgrade_main(int argc, char **argv)
 		{ "all",         FLAG_BOOL,   AT(all),    "false",               0, 0, NULL, "all machines: by the masters, or by SSH if there is a config.yaml" },
 		{ "config-yaml", FLAG_STRING, AT(site),   CONFIG_DEFAULT,        0, 0, NULL, "machine list for --all; alias: --config" },
 		{ "revert",      FLAG_BOOL,   AT(revert), "false",               0, 0, NULL, "return to the previous version" },
+		{ "dry-run",     FLAG_BOOL,   AT(dry_run), "false",              0, 0, NULL, "only list what this version changes for the cluster" },
 		{ "cancel",      FLAG_BOOL,   AT(cancel), "false",               0, 0, NULL, "end an upgrade by the masters after the current machine" },
 		{ "begin",       FLAG_BOOL,   AT(begin),  "false",               0, 0, NULL, "used by the page: start --all with the file on stdin" },
 		{ "order",       FLAG_STRING, AT(order),  NULL,                  0, 0, NULL, "used by the masters to switch one machine" },

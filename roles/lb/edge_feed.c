@@ -3,8 +3,8 @@
  * GET /edge/v1/stream sends server-sent events "rows": {"rows": [{"key": …, "row": {ViewName}}],
  * "gone": [key…]}. The first event has "snapshot": true and the "subscriber" ID for POST
  * /edge/v1/applied. An event with "term" and "seq" ends a group that must be applied atomically.
- * It has "draining": true while this node is about to stop, and "namedProxies": true in a cluster
- * that began with release 0.4.0 or later. "privateRange" and "visitorSource" are a struct visitor_source.
+ * It has "draining": true while this node is about to stop, and "trustedProxies" if lb has that
+ * flag, or else "namedProxies": true for edges of 0.6.0. "privateRange" and "visitorSource" are a struct visitor_source.
  * Comments serve as heartbeats, so that edges notice a dead lb.
  */
 #include "roles/lb/edge_feed.h"
@@ -51,7 +51,7 @@ struct edge_feed {
 	struct map rows;              /* key -> struct feed_row */
 	bool ready;                   /* edge_feed_end has run */
 	int64_t agent_since_us;       /* when this node's agent registered */
-	bool named_proxies;
+	const char *trusted_proxies;  /* borrowed; may be NULL */
 	struct visitor_source visitors;
 	bool draining, told_draining; /* this node; as the subscribers know it */
 	struct view_version version;  /* from the last edge_feed_end */
@@ -143,7 +143,9 @@ static void event_send(struct edge_feed *f, struct feed_subscriber *to, const st
 	jw_end(&f->w);
 	if (end && f->draining)
 		jw_bool(&f->w, "draining", true);
-	if (end && f->named_proxies)
+	if (end && f->trusted_proxies)
+		jw_str(&f->w, "trustedProxies", f->trusted_proxies);
+	else if (end)
 		jw_bool(&f->w, "namedProxies", true);
 	if (end && f->visitors.ip4 != 0) {
 		AUTO_FREE char *range = private_range_text(f->visitors.range);
@@ -256,7 +258,7 @@ void edge_feed_agent(struct edge_feed *f, struct str value)
 	f->draining = agent.drain != NULL;
 }
 
-void edge_feed_name_proxies(struct edge_feed *f, bool only_named) { f->named_proxies = only_named; }
+void edge_feed_name_proxies(struct edge_feed *f, const char *networks) { f->trusted_proxies = networks; }
 void edge_feed_visitor_source(struct edge_feed *f, struct visitor_source source) { f->visitors = source; }
 
 /* Send the pending changes to all subscribers. Returns false if there are none. */

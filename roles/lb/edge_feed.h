@@ -20,8 +20,8 @@ struct edge_feed;
 struct edge_feed *edge_feed_new(struct loop *l, const char *own_ip, void (*moved)(void *arg), void *arg);
 /* Report a row of the view's agents, for this node's drain. value.p NULL: removed. */
 void edge_feed_agent(struct edge_feed *f, struct str value);
-/* Tell the edges that only named senders may send PROXY lines. Call it before edge_feed_end. */
-void edge_feed_name_proxies(struct edge_feed *f, bool only_named);
+/* Tell the edges whose PROXY lines count if they name no senders themselves. Borrows; NULL ok. */
+void edge_feed_name_proxies(struct edge_feed *f, const char *networks);
 /* Tell the edges from where to relay visitors. Call it before edge_feed_end. */
 void edge_feed_visitor_source(struct edge_feed *f, struct visitor_source source);
 void edge_feed_free(struct edge_feed *f);      /* NULL ok; call before freeing the http_server */

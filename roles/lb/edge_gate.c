@@ -15,7 +15,6 @@
 #include "roles/node/identity/node_token.h"
 #include "roles/node/masters/known_leader.h"
 #include "roles/node/metrics/tally_send.h"
-#include "roles/node/safe_defaults.h"
 
 static void refuse(struct http_req *r)
 {
@@ -111,8 +110,7 @@ const struct route *edge_gate(void *routes, const struct http_req *r)
 	const int64_t user = http_local_user(r);
 	if (user == EDGE_USER_ID && r->method == GET)
 		reuse_ports();
-	if (user != 0 && user != EDGE_USER_ID && access_mode(door->access) == iam_Mode_STRICT &&
-	    safe_defaults_apply(access_node(door->access)))
+	if (user != 0 && user != EDGE_USER_ID && access_mode(door->access) == iam_Mode_STRICT)
 		return &refusal;
 	if ((user == 0 || user == EDGE_USER_ID) && r->method == POST && is_log(r->path))
 		return &log;

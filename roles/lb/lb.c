@@ -29,7 +29,6 @@
 #include "roles/node/access/access.h"
 #include "roles/node/localhost.h"
 #include "roles/node/masters/leader_client.h"
-#include "roles/node/safe_defaults.h"
 #include "roles/discovery/records_api.h"
 #include "roles/discovery/records_view.h"
 #include "roles/discovery/zones.h"
@@ -40,7 +39,7 @@ struct lb_config {
 	uint16_t http_port;
 	char *pin_dir, *vip_cgroup, *data_plane;
 	bool vips, overlay, vip_own_network;
-	char *encrypt_ports, *direct_ports;
+	char *encrypt_ports, *direct_ports, *trusted_proxies;
 };
 
 #define AT(field) offsetof(struct lb_config, field)
@@ -49,8 +48,9 @@ static const struct flag lb_flags[] = {
 	{ "http-port",  FLAG_PORT,   AT(http_port),   "62080",             1,  65535, "DCOS_LB_HTTP_PORT", FLAG_UNDER("Virtual IPs") "HTTP API" },
 	{ "vips",       FLAG_BOOL,   AT(vips),        "true",              0,  0,     NULL,               "enable virtual IPs on this node" },
 	{ "overlay",    FLAG_BOOL,   AT(overlay),     "true",              0,  0,     "DCOS_LB_OVERLAY",  "connect container networks to those of other nodes" },
-	{ "encrypt-ports", FLAG_STRING, AT(encrypt_ports), NULL,           0,  0,     "DCOS_LB_ENCRYPT_PORTS", "on: host ports by WireGuard too (default in new clusters)" },
+	{ "encrypt-ports", FLAG_STRING, AT(encrypt_ports), "on",           0,  0,     "DCOS_LB_ENCRYPT_PORTS", "an encrypted overlay carries host ports too" },
 	{ "direct-ports", FLAG_STRING, AT(direct_ports), NULL,             0,  0,     "DCOS_LB_DIRECT_PORTS", "more ports that stay outside it, the same on all nodes" },
+	{ "trusted-proxies", FLAG_STRING, AT(trusted_proxies), NULL,       0,  0,     NULL,               "senders of PROXY lines, for this node's edges that name none" },
 	{ "pin-dir",    FLAG_STRING, AT(pin_dir),     "/sys/fs/bpf/dcos",  0,  0,     "DCOS_LB_PIN_DIR",  "bpffs directory, so that virtual IPs outlive lb" },
 	{ "vip-cgroup", FLAG_STRING, AT(vip_cgroup),  "/",                 0,  0,     "DCOS_LB_VIP_CGROUP", "cgroup2 path of the programs that may use virtual IPs" },
 	{ "vip-own-network", FLAG_BOOL, AT(vip_own_network), "false",      0,  0,     NULL,               "limit virtual IPs to lb's own network namespace" },
@@ -72,7 +72,6 @@ static const struct metric lb_metric_rows[] = { LB_METRICS(METRIC_ROW) };
 static const struct l4_type *const planes[] = { &l4_ebpf, &l4_proxy };
 
 #define OWED_MAX 16
-#define NAMED_PROXIES_LEVEL 5            /* clusters that began with it take PROXY lines only from trusted-proxies */
 
 /* A pending confirmation that the view is applied: report `round` once the edges reach `seq`. */
 struct owed { uint64_t round, seq; };
@@ -277,7 +276,6 @@ static void on_settled(struct view_rows *r)
 	publisher_settle(lb->publisher);
 	if (lb->plane != &l4_proxy)
 		group_guard_settle(lb->groups, NULL);
-	edge_feed_name_proxies(lb->edges, safe_defaults_level(&lb->node) >= NAMED_PROXIES_LEVEL);
 	edge_feed_visitor_source(lb->edges, tunnel_edge_source(lb->tunnel));
 	edge_feed_end(lb->edges, r->seen);
 	if (lb->tunnel) {
@@ -663,6 +661,7 @@ static int start(struct lb *lb, struct err *e)
 		tunnel_encrypt_ports(lb->tunnel, lb->config.encrypt_ports, lb->config.direct_ports);
 	lb->groups = group_guard_new(&lb->node);
 	lb->edges = edge_feed_new(lb->node.loop, lb->node.ip, on_edges, lb);
+	edge_feed_name_proxies(lb->edges, lb->config.trusted_proxies);
 	lb->publisher = publisher_new(&lb->node, &lb->node_ports, lb->tunnel, lb->groups);
 	lb->edge_ports = edge_ports_new(lb->node.loop);
 	http_routes_add(&lb->routes, lb_routes, lb);

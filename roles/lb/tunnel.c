@@ -36,7 +36,6 @@
 #include "roles/lb/tunnel_ports.h"
 #include "roles/lb/tunnel_wg.h"
 #include "roles/node/masters/known_leader.h"
-#include "roles/node/safe_defaults.h"
 #include "roles/runtime/network/config.h"
 #include "roles/runtime/network/group_rules.h"
 
@@ -45,7 +44,6 @@
 #define SESSION_US (3 * MINUTE)              /* WireGuard uses no older one */
 #define RETRY_US (5 * SEC)                   /* retry interval for creating the tunnel */
 #define NAME_SERVER 0xc6336401u              /* 198.51.100.1: every node has it, and it is not private */
-#define ALL_VISITORS_LEVEL 5                 /* apps of older clusters may admit only the nodes' addresses */
 
 struct tunnel_peer {
 	uint32_t ip4, number;
@@ -79,7 +77,6 @@ struct tunnel {
 	bool isolated;                       /* networks must be isolated */
 	struct err isolation_error;
 	bool encrypted;                      /* the cluster requires it */
-	bool marks_all_visitors;             /* also those of host ports come from visitor_address */
 	bool tried_visitor_rule;
 	bool alone;                          /* no node answers WireGuard */
 	struct tunnel_wg wg;
@@ -132,7 +129,7 @@ static uint32_t visitor_address(const struct tunnel *t)
 {
 	if (!t->failed || t->encrypted)
 		return overlay_tunnel_ip((uint32_t)t->number);
-	return t->marks_all_visitors ? NAME_SERVER : 0;
+	return NAME_SERVER;
 }
 
 uint32_t tunnel_reply_source(const struct tunnel *t, uint32_t node4)
@@ -153,7 +150,7 @@ uint32_t tunnel_visitor_source(const struct tunnel *t, const struct sock_addr *c
 	bool replies_by_node = cni_bridge_has(backend4);
 	for (size_t i = 0; i < t->routed_count; i++)
 		replies_by_node |= overlay_has(&t->networks[i], backend4);
-	return replies_by_node || (t->marks_all_visitors && tunnel_reply_source(t, backend4) != 0) ? visitor_address(t) : 0;
+	return replies_by_node || tunnel_reply_source(t, backend4) != 0 ? visitor_address(t) : 0;
 }
 
 struct visitor_source tunnel_edge_source(const struct tunnel *t)
@@ -339,11 +336,11 @@ static int set_peer6(const struct tunnel *t, const struct tunnel_peer *p, const 
 	return p->gone ? nl_tunnel_peer6(OVERLAY_DEVICE, false, inside, mac, e) : nl_route6_add(subnet, prefix, inside, OVERLAY_DEVICE, e);
 }
 
-static int set_visitor_route(const struct tunnel *t, const struct tunnel_peer *p, const char *device, struct err *e)
+static int set_visitor_route(const struct tunnel_peer *p, const char *device, struct err *e)
 {
 	if (p->gone)
 		visitor_routes_delete(p->ip4);
-	return p->gone || !t->marks_all_visitors ? 0 : visitor_routes_add(p->ip4, p->number, device, e);
+	return p->gone ? 0 : visitor_routes_add(p->ip4, p->number, device, e);
 }
 
 static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct err *e)
@@ -360,7 +357,7 @@ static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct 
 	if (rc == 0)
 		rc = set_route(t, p, inside, OVERLAY_DEVICE, e);
 	if (rc == 0)
-		rc = set_visitor_route(t, p, OVERLAY_DEVICE, e);
+		rc = set_visitor_route(p, OVERLAY_DEVICE, e);
 	if (rc == 0 && t->six)
 		rc = set_peer6(t, p, next_hop, e);
 	return rc == 0 && p->gone ? nl_tunnel_peer(OVERLAY_DEVICE, false, inside, mac, p->ip4, e) : rc;
@@ -386,7 +383,7 @@ static int set_encrypted_peer(const struct tunnel *t, const struct tunnel_peer *
 	if (rc == 0 && p->has_detour && t->relay.has_key)
 		rc = add_encrypted_detour(t, p, e);
 	if (rc == 0)
-		rc = set_visitor_route(t, p, OVERLAY_WG_DEVICE, e);
+		rc = set_visitor_route(p, OVERLAY_WG_DEVICE, e);
 	return rc == 0 ? tunnel_ports_set_peer(&t->ports, p->ip4, true, e) : rc;
 }
 
@@ -654,7 +651,7 @@ static int open_encrypted(struct tunnel *t, struct err *e)
 static void keep_visitor_rule(struct tunnel *t)
 {
 	struct err e;
-	if (!t->marks_all_visitors || t->number < 0 || map_count(&t->peers) == 0)
+	if (t->number < 0 || map_count(&t->peers) == 0)
 		return;
 	if (visitor_routes_add_rule((uint32_t)t->number, &e) != 0 && !t->tried_visitor_rule)
 		LOG(WARN, "published ports do not reach the host ports of other nodes", "error=\"%s\"", e.text);
@@ -789,7 +786,6 @@ static void open_end(struct tunnel *t)
 	loop_timer_start_lazy(t->node->loop, &t->look, LOOK_US, on_look);
 	t->ready = true;
 	t->mtu = find_mtu(t);
-	t->marks_all_visitors = safe_defaults_level(t->node) >= ALL_VISITORS_LEVEL;
 	t->tried_visitor_rule = false;
 	visitor_routes_delete_rule();        /* the node may have had another number */
 	isolate(t);

@@ -8,7 +8,6 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/node/access/node_peers.h"
-#include "roles/node/safe_defaults.h"
 
 #define DISCARD_PORT 9
 
@@ -75,9 +74,8 @@ static void set_up(struct tunnel_ports *p, const struct tunnel_wg_config *c)
 
 bool tunnel_ports_are_wanted(const struct tunnel_ports *p)
 {
-	bool wanted;
-	if (!p->setting || !parse_bool(str_of(p->setting), &wanted))
-		wanted = safe_defaults_apply(p->node);
+	bool wanted = true;
+	(void)parse_bool(str_of(p->setting), &wanted); /* tunnel_ports_check_flags has read it */
 	return wanted;
 }
 

@@ -13,7 +13,7 @@ struct tunnel_masters {
 
 struct tunnel_ports {
 	struct node *node;   /* borrowed */
-	const char *setting; /* --encrypt-ports, borrowed; NULL: on in new clusters */
+	const char *setting; /* --encrypt-ports, borrowed */
 	const char *direct;  /* --direct-ports, borrowed; may be NULL */
 	bool on;
 	struct tunnel_masters masters; /* that have rules */

@@ -13,9 +13,8 @@
 #define GROUP_LABEL_ALIASES "aliases"
 #define GROUP_LABEL_REACH   "reach"
 #define GROUP_LABEL_PUBLISH "PUBLISH_TO"
-/* What a Compose project reaches by default, in clusters that began at this feature level. */
+/* What a Compose project reaches by default. */
 #define PROJECT_REACH       "outside,published,group"
-#define PROJECT_REACH_LEVEL 5
 /* The reach of sealed clones, which stands alone in its label. */
 #define GROUP_REACH_SEALED  "sealed"
 /* Labels of a project's apps and tasks, as roles/compose writes them. */

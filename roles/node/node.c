@@ -16,6 +16,7 @@
 #include "net/base/time.h"
 #include "net/linux/netlink.h"
 #include "roles/node/by_hand.h"
+#include "roles/node/kept_flags.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/master_names.h"
 #include "roles/node/rehearsal.h"
@@ -160,8 +161,6 @@ static int set_up(struct node *n, struct err *e)
 		rc = node_find_names(n, e);
 	if (rc == 0 && by_hand_is_started())
 		by_hand_log_address(n);
-	if (rc == 0)
-		rc = node_mkdirs(n->config->state_dir, 0755, e);
 	return rc;
 }
 
@@ -198,9 +197,10 @@ static int check_open_to(const char *ranges, struct err *e)
 	return 0;
 }
 
-static int parse_flags(const struct flag *const *tables, struct node_config *c, int argc, char **argv, bool permute, int *argi, struct err *e)
+static int parse_flags(const struct flag *const *tables, struct node_config *c, const char *base, int argc, char **argv, bool permute,
+		       int *argi, struct err *e)
 {
-	int rc = flag_parse(tables, c, argc - 1, argv + 1, permute, argi, e);
+	int rc = flag_parse_over(base, tables, c, argc - 1, argv + 1, permute, argi, e);
 	if (rc == 0 && c->masters) {
 		char *given = c->masters;
 		c->masters = known_masters_lines(given);
@@ -208,6 +208,23 @@ static int parse_flags(const struct flag *const *tables, struct node_config *c, 
 		rc = check_masters(c->masters, e);
 	}
 	return rc;
+}
+
+/* The flags name the state directory, so they are read again if that has further flags. */
+static int take_stored_flags(struct node *n, const struct flag *const *tables, int argc, char **argv, struct err *e)
+{
+	const struct role_flags flags = { n, tables };
+	AUTO_FREE char *path = node_path(n, NODE_FLAGS_FILE, n->role);
+	int argi;
+	if (node_mkdirs(n->config->state_dir, 0755, e) != 0 || kept_flags_store(&flags, e) != 0)
+		return e->code;
+	if (access(path, F_OK) != 0)
+		return 0;
+	flag_free(tables, n->config);
+	if (parse_flags(tables, n->config, path, argc, argv, false, &argi, e) != 0)
+		return e->code;
+	n->unsafe_flags = kept_flags_find_unsafe(&flags);
+	return 0;
 }
 
 /* Masters and agents are often started with flags and variables that were written for Mesos. */
@@ -250,12 +267,14 @@ bool node_init(struct node *n, const char *role, const struct flag *const *table
 	const struct usage usage = { role, NULL, help_intro, tables };
 	if (usage_asked(&usage, argc, argv))
 		return false;
-	int rc = parse_flags(tables, n->config, argc, argv, false, &argi, &e);
+	int rc = parse_flags(tables, n->config, NULL, argc, argv, false, &argi, &e);
 	if (rc != 0)
 		point_to_mesos_flags(role, &e);
 	if (rc == 0 && argi < argc - 1)
 		rc = err_set(&e, E_USAGE, "unexpected argument '%s'; see `dcos-node %s --help`",
 			     argv[1 + argi], role);
+	if (rc == 0 && !getenv(NODE_ONLY_CHECK))
+		rc = take_stored_flags(n, tables, argc, argv, &e);
 	if (rc == 0 && n->config->own_user && !parse_bool(str_of(n->config->own_user), &(bool){ false }))
 		rc = err_set(&e, E_USAGE, "--own-user must be on or off, not '%s'", n->config->own_user);
 	if (rc == 0)
@@ -288,7 +307,7 @@ bool node_command_init(struct node *n, const char *role, const struct flag *cons
 	const struct usage usage = { role, words, help_intro, tables };
 	if (usage_asked(&usage, argc, argv))
 		return false;
-	int rc = parse_flags(tables, n->config, argc, argv, true, argi, &e);
+	int rc = parse_flags(tables, n->config, NULL, argc, argv, true, argi, &e);
 	(*argi)++;
 	if (rc != 0) {
 		*exit_code = node_die(role, &e);

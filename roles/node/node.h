@@ -16,6 +16,7 @@
 #include "store/view.h"
 
 #define RPC_PORT_MASTER 5060
+#define NODE_FLAGS_FILE "%s.conf"  /* of a role, in the state directory; see kept_flags.h */
 
 /* Flags that every role takes; embedded as the first member `common` of each role's config. */
 struct node_config {
@@ -68,6 +69,7 @@ struct node {
 	struct loop_timer heartbeat;     /* presence.c */
 	enum audit_level audit;
 	bool rehearsal;                  /* rehearsal.h */
+	uint64_t unsafe_flags;           /* kept_flags_find_unsafe */
 	uint32_t ip4;                /* own address, host byte order */
 	char ip[64];
 	char hostname[256];

@@ -129,7 +129,6 @@ static void carry_out(struct team_leader *l, const struct release_plan *p, bool 
 		dom_remove(l->apps, dom_find(l->apps, id->text));
 	dom_each(is_broken ? NULL : lasting(l, p->apps), app)
 		dom_put(l->apps, dom_text(app, "id", ""), app);
-	dom_put_number(l->record->settings, "began", p->to.began);
 	r->commit = json_str(in->kind == RELEASE_FILES ? in->order : like, "commit", NULL);
 	r->restores = json_int(in->order, "restore", 0);
 	r->services = lasting(l, p->services);

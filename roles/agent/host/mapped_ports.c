@@ -6,7 +6,6 @@
 #include "net/base/log.h"
 #include "net/base/parse.h"
 #include "roles/node/machine/versions.h"
-#include "roles/node/safe_defaults.h"
 #include "roles/runtime/network/forwarding.h"
 
 #define PRIVATE_RANGES "10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10"
@@ -95,7 +94,7 @@ static const char *ranges_of(const struct agent *a)
 	const bool installed = installed_address("agent", ip) && cstr_eq(ip, a->node.ip);
 	if (a->config.host_ports_from)
 		return a->config.host_ports_from;
-	if (!installed || !safe_defaults_apply(&a->node))
+	if (!installed)
 		return NULL;
 	return a->config.public ? "0.0.0.0/0" : PRIVATE_RANGES;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides who reaches the host ports of containers. Rented machines often have no firewall, so on an
- * installed private agent of a new cluster only private networks and the cluster's nodes do.
+ * installed private agent only private networks and the cluster's nodes do.
  */
 #pragma once
 

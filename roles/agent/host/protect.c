@@ -3,12 +3,10 @@
 
 #include "net/base/log.h"
 #include "roles/agent/host/gauges.h"
-#include "roles/node/safe_defaults.h"
 
 #define SPARED_BYTES (512 * MIB)
 #define SPARED_PART  4 /* of the processes, and of a small machine's memory */
 #define SHARE_PART   3 /* of the tasks' processes; so two instances that leak leave some too */
-#define SHARE_LEVEL  7
 
 static void limit(const struct agent *a, enum cgroup_ctl ctl, const char *v1_file,
 		  const char *v2_file, int64_t value)
@@ -36,8 +34,7 @@ void protect_host(const struct agent *a)
 
 void protect_neighbours(const struct agent *a, dcos_ContainerLimits *l)
 {
-	if (!l || l->has_pids_max || !a->config.protect_host ||
-	    safe_defaults_level(&a->node) < SHARE_LEVEL)
+	if (!l || l->has_pids_max || !a->config.protect_host)
 		return;
 	const int64_t all =
 		cgroup_read_number(&a->cgroups, a->config.common.cgroup, CGROUP_PIDS, "pids.max");

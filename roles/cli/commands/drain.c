@@ -10,7 +10,6 @@
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
 #include "roles/terminal/goes_on.h"
-#include "store/cluster_id.h"
 
 #define LOOK_US    (200 * MSEC)
 #define BLOCKED_US (15 * SEC) /* then --wait gives up; a new leader needs a moment to see room */
@@ -270,16 +269,6 @@ static int evacuate(struct cli *c, const char *agent_id, struct err *e)
 	return cli_volumes_evacuate(c, agent_id, e);
 }
 
-/* Release 86a8e349 alone refused a script, so the clusters that began with it keep that guard. */
-static bool guards_scripts(struct cli *c)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	return (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO)) &&
-	       client_get(c, "/metadata", &a, &(struct err){ 0 }) == 0 &&
-	       cluster_id_level(json_str(answer_json(&a), "CLUSTER_ID", "")) ==
-		       CLUSTER_LEVEL_SAFE_DEFAULTS;
-}
-
 /* Scripts are not asked: they could always drain a node that has a database. */
 static int get_consent(struct cli *c, yyjson_val *plan, struct err *e)
 {
@@ -287,7 +276,7 @@ static int get_consent(struct cli *c, yyjson_val *plan, struct err *e)
 	yyjson_val *app;
 	size_t i, n;
 	yyjson_arr_foreach(json_at(plan, "apps"), i, n, app)
-		if (is_refused(c, app) || (json_bool(app, "blocked", false) && guards_scripts(c)))
+		if (is_refused(c, app))
 			return fail_blocked(
 				app, evacuates ? "The drain has not begun" : "Nothing was stopped",
 				e);

@@ -2,7 +2,6 @@
 /* `dcos image`: the cluster's registry, through Admin Router with the login of `dcos`. */
 #include <stdio.h>
 
-#include "roles/compose/translate/rules.h"
 #include "roles/cli/image_build.h"
 #include "roles/cli/marathon.h"
 #include "roles/terminal/amounts.h"
@@ -100,8 +99,7 @@ static bool is_kept_by_project(struct arena *a, yyjson_val *projects, yyjson_val
 	yyjson_val *project;
 	size_t i, n;
 	yyjson_arr_foreach(projects, i, n, project)
-		if (compose_rule_holds_for(project, COMPOSE_RULE_KEPT_IMAGES))
-			json_write(&kept, project, false);
+		json_write(&kept, project, false);
 	return is_named_in(a, buf_cstr(&kept), image);
 }
 

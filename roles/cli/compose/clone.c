@@ -2,7 +2,6 @@
 /* `dcos compose clone`. The master has the original's files, so this needs only the two names. */
 #include "net/base/file.h"
 #include "roles/cli/compose/questions.h"
-#include "roles/compose/translate/rules.h"
 
 /* SERVICE=HOST[:PORT] also says where the name leads, for an original that has no site. */
 static void put_domain(struct dom *order, const char *text)
@@ -26,20 +25,11 @@ void project_put_clone(struct project *p, struct dom *order)
 		put_domain(order, domain);
 }
 
-static bool may_ask_about(struct cli *c, const char *original)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *path = client_path(COMPOSE_API "/projects", original, "");
-	return project_has_user(c) && client_get(c, path, &a, &(struct err){ 0 }) == 0 &&
-	       compose_guard_holds(answer_json(&a), COMPOSE_RULE_QUESTIONS);
-}
-
 static int put_seal(const struct project *p, struct dom *order, struct err *e)
 {
 	const struct cli *c = p->cli;
 	int sealed = c->flags.compose.sealed;
-	if (!sealed && c->flags.compose.with_data && !dom_first(p->to.clone) &&
-	    may_ask_about(p->cli, dom_text(order, "cloneOf", "")))
+	if (!sealed && c->flags.compose.with_data && !dom_first(p->to.clone) && project_has_user(c))
 		sealed = cli_confirm(
 			c,
 			"With production's data, the clone may send mail or call webhooks.\n"

@@ -397,11 +397,6 @@ int project_print_logs(struct project *p, struct err *e)
 	}
 	if (read_releases(&l, e) != 0)
 		return e->code;
-	if (f->compose.no_prefix && project_ask_stored(p, false, e) != 0)
-		return e->code;
-	if (f->compose.no_prefix &&
-	    !compose_rule_holds_for(answer_json(&p->stored), COMPOSE_RULE_BARE_EDGE_LINES))
-		l.requests.found = NULL;
 	const int rc = print_all(&l, lines, e);
 	request_lines_fini(&l.requests);
 	return rc;

@@ -209,14 +209,6 @@ static bool is_pull_due(struct project *p, const struct dom *service, const char
 	if ((flag && !cstr_eq(flag, "policy")) || !is_wanted(p, service) ||
 	    project_built_name(p, service) || !compose_model_pull_period(service, &period_us))
 		return false;
-	if (!last &&
-	    !compose_rule_holds_for(answer_json(&p->stored), COMPOSE_RULE_PERIODIC_PULLS)) {
-		compose_warn(&p->compose, dom_find(service, "pull_policy"),
-			     "this pull_policy is newer than the project, and takes effect after "
-			     "`dcos compose pull %s`",
-			     service->key);
-		return false;
-	}
 	return !time_parse_iso(str_of(json_str(last, "", "")), &last_us) ||
 	       time_unix_us() - last_us >= period_us;
 }

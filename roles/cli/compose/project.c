@@ -235,6 +235,7 @@ int project_ask_stored(struct project *p, bool with_variables, struct err *e)
 	const bool is_refused = p->stored.status == 403 || p->stored.status == 422;
 	if (rc == 0 && !is_refused && !json_at(answer_json(&p->stored), "probe"))
 		return client_refuse_old_cluster(e);
+	p->to.defaults = json_at(answer_json(&p->stored), "defaults");
 	yyjson_val *clone = json_at(answer_json(&p->stored), "clone");
 	if (clone || p->cli->flags.compose.clone_of)
 		p->to.clone = dom_json_read(&p->facts, clone);

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "roles/cli/client_int.h"
-#include "roles/compose/translate/rules.h"
 
 /* A typed command leads its process group, and a script's command does not. */
 bool project_has_user(const struct cli *c)
@@ -49,8 +48,7 @@ int questions_ask(struct project *p, struct dom *order, struct err *e)
 		return 0;
 	if (p->cli->flags.yes)
 		dom_put_bool(order, "acceptLosses", true);
-	if (!project_has_user(p->cli) || json_int(answer_json(&p->stored), "current", 0) == 0 ||
-	    !compose_guard_holds(answer_json(&p->stored), COMPOSE_RULE_QUESTIONS))
+	if (!project_has_user(p->cli) || json_int(answer_json(&p->stored), "current", 0) == 0)
 		return 0;
 	if (client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(order),
 			allow, &a, e) != 0 ||

@@ -33,11 +33,8 @@ static void add_variables(struct project *p)
 	struct str files = str_of(p->cli->flags.compose.files);
 	if (!given)
 		given = files.p ? dirname(arena_str(&p->facts, str_cut(&files, '\n'))) : ".";
-	const bool is_old = dom_true(p->stand_ins, "buildsSeeVariables");
-	if (is_old && !dom_find(dom_find(p->stand_ins, "files"), ".env"))
-		dom_put_text(p->stand_ins, "stays", ".env");
 	append_variables(p, c->cwd);
-	if (!is_old && !cstr_eq(compose_path(c, c->cwd, given), c->cwd))
+	if (!cstr_eq(compose_path(c, c->cwd, given), c->cwd))
 		append_variables(p, compose_path(c, c->cwd, given));
 }
 
@@ -125,9 +122,7 @@ void stand_ins_print_facts(struct project *p)
 	if (!is_pushed && (!p->cli->flags.dry_run || p->prints_ids))
 		return;
 	const struct review review = review_of(p);
-	struct compose_target to = p->to;
-	to.began = compose_began_in(answer_json(&p->stored));
-	review_write_facts(&review, &to, p->capture.files, &text);
+	review_write_facts(&review, &p->to, p->capture.files, &text);
 	if (is_pushed && review.is_first && text.len > 0)
 		buf_printf(&text,
 			   "To change these services without a commit, run: %s production edit\n",
@@ -152,8 +147,6 @@ int stand_ins_remove(struct project *p, struct err *e)
 	warn_of_missing(p);
 	dom_each(dom_find(p->stand_ins, "files"), file) {
 		const struct dom *aside = dom_find(dom_find(p->stand_ins, "moved"), file->key);
-		if (cstr_eq(file->key, dom_text(p->stand_ins, "stays", "")))
-			continue;
 		if (aside ? rename(aside->text, file->key) != 0 : unlink(file->key) != 0)
 			return err_sys(e, "remove the stand-in for %s", file->key);
 	}

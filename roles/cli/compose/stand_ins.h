@@ -6,7 +6,6 @@
  *
  *     files       path -> text
  *     variables   lines to append to .env
- *     buildsSeeVariables   those lines stay in the .env at the top, as in 0.4.0
  *     command     the command that takes --stand-in
  *     obstacles   sentences about what the leader has found against the commit
  *     review      how commands name the project; absent for a preview

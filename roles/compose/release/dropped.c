@@ -22,16 +22,6 @@ static const char *command_of(const struct release_plan *p)
 	return json_str(p->in->order, "inherited.command", "dcos compose");
 }
 
-/* These lose no data, so a strict project of 0.5.0 refuses them only along with a new source. */
-static void report(struct release_plan *p, const char *text)
-{
-	if (compose_rule_holds(p->to.began, COMPOSE_RULE_PUSHED_LOSSES) ||
-	    json_at(p->in->order, "inherited.switchesTo"))
-		plan_take_away(p, "%s", text);
-	else
-		compose_warn(&p->compose, NULL, "%s", text);
-}
-
 static bool mounts(const struct dom *app, const char *volume)
 {
 	dom_each(dom_at(app, "container.volumes"), row)
@@ -55,9 +45,8 @@ static void check_shared_volume(struct release_plan *p, const struct dom *old,
 	const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
 	const char *name = dom_text(row, "external.name", "");
 	if (planned && !mounts(planned, name) && !cstr_eq(dom_text(row, "mode", ""), "RO"))
-		report(p, arena_printf(old->arena, "%s would no longer mount the volume %s at %s",
-				       plan_service_in(old), name,
-				       dom_text(row, "containerPath", "")));
+		plan_take_away(p, "%s would no longer mount the volume %s at %s",
+			       plan_service_in(old), name, dom_text(row, "containerPath", ""));
 }
 
 static void check_volumes(struct release_plan *p, const struct dom *old, const struct dom *staying)
@@ -75,10 +64,10 @@ static void check_volumes(struct release_plan *p, const struct dom *old, const s
 				"volume export` and `import` copy its data" OR_FORCE,
 				name);
 		else if (!plan_definition(p, dom_text(old, "id", "")))
-			report(p, arena_printf(old->arena,
-					       "no service would mount the volume %s of the "
-					       "removed service %s",
-					       name, plan_service_in(old)));
+			plan_take_away(p,
+				       "no service would mount the volume %s of the "
+				       "removed service %s",
+				       name, plan_service_in(old));
 		else
 			plan_take_away(
 				p, "no service would mount the volume %s, which %s has at %s", name,
@@ -95,9 +84,7 @@ static void check_server_paths(struct release_plan *p, const struct dom *replace
 	     old = old->next)
 		if (old->place == DATA_SERVER_PATH && !data_list_find(planned, old->name) &&
 		    !data_list_find(kept, old->name))
-			report(p, arena_printf(replaced->arena,
-					       "no service would mount the server's path %s",
-					       old->name));
+			plan_take_away(p, "no service would mount the server's path %s", old->name);
 }
 
 static bool takes_stored(const struct compose *c, const char *service, const char *variable)
@@ -208,8 +195,8 @@ static void check_variables(struct release_plan *p, const struct compose *standi
 	if (planned)
 		check_uses(p, standing, service, lost);
 	if (lost->first)
-		report(p, arena_printf(old->arena, "%s would no longer get the stored value of %s",
-				       service, plan_list_keys(p, lost)));
+		plan_take_away(p, "%s would no longer get the stored value of %s", service,
+			       plan_list_keys(p, lost));
 }
 
 /* Puts the part of each running app that is compared here into one of the lists. */
@@ -247,25 +234,14 @@ void dropped_check(struct release_plan *p)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct dom *replaced = dom_new(&a, DOM_LIST), *staying = dom_new(&a, DOM_LIST);
-	const char *source = json_str(p->in->order, "inherited.switchesTo", NULL);
 	if (!json_at(p->in->order, "inherited"))
 		return;
-	if (cstr_eq(source, "Dockerfile"))
-		report(p, "this commit has no Compose file, so its Dockerfile alone replaces all "
-			  "services");
-	else if (source)
-		report(p, arena_printf(&a,
-				       "the %s of this commit replaces the settings of the lone "
-				       "Dockerfile; to keep "
-				       "those, run `%s remote --dockerfile Dockerfile`",
-				       source, command_of(p)));
 	if (json_at(p->in->order, "inherited.addedFile"))
-		report(p, arena_printf(&a,
-				       "this commit adds %s to the project's Compose files; to "
-				       "deploy without that file, run `%s remote%s`",
-				       json_str(p->in->order, "inherited.addedFile", ""),
-				       command_of(p),
-				       json_str(p->in->order, "inherited.earlierFiles", "")));
+		plan_take_away(p,
+			       "this commit adds %s to the project's Compose files; to "
+			       "deploy without that file, run `%s remote%s`",
+			       json_str(p->in->order, "inherited.addedFile", ""), command_of(p),
+			       json_str(p->in->order, "inherited.earlierFiles", ""));
 	read_running(p, replaced, staying);
 	AUTO_COMPOSE struct compose standing;
 	struct compose_source files;
@@ -285,5 +261,5 @@ void dropped_check(struct release_plan *p)
 	check_server_paths(p, replaced, staying);
 	dom_each(plan_sites_of(replaced), site)
 		if (!dom_find(p->sites, site->key))
-			report(p, arena_printf(&a, "no service would answer at %s", site->key));
+			plan_take_away(p, "no service would answer at %s", site->key);
 }

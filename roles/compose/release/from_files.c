@@ -405,7 +405,7 @@ static void add_affected(struct release_plan *p, struct compose *before, struct 
 	describe(p, dom_put(p->apps, NULL, app));
 }
 
-/* Only the services whose definitions depend on the change are deployed. */
+/* Only the services whose definitions depend on the change are deployed; with `reapply`, all. */
 static void define_affected(struct release_plan *p)
 {
 	AUTO_COMPOSE struct compose before;
@@ -421,7 +421,8 @@ static void define_affected(struct release_plan *p)
 		old = dom_find(compose_translate(&before, &was), "apps");
 	}
 	dom_each(dom_find(compose_translate(c, &p->to), "apps"), app)
-		if (!plan_is_same(app, plan_find_service(old, plan_service_in(app))))
+		if (plan_asks(p, "reapply") ||
+		    !plan_is_same(app, plan_find_service(old, plan_service_in(app))))
 			add_affected(p, &before, app);
 	dom_each(dom_find(c->model, "services"), service) {
 		const struct dom *earlier =

@@ -12,7 +12,6 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/passwords.h"
 #include "roles/compose/release/plan_int.h"
-#include "roles/compose/translate/rules.h"
 #include "roles/compose/translate/translate.h"
 
 static const char *const origins[] = { "files", "stored", "shell" }; /* the last wins */
@@ -245,8 +244,7 @@ static bool wants_today(const struct release_plan *p, const struct database_logi
 		return false;
 	if (answer_for(p, old->name))
 		return cstr_eq(answer_for(p, old->name), today->account);
-	return cstr_eq(old->account, today->account) && keeps_passwords(p) &&
-	       compose_guard_holds(p->in->record, COMPOSE_RULE_KEPT_PASSWORDS);
+	return cstr_eq(old->account, today->account) && keeps_passwords(p);
 }
 
 static void remove_all(struct dom *map, const struct dom *names)
@@ -426,7 +424,7 @@ static void describe_domains(struct release_plan *p, const struct dom *app)
 
 void plan_keep_domains(struct release_plan *p)
 {
-	if (!compose_rule_holds(p->to.began, COMPOSE_RULE_LASTING_DOMAINS) || !undoes_more(p))
+	if (!undoes_more(p))
 		return;
 	yyjson_val *earlier = with_earlier_domains(p);
 	const struct dom *before = earlier ? translate_onto(p, NULL, earlier).apps : NULL;

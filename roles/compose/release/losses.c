@@ -16,7 +16,6 @@
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/uncommitted.h"
 #include "roles/compose/release/wording.h"
-#include "roles/compose/translate/rules.h"
 
 #define EDITS_KEPT  32        /* fields of one service */
 #define NEW_SERVICE "service" /* in place of a field */
@@ -149,8 +148,7 @@ static void check_hidden_database(struct release_plan *p, const struct dom *app)
 	const char *id = dom_text(app, "id", "");
 	const char *old = arena_printf(&p->compose.arena, "%s" COMPOSE_IMAGE_VOLUME, id);
 	yyjson_val *running = compose_find_app(&p->to, id);
-	if (!running || !compose_has_volume(&p->to, old) ||
-	    !compose_rule_holds(p->to.began, COMPOSE_RULE_HIDDEN_DATABASE))
+	if (!running || !compose_has_volume(&p->to, old))
 		return;
 	dom_each(dom_at(app, "container.volumes"), row) {
 		const char *name = dom_text(row, "external.name", NULL),

@@ -7,7 +7,6 @@
 #include "roles/compose/release/wording.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/volume_names.h"
-#include "store/features.h"
 
 #define KEYS_SAID 10
 
@@ -72,7 +71,9 @@ void release_plan_open(struct release_plan *p, const struct release_input *in)
 	compose_source_open(&p->compose, &p->source, in->source);
 	p->compose.collects = json_at(in->order, "inherited"); /* a push lists all its obstacles */
 	struct arena *a = &p->compose.arena;
-	p->to = (struct compose_target){ .group = in->group, .replaces = plan_asks(p, "force") };
+	p->to = (struct compose_target){ .group = in->group,
+					 .defaults = json_at(in->record, "defaults"),
+					 .replaces = plan_asks(p, "force") };
 	p->differences = dom_new(a, DOM_MAP);
 	p->apps = dom_new(a, DOM_LIST);
 	p->removed = dom_new(a, DOM_LIST);
@@ -89,25 +90,6 @@ void release_plan_open(struct release_plan *p, const struct release_input *in)
 }
 
 /* ---- the wanted apps ---- */
-
-/* A project that an earlier release has run, even if only its volumes are left, keeps its defaults. */
-static uint32_t first_version(const struct release_plan *p)
-{
-	yyjson_val *row;
-	size_t i, n;
-	if (!p->in->record || compose_began_in(p->in->record) != 0)
-		return compose_began_in(p->in->record);
-	yyjson_arr_foreach(p->to.apps, i, n, row)
-		if (plan_service_of(p, row))
-			return COMPOSE_BEFORE_RECORDS;
-	yyjson_arr_foreach(p->to.volumes, i, n, row) {
-		const char *name = json_str(row, "name", "");
-		if (cstr_starts(name, p->to.group) && name[strlen(p->to.group)] == '/' &&
-		    !volume_is_anchor(name) && !cstr_eq(json_str(row, "state", ""), "TRASH"))
-			return COMPOSE_BEFORE_RECORDS;
-	}
-	return FEATURE_LEVEL;
-}
 
 /* The services that the plan leaves alone stay as the standing release describes them. */
 static void describe_staying(struct release_plan *p)
@@ -131,7 +113,6 @@ static void describe_staying(struct release_plan *p)
 
 void release_plan_define(struct release_plan *p, yyjson_val *compared)
 {
-	p->to.began = first_version(p);
 	wording_learn(p->names, p->in->group, p->in->name, p->to.apps);
 	plan_aim(p);
 	if (p->compose.failed)

@@ -11,7 +11,6 @@
  *     committed  whether that release took its env files as its commit has them
  *     profiles   those that only an earlier release has asked for
  *     services   those in that release's files, if they are known
- *     switchesTo the file that replaces the source of the last push
  *     addedFile  a Compose file that the last push did not use; earlierFiles: -f for those that it did
  *     editors    users whose rights must cover the release too
  *     repeated   whether the running commit is deployed again, perhaps with more rights
@@ -21,7 +20,6 @@
 #include "net/dom_json.h"
 #include "roles/compose/load/changes.h"
 #include "roles/compose/release/plan_int.h"
-#include "roles/compose/translate/rules.h"
 
 #define VARIABLES_SAID 5
 #define OR_FORCE       "; to deploy the commit as it is, use `git push -o force`"
@@ -143,13 +141,11 @@ bool plan_check_inherited_inputs(struct release_plan *p)
 	check_changes(p);
 	if (!json_at(p->in->order, "inherited.envFiles") || plan_asks(p, "force"))
 		return false;
-	const bool is_guarded = compose_guard_holds(p->in->record, COMPOSE_RULE_INHERITED_FLAGS);
 	if (!json_bool(p->in->order, "inherited.committed", false))
 		check_env_files(p);
-	if (is_guarded)
-		check_shell(p);
+	check_shell(p);
 	check_files(p);
-	return is_guarded || p->compose.is_obstructed;
+	return true;
 }
 
 /* ---- profiles ---- */

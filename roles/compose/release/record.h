@@ -84,7 +84,8 @@ struct project_record {
 	struct dom *pulled;  /* image name -> NAME@DIGEST: found by `pull`, for the next `up` */
 	/*
 	 * All other members, which the plan gets to see:
-	 *     began       and isNew: its first version (translate/rules.h)
+	 *     defaults    values for what its files leave out (kept_defaults.h)
+	 *     began       for a leader of 0.6.0: roles/master/projects/older.h
 	 *     clone       {of, domain, domains, sealed, overridden} (translate/clone.c)
 	 *     strict      a release that takes somebody's work away is refused (losses.c)
 	 *     saveData    a release that may migrate data copies the volumes first (points.h)

@@ -12,7 +12,6 @@
 #include "roles/compose/release/members.h"
 #include "roles/compose/release/old_outcome.h"
 #include "roles/compose/release/points.h"
-#include "roles/compose/release/site_check.h"
 #include "roles/compose/release/verdict.h"
 #include "roles/compose/release/wording.h"
 
@@ -264,8 +263,6 @@ static int in_dry_run(struct rollout *r)
 	if (r->status == 403 &&
 	    internal_ports_choose(r->plan, json_at(r->answer, "allMissing"), r->internal))
 		return enter(r, START);
-	if (is_ok(r) && site_check_spare(r->plan, r->answer))
-		return enter(r, DRY_RUN);
 	r->dry_run = r->answer;
 	return is_ok(r) ? enter(r, SITES) : refuse(r);
 }

@@ -149,8 +149,6 @@ static bool is_built(struct compose_service *s)
 {
 	const struct dom *const all[] = { s->all, s->compose->inactive };
 	const char *name = compose_image_name(s->compose, s->in);
-	if (!compose_rule_holds(s->to->began, COMPOSE_RULE_SHARED_BUILDS))
-		return dom_find(s->in, "build");
 	for (size_t i = 0; i < ARRAY_LEN(all); i++)
 		dom_each(all[i], other)
 			if (dom_find(other, "build") &&
@@ -169,9 +167,7 @@ static void add_rollback_label(struct compose_service *s, const struct dom *upda
 	const bool has_label = json_at(s->running, "labels." COMPOSE_ROLLBACK_LABEL);
 	const bool keeps_image = cstr_eq(json_str(s->running, "container.docker.image", NULL),
 					 dom_text(s->docker, "image", ""));
-	const bool as_own_code =
-		compose_rule_holds(s->to->began, COMPOSE_RULE_BUILT_ROLLS_BACK) || keeps_image;
-	bool wanted = (is_built(s) && as_own_code) || compose_starts_first(s) ||
+	bool wanted = is_built(s) || compose_starts_first(s) ||
 		      cstr_eq(dom_text(update, "failure_action", ""), "rollback");
 	if (wanted && (has_label || !keeps_image))
 		dom_put_text(s->labels, COMPOSE_ROLLBACK_LABEL, "true");

@@ -114,8 +114,7 @@ static bool check_web_port(struct compose_service *s, const struct dom *port, in
 		return true;
 	if (!cstr_eq(dom_text(port, "protocol", ""), "tcp")) {
 		/* HTTP/3 would bypass the edge, and keep other projects from the port. */
-		const bool drops = published == 443 && s->has_site &&
-				   compose_rule_holds(s->to->began, COMPOSE_RULE_EDGE_HAS_HTTPS);
+		const bool drops = published == 443 && s->has_site;
 		if (drops)
 			compose_inform(s->compose, port,
 				       "%s: the edge has no HTTP/3, so 443/udp stays closed",

@@ -185,8 +185,7 @@ static void add_environment(struct compose_service *s)
 	dom_each(dom_find(s->in, "environment"), variable) {
 		if (dom_find(dom_at(s->in, "x-dcos.packages"), variable->key))
 			continue; /* the value for Docker */
-		if ((variable->marks & COMPOSE_LOGINS) &&
-		    compose_rule_holds(s->to->began, COMPOSE_RULE_PRIVATE_LOGINS))
+		if (variable->marks & COMPOSE_LOGINS)
 			continue;
 		if (!(variable->marks & COMPOSE_HIDDEN) || !dom_text(variable, "", "")[0]) {
 			dom_put_text(env, variable->key, variable->text);

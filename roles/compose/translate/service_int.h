@@ -69,8 +69,7 @@ int compose_add_files(struct compose_service *s, const struct dom *mount, bool s
 bool compose_is_unsendable(struct compose_service *s, const struct dom *mount);
 
 /* traefik.c */
-/* Reports a host name that is not in ASCII, as an error or else as a warning. Returns false then. */
-bool compose_check_host(struct compose_service *s, const struct dom *at, const char *host,
-			bool fails);
+/* Refuses a host name that is not in ASCII, and returns false then. */
+bool compose_check_host(struct compose_service *s, const struct dom *at, const char *host);
 /* Appends {hosts, port, edge: {LABEL: value}} for each router to `sites`. */
 void compose_read_traefik(struct compose_service *s, struct dom *sites);

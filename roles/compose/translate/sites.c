@@ -22,7 +22,7 @@ static void add_domain(struct compose_service *s, struct dom *sites, const struc
 	const char *host = arena_str(a, str_cut(&digits, ':')),
 		   *port = digits.p ? arena_str(a, digits) : "";
 	const char *path = rest.len > 0 ? arena_printf(a, "/" STR_FMT, STR_ARG(rest)) : "";
-	if (!compose_check_host(s, at, host, true))
+	if (!compose_check_host(s, at, host))
 		return;
 	if (!host[0] || host[strspn(host, HOST_LETTERS)] || (digits.p && !port[0])) {
 		compose_fail(s->compose, at,
@@ -215,15 +215,14 @@ static int64_t follow_dockerfile(struct compose_service *s, const struct dom *si
 	return port;
 }
 
-/* Before 0.4.0 this was always 80, so it stays 80 where a site may rely on that. */
+/* The Dockerfile's EXPOSE decides, unless the service or the project's defaults may mean 80. */
 static int64_t undeclared_port(struct compose_service *s, const struct dom *site)
 {
 	const struct exposed_port found = read_dockerfile(s);
 	const int64_t kept = port_of_running_image(s);
 	const bool has_followed = json_at(s->running, "labels." EXPOSE_LABEL);
 	const bool follows =
-		has_followed ||
-		(compose_rule_holds(s->to->began, COMPOSE_RULE_EXPOSED_PORT) && !found.may_be_80);
+		has_followed || (!json_at(s->to->defaults, "port") && !found.may_be_80);
 	const char *example =
 		found.port != 0 ? arena_printf(site->arena, "%u", found.port) : "PORT";
 	if (kept != 0)
@@ -311,11 +310,10 @@ static int64_t choose_port(struct compose_service *s, const struct dom *site)
 	return port;
 }
 
-/* A service's own labels win over the project's, and both over what a new project gets. */
+/* A service's own labels win over the project's, and both over its defaults. */
 static void add_labels(struct compose_service *s, const struct dom *site, struct dom *edge)
 {
-	dom_put_text(edge, "DEFAULTS",
-		     compose_rule_holds(s->to->began, COMPOSE_RULE_CADDY_EDGE) ? "caddy" : NULL);
+	dom_put_text(edge, "DEFAULTS", json_at(s->to->defaults, "DEFAULTS") ? NULL : "caddy");
 	dom_each(dom_at(s->compose->model, "x-dcos.edge"), label)
 		if (!dom_find(edge, label->key) || cstr_eq(label->key, "DEFAULTS"))
 			dom_put_text(edge, label->key, label->text);
@@ -346,8 +344,8 @@ static void add_site(struct compose_service *s, struct dom *site, unsigned index
 		compose_fail(s->compose, site,
 			     "%s: the port of a domain is a number from 1 to 65535", s->name);
 	compose_add_port(s, port, "tcp");
-	if (port == HTTPS_PORT && compose_rule_holds(s->to->began, COMPOSE_RULE_EDGE_HAS_HTTPS) &&
-	    !speaks_tls(edge) && !dom_find(edge, "BACKEND_TLS") && !dom_find(site, "rule"))
+	if (port == HTTPS_PORT && !json_at(s->to->defaults, "BACKEND_TLS") && !speaks_tls(edge) &&
+	    !dom_find(edge, "BACKEND_TLS") && !dom_find(site, "rule"))
 		dom_put_text(edge, "BACKEND_TLS", "true");
 
 	if (edge->count > SITES_MAX) {

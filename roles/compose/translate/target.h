@@ -4,7 +4,6 @@
 
 #include "net/json.h"
 #include "roles/compose/compose.h"
-#include "roles/compose/translate/rules.h"
 
 /* Labels of a project's apps. */
 #define COMPOSE_PROJECT_LABEL  "DCOS_COMPOSE_PROJECT"
@@ -31,13 +30,13 @@ struct compose_target {
 	const struct dom *clone;    /* {of, domain, domains, sealed} of a clone; see clone.c */
 	const struct dom *internal; /* app id -> a list of the ports that are not to be published */
 	yyjson_val *apps, *volumes; /* what the cluster has, as its API lists them */
+	yyjson_val *defaults;       /* the project's own; see release/kept_defaults.h */
 	bool one_off; /* for `run`: one instance beside the service's own, without its names */
 	bool pasted;  /* a file that is missing may well exist where the user is */
 	bool tenant;  /* its apps must have a memory limit */
 	bool several_nodes; /* or their number is not known */
 	bool is_moving;     /* its volumes are about to be filled from Docker's */
 	bool replaces;      /* even apps that are not this project's */
-	uint32_t began;     /* the project's first version; see rules.h */
 };
 
 /* The id of a project's group below `parent`, or that of a service's app below its group. */

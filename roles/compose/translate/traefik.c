@@ -332,18 +332,16 @@ static void apply_middlewares(struct compose_service *s, const struct dom *list,
 
 /* ---- routers ---- */
 
-bool compose_check_host(struct compose_service *s, const struct dom *at, const char *host,
-			bool fails)
+bool compose_check_host(struct compose_service *s, const struct dom *at, const char *host)
 {
 	const char *p = host;
 	while (*p && (unsigned char)*p < 0x80)
 		p++;
 	if (*p)
-		(fails ? compose_fail
-		       : compose_warn)(s->compose, at,
-				       "'%.200s' is not in ASCII; write the name as browsers send "
-				       "it, with xn--: `idn2 NAME` prints that",
-				       host);
+		compose_fail(s->compose, at,
+			     "'%.200s' is not in ASCII; write the name as browsers send "
+			     "it, with xn--: `idn2 NAME` prints that",
+			     host);
 	return !*p;
 }
 
@@ -437,8 +435,7 @@ static void read_router(struct compose_service *s, const struct dom *labels, con
 		return;
 	}
 	dom_each(hosts, host)
-		compose_check_host(s, rule, host->text,
-				   compose_rule_holds(s->to->began, COMPOSE_RULE_STRICT_HOSTS));
+		compose_check_host(s, rule, host->text);
 	read_options(s, labels, str_cut(&rest, '.'), router);
 	if (!paths->first)
 		dom_put_text(paths, NULL, "/");

@@ -30,7 +30,6 @@
 #include "roles/node/access/permissions.h"
 #include "roles/node/keeper.h"
 #include "roles/node/log_marks.h"
-#include "roles/node/safe_defaults.h"
 
 #define PERIOD_US (2 * SEC)
 #define BACKOFF_US_MIN (2 * SEC)
@@ -64,7 +63,6 @@ struct log_forward {
 	struct logs *lg;
 	struct log_collector to;
 	struct syslog_tls secure;
-	bool names_services;             /* in OTLP; older clusters call all of them "dcos" */
 	struct map positions;            /* key_of -> struct position; TASKS_BEGUN */
 	bool fresh;                      /* first start: skip existing component lines */
 	int64_t started_sec;
@@ -264,7 +262,7 @@ static int64_t take_lines(struct log_forward *f, const struct log_source *source
 	const char *host = f->lg->node.hostname;
 	int64_t changed_us = (int64_t)source->st.st_mtim.tv_sec * SEC, at_us = changed_us;
 	size_t done = 0;
-	if (!f->to.syslog_host && source->task && f->names_services)
+	if (!f->to.syslog_host && source->task)
 		begin_service(f, source->task, w);
 	while (done < text.len && !batch_full(f)) {
 		struct str rest = str_from(text, done);
@@ -622,7 +620,6 @@ static void on_timer(struct loop_timer *t)
 		f->all_us = 0;
 	f->work_dir = f->lg->work_dir;
 	f->now_us = now_us;
-	f->names_services = f->work_dir && safe_defaults_apply(&f->lg->node);
 	f->all = f->all_us == 0 || now_us - f->all_us >= ALL_EVERY_US;
 	f->all_again = f->more = f->awaited = false;
 	f->newest_us = 0;

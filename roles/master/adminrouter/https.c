@@ -12,7 +12,6 @@
 #include "roles/master/iam/iam.h"
 #include "roles/node/identity/server_cert.h"
 #include "roles/node/machine/public_ip.h"
-#include "store/cluster_id.h"
 
 #define RENEW_US (SERVER_CERT_DAYS / 3 * DAY)
 #define LOOK_US HOUR                     /* also the interval for reloading certificate files */
@@ -98,8 +97,7 @@ static void on_domains(void *arg)
 {
 	struct https *h = arg;
 	const bool named = domains_bundle(h->master->domains)->names != NULL;
-	const char *cluster = store_cluster_id(h->master->store);       /* known from the first call on, unless it is new */
-	tls_admit_old_clients(h->master->config.tls_old_clients || (cluster[0] && !cluster_id_has_safe_defaults(cluster)));
+	tls_admit_old_clients(h->master->config.tls_old_clients);
 	if (named || h->named)
 		renew(h);
 	h->named = named;

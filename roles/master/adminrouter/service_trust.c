@@ -5,7 +5,6 @@
 #include "net/tls/any_name.h"
 #include "proto/cluster.pb.h"
 #include "roles/node/machine/authorities.h"
-#include "roles/node/safe_defaults.h"
 
 void service_trust_fini(struct service_trust *t)
 {
@@ -44,7 +43,7 @@ static bool must_verify(const struct access_door *door, const struct routed_serv
 	bool wanted;
 	if (to->verify && parse_bool(str_of(to->verify), &wanted))
 		return wanted;
-	return access_is_closed(door) && safe_defaults_apply(access_node(door->access));
+	return access_is_closed(door);
 }
 
 int service_trust_choose(struct service_trust *t, const struct access_door *door,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/log.h"
 #include "roles/master/git/git_int.h"
-#include "roles/master/projects/began.h"
 #include "roles/master/projects/named_images.h"
 #include "roles/node/rehearsal.h"
 
@@ -132,13 +131,6 @@ static void git_on_purge(void *arg, const char *id)
 	git_look_soon(p);
 }
 
-static bool has_quiet_previews(const struct git_project *p)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	const struct project_record *record = projects_record(p->git->master->projects, p->id, &a);
-	return !record || compose_rule_holds(began_of(record), COMPOSE_RULE_QUIET_PREVIEWS);
-}
-
 /* A broken preview is a branch's fault, and should wake nobody. The finders of apps have run. */
 static void mute_previews(const struct git_project *p, struct problem_list *l)
 {
@@ -149,7 +141,7 @@ static void mute_previews(const struct git_project *p, struct problem_list *l)
 			struct problem *found = entry->value;
 			if (found->rule->kind == ABOUT_APP &&
 			    found->rule->severity != SEVERITY_NOTICE &&
-			    problem_is_in_group(found, row->key) && has_quiet_previews(p))
+			    problem_is_in_group(found, row->key))
 				found->rule = &problem_rules[PROBLEM_PREVIEW_BROKEN];
 		}
 	}

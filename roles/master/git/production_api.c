@@ -12,7 +12,7 @@ static void put_list(struct dom *out, const char *key, const struct dom *list)
 		dom_put_text(copy, NULL, item->text);
 }
 
-/* Pushes before 0.6.0 have noted no source, so their release has to tell. */
+/* Until a push has noted its source, the last release tells which files the project uses. */
 static const struct dom *last_source(const struct git_project *p, struct arena *a)
 {
 	if (dom_at(p->record, "state.source"))

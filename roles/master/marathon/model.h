@@ -87,6 +87,8 @@ struct marathon {
 	void (*add_runs)(const struct metronome *me, const char *group, struct group_quota *used);
 	/* Hears of each app that a user stops or removes. The projects, which depend on us, set it. */
 	void (*on_halt)(struct master *m, const char *id, bool has_finished);
+	/* Whether a Compose project has the default `reach`. The projects set this too. */
+	bool (*reaches_all)(const struct master *m, const char *project);
 	struct list changes, launches, acks;    /* being stored */
 	struct list parked;                     /* requests that wait for a change of the same app */
 	/* number of definitions that use each port */

@@ -18,7 +18,6 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
-#include "roles/master/marathon/project_rules.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/roles.h"
@@ -244,8 +243,6 @@ static bool cut_one(struct launch *l, struct launch_offer *lo, const struct seek
 	*out = new_instance(app, s, lo, &taken, reservation ? reservation->id : NULL);
 	(*out)->replaces = k->replaces;
 	(*out)->awaited_port = decide_awaited_port(app, s);
-	if ((*out)->awaited_port != 0 && !project_rule_holds(app, COMPOSE_RULE_AWAITED_PORT))
-		(*out)->awaited_port = 0;
 	(*out)->watches_data = decide_watches_data(app, s);
 	if (!add_start(l, lo, s, *out, &taken))
 		*out = NULL;

@@ -16,18 +16,7 @@ struct pin_search {
 	const struct marathon *ma;
 	struct str prefix;
 	struct buf *out;
-	struct kv_txn *txn;
 };
-
-/* Version 0.4.0 wrote no pins. Until a project has them, all its images count. */
-static bool is_replaced_by_pins(const struct pin_search *s, struct str key)
-{
-	const struct str id = str_n(key.p + s->prefix.len, key.len - s->prefix.len);
-	AUTO_FREE char *pins = xasprintf(PROJECT_PIN_KEYS STR_FMT, STR_ARG(id));
-	struct str row;
-	return str_eq_c(s->prefix, PROJECT_IMAGE_KEYS) &&
-	       kv_get(s->txn, &keyval_rows, str_of(pins), &row, &(struct err){ 0 }) == 0;
-}
 
 /* Each line of the value is an image, and may name the volume for which alone it is kept. */
 static bool add_row(void *arg, struct str key, struct str row)
@@ -37,8 +26,6 @@ static bool add_row(void *arg, struct str key, struct str row)
 	keyval_Item item;
 	if (!str_starts(key, s->prefix) || table_item(&a, key, row, &item, &(struct err){ 0 }) != 0)
 		return false;
-	if (is_replaced_by_pins(s, key))
-		return true;
 	for (struct str rest = pb_bytes_view(item.value); rest.len > 0;) {
 		struct str volume = str_cut(&rest, '\n'), image = str_cut(&volume, ' ');
 		if (!volume.p || map_find(&s->ma->master->volumes->homes, volume))
@@ -49,12 +36,11 @@ static bool add_row(void *arg, struct str key, struct str row)
 
 static int add_rows(const struct marathon *ma, struct buf *out, struct err *e)
 {
-	static const char *const prefixes[] = { DATA_IMAGE_KEYS, PROJECT_PIN_KEYS,
-						PROJECT_IMAGE_KEYS };
+	static const char *const prefixes[] = { DATA_IMAGE_KEYS, PROJECT_PIN_KEYS };
 	AUTO_TXN struct kv_txn *txn = NULL;
 	int rc = store_read(ma->store, &txn, e);
 	for (size_t i = 0; i < ARRAY_LEN(prefixes) && rc == 0; i++) {
-		struct pin_search s = { ma, str_of(prefixes[i]), out, txn };
+		struct pin_search s = { ma, str_of(prefixes[i]), out };
 		rc = kv_each(txn, &keyval_rows, s.prefix, add_row, &s, e);
 	}
 	return rc;

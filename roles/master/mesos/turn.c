@@ -14,7 +14,6 @@
 #include "roles/master/mesos/model/operations.h"
 #include "roles/master/mesos/model/tasks.h"
 #include "roles/master/secrets/secrets.h"
-#include "store/cluster_id.h"
 
 #define IN_EFFECT_MAX_US (900 * MSEC)      /* longest wait for nodes to confirm a view change */
 #define PROPOSE_TIMEOUT_US (20 * SEC)      /* Mesos' registry_store_timeout */
@@ -452,7 +451,6 @@ static void on_register(struct rpc_peer *p, struct rpc_req *req, struct str payl
 	}
 	struct conn *conn = &conn_of(p)->conn;
 	conn->own_id_only = access_is_closed(mesos_door(ms)) && !is_master(p);
-	conn->sealed_only = conn->own_id_only && cluster_id_has_safe_defaults(store_cluster_id(ms->master->store));
 	if (conn->own_id_only && agent_claim_check(&ms->master->node, p, payload, &e) != 0)
 		rpc_fail(req, &e);
 	else

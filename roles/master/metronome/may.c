@@ -47,7 +47,7 @@ void job_set_user(struct http_req *r, yyjson_mut_doc *doc, yyjson_mut_val *job,
 			 yyjson_mut_is_obj(yyjson_mut_obj_get(run, "ucr"));
 	const char *id = yyjson_mut_get_str(yyjson_mut_obj_get(job, "id"));
 	struct spec *old = spec_of(before);
-	const struct confine_request request = { door_of(r), r, id ? job_run_path(&r->arena, id, "run") : NULL, old };
+	const struct confine_request request = { door_of(r), r, id ? job_run_path(&r->arena, id, "run") : NULL, old, false };
 	confine_definition(&request, doc, job, run);
 	created_networks_apply(((struct metronome *)r->arg)->store, doc, run);
 	if (!has_image && host_use_sets_user(door_of(r), r, old))
@@ -63,7 +63,7 @@ bool job_may_define(struct http_req *r, const struct job_definition *d,
 	struct spec *new = spec_of(d), *old = spec_of(before);
 	bool same = new && old && strcmp(new->json, old->json) == 0;
 	bool permitted = same || (new ? host_use_permits(door_of(r), r, new, d->id) &&
-					confine_permits(&(struct confine_request){ door_of(r), r, new->id, old }, new, d->id)
+					confine_permits(&(struct confine_request){ door_of(r), r, new->id, old, false }, new, d->id)
 				      : access_permits(door_of(r), r, PERMISSION_HOST, MAY_FULL));
 	spec_free(new);
 	spec_free(old);

@@ -6,15 +6,6 @@
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/usage.h"
 #include "roles/mesos/task.h"
-#include "roles/node/access/tenant.h"
-#include "store/cluster_id.h"
-
-/* Older clusters have quotas that were chosen for their apps alone. */
-static bool counts_runs(const struct metronome *me, const char *path)
-{
-	return cluster_id_has_safe_defaults(store_cluster_id(me->store)) ||
-	       tenant_of(iam_door(me->master->iam, IAM_METRONOME), path).len > 0;
-}
 
 static int64_t disk_mb(const char *json, int64_t disk_milli)
 {
@@ -34,8 +25,7 @@ static void add_running(const struct metronome *me, const char *group, struct gr
 		const struct run *r = entry->value;
 		const struct job_definition *d = r->definition;
 		const char *path = job_run_path(&a, d->id, r->id);
-		if (!is_live_task(r, entry->key) || !path_within(path, group) ||
-		    !counts_runs(me, path))
+		if (!is_live_task(r, entry->key) || !path_within(path, group))
 			continue;
 		used->cpus_milli += d->cpus_milli;
 		used->mem_milli += d->mem_milli;
@@ -75,8 +65,6 @@ static struct group_quota *left_in(struct run_quotas *q, const char *group)
 
 const char *run_quota_exceeded(struct run_quotas *q, struct arena *a, const struct spec *s)
 {
-	if (!counts_runs(q->me, s->id))
-		return NULL;
 	for (const char *at = path_parent(a, s->id); !cstr_eq(at, "/"); at = path_parent(a, at)) {
 		const struct group_quota *left = left_in(q, at);
 		if (left && (left->cpus_milli < s->cpus_milli || left->mem_milli < s->mem_milli ||

@@ -28,7 +28,6 @@
 #include "roles/discovery/private_range.h"
 #include "roles/discovery/used_ranges.h"
 #include "roles/node/access/node_peers.h"
-#include "store/cluster_id.h"
 #include "store/view_rows.h"
 
 #define PROPOSE_TIMEOUT_US (10 * SEC)
@@ -357,9 +356,7 @@ static void list_overlays(const struct overlay_network *networks, size_t count, 
 
 static bool is_beginning(const struct overlay *o)
 {
-	struct store *s = o->master->store;
-	return map_count(&o->numbers) + map_count(&o->beyond) == 0 && store_has_level(s, PRIVATE_RANGE_LEVEL) &&
-	       cluster_id_level(store_cluster_id(s)) >= PRIVATE_RANGE_LEVEL;
+	return map_count(&o->numbers) + map_count(&o->beyond) == 0;
 }
 
 /* Returns the range for a cluster that is beginning, or NULL. The caller frees it. */

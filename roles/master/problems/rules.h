@@ -29,6 +29,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(GIT_STUCK,         "git-stuck",          APP,     "git",      WARNING,  10 * MINUTE, "remove the cause; see `dcos-node help git-follow`") \
 	X(COMMIT_FAILED,     "commit-failed",      APP,     "git",      WARNING,  0,        "push a correction; `dcos compose follow` in the project's folder shows the log") \
 	X(SCHEMA_CHANGED,    "schema-changed",     APP,     "schema",   WARNING,  0,        "deploy a correction, or return code and data: `dcos-node help updates`") \
+	X(REACH_WIDE,        "reach-wide",         APP,     "reach",    WARNING,  0,        "reset the project's default `reach`; see `dcos-node help compose-defaults`") \
 	X(UPDATE_FAILED,     "update-failed",      APP,     "update",   WARNING,  0,        "`dcos compose auto-update` shows the report") \
 	X(UPDATE_DEPLOYED,   "update-deployed",    APP,     "update",   NOTICE,   0,        "`dcos compose auto-update` shows the report") \
 	X(IMAGE_MOVED,       "image-moved",        APP,     "update",   NOTICE,   0,        "to take it, run `dcos compose up -d --pull always` in the project's folder") \
@@ -80,6 +81,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \
 	X(PORTS_OPEN,        "ports-open",         CLUSTER, "login",    NOTICE,   0,        "run `dcos security enable strict`, or keep these ports behind a firewall") \
 	X(PORTS_PUBLIC,      "ports-public",       CLUSTER, "public",   WARNING,  0,        "run `dcos security enable strict`, or give each role --open-to with the public addresses that may use it") \
+	X(FLAG_UNSAFE,       "flag-unsafe",        CLUSTER, "flag",     WARNING,  0,        "give the flag its safe value; see `dcos-node help upgrade-notes`") \
 	X(TOKEN_EXPIRING,    "token-expiring",     CLUSTER, "token",    NOTICE,   0,        "make a new token, and then revoke this one: `dcos-node help compose-tokens`") \
 	X(GROUP_UNCONFINED,  "group-unconfined",   CLUSTER, "tenant",   NOTICE,   0,        "to confine them, run `dcos security tenant create {}`") \
 	X(APP_UNCONFINED,    "app-unconfined",     APP,     "tenant",   NOTICE,   0,        "see `dcos-node help tenants`") \

@@ -13,14 +13,15 @@
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
-#include "roles/master/projects/began.h"
 #include "roles/master/projects/data_places.h"
+#include "roles/master/projects/defaults.h"
 #include "roles/master/projects/expiry.h"
 #include "roles/master/projects/guarding.h"
 #include "roles/master/projects/history.h"
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/loaded.h"
 #include "roles/master/projects/login_check.h"
+#include "roles/master/projects/older.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/updates.h"
@@ -143,7 +144,7 @@ static void write_with_images(struct jw *w, const struct projects *ps, const cha
 	jw_str(w, "name", record->name);
 	jw_int(w, "current", project_record_number(project_record_standing(record)));
 	jw_str(w, "state", record->newest ? release_state_name(record->newest->state) : NULL);
-	jw_int(w, "began", began_of(record));
+	jw_int(w, "began", PROJECT_BEGAN);
 	write_images(w, record);
 	jw_end(w);
 }
@@ -223,7 +224,10 @@ static void project_get(struct http_req *r)
 	jw_int(&w, "current", project_record_number(project_record_standing(record)));
 	for (size_t i = 0; i < ARRAY_LEN(switches); i++)
 		jw_bool(&w, switches[i], dom_true(record->settings, switches[i]));
-	jw_int(&w, "began", began_of(record));
+	jw_int(&w, "began", PROJECT_BEGAN);
+	if (dom_find(record->settings, "defaults"))
+		write_json(&w, "defaults",
+			   dom_json_value(&r->arena, dom_find(record->settings, "defaults")));
 	if (dom_true(record->settings, "saveData"))
 		jw_bool(&w, "saveData", true);
 	jw_bool(&w, "probe", dom_true(record->settings, "probe"));
@@ -530,6 +534,7 @@ static void settings_post(struct http_req *r)
 	if (json_at(body, "probe"))
 		dom_put_bool(s->record->settings, "probe", json_bool(body, "probe", false));
 	guarding_note_choices(s->record, body);
+	defaults_reset(s->record, json_at(body, "resetDefaults"));
 	if (json_bool(body, "acceptAnswers", false))
 		judging_accept(ps, id);
 	if (json_bool(body, "maintenance", false))

@@ -22,7 +22,6 @@
 #include "roles/compose/translate/probe_labels.h"
 #include "roles/master/marathon/observe.h"
 #include "roles/master/metronome/of_apps.h"
-#include "roles/master/projects/began.h"
 #include "roles/master/projects/package_apps.h"
 #include "roles/master/projects/driver_int.h"
 #include "roles/master/projects/guarding.h"
@@ -516,7 +515,6 @@ static void record_plan(struct release_driver *d)
 	const struct release_plan *plan = d->rollout->plan;
 	if (d->rollout->is_blocked)
 		return;
-	began_note(s->record, plan->to.began);
 	if (plan->to.clone)
 		dom_put(s->record->settings, "clone", copy_to(s, plan->to.clone));
 	(void)guarding_apply(d->projects->master,

@@ -1,18 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/projects/history.h"
 
-#include "net/base/time.h"
 #include "roles/node/access/permissions.h"
 #include "roles/node/metrics/tally_send.h"
-
-/* A record of version 0.4.0 has only the times of its releases. */
-long long project_history_born_sec(const struct project_record *record)
-{
-	int64_t created_us = 0;
-	if (record->oldest)
-		(void)time_parse_iso(str_of(record->oldest->created), &created_us);
-	return (long long)dom_number(record->settings, "bornSeconds", (double)created_us / SEC);
-}
 
 static bool may_read_logs(const struct access_door *door, struct http_req *r, const char *id)
 {
@@ -42,7 +32,8 @@ void project_history_serve(const struct access_door *door, struct http_req *r, c
 		return;
 	}
 	buf_printf(&path, TALLY_PROJECTS_PATH "?group=%s&born=%lld&paths=%s", id + 1,
-		   project_history_born_sec(record), may_read_logs(door, r, id) ? "true" : "false");
+		   (long long)dom_number(record->settings, "bornSeconds", 0),
+		   may_read_logs(door, r, id) ? "true" : "false");
 	if (http_query_bool(r, "neighbours", false) && may_read_all_metrics(door, r))
 		buf_puts(&path, "&neighbours=true");
 	for (size_t i = 0; i < ARRAY_LEN(passed); i++) {

@@ -3,9 +3,10 @@
 #include "net/base/time.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/model.h"
-#include "roles/master/projects/began.h"
+#include "roles/master/projects/defaults.h"
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/maintenance.h"
+#include "roles/master/projects/older.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/updates.h"
@@ -38,7 +39,6 @@ static void projects_on_resume(struct loop_timer *t)
 	struct projects *ps = container_of(t, struct projects, resume);
 	struct dom *ids = dom_new(&a, DOM_LIST);
 	struct err e = { 0 };
-	began_record_running(ps);
 	release_claims_load(ps);
 	updates_load(ps->updates);
 	(void)stored_list(ps, true, ids, &e);
@@ -108,8 +108,10 @@ struct projects *projects_new(struct master *m)
 				 .on_stored = projects_on_stored,
 				 .on_lost = projects_on_lost };
 	list_init(&ps->drivers);
-	if (m->marathon)
+	if (m->marathon) {
 		m->marathon->on_halt = projects_on_halt;
+		m->marathon->reaches_all = defaults_reach_all;
+	}
 	ps->updates = updates_new(ps);
 	ps->verdicts = judging_new(m);
 	if (identity_derive(&m->node, IDENTITY_CLUSTER, "projects", ps->key, &ps->trouble) != 0)
@@ -123,6 +125,7 @@ void projects_lead(struct projects *ps, bool leads)
 	if (!ps)
 		return;
 	if (leads) {
+		older_projects_convert(ps);
 		maintenance_publish_all(ps);
 		release_claims_load(ps); /* before any request */
 		loop_timer_start(ps->master->node.loop, &ps->resume, 0, projects_on_resume);

@@ -91,6 +91,10 @@ int stored_read_record(const struct projects *ps, const char *id, struct arena *
 /* The ids of all projects, or of those with pending releases. */
 int stored_list(const struct projects *ps, bool only_busy, struct dom *out_ids, struct err *e);
 int stored_list_closed(const struct projects *ps, struct dom *out_ids, struct err *e);
+int stored_list_converted(const struct projects *ps, struct dom *out_ids, struct err *e);
+/* The projects with the default `reach`. */
+int stored_list_with_reach(const struct projects *ps, struct dom *out_ids, struct err *e);
+bool stored_has_reach(const struct projects *ps, const char *id);
 
 /* Appends project_record_write_brief of the project without reading its record. */
 int stored_read_brief(const struct projects *ps, const char *id, struct buf *out, struct err *e);

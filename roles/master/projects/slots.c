@@ -6,7 +6,7 @@
  */
 #include "net/base/array.h"
 #include "net/base/log.h"
-#include "roles/master/projects/history.h"
+#include "roles/master/projects/older.h"
 #include "roles/master/projects/projects_int.h"
 
 struct slot_write {
@@ -60,13 +60,11 @@ int slot_open(struct projects *ps, const char *id, const char *name, struct proj
 	slot_touch(s);
 	if (!s->record && !name)
 		return err_set(e, E_NOTFOUND, "the cluster has no releases of %s", id);
-	if (!s->record)
+	if (!s->record) {
+		const int64_t born_sec = loop_unix_us(ps->master->node.loop) / SEC;
 		s->record = project_record_new(&s->arena, id, name);
-	if (!dom_find(s->record->settings, "bornSeconds")) { /* before old releases are dropped */
-		const int64_t born_sec = s->record->oldest
-						 ? project_history_born_sec(s->record)
-						 : loop_unix_us(ps->master->node.loop) / SEC;
 		dom_put_number(s->record->settings, "bornSeconds", (double)born_sec);
+		dom_put_number(s->record->settings, "began", PROJECT_BEGAN);
 	}
 	*out = s;
 	return 0;

@@ -9,8 +9,9 @@
  *     closed/ID           exists during maintenance
  *     images/ID           the record's digests in plain text, for Marathon (data_image.h)
  *     clones/ID           exists for a clone, likewise (api/clones.h)
- *     began/ID            the version with which it began, likewise (project_rules.h)
  *     pins/ID             the digests that agents keep, likewise (pins.h)
+ *     reach/ID            exists while it has the default `reach` (defaults.h)
+ *     converted/ID        exists once this release has written the record (older.h)
  *
  * Earlier releases replicate and back up these keys without reading them, so storing a release is no
  * new feature. A record is written before its parts, so that no crash leaves a part without an owner.
@@ -23,15 +24,18 @@
 #include "roles/master/marathon/api/clones.h"
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/marathon/pins.h"
-#include "roles/master/marathon/project_rules.h"
+#include "roles/master/marathon/project_facts.h"
 #include "roles/master/projects/projects_int.h"
 
-#define BRIEF_KEYS  "dcos/projects/briefs"
-#define PART_KEYS   "dcos/projects/parts"
-#define BUSY_KEYS   "dcos/projects/busy"
-#define CLOSED_KEYS "dcos/projects/closed"
-#define PIECE_BYTES ((size_t)LIMIT_KV_VALUE_BYTES)
-#define CALL_BYTES  ((size_t)LIMIT_OP_BYTES - LIMIT_KV_OPS * KIB)
+#define BRIEF_KEYS     "dcos/projects/briefs"
+#define PART_KEYS      "dcos/projects/parts"
+#define BUSY_KEYS      "dcos/projects/busy"
+#define CLOSED_KEYS    "dcos/projects/closed"
+#define REACH_KEYS     "dcos/projects/reach"
+#define CONVERTED_KEYS "dcos/projects/converted"
+#define BEGAN_KEYS     "dcos/projects/began" /* written by 0.5.0 and 0.6.0 */
+#define PIECE_BYTES    ((size_t)LIMIT_KV_VALUE_BYTES)
+#define CALL_BYTES     ((size_t)LIMIT_OP_BYTES - LIMIT_KV_OPS * KIB)
 
 static int seal(const uint8_t key[SEAL_KEY_BYTES], const char *project, const char *what,
 		struct str json, struct buf *out, struct err *e)
@@ -220,6 +224,26 @@ int stored_list_closed(const struct projects *ps, struct dom *out_ids, struct er
 	return list_ids(ps, STR(CLOSED_KEYS "/"), out_ids, e);
 }
 
+int stored_list_converted(const struct projects *ps, struct dom *out_ids, struct err *e)
+{
+	return list_ids(ps, STR(CONVERTED_KEYS "/"), out_ids, e);
+}
+
+int stored_list_with_reach(const struct projects *ps, struct dom *out_ids, struct err *e)
+{
+	return list_ids(ps, STR(REACH_KEYS "/"), out_ids, e);
+}
+
+bool stored_has_reach(const struct projects *ps, const char *id)
+{
+	AUTO_TXN struct kv_txn *txn = NULL;
+	AUTO_FREE char *key = xasprintf(REACH_KEYS "%s", id);
+	struct err e = { 0 };
+	struct str row;
+	return store_read(ps->master->store, &txn, &e) == 0 &&
+	       kv_get(txn, &keyval_rows, str_of(key), &row, &e) == 0;
+}
+
 /* ---- writing ---- */
 
 /* Takes `key`. value.p NULL deletes it. */
@@ -289,7 +313,6 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c,
 		      const struct project_record *record, struct err *e)
 {
 	AUTO_BUF struct buf json = BUF_INIT, sealed = BUF_INIT, digests = BUF_INIT;
-	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *id = record->id;
 	project_record_write(record, &json);
 	dom_each(record->digests, digest)
@@ -302,9 +325,9 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c,
 		return e->code;
 	change(c, xasprintf(PROJECT_RECORD_KEYS "%s", id), buf_view(&sealed));
 	change(c, xasprintf(PROJECT_IMAGE_KEYS "%s", id), buf_view(&digests));
-	change(c, xasprintf(PROJECT_BEGAN_KEYS "%s", id),
-	       str_of(arena_printf(&a, "%u",
-				   compose_began_in(dom_json_value(&a, record->settings)))));
+	change(c, xasprintf(CONVERTED_KEYS "%s", id), STR(""));
+	change(c, xasprintf(REACH_KEYS "%s", id),
+	       dom_at(record->settings, "defaults.reach") ? STR("") : str_n(NULL, 0));
 	change(c, xasprintf(BUSY_KEYS "%s", id),
 	       project_record_is_busy(record) ? STR("") : str_n(NULL, 0));
 	change(c, xasprintf(PROJECT_CLONE_KEYS "%s", id),
@@ -322,7 +345,8 @@ void stored_delete_record(struct stored_changes *c, const struct project_record 
 	static const char *const prefixes[] = { PROJECT_RECORD_KEYS, BRIEF_KEYS,
 						PROJECT_IMAGE_KEYS,  PROJECT_CLONE_KEYS,
 						BUSY_KEYS,           CLOSED_KEYS,
-						PROJECT_BEGAN_KEYS,  PROJECT_PIN_KEYS };
+						BEGAN_KEYS,          PROJECT_PIN_KEYS,
+						REACH_KEYS,          CONVERTED_KEYS };
 	const char *id = record->id;
 	stored_delete_parts(c, id, record->parts);
 	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)

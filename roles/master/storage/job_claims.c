@@ -10,7 +10,7 @@
 #include "roles/master/claims/claims.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/groups.h"
-#include "roles/master/marathon/project_rules.h"
+#include "roles/master/marathon/project_facts.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/logged.h"
 

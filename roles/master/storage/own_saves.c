@@ -6,7 +6,7 @@
 #include "net/protobuf/pb_util.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/api/clones.h"
-#include "roles/master/marathon/project_rules.h"
+#include "roles/master/marathon/project_facts.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/disk_space.h"
 

@@ -9,7 +9,7 @@
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/api/clones.h"
 #include "roles/master/marathon/groups.h"
-#include "roles/master/marathon/project_rules.h"
+#include "roles/master/marathon/project_facts.h"
 #include "roles/master/master.h"
 #include "roles/master/quorum/own_client.h"
 #include "roles/master/storage/job/select.h"

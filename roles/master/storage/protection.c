@@ -8,7 +8,7 @@
 #include "net/protobuf/pb_util.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/model.h"
-#include "roles/master/marathon/project_rules.h"
+#include "roles/master/marathon/project_facts.h"
 #include "roles/master/marathon/sides.h"
 #include "roles/master/marathon/standby.h"
 #include "roles/master/mesos/maintenance.h"

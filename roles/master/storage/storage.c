@@ -110,7 +110,6 @@ static void storage_on_tick(struct loop_timer *t)
 	volume_index_trim(&s->index);
 	fence_trim(s);
 	claims_tick(s->master);
-	marathon_volumes_settle(s->master->marathon);
 	look_for_gaps(s);
 	bounds_enforce(s);
 	strays_end(s);

@@ -53,7 +53,7 @@ char *exposure_describe(struct access *a)
 	    access_is_closed(&(struct access_door){ .access = a }))
 		return NULL;
 	const bool invites_all = admits_the_world(s->invited);
-	if (strangers_are_refused(s, n) && !admits_the_world(n->config->open_to) && !invites_all)
+	if (!admits_the_world(n->config->open_to) && !invites_all)
 		return NULL;
 	const bool guards_front = s->invited && s->invited[0] && !invites_all;
 	if (!listens_in_public(n, guards_front ? 0 : s->fronts, address))

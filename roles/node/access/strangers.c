@@ -5,8 +5,6 @@
 #include "net/linux/uplink.h"
 #include "net/linux/way.h"
 #include "roles/node/machine/private_ip.h"
-#include "roles/node/masters/known_leader.h"
-#include "roles/node/safe_defaults.h"
 
 /* The internet does not route these (RFC 6890). */
 #define NOT_PUBLIC                                                                                 \
@@ -57,19 +55,6 @@ static bool comes_from_inside(struct strangers *s, const struct sock_addr *peer,
 	return false;
 }
 
-bool strangers_are_refused(struct strangers *s, const struct node *n)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	dcos_ViewMaster leader;
-	if (s->cluster_level == 0)
-		s->cluster_level = safe_defaults_level(n);
-	if (n->config->open_to)
-		return true;
-	if (s->cluster_level == 0) /* only a leader of the first release publishes no id */
-		return !known_leader(n->view, &a, &leader) || leader.cluster_id;
-	return s->cluster_level >= STRANGERS_LEVEL;
-}
-
 bool strangers_refuse_peer(struct strangers *s, const struct node *n, const struct sock_addr *peer)
 {
 	char address[SOCK_ADDR_TEXT];
@@ -77,9 +62,8 @@ bool strangers_refuse_peer(struct strangers *s, const struct node *n, const stru
 	if (!is_ip || private_ip_is(sock_addr_ip4(peer)))
 		return false;
 	sock_addr_host(peer, address);
-	return strangers_is_public(address) && strangers_are_refused(s, n) &&
-	       !is_among(n->config->open_to, address) && !is_among(s->invited, address) &&
-	       !members_have(&s->members, n, address) &&
+	return strangers_is_public(address) && !is_among(n->config->open_to, address) &&
+	       !is_among(s->invited, address) && !members_have(&s->members, n, address) &&
 	       !comes_from_inside(s, peer, loop_now_us(n->loop));
 }
 

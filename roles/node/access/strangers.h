@@ -1,20 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps the internet out of a cluster without logins. A stranger has a public address that belongs
- * to no node, no container, and no range of --open-to. A cluster that began before STRANGERS_LEVEL
- * admits strangers until it gets that flag.
+ * to no node, no container, and no range of --open-to.
  */
 #pragma once
 
 #include "roles/node/access/members.h"
 #include "roles/node/masters/problem_report.h"
 
-#define STRANGERS_LEVEL 7
-
 struct strangers { /* zeroed: ready */
 	struct cluster_members members;
-	const char *invited;    /* borrowed; further ranges, or NULL */
-	uint32_t cluster_level; /* 0: not known yet */
+	const char *invited; /* borrowed; further ranges, or NULL */
 
 	char outer_address[SOCK_ADDR_TEXT]; /* our own, on the way to the last stranger */
 	int64_t outer_until_us;
@@ -29,7 +25,6 @@ struct access;
 struct strangers *access_strangers(struct access *a);
 
 bool strangers_is_public(const char *address); /* pure */
-bool strangers_are_refused(struct strangers *s, const struct node *n);
 bool strangers_refuse_peer(struct strangers *s, const struct node *n, const struct sock_addr *peer);
 bool strangers_refuse_request(struct strangers *s, const struct node *n, const struct http_req *r);
 extern const struct route strangers_refusal;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/node/access/tenant.h"
 
-#include "roles/node/safe_defaults.h"
-
 struct str tenant_of(const struct access_door *door, const char *path)
 {
 	if (!door || !path || !access_policy(door->access))
@@ -14,10 +12,4 @@ struct str tenant_of(const struct access_door *door, const char *path)
 			       str_n(key, strlen(TENANT_FACT) + (size_t)len)))
 			return str_n(path, (size_t)len);
 	return STR("");
-}
-
-bool tenant_rules_apply(const struct access_door *door, const char *path)
-{
-	return door &&
-	       (safe_defaults_apply(access_node(door->access)) || tenant_of(door, path).len > 0);
 }

@@ -12,5 +12,3 @@
 
 /* The innermost tenant that has this path, as a part of it; .len 0: none. door may be NULL. */
 struct str tenant_of(const struct access_door *door, const char *path);
-/* Whether ports, names and the runs of jobs are limited there: in tenants, and in new clusters. */
-bool tenant_rules_apply(const struct access_door *door, const char *path);

@@ -4,7 +4,7 @@
 #include "net/base/file.h"
 #include "roles/node/keeper.h"
 
-bool closed_recall(struct node *n)
+bool closed_recall(const struct node *n)
 {
 	AUTO_FREE char *path = node_path(n, ACCESS_MODE_FILE);
 	AUTO_FREE char *text = NULL;

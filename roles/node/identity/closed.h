@@ -10,5 +10,5 @@
 /* In the state directory; "closed" or "open". Missing if the cluster was never closed. */
 #define ACCESS_MODE_FILE "access-mode"
 
-bool closed_recall(struct node *n);
+bool closed_recall(const struct node *n);
 int closed_remember(struct node *n, bool closed, struct err *e);

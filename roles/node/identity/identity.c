@@ -30,9 +30,9 @@
 #include "net/protobuf/pb_util.h"
 #include "net/rpc.h"
 #include "proto/cluster.pb.h"
+#include "roles/node/cluster_of.h"
 #include "roles/node/identity/closed.h"
 #include "roles/node/identity/join_token.h"
-#include "roles/node/safe_defaults.h"
 
 #define PEM_BYTES_MAX (64 * 1024)
 #define AUTHORITY_NAME "dcos-node cluster "
@@ -358,7 +358,7 @@ void identity_accept_join(struct node *n, struct rpc_req *req, struct rpc_peer *
 	struct sock_addr from;
 	char where[SOCK_ADDR_TEXT];
 	char cluster_id[CLUSTER_ID_BYTES];
-	safe_defaults_cluster_id(n, cluster_id);
+	cluster_of_node(n, cluster_id);
 	dcos_JoinReply reply = { .cert_pem = (char *)cert_pem, .ca_pem = n->identity.ca_pem, .cluster_id = cluster_id,
 				 .has_closed = true, .closed = closed_recall(n) };
 	if (pb_write(dcos_JoinReply_fields, &reply, &out, &e) != 0) {

@@ -22,7 +22,6 @@
 #include "roles/node/identity/closed.h"
 #include "roles/node/identity/join_token.h"
 #include "roles/node/known_masters.h"
-#include "store/cluster_id.h"
 
 #define JOIN_RETRY_MIN_US (5 * MSEC)       /* short, for nodes that start together */
 #define JOIN_RETRY_MAX_US SEC
@@ -178,15 +177,11 @@ static int redirect(struct join *j, const dcos_MasterAddress *to, struct err *e)
 	return join_connect(j, e);
 }
 
-/*
- * Whoever takes over this machine could add others with the copy that `install` has made. Agents of
- * older clusters keep the lasting token, with which they replace an expired certificate.
- */
-static void forget_token(const struct join *j, const char *cluster_id)
+/* Whoever takes over this machine could add others with the copy that `install` has made. */
+static void forget_token(const struct join *j)
 {
 	AUTO_FREE char *copy = node_path(j->node, "join-token");
-	if (j->token.kind == JOIN_NODE_TIMED || (cluster_id && cluster_id_has_safe_defaults(cluster_id)))
-		(void)unlink(copy);
+	(void)unlink(copy);
 }
 
 static int take_reply(struct join *j, struct str payload, struct err *e)
@@ -212,7 +207,7 @@ static int take_reply(struct join *j, struct str payload, struct err *e)
 	rc = write_certificate(j, e);
 	if (rc != 0)
 		return rc;
-	forget_token(j, reply.cluster_id);
+	forget_token(j);
 	join_end(j);
 	return 0;
 }

@@ -3,6 +3,7 @@
 
 #include "net/http/http.h"
 #include "roles/node/identity/node_token.h"
+#include "roles/node/kept_flags.h"
 #include "roles/node/masters/known_leader.h"
 
 #define PROBLEMS_MAX 100
@@ -17,6 +18,21 @@ void problem_report_add(struct problem_report *r, const char *code, const char *
 	jw_str(&r->writer, "object", object);
 	jw_str(&r->writer, "cause", cause);
 	jw_end(&r->writer);
+}
+
+void problem_report_unsafe_flags(struct problem_report *r)
+{
+	for (const struct kept_flag *row = kept_flags; row->flag; row++) {
+		if (!(r->node->unsafe_flags >> (row - kept_flags) & 1))
+			continue;
+		r->count++;
+		jw_obj(&r->writer, NULL);
+		jw_str(&r->writer, "code", "flag-unsafe");
+		jw_str(&r->writer, "object", r->node->hostname);
+		jw_str(&r->writer, "role", r->node->role);
+		jw_str(&r->writer, "flag", row->flag);
+		jw_end(&r->writer);
+	}
 }
 
 static void report_on_done(struct http_call *c, const struct http_answer *a UNUSED,

@@ -27,3 +27,5 @@ void problem_report_stop(struct problem_report *r); /* also of a zeroed one */
 /* code: of roles/master/problems/rules.h */
 void problem_report_add(struct problem_report *r, const char *code, const char *object,
 			const char *cause);
+/* A `find` that reports the unsafe values of roles/node/kept_flags.h. */
+void problem_report_unsafe_flags(struct problem_report *r);

@@ -16,7 +16,6 @@
 #include "net/base/file.h"
 #include "net/base/time.h"
 #include "net/json.h"
-#include "roles/runtime/container/front_page.h"
 #include "roles/runtime/container/parcel.h"
 #include "roles/runtime/container/stray_database.h"
 
@@ -222,13 +221,6 @@ static int tool_database(const dcos_ContainerSpec *s, char *const *args UNUSED, 
 		       : rc;
 }
 
-/* ---- sites ---- */
-
-static int tool_front_page(const dcos_ContainerSpec *s UNUSED, char *const *args, struct err *e)
-{
-	return front_page_ask(args[0], args[1], e);
-}
-
 /* ---- running one ---- */
 
 /* clang-format off */
@@ -238,7 +230,6 @@ static const struct {
 	int (*fn)(const dcos_ContainerSpec *s, char *const *args, struct err *e);
 } tools[] = {
 	{ "database", 0, tool_database },
-	{ "front-page", 2, tool_front_page },
 	{ "id",     0, tool_id },
 	{ "pack",   2, tool_pack },
 	{ "ps",     0, tool_ps },

@@ -325,7 +325,7 @@ test_case 'rare methods pass; a request without Host gets one; an early answer a
 
 test_case 'apps below a path; the root of a host; PROXY protocol in and out' '
 	feed "{\"rows\": [$(row p1 below 31003 10031 "$(label VHOST below.example)$(label HTTP_BACKEND_PROXYPASS_PATH /shop)$(label HTTP_BACKEND_REDIR /shop/)"),
-		$(row p2 proxied 31003 10032 "$(label MODE http)$(label BIND_OPTIONS accept-proxy)"),
+		$(row p2 proxied 31003 10032 "$(label MODE http)$(label BIND_OPTIONS accept-proxy)$(label TRUSTED_PROXIES 127.0.0.1)"),
 		$(row p3 sends 31033 10033 "$(label BACKEND_SEND_PROXY true)")]}"
 	[ "$(get -H "Host: below.example" http://127.0.0.1/shop/)" = 31003 ]
 	get -H "Host: below.example" http://127.0.0.1/shop/head | grep "^GET /head HTTP/1.1"

@@ -248,13 +248,13 @@ test_requests_are_logged_for_apps_that_ask() {
 	not logged /private
 }
 
-test_a_new_cluster_takes_PROXY_lines_only_from_named_senders() {
+test_PROXY_lines_count_only_from_named_senders() {
 	local row
 	row=$(row proxied proxied 31001 10001 "$(label MODE http)$(label BIND_OPTIONS accept-proxy)")
 	feed "{\"rows\": [$row]}"
-	get --haproxy-protocol http://127.0.0.1:10001/ | grep '^X-Forwarded-For: 127.0.0.1'
-	feed '{"namedProxies": true}'
 	get --haproxy-protocol http://127.0.0.1:10001/ | grep '^X-Forwarded-For: 0.0.0.0'
+	feed '{"trustedProxies": "10.0.0.0/8,127.0.0.0/8"}'
+	get --haproxy-protocol http://127.0.0.1:10001/ | grep '^X-Forwarded-For: 127.0.0.1'
 }
 
 run_tests

@@ -151,11 +151,10 @@ test_a_change_that_would_cut_the_cluster_off_is_refused() {
 	refused --ip 10.9.0.1 --cluster-network 10.9.0.2 | grep 'leaves out the master 10.9.0.1'
 }
 
-test_doctor_warns_of_open_ports_and_of_an_older_clusters_defaults() {
+test_doctor_warns_of_open_ports() {
 	on m1 dcos security enable permissive
-	on m1 sh -c 'cd /var/lib/dcos; mv cluster-id id; cat /proc/sys/kernel/random/uuid >cluster-id; dcos-node doctor; mv id cluster-id' >"$WORK/doctor"
+	on m1 dcos-node doctor >"$WORK/doctor"
 	grep 'whoever reaches port 8080' "$WORK/doctor"
-	grep 'tasks can swap' "$WORK/doctor"
 	listed() { on m1 dcos status --json | grep ports-open; }
 	eventually 10 listed
 	on m1 dcos security enable strict

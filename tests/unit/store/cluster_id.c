@@ -10,7 +10,6 @@ TEST(cluster_id, a_new_id_has_the_level_of_this_build)
 	cluster_id_make(id);
 	cluster_id_make(other);
 	EQ_INT(cluster_id_level(id), FEATURE_LEVEL);
-	TRUE(cluster_id_has_safe_defaults(id));
 	TRUE(strcmp(id, other) != 0);
 }
 
@@ -29,7 +28,4 @@ TEST(cluster_id, ids_of_other_releases_keep_their_level)
 	EQ_INT(cluster_id_level("3f0c5a1e-77b2-8c1d-9e55-0a6b1c2d3e4f"), 4);
 	EQ_INT(cluster_id_level("3f0c5a1e-77b2-8005-8dc0-5dc01c2d3e4f"), 5);
 	EQ_INT(cluster_id_level("3f0c5a1e-77b2-801a-8dc0-5dc01c2d3e4f"), 26);
-	TRUE(!cluster_id_has_safe_defaults(""));
-	TRUE(!cluster_id_has_safe_defaults("3f0c5a1e-77b2-4c1d-9e55-0a6b1c2d3e4f"));
-	TRUE(cluster_id_has_safe_defaults("3f0c5a1e-77b2-8c1d-9e55-0a6b1c2d3e4f"));
 }

@@ -2,7 +2,6 @@
 /* Pushes, followed branches and previews all end here, in the `dcos compose up` that users run. */
 #include "roles/compose/load/changes.h"
 #include "roles/compose/load/env_file.h"
-#include "roles/compose/translate/rules.h"
 #include "roles/master/git/job/job.h"
 #include "roles/master/marathon/definition/ids.h"
 
@@ -209,8 +208,6 @@ static int supply(struct git_job *j, const struct git_task *t, yyjson_val *produ
 		dom_put_text(dom_open(stand_ins, "files", DOM_MAP), file->key, file->text);
 	if (t->host)
 		dom_put_text(stand_ins, "variables", preview_variables(j, t->host, production));
-	dom_put_bool(stand_ins, "buildsSeeVariables",
-		     !compose_rule_holds_for(production, COMPOSE_RULE_PREVIEW_INPUTS));
 	if (!t->host && !dom_find(git_agenda_row(j->record, j->id), "deployed"))
 		dom_put(stand_ins, "candidates",
 			git_checkout_find(j,
@@ -231,9 +228,8 @@ static int complete(struct git_job *j, const struct git_task *t, yyjson_val *pro
 	const bool is_edited = dom_at(j->record, "settings.production");
 	const char *parent = path_parent(&j->arena, j->id);
 	struct dom *inherited = dom_new(&j->arena, DOM_MAP);
-	if (is_edited || compose_rule_holds_for(production, COMPOSE_RULE_EDITORS_RIGHTS))
-		dom_each(dom_find(j->record, "editors"), editor)
-			dom_put_text(dom_open(inherited, "editors", DOM_LIST), NULL, editor->text);
+	dom_each(dom_find(j->record, "editors"), editor)
+		dom_put_text(dom_open(inherited, "editors", DOM_LIST), NULL, editor->text);
 	dom_put_bool(inherited, "repeated", t->is_repeated);
 	dom_put_bool(inherited, "dockerfile",
 		     !is_edited && dom_at(j->record, "settings.dockerfile"));

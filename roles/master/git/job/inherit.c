@@ -5,7 +5,6 @@
  */
 #include "net/tls/tls.h"
 #include "roles/compose/compose.h"
-#include "roles/compose/translate/rules.h"
 #include "roles/master/git/job/job.h"
 
 #define NO_ENV_FILE "/dev/null" /* keeps a committed .env from standing in for a missing file */
@@ -126,24 +125,23 @@ static bool was_as_committed(struct git_heir *h, const struct dom *sum)
 	return cstr_eq(hex, sum->text);
 }
 
-/* A shallow copy lacks the earlier commit. An unguarded project then trusts a file that git has. */
-static bool had_committed_variables(struct git_heir *h, bool is_guarded)
+/* A shallow copy lacks the earlier commit, so no file is known to be as committed. */
+static bool had_committed_variables(struct git_heir *h)
 {
 	const bool has_commit = h->commit && !h->commit[strspn(h->commit, "0123456789abcdef")] &&
 				git_run(h->job, GIT_WORDS("cat-file", "-e", h->commit), NULL,
 					&(struct err){ 0 }) == 0;
 	dom_each(dom_find(h->inputs, "envSums"), sum)
-		if (!is_committed(h, sum->key) ||
-		    (has_commit ? !was_as_committed(h, sum) : is_guarded))
+		if (!is_committed(h, sum->key) || !has_commit || !was_as_committed(h, sum))
 			return false;
 	return true;
 }
 
 /* Between two pushes, a file or value that is gone was removed by a commit. */
-static void describe_uncommitted(struct git_heir *h, bool is_guarded, struct dom *inherited)
+static void describe_uncommitted(struct git_heir *h, struct dom *inherited)
 {
 	dom_put(inherited, "envFiles", dom_copy(dom_find(h->inputs, "envFiles")));
-	dom_put_bool(inherited, "committed", had_committed_variables(h, is_guarded));
+	dom_put_bool(inherited, "committed", had_committed_variables(h));
 	dom_each(dom_find(h->inputs, "others"), other)
 		if (!is_committed(h, other->key))
 			dom_put_text(dom_open(inherited, "lacking", DOM_MAP),
@@ -190,21 +188,11 @@ static const char *flags_as_text(const struct git_heir *h)
 	return arena_strdup(&h->job->arena, buf_cstr(&text));
 }
 
-static int take_flags(struct git_heir *h, struct dom *inherited, struct err *e)
-{
-	if (!h->inputs)
-		return 0;
-	if (take_files(h, dom_text(inherited, "command", ""), e) != 0)
-		return e->code;
-	take_settings(h, inherited);
-	return 0;
-}
-
 /*
- * The newest release with files; with `only_pushed`, the newest whose files came from a push. Those
- * releases get the member `push`: the number of that push, which has the files before any edit.
+ * The newest release with files. Releases whose files came from a push get the member `push`: the
+ * number of that push, which has the files before any edit.
  */
-static const struct dom *find_last(struct dom *releases, bool only_pushed)
+static const struct dom *find_last(struct dom *releases)
 {
 	struct dom *pushes = dom_new(releases->arena, DOM_MAP);
 	const struct dom *last = NULL;
@@ -221,8 +209,7 @@ static const struct dom *find_last(struct dom *releases, bool only_pushed)
 					push);
 		dom_put_text(pushes, number, push);
 		dom_put_text(release, "push", push[0] ? push : NULL);
-		if (push[0] || !only_pushed)
-			last = release;
+		last = release;
 	}
 	return last;
 }
@@ -236,37 +223,16 @@ static const char *pushed_at(const struct dom *releases)
 	return time;
 }
 
-/* In an older project, the flags of an `up` end with the next push. Those of a push stay. */
-static int take_pushed_flags(struct git_heir *h, const char *token, const struct dom *pushed,
-			     struct dom *inherited, struct err *e)
+static int take_inputs(struct git_heir *h, struct dom *inherited, struct err *e)
 {
-	struct git_heir of_up = *h;
-	of_up.forces = true;
-	of_up.flags = dom_copy(h->flags);
-	if (take_flags(&of_up, dom_copy(inherited), e) != 0 ||
-	    (pushed && (read_inputs(h, token, pushed, e) != 0 || take_flags(h, inherited, e) != 0)))
-		return e->code;
-	if (of_up.flags->first && !cstr_eq(flags_as_text(&of_up), flags_as_text(h)))
-		git_leader_say(h->job,
-			       "Warning: this push does not repeat%s of the last `up`; -f and "
-			       "--profile of `%s remote` last",
-			       flags_as_text(&of_up), dom_text(inherited, "command", ""));
-	return 0;
-}
-
-static int take_inputs(struct git_heir *h, const struct git_estate *from, struct dom *releases,
-		       struct dom *inherited, struct err *e)
-{
-	const bool is_guarded = compose_guard_holds(from->project, COMPOSE_RULE_INHERITED_FLAGS);
 	if (!h->was_pushed)
-		describe_uncommitted(h, is_guarded, inherited);
-	const int rc = is_guarded || h->was_pushed
-			       ? take_flags(h, inherited, e)
-			       : take_pushed_flags(h, from->token, find_last(releases, true),
-						   inherited, e);
-	if (rc == 0 && h->flags->first)
+		describe_uncommitted(h, inherited);
+	if (take_files(h, dom_text(inherited, "command", ""), e) != 0)
+		return e->code;
+	take_settings(h, inherited);
+	if (h->flags->first)
 		git_leader_say(h->job, "From the last release:%s", flags_as_text(h));
-	return rc;
+	return 0;
 }
 
 int git_inherit(struct git_job *j, struct git_estate *from, struct dom *words,
@@ -277,9 +243,8 @@ int git_inherit(struct git_job *j, struct git_estate *from, struct dom *words,
 			      .is_preview = from->is_preview,
 			      .flags = dom_new(&j->arena, DOM_LIST) };
 	struct dom *releases = dom_json_read(&j->arena, json_at(from->project, "releases"));
-	const struct dom *last = find_last(releases, false);
-	if (!last ||
-	    (h.is_preview && !compose_rule_holds_for(from->project, COMPOSE_RULE_PREVIEW_INPUTS)))
+	const struct dom *last = find_last(releases);
+	if (!last)
 		return 0;
 	dom_each(from->keeps_domains ? dom_find(last, "services") : NULL, service)
 		dom_each(dom_find(service, "domains"), domain)
@@ -290,7 +255,7 @@ int git_inherit(struct git_job *j, struct git_estate *from, struct dom *words,
 		from->pushed_at = h.was_pushed ? pushed_at(releases) : NULL;
 		from->had_dockerfile = dom_true(h.inputs, "dockerfile");
 		from->files = dom_find(h.inputs, "composeFiles");
-		(void)take_inputs(&h, from, releases, inherited, e);
+		(void)take_inputs(&h, inherited, e);
 	}
 	compose_fini(&h.paths);
 	dom_each(h.flags, flag)

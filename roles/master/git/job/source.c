@@ -10,7 +10,6 @@
 #include "net/base/shell.h"
 #include "roles/compose/load/changes.h"
 #include "roles/compose/load/exposed.h"
-#include "roles/compose/translate/rules.h"
 #include "roles/master/git/job/job.h"
 #include "roles/master/git/model/production.h"
 
@@ -80,14 +79,9 @@ static int refuse_empty_top(struct git_job *j, const char *command, struct err *
 }
 
 /* The commit alone would give another source than the last push had. `file` is its Compose file. */
-static int settle_switch(struct git_job *j, const struct git_estate *from,
-			 const struct git_call *call, const char *file, bool *out_whole,
-			 struct err *e)
+static int settle_switch(struct git_job *j, const struct git_call *call, const char *file,
+			 bool *out_whole, struct err *e)
 {
-	if (!compose_rule_holds_for(from->project, COMPOSE_RULE_LASTING_SOURCE)) {
-		dom_put_text(call->inherited, "switchesTo", file ? file : "Dockerfile");
-		return 0;
-	}
 	if (!file)
 		return err_set(
 			e, E_INVALID,
@@ -141,7 +135,7 @@ static int choose(struct git_job *j, const struct git_estate *from, const struct
 	*out_whole = !file;
 	if (!continues_source(j, from) || from->had_dockerfile == *out_whole)
 		return 0;
-	return settle_switch(j, from, call, file, out_whole, e);
+	return settle_switch(j, call, file, out_whole, e);
 }
 
 static void note_source(struct git_job *j, const struct git_call *call, bool is_whole)
@@ -189,7 +183,7 @@ static int fill_in_port(struct git_job *j, const char **text, struct err *e)
 	return 0;
 }
 
-/* Before an edit, `set` travels as in 0.5.0, so that 0.5.0 can still read the release. */
+/* Until the production file is edited, its `set` are changes of the merged files. */
 static void add_changes(struct git_job *j, const struct git_call *call)
 {
 	AUTO_BUF struct buf lines = BUF_INIT, keys = BUF_INIT;
@@ -232,12 +226,11 @@ static void explain_settings(struct git_job *j, const struct git_call *call, boo
 			       command_of(call));
 }
 
-/* Whether `up` without -f could find other files. 0.5.0 would inherit a needless -f, and refuse it. */
-static bool has_rival(struct git_job *j, const struct git_estate *from)
+/* Whether `up` without -f could find other files. */
+static bool has_rival(struct git_job *j)
 {
-	return find_compose_file(j, "") ||
-	       (compose_rule_holds_for(from->project, COMPOSE_RULE_LASTING_SOURCE) &&
-		(find_compose_file(j, ".override") || find_in_tree(j, ".env")));
+	return find_compose_file(j, "") || find_compose_file(j, ".override") ||
+	       find_in_tree(j, ".env");
 }
 
 int git_source_choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
@@ -251,10 +244,8 @@ int git_source_choose(struct git_job *j, const struct git_estate *from, const st
 	if (!is_whole && !from->had_dockerfile && continues_source(j, from) &&
 	    !values_of(call, "--file=")->first)
 		note_added_file(j, from, call);
-	if (!from->is_preview && !dom_find(call->inherited, "switchesTo"))
+	if (!from->is_preview)
 		note_source(j, call, is_whole);
-	else if (!from->is_preview) /* the push may be refused, so only the release can tell */
-		dom_remove(dom_find(j->record, "state"), dom_at(j->record, "state.source"));
 	const char *text = production_to_load(&j->arena, settings, is_whole, from->is_preview);
 	if (text && fill_in_port(j, &text, e) != 0)
 		return e->code;
@@ -268,7 +259,7 @@ int git_source_choose(struct git_job *j, const struct git_estate *from, const st
 	if (!is_whole)
 		return text ? git_checkout_write(j, OVERRIDE_PATH, text, e) : 0;
 	dom_put_text(dom_open(call->stand_ins, "files", DOM_MAP), WHOLE_NAME, text);
-	if (is_edited || dom_find(settings, "dockerfile") || has_rival(j, from))
+	if (is_edited || dom_find(settings, "dockerfile") || has_rival(j))
 		dom_put_text(call->words, NULL,
 			     "--file=" WHOLE_NAME); /* without the commit's override */
 	return 0;

@@ -255,7 +255,7 @@ static bool permits_host_use(const struct access_door *door, const struct change
 	for (size_t i = 0; i < c->count; i++) {
 		const struct spec *after = c->rows[i].after;
 		const struct app *before = app_find(c->ma, c->rows[i].id);
-		const struct confine_request request = { door, c->req, c->rows[i].id, before ? before->spec : NULL };
+		const struct confine_request request = { door, c->req, c->rows[i].id, before ? before->spec : NULL, false };
 		if (after && !runs_the_same(request.before, after) &&
 		    !(host_use_permits(door, c->req, after, NULL) && confine_permits(&request, after, after->id)))
 			return false;
@@ -269,7 +269,7 @@ static bool permits_host_use(const struct access_door *door, const struct change
 static bool permits_return(const struct access_door *door, const struct change *c, const struct spec *s)
 {
 	const struct str how = http_query(c->req, "thenCreate");
-	const struct confine_request request = { door, c->req, s->id, NULL };
+	const struct confine_request request = { door, c->req, s->id, NULL, false };
 	if (how.p && !permits(c, s->id, MAY_CREATE))
 		return false;
 	if (!str_eq_c(how, "same"))

@@ -173,7 +173,7 @@ static void confine(const struct change *c, yyjson_mut_doc *doc, yyjson_mut_val 
 	const struct app *before = app_find(c->ma, id);
 	yyjson_mut_val *containers = yyjson_mut_obj_get(pod, "containers"), *one;
 	size_t i, n;
-	const struct confine_request request = { iam_door(c->ma->master->iam, IAM_MARATHON), c->req, id, before ? before->spec : NULL };
+	const struct confine_request request = { iam_door(c->ma->master->iam, IAM_MARATHON), c->req, id, before ? before->spec : NULL, false };
 	confine_definition(&request, doc, pod, pod);
 	created_networks_apply(c->ma->store, doc, pod);
 	if (yyjson_mut_is_str(yyjson_mut_obj_get(pod, "user")) ||

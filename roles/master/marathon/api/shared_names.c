@@ -258,7 +258,7 @@ static bool permits_tenant(const struct access_door *door, struct http_req *r, c
 	const struct str tenant = tenant_of(door, id);
 	const long port = cstr_starts(name, PORT) ? strtol(name + strlen(PORT), NULL, 10) : SERVICE_PORT_MIN;
 	struct arena *a = &r->arena;
-	if (cstr_starts(name, VHOST) && tenant_rules_apply(door, id) && is_machine(door, name + strlen(VHOST)))
+	if (cstr_starts(name, VHOST) && is_machine(door, name + strlen(VHOST)))
 		return access_permits_because(door, r, rid_of_name(a, name), MAY_FULL,
 					      arena_printf(a, "%s asks for %s, which is a machine's; use a domain", id, name));
 	if (tenant.len == 0)
@@ -396,7 +396,7 @@ bool shared_names_permit(const struct access_door *door, const struct change *c)
 	map_each(&wanted, entry)
 		permitted = permitted && permits_tenant(door, c->req, entry->value, entry->key);
 	for (size_t i = 0; permitted && i < c->count; i++)
-		permitted = !tenant_rules_apply(door, c->rows[i].id) || permits_paths(door, c, &c->rows[i]);
+		permitted = permits_paths(door, c, &c->rows[i]);
 	permitted = permitted && permits_after_removed(door, c, &wanted);
 	map_fini(&wanted);
 	return permitted;

@@ -166,6 +166,12 @@ bool api_sets_user(const struct change *c, const struct spec *before)
 	return host_use_sets_user(iam_door(c->ma->master->iam, IAM_MARATHON), c->req, before);
 }
 
+static bool reaches_all(const struct change *c, const char *id)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	return id && id[0] == '/' && c->ma->reaches_all && c->ma->reaches_all(c->ma->master, path_parent(&a, id));
+}
+
 struct spec *api_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *in, const struct api_group *g, const struct spec *before, bool replace)
 {
 	struct http_req *r = c->req;
@@ -188,7 +194,9 @@ struct spec *api_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *in,
 	if (app && !yyjson_mut_obj_get(yyjson_mut_obj_get(app, "container"), "docker") &&
 	    api_sets_user(c, before))
 		host_use_set_user(doc, app);
-	confine_definition(&(struct confine_request){ iam_door(c->ma->master->iam, IAM_MARATHON), r, id, before }, doc, app, app);
+	const struct confine_request request = { iam_door(c->ma->master->iam, IAM_MARATHON), r, id, before,
+						 reaches_all(c, id) };
+	confine_definition(&request, doc, app, app);
 	created_networks_apply(c->ma->store, doc, app);
 	if (app)
 		app = app_complete(doc, app, &roles, &f);

@@ -5,6 +5,7 @@
 
 #include "net/base/map.h"
 #include "net/json.h"
+#include "roles/master/marathon/definition/older_definition.h"
 #include "roles/mesos/secrets.h"
 
 #define MILLI_MAX 1e15     /* in thousandths: far above any machine, far below INT64_MAX */
@@ -320,19 +321,6 @@ static const char *with_role(struct spec *s, const char *json, bool has_it)
 		      : arena_printf(&s->arena, "%.*s,\"role\":\"" ROLE_BEFORE_ROLES "\"}", (int)strlen(json) - 1, json);
 }
 
-/*
- * Returns heap JSON without `residency`, which older versions stored. Replies now derive it from
- * the volumes.
- */
-static char *without_residency(yyjson_doc *doc)
-{
-	yyjson_mut_doc *copy = yyjson_doc_mut_copy(doc, NULL);
-	(void)yyjson_mut_obj_remove_key(yyjson_mut_doc_get_root(copy), "residency");
-	char *json = yyjson_mut_write(copy, 0, NULL);
-	yyjson_mut_doc_free(copy);
-	return json;
-}
-
 static int new_spec(const rec_App *r, bool is_member, struct spec **out, struct err *e)
 {
 	AUTO_JSON yyjson_doc *doc = NULL;
@@ -346,8 +334,8 @@ static int new_spec(const rec_App *r, bool is_member, struct spec **out, struct 
 	s->version = arena_strdup(&s->arena, r->version);
 	s->last_scaling_at = arena_strdup(&s->arena, r->last_scaling_at);
 	s->last_config_change_at = arena_strdup(&s->arena, r->last_config_change_at);
-	AUTO_FREE char *shorter = yyjson_obj_get(yyjson_doc_get_root(doc), "residency") ? without_residency(doc) : NULL;
-	s->json = with_role(s, shorter ? shorter : r->json, is_member || yyjson_obj_get(yyjson_doc_get_root(doc), "role"));
+	AUTO_FREE char *converted = older_definition_convert(&doc);
+	s->json = with_role(s, converted ? converted : r->json, is_member || yyjson_obj_get(yyjson_doc_get_root(doc), "role"));
 	s->json_len = strlen(s->json);
 	s->unix_us = r->unix_us;
 	s->first_us = r->has_first_us ? r->first_us : r->unix_us;

@@ -8,7 +8,6 @@
 #include "roles/mesos/group_network.h"
 #include "roles/node/access/host_needs.h"
 #include "roles/node/access/tenant.h"
-#include "roles/node/safe_defaults.h"
 
 #define LIMITS_PATH "labels." HOST_LIMITS_LABEL
 
@@ -171,8 +170,7 @@ static bool gets_limits(const struct confine_request *c, struct confinement had,
 	const bool may_decline = access_sees(c->door, c->req, PERMISSION_HOST_RESOURCES, MAY_FULL);
 	if (confined)
 		return !declines || !(may_decline || had.exempt);
-	return !may_decline &&
-	       (c->before ? had.limited : safe_defaults_apply(access_node(c->door->access)));
+	return !may_decline && (!c->before || had.limited);
 }
 
 /* A definition from before the tenant stays as it is until its networks ask for another reach. */
@@ -219,14 +217,13 @@ static bool asks_for_host(yyjson_mut_val *run)
 	return false;
 }
 
-static bool is_project_of_new_cluster(const struct confine_request *c, yyjson_mut_val *whole)
+static bool gets_project_reach(const struct confine_request *c, yyjson_mut_val *whole)
 {
 	return c->req && get(get(whole, "labels"), GROUP_LABEL_PROJECT) &&
-	       tenant_of(c->door, c->path).len == 0 &&
-	       safe_defaults_level(access_node(c->door->access)) >= PROJECT_REACH_LEVEL;
+	       tenant_of(c->door, c->path).len == 0 && !c->reaches_all;
 }
 
-bool confine_is_by_token(const struct access_door *door, const struct http_req *r)
+static bool is_by_token(const struct access_door *door, const struct http_req *r)
 {
 	return door && r && policy_is_delegate(access_policy(door->access), r->uid);
 }
@@ -235,8 +232,8 @@ void confine_definition(const struct confine_request *c, yyjson_mut_doc *doc, yy
 			yyjson_mut_val *run)
 {
 	confine_sender(c, doc, whole, run);
-	if (is_project_of_new_cluster(c, whole) ||
-	    (confine_is_by_token(c->door, c->req) &&
+	if (gets_project_reach(c, whole) ||
+	    (is_by_token(c->door, c->req) &&
 	     (confinement_of(c->before).reach & REACH_ALL) != REACH_ALL))
 		(void)narrow_reach(doc, run,
 				   asks_for_host(run) ? "outside,cluster" : PROJECT_REACH);
@@ -336,7 +333,7 @@ bool confine_permits(const struct confine_request *c, const struct spec *s, cons
 		     "send its definition instead"))
 		return false;
 	if (tenant_of(c->door, c->path).len == 0) {
-		if (confine_is_by_token(c->door, c->req) &&
+		if (is_by_token(c->door, c->req) &&
 		    !permits_ways_out(c, s, has.reach & ~had.reach & ~(unsigned)REACH_PUBLISHED,
 				      shown_id))
 			return false;

@@ -2,7 +2,7 @@
 /*
  * Confines the apps, pods and jobs of a tenant (roles/node/access/tenant.h): defaults put them into
  * its network, and whatever leads further needs a permission. A definition keeps what it has, so
- * making a group a tenant changes nothing that runs. In new clusters, other Compose projects get a
+ * making a group a tenant changes nothing that runs. Other Compose projects get a
  * narrow reach by default too, which they may widen.
  */
 #pragma once
@@ -15,6 +15,7 @@ struct confine_request {
 	struct http_req *req;
 	const char *path;          /* of the app or pod, or of a job's run; may be NULL */
 	const struct spec *before; /* NULL: it is new */
+	bool reaches_all;          /* by a default of its Compose project */
 };
 
 /*
@@ -27,5 +28,3 @@ void confine_definition(const struct confine_request *c, yyjson_mut_doc *doc, yy
 bool confine_permits(const struct confine_request *c, const struct spec *s, const char *shown_id);
 /* How the networks of a stored definition lead out of its tenant, or NULL. */
 const char *confine_fault(yyjson_val *run);
-/* Whether a deploy token sends r. Its networks and ports need permissions outside of tenants too. */
-bool confine_is_by_token(const struct access_door *door, const struct http_req *r);

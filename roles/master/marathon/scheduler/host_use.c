@@ -141,7 +141,7 @@ bool host_use_permits_ports(const struct access_door *door, struct http_req *r, 
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	if (!permits_every_node(door, r, s, before))
 		return false;
-	if (!tenant_rules_apply(door, s->id) && !confine_is_by_token(door, r))
+	if (!door)
 		return true;
 	if (accepts_public(s) && !accepts_public(before) &&
 	    !access_permits_because(door, r, PERMISSION_HOST ":public", MAY_FULL,

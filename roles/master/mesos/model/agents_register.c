@@ -139,7 +139,7 @@ static void learn_frameworks(struct model *m, const struct conn *conn, const dco
 		const mesos_v1_FrameworkInfo *info = &reg->frameworks[i];
 		struct err e = { 0 };
 		if (info->id && info->id->value && validate_framework(info, &e) == 0 &&
-		    (!conn->sealed_only || has_sealed_task(m, reg, info->id->value)))
+		    (!conn->own_id_only || has_sealed_task(m, reg, info->id->value)))
 			(void)frameworks_learn(m, info);
 	}
 }

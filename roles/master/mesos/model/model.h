@@ -76,8 +76,7 @@ struct pending {
 struct conn {
 	struct agent *agent;                   /* the registered agent, or NULL */
 	char key[RPC_FINGERPRINT];             /* of the node's certificate, or "master" for any master's */
-	bool own_id_only;                      /* it cannot register as an agent that has another key */
-	bool sealed_only;                      /* its unknown tasks need a seal: launch_seal.h */
+	bool own_id_only;                      /* it registers only with its own key; unknown tasks need a seal */
 };
 
 enum agent_state {

@@ -201,7 +201,7 @@ void tasks_reported(struct model *m, struct agent *a, const dcos_AgentRegister *
 			ask_to_end(reply, f->id, from->task->task_id->value, -1, "a task on another agent has this id");
 			continue;
 		}
-		if (a->conn->sealed_only && !tasks_find(f, from->task->task_id->value) && !launch_seal_fits(m->config.seal_key, from)) {
+		if (a->conn->own_id_only && !tasks_find(f, from->task->task_id->value) && !launch_seal_fits(m->config.seal_key, from)) {
 			ask_to_end(reply, f->id, from->task->task_id->value, -1, "no master has launched this task");
 			continue;
 		}

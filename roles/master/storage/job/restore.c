@@ -12,10 +12,8 @@
 #include "roles/terminal/amounts.h"
 #include "roles/master/problems/remedy.h"
 #include "roles/mesos/proofs.h"
-#include "store/cluster_id.h"
 #include "roles/mesos/snapshot_room.h"
 
-#define SNAPSHOTS_LEVEL   6
 #define DATABASE_START_US (30 * SEC)
 
 struct saved_copies {
@@ -621,15 +619,11 @@ static int check_gap(struct volume_job *j, const volume_Volume *v, int64_t saved
 	const char *fact =
 		arena_printf(j->arena, "the last snapshot of %s before that time is %s older",
 			     v->name, amounts_age(j->arena, at_us - saved_us));
-	if (cluster_id_level(j->cluster_id) >= SNAPSHOTS_LEVEL)
-		return err_set(&j->err, E_NOTFOUND,
-			       "%s; see `dcos backup list`, or accept it with `--at %s`", fact,
-			       pg_time(j->arena, saved_us + SEC));
-	leader_say(j, "%s", fact);
-	return 0;
+	return err_set(&j->err, E_NOTFOUND,
+		       "%s; see `dcos backup list`, or accept it with `--at %s`", fact,
+		       pg_time(j->arena, saved_us + SEC));
 }
 
-/* Scripts of older clusters rely on the last backup, so those are only told. */
 static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
 {
 	const volume_Operation *o = j->operation;
@@ -649,8 +643,7 @@ static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
 		const char *fact = arena_printf(
 			j->arena, "%s has no snapshot of that time, and its backup is %s older",
 			v->name, amounts_age(j->arena, o->at_us - b->unix_us));
-		if (cluster_id_level(j->cluster_id) >= SNAPSHOTS_LEVEL &&
-		    o->at_us - b->unix_us > HOUR)
+		if (o->at_us - b->unix_us > HOUR)
 			return err_set(&j->err, E_NOTFOUND,
 				       "%s; name only the other volumes, or accept that backup "
 				       "with `--store %s`",

@@ -8,11 +8,9 @@
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/backup_history.h"
 #include "roles/mesos/proofs.h"
-#include "store/cluster_id.h"
 
 #define DEFAULT_CRON "0 3 * * *"
 #define DEFAULT_KEEP 7
-#define PROOFS_LEVEL 6
 
 int schedule_load(struct volume_job *j, const char *key, const pb_msgdesc_t *fields, void *out)
 {
@@ -212,12 +210,11 @@ int schedule_set(struct volume_job *j)
 	if (schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s) != 0)
 		return j->err.code;
 	off_site_introduce(&shelf);
-	/* A proof would keep an upgraded cluster from reverting, although no script has changed. */
-	if (!former.store && (o->weekly_proofs || cluster_id_level(j->cluster_id) >= PROOFS_LEVEL))
+	if (!former.store)
 		return schedule_put(
 			j, PROOFS_KEY_WEEKLY,
 			str_of(arena_printf(j->arena, "%lld", (long long)(s->since_us / SEC))));
-	return former.store && !shelf.scheduled ? note_new_store(&shelf, &former) : 0;
+	return !shelf.scheduled ? note_new_store(&shelf, &former) : 0;
 }
 
 int schedule_pause(struct volume_job *j)

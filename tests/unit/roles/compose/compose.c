@@ -195,13 +195,13 @@ TEST(compose, only_a_writer_stops_first)
 }
 
 /* The label of a service with `keys`, whose running app has `image`. */
-static bool rolls_back_despite_data(const char *keys, const char *image, uint32_t began)
+static bool rolls_back_despite_data(const char *keys, const char *image)
 {
 	AUTO_FREE char *file = xasprintf(SERVICE("volumes: [/d], %s"), keys);
 	AUTO_FREE char *running = xasprintf(
 		"[{\"id\": \"/p/a\", \"container\": {\"docker\": {\"image\": \"%s\"}}}]", image);
 	LOAD(file);
-	struct compose_target to = { .group = "/p", .replaces = true, .began = began };
+	struct compose_target to = { .group = "/p", .replaces = true };
 	struct dom *images = dom_new(&c.arena, DOM_MAP);
 	dom_put_text(images, "i", "i");
 	to.images = images;
@@ -213,11 +213,10 @@ static bool rolls_back_despite_data(const char *keys, const char *image, uint32_
 
 TEST(compose, own_code_is_rolled_back_despite_its_data_but_not_restarted_for_that)
 {
-	TRUE(rolls_back_despite_data("build: .", "older", 5));
-	FALSE(rolls_back_despite_data("build: .", "older", 4));
-	TRUE(rolls_back_despite_data("deploy: {update_config: {order: start-first}}", "older", 5));
-	FALSE(rolls_back_despite_data("init: true", "older", 5));
-	FALSE(rolls_back_despite_data("build: .", "i", 5));
+	TRUE(rolls_back_despite_data("build: .", "older"));
+	TRUE(rolls_back_despite_data("deploy: {update_config: {order: start-first}}", "older"));
+	FALSE(rolls_back_despite_data("init: true", "older"));
+	FALSE(rolls_back_despite_data("build: .", "i"));
 }
 
 TEST(compose, a_reader_sees_what_another_service_writes)
@@ -342,7 +341,7 @@ TEST(compose, a_domain_without_a_port_follows_the_dockerfile)
 {
 	static const struct {
 		const char *dockerfile, *port, *note, *file, *running;
-		bool is_old;
+		bool keeps_80;
 	} rows[] = {
 		{ "FROM a\r\nEXPOSE 1\r\nFROM b\r\n expose 53/udp \\\r\n 443 2/tcp\r\n",
 		  .port = "2" },
@@ -365,7 +364,7 @@ TEST(compose, a_domain_without_a_port_follows_the_dockerfile)
 		{ "FROM a\nEXPOSE 1", "81", .running = RUNS_AT_81("built") },
 		{ "FROM a\nEXPOSE 1", "1", .running = RUNS_AT_81("older") },
 		/* These may have worked before EXPOSE counted. */
-		{ "FROM a\nEXPOSE 1", "80", "add 'expose: [1]'", .is_old = true },
+		{ "FROM a\nEXPOSE 1", "80", "add 'expose: [1]'", .keeps_80 = true },
 		{ "FROM nginx:1\nEXPOSE 1", "80", .note = "add 'expose: [1]'" },
 		{ "FROM a\nENV PORT=80\nEXPOSE $PORT", .port = "80" },
 		{ "FROM a\nEXPOSE 1", "80", .file = BUILT("build: ., environment: [PORT=80]") },
@@ -374,9 +373,11 @@ TEST(compose, a_domain_without_a_port_follows_the_dockerfile)
 		LOAD(rows[i].file ? rows[i].file : BUILT("build: ."), "Dockerfile",
 		     rows[i].dockerfile);
 		struct dom *images = dom_new(&c.arena, DOM_MAP);
-		struct compose_target to = { .group = "/p",
-					     .images = images,
-					     .began = rows[i].is_old ? 4 : 5 };
+		struct compose_target to = { .group = "/p", .images = images };
+		if (rows[i].keeps_80)
+			EQ_INT(json_parse_in(&c.arena, STR("{\"port\": \"80\"}"), &to.defaults,
+					     NULL),
+			       0);
 		dom_put_text(images, "i", "built");
 		if (rows[i].running)
 			EQ_INT(json_parse_in(&c.arena, str_of(rows[i].running), &to.apps, NULL), 0);
@@ -421,7 +422,7 @@ TEST(compose, passwords_redirects_and_rewrites_of_traefik_are_followed_or_refuse
 					 OPTION("m.basicauth.removeheader", "true")),
 		"labels",
 		"AUTH':'traefik:anna:" SHA1_HASH ",ben:" SHA1_HASH
-		"','HAPROXY_0_GROUP':'external','HAPROXY_0_REQUEST_HEADERS':'-Authorization'");
+		"','HAPROXY_0_DEFAULTS':'traefik','HAPROXY_0_GROUP':'external','HAPROXY_0_REQUEST_HEADERS':'-Authorization'");
 	refused(MIDDLEWARES("m", OPTION("m.basicauth.users", "anna:$$apr1$$salt$$hash")),
 		"htpasswd -nB");
 	refused(MIDDLEWARES("m", OPTION("m.basicauth.usersfile", "/users")),
@@ -441,23 +442,27 @@ TEST(compose, passwords_redirects_and_rewrites_of_traefik_are_followed_or_refuse
 		"change the path twice");
 }
 
-static void becomes_when_new(const char *file, const char *path, const char *part)
+static void becomes_with(const char *defaults, const char *file, const char *path, const char *part)
 {
 	LOAD(file);
-	const struct compose_target to = { .group = "/p", .began = 5 };
+	struct compose_target to = { .group = "/p" };
+	EQ_INT(json_parse_in(&c.arena, str_of(defaults), &to.defaults, NULL), 0);
 	const struct dom *app = dom_first(dom_find(compose_translate(&c, &to), "apps"));
 	HAS(app && path ? at(app, path) : at(c.notes, ""), part);
 }
 
-TEST(compose, a_new_project_gets_the_defaults_of_its_proxy_and_an_old_one_can_ask)
+#define KEPT "{\"DEFAULTS\": \"marathon-lb\", \"BACKEND_TLS\": \"false\"}"
+
+TEST(compose, a_project_gets_the_defaults_of_its_proxy_unless_it_has_its_own)
 {
 	const char *label = "labels.HAPROXY_0_DEFAULTS";
-	becomes_when_new(SERVICE("x-dcos: a.example"), label, "'caddy'");
-	becomes_when_new(ROUTER("Host(`a`)", ""), label, "'traefik'");
-	becomes(SERVICE("x-dcos: a.example"), label, "absent");
-	becomes("x-dcos: {edge: {DEFAULTS: caddy}}\n" SERVICE("x-dcos: a.example"), label,
-		"'caddy'");
-	becomes("x-dcos: {edge: {DEFAULTS: caddy}}\n" ROUTER("Host(`a`)", ""), label, "'traefik'");
+	becomes_with("{}", SERVICE("x-dcos: a.example"), label, "'caddy'");
+	becomes_with("{}", ROUTER("Host(`a`)", ""), label, "'traefik'");
+	becomes_with(KEPT, SERVICE("x-dcos: a.example"), label, "absent");
+	becomes_with(KEPT, "x-dcos: {edge: {DEFAULTS: caddy}}\n" SERVICE("x-dcos: a.example"),
+		     label, "'caddy'");
+	becomes_with(KEPT, "x-dcos: {edge: {DEFAULTS: caddy}}\n" ROUTER("Host(`a`)", ""), label,
+		     "'traefik'");
 	becomes("x-dcos: {edge: {ACCESS_LOG: true}}\n" SERVICE(
 			"x-dcos: {domain: a.example, edge: {ACCESS_LOG: false}}"),
 		"labels.HAPROXY_0_ACCESS_LOG", "'false'");
@@ -467,36 +472,38 @@ TEST(compose, a_new_project_gets_the_defaults_of_its_proxy_and_an_old_one_can_as
 
 TEST(compose, a_proxy_with_its_own_https_is_told_its_line)
 {
-	becomes_when_new(PROXY("a.example"), NULL,
-			 "'x-dcos: {domain: a.example, edge: {TLS_PASSTHROUGH: true}}'");
+	becomes_with("{}", PROXY("a.example"), NULL,
+		     "'x-dcos: {domain: a.example, edge: {TLS_PASSTHROUGH: true}}'");
 	becomes(PROXY("{domain: a.example, edge: {TLS_PASSTHROUGH: true}}"),
 		"container.portMappings", "[{'containerPort':443,");
-	becomes_when_new(PROXY("'a.example:443'"), "labels.HAPROXY_0_BACKEND_TLS", "'true'");
+	becomes_with("{}", PROXY("'a.example:443'"), "labels.HAPROXY_0_BACKEND_TLS", "'true'");
+	becomes_with(KEPT, PROXY("'a.example:443'"), "labels.HAPROXY_0_BACKEND_TLS", "absent");
 }
 
 TEST(compose, the_port_that_is_suggested_for_a_domain_is_not_that_of_ssh)
 {
-	becomes_when_new(SERVICE("ports: ['3000:3000', '222:22'], x-dcos: a.example"), NULL,
-			 "HOST:3000");
-	becomes_when_new(SERVICE("ports: ['222:22', '3000:3000'], x-dcos: a.example"), NULL,
-			 "HOST:3000");
+	becomes_with("{}", SERVICE("ports: ['3000:3000', '222:22'], x-dcos: a.example"), NULL,
+		     "HOST:3000");
+	becomes_with("{}", SERVICE("ports: ['222:22', '3000:3000'], x-dcos: a.example"), NULL,
+		     "HOST:3000");
 }
 
 TEST(compose, the_advice_for_the_firewall_has_every_public_port)
 {
-	becomes_when_new(
+	becomes_with(
+		"{}",
 		SERVICE("ports: ['3000:3000', '127.0.0.1:81:81', '222:22', '70-72:70-72/udp']"),
 		NULL, "ufw allow 3000/tcp && ufw allow 222/tcp && ufw allow 70:72/udp");
 }
 
-TEST(compose, a_site_of_a_new_project_leaves_the_port_of_http3_to_others)
+TEST(compose, a_site_leaves_the_port_of_http3_to_others)
 {
-	becomes_when_new(SERVICE("ports: ['80:80', '443:443/udp'], x-dcos: a.example"),
-			 "container.portMappings", "{'containerPort':443,'protocol':'udp'}");
+	becomes_with("{}", SERVICE("ports: ['80:80', '443:443/udp'], x-dcos: a.example"),
+		     "container.portMappings", "{'containerPort':443,'protocol':'udp'}");
 }
 
 TEST(compose, a_host_name_outside_ascii_gets_a_hint)
 {
 	refused(SERVICE("x-dcos: m\xc3\xbcnchen.example"), "xn--");
-	becomes_when_new(ROUTER("Host(`m\xc3\xbcnchen.example`)", ""), "labels", "xn--");
+	becomes_with("{}", ROUTER("Host(`m\xc3\xbcnchen.example`)", ""), "labels", "xn--");
 }

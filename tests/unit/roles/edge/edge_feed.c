@@ -89,7 +89,7 @@ TEST(edge_feed, an_edge_is_told_nothing_before_the_first_pass_and_then_everythin
 	TRUE(!strstr(peer_got(p), "secret"));
 	pass(2, 1);
 	pass(3, -1);
-	UNTIL(l, strstr(peer_got(p), "\"rows\":[],\"gone\":[\"f/a\"],\"term\":1,\"seq\":3}"));
+	UNTIL(l, strstr(peer_got(p), "\"rows\":[],\"gone\":[\"f/a\"],\"namedProxies\":true,\"term\":1,\"seq\":3}"));
 	EQ_INT(peer_count(p, "data:"), 2);               /* nothing had changed in the second */
 	peer_free(p);
 	end();

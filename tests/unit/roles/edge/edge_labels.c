@@ -878,23 +878,17 @@ static bool may_send_line(const char *proxies, const char *sender)
 	struct in6_addr ip;
 	TRUE(!proxies || edge_proxies_read(&a, str_of(proxies), &p));
 	EQ_INT(inet_pton(AF_INET6, sender, &ip), 1);
-	return edge_proxies_may_send_line(&p, &ip, true);
+	return edge_proxies_have(&p, &ip);
 }
 
-TEST(edge_labels, a_proxy_line_counts_from_named_senders_or_else_from_private_ones)
+TEST(edge_labels, a_proxy_line_counts_only_from_named_senders)
 {
 	TRUE(may_send_line("203.0.113.50", "::ffff:203.0.113.50"));
 	FALSE(may_send_line("203.0.113.50", "::ffff:203.0.113.51"));
 	FALSE(may_send_line("203.0.113.50", "::ffff:10.0.0.1"));
 	FALSE(may_send_line("none", "::ffff:10.0.0.1"));
-	TRUE(may_send_line(NULL, "::ffff:10.0.0.1"));
-	TRUE(may_send_line(NULL, "fd00::1"));
-	FALSE(may_send_line(NULL, "::ffff:203.0.113.50"));
-	FALSE(may_send_line(NULL, "2001:db8::1"));
-	const struct edge_proxies of_a_server = { .given = true, .implied = true };
-	TRUE(edge_proxies_may_send_line(&of_a_server, &in6addr_loopback, true));
-	FALSE(edge_proxies_may_send_line(&of_a_server, &in6addr_loopback, false));
-	FALSE(edge_proxies_may_send_line(&(struct edge_proxies){ 0 }, &in6addr_loopback, false));
+	FALSE(may_send_line(NULL, "::ffff:10.0.0.1"));
+	TRUE(may_send_line("10.0.0.0/8,fc00::/7", "fd00::1"));
 }
 
 TEST(edge_labels, another_case_passes_no_limit_of_a_path)

@@ -101,7 +101,6 @@ function Settings({ schedule, servers, another, close }) {
 			keep: Number(typed.keep),
 			passphrase: typed.passphrase || undefined,
 			restic: repository,
-			weekly_proofs: !schedule || undefined,
 			restic_env: parseEnv(typed.credentials).map((pair) => pair.join('=')),
 		});
 		try {

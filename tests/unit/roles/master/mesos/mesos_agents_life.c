@@ -354,7 +354,7 @@ TEST(mesos_agents_life, masters_without_a_record_of_a_task_take_it_only_as_it_wa
 	for (int i = 0; i < CASES; i++) {
 		AUTO_BUF struct buf out = BUF_INIT;
 		struct world w;
-		struct conn conn = { .key = "ab12", .own_id_only = true, .sealed_only = true };
+		struct conn conn = { .key = "ab12", .own_id_only = true };
 		mesos_v1_Labels labels = { 1, &(mesos_v1_Label){ "HAPROXY_0_VHOST", "shop.test" } };
 		task = *launch.task;
 		task.name = i == OTHER_NAME ? "shop" : task.name;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/node/safe_defaults.h"
+#include "roles/node/cluster_of.h"
 
 #include "net/base/file.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
-#include "store/cluster_id.h"
 
 static bool take_id(void *arg, struct str key UNUSED, struct str row)
 {
@@ -24,24 +23,12 @@ static void read_saved_id(const struct node *n, char out[CLUSTER_ID_BYTES])
 		(void)str_put(out, CLUSTER_ID_BYTES, str_n(text, strcspn(text, "\n")));
 }
 
-void safe_defaults_cluster_id(const struct node *n, char id[CLUSTER_ID_BYTES])
+void cluster_of_node(const struct node *n, char out_id[CLUSTER_ID_BYTES])
 {
 	AUTO_TXN struct kv_txn *txn = NULL;
-	id[0] = '\0';
+	out_id[0] = '\0';
 	if (n->view && view_begin(n->view, &txn, NULL) == 0)
-		(void)view_each(txn, dcos_ViewTable_VIEW_MASTER, take_id, id, NULL);
-	if (!id[0])
-		read_saved_id(n, id);
-}
-
-uint32_t safe_defaults_level(const struct node *n)
-{
-	char id[CLUSTER_ID_BYTES];
-	safe_defaults_cluster_id(n, id);
-	return cluster_id_level(id);
-}
-
-bool safe_defaults_apply(const struct node *n)
-{
-	return safe_defaults_level(n) >= CLUSTER_LEVEL_SAFE_DEFAULTS;
+		(void)view_each(txn, dcos_ViewTable_VIEW_MASTER, take_id, out_id, NULL);
+	if (!out_id[0])
+		read_saved_id(n, out_id);
 }

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/cli/commands/upgrade_changes.h"
+
+static bool has_logins(const struct upgraded *u)
+{
+	return u->has_logins;
+}
+
+static bool is_from_git(const struct upgraded *u)
+{
+	return u->git != NULL;
+}
+
+static bool is_lenient(const struct upgraded *u)
+{
+	return !json_bool(u->project, "strict", false);
+}
+
+static bool is_strict_from_git(const struct upgraded *u)
+{
+	return is_from_git(u) && !is_lenient(u);
+}
+
+static bool is_lenient_from_git(const struct upgraded *u)
+{
+	return is_from_git(u) && is_lenient(u);
+}
+
+static bool any_app_has(const struct upgraded *u, const char *path)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(u->apps, i, n, app)
+		if (json_at(app, path))
+			return true;
+	return false;
+}
+
+static bool has_site(const struct upgraded *u)
+{
+	return any_app_has(u, "labels.HAPROXY_0_VHOST");
+}
+
+static bool has_volume(const struct upgraded *u)
+{
+	return any_app_has(u, "container.volumes.0");
+}
+
+static bool gets_registry_logins(const struct upgraded *u)
+{
+	return any_app_has(u, "env.DOCKER_AUTH_CONFIG");
+}
+
+/* clang-format off */
+const struct upgrade_change cluster_changes[] = {
+	{ 7, NULL,       "On a server, a container that starts gets at most a third of the processes that all containers may have",
+	                 "Give `pids_limit: -1` to a service that needs more" },
+	{ 6, NULL,       "`backup restore --at` refuses a snapshot that is far from that time",
+	                 "Accept the snapshot by the command that the refusal prints" },
+	{ 6, NULL,       "A first `backup schedule` also proves the backups each week",
+	                 "`dcos backup prove --weekly off` ends that" },
+	{ 5, NULL,       "An app in the host's network sees the visitors of a published port at 44.128.0.0/16",
+	                 "Admit that range where an app admits only the nodes" },
+	{ 5, NULL,       "In a script, `node drain` warns of an app that cannot be replaced, and goes on",
+	                 "Run `node drain --dry-run` first where the script must stop" },
+	{ 4, has_logins, "Admin Router verifies the certificates of `https` services",
+	                 "Give the label DCOS_SERVICE_TLS_VERIFY=false to a service that signs its own" },
+	{ 4, has_logins, "Users need a permission for a new host port, `slave_public`, or a machine's name as a domain",
+	                 "Grant the permission that the refusal names" },
+	{ 4, NULL,       "The quota of a group counts the runs of its jobs",
+	                 "Raise a quota that leaves them no room" },
+	{ 4, NULL,       "In forwarded logs, OTLP's `service.name` is the app instead of \"dcos\"",
+	                 "Change the queries that name it" },
+	{ .change = NULL },
+};
+
+const struct upgrade_change project_changes[] = {
+	{ 7, is_from_git,          "No commit switches between a lone Dockerfile and Compose files",
+	                           "Switch with `dcos compose remote -f FILE` or `--dockerfile FILE`" },
+	{ 7, is_from_git,          "The rights of the user who ran `remote --set` limit later pushes",
+	                           "Have an administrator store the production file again" },
+	{ 7, is_strict_from_git,   "A push that ends a site or the use of a stored variable is refused",
+	                           "Push with `-o yes` where that is meant" },
+	{ 6, is_lenient_from_git,  "A push repeats -f, --env-file and --profile of the last `up`",
+	                           "Store the flags that pushes need with `dcos compose remote`" },
+	{ 6, is_from_git,          "Previews use production's files, and a broken preview is only a notice",
+	                           "Store their own values with `dcos compose previews on`" },
+	{ 6, is_lenient,           "On a terminal, also after `ssh -t`, a command asks before a loss",
+	                           "Give --yes to such scripts" },
+	{ 6, is_lenient,           "A rollback of code keeps today's domains, and a database's new password",
+	                           "Give --with-variables to return the password" },
+	{ 6, gets_registry_logins, "Only a service that names DOCKER_AUTH_CONFIG gets the stored registry logins",
+	                           "Name the variable under `environment` where a service needs it" },
+	{ 5, has_volume,           "A failed update of a built service is rolled back although it has written data",
+	                           "Back up before you update a database that you build" },
+	{ 5, has_site,             "An update fails unless it listens on the port of the old version",
+	                           "Change the service's `expose` or `ports` together with its port" },
+	{ .change = NULL },
+};
+/* clang-format on */

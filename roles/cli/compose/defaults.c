@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/cli/compose/defaults.h"
+
+#include <stdio.h>
+
+#include "roles/cli/compose/points.h"
+#include "roles/compose/release/kept_defaults.h"
+#include "roles/terminal/table.h"
+
+int compose_cmd_defaults_list(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	if (project_open_stored(&p, c, false, e) != 0)
+		return e->code;
+	if (yyjson_obj_size(p.to.defaults) == 0) {
+		printf("%s has no defaults of its own\n", p.name);
+		return 0;
+	}
+	struct table *t = table_new("<NAME|<VALUE|~EFFECT");
+	for (const struct kept_default *row = kept_defaults; row->name; row++)
+		if (json_at(p.to.defaults, row->name))
+			table_add(t, (const char *[]){ row->name, row->value, row->effect });
+	table_print(t);
+	table_free(t);
+	return 0;
+}
+
+static const struct kept_default *find_default(const char *name)
+{
+	for (const struct kept_default *row = kept_defaults; row->name; row++)
+		if (cstr_eq(row->name, name))
+			return row;
+	return NULL;
+}
+
+static int store_reset(struct project *p, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct cli *c = p->cli;
+	struct dom *order = project_order(p), *names = dom_open(order, "resetDefaults", DOM_LIST);
+	for (int i = 0; i < c->argc; i++) {
+		if (!find_default(c->args[i]))
+			return err_set(e, E_USAGE,
+				       "'%s' is no default; `%s defaults list` has their names",
+				       c->args[i], project_command(p));
+		dom_put_text(names, NULL, c->args[i]);
+	}
+	return client_call(c, POST, COMPOSE_API "/settings", project_json(order), NULL, &a, e);
+}
+
+int compose_cmd_defaults_reset(struct cli *c, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	if (project_open_stored(&p, c, false, e) != 0 || store_reset(&p, e) != 0)
+		return e->code;
+	for (int i = 0; i < c->argc; i++)
+		printf("Unless the files say otherwise, %s.\n", find_default(c->args[i])->usual);
+	(void)fflush(stdout);
+	struct dom *order = project_order(&p);
+	(void)dom_open(order, "variables", DOM_MAP);
+	dom_put_bool(order, "reapply", true);
+	return points_add_to_up(&p, order, e) != 0 ? e->code : project_release(&p, order, false, e);
+}

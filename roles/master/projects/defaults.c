@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/projects/defaults.h"
+
+bool defaults_reach_all(const struct master *m, const char *id)
+{
+	const struct project_slot *s = map_find_c(&m->projects->slots, id);
+	return s ? s->record && dom_at(s->record->settings, "defaults.reach")
+		 : stored_has_reach(m->projects, id);
+}
+
+void defaults_reset(struct project_record *record, yyjson_val *names)
+{
+	struct dom *kept = dom_find(record->settings, "defaults");
+	yyjson_val *name;
+	size_t i, n;
+	yyjson_arr_foreach(names, i, n, name)
+		dom_remove(kept, dom_find(kept, yyjson_get_str(name)));
+	if (!dom_first(kept))
+		dom_remove(record->settings, kept);
+}
+
+static void add_problem(struct problem_list *l, const struct project_record *record)
+{
+	const char *run = arena_printf(&l->arena, "%s defaults reset reach",
+				       project_record_command(&l->arena, record));
+	struct problem *p =
+		problems_add(l, PROBLEM_REACH_WIDE, record->id,
+			     "as before the upgrade, its services reach all ports of the "
+			     "[nodes|servers], and clouds' credentials");
+	p->remedy = arena_printf(
+		&l->arena, "give x-dcos.reach to the services that need that, then run `%s`", run);
+	problems_offer(l, p,
+		       (struct remedy){ .summary = "confine the project's services",
+					.steps = { { .run = run } },
+					.loses = "their connections to ports of the "
+						 "[nodes|servers] that no project publishes" });
+}
+
+void defaults_find_problems(struct master *m, struct problem_list *l)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct dom *ids = dom_new(&a, DOM_LIST);
+	if (!m->projects || stored_list_with_reach(m->projects, ids, &(struct err){ 0 }) != 0)
+		return;
+	dom_each(ids, id) {
+		AUTO_ARENA struct arena scratch = ARENA_INIT;
+		const struct project_record *record =
+			projects_record(m->projects, id->text, &scratch);
+		if (record)
+			add_problem(l, record);
+	}
+}
