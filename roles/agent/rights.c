@@ -63,6 +63,12 @@ bool rights_see_executor(struct http_req *r, const mesos_v1_FrameworkInfo *f, co
 	       has_grant(r, AGENT_RID("executor:app_id"), app, MAY_READ);
 }
 
+bool rights_see_values(struct http_req *r, const char *executor_id)
+{
+	return access_sees_task(door_of(r), r, ALL, NULL) ||
+	       access_sees_task(door_of(r), r, "task:terminal", executor_id);
+}
+
 /* ---- files ---- */
 
 static const char *task_of_path(struct http_req *r, struct str path)

@@ -24,6 +24,8 @@ void rights_recheck_container(struct http_req *r, struct str container_id);
 /* These answer nothing. */
 bool rights_see_container(struct http_req *r, const char *container_id);       /* to write to its input */
 bool rights_see_volumes(struct http_req *r, struct str path);
+/* Whether the client may see what roles/mesos/hidden.h hides, which a terminal in the task shows too. */
+bool rights_see_values(struct http_req *r, const char *executor_id);
 bool rights_see_flags(struct http_req *r);
 bool rights_see_action(struct http_req *r, enum mesos_action action, const char *object);
 /* By grants. task: one of the executor's. */

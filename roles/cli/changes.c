@@ -3,19 +3,21 @@
 #include <stdio.h>
 
 #include "roles/cli/marathon.h"
+#include "roles/mesos/hidden.h"
 
-#define SHOWN_BYTES 200 /* of a file's content */
-#define SHOWN_LINES 5
+static bool is_variable(const char *field)
+{
+	return cstr_eq(field, "environment") || cstr_starts(field, "environment.");
+}
 
+/* Plans end up in the logs of CI. */
 static void print_value(const char *field, yyjson_val *v)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
 	json_write(&text, v, false);
-	if ((cstr_starts(field, "secrets") || cstr_starts(field, "environment")) &&
-	    strstr(buf_cstr(&text), "\"sealed:"))
-		(void)fputs("(hidden)", stdout);
-	else if (cstr_starts(field, "file") && text.len > SHOWN_BYTES)
-		printf("(%zu characters)", text.len);
+	if (is_variable(field) ||
+	    (cstr_starts(field, "secrets") && strstr(buf_cstr(&text), "\"sealed:")))
+		(void)fputs(HIDDEN_VALUE, stdout);
 	else
 		(void)fputs(buf_cstr(&text), stdout);
 }
@@ -49,49 +51,24 @@ static bool print_list_change(const char *field, yyjson_val *before, yyjson_val 
 	return print_items('+', field, after, before) + gone > 0;
 }
 
-static struct str first_line(struct str text)
+/* Whether the row has contents: it is about files, and not only about the mode or owner of one. */
+static bool has_contents(yyjson_val *row, yyjson_val *value)
 {
-	ssize_t end = str_find(text, '\n');
-	return end < 0 ? text : str_head(text, (size_t)end + 1);
+	const struct str field = str_of(json_str(row, "field", ""));
+	return str_starts(field, STR("files")) &&
+	       (yyjson_is_ctn(value) || str_ends(field, STR(".text")) ||
+		str_ends(field, STR(".base64")));
 }
 
-static struct str last_line(struct str text)
+/* The first files of an app come as one row, and the last ones go as one. */
+static void print_file_names(const char *sign, const char *field, yyjson_val *value)
 {
-	return text.len == 0
-		       ? text
-		       : str_from(text,
-				  (size_t)(str_rfind(str_head(text, text.len - 1), '\n') + 1));
-}
-
-/* Lines are quoted, so that control characters do not reach the terminal. */
-static void print_lines(char sign, struct str text)
-{
-	for (int i = 0; i < SHOWN_LINES && text.len > 0; i++) {
-		AUTO_BUF struct buf quoted = BUF_INIT;
-		struct jw w = jw_start(&quoted);
-		struct str line = str_cut(&text, '\n');
-		jw_strn(&w, NULL, str_head(line, MIN(line.len, (size_t)SHOWN_BYTES)));
-		printf("        %c %s\n", sign, buf_cstr(&quoted));
-	}
-	if (text.len > 0)
-		printf("        %c …\n", sign);
-}
-
-/* Leaves out the lines with which both texts begin and end. */
-static void print_text_change(const char *field, struct str before, struct str after)
-{
-	size_t number = 1;
-	for (; before.len > 0 && str_eq(first_line(before), first_line(after)); number++) {
-		before = str_from(before, first_line(before).len);
-		after = str_from(after, first_line(after).len);
-	}
-	while (before.len > 0 && str_eq(last_line(before), last_line(after))) {
-		before.len -= last_line(before).len;
-		after.len -= last_line(after).len;
-	}
-	printf("    ~ %s, from line %zu:\n", field, number);
-	print_lines('-', before);
-	print_lines('+', after);
+	yyjson_val *file;
+	size_t i, n;
+	if (!cstr_eq(field, "files"))
+		printf("    %s %s\n", sign, field);
+	yyjson_arr_foreach(cstr_eq(field, "files") ? value : NULL, i, n, file)
+		printf("    %s file %s\n", sign, json_str(file, "containerPath", ""));
 }
 
 /* In a Compose plan, a variable's reference to a secret is left out: the secret has its own row. */
@@ -105,18 +82,16 @@ static void print_field(yyjson_val *row)
 {
 	yyjson_val *before = side_of(row, "before"), *after = side_of(row, "after");
 	const char *field = json_str(row, "key", json_str(row, "field", "")); /* key: of Compose */
+	const char *sign = !before ? "+" : !after ? "-" : "~";
 	if (json_at(row, "key") && !before && !after)
 		return;
-	if (print_list_change(field, before, after))
-		return;
-	if (cstr_starts(field, "file") &&
-	    str_ends(str_of(json_str(row, "field", "")), STR(".text")) && yyjson_is_str(before) &&
-	    yyjson_is_str(after)) {
-		print_text_change(field, str_of(yyjson_get_str(before)),
-				  str_of(yyjson_get_str(after)));
+	if (has_contents(row, after ? after : before)) {
+		print_file_names(sign, field, after ? after : before);
 		return;
 	}
-	printf("    %s %s: ", !before ? "+" : !after ? "-" : "~", field);
+	if (print_list_change(field, before, after))
+		return;
+	printf("    %s %s: ", sign, field);
 	if (before)
 		print_value(field, before);
 	if (before && after)

@@ -6,8 +6,10 @@
 #include <sys/stat.h>
 
 #include "net/base/file.h"
+#include "net/protobuf/pb_util.h"
 #include "roles/agent/executors.h"
 #include "roles/agent/rights.h"
+#include "roles/mesos/hidden.h"
 #include "roles/mesos/task.h"
 #include "roles/node/access/access.h"
 #include "roles/runtime/container/ids.h"
@@ -175,6 +177,24 @@ static void keep_visible_tasks(struct http_req *r, const struct inv_framework *f
 	x->task_count = kept;
 }
 
+/* The messages are the agent's own, so it hides the values in copies. False: there is no copy. */
+static bool hide_values(struct arena *a, struct inv_executor *x)
+{
+	mesos_v1_ExecutorInfo *executor = PB_DUP(a, mesos_v1_ExecutorInfo, &x->info, NULL);
+	if (!executor)
+		return false;
+	hidden_in_executor(executor);
+	x->info = *executor;
+	for (size_t i = 0; i < x->task_count; i++) {
+		mesos_v1_TaskInfo *task = PB_DUP(a, mesos_v1_TaskInfo, x->tasks[i].info, NULL);
+		if (!task)
+			return false;
+		hidden_in_task(task);
+		x->tasks[i].info = task;
+	}
+	return true;
+}
+
 static void keep_visible_executors(struct http_req *r, struct inv_framework *f, bool granted_all)
 {
 	size_t kept = 0;
@@ -185,7 +205,8 @@ static void keep_visible_executors(struct http_req *r, struct inv_framework *f, 
 		    !rights_see_action(r, ACTION_VIEW_EXECUTOR, task_command_user(f->info, x->info.command)))
 			continue;
 		keep_visible_tasks(r, f, x);
-		f->executors[kept++] = x;
+		if (rights_see_values(r, x->info.executor_id->value) || hide_values(&r->arena, x))
+			f->executors[kept++] = x;
 	}
 	f->executor_count = kept;
 }

@@ -491,25 +491,28 @@ static int change_grant(struct cli *c, const struct grant_change *g, const char 
 /*
  * Expands an app group such as "/shop" to all that its users need: apps, sandboxes, secrets,
  * images, and access to Marathon, to Metronome for the apps' schedules, and to the catalogue. The
- * last three are not revoked, since another group may need them.
+ * last three are not revoked, since another group may need them. A reader gets no images, whose
+ * layers often hold .env.
  */
 static int change_apps(struct cli *c, const struct grant_change *g, const char *group, const char *action, struct err *e)
 {
 	static const int absent[] = { 400, 404, 0 };
-	static const struct { const char *rid; const char *only; bool with_group; } rows[] = {
-		{ "dcos:service:marathon:marathon:services:", NULL, true },
-		{ "dcos:mesos:agent:sandbox:app_id:", "read", true },
-		{ "dcos:secrets:default:", "full", true },
-		{ "dcos:registry:", NULL, true },
-		{ "dcos:adminrouter:service:marathon", NULL, false },
-		{ "dcos:adminrouter:service:metronome", NULL, false },
-		{ "dcos:adminrouter:package", NULL, false },
+	static const struct { const char *rid, *only, *except; bool with_group; } rows[] = {
+		{ "dcos:service:marathon:marathon:services:", NULL, NULL, true },
+		{ "dcos:mesos:agent:sandbox:app_id:", "read", NULL, true },
+		{ "dcos:secrets:default:", "full", NULL, true },
+		{ "dcos:registry:", NULL, "read", true },
+		{ "dcos:adminrouter:service:marathon", NULL, NULL, false },
+		{ "dcos:adminrouter:service:metronome", NULL, NULL, false },
+		{ "dcos:adminrouter:package", NULL, NULL, false },
 	};
 	int rc = 0, len = (int)strlen(group);
 	while (len > 1 && group[len - 1] == '/')             /* "/shop/" and "/shop" are one grant */
 		len--;
 	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(rows); i++) {
 		if ((rows[i].only && strcmp(rows[i].only, action) != 0) || (!rows[i].with_group && g->method == DELETE))
+			continue;
+		if (cstr_eq(rows[i].except, action) && g->method != DELETE)
 			continue;
 		AUTO_FREE char *rid = xasprintf("%s%.*s", rows[i].rid, rows[i].with_group ? len : 0, group);
 		rc = change_grant(c, g, rid, rows[i].with_group ? action : "full", g->method == DELETE && i > 0 ? absent : NULL, e);

@@ -191,7 +191,7 @@ static void edit_answer(const struct job_edit *ed, struct job *j)
 	if (s)
 		out_schedule(&w, NULL, j, s);
 	else if (!ed->schedule_id)
-		out_job(&w, NULL, j, EMBED_SCHEDULES);
+		out_job(&w, NULL, j, job_embed(ed->req, j, EMBED_SCHEDULES));
 	if (out.len > 0)
 		http_reply_json(ed->req, ed->status, &out);
 	else
@@ -327,7 +327,7 @@ static void jobs_list(struct http_req *r)
 		if (!job_may_see(me, r, j))
 			continue;
 		/* DC/OS clients treat a job with any list of runs, even empty, as running. */
-		out_job(&w, NULL, j, j->run_count > 0 ? embed : embed & ~(unsigned)EMBED_RUNS);
+		out_job(&w, NULL, j, job_embed(r, j, j->run_count > 0 ? embed : embed & ~(unsigned)EMBED_RUNS));
 	}
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
@@ -341,7 +341,7 @@ static void job_get(struct http_req *r)
 	unsigned embed;
 	if (!j || !embed_asked(r, &embed))
 		return;
-	out_job(&w, NULL, j, embed);
+	out_job(&w, NULL, j, job_embed(r, j, embed));
 	http_reply_json(r, 200, &out);
 }
 

@@ -23,6 +23,12 @@ bool job_may_see(const struct metronome *me, struct http_req *r, const struct jo
 	       access_sees(door, r, arena_printf(&r->arena, PERMISSION_APPS ":%s", d->app), MAY_READ);
 }
 
+unsigned job_embed(struct http_req *r, const struct job *j, unsigned embed)
+{
+	const char *rid = permission_of_job(&r->arena, str_of(j->definition->id));
+	return access_sees(door_of(r), r, rid, MAY_UPDATE) ? embed | EMBED_VALUES : embed;
+}
+
 bool job_refuses_reader(struct http_req *r, const char *id)
 {
 	const struct job *j = job_find(r->arg, id);

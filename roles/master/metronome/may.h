@@ -21,5 +21,7 @@ struct job;
 struct metronome;
 /* Whoever may read a Compose service sees its job too. Here r->arg may be anything. */
 bool job_may_see(const struct metronome *me, struct http_req *r, const struct job *j);
+/* Adds EMBED_VALUES for a client that may update the job. */
+unsigned job_embed(struct http_req *r, const struct job *j, unsigned embed);
 /* A refusal does not tell whether the job exists. True: r is answered. */
 bool job_refuses_reader(struct http_req *r, const char *id);

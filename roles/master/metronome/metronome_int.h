@@ -182,7 +182,7 @@ struct spec *definition_spec(const struct job_definition *d, const char *run_id,
 			     int64_t created_us, struct err *e);
 
 /* ---- out.c ---- */
-enum embed { EMBED_RUNS = 1, EMBED_SCHEDULES = 2, EMBED_HISTORY = 4, EMBED_SUMMARY = 8, EMBED_MISSED = 16 };
+enum embed { EMBED_RUNS = 1, EMBED_SCHEDULES = 2, EMBED_HISTORY = 4, EMBED_SUMMARY = 8, EMBED_MISSED = 16, EMBED_VALUES = 32 };
 void out_time(struct jw *w, const char *key, int64_t unix_us);             /* "2016-07-11T10:27:07.282+0000"; 0: null */
 void out_job(struct jw *w, const char *key, struct job *j, unsigned embed);
 void out_schedule(struct jw *w, const char *key, const struct job *j, const struct schedule *s);

@@ -4,6 +4,7 @@
 #include "net/base/time.h"
 #include "net/limits.h"
 #include "roles/master/metronome/metronome_int.h"
+#include "roles/mesos/hidden.h"
 #include "roles/mesos/task.h"
 
 void out_time(struct jw *w, const char *key, int64_t unix_us)
@@ -147,8 +148,10 @@ void out_job(struct jw *w, const char *key, struct job *j, unsigned embed)
 	AUTO_BUF struct buf text = BUF_INIT;
 	yyjson_obj_iter it;
 	yyjson_val *name;
+	AUTO_FREE char *hidden = embed & EMBED_VALUES ? NULL : hidden_in_json(str_of(j->definition->json));
+	const char *json = hidden ? hidden : j->definition->json;
 	jw_obj(w, key);
-	if (json_parse(j->definition->json, strlen(j->definition->json), &doc, NULL) == 0) {
+	if (json_parse(json, strlen(json), &doc, NULL) == 0) {
 		yyjson_obj_iter_init(yyjson_doc_get_root(doc), &it);
 		while ((name = yyjson_obj_iter_next(&it))) {
 			if (strcmp(yyjson_get_str(name), "schedules") == 0)

@@ -331,6 +331,8 @@ test_case 'images are of a group by their names' '
 	done
 	gets 200 chief GET _catalog
 	grep -Fx "{\"repositories\":[\"shop/web\",\"shop2/web\"]}" "$WORK/body"
+	gets 403 viewer GET shop/web/manifests/1
+	org users grant viewer dcos:registry:/shop read
 	answers 200 viewer /dcos/v1/registry/shop/web/manifests/1 -D "$WORK/head"
 	grep -i "^Content-Security-Policy: sandbox" "$WORK/head"
 	gets 200 viewer GET _catalog

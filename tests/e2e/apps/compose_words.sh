@@ -100,7 +100,7 @@ test_what_the_user_wrote_stays() {
 	cd "$WORK/shop"
 	override "web: {environment: {TEXT: $text}, command: [sh, -c, 'echo \$\$TEXT; exec httpd -f']}"
 	typed compose up -d
-	shows "+ environment.TEXT: \"$text\""
+	shows '+ environment.TEXT: (hidden)'
 	typed compose logs web
 	shows "| $text"
 	rm compose.override.yaml

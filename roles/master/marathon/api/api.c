@@ -149,7 +149,7 @@ static void queue_list(struct http_req *r)
 	struct jw w = jw_start(&out);
 	if (!ma)
 		return;
-	out_queue(&w, ma, str_eq(http_query(r, "embed"), STR("lastUnusedOffers")), api_embed(r, 0));
+	out_queue(&w, r, str_eq(http_query(r, "embed"), STR("lastUnusedOffers")), api_embed(r, 0));
 	may_filter(r, &out);
 	http_reply_json(r, 200, &out);
 }

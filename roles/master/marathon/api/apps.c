@@ -76,7 +76,7 @@ void api_apps_list(struct http_req *r)
 	for (size_t i = 0; i < count; i++)
 		if (!spec_is_pod(apps[i]->spec) && contains(apps[i]->id, id) && has_command(apps[i]->spec, cmd) &&
 		    (!sel || label_selector_matches(sel, apps[i]->spec->json)))
-			out_app(&w, NULL, apps[i], embed);
+			out_app(&w, NULL, apps[i], may_embed(r, embed, apps[i]->id));
 	jw_end(&w);
 	jw_end(&w);
 	api_set_tag(r, api_group_tag(r, "/"));
@@ -102,11 +102,12 @@ static void get_group(struct http_req *r, struct str path)
 	struct jw w = jw_start(&out);
 	size_t count;
 	struct app **apps = may_within(r, api_app_id(r, path), &count);
+	const unsigned embed = api_embed(r, EMBED_COUNTS | EMBED_DEPLOYMENTS);
 	jw_obj(&w, NULL);
 	jw_arr(&w, "*");
 	for (size_t i = 0; i < count; i++)
 		if (!spec_is_pod(apps[i]->spec))
-			out_app(&w, NULL, apps[i], api_embed(r, EMBED_COUNTS | EMBED_DEPLOYMENTS));
+			out_app(&w, NULL, apps[i], may_embed(r, embed, apps[i]->id));
 	jw_end(&w);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
@@ -128,7 +129,8 @@ void api_app_get(struct http_req *r)
 		return;
 	api_set_tag(r, app->spec->version);
 	jw_obj(&w, NULL);
-	out_app(&w, "app", app, api_embed(r, EMBED_COUNTS | EMBED_TASKS | EMBED_FAILURE | EMBED_DEPLOYMENTS | EMBED_WAITING));
+	const unsigned embed = api_embed(r, EMBED_COUNTS | EMBED_TASKS | EMBED_FAILURE | EMBED_DEPLOYMENTS | EMBED_WAITING);
+	out_app(&w, "app", app, may_embed(r, embed, app->id));
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
 }
@@ -194,7 +196,7 @@ void api_app_version(struct http_req *r)
 		version_missing(r, app->id, version);
 		return;
 	}
-	out_spec(&w, NULL, s, api_embed(r, 0));
+	out_spec(&w, NULL, s, may_embed(r, api_embed(r, 0), s->id));
 	spec_free(s);
 	http_reply_json(r, 200, &out);
 }
@@ -216,7 +218,7 @@ static void reply_created(struct change *c, const struct err *e)
 		return;
 	}
 	jw_obj(&w, NULL);
-	out_app_members(&w, app, api_embed(r, EMBED_COUNTS | EMBED_DEPLOYMENTS | EMBED_TASKS));
+	out_app_members(&w, app, may_embed(r, api_embed(r, EMBED_COUNTS | EMBED_DEPLOYMENTS | EMBED_TASKS), app->id));
 	api_warnings(&w, c);
 	jw_end(&w);
 	http_set_header(r, "Location", "%s", app->id);

@@ -19,9 +19,9 @@ static yyjson_doc *definition(const struct spec *s)
 	struct jw w = jw_start(&text);
 	yyjson_doc *doc = NULL;
 	if (spec_is_pod(s))
-		out_pod(&w, NULL, s, 0);
+		out_pod(&w, NULL, s, EMBED_VALUES);
 	else
-		out_spec(&w, NULL, s, 0);
+		out_spec(&w, NULL, s, EMBED_VALUES);
 	(void)json_parse((const char *)text.data, text.len, &doc, NULL);
 	return doc;
 }

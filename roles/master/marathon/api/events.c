@@ -17,6 +17,7 @@
 #include "net/limits.h"
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/may.h"
+#include "roles/mesos/hidden.h"
 
 #define HEARTBEAT_US (10 * SEC)
 #define SUBSCRIBERS_MAX 1000
@@ -71,14 +72,15 @@ static void write_strict(struct buf *out, const struct kept_event *p)
 	buf_str(out, str_from(data, (size_t)(to - data.p)));
 }
 
-static void write_event(struct buf *out, struct marathon *ma, const struct kept_event *p, bool strict)
+static void write_event(struct buf *out, struct marathon *ma, const struct kept_event *p, bool strict, bool with_values)
 {
 	AUTO_BUF struct buf data = BUF_INIT;
+	AUTO_FREE char *hidden = !with_values && cstr_eq(p->type, "api_post_event") ? hidden_in_json(str_n(p->data, p->len)) : NULL;
 	char id[48];
 	(void)snprintf(id, sizeof(id), "%lld-%lld", (long long)ma->master->elected_unix_us, (long long)p->number);
 	if (strict)
 		write_strict(&data, p);
-	http_sse_write(out, p->type, strict ? buf_view(&data) : str_n(p->data, p->len), id);
+	http_sse_write(out, p->type, hidden ? str_of(hidden) : strict ? buf_view(&data) : str_n(p->data, p->len), id);
 }
 
 /* Sends the kept events with the indexes [from, end). A full stream is detected later by its backlog. */
@@ -86,11 +88,11 @@ static void send_filtered(struct event_subscriber *s, size_t from, size_t end)
 {
 	const struct event_history *history = &s->ma->history;
 	AUTO_BUF struct buf text = BUF_INIT;
-	bool all = may_hear_all(s->req);
+	const bool all = may_hear_all(s->req), with_values = may_see_values(s->req, "/");
 	for (size_t k = from; k < end; k++) {
 		const struct kept_event *p = event_history_at(history, k);
 		if (listens_to(s->req, p->type) && (all || may_hear(s->req, str_n(p->data, p->len))))
-			write_event(&text, s->ma, p, s->strict);
+			write_event(&text, s->ma, p, s->strict, with_values);
 	}
 	(void)http_stream_write(s->req, text.data, text.len);
 }
@@ -133,7 +135,7 @@ static void batch_write(struct marathon *ma, struct batch *b)
 	b->first = history->count - (size_t)(history->number - b->after);
 	for (; k < BATCH_MAX && b->first + k < history->count && b->text.len < MIB; k++) {
 		b->begins[k] = b->text.len;
-		write_event(&b->text, ma, event_history_at(history, b->first + k), false);
+		write_event(&b->text, ma, event_history_at(history, b->first + k), false, true);
 	}
 	b->begins[k] = b->text.len;
 	b->last = b->after + (int64_t)k;
@@ -143,7 +145,7 @@ static void batch_write(struct marathon *ma, struct batch *b)
 static void batch_send(const struct batch *b, struct event_subscriber *s)
 {
 	size_t from = (size_t)(s->seen - b->after), end = (size_t)(b->last - b->after);
-	if (s->strict || http_query_n(s->req, "event_type", 0).p || !may_hear_all(s->req))
+	if (s->strict || http_query_n(s->req, "event_type", 0).p || !may_hear_all(s->req) || !may_see_values(s->req, "/"))
 		send_filtered(s, b->first + from, b->first + end);
 	else
 		(void)http_stream_write(s->req, b->text.data + b->begins[from], b->text.len - b->begins[from]);

@@ -256,7 +256,7 @@ void event_api_post(struct marathon *ma, const struct http_req *r, const struct 
 	event_begin(&ev, ma, "api_post_event");
 	jw_str(&ev.w, "clientIp", host);
 	jw_strn(&ev.w, "uri", r->path);
-	out_spec(&ev.w, "appDefinition", app->spec, 0);
+	out_spec(&ev.w, "appDefinition", app->spec, EMBED_VALUES);
 	event_end(&ev);
 }
 

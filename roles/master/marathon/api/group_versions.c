@@ -6,6 +6,7 @@
  */
 #include "net/base/time.h"
 #include "roles/master/marathon/api/api_int.h"
+#include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/api/old_data.h"
 #include "roles/master/marathon/api/out.h"
 #include "roles/master/marathon/change.h"
@@ -276,7 +277,7 @@ static struct past_app **past_apps_sorted(const struct past_group *g)
 
 static const char *below(const char *group, const char *id) { return id + (strcmp(group, "/") == 0 ? 1 : strlen(group) + 1); }
 
-static void write_specs(struct jw *w, const char *key, const char *group,
+static void write_specs(struct jw *w, const struct http_req *r, const char *key, const char *group,
 			struct past_app *const *in, size_t count, bool pods, unsigned embed)
 {
 	jw_arr(w, key);
@@ -285,33 +286,33 @@ static void write_specs(struct jw *w, const char *key, const char *group,
 		if (!s || strchr(below(group, s->id), '/') || spec_is_pod(s) != pods)
 			continue;
 		if (pods)
-			out_pod(w, NULL, s, embed);
+			out_pod(w, NULL, s, may_embed(r, embed, s->id));
 		else
-			out_spec(w, NULL, s, embed);
+			out_spec(w, NULL, s, may_embed(r, embed, s->id));
 	}
 	jw_end(w);
 }
 
 /* `in` has everything in the group: its own record, if any, then each subgroup contiguously. */
-static void write_group(struct jw *w, struct arena *a, const char *group, const char *version,
+static void write_group(struct jw *w, struct http_req *r, const char *group, const char *version,
 			struct past_app *const *in, size_t count, unsigned embed)
 {
 	const rec_Group *own = count > 0 && !*below(group, in[0]->id) ? in[0]->record : NULL;
 	jw_obj(w, NULL);
 	jw_str(w, "id", group);
 	jw_str(w, "version", version);
-	write_specs(w, "apps", group, in, count, false, embed);
-	write_specs(w, "pods", group, in, count, true, embed);
+	write_specs(w, r, "apps", group, in, count, false, embed);
+	write_specs(w, r, "pods", group, in, count, true, embed);
 	jw_arr(w, "groups");
 	for (size_t i = 0, n; i < count; i += n) {
 		const char *slash = strchr(below(group, in[i]->id), '/');
 		n = 1;
 		if (!slash)
 			continue;
-		const char *sub = arena_str(a, str_n(in[i]->id, (size_t)(slash - in[i]->id)));
+		const char *sub = arena_str(&r->arena, str_n(in[i]->id, (size_t)(slash - in[i]->id)));
 		while (i + n < count && path_within(in[i + n]->id, sub))
 			n++;
-		write_group(w, a, sub, version, in + i, n, embed);
+		write_group(w, r, sub, version, in + i, n, embed);
 	}
 	jw_end(w);
 	jw_bool(w, "enforceRole", own && own->enforce_role);
@@ -331,7 +332,7 @@ static void reply_past_group(struct http_req *r, const struct past_group *g)
 	for (size_t i = 0; i < map_count(&g->apps); i++)
 		if ((apps[i]->spec || apps[i]->record) && strcmp(apps[i]->id, g->id) != 0)
 			apps[n++] = apps[i];
-	write_group(&w, &r->arena, g->id, g->version, apps, n, api_embed(r, 0));
+	write_group(&w, r, g->id, g->version, apps, n, api_embed(r, 0));
 	http_reply_json(r, 200, &out);
 }
 

@@ -20,6 +20,7 @@
 
 struct group_writer {
 	struct marathon *ma;
+	const struct http_req *req;
 	struct arena *arena;
 	struct jw *w;
 	unsigned embed;
@@ -99,7 +100,7 @@ static void write_apps(struct group_writer *t, const char *group, const struct c
 	jw_arr(t->w, "apps");
 	for (size_t i = 0; i < count; i++)
 		if (in[i].app && !spec_is_pod(in[i].app->spec) && !next_group(t->arena, group, in[i].id))
-			out_app(t->w, NULL, in[i].app, t->embed);
+			out_app(t->w, NULL, in[i].app, may_embed(t->req, t->embed, in[i].id));
 	jw_end(t->w);
 }
 
@@ -110,7 +111,7 @@ static void write_group(struct group_writer *t, const char *group, const struct 
 	jw_arr(t->w, "pods");
 	for (size_t i = 0; i < pods; i++)
 		if (in[i].app && spec_is_pod(in[i].app->spec) && !next_group(t->arena, group, in[i].id))
-			out_pod_status(t->w, NULL, in[i].app, t->embed);
+			out_pod_status(t->w, NULL, in[i].app, may_embed(t->req, t->embed, in[i].id));
 	jw_end(t->w);
 	if (t->apps)        /* an empty list would remove the apps if the client sent it back */
 		write_apps(t, group, in, count);
@@ -165,7 +166,7 @@ static void reply_apps(struct http_req *r, const char *group, bool wrapped)
 	jw_arr(&w, wrapped ? "apps" : NULL);
 	for (size_t i = 0; i < count; i++)
 		if (!spec_is_pod(apps[i]->spec))
-			out_app(&w, NULL, apps[i], embed);
+			out_app(&w, NULL, apps[i], may_embed(r, embed, apps[i]->id));
 	jw_end(&w);
 	if (wrapped)
 		jw_end(&w);
@@ -194,7 +195,7 @@ void api_group_get(struct http_req *r)
 		return;
 	}
 	struct group_writer t = {
-		.ma = ma, .arena = &r->arena, .w = &w, .version = tree_version(r, id, in, count),
+		.ma = ma, .req = r, .arena = &r->arena, .w = &w, .version = tree_version(r, id, in, count),
 		.embed = api_embed(r, EMBED_COUNTS | EMBED_DEPLOYMENTS),
 		.apps = embeds(r, "group.apps"), .pods = embeds(r, "group.pods"),
 	};

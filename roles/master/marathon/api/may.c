@@ -6,6 +6,7 @@
 #include "roles/master/marathon/api/api_int.h"
 #include "roles/master/marathon/api/group_quota.h"
 #include "roles/master/marathon/api/may.h"
+#include "roles/master/marathon/api/out.h"
 #include "roles/master/marathon/api/shared_names.h"
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/groups.h"
@@ -25,16 +26,25 @@ static bool is_enforced(const struct marathon *ma)
 	return door && access_mode(door->access) != iam_Mode_DISABLED;
 }
 
-static bool sees_app(const struct marathon *ma, const struct http_req *r, const char *app_id)
+static bool holds(const struct marathon *ma, const struct http_req *r, const char *app_id, enum may may)
 {
 	char rid[RID_ROOM];
 	if (!is_enforced(ma))
 		return true;
 	const struct access_door *door = iam_door(ma->master->iam, IAM_MARATHON);
-	return (size_t)snprintf(rid, sizeof(rid), SERVICES "%s", app_id) < sizeof(rid) && access_sees(door, r, rid, MAY_READ);
+	return (size_t)snprintf(rid, sizeof(rid), SERVICES "%s", app_id) < sizeof(rid) && access_sees(door, r, rid, may);
 }
 
+static bool sees_app(const struct marathon *ma, const struct http_req *r, const char *app_id) { return holds(ma, r, app_id, MAY_READ); }
+
 bool may_see(const struct http_req *r, const char *app_id) { return sees_app(r->arg, r, app_id); }
+
+bool may_see_values(const struct http_req *r, const char *app_id) { return holds(r->arg, r, app_id, MAY_UPDATE); }
+
+unsigned may_embed(const struct http_req *r, unsigned embed, const char *app_id)
+{
+	return may_see_values(r, app_id) ? embed | EMBED_VALUES : embed;
+}
 
 bool marathon_hides(struct marathon *ma, struct http_req *r, const char *id)
 {
@@ -54,8 +64,10 @@ struct app **may_within(struct http_req *r, const char *group, size_t *out_count
 {
 	struct app **apps = apps_within(r->arg, &r->arena, group, out_count);
 	size_t n = 0;
+	if (r->method != GET || may_see(r, group))
+		return apps;
 	for (size_t i = 0; i < *out_count; i++)
-		if (r->method != GET || may_see(r, apps[i]->id))
+		if (may_see(r, apps[i]->id))
 			apps[n++] = apps[i];
 	*out_count = n;
 	return apps;
@@ -187,7 +199,8 @@ bool may_update(struct http_req *r, const char *app_id) { return permits_app(r->
 
 bool may_compare(struct http_req *r, const struct spec *stored)
 {
-	return !stored || may_see(r, stored->id) || may_update(r, stored->id);
+	return !stored || may_see_values(r, stored->id) || (!spec_has_values(stored) && may_see(r, stored->id)) ||
+	       may_update(r, stored->id);
 }
 
 bool may_know(struct http_req *r, const char *id) { return may_see(r, id) || permits_app(r->arg, r, id, MAY_CREATE); }

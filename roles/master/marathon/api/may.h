@@ -9,6 +9,10 @@
 #include "roles/master/marathon/model.h"
 
 bool may_see(const struct http_req *r, const char *app_id);
+/* Values are for those who may update the app: they could make its tasks print them anyway. */
+bool may_see_values(const struct http_req *r, const char *app_id);
+/* Adds EMBED_VALUES where the client may see them. */
+unsigned may_embed(const struct http_req *r, unsigned embed, const char *app_id);
 /* Like apps_within, but for a GET returns only the apps that the client may see. */
 struct app **may_within(struct http_req *r, const char *group, size_t *out_count);
 /* Remove what the client may not see from the JSON of /v2/deployments and /v2/queue. */

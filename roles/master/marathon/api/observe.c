@@ -6,7 +6,9 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/outcomes.h"
 
-#define EMBEDDED (EMBED_COUNTS | EMBED_DEPLOYMENTS | EMBED_TASKS | EMBED_FAILURE | EMBED_WAITING)
+#define EMBEDDED                                                                                   \
+	(EMBED_COUNTS | EMBED_DEPLOYMENTS | EMBED_TASKS | EMBED_FAILURE | EMBED_WAITING |          \
+	 EMBED_VALUES)
 
 bool marathon_observe_apps(struct marathon *ma, const char *group, struct buf *out)
 {

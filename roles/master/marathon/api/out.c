@@ -46,14 +46,15 @@ static void put_count(struct buf *out, struct str key, int64_t n)
 static void spec_members(struct jw *w, const struct spec *s, unsigned embed)
 {
 	size_t first = strlen("{\"id\":\"\"") + strlen(s->id);     /* ids need no escaping */
-	struct str json = { s->json, s->json_len };
+	const struct str json = spec_text(s, embed & EMBED_VALUES);
+	const size_t tail = embed & EMBED_STRICT ? s->json_len - s->known_len : 1;
 	assert(json.len > first && json.p[json.len - 1] == '}');
 	if (embed & EMBED_OLD) {
-		out_old_members(w, s);
+		out_old_members(w, s, json);
 		return;
 	}
 	jw_str(w, "id", s->id);
-	buf_str(w->out, str_n(json.p + first, (embed & EMBED_STRICT ? s->known_len : json.len - 1) - first));
+	buf_str(w->out, str_n(json.p + first, json.len - tail - first));
 	if (s->volume_count > 0)
 		jw_raw(w, "residency", RESIDENCY);
 	put_version(w->out, STR(",\"version\":\""), s->version);

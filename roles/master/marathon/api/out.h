@@ -10,11 +10,12 @@ enum embed {
 	EMBED_WAITING = 64,     /* surveys every agent */
 	EMBED_OLD = 128,        /* the dialect of Marathon <= 1.4 */
 	EMBED_STRICT = 256,     /* api_strict: only Marathon's members */
+	EMBED_VALUES = 512,     /* what roles/mesos/hidden.h hides; see may_embed */
 };
-void out_old_members(struct jw *w, const struct spec *s);     /* out_old.c */
+void out_old_members(struct jw *w, const struct spec *s, struct str json);     /* out_old.c */
 void out_app(struct jw *w, const char *key, const struct app *app, unsigned embed);
 void out_app_members(struct jw *w, const struct app *app, unsigned embed);
-void out_spec(struct jw *w, const char *key, const struct spec *s, unsigned embed);      /* embed: only STRICT and OLD */
+void out_spec(struct jw *w, const char *key, const struct spec *s, unsigned embed);      /* embed: only STRICT, OLD and VALUES */
 /* `residency` of apps with persistent volumes. Marathon accepts any value but always uses this. */
 #define RESIDENCY STR("{\"relaunchEscalationTimeoutSeconds\":3600,\"taskLostBehavior\":\"WAIT_FOREVER\"}")
 void out_counts(struct jw *w, const struct app *app);         /* members tasksStaged, tasksRunning, tasksHealthy, tasksUnhealthy */
@@ -40,4 +41,5 @@ void out_pod_status(struct jw *w, const char *key, const struct app *app, unsign
 void out_pod_instance(struct jw *w, const struct instance *i);      /* as in the reply to a kill */
 
 /* ---- queue.c ---- */
-void out_queue(struct jw *w, struct marathon *ma, bool last_offers, unsigned embed);
+struct http_req;
+void out_queue(struct jw *w, const struct http_req *r, bool last_offers, unsigned embed);

@@ -186,7 +186,7 @@ static void old_residency(struct jw *w, const struct spec *s)
 		jw_null(w, "residency");
 }
 
-void out_old_members(struct jw *w, const struct spec *s)
+void out_old_members(struct jw *w, const struct spec *s, struct str json)
 {
 	static const struct { const char *key, *none; } before[] = {
 		{ "cmd", "null" }, { "args", "null" }, { "user", "null" }, { "env", "{}" }, { "instances", "1" }, { "cpus", "1" }, { "mem", "128" },
@@ -198,7 +198,7 @@ void out_old_members(struct jw *w, const struct spec *s)
 		{ "unreachableStrategy", "null" }, { "killSelection", "null" },
 	};
 	AUTO_JSON yyjson_doc *doc = NULL;
-	(void)json_parse(s->json, strlen(s->json), &doc, NULL);      /* it was parsed before */
+	(void)json_parse(json.p, json.len, &doc, NULL);      /* it was parsed before */
 	yyjson_val *app = yyjson_doc_get_root(doc);
 	jw_str(w, "id", s->id);
 	for (size_t i = 0; i < ARRAY_LEN(before); i++)

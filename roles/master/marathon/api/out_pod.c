@@ -19,12 +19,13 @@ void out_pod_members(struct jw *w, const struct spec *s, unsigned embed)
 	AUTO_JSON yyjson_doc *doc = NULL;
 	yyjson_obj_iter it = { 0 };
 	yyjson_val *name;
+	const struct str json = spec_text(s, embed & EMBED_VALUES);
 	jw_str(w, "id", s->id);
 	jw_str(w, "version", s->version);
 	jw_str(w, "role", s->role);
 	if (s->managed_by && !(embed & EMBED_STRICT))
 		jw_str(w, "managedBy", s->managed_by);
-	if (json_parse(s->json, strlen(s->json), &doc, NULL) == 0)
+	if (json_parse(json.p, json.len, &doc, NULL) == 0)
 		yyjson_obj_iter_init(yyjson_obj_get(yyjson_doc_get_root(doc), "pod"), &it);
 	while ((name = yyjson_obj_iter_next(&it)))
 		raw_member(w, yyjson_get_str(name), yyjson_obj_iter_get_val(name));

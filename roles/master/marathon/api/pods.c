@@ -71,9 +71,9 @@ static void reply_all(struct http_req *r, bool status)
 		if (!spec_is_pod(apps[i]->spec))
 			continue;
 		if (status)
-			out_pod_status(&w, NULL, apps[i], embed);
+			out_pod_status(&w, NULL, apps[i], may_embed(r, embed, apps[i]->id));
 		else
-			out_pod(&w, NULL, apps[i]->spec, embed);
+			out_pod(&w, NULL, apps[i]->spec, may_embed(r, embed, apps[i]->id));
 	}
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
@@ -97,7 +97,7 @@ static void reply_pod(struct http_req *r, int status, const struct spec *s, cons
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	jw_obj(&w, NULL);
-	out_pod_members(&w, s, api_embed(r, 0));
+	out_pod_members(&w, s, may_embed(r, api_embed(r, 0), s->id));
 	if (c)
 		api_warnings(&w, c);
 	jw_end(&w);
@@ -109,7 +109,7 @@ static void reply_status(struct http_req *r, const struct app *app)
 {
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	out_pod_status(&w, NULL, app, api_embed(r, 0));
+	out_pod_status(&w, NULL, app, may_embed(r, api_embed(r, 0), app->id));
 	http_reply_json(r, 200, &out);
 }
 

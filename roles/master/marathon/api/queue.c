@@ -2,6 +2,7 @@
 /* /v2/queue: apps that wait for offers, with the reasons as Marathon counts them. */
 #include "roles/master/marathon/api/out.h"
 
+#include "roles/master/marathon/api/may.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/waiting.h"
 
@@ -155,14 +156,15 @@ static void queue_entry(struct jw *w, const struct app *app, bool last_offers, u
 	jw_end(w);
 }
 
-void out_queue(struct jw *w, struct marathon *ma, bool last_offers, unsigned embed)
+void out_queue(struct jw *w, const struct http_req *r, bool last_offers, unsigned embed)
 {
+	const struct marathon *ma = r->arg;
 	jw_obj(w, NULL);
 	jw_arr(w, "queue");
 	list_each(&ma->queue, it) {
 		const struct app *app = list_entry(it, struct app, queued);
 		if (app->spec)
-			queue_entry(w, app, last_offers, embed);
+			queue_entry(w, app, last_offers, may_embed(r, embed, app->id));
 	}
 	jw_end(w);
 	jw_end(w);

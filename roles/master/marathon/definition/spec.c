@@ -6,6 +6,7 @@
 #include "net/base/map.h"
 #include "net/json.h"
 #include "roles/master/marathon/definition/older_definition.h"
+#include "roles/mesos/hidden.h"
 #include "roles/mesos/secrets.h"
 
 #define MILLI_MAX 1e15     /* in thousandths: far above any machine, far below INT64_MAX */
@@ -371,6 +372,17 @@ rec_App spec_record(const struct spec *s)
 		.has_replaced_good = s->replaced != VERSION_UNKNOWN, .replaced_good = s->replaced == VERSION_GOOD,
 		.last_scaling_at = (char *)s->last_scaling_at, .last_config_change_at = (char *)s->last_config_change_at,
 	};
+}
+
+struct str spec_text(const struct spec *s, bool with_values)
+{
+	const struct str whole = str_n(s->json, s->json_len);
+	if (!with_values && !s->hidden_json.p) {
+		struct spec *own = (struct spec *)s;
+		AUTO_FREE char *hidden = hidden_in_json(whole);
+		own->hidden_json = hidden ? str_of(arena_strdup(&own->arena, hidden)) : whole;
+	}
+	return with_values ? whole : s->hidden_json;
 }
 
 yyjson_mut_val *spec_definition(yyjson_mut_doc *doc, const struct spec *s)

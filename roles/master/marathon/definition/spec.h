@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * One version of an app: its canonical JSON and the parsed fields that scheduling needs. Immutable,
- * except for spec_add_image_volume, with a single owner.
+ * except for spec_add_image_volume and the cache of spec_text, with a single owner.
  */
 #pragma once
 
@@ -74,6 +74,7 @@ struct spec {
 	const char *json;           /* canonical definition without version and versionInfo */
 	size_t json_len;
 	size_t known_len;           /* length of json before managedBy and the closing brace: Marathon's members */
+	struct str hidden_json;     /* cache of spec_text */
 	int64_t unix_us;
 	int64_t first_us;           /* wall clock of the app's first version */
 	const char *image;          /* of an app; NULL: none, or a pod */
@@ -161,6 +162,9 @@ int spec_new(const rec_App *record, struct spec **out, struct err *e);
 void spec_free(struct spec *s);     /* NULL ok */
 /* Copy the canonical JSON definition into doc. */
 yyjson_mut_val *spec_definition(yyjson_mut_doc *doc, const struct spec *s);
+/* Its JSON, or that of roles/mesos/hidden.h. Only for the loop's thread. */
+struct str spec_text(const struct spec *s, bool with_values);
+static inline bool spec_has_values(const struct spec *s) { return spec_text(s, false).p != s->json; }
 static inline bool spec_is_pod(const struct spec *s) { return s->member_count > 0; }
 static inline bool spec_may_roll_back(const struct spec *s) { return s->rolls_back || s->deadline_us > 0; }
 /*

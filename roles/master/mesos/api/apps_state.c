@@ -13,6 +13,7 @@
 #include "roles/master/mesos/api/state_json.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/mesos/conversion.h"
+#include "roles/mesos/hidden.h"
 #include "roles/mesos/secrets.h"
 #include "roles/mesos/v1_shapes.h"
 
@@ -101,6 +102,7 @@ static bool on_task(void *arg, struct str key, struct str value)
 		return true;
 	if (pb_read(&a, dcos_ViewTask_fields, value, &t, &s->err) != 0)
 		return false;
+	hidden_in_task(t.info);
 	if (t.info && (app || sees_app(s, secrets_app(&a, f->row.info, t.info))) &&
 	    sight_has_task(&s->sight, f->row.info, t.info))
 		add_task(s, f, &t);

@@ -11,6 +11,7 @@
 #include "roles/master/mesos/model/operator_rows.h"
 #include "roles/master/mesos/model/port_set.h"
 #include "roles/master/mesos/api/state_json.h"
+#include "roles/mesos/hidden.h"
 #include "roles/mesos/task.h"
 #include "roles/mesos/version.h"
 
@@ -56,6 +57,7 @@ static int write_tasks_v0(const struct run_row *rows, size_t count, struct buf l
 		arena_reset(&arena);
 		if (pb_read(&arena, dcos_ViewTask_fields, rows[i].value, &t, e) != 0)
 			return e->code;
+		hidden_in_task(t.info);
 		struct jw w = next_member(&lanes[t.completed ? LANE_COMPLETED : operator_task_unreachable(&t) ? LANE_UNREACHABLE : LANE_TASKS]);
 		state_json_task(&w, &t);
 		write_executor(&lanes[LANE_EXECUTORS], &t);

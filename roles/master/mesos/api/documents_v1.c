@@ -6,6 +6,7 @@
  */
 #include "roles/master/mesos/api/documents_int.h"
 
+#include "roles/mesos/hidden.h"
 #include "roles/mesos/v1_call.h"
 #include "proto/mesos_master.pb.h"
 #include "roles/master/mesos/model/operator_rows.h"
@@ -86,6 +87,7 @@ static int write_tasks(const struct run_row *rows, size_t count, struct buf lane
 		arena_reset(&arena);
 		if (pb_read(&arena, dcos_ViewTask_fields, rows[i].value, &t, e) != 0)
 			return e->code;
+		hidden_in_task(t.info);
 		int lane = t.completed ? LANE_COMPLETED : operator_task_unreachable(&t) ? LANE_UNREACHABLE : LANE_TASKS;
 		operator_row_task(&arena, &t, &task);
 		add_message(&lanes[lane], json, fields[lane], V1_MESSAGE(mesos_v1_Task), &task, e);

@@ -6,6 +6,7 @@
 #include "proto/mesos_master.pb.h"
 #include "roles/master/mesos/model/operator_rows.h"
 #include "roles/master/mesos/model/publish.h"
+#include "roles/mesos/hidden.h"
 
 static void tell(struct model *m, const mesos_v1_master_Event *ev)
 {
@@ -23,6 +24,7 @@ void operator_task_added(struct model *m, const struct task *t)
 	if (!m->followed)
 		return;
 	publish_task_row(t, &arena, &row);
+	hidden_in_task(row.info);
 	operator_row_task(&arena, &row, &task);
 	tell(m, &(mesos_v1_master_Event){ .has_type = true, .type = mesos_v1_master_Event_Type_TASK_ADDED, .task_added = &added });
 	arena_fini(&arena);

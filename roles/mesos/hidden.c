@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/mesos/hidden.h"
+
+#define HIDDEN_BASE64 "KGhpZGRlbik="
+#define OPTIONS_LABEL "DCOS_PACKAGE_OPTIONS"
+
+static bool sets_variable(const char *docker_parameter)
+{
+	return cstr_eq(docker_parameter, "env") || cstr_eq(docker_parameter, "e");
+}
+
+/* ---- definitions ---- */
+
+static bool hide(yyjson_mut_val *v, const char *instead)
+{
+	return yyjson_mut_is_str(v) && yyjson_mut_set_str(v, instead);
+}
+
+static bool hide_variables(yyjson_mut_val *map)
+{
+	yyjson_mut_val *name, *value;
+	size_t i, n;
+	bool found = false;
+	yyjson_mut_obj_foreach(map, i, n, name, value)
+		found |= hide(value, HIDDEN_VALUE);
+	return found;
+}
+
+static bool hide_files(yyjson_mut_val *list)
+{
+	yyjson_mut_val *file;
+	size_t i, n;
+	bool found = false;
+	yyjson_mut_arr_foreach(list, i, n, file) {
+		found |= hide(yyjson_mut_obj_get(file, "text"), HIDDEN_VALUE);
+		found |= hide(yyjson_mut_obj_get(file, "base64"), HIDDEN_BASE64);
+		found |= hide_files(yyjson_mut_obj_get(file, "entries"));
+	}
+	return found;
+}
+
+static bool hide_parameters(yyjson_mut_val *list)
+{
+	yyjson_mut_val *row;
+	size_t i, n;
+	bool found = false;
+	yyjson_mut_arr_foreach(list, i, n, row)
+		if (sets_variable(yyjson_mut_get_str(yyjson_mut_obj_get(row, "key"))))
+			found |= hide(yyjson_mut_obj_get(row, "value"), HIDDEN_VALUE);
+	return found;
+}
+
+static bool hide_member(const char *name, yyjson_mut_val *v)
+{
+	if (cstr_eq(name, "env") || cstr_eq(name, "environment"))
+		return hide_variables(v);
+	if (cstr_eq(name, "files"))
+		return hide_files(v);
+	if (cstr_eq(name, "parameters"))
+		return hide_parameters(v);
+	if (cstr_eq(name, "labels"))
+		return hide(yyjson_mut_obj_get(v, OPTIONS_LABEL), HIDDEN_VALUE);
+	return !cstr_eq(name, "secrets") && hidden_in_document(v); /* users name the secrets */
+}
+
+bool hidden_in_document(yyjson_mut_val *v)
+{
+	yyjson_mut_val *name, *part;
+	size_t i, n;
+	bool found = false;
+	yyjson_mut_arr_foreach(v, i, n, part)
+		found |= hidden_in_document(part);
+	yyjson_mut_obj_foreach(v, i, n, name, part)
+		found |= hide_member(yyjson_mut_get_str(name), part);
+	return found;
+}
+
+char *hidden_in_json(struct str json)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *parsed = NULL;
+	if (json_parse_in(&a, json, &parsed, NULL) != 0)
+		return xstrdup("{}");
+	yyjson_mut_val *copy = yyjson_val_mut_copy(json_new_in(&a), parsed);
+	if (!hidden_in_document(copy))
+		return NULL;
+	char *text = yyjson_mut_val_write(copy, 0, NULL);
+	assert(text);
+	return text;
+}
+
+/* ---- Mesos' messages ---- */
+
+static void hide_in_parts(mesos_v1_CommandInfo *command, mesos_v1_ContainerInfo *container,
+			  mesos_v1_Labels *labels)
+{
+	mesos_v1_Environment *env = command ? command->environment : NULL;
+	mesos_v1_ContainerInfo_DockerInfo *docker = container ? container->docker : NULL;
+	for (size_t i = 0; env && i < env->variables_count; i++)
+		if (env->variables[i].value)
+			env->variables[i].value = HIDDEN_VALUE;
+	for (size_t i = 0; docker && i < docker->parameters_count; i++)
+		if (sets_variable(docker->parameters[i].key))
+			docker->parameters[i].value = HIDDEN_VALUE;
+	for (size_t i = 0; labels && i < labels->labels_count; i++)
+		if (cstr_eq(labels->labels[i].key, OPTIONS_LABEL))
+			labels->labels[i].value = HIDDEN_VALUE;
+}
+
+void hidden_in_executor(mesos_v1_ExecutorInfo *executor)
+{
+	if (executor)
+		hide_in_parts(executor->command, executor->container, executor->labels);
+}
+
+void hidden_in_task(mesos_v1_TaskInfo *task)
+{
+	if (!task)
+		return;
+	hide_in_parts(task->command, task->container, task->labels);
+	hidden_in_executor(task->executor);
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the right to read an app does not show: the values of its variables, the contents of its
+ * files, and the options of its package. Their names stay. Pure.
+ */
+#pragma once
+
+#include "net/json.h"
+#include "proto/mesos.pb.h"
+
+#define HIDDEN_VALUE "(hidden)"
+
+/* Hides the values of each app, pod and job in the document. Returns whether it had any. */
+bool hidden_in_document(yyjson_mut_val *v);
+/* The same for text. Returns NULL if it has no values; the caller frees the result. */
+char *hidden_in_json(struct str json);
+
+/* These overwrite pointers, so the message must be in an arena. */
+void hidden_in_executor(mesos_v1_ExecutorInfo *executor);
+void hidden_in_task(mesos_v1_TaskInfo *task);
