@@ -44,7 +44,7 @@ services:
     image: $POSTGRES_IMAGE
     command: postgres -c max_connections=30 -c shared_buffers=16MB -c synchronous_standby_names=*
     environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: secret}
-    ports: ["5433:5432"]
+    ports: ["0.0.0.0:5433:5432"]
     volumes: ["primary:$POSTGRES_MOUNT"]
   standby:
     image: $POSTGRES_IMAGE

@@ -59,7 +59,7 @@ services:
     command: postgres -c max_connections=${CONNECTIONS:-30} -c shared_buffers=16MB
     stop_signal: SIGINT
     environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: secret}
-    ports: ["5432:5432"]
+    ports: ["0.0.0.0:5432:5432"]
     volumes: ["rows:$POSTGRES_MOUNT"]
     restart: always
 volumes: {rows: }

@@ -185,6 +185,7 @@ ROWS = [
     Row("`up` without `-d`",                     "the cluster runs the services, and a client's end must not stop them"),
     Row("`up -d`",                               "safer: a script learns that a service does not come up", fails_for_check),
     Row("ports 80 and 443",                      "the projects of a server share them through the edge"),
+    Row("a database's port without an address",  "safer: Docker opens it to the internet, past the firewall"),
     Row("clients of a published port",           "an answer has to return through the node that took the connection"),
     Row("`_`, `.` and capitals in names",        "an app's id is part of names in DNS"),
     Row("no reservation",                        "the scheduler needs a size to choose a node"),

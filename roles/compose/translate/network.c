@@ -170,11 +170,96 @@ static void advise_firewall(struct compose_service *s, const struct dom *ranges)
 			       s->name, buf_cstr(&commands));
 }
 
+/* ---- ports that stay closed until the file names an address ---- */
+
+/* clang-format off */
+static const struct {
+	uint16_t port;
+	const char *name;
+} database_ports[] = {
+	{ 1433, "SQL Server" }, { 1521, "Oracle" },         { 2379, "etcd" },       { 3306, "MySQL" },
+	{ 5432, "PostgreSQL" }, { 5984, "CouchDB" },        { 6379, "Redis" },      { 7687, "Neo4j" },
+	{ 9042, "Cassandra" },  { 9200, "Elasticsearch" },  { 11211, "Memcached" }, { 26257, "CockroachDB" },
+	{ 27017, "MongoDB" },
+};
+/* clang-format on */
+
+static const char *database_at(int64_t port)
+{
+	for (size_t i = 0; i < ARRAY_LEN(database_ports); i++)
+		if (database_ports[i].port == port)
+			return database_ports[i].name;
+	return NULL;
+}
+
+/* Whether the edge turns visitors away from a site at this port of the container. */
+static bool is_restricted(const struct compose_service *s, int64_t port)
+{
+	static const char *const labels[] = { "AUTH", "BACKEND_NETWORK_ALLOWED_ACL",
+					      "FORWARD_AUTH" };
+	unsigned index = 0;
+	dom_each(dom_find(s->container, "portMappings"), row) {
+		for (size_t i = 0; i < ARRAY_LEN(labels); i++)
+			if (dom_number(row, "containerPort", 0) == (double)port &&
+			    dom_find(s->labels,
+				     arena_printf(row->arena, "HAPROXY_%u_%s", index, labels[i])))
+				return true;
+		index++;
+	}
+	return false;
+}
+
+/* Whether the running service has the port open at all addresses, and does not name that address. */
+static bool is_open_unasked(const struct compose_service *s, int64_t target, int64_t published)
+{
+	const char *bare = arena_printf(s->app->arena, "%lld", (long long)published);
+	yyjson_val *row, *where;
+	size_t i, n, k, m;
+	yyjson_arr_foreach(json_at(s->running, "container.portMappings"), i, n, row)
+		yyjson_arr_foreach(json_at(row, "publish"), k, m, where)
+			if (json_int(row, "containerPort", 0) == target &&
+			    cstr_eq(yyjson_get_str(where), bare))
+				return true;
+	return false;
+}
+
+/* The address at which a port listens; NULL: all, as for any port without an address. */
+static const char *address_of(struct compose_service *s, const struct dom *port, int64_t target,
+			      int64_t published)
+{
+	const char *given = dom_text(port, "host_ip", NULL), *database = database_at(target);
+	const bool is_web = published == 80 || published == 443;
+	const bool is_all = !given || cstr_eq(given, "0.0.0.0") || cstr_eq(given, "::");
+	if (!is_all || is_web || s->to->clone || !(database || is_restricted(s, target)))
+		return is_all ? NULL : given;
+	if (database && is_open_unasked(s, target, published)) {
+		if (!given)
+			compose_warn(
+				s->compose, port,
+				"port %lld of %s, the usual one of %s, stays open to everybody; "
+				"write 127.0.0.1:%lld:%lld to close it",
+				(long long)published, s->name, database, (long long)published,
+				(long long)target);
+		return NULL;
+	}
+	if (given)
+		return "0.0.0.0";
+	if (published != 0)
+		compose_inform(
+			s->compose, port,
+			"%s: port %lld listens only on the servers' 127.0.0.1, because it %s; "
+			"0.0.0.0:%lld:%lld opens it",
+			s->name, (long long)published,
+			database ? "leads to a database" : "bypasses the site's restrictions",
+			(long long)published, (long long)target);
+	return "127.0.0.1";
+}
+
+/* ---- publishing ---- */
+
 /* to_open: the ranges that a firewall has to let through. */
 static void publish(struct compose_service *s, const struct dom *port, struct dom *to_open)
 {
-	const char *address = dom_text(port, "host_ip", "0.0.0.0");
-	bool anywhere = cstr_eq(address, "0.0.0.0") || cstr_eq(address, "::");
 	int64_t target, published, last;
 	if (!short_form_range(str_of(dom_text(port, "target", "")), &target, &last) ||
 	    !short_form_range(str_of(dom_text(port, "published", "0")), &published, &last)) {
@@ -182,6 +267,8 @@ static void publish(struct compose_service *s, const struct dom *port, struct do
 		return;
 	}
 	struct dom *row = mapping_of(s, target, dom_text(port, "protocol", "tcp"));
+	const char *address = address_of(s, port, target, published);
+	const bool anywhere = !address || cstr_eq(address, "0.0.0.0");
 	if (s->to->clone) {
 		compose_inform(s->compose, port, "%s: a clone publishes no ports", s->name);
 	} else if (dom_lists(dom_find(s->to->internal, s->id),
@@ -196,7 +283,7 @@ static void publish(struct compose_service *s, const struct dom *port, struct do
 			     (long long)target, s->name, address, (long long)target);
 	} else if (!anywhere || check_web_port(s, port, published)) {
 		const char *host =
-			anywhere ? ""
+			!address ? ""
 				 : arena_printf(row->arena,
 						strchr(address, ':') ? "[%s]:" : "%s:", address);
 		const char *where = arena_printf(row->arena, "%s%lld", host, (long long)published);

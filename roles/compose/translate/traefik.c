@@ -9,7 +9,9 @@
 #include "roles/compose/translate/service_int.h"
 #include "roles/discovery/edge_rewrite.h"
 
-#define INSTEAD    "give the service an x-dcos domain instead (`dcos-node help from-compose`)"
+#define INSTEAD                                                                                    \
+	"give the service an x-dcos domain instead, and the label traefik.enable=false "           \
+	"(`dcos-node help from-compose`)"
 #define LABELS_MAX 500
 
 /* Adds the labels that begin with "traefik." to `out`, under the rest of their names. */
@@ -304,7 +306,25 @@ static void apply_compounds(struct compose *c, const struct dom *labels, struct 
 	}
 }
 
-static void apply_middlewares(struct compose_service *s, const struct dom *list, struct dom *edge)
+/* Kinds that change requests and answers, but turn no visitor away. */
+static bool admits_everybody(const char *option)
+{
+	static const char *const kinds[] = {
+		"addprefix",   "buffering",        "circuitbreaker", "compress",
+		"contenttype", "errors",           "headers",        "inflightreq",
+		"ratelimit",   "redirectregex",    "redirectscheme", "replacepath",
+		"retry",       "replacepathregex", "stripprefix",    "stripprefixregex",
+	};
+	struct str rest = str_of(option);
+	const struct str kind = str_cut(&rest, '.');
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		if (str_ieq(kind, str_of(kinds[i])))
+			return true;
+	return false;
+}
+
+static void apply_middlewares(struct compose_service *s, const struct dom *list,
+			      bool only_restrictions, struct dom *edge)
 {
 	struct compose *c = s->compose;
 	struct dom *labels = dom_new(&c->arena, DOM_MAP);
@@ -312,16 +332,20 @@ static void apply_middlewares(struct compose_service *s, const struct dom *list,
 		collect(c, service, labels);
 	for (struct str rest = str_of(list->text), name;
 	     parse_item(&rest, &name) && compose_fits(c);) {
-		bool defined = false;
+		bool defined = false, applies = false;
 		dom_each(labels, label) {
 			const char *option = option_of(label, "middlewares", name);
 			defined |= option != NULL;
-			if (option && !apply_option(option, label, edge))
+			if (!option || (only_restrictions && admits_everybody(option)))
+				continue;
+			applies = true;
+			if (!apply_option(option, label, edge))
 				compose_fail(c, label,
 					     "the edge has no equal of this %.80s; " INSTEAD,
 					     option);
 		}
-		apply_compounds(c, labels, name, edge);
+		if (applies)
+			apply_compounds(c, labels, name, edge);
 		if (!defined)
 			compose_fail(c, list,
 				     "no label of the project defines the middleware '" STR_FMT
@@ -355,6 +379,19 @@ static bool is_public(const char *entry_points)
 	return false;
 }
 
+/* Returns whether the label of a router names something that only Traefik knows. */
+static bool refuse_private(struct compose_service *s, struct str option, const struct dom *label)
+{
+	if (!str_ieq(option, STR("tls.options")) &&
+	    !(str_ieq(option, STR("entrypoints")) && !is_public(label->text)))
+		return false;
+	compose_fail(
+		s->compose, label,
+		"'%.80s' is defined in Traefik's own settings, and may restrict access; " INSTEAD,
+		label->text);
+	return true;
+}
+
 static void read_options(struct compose_service *s, const struct dom *labels, struct str router,
 			 struct dom *site)
 {
@@ -364,14 +401,10 @@ static void read_options(struct compose_service *s, const struct dom *labels, st
 	dom_each(labels, label) {
 		struct str own = str_of(option_of(label, "routers", router));
 		struct str server = str_of(option_of(label, "services", backend));
+		if (refuse_private(s, own, label))
+			continue;
 		if (str_ieq(own, STR("middlewares")))
-			apply_middlewares(s, label, edge);
-		else if (str_ieq(own, STR("tls.options")) ||
-			 (str_ieq(own, STR("entrypoints")) && !is_public(label->text)))
-			compose_fail(s->compose, label,
-				     "'%.80s' is defined in Traefik's own settings, and may "
-				     "restrict access; " INSTEAD,
-				     label->text);
+			apply_middlewares(s, label, false, edge);
 		else if (str_ieq(own, STR("entrypoints"))
 				 ? strstr(label->text, "secure") || strstr(label->text, "https")
 				 : str_starts(own, STR("tls")) && !cstr_eq(label->text, "false"))
@@ -451,6 +484,51 @@ static void read_router(struct compose_service *s, const struct dom *labels, con
 	}
 }
 
+/* ---- a service that has a domain too ---- */
+
+/* Whether all routers have the same rule, so that a restriction of one is that of the service. */
+static bool has_one_rule(const struct dom *labels)
+{
+	const char *first = NULL;
+	dom_each(labels, label) {
+		if (!str_ieq(str_of(option_of(label, "routers", str_of(NULL))), STR("rule")))
+			continue;
+		first = first ? first : label->text;
+		if (!cstr_eq(first, label->text))
+			return false;
+	}
+	return true;
+}
+
+/* The domain replaces the routers' names and paths. Their passwords and address lists stay. */
+static void keep_restrictions(struct compose_service *s, const struct dom *labels,
+			      struct dom *sites)
+{
+	struct dom *kept = dom_new(sites->arena, DOM_MAP);
+	dom_each(labels, label) {
+		const struct str option = str_of(option_of(label, "routers", str_of(NULL)));
+		struct dom *own = dom_new(sites->arena, DOM_MAP);
+		if (refuse_private(s, option, label) || !str_ieq(option, STR("middlewares")))
+			continue;
+		apply_middlewares(s, label, true, own);
+		if (own->first && (!has_one_rule(labels) || !join_labels(kept, own)))
+			compose_fail(
+				s->compose, label,
+				"%s has a domain, and its routers restrict only some visitors' "
+				"requests; remove the domain, or set AUTH in x-dcos.edge and "
+				"the label traefik.enable=false",
+				s->name);
+	}
+	dom_each(sites, site)
+		(void)join_labels(dom_open(site, "edge", DOM_MAP), kept); /* a domain has none */
+	compose_warn(s->compose, labels->first,
+		     kept->first ? "%s has a domain, so of its Traefik labels only passwords and "
+				   "address lists have an effect"
+				 : "%s has a domain, so its Traefik labels and their middlewares "
+				   "have no effect",
+		     s->name);
+}
+
 void compose_read_traefik(struct compose_service *s, struct dom *sites)
 {
 	struct dom *labels = dom_new(sites->arena, DOM_MAP);
@@ -458,10 +536,7 @@ void compose_read_traefik(struct compose_service *s, struct dom *sites)
 	if (!labels->first || str_ieq(str_of(dom_text(labels, "enable", "")), STR("false")))
 		return;
 	if (sites->first) {
-		compose_warn(s->compose, labels->first,
-			     "%s has a domain, so its Traefik labels and their middlewares have no "
-			     "effect",
-			     s->name);
+		keep_restrictions(s, labels, sites);
 		return;
 	}
 	dom_each(labels, label)

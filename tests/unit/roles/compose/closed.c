@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Ports and sites that a translation must not open. */
+#include "net/dom_json.h"
+#include "roles/compose/load/source.h"
+#include "roles/compose/translate/translate.h"
+#include "tests/lib/test.h"
+
+#define PASSWORD                                                                                   \
+	"'traefik.http.middlewares.m.basicauth.users=a:$$apr1$$H6uskkkW$$IgXLP6ewTrSuBkTrqE8wj/'"
+#define ROUTER(name, host) "'traefik.http.routers." name ".rule=Host(`" host "`)'"
+#define USES(name)         "'traefik.http.routers.r.middlewares=" name "'"
+
+/* Returns the app of the service with these keys, if there is one, and the notes, as JSON. */
+static const char *translate(struct arena *a, const char *keys, const char *running)
+{
+	AUTO_COMPOSE struct compose c;
+	struct compose_source source;
+	struct compose_target to = { .group = "/shop", .replaces = true };
+	struct dom *sent = dom_new(a, DOM_MAP);
+	dom_put_text(dom_open(sent, "files", DOM_MAP), "compose.yaml",
+		     arena_printf(a, "services: {s: {image: i, %s}}", keys));
+	EQ_INT(json_parse_in(a, str_of(running), &to.apps, NULL), 0);
+	compose_source_open(&c, &source, dom_json_value(a, sent));
+	EQ_INT(compose_source_load(&c, &source, "shop"), 0);
+	const struct dom *group = compose_translate(&c, &to);
+	return arena_printf(a, "%s %s", group ? dom_json_text(a, group) : "refused",
+			    dom_json_text(a, c.notes));
+}
+
+TEST(compose_closed, a_database_or_a_restricted_site_is_published_only_where_the_file_says)
+{
+	/* clang-format off */
+	static const char *const rows[][2] = {
+		{ "ports: ['6379:6379']",                                               "[\"127.0.0.1:6379\"]" },
+		{ "ports: ['6379:6379']",                                               "0.0.0.0:6379:6379 opens it" },
+		{ "ports: ['15432:5432']",                                              "[\"127.0.0.1:15432\"]" },
+		{ "ports: ['5432']",                                                    "is not published" },
+		{ "ports: ['0.0.0.0:6379:6379']",                                       "[\"0.0.0.0:6379\"]" },
+		{ "ports: ['10.0.0.5:6379:6379']",                                      "[\"10.0.0.5:6379\"]" },
+		{ "ports: ['6379:8000']",                                               "[\"6379\"]" },
+		{ "ports: ['8000:80'], x-dcos: a.test",                                 "[\"8000\"]" },
+		{ "ports: ['8000:80'], x-dcos: {domain: a.test, edge: {AUTH: 'r:u:h'}}", "[\"127.0.0.1:8000\"]" },
+		{ "ports: ['8000:80', '2222:22'], x-dcos: {domain: a.test, edge: {AUTH: 'r:u:h'}}", "[\"2222\"]" },
+	};
+	/* clang-format on */
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		HAS(translate(&a, rows[i][0], "[]"), rows[i][1]);
+}
+
+TEST(compose_closed, an_open_port_of_a_database_stays_unless_its_address_was_taken_away)
+{
+	static const char form[] = "[{\"id\": \"/shop/s\", \"container\": {\"portMappings\": "
+				   "[{\"containerPort\": 6379, \"publish\": [\"%s\"]}]}}]";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *kept = translate(&a, "ports: ['6379:6379']", arena_printf(&a, form, "6379"));
+	HAS(kept, "[\"6379\"]");
+	HAS(kept, "stays open to everybody");
+	HAS(translate(&a, "ports: ['6379:6379']", arena_printf(&a, form, "0.0.0.0:6379")),
+	    "[\"127.0.0.1:6379\"]");
+}
+
+TEST(compose_closed, a_domain_keeps_the_restrictions_of_traefik_or_is_refused)
+{
+	/* clang-format off */
+	static const char *const rows[][2] = {
+		{ USES("m") ", " PASSWORD,                                                "_0_AUTH\":\"traefik:a:$apr1$" },
+		{ USES("m") ", 'traefik.http.middlewares.m.ipallowlist.sourcerange=10.0.0.0/8'", "_ALLOWED_ACL\":\"10.0.0.0/8\"" },
+		{ USES("m") ", 'traefik.http.middlewares.m.retry.attempts=3'",            "_VHOST\":\"new.test\"" },
+		{ USES("m") ", 'traefik.http.middlewares.m.forwardauth.address=http://a'", "refused" },
+		{ USES("m") ", " PASSWORD ", " ROUTER("other", "b.test"),                 "refused" },
+		{ USES("auth@file"),                                                      "refused" },
+		{ "'traefik.http.routers.r.entrypoints=vpn'",                             "refused" },
+		{ USES("auth@file") ", traefik.enable=false",                             "_VHOST\":\"new.test\"" },
+	};
+	/* clang-format on */
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const char *keys = arena_printf(&a, "x-dcos: new.test, labels: [%s, %s]",
+						ROUTER("r", "a.test"), rows[i][0]);
+		HAS(translate(&a, keys, "[]"), rows[i][1]);
+	}
+}
