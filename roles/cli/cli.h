@@ -63,7 +63,7 @@ struct cli_flags {
 		char *signal, *protocol, *filter;
 		char *expires, *allow;       /* of a deploy token */
 		char *clone_of, *clone_domain, *clone_override;
-		bool with_data, sealed;
+		bool with_data, sealed, unsealed, previews;
 		char *looks;         /* of Docker's output: accepted and unused */
 		int64_t index;
 		bool save_data, all_data, no_save_data, upgrade_postgres;

@@ -158,8 +158,7 @@ static void conn_admit(struct edge_conn *c, const struct edge_service *guard)
 	} else if (edge_too_large(c, (uint64_t)MAX(c->body_length, 0))) {
 		edge_refuse(c, 413, "The body of the request is too large");
 	} else if (r->root && by_name && str_eq(path_of(c->target), STR("/"))) {
-		char *header = arena_printf(&c->arena, "Location: %s\r\n", r->root);
-		edge_reply(c, 301, header, "This resource has moved");
+		edge_reply_moved(c, 301, r->root);
 	} else if (edge_rewrite_path(c)) {
 		conn_password(c,
 			      auth->realm ? edge_guard_password(c, auth, conn_checked) : EDGE_FITS);

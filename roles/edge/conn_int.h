@@ -105,6 +105,8 @@ void edge_rewrite_tell(const struct edge_conn *c, struct buf *head);
 bool edge_redirects_to_original(const struct edge_conn *c, const struct http_headers *answer);
 /* Drops the server's answer, and sends a warning page. */
 void edge_warn_of_original(struct edge_conn *c);
+/* Sends the redirect that a label asks for, or a warning page if it leads to the original. */
+void edge_reply_moved(struct edge_conn *c, int status, const char *url);
 
 /* ---- reply.c ---- */
 /* Send a whole response. Closes the connection afterwards unless the request body was read. */

@@ -20,15 +20,19 @@ static struct str host_in(struct str url)
 	return str_head(url, len);
 }
 
-bool edge_redirects_to_original(const struct edge_conn *c, const struct http_headers *answer)
+static bool leads_to_original(const struct edge_conn *c, struct str url)
 {
-	if (!c->svc->rules.copy_of || c->status / 100 != 3)
-		return false;
-	const struct str host = host_in(http_header_get(answer, "Location"));
+	const struct str host = host_in(url);
 	for (struct str rest = str_of(c->svc->rules.copy_of), name; parse_item(&rest, &name);)
 		if (str_ieq(host, name))
 			return !str_ieq(host, c->host);
 	return false;
+}
+
+bool edge_redirects_to_original(const struct edge_conn *c, const struct http_headers *answer)
+{
+	return c->svc->rules.copy_of && c->status / 100 == 3 &&
+	       leads_to_original(c, http_header_get(answer, "Location"));
 }
 
 void edge_warn_of_original(struct edge_conn *c)
@@ -39,4 +43,15 @@ void edge_warn_of_original(struct edge_conn *c)
 		   "This site is a copy, and its application tried to send you to production. "
 		   "Set the copy's own address in the application; "
 		   "see `dcos-node help compose-clones`");
+}
+
+void edge_reply_moved(struct edge_conn *c, int status, const char *url)
+{
+	AUTO_FREE char *header = xasprintf("Location: %s\r\n", url);
+	if (leads_to_original(c, str_of(url)))
+		edge_reply(c, 409, "",
+			   "This site is a copy, and one of its redirects leads to production. "
+			   "Change that label; see `dcos-node help compose-clones`");
+	else
+		edge_reply(c, status, header, "This resource has moved");
 }

@@ -31,8 +31,7 @@ bool edge_redirect_by_regex(struct edge_conn *c)
 	const bool gets = c->is_head || str_eq_c(c->method, "GET");
 	const int status =
 		change == EDGE_CHANGED_FOR_GOOD ? (gets ? 301 : 308) : (gets ? 302 : 307);
-	AUTO_FREE char *header = xasprintf("Location: %s\r\n", buf_cstr(&to));
-	edge_reply(c, status, header, "This resource has moved");
+	edge_reply_moved(c, status, buf_cstr(&to));
 	return true;
 }
 

@@ -27,18 +27,11 @@ void project_put_clone(struct project *p, struct dom *order)
 
 static int put_seal(const struct project *p, struct dom *order, struct err *e)
 {
-	const struct cli *c = p->cli;
-	int sealed = c->flags.compose.sealed;
-	if (!sealed && c->flags.compose.with_data && !dom_first(p->to.clone) && project_has_user(c))
-		sealed = cli_confirm(
-			c,
-			"With production's data, the clone may send mail or call webhooks.\n"
-			"Seal the clone, so that it reaches only its own services?",
-			e);
-	if (sealed < 0)
-		return e->code;
-	if (sealed)
-		dom_put_bool(order, "sealed", true);
+	const struct cli_flags *f = &p->cli->flags;
+	if (f->compose.sealed && f->compose.unsealed)
+		return err_set(e, E_USAGE, "--sealed excludes --unsealed; remove one");
+	if (f->compose.sealed || f->compose.unsealed)
+		dom_put_bool(order, "sealed", f->compose.sealed);
 	return 0;
 }
 

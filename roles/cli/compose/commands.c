@@ -212,7 +212,8 @@ static const struct flag cancel_flags[] = { WAITING, PROJECT, FLAG_END };
 static const struct flag clone_flags[] = {
 	VALUE("domain", compose.clone_domain, "the clone's public name, in place of the original's"),
 	SWITCH("with-data", compose.with_data, "copy the volumes; the clone's own go to the trash"),
-	SWITCH("sealed", compose.sealed, "the clone reaches only its own services, for good"),
+	SWITCH("unsealed", compose.unsealed, "let a new clone reach the outside, with the original's keys"),
+	SWITCH("sealed", compose.sealed, "fail if the clone exists without a seal"),
 	VALUE("override", compose.clone_override, "a Compose file to lay over the original's"),
 	VALUES("env", env, "NAME=VALUE in place of the original's (repeat)"), VALUES("e", env, NULL),
 	VALUES("env-file", compose.env_files, "a file of such variables (repeat)"),
@@ -221,6 +222,7 @@ static const struct flag clone_flags[] = {
 };
 static const struct flag token_flags[] = {
 	VALUE("expires", compose.expires, "after this time, such as 90days, or never (default: a year)"),
+	SWITCH("previews", compose.previews, "it may push previews, but not see or change production"),
 	VALUES("allow", compose.allow, "a permission dcos:host:..., or another /PROJECT (repeat)"), PROJECT, FLAG_END,
 };
 static const struct flag auto_update_flags[] = {

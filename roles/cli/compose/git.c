@@ -647,8 +647,8 @@ static int cmd_previews_on(struct cli *c, struct err *e)
 	       cstr_eq(json_str(set, "of", ""), "pulls") ? "pull requests" : "branches",
 	       json_str(set, "domain", ""), json_num(set, "days", 0));
 	if (!json_at(answer_json(&a), "repository"))
-		printf("Push them with a token from `%s token create NAME --allow %s-previews`\n",
-		       project_command(&p), p.to.group);
+		printf("Push them with a token from `%s token create NAME --previews`\n",
+		       project_command(&p));
 	(void)fflush(stdout);
 	return await(&p, NULL, &a, e);
 }

@@ -35,14 +35,17 @@ int compose_cmd_token_create(struct cli *c, struct err *e)
 		return e->code;
 	struct dom *body = dom_new(&p.facts, DOM_MAP), *allow = dom_open(body, "allow", DOM_LIST);
 	dom_put_text(body, "name", c->args[0]);
+	if (c->flags.compose.previews)
+		dom_put_bool(body, "previews", true);
 	for (struct str rest = str_of(c->flags.compose.allow), item; parse_item(&rest, &item);)
 		dom_put_text(allow, NULL, arena_str(&p.facts, item));
 	if (read_expiry(expires, body, e) != 0 || call_tokens(&p, POST, "", body, &a, e) != 0)
 		return e->code;
 	(void)fprintf(
 		stderr,
-		"The token %s can deploy %s %s%s. Save the token now: it is not shown again.\n",
-		c->args[0], p.name, cstr_eq(expires, "never") ? "" : "for ",
+		"The token %s can deploy %s%s %s%s. Save the token now: it is not shown again.\n",
+		c->args[0], c->flags.compose.previews ? "the previews of " : "", p.name,
+		cstr_eq(expires, "never") ? "" : "for ",
 		cstr_eq(expires, "never") ? "until you revoke it" : expires);
 	puts(json_str(answer_json(&a), "token", ""));
 	return 0;
@@ -53,6 +56,7 @@ static void add_token(struct table *t, struct arena *a, yyjson_val *token)
 	AUTO_BUF struct buf allow = BUF_INIT;
 	yyjson_val *item;
 	size_t i, n;
+	buf_puts(&allow, json_bool(token, "previews", false) ? "only " : "");
 	yyjson_arr_foreach(json_at(token, "allow"), i, n, item)
 		buf_printf(&allow, "%s%s", i > 0 ? ", " : "", json_str(item, "", ""));
 	const char *created = arena_printf(a, "%.10s", json_str(token, "created", ""));

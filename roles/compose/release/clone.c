@@ -101,23 +101,32 @@ static void check_vacant(struct release_plan *p, const char *original)
 			     p->in->name, original);
 }
 
-/* A seal holds from the first start, so no rollback can return to a release without it. */
+/*
+ * A seal holds from the first start, so no rollback can return to a release without it. A clone that
+ * has nothing of its original, such as a preview, needs none.
+ */
 static void choose_seal(struct release_plan *p, struct dom *clone)
 {
-	if (dom_true(clone, "sealed"))
-		return;
-	if (plan_asks(p, "sealed") && json_at(p->in->record, "clone"))
+	const bool exists = json_at(p->in->record, "clone");
+	const bool has = dom_true(clone, "sealed");
+	const bool wants =
+		json_bool(p->in->order, "sealed", exists ? has : plan_asks(p, "inherits"));
+	if (exists && wants != has)
 		compose_fail(&p->compose, NULL,
-			     "the clone %s exists without a seal; leave the seal out, choose "
-			     "another name, or first run `dcos compose -p %s down -v --purge`",
-			     p->in->name, p->in->name);
-	else if (plan_asks(p, "sealed"))
+			     "the clone %s exists %s a seal, which cannot change; choose another "
+			     "name, or first run `dcos compose -p %s down -v --purge`",
+			     p->in->name, has ? "with" : "without", p->in->name);
+	else if (wants)
 		dom_put_bool(clone, "sealed", true);
-	else if (plan_asks(p, "withData"))
+	else if (plan_asks(p, "inherits"))
 		compose_warn(&p->compose, NULL,
-			     "this clone can reach the outside with the addresses and keys in "
-			     "production's data, and may send mail or call webhooks; a clone made "
-			     "with --sealed cannot");
+			     "this clone has no seal: it can reach the outside with production's "
+			     "addresses and keys, and may send mail or call webhooks");
+	if (wants && !json_at(p->in->order, "sealed"))
+		compose_inform(
+			&p->compose, NULL,
+			"the clone is sealed: it reaches only its own services. A clone made "
+			"with --unsealed reaches the outside");
 }
 
 static void note_override(struct release_plan *p, struct dom *clone)

@@ -252,6 +252,7 @@ yyjson_val *release_derive(struct arena *a, const struct release_input *in,
 		apply_edit(order, base);
 		return dom_json_value(a, order);
 	}
+	dom_put_bool(order, "inherits", release_derive_needs_original(in->order));
 	if (dom_true(order, "trial"))
 		mirror_variables(order, base);
 	else if (takes_variables(in->order))

@@ -23,6 +23,7 @@ bool release_derive_needs_original(yyjson_val *order);
  * Returns in->order, completed from `base`. With `withData` it gains `copies`, a map from services
  * to a map from their mount points to the original's volumes. For the plan's warnings, `replaced`
  * lists the variables that a clone sets itself, and `lacking` the original's that it does not get.
+ * `inherits` says that it takes variables or data.
  */
 yyjson_val *release_derive(struct arena *a, const struct release_input *in,
 			   const struct release_base *base);

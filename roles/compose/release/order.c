@@ -106,7 +106,7 @@ static const struct order_member of_updates[] = {
 	SWITCH("partial"), { .name = NULL },
 };
 static const struct order_member of_token[] = {
-	TEXT("name", LIMIT_RELEASE_TEXT_BYTES), COUNT("expiresSeconds"),
+	TEXT("name", LIMIT_RELEASE_TEXT_BYTES), COUNT("expiresSeconds"), SWITCH("previews"),
 	{ "allow",         LIST,   is_text,         LIMIT_DEPLOY_TOKEN_RIGHTS, LIMIT_APP_ID_BYTES, "a list of permissions and groups" },
 	{ .name = NULL },
 };
@@ -207,6 +207,9 @@ int release_order_check(yyjson_val *order, enum release_kind *out_kind, struct e
 				       pairs[i].needs ? "'%s' needs '%s'; add that"
 						      : "'%s' excludes '%s'; remove one",
 				       pairs[i].one, pairs[i].other);
+	if (json_bool(order, "trial", false) && !json_bool(order, "sealed", false))
+		return err_set(e, E_INVALID,
+			       "the copy of a trial is always sealed; set 'sealed' to true");
 	if (!json_bool(order, "withVariables", true) && !json_at(order, "source"))
 		return err_set(e, E_INVALID,
 			       "the original's files may hold its variables; for a clone without "

@@ -5,12 +5,15 @@
  *     schedules               their services are left out (translate.c)
  *     volumes and networks    all are in the clone's group (target.c, mounts.c)
  *     host names              follow the clone's domain
- *     ports of nodes and VIPs none
+ *     redirects               never lead to the original's names (roles/edge/copy_of.c)
+ *     ports of nodes and VIPs none of its own, and it reaches none of others
  *
  * Labels and x-dcos.app can set any field, so the last step looks at the finished app.
  */
+#include "net/base/parse.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/compose/translate/trial_label.h"
+#include "roles/mesos/group_network.h"
 #include "roles/mesos/view_labels.h"
 #include "roles/mesos/volume_names.h"
 
@@ -54,9 +57,6 @@ void compose_clone_rename(struct compose_service *s, struct dom *sites)
 			dom_remove(sites, site);
 			continue;
 		}
-		if (s->original_hosts[0] && dom_true(s->to->clone, "sealed"))
-			dom_put_text(dom_open(site, "edge", DOM_MAP), "COPY_OF",
-				     arena_strdup(site->arena, s->original_hosts));
 		const char *host =
 			dom_lists(hosts, s->main_host) ? s->main_host : hosts->first->text;
 		dom_put_text(dom_put(site, "hosts", dom_new(site->arena, DOM_LIST)), NULL,
@@ -95,6 +95,55 @@ static void drop_labels(struct compose_service *s, struct dom *labels)
 	}
 }
 
+/* The app that checks visitors' logins gets each request's path and cookies. */
+static void use_own_judge(struct compose_service *s, struct dom *label)
+{
+	const char *original = dom_text(s->to->clone, "of", ""), *value = dom_text(label, "", "");
+	if (cstr_starts(value, original) && value[strlen(original)] == '/')
+		label->text =
+			arena_printf(label->arena, "%s%s", s->to->group, value + strlen(original));
+}
+
+static bool is_edge_label(const struct dom *label, const char *ending)
+{
+	return label->key && cstr_starts(label->key, "HAPROXY_") &&
+	       str_ends(str_of(label->key), str_of(ending));
+}
+
+/* A site of a clone has one name, so there is no other to redirect to. */
+static void keep_visitors(struct compose_service *s, struct dom *labels)
+{
+	dom_each(labels, label)
+		if (is_edge_label(label, "_CANONICAL_HOST"))
+			dom_remove(labels, label);
+		else if (is_edge_label(label, "_FORWARD_AUTH"))
+			use_own_judge(s, label);
+	dom_each(s->original_hosts[0] ? s->site_hosts : NULL, hosts)
+		if (is_edge_label(hosts, "_VHOST"))
+			dom_put_text(labels,
+				     arena_printf(labels->arena, "%.*sCOPY_OF",
+						  (int)(strlen(hosts->key) - strlen("VHOST")),
+						  hosts->key),
+				     arena_strdup(labels->arena, s->original_hosts));
+}
+
+/* The original's databases may listen at the servers' ports. */
+static void narrow_reach(struct compose_service *s, struct dom *network)
+{
+	AUTO_BUF struct buf kept = BUF_INIT;
+	const char *given = dom_text(network, "labels." GROUP_LABEL_REACH, NULL);
+	const char *usual = s->to->tenant ? "outside" : "outside,group";
+	for (struct str rest = str_of(given ? given : usual), word; parse_item(&rest, &word);)
+		if (!str_eq_c(word, "published") && !str_eq_c(word, "cluster"))
+			buf_printf(&kept, "%s" STR_FMT, kept.len > 0 ? "," : "", STR_ARG(word));
+		else if (!dom_true(s->to->clone, "sealed"))
+			compose_warn(s->compose, s->in,
+				     "the reach '" STR_FMT "' of %s has no effect in a clone",
+				     STR_ARG(word), s->name);
+	dom_put_text(dom_open(network, "labels", DOM_MAP), GROUP_LABEL_REACH,
+		     kept.len > 0 ? arena_strdup(network->arena, buf_cstr(&kept)) : "none");
+}
+
 static void refuse_sharing(struct compose_service *s, const char *what, const char *remedy)
 {
 	compose_fail(s->compose, s->in, "%s would share %.200s with the original project; %s",
@@ -130,6 +179,7 @@ void compose_clone_separate(struct compose_service *s)
 	if (dom_true(s->to->clone, "trial"))
 		mark_trial(s);
 	drop_labels(s, dom_find(s->app, "labels"));
+	keep_visitors(s, dom_open(s->app, "labels", DOM_MAP));
 	dom_each(dom_at(s->app, "container.portMappings"), mapping) {
 		for (size_t i = 0; i < ARRAY_LEN(of_nodes); i++)
 			dom_remove(mapping, dom_find(mapping, of_nodes[i]));
@@ -152,5 +202,7 @@ void compose_clone_separate(struct compose_service *s)
 		else if (!volume_is_within(name, s->to->group))
 			refuse_sharing(s, name,
 				       "join that under 'networks:' instead of x-dcos.app");
+		else
+			narrow_reach(s, network);
 	}
 }

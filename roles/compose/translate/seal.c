@@ -53,7 +53,7 @@ static void refuse(struct compose_service *s, const char *key, const char *value
 {
 	compose_fail(s->compose, s->in,
 		     "%s cannot be sealed, because '%s%s%.200s' gives it a way out; remove that "
-		     "with `clone --override FILE`, see `dcos-node help compose-clones`",
+		     "with `clone --override FILE`, or make the clone with --unsealed",
 		     s->name, key, value[0] ? ": " : "", value);
 }
 
@@ -79,6 +79,11 @@ void compose_clone_seal(struct compose_service *s)
 			refuse(s, "volumes", dom_text(row, "hostPath", ""));
 		else if (cstr_starts(dom_text(row, "hostPath", ""), "/"))
 			dom_put_text(row, "mode", "RO");
+	if (dom_at(s->in, "x-dcos.packages") && !dom_true(s->to->clone, "trial"))
+		compose_warn(s->compose, dom_at(s->in, "x-dcos.packages"),
+			     "the seal keeps %s from its packages; a clone made with --unsealed "
+			     "reaches those of its own group",
+			     s->name);
 	dom_each(dom_find(s->app, "networks"), network)
 		if (dom_is(network, DOM_MAP))
 			dom_put_text(dom_open(network, "labels", DOM_MAP), GROUP_LABEL_REACH,

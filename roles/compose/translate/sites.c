@@ -121,7 +121,8 @@ const char *compose_main_host(struct compose *c, const struct compose_target *to
 {
 	const struct dom *services = dom_find(c->model, "services");
 	const char *main = NULL, *domain = dom_text(to->clone, "domain", NULL);
-	dom_each(domain ? services : NULL, service) {
+	bool names_domain = false;
+	dom_each(to->clone ? services : NULL, service) {
 		struct compose_service s = { .compose = c,
 					     .to = to,
 					     .name = service->key,
@@ -130,8 +131,7 @@ const char *compose_main_host(struct compose *c, const struct compose_target *to
 					     .app = dom_new(&c->arena, DOM_MAP) };
 		dom_each(compose_fits(c) ? original_sites(&s) : NULL, site)
 			dom_each(dom_find(site, "hosts"), host) {
-				if (cstr_eq(host->text, domain))
-					return domain;
+				names_domain |= cstr_eq(host->text, domain);
 				buf_printf(out_all, "%s%s", out_all->len > 0 ? "," : "",
 					   host->text);
 				if (!main || count_labels(host->text) < count_labels(main))
@@ -143,7 +143,7 @@ const char *compose_main_host(struct compose *c, const struct compose_target *to
 			     "no service has a domain, so %s leads nowhere; name the service by "
 			     "--domain SERVICE=%s",
 			     domain, domain);
-	return main;
+	return names_domain ? domain : domain ? main : NULL;
 }
 
 /* The copy of a trial keeps the original's sites, under labels that only the probe reads. */

@@ -52,6 +52,15 @@ static bool admits(struct http_req *r, enum may may)
 	       (may == MAY_READ || access_permits(door_of(r), r, rid_of(r), may));
 }
 
+/* The job checks the right for each branch. */
+static bool may_push_previews(struct http_req *r)
+{
+	const char *rid = arena_printf(&r->arena, "%s" GIT_PREVIEWS_SUFFIX, rid_of(r));
+	const struct git_project *p = map_find_c(&((struct git *)r->arg)->projects, id_of(r));
+	return p && dom_at(p->record, "settings.previews") &&
+	       access_sees(door_of(r), r, rid, MAY_UPDATE);
+}
+
 static struct git_project *find(struct http_req *r, enum may may,
 				void (*handler)(struct http_req *r))
 {
@@ -312,12 +321,12 @@ static void remote_call(struct http_req *r)
 		return;
 	}
 	r->params[0].len -= suffix.len;
-	if (!admits(r, MAY_UPDATE))
+	if (!may_push_previews(r) && !admits(r, MAY_UPDATE))
 		return;
 	if (git_record_open(r->arg, id_of(r), &p, &e) != 0)
 		http_reply_text(r, err_http(e.code), "%s", e.text);
 	else
-		git_remote_serve(p, r);
+		git_remote_serve(p, r, !access_sees(door_of(r), r, rid_of(r), MAY_UPDATE));
 }
 
 /* clang-format off */

@@ -79,6 +79,7 @@ struct git_order {
 	struct git_project *project;
 	const char *verb;
 	const char *token; /* the pusher's, or NULL; copied */
+	bool only_previews; /* that token does not cover production */
 	int io_fd;         /* its standard input and output, or -1; the caller keeps it */
 	/* Called once. `again`: the job has left work. */
 	void (*ended)(void *arg, const struct err *outcome, bool again);
@@ -110,7 +111,7 @@ int git_production_apply(struct git_project *p, struct http_req *r, struct err *
 
 /* ---- remote.c and configure.c answer r, whose client may update the project ---- */
 
-void git_remote_serve(struct git_project *p, struct http_req *r);
+void git_remote_serve(struct git_project *p, struct http_req *r, bool only_previews);
 /* Merges r's body into the settings. Once they are stored, `answer` gets r. */
 void git_configure(struct git *g, const char *id, struct http_req *r,
 		   void (*answer)(struct http_req *r));

@@ -18,6 +18,7 @@
 #include "roles/master/git/git_int.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/projects/projects.h"
+#include "roles/master/quorum/own_client.h"
 
 struct git_worker {
 	struct list link;
@@ -83,6 +84,9 @@ static void on_read(struct git_worker *w, yyjson_val *v UNUSED)
 	       arena_printf(&a, "http://%s:%u", m->node.ip, m->config.adminrouter_port));
 	jw_str(&out, "directory", directory);
 	jw_str(&out, "token", w->token);
+	AUTO_FREE char *root =
+		w->order.only_previews ? own_client_root_token(w->order.project->git->master) : NULL;
+	jw_str(&out, "readerToken", root);
 	jw_int(&out, "time", loop_unix_us(m->node.loop));
 	jw_int(&out, "asks", w->order.project->asks);
 	jw_int(&out, "pushes", (int64_t)w->order.project->pushes);

@@ -123,7 +123,7 @@ static void relay_on_gone(struct http_req *r)
 	relay_step(x);
 }
 
-static int relay_start(struct git_project *p, struct http_req *r, struct err *e)
+static int relay_start(struct git_project *p, struct http_req *r, bool only_previews, struct err *e)
 {
 	static const struct stream_events events = { .data = relay_on_output,
 						     .drained = relay_on_taken,
@@ -140,6 +140,7 @@ static int relay_start(struct git_project *p, struct http_req *r, struct err *e)
 		.project = p,
 		.verb = r->method == GET ? "advertise" : "receive",
 		.token = token.p ? arena_str(&r->arena, token) : NULL,
+		.only_previews = only_previews,
 		.io_fd = its_fd,
 		.ended = relay_on_ended,
 		.arg = x,
@@ -157,11 +158,11 @@ static int relay_start(struct git_project *p, struct http_req *r, struct err *e)
 	return 0;
 }
 
-void git_remote_serve(struct git_project *p, struct http_req *r)
+void git_remote_serve(struct git_project *p, struct http_req *r, bool only_previews)
 {
 	struct err e = { 0 };
 	if (http_body_length(r) > LIMIT_GIT_PACK_BYTES)
 		refuse_size(r);
-	else if (relay_start(p, r, &e) != 0)
+	else if (relay_start(p, r, only_previews, &e) != 0)
 		http_reply_text(r, err_http(e.code), "%s", e.text);
 }

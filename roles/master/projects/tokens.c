@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A project's deploy tokens: their names, and the rights that they get (iam/delegate.h). */
 #include "roles/compose/release/order.h"
+#include "roles/master/git/model/agenda.h"
 #include "roles/master/iam/delegate.h"
 #include "roles/master/iam/table.h"
 #include "roles/master/marathon/definition/ids.h"
@@ -73,11 +74,12 @@ static void add_group(struct dom *rids, const char *group)
 	add_once(rids, arena_printf(rids->arena, "dcos:registry:%s", group));
 }
 
-static struct dom *rids_for(const struct token_call *c, const struct dom *allow)
+static struct dom *rids_for(const struct token_call *c, const struct dom *allow, bool only_previews)
 {
 	struct dom *rids = dom_new(allow->arena, DOM_LIST);
 	add_once(rids, PROJECTS_PERMISSION);
-	add_group(rids, c->project);
+	if (!only_previews)
+		add_group(rids, c->project);
 	/* As in Docker, a service without mem_limit has no limit. A tenant's quota gives it one. */
 	if (tenant_of(c->door, c->project).len == 0)
 		add_once(rids, PERMISSION_HOST_RESOURCES);
@@ -174,16 +176,32 @@ static void create_token(const struct token_call *c)
 		return;
 	}
 	struct dom *allow = dom_new(&r->arena, DOM_LIST);
+	const bool only_previews = json_bool(body, "previews", false);
+	if (only_previews) {
+		add_once(allow, arena_printf(&r->arena, "%s" GIT_PREVIEWS_SUFFIX, c->project));
+		if (!permits_item(c, allow->first->text))
+			return;
+	}
 	dom_each(dom_json_read(&r->arena, json_at(body, "allow")), item) {
 		if (!permits_item(c, item->text))
 			return;
 		add_once(allow, item->text);
 	}
-	add_published_ports(c, allow);
+	if (!only_previews)
+		add_published_ports(c, allow);
 	d.allow = array_of(allow, &d.allow_count);
-	d.rids = array_of(rids_for(c, allow), &d.rids_count);
+	d.rids = array_of(rids_for(c, allow, only_previews), &d.rids_count);
 	delegate_create(c->master->iam, r,
 			&(iam_User){ .uid = uid_for(c, d.name), .delegation = &d });
+}
+
+static bool covers_project(const iam_Delegation *d)
+{
+	AUTO_FREE char *rid = xasprintf(PERMISSION_APPS ":%s", d->project);
+	for (size_t i = 0; i < d->rids_count; i++)
+		if (cstr_eq(d->rids[i], rid))
+			return true;
+	return false;
 }
 
 static void write_token(struct jw *w, const iam_User *u, int64_t now_us)
@@ -198,6 +216,8 @@ static void write_token(struct jw *w, const iam_User *u, int64_t now_us)
 	if (d->until_us != 0)
 		jw_time(w, "expires", d->until_us);
 	jw_bool(w, "expired", d->until_us != 0 && d->until_us <= now_us);
+	if (!covers_project(d))
+		jw_bool(w, "previews", true);
 	jw_arr(w, "allow");
 	for (size_t i = 0; i < d->allow_count; i++)
 		jw_str(w, NULL, d->allow[i]);

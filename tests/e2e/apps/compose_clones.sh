@@ -160,7 +160,7 @@ END
 	up
 	clone notes trial --with-data -e KEY=test
 	DCOS_COMPOSE_NAMES=services dcos compose env set WORD=bonjour | tee "$WORK/said"
-	said 'environment.WORD: "hello"$'
+	said 'environment.WORD: \(hidden\)$'
 	not said secret
 	clone notes trial --with-data -e WORD=again
 	in_web trial 'cat /uploads/seen' | xargs | diff - <(echo ready ready ready)
@@ -171,7 +171,7 @@ test_a_clone_has_no_value_that_it_has_replaced() {
 	printf '%s\n' '# KEY=hush-old' 'export KEY="hush' 'hush" # hush' 'URL=db:${KEY}' >.env
 	echo MAIL=hush >more.env
 	up
-	clone keys copy -e 'KEY=a $b' -e MAIL=test
+	clone keys copy --unsealed -e 'KEY=a $b' -e MAIL=test
 	clone keys copy
 	expect 200 GET "$API/releases/copy?embed=source&whole=true"
 	not grep hush "$WORK/body"

@@ -48,12 +48,14 @@ networks: {inner: {internal: true}}
 END
 	up
 	in_app flows "echo http://$PROVIDER:8099 http://open.marathon.l4lb.thisdcos.directory >/data/hooks"
-	clone flows open --with-data
+	clone flows open --with-data --unsealed
 	said '^Warning.*can reach the outside'
 	eventually 10 provider_heard open
 	eventually 10 original_heard open
 	eventually 10 inside closed busybox timeout 3 wget -O /dev/null http://open.marathon.l4lb.thisdcos.directory/bin/sh
 	refused '`dcos compose -p open down -v --purge`' clone flows open --sealed
+	clone flows open
+	said '^Warning.*has no seal'
 	dcos compose -p open down -v --purge
 }
 
@@ -64,7 +66,8 @@ services:
   rename: {image: $BOX, command: sh -c 'echo staging >/data/name', volumes: [data:/data]}
   app: {environment: [MODE], depends_on: {rename: {condition: service_completed_successfully}}}
 END
-	clone flows staging --with-data --sealed --override ../override.yaml -e MODE=test
+	clone flows staging --with-data --override ../override.yaml -e MODE=test
+	said 'the clone is sealed.*--unsealed'
 	not said 'can reach the outside'
 	[ "$(in_app staging 'echo $MODE $(cat /data/name)')" = 'test staging' ]
 	is_sealed staging

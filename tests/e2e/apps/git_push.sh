@@ -125,11 +125,18 @@ test_a_change_by_hand_is_replaced_on_request() {
 }
 
 test_a_branch_gets_a_preview_without_the_secrets_of_production() {
-	local branch='Fix/$(id);"<b>'
+	local branch='Fix/$(id);"<b>' limited
 	cd "$WORK/shop"
 	dcos compose previews on preview.example.com --allow /box --max 1 -e 'WORD=a$b"c'
 	revise draft
-	refused 'made with --allow /shop-previews' push dcos main:topic
+	refused 'made with --previews' push dcos main:topic
+	limited=$(dcos compose token create outsider --previews --allow /box)
+	git remote set-url dcos "https://git:$limited@$(master_ip false)/git/shop.git"
+	push dcos main:topic
+	refused 'made without --previews' push dcos main
+	DCOS_ACS_TOKEN=$limited refused 'not authorized' dcos compose env list --values
+	dcos compose token list | grep 'outsider.*only /shop-previews'
+	push dcos --delete topic
 	git remote set-url dcos "https://git:$(dcos compose token create branches --allow /box,/shop-previews)@$(master_ip false)/git/shop.git"
 	push dcos main:topic
 	said 'is at .*topic.preview.example.com'

@@ -15,6 +15,12 @@ static const char *token_for(const struct git_job *j, const char *project)
 				       : j->preview_token;
 }
 
+/* A preview takes domains, files and chosen variables from production, which its pusher may not read. */
+static const char *token_to_read(const struct git_job *j, const struct git_task *t)
+{
+	return t->host && j->reader_token ? j->reader_token : token_for(j, j->id);
+}
+
 static int log_in_for_preview(struct git_job *j, const char *project, struct err *e)
 {
 	struct dom *body = dom_new(&j->arena, DOM_MAP);
@@ -221,7 +227,7 @@ static int complete(struct git_job *j, const struct git_task *t, yyjson_val *pro
 		    struct dom *words, struct dom *variables, struct err *e)
 {
 	struct git_estate estate = { .project = production,
-				     .token = token_for(j, j->id),
+				     .token = token_to_read(j, t),
 				     .forces = t->forces,
 				     .keeps_domains = !has_new_domains(j),
 				     .is_preview = t->host };
@@ -266,7 +272,7 @@ static int deploy(struct git_job *j, const struct git_task *t, const struct dom 
 	git_leader_say(j, "%s %.*s of %s to %s", row ? "Deploying" : "Planning to deploy",
 		       COMMIT_SHOWN, t->commit, t->branch, t->project);
 	if ((t->host && log_in_for_preview(j, t->project, e) != 0) ||
-	    git_deploy_read_project(j, j->id, token_for(j, j->id), &production, e) != 0)
+	    git_deploy_read_project(j, j->id, token_to_read(j, t), &production, e) != 0)
 		return e->code;
 	dom_put_text(variables, "DCOS_BUILDER", "cluster");
 	dom_put_text(variables, "DCOS_STAND_INS", GIT_STAND_INS);

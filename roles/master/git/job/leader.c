@@ -58,6 +58,7 @@ int git_leader_read_record(struct git_job *j, struct err *e)
 	j->cluster_url = json_str(answer, "url", "");
 	j->caches = json_str(answer, "directory", "");
 	j->pusher_token = json_str(answer, "token", NULL);
+	j->reader_token = json_str(answer, "readerToken", NULL);
 	return 0;
 }
 

@@ -71,8 +71,9 @@ static int follow_record(struct git_job *j, struct err *e)
 {
 	struct dom *present = NULL;
 	yyjson_val *production = NULL;
+	const char *token = j->reader_token ? j->reader_token : j->pusher_token;
 	if (git_cache_create(j, e) != 0 || read_refs(j, &present, e) != 0 ||
-	    git_deploy_read_project(j, j->id, j->pusher_token, &production, e) != 0)
+	    git_deploy_read_project(j, j->id, token, &production, e) != 0)
 		return e->code;
 	const struct dom *wanted = deployed_refs(j, production);
 	dom_each(present, ref)
@@ -198,17 +199,17 @@ static bool is_production(const struct git_job *j, const char *branch)
 		      : cstr_eq(branch, "main") || cstr_eq(branch, "master");
 }
 
-/* A preview runs with the previews' variables and rights, which production's token does not cover. */
-static int check_pusher(struct git_job *j, const char *preview, struct err *e)
+/* Previews have other variables and rights than production, so a token may cover only one of them. */
+static int check_pusher(struct git_job *j, const char *project, struct err *e)
 {
 	yyjson_val *unused = NULL;
-	const int rc = git_deploy_read_project(j, preview, j->pusher_token, &unused, e);
+	const int rc = git_deploy_read_project(j, project, j->pusher_token, &unused, e);
 	if (rc != E_DENIED)
 		return rc;
-	return err_set(e, rc,
-		       "this login may not deploy %s; push with a token that was made with --allow "
-		       "%s" GIT_PREVIEWS_SUFFIX,
-		       preview, j->id);
+	return err_set(
+		e, rc,
+		"this login may not deploy %s; push with a token that was made %s --previews",
+		project, cstr_eq(project, j->id) ? "without" : "with");
 }
 
 static int plan_preview(struct git_job *j, const char *branch, const char *commit,
@@ -243,6 +244,8 @@ static int plan(struct git_job *j, const struct git_update *u, struct git_task *
 			LIMIT_RELEASE_TEXT_BYTES);
 	if (!is_production(j, branch))
 		return plan_preview(j, branch, u->new, out, e);
+	if (check_pusher(j, j->id, e) != 0)
+		return e->code;
 	if (!u->new)
 		return err_set(
 			e, E_INVALID,

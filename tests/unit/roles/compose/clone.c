@@ -13,6 +13,7 @@ static const char *translate_as(struct arena *a, const char *file, const char *d
 	struct dom *sent = dom_new(a, DOM_MAP), *clone = dom_new(a, DOM_MAP);
 	dom_put_text(dom_open(sent, "files", DOM_MAP), "compose.yaml", file);
 	dom_put_text(clone, "domain", domain);
+	dom_put_text(clone, "of", "/shop");
 	dom_put_bool(clone, "sealed", sealed);
 	compose_source_open(&c, &source, dom_json_value(a, sent));
 	EQ_INT(compose_source_load(&c, &source, "copy"), 0);
@@ -39,9 +40,13 @@ static const struct {
 	{ "volumes: ['/var/run/LIVE:/a']",                                   "/copy/host." },
 	{ "volumes: ['/srv/fonts:/a:ro']",                                   "\"hostPath\":\"/srv/fonts\"" },
 	{ "networks: [proxy]",                                               "/copy/proxy" },
-	{ "x-dcos: LIVE.example",                                            "_VHOST\":\"copy.test\"" },
-	{ "x-dcos: {domain: LIVE.example, edge: {VHOST: LIVE, PORT: 7777}}", "_VHOST\":\"copy.test\"" },
-	{ "labels: ['traefik.http.routers.r.rule=Host(`LIVE.example`)']",    "_VHOST\":\"copy.test\"" },
+	{ "x-dcos: shop.example",                                            "_VHOST\":\"copy.test\"" },
+	{ "x-dcos: {domain: shop.example, edge: {VHOST: LIVE, PORT: 7777}}", "_VHOST\":\"copy.test\"" },
+	{ "x-dcos: {domain: shop.example, edge: {CANONICAL_HOST: LIVE}}",    "_COPY_OF\":\"shop.example" },
+	{ "x-dcos: {domain: shop.example, edge: {FORWARD_AUTH: '/shop/a:/'}}", "_FORWARD_AUTH\":\"/copy/a:/\"" },
+	{ "labels: ['traefik.http.routers.r.rule=Host(`shop.example`)']",    "_VHOST\":\"copy.test\"" },
+	{ "extra_hosts: ['h:host-gateway']",                                 "\"reach\":\"outside,group\"" },
+	{ "x-dcos: {reach: [published, cluster]}",                           "\"reach\":\"none\"" },
 	{ "labels: {HAPROXY_3_VHOST: LIVE, DCOS_COMPOSE_SCHEDULE: LIVE}",    "/copy/s" },
 	{ "x-dcos: {schedule: LIVE}",                                        "apps" },
 	{ "x-dcos: {app: {container: {portMappings: [{hostPort: 7777, labels: {VIP_0: LIVE}}]}}}", "/copy/s" },

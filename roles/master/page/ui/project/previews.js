@@ -55,7 +55,7 @@ export function Clone({ project, close }) {
 			cloneOf: project.id,
 			cloneDomain: typed.domain.trim() || undefined,
 			withData: typed.withData,
-			sealed: (typed.withData && typed.sealed) || undefined,
+			sealed: typed.sealed,
 			variables: Object.fromEntries(parseEnv(typed.env)),
 		});
 		if (wanted()) go('projects', id.slice(1));
@@ -66,7 +66,7 @@ export function Clone({ project, close }) {
 		<${Field} label="Domain" ...${bind('domain')} placeholder="staging.example.com" />
 		<${FileField} label="Variables to replace" height="3rem" ...${bind('env')} hint="Lines of NAME=VALUE, such as the keys for mail and payments." />
 		<${Check} label="Copy the data too, replacing that of an earlier copy with this name" ...${bind('withData')} />
-		${typed.withData && html`<${Check} label="Seal the copy, so that it sends no mail and calls no webhooks" ...${bind('sealed')} />`}<//>`;
+		<${Check} label="Seal the copy, so that it sends no mail and calls no webhooks" ...${bind('sealed')} /><//>`;
 }
 
 /** @param {DialogProps} props */
