@@ -15,6 +15,7 @@
 #include "net/tls/tls.h"
 #include "roles/cli/cli.h"
 #include "roles/node/access/access.h"
+#include "roles/node/by_hand.h"
 #include "roles/node/machine/versions.h"
 #include "store/disk.h"
 
@@ -379,14 +380,14 @@ bool config_has_tls(const char *cluster_id, const char *url)
 	return settings_load(&s, toml, &e) == 0 && cstr_eq(settings_get(&s, KEY_URL, ""), secure);
 }
 
-/* ---- on an installed master, root needs no cluster setup ---- */
+/* ---- on a master, root needs no cluster setup ---- */
 
 /* Admin Router's own port, which answers also while a server's edge does not. */
 static char *installed_router(void)
 {
-	char ip[INSTALLED_ADDRESS_MAX], port[8];
+	char ip[INSTALLED_ADDRESS_MAX], port[8], *by_hand = NULL;
 	if (!installed_address("master", ip))
-		return NULL;
+		return file_read(BY_HAND_ROUTER, &by_hand, NULL) == 0 ? by_hand : NULL;
 	if (!installed_setting("master", "adminrouter-port", port, sizeof(port)))
 		return xstrdup(ip);
 	return xasprintf("%s:%s", ip, port);

@@ -129,10 +129,11 @@ static void conn_admit(struct edge_conn *c, const struct edge_service *guard)
 	const struct edge_rules *r = &c->svc->rules, *auth = guard && !r->realm ? &guard->rules : r;
 	bool wants_https = c->svc->redirect_to_https || (auth != r && guard->redirect_to_https);
 	bool by_name = c->front->kind == FRONT_VHOST && c->host.len > 0;
+	const bool claims_https = http_header_lists(&c->head.headers, "X-Forwarded-Proto", "https");
 	edge_site_find_visitor(c, r);
-	/* Earlier releases ignored that line, so it must not loop behind a proxy that nobody has named. */
-	wants_https |= r->wants_https &&
-		       !http_header_lists(&c->head.headers, "X-Forwarded-Proto", "https");
+	/* A redirect would loop behind a CDN that nobody has named. A visitor who lies harms nobody else. */
+	wants_https |= r->wants_https && !claims_https;
+	c->secure |= claims_https && wants_https && c->edge->certified && edge_rules_are_modern(r);
 	/* Behind a trusted proxy, it is the proxy that has the certificate. */
 	bool has_https = c->edge->certified || !IN6_ARE_ADDR_EQUAL(&c->visitor.ip, &c->from.ip);
 	bool to_https = wants_https && !c->secure && has_https;
@@ -237,6 +238,11 @@ void edge_admit(struct edge_conn *c)
 {
 	if (c->front->kind == FRONT_VHOST && conn_answer_own(c))
 		return;
+	if (c->front->kind == FRONT_APP_ID && edge_is_stranger(c->edge, &c->from)) {
+		c->edge->counts->refused++;
+		edge_reply(c, 403, "", EDGE_STRANGER_TEXT);
+		return;
+	}
 	if (c->front->kind == FRONT_VHOST &&
 	    edge_table_is_ambiguous(&c->edge->table, c->host, path_of(c->target))) {
 		c->edge->counts->refused++;

@@ -3,6 +3,8 @@
 #include <arpa/inet.h>
 
 #include "roles/edge/edge_int.h"
+#include "roles/node/access/strangers.h"
+#include "roles/node/machine/private_ip.h"
 
 struct edge_client edge_client_new(uint32_t ip4, uint16_t port)
 {
@@ -47,4 +49,15 @@ bool edge_client_allowed(const struct edge_client *c, const struct edge_rules *r
 {
 	const struct in6_addr ip = edge_client_address(c);
 	return edge_rules_allow(r, &ip);
+}
+
+/* DC/OS' overlay has public addresses: 9.0.0.0/8 for containers, and 44.128.0.0/16 for nodes. */
+bool edge_is_stranger(const struct edge *e, const struct edge_client *c)
+{
+	const uint32_t ip4 = edge_client_ip4(c);
+	char address[INET6_ADDRSTRLEN];
+	if (!e->refuses_strangers || private_ip_is(ip4) || ip4 >> 24 == 9 || ip4 >> 16 == 0x2c80)
+		return false;
+	edge_client_text(c, address);
+	return strangers_is_public(address) && !cstr_eq(address, getenv("HOST"));
 }

@@ -229,6 +229,7 @@ static int start(struct edge_role *r, struct err *err)
 		rc = parse_address("bind-addr", c->bind_addr, &e->listen, err);
 	if (rc == 0)
 		rc = parse_address("internal-addr", c->internal_addr ? c->internal_addr : c->bind_addr, &e->internal, err);
+	e->refuses_strangers = !c->internal_addr;
 	if (rc == 0)
 		rc = find_master(r, err);
 	if (rc == 0 && c->access_log)

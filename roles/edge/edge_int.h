@@ -135,6 +135,7 @@ struct edge {
 	uint16_t http_port, https_port, app_id_port, stats_port;
 	struct sock_addr listen;        /* address of the virtual hosts; its port is unused */
 	struct sock_addr internal;      /* that of the other ports */
+	bool refuses_strangers;         /* at the statistics and the port of app ids; see edge_is_stranger */
 	struct sock_addr router;        /* where Admin Router takes connections */
 	int router_fd;                  /* for passing them; -1: this is no server */
 	const char *bundle_path;        /* borrowed; NULL: the masters give this edge nothing */
@@ -213,6 +214,9 @@ static inline bool edge_awaits_master(const struct edge *e) { return e->router_f
 /* ---- client.c ---- */
 struct edge_client edge_client_new(uint32_t ip4, uint16_t port);
 struct edge_client edge_client_of(const struct sock_addr *peer);
+/* Whether the client has a public address, and --internal-addr has not opened the inner ports to it. */
+bool edge_is_stranger(const struct edge *e, const struct edge_client *c);
+#define EDGE_STRANGER_TEXT "This port refuses public addresses; the edge's --internal-addr opens it"
 uint32_t edge_client_ip4(const struct edge_client *c);         /* 0: it has an IPv6 address */
 /* Return an ID for the client: its IPv4 address, or a hash of its IPv6 /64 network. */
 uint32_t edge_client_id(const struct edge_client *c);

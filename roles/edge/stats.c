@@ -306,11 +306,22 @@ static const struct route stats_routes[] = {
 
 static void refuse(struct http_req *r) { http_reply_message(r, 403, "On a server only root may read this: use sudo"); }
 
+static void refuse_stranger(struct http_req *r) { http_reply_message(r, 403, EDGE_STRANGER_TEXT); }
+
+static bool is_for_balancers(const struct route *row) { return row->fn == get_health || row->fn == get_ready; }
+
 /* Tasks in the host's network share a server's loopback interface. */
 static const struct route *only_root(void *arg UNUSED, const struct route *row, struct http_req *r)
 {
 	static const struct route refusal = { .fn = refuse };
-	return row->fn == get_health || row->fn == get_ready || http_local_user(r) == 0 ? NULL : &refusal;
+	return is_for_balancers(row) || http_local_user(r) == 0 ? NULL : &refusal;
+}
+
+static const struct route *no_strangers(void *edge, const struct route *row, struct http_req *r)
+{
+	static const struct route refusal = { .fn = refuse_stranger };
+	const struct edge_client client = edge_client_of(&r->peer);
+	return is_for_balancers(row) || !edge_is_stranger(edge, &client) ? NULL : &refusal;
 }
 
 int edge_stats_listen(struct edge *e, struct err *err)
@@ -318,8 +329,9 @@ int edge_stats_listen(struct edge *e, struct err *err)
 	struct sock_addr a = e->internal;
 	a.in.sin_port = htons(e->stats_port);
 	http_routes_add(&e->stats_routes, stats_routes, e);
-	if (e->router_fd >= 0 && sock_addr_ip4(&a) >> 24 == IN_LOOPBACKNET)
-		e->stats_routes.authorize = only_root;
+	const bool is_on_loopback = e->router_fd >= 0 && sock_addr_ip4(&a) >> 24 == IN_LOOPBACKNET;
+	e->stats_routes.authorize = is_on_loopback ? only_root : no_strangers;
+	e->stats_routes.authorize_arg = e;
 	int fd = edge_handover_take(&e->handover, &a);
 	if (fd < 0)
 		return http_listen(e->loop, &a, NULL, &e->stats_routes, &e->stats, err);

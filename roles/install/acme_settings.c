@@ -3,11 +3,15 @@
 
 #include <stdio.h>
 
+#include "net/base/file.h"
 #include "net/base/parse.h"
 #include "net/http/acme.h"
 #include "net/http/http.h"
 #include "net/tls/tls.h"
 #include "roles/install/networks.h"
+
+#define HTTPS_WANTED STATE_DIR "/https-wanted" /* so that a repeated `install` completes it */
+#define LETS_ENCRYPT_TERMS "https://letsencrypt.org/repository/"
 
 bool acme_settings_is_email(const char *text)
 {
@@ -74,18 +78,38 @@ static char *setting_of(const struct settings *s, const char *own, const char *r
 	return own ? xstrdup(own) : settings_role_flag(s->role_flags, role_flag);
 }
 
+/* A cluster that is joined or restored has its own settings. */
+int acme_settings_plan(const struct settings *s, enum machine_kind k, struct err *e)
+{
+	if (!has_edge(k) || !s->https || s->masters || s->restore ||
+	    access(STATE_DIR "/identity/cert.pem", F_OK) == 0)
+		return 0;
+	return file_write_text(HTTPS_WANTED, 0600, "", e);
+}
+
+static void print_terms(const char *directory)
+{
+	printf("Sites get certificates from %s.\n"
+	       "Ordering one accepts %s, and makes its name public.\n"
+	       "To serve plain HTTP instead, run `dcos domain disable`.\n",
+	       directory ? directory : "Let's Encrypt",
+	       directory ? "that authority's terms" : "its terms, " LETS_ENCRYPT_TERMS);
+}
+
 /* Saved values are not sent again: `dcos domain enable` may have replaced them. */
 int acme_settings_apply(const struct settings *s, struct err *e)
 {
 	AUTO_FREE char *contact = setting_of(s, s->acme_contact, "master.acme-contact");
 	AUTO_FREE char *directory = setting_of(s, s->acme_directory, "master.acme-directory");
-	const bool needs_ca = s->acme_ca || (s->directory_is_new && directory);
+	const bool is_default = access(HTTPS_WANTED, F_OK) == 0;
+	const bool sets_directory = s->directory_is_new || (is_default && directory);
+	const bool needs_ca = s->acme_ca || (sets_directory && directory);
 	const struct {
 		bool given;
 		const char *flag, *value;
 	} flags[] = {
-		{ s->contact_is_new && contact, "--contact", contact },
-		{ s->directory_is_new, "--directory-url",
+		{ (s->contact_is_new || is_default) && contact, "--contact", contact },
+		{ sets_directory, "--directory-url",
 		  directory ? directory : ACME_LETS_ENCRYPT },
 		{ needs_ca && access(ACME_CA, F_OK) == 0, "--directory-ca-file", ACME_CA },
 		{ s->page_names_are_new, "--cluster-names", s->page_names ? s->page_names : "" },
@@ -99,16 +123,18 @@ int acme_settings_apply(const struct settings *s, struct err *e)
 		argv[n++] = flags[i].flag;
 		argv[n++] = flags[i].value;
 	}
-	const bool enables = contact || s->page_names;
-	if (n > 3 && !enables && !s->join && !s->restore)
-		printf("Without --acme-contact, the settings of HTTPS stay as they are: in a new "
-		       "cluster, HTTPS is off.\n"
-		       "`dcos domain enable` turns it on, or changes them.\n");
-	if (n == 3 || !enables)
+	const bool is_asked = n > 3 && (contact || s->page_names);
+	if (n > 3 && !is_asked && !is_default && !s->join && !s->restore)
+		printf("The settings of HTTPS stay as they are; `dcos domain enable` changes them.\n");
+	if (!is_asked && !is_default)
 		return 0;
 	int status = program_run_dcos(argv, &said, e);
-	return status <= 0 ? status
-			   : err_set(e, E_IO,
-				     "the server runs, but the settings of HTTPS were not changed, "
-				     "see above; repeat this command");
+	if (status != 0)
+		return status < 0 ? status
+				  : err_set(e, E_IO,
+					    "the server runs, but the settings of HTTPS were not "
+					    "changed, see above; repeat this command");
+	if (is_default)
+		print_terms(directory);
+	return file_remove_tree(HTTPS_WANTED, e);
 }

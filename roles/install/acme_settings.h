@@ -11,3 +11,5 @@ bool acme_settings_is_email(const char *text);
 int acme_settings_check(const struct settings *s, enum machine_kind k, struct err *e);
 /* Give those of this command line to a running cluster, whose stored settings outrank all flags. */
 int acme_settings_apply(const struct settings *s, struct err *e);
+/* For a machine that is new: records that acme_settings_apply has to switch HTTPS on. */
+int acme_settings_plan(const struct settings *s, enum machine_kind k, struct err *e);

@@ -38,7 +38,7 @@
 
 
 static const char install_help[] =
-	"Usage: dcos-node install server [--acme-contact EMAIL]       new cluster: master, agent and edge\n"
+	"Usage: dcos-node install server                              new cluster: master, agent and edge\n"
 	"       dcos-node install server --masters HOST --join FILE   add a server\n"
 	"       dcos-node install master                              new cluster: only a master\n"
 	"       dcos-node install master --masters HOST --join FILE   add a master\n"
@@ -303,6 +303,8 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = settings_write_public_ip(s, e);
 	if (rc == 0 && !again)
 		rc = protect_roles(e);
+	if (rc == 0 && !again)
+		rc = acme_settings_plan(s, k, e);
 	if (rc == 0)
 		rc = close_plan(s, k, e);
 	if (rc == 0 && firewall)
@@ -428,7 +430,8 @@ static void print_name_servers(const struct settings *s)
 static void print_address_advice(const struct settings *s, enum machine_kind k)
 {
 	char private[INET_ADDRSTRLEN];
-	if (k != MACHINE_AGENT && !s->given_public_ip && networks_is_private(s->public_ip ? s->public_ip : s->address))
+	if (k != MACHINE_AGENT && !s->given_public_ip && networks_is_private(s->public_ip ? s->public_ip : s->address) &&
+	    !settings_sees_public_address())
 		printf("  behind NAT?    This machine has no public address. If your provider forwards one here,\n"
 		       "                 name it: dcos-node install --public-ip ADDRESS\n");
 	if (has_master(k) && !s->ip && !s->ip_detect && !s->masters && !networks_is_private(s->address) && networks_private_address(private))

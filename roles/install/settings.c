@@ -54,7 +54,7 @@ const struct flag settings_flags[] = {
 	{ "cluster-network", FLAG_LIST, AT(cluster_network), NULL, 0, 0, NULL, "nodes' addresses, for the firewall (default: private network)" },
 	{ "registry-mirror", FLAG_LIST, AT(registry_mirrors), NULL, 0, 0, NULL, "URL of a registry to ask before Docker Hub; repeatable" },
 	{ "role-flag",  FLAG_LIST,   AT(role_flags), NULL,    0, 0,   NULL, "ROLE.FLAG=VALUE for one role, such as agent.attributes=rack:1" },
-	{ "acme-contact", FLAG_STRING, AT(acme_contact), NULL, 0, 0,  NULL, FLAG_UNDER("HTTPS") "your email address; switches on certificates for host names" },
+	{ "acme-contact", FLAG_STRING, AT(acme_contact), NULL, 0, 0,  NULL, FLAG_UNDER("HTTPS") "your email address, for the authority of certificates" },
 	{ "acme-directory", FLAG_STRING, AT(acme_directory), NULL, 0, 0, NULL, "URL of the ACME authority (default: Let's Encrypt)" },
 	{ "acme-ca",    FLAG_STRING, AT(acme_ca),    NULL,    0, 0,   NULL, "CA file to verify that URL (default: the system's)" },
 	{ "domain",     FLAG_STRING, AT(page_names), NULL,    0, 0,   NULL, "host name of the cluster's own page and API" },
@@ -69,6 +69,7 @@ const struct flag settings_once_flags[] = {    /* not saved */
 	{ "start",      FLAG_BOOL,   AT(start),      "true",  0, 0,   NULL, FLAG_UNDER("This run only") "start the services and wait until they are ready" },
 	{ "all-roles",  FLAG_BOOL,   AT(all_roles),  "false", 0, 0,   NULL, "run the services in the foreground, and not at boot" },
 	{ "firewall",   FLAG_BOOL,   AT(firewall),   "true",  0, 0,   NULL, "add rules to ufw or firewalld; --no-firewall prints them" },
+	{ "https",      FLAG_BOOL,   AT(https),      "true",  0, 0,   "DCOS_HTTPS", "--no-https: a new cluster's sites get no certificates" },
 	{ "expires",    FLAG_DURATION, AT(expires_us), "0secs", 0, 366 * DAY, NULL, "with `token`: how long it is valid" },
 	{ "line",       FLAG_BOOL,   AT(as_line),    "false", 0, 0,   NULL, "with `token`: print the next machine's commands as one line" },
 	{ "preflight",  FLAG_BOOL,   AT(preflight),  "false", 0, 0,   NULL, "only check whether this machine can be installed" },
@@ -555,6 +556,12 @@ static void drop_empty(struct settings *s)
 	for (size_t i = 0; i < ARRAY_LEN(values); i++)
 		if (cstr_eq(*values[i], ""))
 			free(MOVE(*values[i]));
+}
+
+bool settings_sees_public_address(void)
+{
+	char found[INET_ADDRSTRLEN];
+	return source_towards(ANYWHERE, found) && !networks_is_private(found);
 }
 
 /* A server's page answers at its public address too, so its certificate needs that. */

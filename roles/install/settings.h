@@ -44,6 +44,7 @@ struct settings {
 	bool is_public;
 	int64_t expires_us;    /* of `install token`; 0: the default */
 	bool as_line;          /* of `install token` */
+	bool https;            /* a new cluster of servers orders certificates */
 	bool start;
 	bool all_roles;        /* see foreground.h */
 	bool names_kind;       /* the command line has `server`, `master` or `agent` */
@@ -66,6 +67,8 @@ char *settings_role_flag(const char *role_flags, const char *name);
 char *settings_nodes(const struct settings *s);
 /* Run the scripts, find address and resolvers, normalize lists, and read the token. E_USAGE. */
 int settings_complete(struct settings *s, enum machine_kind k, struct err *e);
+/* Whether the default route leaves by a public address. */
+bool settings_sees_public_address(void);
 /* Fill in only `address`. E_NOTFOUND. */
 int settings_find_address(struct settings *s, struct err *e);
 /*

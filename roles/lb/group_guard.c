@@ -7,6 +7,7 @@
 #include "net/linux/nft_watch.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/lb/group_plan.h"
+#include "roles/node/identity/closed.h"
 #include "roles/runtime/network/group_rules.h"
 
 #define LOOK_US (2 * SEC) /* a firewall may flush the table; the agent then makes an empty one */
@@ -16,6 +17,8 @@ struct group_guard {
 	struct group_tasks tasks;
 	struct nft_mirror mirror;
 	struct map nodes;      /* struct in_addr; one that has left may come back */
+	struct map masters;    /* likewise, except for this node */
+	bool is_closed;        /* the cluster requires a login */
 	struct map public_ips; /* uint32_t of a node -> its public address, as a number */
 	struct entrances entrances;
 	struct map addresses; /* of the last plan */
@@ -47,6 +50,7 @@ void group_guard_free(struct group_guard *f)
 	group_tasks_fini(&f->tasks);
 	nft_mirror_fini(&f->mirror);
 	map_fini(&f->nodes);
+	map_fini(&f->masters);
 	map_fini(&f->public_ips);
 	free(f->entrances.rows);
 	map_fini(&f->addresses);
@@ -100,6 +104,13 @@ static void add_node(struct group_guard *f, const char *ip, const char *public_i
 		(void)map_put(&f->public_ips, key_of(&ip4), (void *)(uintptr_t)public4);
 }
 
+static void add_master(struct group_guard *f, const char *ip)
+{
+	struct in_addr in;
+	if (ip && inet_pton(AF_INET, ip, &in) == 1 && !map_put(&f->masters, key_of(&in.s_addr), f))
+		f->changed |= map_count(&f->tasks.local) > 0;
+}
+
 void group_guard_node(struct group_guard *f, int table, struct str value)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -110,6 +121,10 @@ void group_guard_node(struct group_guard *f, int table, struct str value)
 	if (table == dcos_ViewTable_VIEW_MASTER &&
 	    pb_read(&a, dcos_ViewMaster_fields, value, &master, NULL) == 0) {
 		add_node(f, master.ip, master.public_ip);
+		if (cstr_eq(master.ip, f->node->ip))
+			return; /* it sees members' own addresses: roles/node/access/strangers.h */
+		add_master(f, master.ip);
+		add_master(f, master.public_ip);
 	} else if (table == dcos_ViewTable_VIEW_AGENT &&
 		   pb_read(&a, dcos_ViewAgent_fields, value, &agent, NULL) == 0) {
 		add_node(f, agent.ip, agent.public_ip);
@@ -164,6 +179,10 @@ static void apply(struct group_guard *f)
 static void on_look(struct loop_timer *t)
 {
 	struct group_guard *f = container_of(t, struct group_guard, look);
+	if (closed_recall(f->node) != f->is_closed) {
+		f->changed = true;
+		group_guard_refresh(f);
+	}
 	if (nft_mirror_is_stale(&f->mirror))
 		apply(f);
 	if (f->failed || map_count(&f->tasks.local) > 0)
@@ -187,6 +206,16 @@ static void plan_entrances(struct group_guard *f, struct map *addresses)
 	}
 }
 
+static void want_open_masters(struct group_guard *f)
+{
+	f->is_closed = closed_recall(f->node);
+	if (f->is_closed)
+		return;
+	map_each(&f->masters, entry) {
+		nft_mirror_want(&f->mirror, GROUP_OPEN_MASTERS, entry->key, 0);
+	}
+}
+
 void group_guard_settle(struct group_guard *f, const struct vips *proxied)
 {
 	struct map addresses = { 0 };
@@ -202,6 +231,7 @@ void group_guard_settle(struct group_guard *f, const struct vips *proxied)
 	map_each(&f->nodes, entry) {
 		nft_mirror_want(&f->mirror, GROUP_NODES, entry->key, 0);
 	}
+	want_open_masters(f);
 	group_plan(&f->tasks, &f->mirror, &addresses);
 	if (map_count(&f->tasks.local) > 0)
 		plan_entrances(f, &addresses);

@@ -24,6 +24,7 @@
 #include "roles/master/git/git.h"
 #include "roles/master/history/history.h"
 #include "roles/master/explain/explain.h"
+#include "roles/master/iam/first_admin.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/iam/node_certs.h"
 #include "roles/master/iam/table.h"
@@ -52,6 +53,7 @@
 #include "roles/mesos/logged.h"
 #include "roles/node/access/callers.h"
 #include "roles/node/access/exposure.h"
+#include "roles/node/by_hand.h"
 #include "roles/node/machine/boot.h"
 #include "roles/node/machine/switch.h"
 #include "roles/node/identity/clone.h"
@@ -121,7 +123,8 @@ static const struct flag master_flags[] = {
 	{ "overlay-isolation",        FLAG_BOOL,     AT(overlay_isolation),       "true",   0,   0,     "DCOS_OVERLAY_ISOLATION",          "keep containers of different networks apart" },
 	{ "overlay-encryption",       FLAG_STRING,   AT(overlay_encryption),      NULL,     0,   0,     "DCOS_OVERLAY_ENCRYPTION",         "on (WireGuard) or off (default: unchanged, initially off)" },
 	{ "compare-masters-every",    FLAG_DURATION, AT(compare_us),              "10mins",  SEC, DAY,   "DCOS_COMPARE_MASTERS_EVERY",      FLAG_UNDER("Masters") "how often masters compare their state" },
-	{ "credentials",              FLAG_STRING,   AT(credentials),             NULL,     0,   0,     "MESOS_CREDENTIALS",               FLAG_UNDER("Security") "file of principals and secrets, as Mesos JSON or lines" },
+	{ "security",                 FLAG_STRING,   AT(security),                "strict", 0,   0,     "DCOS_SECURITY",                   FLAG_UNDER("Security") "disabled: a new cluster requires no login" },
+	{ "credentials",              FLAG_STRING,   AT(credentials),             NULL,     0,   0,     "MESOS_CREDENTIALS",               "file of principals and secrets, as Mesos JSON or lines" },
 	{ "acls",                     FLAG_STRING,   AT(acls),                    NULL,     0,   0,     "MESOS_ACLS",                      "Mesos' access control lists: JSON, or a file" },
 	{ "rate-limits",              FLAG_STRING,   AT(rate_limits),             NULL,     0,   0,     "MESOS_RATE_LIMITS",               "calls per second by principal: RateLimits JSON, or a file" },
 	{ "authenticate-frameworks",  FLAG_BOOL,     AT(authenticate_frameworks), "false",  0,   0,     "MESOS_AUTHENTICATE_FRAMEWORKS",   "require authentication of schedulers built on libmesos" },
@@ -550,6 +553,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	if (rc == 0)
 		rc = start_store(m, e);
 	if (rc == 0) {
+		by_hand_tell_router(&m->node, m->config.only ? 0 : m->config.adminrouter_port);
 		iam_start(m->iam);
 		domains_start(m->domains);
 		quorum_start(m->quorum);
@@ -654,6 +658,8 @@ static void begin(struct master *m)
 	}
 	if (rc == 0 && !member)
 		rc = check_founds(m, &e);
+	if (rc == 0)
+		rc = first_admin_plan(m, !member, &e);
 	if (rc == 0)
 		rc = identity_master(&m->node, &e);
 	if (rc != 0)
@@ -783,9 +789,9 @@ int master_main(int argc, char **argv)
 	m->listeners = ls;
 	if (expand_words(&argc, &argv, &e) != 0)
 		return node_die("master", &e);
-	buf_puts(&intro, "Schedules tasks, keeps the cluster's state and serves its APIs. The first master makes a cluster;\n"
-		 "others join with --join TOKEN-FILE HOST (short for --join-token-file TOKEN-FILE --masters HOST).\n"
-		 "--all-roles also runs the side roles, with a login and the private address: `dcos-node help roles`.\n"
+	buf_puts(&intro, "Schedules tasks, keeps the cluster's state and serves its APIs. The first master makes a cluster\n"
+		 "with a login; others join with --join TOKEN-FILE HOST (short for --join-token-file TOKEN-FILE --masters HOST).\n"
+		 "--all-roles also runs the side roles, at the private address: `dcos-node help roles`.\n"
 		 "--only zookeeper runs a ZooKeeper server and nothing else; --zoo-cfg FILE takes its settings.\n\n");
 	quorum_command_help(&intro);
 	if (!node_init(&m->node, "master", flag_tables, &m->config, argc, argv, buf_cstr(&intro), &code)) {

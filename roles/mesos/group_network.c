@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/mesos/group_network.h"
 
+#include <stdio.h>
+
 #include "net/base/parse.h"
 
 bool group_networks_in(const mesos_v1_ContainerInfo *c)
@@ -63,4 +65,9 @@ bool group_contains(struct str group, struct str path)
 {
 	group.len -= str_ends(group, STR("/"));
 	return str_starts(path, group) && (path.len == group.len || path.p[group.len] == '/');
+}
+
+void group_link_name(uint32_t ip4, char out[IFNAMSIZ])
+{
+	(void)snprintf(out, IFNAMSIZ, GROUP_LINK_PREFIX "%08x", ip4);
 }

@@ -6,6 +6,8 @@
  */
 #pragma once
 
+#include <net/if.h>
+
 #include "net/base/str.h"
 #include "proto/mesos.pb.h"
 
@@ -52,3 +54,6 @@ bool group_reach_parse(const char *text, unsigned *out);
 unsigned group_network_reach(const mesos_v1_NetworkInfo *n);
 /* Whether the path is the group, or lies below it. */
 bool group_contains(struct str group, struct str path);
+
+#define GROUP_LINK_PREFIX "m--" /* firewalls know "m-"; no overlay's name begins with '-' */
+void group_link_name(uint32_t ip4, char out[IFNAMSIZ]); /* of the host's end */

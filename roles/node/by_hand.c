@@ -5,6 +5,7 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "roles/node/machine/versions.h"
 #include "roles/node/presence.h"
 
 #define ADDRESS_FILE "%s.ip"
@@ -89,6 +90,16 @@ void by_hand_ready(const struct node *n)
 		LOG(INFO, "the next start needs --ip again", "reason=%s", e.text);
 	ready_node = n;
 	loop_timer_start(n->loop, &settling, SETTLE_US, on_settled);
+}
+
+void by_hand_tell_router(const struct node *n, uint16_t port)
+{
+	AUTO_FREE char *address = port == 80 ? xstrdup(n->ip) : xasprintf("%s:%u", n->ip, port);
+	struct err e = { 0 };
+	if (port != 0 && by_hand_is_started() &&
+	    (node_mkdirs(RUN_DIR, 0755, &e) != 0 ||
+	     file_write_text(BY_HAND_ROUTER, 0600, address, &e) != 0))
+		LOG(INFO, "`dcos` on this machine needs `dcos cluster setup`", "reason=%s", e.text);
 }
 
 void by_hand_end(void)

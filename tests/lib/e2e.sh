@@ -97,6 +97,8 @@ fi
 cd "$E2E_TOP" || exit 1
 export HOME=$WORK/home TMPDIR=$WORK/tmp PATH=$WORK/bin:$PATH
 export DCOS_STEADY=0                         # --wait does not watch programs beyond their deployment: a test that needs it gives --steady
+export DCOS_SECURITY=disabled                 # of masters that a test starts by itself; those on servers.sh's machines have the default
+export DCOS_HTTPS=false                      # no server orders certificates unless its test names an authority, and asks for them
 unset DCOS_NODE                              # it chose the executable; roles would read it as --node
 unset http_proxy https_proxy HTTP_PROXY HTTPS_PROXY no_proxy NO_PROXY
 # Leaks are looked for by the unit tests: a role that ends leaves its memory to the kernel.

@@ -16,7 +16,7 @@ e2e_before_end() { outside_end; }
 
 # The test's own services stand in for those of the internet.
 follow() { # TOPIC [HEADING...]
-	sed -e "/^\$ dcos-node install server/s,\$, ${OWN_SERVICES[*]}," \
+	sed -e "/^\$ dcos-node install server/s,\$, --https ${OWN_SERVICES[*]}," \
 		-e "s,https://hooks.slack.com/services/…,--format slack http://$INTERNET:8900/slack," \
 		-e "s,https://monitor.example/ping/…,http://$INTERNET:8900/ping," \
 		-e 's,s3:s3.example.com/bucket,/srv/off-site,' \

@@ -33,7 +33,7 @@ follow_tutorial() { # SECTION...
 	local title
 	for title; do
 		awk -v title="## $title" '/^## / { here = $0 == title } /^```/ { inside = /bash/; next } here && inside' dist/docs/tutorial.md |
-			sed "/^dcos-node install server/s,\$, ${OWN_SERVICES[*]}," >"$WORK/commands"
+			sed "/^dcos-node install server/s,\$, --acme-contact you@example.com ${OWN_SERVICES[*]}," >"$WORK/commands"
 		[ -s "$WORK/commands" ]
 		type_in timeout "${COMMAND_SECONDS:-400}" bash -euxo pipefail -c "$(<"$WORK/commands")"
 	done

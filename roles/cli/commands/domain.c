@@ -93,7 +93,7 @@ static int cmd_list(struct cli *c, struct err *e)
 		     "A Marathon app takes the labels HAPROXY_GROUP=external and "
 		     "HAPROXY_0_VHOST=NAME.");
 	if (!json_bool(answer_json(&a), "enabled", false))
-		puts("\nAutomatic HTTPS is off. Run `dcos domain enable --contact EMAIL`.");
+		puts("\nAutomatic HTTPS is off. Run `dcos domain enable`.");
 	return 0;
 }
 

@@ -15,12 +15,12 @@
 #include "roles/cli/commands/tenant.h"
 #include "roles/cli/config.h"
 #include "roles/node/access/permissions.h"
+#include "roles/node/access/typed_password.h"
 #include "roles/terminal/term.h"
 
 #define ACS "/acs/api/v1"
 #define MODE_PATH "/dcos/v1/security"
 #define ADMIN "admin"
-#define PASSWORD_CHARS 20
 
 /* Builds a JSON object (heap) from name/value pairs, omitting NULL values. */
 static char *json_of(const char *const *pairs)
@@ -52,19 +52,6 @@ static char *path_of(const char *above, const char *id, const char *rest)
 
 /* ---- the mode ---- */
 
-/* Generates a password without characters that are easily confused. */
-static void make_password(char out[PASSWORD_CHARS + 1])
-{
-	static const char letters[] = "abcdefghijkmnpqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789";
-	uint8_t random;
-	for (size_t i = 0; i < PASSWORD_CHARS;) {
-		rnd_bytes(&random, 1);
-		if (random < 256 / (sizeof(letters) - 1) * (sizeof(letters) - 1))      /* avoid modulo bias */
-			out[i++] = letters[random % (sizeof(letters) - 1)];
-	}
-	out[PASSWORD_CHARS] = '\0';
-}
-
 /* Creates an administrator, or resets an existing user's password. Caller frees *out_password. */
 static int make_admin(struct cli *c, char **out_password, struct err *e)
 {
@@ -72,11 +59,11 @@ static int make_admin(struct cli *c, char **out_password, struct err *e)
 	AUTO_ANSWER struct answer a = { 0 };
 	const char *uid = c->flags.username ? c->flags.username : ADMIN;
 	AUTO_FREE char *given = NULL;
-	char made[PASSWORD_CHARS + 1];
+	char made[TYPED_PASSWORD_TEXT];
 	int rc = c->flags.password || c->flags.password_file ? login_secret(c, &given, e) : 0;
 	if (rc != 0)
 		return rc;
-	make_password(made);
+	typed_password_make(made);
 	AUTO_FREE char *only_password = JSON_OF("password", given ? given : made);
 	AUTO_FREE char *path = path_of("users", uid, "");
 	AUTO_FREE char *member = xasprintf(ACS "/groups/superusers/users/%s", strrchr(path, '/') + 1);
@@ -105,15 +92,6 @@ static int set_mode(struct cli *c, const char *mode, struct err *e)
 	return tell(c, PUT, MODE_PATH, body, NULL, e);
 }
 
-static int is_strict(struct cli *c, bool *out, struct err *e)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	int rc = client_get(c, MODE_PATH, &a, e);
-	if (rc == 0)
-		*out = cstr_eq(json_str(answer_json(&a), "mode", ""), "strict");
-	return rc;
-}
-
 /* Prints how to log in with a browser, which does not trust the certificate yet. */
 static void print_page(const struct cli *c)
 {
@@ -127,18 +105,14 @@ static void print_page(const struct cli *c)
 
 static int cmd_enable(struct cli *c, struct err *e)
 {
-	const char *mode = c->argc > 0 ? c->args[0] : "permissive", *uid = c->flags.username ? c->flags.username : ADMIN;
+	const char *mode = c->argc > 0 ? c->args[0] : "strict", *uid = c->flags.username ? c->flags.username : ADMIN;
 	AUTO_FREE char *password = NULL;
 	AUTO_LOGIN struct login l = { 0 };
 	struct str setting;
-	bool managed, stays_strict = false;
+	bool managed;
 	if (strcmp(mode, "permissive") != 0 && strcmp(mode, "strict") != 0)
 		return err_set(e, E_USAGE, "unknown security mode (expected permissive or strict)");
-	int rc = c->argc == 0 ? is_strict(c, &stays_strict, e) : 0;
-	if (stays_strict)
-		mode = "strict";
-	if (rc == 0)
-		rc = has_admin(c, &managed, e);
+	int rc = has_admin(c, &managed, e);
 	if (rc == 0 && (!managed || c->flags.force))
 		rc = make_admin(c, &password, e);
 	if (rc == 0 && password && !sha512_crypt_is_hash(str_of(password), &setting))
@@ -150,8 +124,6 @@ static int cmd_enable(struct cli *c, struct err *e)
 		rc = login_remember(&l, e);
 	if (rc != 0)
 		return rc;
-	if (stays_strict)
-		puts("The mode stays strict; `dcos security enable permissive` lowers it.");
 	puts(strcmp(mode, "strict") == 0 ? "The cluster is closed: every port requires a login."
 					 : "Admin Router (ports 80 and 443) requires a login. The ports of Mesos, Marathon and the agents do not:\n"
 					   "`dcos security enable strict` closes them, too.");
@@ -751,7 +723,7 @@ static const struct flag newcert_flags[] = {
 const struct command security_commands[] = {
 	/* words                            args                       min max  flags            fn                     help */
 	{ "security",                       "",                        0,  0,   NULL,            NULL,                  "Manage logins, permissions, certificates and secrets" },
-	{ "security enable",                "[permissive|strict]",     0,  1,   enable_flags,    cmd_enable,            "Close the cluster: require a login" },
+	{ "security enable",                "[strict|permissive]",     0,  1,   enable_flags,    cmd_enable,            "Close the cluster: require a login" },
 	{ "security disable",               "",                        0,  0,   NULL,            cmd_disable,           "Open the cluster: require no login" },
 	{ "security status",                "",                        0,  0,   NULL,            cmd_status,            "Show the security mode: disabled, permissive or strict" },
 	{ "security why",                   "<user> <method> <path>",  3,  3,   json_flags,      cmd_why,               "Explain why a user's request is allowed or denied" },

@@ -8,6 +8,7 @@
 
 #include "net/dom_json.h"
 #include "roles/cli/client_int.h"
+#include "roles/cli/compose/certificates.h"
 #include "roles/cli/compose/json_report.h"
 #include "roles/cli/compose/layer_data.h"
 #include "roles/cli/compose/project_int.h"
@@ -227,6 +228,8 @@ static void print_sites(const struct release_watch *w)
 	yyjson_obj_foreach(has_files ? json_at(w->plan, "sites") : NULL, i, n, site, id)
 		printf("%s is at %s; `dcos domain list` shows its certificate\n",
 		       cli_reword(w->project->cli, json_str(id, "", "")), yyjson_get_str(site));
+	(void)fflush(stdout);
+	certificates_warn(w->project, has_files ? json_at(w->plan, "sites") : NULL);
 	if (json_bool(answer_json(&w->project->stored), "maintenance", false))
 		printf("The sites stay closed until `%s maintenance off`\n",
 		       project_command(w->project));

@@ -199,7 +199,7 @@ async function setup() {
 			keyField(config))),
 		el('section', { class: 'card' }, el('h2', {}, 'Cluster'), el('div', { class: 'fields' },
 			field('resolvers', 'Upstream DNS servers', 'For names outside the cluster. None: those of each machine.', input(list(config.resolvers))),
-			field('acme_contact', 'Email address for HTTPS', 'With it, servers get certificates from Let’s Encrypt for the host names of your apps.', input(config.acme_contact ?? '')),
+			field('acme_contact', 'Email address for HTTPS', 'Optional. Servers get certificates from Let’s Encrypt for the host names of your apps.', input(config.acme_contact ?? '')),
 			addressFields(config),
 			securityField(config),
 			check('telemetry_enabled', 'Telemetry', 'This version has none to send. The choice is kept in config.yaml.', isOn(config.telemetry_enabled)))),

@@ -8,6 +8,7 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "proto/records.pb.h"
+#include "roles/master/iam/first_admin.h"
 #include "roles/master/quorum/leadership.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/node/access/facts_view.h"
@@ -171,8 +172,9 @@ void iam_lead(struct iam *iam, bool leads)
 	if (!leads)
 		return;
 	on_applied(iam, 0);
+	first_admin_create(iam);
 	if (access_mode(iam->access) == iam_Mode_DISABLED)
-		LOG(WARN, "the cluster is open: every client that it admits has full access", "close=\"%s\"", "dcos security enable strict");
+		LOG(WARN, "the cluster is open: every client that it admits has full access", "close=\"%s\"", "dcos security enable");
 }
 
 /* ---- the service ---- */
@@ -210,6 +212,7 @@ void iam_free(struct iam *iam)
 	loop_timer_stop(&iam->authority);
 	loop_timer_stop(&iam->catch_up_again);
 	store_fresh_cancel(&iam->catch_up);
+	iam_commit_cancel(&iam->first_admin);
 	policy_applier_stop(iam);
 	logins_free(iam->logins);
 	keys_free(iam->keys);

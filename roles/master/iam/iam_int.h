@@ -15,6 +15,7 @@
 #include "roles/master/iam/node_certs.h"
 #include "roles/master/iam/policy_source.h"
 #include "roles/master/iam/table.h"
+#include "roles/node/access/typed_password.h"
 
 #define IAM_PREFIX "/acs/api/v1"
 /* The ?target= of a login through a provider that ends with a page that shows the token. */
@@ -47,6 +48,8 @@ struct iam {
 	struct node_certs certs;
 	char *login_policy;              /* Content-Security-Policy of the login page */
 	struct loop_timer authority;     /* creates the CA for services */
+	struct iam_commit first_admin;   /* see first_admin.h */
+	char first_password[TYPED_PASSWORD_TEXT];    /* until it is printed */
 	void (*on_policy)(void *arg);    /* may be NULL */
 	void *on_policy_arg;
 };
@@ -125,6 +128,7 @@ void logins_free(struct logins *l);
 void login_post(struct http_req *r);                     /* login_post.c */
 /* Log in with {"uid", "password"}, or with {"uid", "token"} for a service account. */
 void login_by_secret(struct http_req *r, yyjson_val *body);
+iam_Verifier *login_verifier(struct arena *a, const struct scram_keys *keys);
 void login_get(struct http_req *r);
 /* Calls `confirmed` if this is the user's password, and otherwise replies. Guesses count as failed logins. */
 void login_confirm(struct http_req *r, const char *uid, const char *password, void *arg,

@@ -252,6 +252,17 @@ bool login_read_keys(const iam_User *u, struct scram_keys *out)
 	return true;
 }
 
+iam_Verifier *login_verifier(struct arena *a, const struct scram_keys *keys)
+{
+	iam_Verifier *v = arena_new(a, iam_Verifier);
+	v->has_rounds = true;
+	v->rounds = keys->rounds;
+	v->salt = pb_bytes_put(a, str_n((const char *)keys->salt, sizeof(keys->salt)));
+	v->stored_key = pb_bytes_put(a, str_n((const char *)keys->stored_key, 32));
+	v->server_key = pb_bytes_put(a, str_n((const char *)keys->server_key, 32));
+	return v;
+}
+
 static void run_hash(struct login_job *j) { scram_keys_make(str_of(j->password), &j->keys); }
 
 /* A request that has waited must not undo the new password that ended its login. */
@@ -271,12 +282,7 @@ static void hash_done(struct login_job *j)
 		job_free(j);
 		return;
 	}
-	iam_Verifier *v = arena_new(&r->arena, iam_Verifier);
-	v->has_rounds = true;
-	v->rounds = j->keys.rounds;
-	v->salt = pb_bytes_put(&r->arena, str_n((const char *)j->keys.salt, sizeof(j->keys.salt)));
-	v->stored_key = pb_bytes_put(&r->arena, str_n((const char *)j->keys.stored_key, 32));
-	v->server_key = pb_bytes_put(&r->arena, str_n((const char *)j->keys.server_key, 32));
+	iam_Verifier *v = login_verifier(&r->arena, &j->keys);
 	v->crypt = arena_strdup(&r->arena, j->setting);
 	j->hash_for->password = v;
 	void (*hashed)(struct http_req *, iam_User *) = j->hashed;

@@ -80,6 +80,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(UPGRADE_STOPPED,   "upgrade-stopped",    NODE,    "upgrade",  WARNING,  0,        "fix that and repeat `dcos-node upgrade FILE --all`, or run `dcos-node upgrade --all --cancel`") \
 	X(RECEIVER_FAILING,  "receiver-failing",   CLUSTER, "receiver", WARNING,  MINUTE,   "check that service, then run `dcos alert test {}`") \
 	X(PORTS_OPEN,        "ports-open",         CLUSTER, "login",    NOTICE,   0,        "run `dcos security enable strict`, or keep these ports behind a firewall") \
+	X(LOGIN_UNDECIDED,   "login-undecided",    CLUSTER, "login",    WARNING,  0,        "run `dcos security enable`, or `dcos security disable` to keep it open") \
 	X(PORTS_PUBLIC,      "ports-public",       CLUSTER, "public",   WARNING,  0,        "run `dcos security enable strict`, or give each role --open-to with the public addresses that may use it") \
 	X(FLAG_UNSAFE,       "flag-unsafe",        CLUSTER, "flag",     WARNING,  0,        "give the flag its safe value; see `dcos-node help upgrade-notes`") \
 	X(TOKEN_EXPIRING,    "token-expiring",     CLUSTER, "token",    NOTICE,   0,        "make a new token, and then revoke this one: `dcos-node help compose-tokens`") \

@@ -616,6 +616,8 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 	struct request_sender who;
 	if (!a->was_closed && strangers_refuse_request(&a->strangers, a->node, r) && !is_forwarded_by_master(door, r))
 		return &strangers_refusal;
+	if (!a->was_closed && door->front && strangers_refuse_container(&a->strangers, a->node, r))
+		return &strangers_container_refusal;
 	/* Admin Router learned before this process that the cluster is closed. */
 	if (access_mode(a) == iam_Mode_DISABLED && is_limited(r))
 		return &not_ready_row;

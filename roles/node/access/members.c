@@ -4,6 +4,7 @@
 #include "net/http/acme.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
+#include "roles/mesos/group_network.h"
 #include "roles/mesos/standing.h"
 
 #define MEMBERS_US SEC /* so that strangers cannot make a role read the view more often */
@@ -35,30 +36,50 @@ static bool add_agent(void *arg, struct str key UNUSED, struct str row)
 static bool add_task(void *arg, struct str key UNUSED, struct str row)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct cluster_members *m = arg;
 	dcos_ViewName task;
 	if (pb_read(&a, dcos_ViewName_fields, row, &task, NULL) != 0)
 		return true;
-	for (size_t i = 0; i < task.container_ips_count; i++)
-		add_member(arg, task.container_ips[i]);
+	unsigned reach = 0;
+	for (size_t i = 0; i < task.group_networks_count; i++)
+		reach |= group_network_reach(&task.group_networks[i]);
+	for (size_t i = 0; i < task.container_ips_count; i++) {
+		add_member(m, task.container_ips[i]);
+		if (reach & REACH_CLUSTER)
+			(void)map_put_c(&m->trusted, task.container_ips[i], m);
+	}
 	return true;
+}
+
+static void read_view(struct cluster_members *m, const struct node *node)
+{
+	AUTO_TXN struct kv_txn *view = NULL;
+	if (loop_now_us(node->loop) < m->until_us || view_begin(node->view, &view, NULL) != 0)
+		return;
+	map_clear(&m->addresses);
+	map_clear(&m->trusted);
+	(void)view_each(view, dcos_ViewTable_VIEW_MASTER, add_master, m, NULL);
+	(void)view_each(view, dcos_ViewTable_VIEW_AGENT, add_agent, m, NULL);
+	(void)view_each(view, dcos_ViewTable_VIEW_NAME, add_task, m, NULL);
+	m->until_us = loop_now_us(node->loop) + MEMBERS_US;
 }
 
 bool members_have(struct cluster_members *m, const struct node *node, const char *address)
 {
-	AUTO_TXN struct kv_txn *view = NULL;
-	if (loop_now_us(node->loop) >= m->until_us && view_begin(node->view, &view, NULL) == 0) {
-		map_clear(&m->addresses);
-		(void)view_each(view, dcos_ViewTable_VIEW_MASTER, add_master, m, NULL);
-		(void)view_each(view, dcos_ViewTable_VIEW_AGENT, add_agent, m, NULL);
-		(void)view_each(view, dcos_ViewTable_VIEW_NAME, add_task, m, NULL);
-		m->until_us = loop_now_us(node->loop) + MEMBERS_US;
-	}
+	read_view(m, node);
 	return cstr_eq(address, node->ip) || map_find_c(&m->addresses, address);
+}
+
+bool members_reach_cluster(struct cluster_members *m, const struct node *node, const char *address)
+{
+	read_view(m, node);
+	return map_find_c(&m->trusted, address);
 }
 
 void members_fini(struct cluster_members *m)
 {
 	map_fini(&m->addresses);
+	map_fini(&m->trusted);
 }
 
 bool members_are_not_required(const struct http_req *r)

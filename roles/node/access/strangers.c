@@ -4,6 +4,7 @@
 #include "net/base/parse.h"
 #include "net/linux/uplink.h"
 #include "net/linux/way.h"
+#include "roles/mesos/group_network.h"
 #include "roles/node/machine/private_ip.h"
 
 /* The internet does not route these (RFC 6890). */
@@ -86,3 +87,30 @@ static void refuse(struct http_req *r)
 }
 
 const struct route strangers_refusal = { .fn = refuse, .body_max = HTTP_BODY_STREAM };
+
+/* The link exists before the container starts, whereas the view may learn of it later. */
+bool strangers_refuse_container(struct strangers *s, const struct node *n, const struct http_req *r)
+{
+	char link[IFNAMSIZ], address[SOCK_ADDR_TEXT];
+	const uint32_t ip4 = sock_addr_ip4(&r->peer);
+	if (ip4 == s->plain_ip4 && loop_now_us(n->loop) < s->plain_until_us)
+		return false;
+	group_link_name(ip4, link);
+	if (if_nametoindex(link) == 0) {
+		s->plain_ip4 = ip4;
+		s->plain_until_us = loop_now_us(n->loop) + SEC;
+		return false;
+	}
+	sock_addr_host(&r->peer, address);
+	return !members_are_not_required(r) && !members_reach_cluster(&s->members, n, address);
+}
+
+static void refuse_container(struct http_req *r)
+{
+	http_reply_message(r, 403,
+			   "This cluster has no login, so it refuses the containers of projects; give "
+			   "the service 'x-dcos: {reach: [outside, cluster]}'");
+}
+
+const struct route strangers_container_refusal = { .fn = refuse_container,
+						   .body_max = HTTP_BODY_STREAM };

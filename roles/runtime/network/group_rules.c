@@ -15,13 +15,11 @@
 #include <arpa/inet.h>
 #include <linux/rtnetlink.h>
 #include <netpacket/packet.h>
-#include <stdio.h>
 
 #include "net/base/parse.h"
 #include "roles/discovery/group_tasks.h"
 #include "roles/discovery/overlay.h"
 #include "roles/discovery/vip_names.h"
-#include "roles/mesos/group_network.h"
 #include "roles/runtime/network/config.h"
 
 #define NO_FLOW       0x01 /* ct state invalid */
@@ -53,6 +51,7 @@ const struct nft_map group_sets[GROUP_SETS] = {
 	[GROUP_PUBLISHED]     = { "published",     PROTOCOL << 6 | PORT,                                 8,  0, 0 },
 	[GROUP_AT_ONE_NODE]   = { "at-one-node",   ADDRESS << 12 | PROTOCOL << 6 | PORT,                 12, ADDRESS << 6 | PORT, 8 },
 	[GROUP_AT_ANY_NODE]   = { "at-any-node",   PROTOCOL << 6 | PORT,                                 8,  ADDRESS << 6 | PORT, 8 },
+	[GROUP_OPEN_MASTERS]  = { "open-masters",  ADDRESS,                                              4,  0, 0 },
 };
 /* clang-format on */
 
@@ -65,11 +64,6 @@ uint32_t group_slots(size_t backends, uint32_t *out_first)
 	const uint32_t count = backends <= GROUP_SLOTS_EXACT ? (uint32_t)backends : SLOTS_MAX;
 	*out_first = count << 8;
 	return count;
-}
-
-void group_link_name(uint32_t ip4, char out[IFNAMSIZ])
-{
-	(void)snprintf(out, IFNAMSIZ, GROUP_LINK_PREFIX "%08x", ip4);
 }
 
 /* ---- parts of rules ---- */
@@ -253,9 +247,20 @@ static void accept_names(struct nft *t, uint8_t protocol)
 	end(t, ACCEPT);
 }
 
+/* After masquerading, such a master could not tell a member from its node. */
+static void guard_open_masters(struct nft *t, uint16_t port, int verdict)
+{
+	nft_rule(t, "check");
+	if_port(t, IPPROTO_TCP, port);
+	if_in_set(t, TARGET, GROUP_OPEN_MASTERS);
+	decide(t, GROUP_TO_CLUSTER, verdict);
+}
+
 /* The cluster's own sites are part of the outside. */
 static void accept_sites(struct nft *t, uint16_t port)
 {
+	guard_open_masters(t, port, ACCEPT);
+	guard_open_masters(t, port, DROP);
 	nft_rule(t, "check");
 	if_port(t, IPPROTO_TCP, port);
 	if_in_set(t, TARGET, GROUP_NODES);

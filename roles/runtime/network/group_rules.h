@@ -6,13 +6,11 @@
  */
 #pragma once
 
-#include <net/if.h>
-
 #include "roles/discovery/private_range.h"
+#include "roles/mesos/group_network.h"
 #include "roles/runtime/network/rules.h"
 
 #define GROUP_CNI_NAME    "dcos.groups" /* of the one configuration for all these networks */
-#define GROUP_LINK_PREFIX "m--"         /* firewalls know "m-"; no overlay's name begins with '-' */
 #define GROUP_RULES_NAME  GROUP_LINK_PREFIX "groups" /* in place of a bridge's, for rules.h */
 #define GROUP_RULES_TABLE "dcos-" GROUP_RULES_NAME
 #define GROUP_SLOTS_EXACT 8          /* see group_slots */
@@ -33,6 +31,7 @@ enum group_set {
 	GROUP_PUBLISHED,    /* protocol . port that the nodes publish */
 	GROUP_AT_ONE_NODE,  /* address . protocol . port -> address . port (roles/lb/entrances.h) */
 	GROUP_AT_ANY_NODE,  /* protocol . port -> the same */
+	GROUP_OPEN_MASTERS, /* address of another node whose Admin Router needs no login */
 	GROUP_SETS,
 };
 extern const struct nft_map group_sets[GROUP_SETS];
@@ -42,7 +41,6 @@ extern const struct nft_map group_sets[GROUP_SETS];
  * one for more. Returns how many slots that many backends fill, from *out_first on.
  */
 uint32_t group_slots(size_t backends, uint32_t *out_first);
-void group_link_name(uint32_t ip4, char out[IFNAMSIZ]); /* of the host's end */
 
 /* `near` has the overlay networks and, last, the range of their tunnel. The sets keep their elements. */
 int group_rules_make(struct rules_network own, const struct rules_network *near, size_t near_count,

@@ -39,7 +39,7 @@ test_case 'an open cluster is closed while it runs, and the command that closes 
 	answers 200 /service/marathon/v2/apps
 	follow front $front/service/marathon/v2/events
 	follow inner $front:8080/v2/events
-	dcos security enable >"$WORK/enabled"
+	dcos security enable permissive >"$WORK/enabled"
 	eventually 10 test -e "$WORK/front.ended"
 	cat "$WORK/enabled"
 	sed -n "s/^Log in as .admin. with the password //p" "$WORK/enabled" >"$WORK/password"

@@ -35,7 +35,7 @@ test_case 'a group of apps is granted in one command' '
 	done
 	task shop_web >"$WORK/shop"
 	task shop2_web >"$WORK/shop2"
-	dcos security enable >/dev/null
+	dcos security enable permissive >/dev/null
 	for user in owner viewer classic guest; do
 		org users create --password "secret-$user" "$user"
 		login "$user" >"$WORK/token.$user"

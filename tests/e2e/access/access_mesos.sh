@@ -48,7 +48,7 @@ test_case 'ACLs hide frameworks, tasks, events and sandboxes' 'rights acls_for_r
 test_case 'in strict mode the grants for one role let a framework in, and limit it to that role, user and principal' '
 	dcos security enable strict --password secret-admin
 	dcos security enable >"$WORK/said"
-	grep "The mode stays strict" "$WORK/said"
+	grep "every port requires a login" "$WORK/said"
 	[ "$(dcos security status)" = strict ]
 	for uid in svc reader one; do org users create -p "secret-$uid" "$uid"; done
 	for rid in task:user:nobody {framework,reservation,volume}:role:svc-role; do org users grant svc "dcos:mesos:master:$rid" create; done

@@ -48,7 +48,7 @@ test_case 'the name in a certificate gets no secrets: only the connection on whi
 '
 
 test_case 'in a closed cluster, a node gets no secret for a task that it invents, nor the id of an absent agent' '
-	dcos security enable >/dev/null
+	dcos security enable permissive >/dev/null
 	read -r framework task < <(dcos task --json | jq -r ".[0] | .framework_id + \" \" + .id")
 	absent=$(grep -om1 "registered agent=[^ ]*" "$WORK/new.log" | cut -d= -f2)
 	as() { python3 tests/e2e/access/access_rpc.py 192.168.65.90 5060 "$1/identity" "$WORK/state/m1/identity" "$framework" "$2" "$absent" | tee "$WORK/answer"; }

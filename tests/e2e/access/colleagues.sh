@@ -24,7 +24,7 @@ test_a_group_has_a_database_a_pod_a_reader_and_a_writer() {
 		 "containers": [{"name": "inner", "resources": {"cpus": 0.1, "mem": 32}, "volumeMounts": [{"name": "data", "mountPath": "mine"}],
 		   "exec": {"command": {"shell": "echo customers >mine/rows; echo started; exec sleep 100000"}}}]}
 	END
-	dcos security enable
+	dcos security enable permissive
 	for user in reader writer; do
 		dcos security org users create --password "secret-$user" $user
 		curl -sS -m 30 --json "{\"uid\": \"$user\", \"password\": \"secret-$user\"}" $front/acs/api/v1/auth/login |

@@ -30,7 +30,7 @@ test_case 'a cluster with a provider and one of its users' '
 	openssl genrsa -out "$WORK/key.pem" 2048
 	dcos security cluster oidc add test -i $issuer -b $front --client-id dcos -c s3cret
 	dcos security org users create --provider test eve@example.com
-	dcos security enable
+	dcos security enable permissive
 '
 e2e_cluster=1
 

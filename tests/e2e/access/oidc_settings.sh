@@ -7,7 +7,7 @@ oidc() { dcos security cluster oidc "$@"; }
 
 test_case 'modify keeps the settings that it is not given' '
 	start_cluster --agents 0 --public-agents 0
-	dcos security enable --password secret-admin
+	dcos security enable permissive --password secret-admin
 	curl -sSf -o "$WORK/ca.pem" http://192.168.65.90/ca/dcos-ca.crt
 	issuer=https://127.0.0.1:8999
 	oidc add sso -d Ours -i $issuer -b https://dcos.example --client-id dcos -c old --ca-certs "$WORK/ca.pem"

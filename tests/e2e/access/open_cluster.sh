@@ -26,7 +26,7 @@ test_nodes_and_containers_are_admitted() {
 		SERVERS_PUBLIC_ONLY=1 server $host
 		on $host ufw disable
 	done
-	start s1 master
+	start s1 master --security disabled
 	eventually 20 dcos marathon app list
 	on s1 cat /var/lib/dcos/identity/token >"$WORK/token"
 	put s2 "$WORK/token"
@@ -38,6 +38,24 @@ test_nodes_and_containers_are_admitted() {
 	dcos marathon app add --wait <<<'{"id": "/inside", "cmd": "sleep 1000", "cpus": 0.1, "networks": [{"mode": "container", "name": "dcos"}]}'
 	dcos task exec inside curl -fsS -m 20 http://$MASTER:8080/ping
 	dcos task exec inside curl -fsS -m 20 "http://$(public_ip s2):5051/flags"
+}
+
+test_a_project_uses_no_api_unless_its_file_asks() {
+	local host
+	start s1 agent --masters $MASTER
+	ask() { dcos compose -p "$1" exec -T web /bin/busybox timeout 3 /bin/busybox wget -qO- http://$MASTER/service/marathon/v2/apps </dev/null; }
+	for host in s1 s2; do
+		on $host sh -c 'mkdir -p box/bin; cat >box/bin/busybox; chmod +x box/bin/busybox; dcos-node image build -t box:1 box' </bin/busybox
+		deploy() { # PROJECT REACH
+			dcos compose -p "$1" -f - up --wait <<<"services: {web: {image: 'box:1', command: /bin/busybox sleep 1000, stop_signal: SIGKILL,
+				x-dcos: {reach: $2, app: {constraints: [[hostname, IS, '$(public_ip $host)']]}}}}"
+		}
+		deploy "asks-$host" '[outside, cluster]'
+		deploy "plain-$host" '[outside]'
+		eventually 10 ask "asks-$host"
+		not ask "plain-$host"
+	done
+	refused '403 Forbidden' ask plain-s1
 }
 
 test_strangers_are_refused_at_every_port() {
@@ -54,6 +72,13 @@ test_the_named_flag_admits_them() {
 	start s1 master --open-to "$INTERNET"
 	eventually 20 lists_apps
 	zookeeper_answers
+}
+
+test_a_cluster_that_nobody_has_opened_warns_until_somebody_decides() {
+	is_undecided() { dcos status --json | jq -e "any(.code == \"login-undecided\") == $1"; }
+	eventually 20 is_undecided true # its master now runs without --security, as after an upgrade
+	dcos security disable
+	eventually 20 is_undecided false
 }
 
 test_a_flag_that_admits_everybody_raises_a_warning() {

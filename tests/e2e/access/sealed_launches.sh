@@ -22,7 +22,7 @@ test_tasks_of_an_app_and_a_pod_are_accepted_after_a_restore() {
 	master m1
 	agent
 	dcos security secrets create --value unseen word
-	dcos security enable --password secret-admin
+	dcos security enable permissive --password secret-admin
 	echo 'correct horse' >"$WORK/passphrase"
 	dcos-node backup --state-dir "$WORK/m1" --passphrase-file "$WORK/passphrase" "$WORK/backup"
 	expect 201 POST http://127.0.0.1:8080/v2/apps '{"id": "/app", "cmd": "exec sleep 4714", "cpus": 0.1, "mem": 32,

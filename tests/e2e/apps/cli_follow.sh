@@ -53,7 +53,7 @@ test_case 'following ends with the reason after a logout or the loss of a grant'
 		dcos marathon app add --wait <<<"{\"id\": \"/shop/$app\", \"cpus\": 0.01, \"mem\": 32,
 			\"cmd\": \"while echo hello; do sleep 0.5; done\"}"
 	done
-	dcos security enable >/dev/null
+	dcos security enable permissive >/dev/null
 	url=$(dcos config show core.dcos_url)
 	for user in leaves loses keeps waits; do
 		org users create --password "secret-$user" $user

@@ -205,7 +205,7 @@ test_a_name_that_leads_elsewhere_is_a_problem_until_it_is_mended() {
 
 test_a_closed_cluster_sends_browsers_to_port_443() {
 	redirected() { [ "$(curl -sS -H 'Accept: text/html' -o "$WORK/body" -w '%{redirect_url}' http://10.9.0.2/)" = https://10.9.0.2/ ]; }
-	DCOS_SSL_VERIFY=$WORK/ca.pem dcos security enable
+	DCOS_SSL_VERIFY=$WORK/ca.pem dcos security enable permissive
 	eventually 10 redirected
 	CURL_FLAGS="-k -H Host:shop.example" expect 421 GET https://10.9.0.2/
 	CURL_FLAGS=-k expect 401 GET https://10.9.0.2/dcos/v1/domains

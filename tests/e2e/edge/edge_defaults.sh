@@ -67,6 +67,14 @@ test_the_app_learns_who_asked_for_what_and_no_visitor_can_claim_it() {
 	[ "$(grep -i '^x-' "$WORK/body" | tr -d '\r' | xargs)" = 'X-Forwarded-For: 127.0.0.1 X-Forwarded-Port: 80' ]
 }
 
+test_a_cdn_that_nobody_has_named_does_not_loop() {
+	site "$(label REDIRECT_TO_HTTPS true)"
+	ask 301 /
+	ask 200 / -H 'X-Forwarded-Proto: https' -H 'X-Forwarded-For: 192.0.2.7'
+	app_saw 'X-Forwarded-Proto: https'
+	app_saw 'X-Forwarded-For: 127.0.0.1'
+}
+
 test_the_redirect_to_https_keeps_the_method() {
 	site "$(label REDIRECT_TO_HTTPS true)"
 	ask 301 /

@@ -10,7 +10,7 @@ fi
 openssl genrsa -out "$WORK/provider.key" 2048
 test_case 'a closed cluster with a provider and its user' '
 	start_cluster --agents 0 --public-agents 0
-	dcos security enable
+	dcos security enable permissive
 	dcos security cluster oidc add company --description "Our company" --client-id dcos \
 		--client-secret s3cret --issuer http://192.168.65.1:8999 --base-url https://192.168.65.90
 	dcos security org users create --provider company eve@example.com

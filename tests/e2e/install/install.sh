@@ -207,7 +207,7 @@ test_case 'root on a master needs no cluster to be set up' '
 	grep "ok  *roles  *6 roles serve" "$WORK/doctor"
 	not on m1 su nobody -s /bin/sh -c "dcos-node services" 2>"$WORK/err"
 	grep "only root may query" "$WORK/err"
-	on m1 dcos security enable >"$WORK/login"
+	on m1 dcos security enable permissive >"$WORK/login"
 	not on a1 curl -sSf http://10.9.0.1/mesos/slaves
 	on m1 dcos node | grep 10.9.0.2
 	on m1 dcos security org users update boss --password=another

@@ -10,7 +10,7 @@ follow() { # SERVER SECTION
 		dist/docs/roles-single.md | grep . >"$WORK/commands"
 	on "$1" timeout 200 bash -eux -c "$(<"$WORK/commands")" </dev/null
 }
-dcos() { on s2 env DCOS_URL=http://10.9.0.11 dcos "$@"; }
+dcos() { on s1 dcos "$@"; }
 prints() { grep -E "$1" <("${@:2}"); } # REGEX COMMAND...
 stop_role() { # SERVER ROLE
 	local pid
@@ -26,11 +26,10 @@ test_the_master_and_an_agent_start() {
 		server $host
 		follow $host 'On each server'
 	done
-	follow s1 'On the master'
+	follow s1 'On the master' >"$WORK/welcome"
 	eventually 20 on s1 grep 'ready role=master.*ip=10.9.0.11' /var/lib/dcos/master.log
-	on s1 cat /var/lib/dcos/identity/token >"$WORK/token"
-	put s2 "$WORK/token"
-	put s3 "$WORK/token"
+	eventually 20 grep 'dcos-node agent --masters 10.9.0.11' "$WORK/welcome"
+	for host in s2 s3; do on $host sh -c "$(grep '>token' "$WORK/welcome")"; done
 	follow s2 'On the agent'
 	eventually 20 prints '10.9.0.12.*agent' dcos node
 }
@@ -44,7 +43,7 @@ test_outside_names_keep_resolving() {
 }
 
 test_the_virtual_ip_answers_and_explain_misses_a_public_agent() {
-	follow s2 'Run a service'
+	follow s1 'Run a service'
 	eventually 10 prints 'no public agent' dcos explain /marathon-lb
 }
 
@@ -54,10 +53,33 @@ test_visitors_reach_the_service_through_marathon_lb() {
 	not curl -sS -m 2 "http://$(public_ip s1)/mesos/state"
 }
 
+test_the_statistics_and_app_ids_of_marathon_lb_are_not_public() {
+	local public
+	public=$(public_ip s3)
+	on s3 ufw allow 9090,9091,10010/tcp
+	refused 403 curl -fsS "http://$public:9090/haproxy?stats"
+	refused 403 curl -fsS -H 'X-Marathon-App-Id: /sise' "http://$public:9091/endpoint0"
+	curl -fsS "http://$public:9090/_haproxy_health_check" "http://$public:9090/_dcos/ready" "http://$public:10010/endpoint0"
+	on s1 curl -fsS -H 'X-Marathon-App-Id: /sise' http://10.9.0.13:9091/endpoint0 'http://10.9.0.13:9090/haproxy?stats'
+}
+
+test_every_port_needs_the_printed_password() {
+	local port password
+	password=$(grep -oP 'with the password \K\S+' "$WORK/welcome")
+	for port in 80/service/marathon/v2/apps 8080/v2/apps 5050/state; do
+		[ "$(on s2 curl -sS -o /dev/null -w '%{http_code}' "http://10.9.0.11:$port")" = 401 ]
+	done
+	[ "$(on s1 curl -sS -o /dev/null -w '%{http_code}' http://10.9.0.12:5051/state)" = 401 ]
+	on s2 dcos cluster setup https://10.9.0.11 --yes --username admin --password "$password"
+	prints /sise on s2 dcos marathon app list
+	not on s1 grep -r "$password" /var/lib/dcos
+}
+
 test_the_page_works_under_the_name_of_a_tunnel() {
-	local browser=(on s1 curl -fsS --compressed --connect-to localhost:8000:10.9.0.11:80 -H 'Origin: http://localhost:8000')
-	prints '<title>' "${browser[@]}" http://localhost:8000/
-	prints deploymentId "${browser[@]}" --json '{"id": "/tunnel"}' http://localhost:8000/marathon/v2/groups
+	local browser=(on s1 curl -fsSk --compressed --connect-to localhost:8443:10.9.0.11:443 -H 'Origin: https://localhost:8443'
+		-b "dcos-acs-auth-cookie=$(on s2 dcos config show core.dcos_acs_token)")
+	prints '<title>' "${browser[@]}" https://localhost:8443/
+	prints deploymentId "${browser[@]}" --json '{"id": "/tunnel"}' https://localhost:8443/marathon/v2/groups
 }
 
 test_the_logs_of_the_roles_are_served() {
@@ -90,6 +112,7 @@ test_the_logged_commands_start_the_missing_roles() {
 	stop_role s1 master
 	on s1 sh -c 'setsid -f dcos-node master >master.log 2>&1' </dev/null
 	eventually 20 on s1 grep 'still missing.*dcos-node lb --ip 10.9.0.11' master.log
+	not on s1 grep password master.log
 	on s1 grep -oP 'still missing.*run="\K[^"]+' master.log >"$WORK/missing"
 	[ "$(wc -l <"$WORK/missing")" = 2 ]
 	while read -r command; do on s1 sh -c "setsid -f $command >>more.log 2>&1" </dev/null; done <"$WORK/missing"

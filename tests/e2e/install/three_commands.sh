@@ -13,12 +13,13 @@ export SERVERS_MEMORY_MB=1950 # the 2 GB that the tutorial asks for
 exec </dev/null
 unset DCOS_STEADY
 e2e_before_end() { outside_end; }
+DCOS_HTTPS=true # as for users
 REPOSITORY=/srv/off-site # stands in for a bucket: the test carries it to the next server
 
 # The first command under "Run" that begins so. The test's own services stand in for those of the internet.
 from_readme() { # BEGINNING
 	awk '/^## / { inside = $0 == "## Run" } inside' README.md | grep -oP "(^|\`)\K$1[^\`#]*" |
-		sed -n "1{s/EMAIL/you@example.com/; s/HOST/$SITE/; /^dcos-node install/s,\$, ${OWN_SERVICES[*]},; p}" | grep .
+		sed -n "1{s/HOST/$SITE/; /^dcos-node install/s,\$, ${OWN_SERVICES[*]},; p}" | grep .
 }
 
 types() { # BEGINNING [ANSWER...]

@@ -165,7 +165,7 @@ test_case 'restored without keys, users log in, and secrets can be set again' '
 	rmdir "$WORK/new/restore.partial"
 	start_master "$WORK/new"
 	eventually 20 authority
-	DCOS_URL=$ROUTER dcos security enable --username boss --password "$(openssl passwd -6 secret)"
+	DCOS_URL=$ROUTER dcos security enable permissive --username boss --password "$(openssl passwd -6 secret)"
 	eventually 20 login
 	dcos-node backup --state-dir "$WORK/new" "$WORK/closed" </dev/null 2>"$WORK/said"
 	said "secrets are lost"

@@ -76,7 +76,7 @@ refused() {                                  # PID REASON
 }
 
 test_case 'the cluster becomes strict' '
-	dcos security enable >/dev/null
+	dcos security enable permissive >/dev/null
 	dcos security enable strict
 	closed() { [ "$(curl -sS -o /dev/null -w "%{http_code}" "http://$agent/state")" = 401 ]; }
 	eventually 20 closed

@@ -94,7 +94,7 @@ const FORMS = [
 	[/^upgrade-stopped$/, () => ({ name: 'Upgrade…', run: lazy('./views/machines.js', 'Upgrade') })],
 	[/^(volume-f|volumes-apart|trash-|backup-freezes)/, () => ({ name: 'Volumes', to: '#/volumes' })],
 	[/^package-(outdated|unsafe)$/, () => ({ name: 'Catalogue', to: '#/catalog' })],
-	[/^ports-open$/, () => ({ name: 'Choose the mode', to: '#/users' })],
+	[/^(ports-open|login-undecided)$/, () => ({ name: 'Choose the mode', to: '#/users' })],
 	[/^group-unconfined$/, () => ({ name: 'Tenants', to: link('users', 'tenants') })],
 ];
 
