@@ -8,6 +8,7 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "proto/cluster.pb.h"
 #include "roles/agent/sandbox.h"
 #include "roles/mesos/build_task.h"
 #include "roles/runtime/host/dir_tree.h"
@@ -30,6 +31,8 @@ struct build_caches {
 	struct agent *agent; /* borrowed */
 	char *directory;
 	struct loop_timer timer;
+	struct view_watch watch;
+	char *wanted;           /* BUILD_CACHES_KEY of the view; NULL: not known */
 	int64_t due_us;         /* of the next measure */
 	int64_t due_free_bytes; /* with less free space, a measure is due at once */
 	int64_t wanted_bytes;   /* count as used, until no further cache goes */
@@ -161,6 +164,13 @@ static void caches_measure(struct work *w)
 
 /* ---- acting ---- */
 
+/* The cache of a purged project still has its .env. */
+static bool is_unwanted(struct build_caches *all, const struct build_cache *c)
+{
+	const char *id = arena_printf(&all->arena, ",%s,", strrchr(c->path, '/') + 1);
+	return all->wanted && !c->in_use && !strstr(all->wanted, id);
+}
+
 /* Returns whether the worker has something to remove. */
 static bool discard_caches(struct build_caches *all, struct build_disk disk)
 {
@@ -169,7 +179,7 @@ static bool discard_caches(struct build_caches *all, struct build_disk disk)
 	build_caches_choose(all->caches, all->cache_count, disk,
 			    loop_unix_us(all->agent->node.loop));
 	for (const struct build_cache *c = all->caches; c < all->caches + all->cache_count; c++) {
-		if (c->discard &&
+		if ((c->discard || is_unwanted(all, c)) &&
 		    rename(c->path, arena_printf(&all->arena, "%s" DISCARDED, c->path)) == 0) {
 			LOG(INFO, "cache of builds discarded", "path=%s bytes=%lld", c->path,
 			    (long long)c->bytes);
@@ -302,11 +312,27 @@ int build_caches_open(struct container *c, char **out_path, struct err *e)
 	return 0;
 }
 
+static void caches_on_view(struct view_watch *w)
+{
+	struct build_caches *all = container_of(w, struct build_caches, watch);
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct str wanted;
+	if (view_begin(all->agent->node.view, &txn, NULL) != 0 ||
+	    view_get(txn, dcos_ViewTable_VIEW_ACCESS, STR(BUILD_CACHES_KEY), &wanted, NULL) != 0 ||
+	    str_eq(wanted, str_of(all->wanted)))
+		return;
+	free(all->wanted);
+	all->wanted = str_dup(wanted);
+	if (access(all->directory, F_OK) == 0)
+		build_caches_reclaim(all->agent, all->wanted_bytes);
+}
+
 void build_caches_start(struct agent *a)
 {
 	struct build_caches *all = a->build_caches = xcalloc(1, sizeof(*all));
 	all->agent = a;
 	all->directory = xasprintf("%s/build-caches", a->config.work_dir);
+	view_watch(a->node.view, &all->watch, caches_on_view);
 	if (access(all->directory, F_OK) == 0)
 		loop_timer_start(a->node.loop, &all->timer, SEC, caches_on_look);
 }

@@ -35,3 +35,6 @@ static inline bool build_task_is(const mesos_v1_TaskInfo *task)
 	const mesos_v1_LinuxInfo *l = task->container ? task->container->linux_info : NULL;
 	return l && l->seccomp && cstr_eq(l->seccomp->profile_name, BUILD_PROFILE);
 }
+
+/* In VIEW_ACCESS: the ids of the caches that projects may still use, each between commas. */
+#define BUILD_CACHES_KEY "build-caches"

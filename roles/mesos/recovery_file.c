@@ -40,6 +40,25 @@ static void put_line(struct recovery_file *f, char *line)
 	*(earlier ? earlier : &f->env[f->env_count++]) = line;
 }
 
+char *recovery_file_masked(struct arena *a, const char *repository)
+{
+	const char *scheme_end = repository ? strstr(repository, "://") : NULL;
+	if (!scheme_end)
+		return arena_strdup(a, repository);
+	const char *user = scheme_end + strlen("://");
+	const struct str authority = str_n(user, strcspn(user, "/"));
+	const ssize_t colon = str_find(authority, ':'), at = str_rfind(authority, '@');
+	if (colon < 0 || at < colon)
+		return arena_strdup(a, repository);
+	return arena_printf(a, "%.*s:***%s", (int)(user + colon - repository), repository,
+			    user + at);
+}
+
+const char *recovery_file_repository(struct arena *a, const char *shown, const char *sealed)
+{
+	return sealed && cstr_eq(recovery_file_masked(a, sealed), shown) ? sealed : shown;
+}
+
 struct recovery_file recovery_file_make(struct arena *a, const char *repository,
 					const char *passphrase, char *const *variables,
 					size_t count)

@@ -23,6 +23,10 @@ struct recovery_file {
 	size_t env_count;
 };
 
+/* The address with *** for its password, as in "rest:https://me:***@host/". NULL stays NULL. */
+char *recovery_file_masked(struct arena *a, const char *repository);
+/* A schedule has the masked address in clear, and the whole one among its secrets. */
+const char *recovery_file_repository(struct arena *a, const char *shown, const char *sealed);
 /* `variables` are the user's, and may replace the repository or its password. */
 struct recovery_file recovery_file_make(struct arena *a, const char *repository,
 					const char *passphrase, char *const *variables,

@@ -254,6 +254,7 @@ static int choose_addresses(struct guard_order *o, struct err *e)
 static int check_repository(struct guard_order *o, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_ARENA struct arena texts = ARENA_INIT;
 	const char *wanted = o->cli->flags.restic;
 	if (!wanted && o->cli->flags.restic_env)
 		return err_set(e, E_USAGE,
@@ -263,7 +264,7 @@ static int check_repository(struct guard_order *o, struct err *e)
 		return wanted ? e->code : 0;
 	const char *present = json_str(answer_json(&a), "schedule.restic", NULL);
 	o->has_repository = present;
-	if (present && !cstr_eq(present, wanted))
+	if (present && !cstr_eq(present, recovery_file_masked(&texts, wanted)))
 		return err_set(
 			e, E_CONFLICT,
 			"the backups have another repository already; leave out --restic, or "

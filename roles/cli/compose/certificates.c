@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "net/base/time.h"
-#include "roles/cli/compose/project_int.h"
 
 #define WAIT_US (15 * SEC)
 #define LOOK_US (200 * MSEC)

@@ -13,6 +13,7 @@ static void builds_on_purge(void *arg, const char *project)
 		build_end(bs, b, BUILD_CANCELLED, "the project was removed");
 		build_set(bs, b, "purged", "true");
 	}
+	builds_publish_caches(bs);
 }
 
 struct builds *builds_new(struct master *m)
@@ -43,6 +44,7 @@ void builds_lead(struct builds *bs, bool leads)
 		LOG(ERROR, "no build can run", "reason=%s", bs->trouble.text);
 		return;
 	}
+	builds_publish_caches(bs);
 	if (bs->client.id) /* a cluster that has never built has no such framework */
 		builds_wake(bs);
 	if (!list_empty(&bs->all))

@@ -109,6 +109,7 @@ void build_append_log(struct builds *bs, struct cluster_build *b, int64_t offset
 int build_read_log(const struct builds *bs, const struct cluster_build *b, struct buf *out,
 		   int64_t *out_skipped, struct err *e);
 /* Adds the two operations that remove the build from the store. */
+void builds_publish_caches(const struct builds *bs); /* agents discard all others */
 void build_add_removal(const struct cluster_build *b, struct call *c);
 
 /* ---- tidy.c ---- */

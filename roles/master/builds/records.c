@@ -10,8 +10,10 @@
 #include "net/base/time.h"
 #include "net/http/gzip.h"
 #include "net/protobuf/pb_util.h"
+#include "proto/cluster.pb.h"
 #include "roles/master/builds/builds_int.h"
 #include "roles/master/kv/table.h"
+#include "roles/mesos/build_task.h"
 #include "roles/mesos/logged.h"
 
 #define RECORD_KEYS "dcos/builds/records/"
@@ -227,6 +229,19 @@ void build_enter(struct builds *bs, struct cluster_build *b, const char *state, 
 	    (long long)build_number(b), state);
 }
 
+void builds_publish_caches(const struct builds *bs)
+{
+	AUTO_BUF struct buf list = BUF_INIT;
+	struct map listed = { .borrows = true };
+	buf_putc(&list, ',');
+	builds_each(bs, b)
+		if (!build_text(b, "purged") && !map_put_c(&listed, build_text(b, "cache"), b))
+			buf_printf(&list, "%s,", build_text(b, "cache"));
+	map_fini(&listed);
+	view_put(bs->master->node.view, dcos_ViewTable_VIEW_ACCESS, STR(BUILD_CACHES_KEY),
+		 buf_view(&list));
+}
+
 struct cluster_build *build_add(struct builds *bs, const char *project)
 {
 	const struct dom *newest = NULL, *previous = NULL;
@@ -240,8 +255,9 @@ struct cluster_build *build_add(struct builds *bs, const char *project)
 	dom_put_number(b->record, "serial", dom_number(newest, "serial", 0) + 1);
 	dom_put_number(b->record, "number", dom_number(previous, "number", 0) + 1);
 	build_set(bs, b, "project", project);
-	build_set(bs, b, "cache", dom_text(previous, "cache", cache));
+	build_set(bs, b, "cache", dom_find(previous, "purged") ? cache : dom_text(previous, "cache", cache));
 	b->project = build_text(b, "project");
+	builds_publish_caches(bs);
 	build_enter(bs, b, BUILD_QUEUED, "created");
 	return b;
 }

@@ -23,8 +23,10 @@
 #include "roles/master/marathon/sites.h"
 #include "roles/master/marathon/versions.h"
 #include "roles/master/overlay/overlay.h"
+#include "roles/master/secrets/definitions.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/logged.h"
+#include "store/features.h"
 
 #define PACKED_FROM (1 * MIB)
 #define APPS_AT_ONCE 1000       /* a change of more takes its first step in a later turn */
@@ -374,16 +376,27 @@ static void found_groups(struct change *c)
 	}
 }
 
+/* While a master runs the previous release, which could not read them, values stay in clear. */
+static int record_of(const struct change *c, struct arena *a, const struct spec *s, rec_App *out, struct err *e)
+{
+	*out = spec_record(s);
+	if (!definition_is_of_project(s->json) || !spec_has_values(s) || !store_has_level(c->ma->store, 8))
+		return 0;
+	if (store_use_feature(c->ma->store, 8, "sealed values of Compose services", e) != 0)
+		return e->code;
+	return definition_seal(c->ma->master->secret_store, a, spec_text(s, false), out, e);
+}
+
 static int encode(const struct change *c, struct buf *out, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	rec_AppsChange apps = { .put = arena_array(&a, rec_App, c->count + 1), .removed = arena_array(&a, char *, c->count + 1) };
 	rec_Groups r = { .apps = &apps, .put = arena_array(&a, rec_Group, c->group_count + 1), .removed = arena_array(&a, char *, c->group_count + 1) };
 	for (size_t i = 0; i < c->count; i++) {
-		if (c->rows[i].after)
-			apps.put[apps.put_count++] = spec_record(c->rows[i].after);
-		else
+		if (!c->rows[i].after)
 			apps.removed[apps.removed_count++] = c->rows[i].id;
+		else if (record_of(c, &a, c->rows[i].after, &apps.put[apps.put_count++], e) != 0)
+			return e->code;
 	}
 	if (c->deployment)
 		apps.started = deployment_record(&a, c->deployment);

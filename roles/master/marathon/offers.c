@@ -27,6 +27,7 @@
 #include "roles/master/marathon/scheduler/spread.h"
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/mesos/maintenance.h"
+#include "roles/master/secrets/definitions.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/logged.h"
 
@@ -146,6 +147,8 @@ static int build(struct launch *l, const struct spec *s, const struct instance *
 	int rc = task_build(&l->arena, s, i, taken, out->task, e);
 	if (rc == 0)
 		data_image_apply(l->ma, &l->arena, s, out->task);
+	if (rc == 0 && !s->executor)         /* an executor can have no secrets */
+		rc = definition_seal_task(l->ma->master->secret_store, &l->arena, s->id, s->json, out->task, e);
 	if (rc == 0 && s->executor)
 		task_use_executor(&l->arena, s->executor, out->task);
 	return rc;

@@ -19,6 +19,7 @@
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/marathon/scheduler/ends.h"
 #include "roles/master/marathon/stored/version_rows.h"
+#include "roles/master/secrets/definitions.h"
 
 #define VERSIONS_MAX 50      /* --zk_max_versions */
 
@@ -185,6 +186,7 @@ static int keep_replaced(struct kv_txn *txn, struct arena *a, const rec_Groups *
 }
 
 struct removed_scan {
+	const struct secret_store *secrets;
 	void (*fn)(void *arg, const rec_App *app, const char *removed_at);
 	void *arg;
 	struct arena arena;
@@ -198,16 +200,18 @@ static bool on_removed(void *arg, struct str key, struct str value)
 	rec_App app;
 	arena_reset(&s->arena);
 	s->rc = pb_read(&s->arena, rec_App_fields, value, &app, s->err);
-	if (s->rc == 0)
-		s->fn(s->arg, &app, removal_time(&s->arena, key));
-	return s->rc == 0;
+	if (s->rc != 0)
+		return false;
+	definition_open(s->secrets, &s->arena, &app);
+	s->fn(s->arg, &app, removal_time(&s->arena, key));
+	return true;
 }
 
 int records_removed(struct marathon *ma, const char *since,
 		    void (*fn)(void *arg, const rec_App *app, const char *removed_at), void *arg,
 		    struct err *e)
 {
-	struct removed_scan s = { .fn = fn, .arg = arg, .arena = ARENA_INIT, .err = e };
+	struct removed_scan s = { .secrets = ma->master->secret_store, .fn = fn, .arg = arg, .arena = ARENA_INIT, .err = e };
 	AUTO_TXN struct kv_txn *txn = NULL;
 	int rc = store_read(ma->store, &txn, e);
 	if (rc == 0)
@@ -534,7 +538,10 @@ static bool load_app(void *arg, struct str key, struct str value)
 	rec_App r;
 	struct spec *s = NULL;
 	(void)key;
-	if (!load_row(l, rec_App_fields, value, &r) || spec_new(&r, &s, &l->err) != 0)
+	if (!load_row(l, rec_App_fields, value, &r))
+		return false;
+	definition_open(l->ma->master->secret_store, &l->arena, &r);
+	if (spec_new(&r, &s, &l->err) != 0)
 		return false;
 	app_set_spec(app_get_or_new(l->ma, r.id), s);
 	return true;
@@ -663,7 +670,10 @@ int records_version(struct marathon *ma, const char *id, const char *version, st
 	int rc = store_read(ma->store, &txn, e);
 	if (rc == 0)
 		rc = version_read(txn, &a, id, version, &r, e);
-	return rc == 0 ? spec_new(&r, out, e) : rc;
+	if (rc != 0)
+		return rc;
+	definition_open(ma->master->secret_store, &a, &r);
+	return spec_new(&r, out, e);
 }
 
 int records_versions(struct marathon *ma, struct arena *a, const char *id, char ***out, size_t *out_count, struct err *e)

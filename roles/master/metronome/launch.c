@@ -10,6 +10,7 @@
 #include "roles/master/metronome/metronome_int.h"
 #include "roles/master/metronome/of_apps.h"
 #include "roles/master/metronome/run_quota.h"
+#include "roles/master/secrets/definitions.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/logged.h"
 
@@ -67,6 +68,8 @@ static int add_task(struct launch_batch *b, struct run *r, const struct taken *t
 			       .agent_ip = o->url && o->url->address && o->url->address->ip ? o->url->address->ip : o->hostname,
 			       .ports = taken->ports, .port_count = taken->port_count };
 	int rc = task_build(&b->arena, r->spec, &in, taken, &b->tasks[b->count], e);
+	if (rc == 0 && r->definition->app)
+		rc = definition_seal_task(b->me->master->secret_store, &b->arena, r->definition->app, r->spec->json, &b->tasks[b->count], e);
 	if (rc != 0)
 		return rc;
 	of_apps_entitle(&b->arena, r->definition, &b->tasks[b->count]);

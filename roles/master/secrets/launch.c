@@ -10,6 +10,7 @@
 #include "roles/master/iam/workload.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/stored/version_rows.h"
+#include "roles/master/secrets/definitions.h"
 #include "roles/master/secrets/sealed.h"
 #include "roles/master/secrets/secrets_int.h"
 #include "roles/mesos/secrets.h"
@@ -77,7 +78,13 @@ static int give(struct lookup *l, mesos_v1_Secret *s, struct str value, struct e
 static int give_files(struct lookup *l, mesos_v1_Secret *s, struct err *e)
 {
 	AUTO_BUF struct buf trees = BUF_INIT;
-	int rc = version_write_files(l->txn, l->service, s->reference->name + strlen(SECRET_FILES), &trees, e);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *version = s->reference->name + strlen(SECRET_FILES);
+	rec_App row;
+	if (version_read(l->txn, &a, l->service, version, &row, e) != 0)
+		return err_wrap(e, "read version %s of %s", version, l->service);
+	definition_open(l->secret_store, &a, &row);
+	int rc = version_write_files(&row, &trees, e);
 	return rc != 0 ? rc : give(l, s, buf_view(&trees), e);
 }
 

@@ -7,6 +7,7 @@
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/mesos/recovery_file.h"
 
 #define CLOCK_SKEW_US (5 * MINUTE) /* between two leaders */
 
@@ -437,6 +438,7 @@ volume_Schedule *inventory_schedule(struct storage *s, struct arena *a)
 			      &(struct err){ 0 }) != 0)
 		return NULL;
 	schedule->sealed = NULL;
+	schedule->restic = recovery_file_masked(a, schedule->restic); /* 0.6.0 stored it whole */
 	update_store_name(s, a, schedule);
 	schedule->paused |= schedule->recovered_us != quorum_recovered_us(s->master->quorum);
 	return schedule;

@@ -15,7 +15,9 @@
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/backup_history.h"
+#include "roles/mesos/recovery_file.h"
 #include "roles/node/rehearsal.h"
+#include "store/features.h"
 
 #define ASK_US       (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
 #define IN_FLIGHT_US (5 * SEC)   /* for the last request of a client that has died */
@@ -236,6 +238,15 @@ static int check_rehearsal(const struct storage *s, const volume_Operation *o, s
 	return writes ? rehearsal_forbids(&s->master->node, "only reads backups", e) : 0;
 }
 
+/* 0.6.0 would send restic the masked address. */
+static int check_password(const struct storage *s, const volume_Operation *o, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (!o->restic || cstr_eq(o->restic, recovery_file_masked(&a, o->restic)))
+		return 0;
+	return store_use_feature(s->master->store, 8, "a sealed password of the repository", e);
+}
+
 bool storage_op_is_keeper(const volume_Operation *o)
 {
 	return o->type == volume_Operation_Type_KEEP_STANDBY ||
@@ -280,7 +291,8 @@ int storage_op_start_step(struct storage *s, const volume_Operation *operation, 
 	    (storage_op_is_urgent(operation) && !s->master->marathon->client.registered))
 		return err_set(e, E_BUSY,
 			       "the leading master is still starting; try again in a moment");
-	if (check_rehearsal(s, operation, e) != 0 || (!claim && check_room(s, operation, e) != 0))
+	if (check_rehearsal(s, operation, e) != 0 || check_password(s, operation, e) != 0 ||
+	    (!claim && check_room(s, operation, e) != 0))
 		return e->code;
 	struct storage_op *op = xcalloc(1, sizeof(*op));
 	*op = (struct storage_op){ .storage = s,

@@ -35,7 +35,8 @@ static int make_file(struct storage *s, struct arena *a, struct recovery_file *o
 		return err_set(e, E_CONFLICT,
 			       "the schedule's passphrase was lost with the cluster's keys; give "
 			       "--passphrase-file and --restic-env to `dcos backup schedule`");
-	*out = recovery_file_make(a, schedule.restic, secrets.passphrase, secrets.restic_env,
+	const char *repository = recovery_file_repository(a, schedule.restic, secrets.restic);
+	*out = recovery_file_make(a, repository, secrets.passphrase, secrets.restic_env,
 				  secrets.restic_env_count);
 	out->cluster_id = arena_strdup(a, store_cluster_id(s->master->store));
 	return 0;

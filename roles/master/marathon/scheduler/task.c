@@ -12,6 +12,7 @@
 #include "roles/master/marathon/scheduler/task_extensions.h"
 #include "roles/master/marathon/scheduler/task_ports.h"
 #include "roles/mesos/executor_label.h"
+#include "roles/mesos/group_network.h"
 #include "roles/mesos/secrets.h"
 #include "roles/mesos/task.h"
 #include "roles/mesos/update_labels.h"
@@ -471,7 +472,7 @@ int task_build(struct arena *a, const struct spec *s, const struct instance *in,
 	task_extend_mounts(a, s, app, out);
 	if (yyjson_obj_get(app, "secrets"))
 		add_secret_words(a, s, yyjson_obj_get(app, "secrets"), out);
-	if (yyjson_obj_get(app, "secrets") || out->dcos_files)
+	if (yyjson_obj_get(app, "secrets") || out->dcos_files || json_at(app, "labels." GROUP_LABEL_PROJECT))
 		set_space(a, out->labels, s->id);
 	out->discovery = discovery(a, s, in, name, app);
 	add_limits(a, yyjson_obj_get(app, "resourceLimits"), out);

@@ -4,6 +4,7 @@
 #include "net/json.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/master/marathon/definition/files.h"
+#include "roles/mesos/hidden.h"
 
 const struct kv_table version_table = { .name = "marathon_app_versions", .version = 1 };
 
@@ -23,23 +24,32 @@ int version_read(struct kv_txn *txn, struct arena *a, const char *id, const char
 	return rc != 0 ? rc : pb_read(a, rec_App_fields, bytes, out, e);
 }
 
-int version_write_files(struct kv_txn *txn, const char *id, const char *version, struct buf *out,
-			struct err *e)
+static bool has_lost_contents(const dcos_FileTree *tree)
+{
+	for (size_t i = 0; i < tree->entries_count; i++)
+		if (str_eq_c(pb_bytes_view(tree->entries[i].data), HIDDEN_VALUE))
+			return true;
+	return false;
+}
+
+int version_write_files(const rec_App *row, struct buf *out, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_JSON yyjson_doc *doc = NULL;
 	struct faults f = { .arena = &a };
 	dcos_FileTrees trees;
-	rec_App row;
-	if (version_read(txn, &a, id, version, &row, e) != 0 ||
-	    json_parse(row.json, str_of(row.json).len, &doc, e) != 0)
-		return err_wrap(e, "read version %s of %s", version, id);
-	if (!files_read(json_at(yyjson_doc_get_root(doc), "files"), &f, &trees))
+	if (json_parse(row->json, str_of(row->json).len, &doc, e) != 0 ||
+	    !files_read(json_at(yyjson_doc_get_root(doc), "files"), &f, &trees))
 		return err_set(e, E_CORRUPT, "the stored files of %s are invalid; deploy it again",
-			       id);
+			       row->id);
 	for (size_t i = 0; i < trees.trees_count; i++) {
-		trees.trees[i].app = (char *)id;
-		trees.trees[i].config = row.last_config_change_at;
+		if (has_lost_contents(&trees.trees[i]))
+			return err_set(e, E_DENIED,
+				       "the files of %s were sealed under other keys, or exported by "
+				       "a reader; deploy it again from the original files",
+				       row->id);
+		trees.trees[i].app = row->id;
+		trees.trees[i].config = row->last_config_change_at;
 	}
 	return pb_write(dcos_FileTrees_fields, &trees, out, e);
 }

@@ -13,6 +13,5 @@ struct str version_key(struct arena *a, const char *id, const char *version);
 /* E_NOTFOUND. */
 int version_read(struct kv_txn *txn, struct arena *a, const char *id, const char *version,
 		 rec_App *out, struct err *e);
-/* Appends the files of that version as a dcos.FileTrees. */
-int version_write_files(struct kv_txn *txn, const char *id, const char *version, struct buf *out,
-			struct err *e);
+/* Appends the files of an opened version as a dcos.FileTrees. */
+int version_write_files(const rec_App *row, struct buf *out, struct err *e);

@@ -6,10 +6,15 @@
 #include "roles/mesos/proofs.h"
 #include "roles/mesos/recovery_file.h"
 
+static const char *repository_of(const struct shelf *s, const volume_Operation *secrets)
+{
+	return recovery_file_repository(s->job->arena, s->schedule.restic, secrets->restic);
+}
+
 static void set_environment(const struct shelf *s, const volume_Operation *secrets, volume_Ask *ask)
 {
 	const struct recovery_file f =
-		recovery_file_make(s->job->arena, s->schedule.restic, secrets->passphrase,
+		recovery_file_make(s->job->arena, repository_of(s, secrets), secrets->passphrase,
 				   secrets->restic_env, secrets->restic_env_count);
 	ask->env = f.env;
 	ask->env_count = (pb_size_t)f.env_count;
@@ -54,12 +59,12 @@ static void warn_of_overrides(const struct shelf *s, const volume_Operation *sec
 	const struct {
 		const char *name, *replaces, *usual;
 	} rows[] = {
-		{ "RESTIC_REPOSITORY", "--restic", s->schedule.restic },
+		{ "RESTIC_REPOSITORY", "--restic", repository_of(s, secrets) },
 		{ "RESTIC_PASSWORD", "the passphrase", secrets->passphrase },
 	};
 	struct arena *a = s->job->arena;
 	const struct recovery_file file =
-		recovery_file_make(a, s->schedule.restic, secrets->passphrase, secrets->restic_env,
+		recovery_file_make(a, repository_of(s, secrets), secrets->passphrase, secrets->restic_env,
 				   secrets->restic_env_count);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (!cstr_eq(recovery_file_value(&file, rows[i].name), rows[i].usual))

@@ -86,8 +86,10 @@ static int prove_state(struct volume_job *j)
 			       "no backup is off site; run `dcos backup create`");
 	if (point_check_room(j, shelf.node, 2 * j->operation->size_mb * MIB) != 0)
 		return j->err.code;
+	const char *repository =
+		recovery_file_repository(j->arena, shelf.schedule.restic, secrets.restic);
 	struct recovery_file file =
-		recovery_file_make(j->arena, shelf.schedule.restic, secrets.passphrase,
+		recovery_file_make(j->arena, repository, secrets.passphrase,
 				   secrets.restic_env, secrets.restic_env_count);
 	file.cluster_id = j->cluster_id;
 	recovery_file_write(&file, &text);

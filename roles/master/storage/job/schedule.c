@@ -8,6 +8,7 @@
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/backup_history.h"
 #include "roles/mesos/proofs.h"
+#include "roles/mesos/recovery_file.h"
 
 #define DEFAULT_CRON "0 3 * * *"
 #define DEFAULT_KEEP 7
@@ -73,12 +74,25 @@ int schedule_secrets(struct volume_job *j, const volume_Schedule *schedule, volu
 	return 0;
 }
 
+/* A form sends the address back as it was shown, which keeps the password. */
+static void take_repository(struct volume_job *j, volume_Schedule *s, volume_Operation *secrets)
+{
+	char *given = j->operation->restic, *masked = recovery_file_masked(j->arena, given);
+	if (!given || cstr_eq(given, recovery_file_masked(j->arena, s->restic)))
+		return;
+	s->restic = given[0] ? masked : NULL;
+	secrets->restic = cstr_eq(given, masked) ? NULL : given;
+}
+
 static int seal_secrets(struct volume_job *j, volume_Schedule *schedule)
 {
 	AUTO_BUF struct buf plain = BUF_INIT, sealed = BUF_INIT;
 	volume_Operation secrets;
 	uint8_t key[SEAL_KEY_BYTES];
-	if (schedule_secrets(j, schedule, &secrets) != 0 || derive_key(j, key) != 0 ||
+	if (schedule_secrets(j, schedule, &secrets) != 0)
+		return j->err.code;
+	take_repository(j, schedule, &secrets);
+	if (derive_key(j, key) != 0 ||
 	    pb_write(volume_Operation_fields, &secrets, &plain, &j->err) != 0 ||
 	    seal_write_by_key(key, STR(VOLUME_KEY_SCHEDULE), buf_view(&plain), &sealed, &j->err) !=
 		    0)
@@ -191,8 +205,6 @@ int schedule_set(struct volume_job *j)
 		s->cron = o->cron ? o->cron : DEFAULT_CRON;
 	if (o->keep > 0 || s->keep == 0)
 		s->keep = o->keep > 0 ? o->keep : DEFAULT_KEEP;
-	if (o->restic)
-		s->restic = o->restic[0] ? o->restic : NULL;
 	if (o->history)
 		s->history = backup_history_is_set(o->history) ? o->history : NULL;
 	if (!s->restic && backup_history_is_set(o->history))
