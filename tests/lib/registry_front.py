@@ -10,7 +10,7 @@ authorization=…" lines. MODE, joined by '+':
   tls=FILE  speaks TLS with this certificate and key
   clients=FILE  with tls: wants a client certificate that this one has signed
   proxy     a proxy for CONNECT, to that port of this machine, whatever the name
-  token     wants tokens; gives them to user:secret at /token, each for three requests (with cut: two)
+  token     wants tokens; gives them to user:secret (or $REGISTRY_PASSWORD) at /token, each for three requests (with cut: two)
   guests    with token: gives them only to those who send no credentials
   realm=HOST  with token: the address under which clients reach this port
   moody     with token: the token server answers 503, then redirects; "mistyped" in a path is out of every scope
@@ -27,6 +27,7 @@ import base64
 import http.client
 import http.server
 import json
+import os
 import select
 import socket
 import socketserver
@@ -36,6 +37,7 @@ import threading
 import time
 
 upstream, log = sys.argv[1:3]
+PASSWORD = os.environ.get("REGISTRY_PASSWORD", "secret")
 lock = threading.Lock()
 tokens = {}
 
@@ -141,7 +143,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 mode.append("asked")
                 return self.answer(307, [("Location", "/token2?" + "x" * 5000)]) if mode.count("asked") > 1 else self.answer(503, [])
             if self.path.startswith("/token"):
-                wanted = None if "guests" in mode else "Basic " + base64.b64encode(b"user:secret").decode()
+                wanted = None if "guests" in mode else "Basic " + base64.b64encode(f"user:{PASSWORD}".encode()).decode()
                 if self.headers.get("Authorization") != wanted:
                     return self.answer(401, [], b"{}")
                 with lock:
