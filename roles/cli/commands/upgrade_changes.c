@@ -6,6 +6,11 @@ static bool has_logins(const struct upgraded *u)
 	return u->has_logins;
 }
 
+static bool is_open(const struct upgraded *u)
+{
+	return !u->has_logins;
+}
+
 static bool is_from_git(const struct upgraded *u)
 {
 	return u->git != NULL;
@@ -46,6 +51,17 @@ static bool has_volume(const struct upgraded *u)
 	return any_app_has(u, "container.volumes.0");
 }
 
+static bool has_published_port(const struct upgraded *u)
+{
+	yyjson_val *app, *row;
+	size_t i, n, k, m;
+	yyjson_arr_foreach(u->apps, i, n, app)
+		yyjson_arr_foreach(json_at(app, "container.portMappings"), k, m, row)
+			if (json_at(row, "publish.0"))
+				return true;
+	return false;
+}
+
 static bool gets_registry_logins(const struct upgraded *u)
 {
 	return any_app_has(u, "env.DOCKER_AUTH_CONFIG");
@@ -53,6 +69,14 @@ static bool gets_registry_logins(const struct upgraded *u)
 
 /* clang-format off */
 const struct upgrade_change cluster_changes[] = {
+	{ 8, is_open,    "Compose services no longer reach Admin Router in a cluster without logins",
+	                 "Give `x-dcos: {reach: [outside, cluster]}` to a service that needs it" },
+	{ 8, has_logins, "The right to read an app, pod or job no longer shows its variables and files",
+	                 "Grant `update` to a script that exports definitions" },
+	{ 8, NULL,       "Marathon-LB refuses public addresses at port 9091 and at its statistics",
+	                 "Give it the flag `--internal-addr 0.0.0.0` where they must be public" },
+	{ 8, NULL,       "`compose clone` seals a new clone that inherits variables or data",
+	                 "Give --unsealed where a clone must reach the outside" },
 	{ 7, NULL,       "On a server, a container that starts gets at most a third of the processes that all containers may have",
 	                 "Give `pids_limit: -1` to a service that needs more" },
 	{ 6, NULL,       "`backup restore --at` refuses a snapshot that is far from that time",
@@ -75,6 +99,8 @@ const struct upgrade_change cluster_changes[] = {
 };
 
 const struct upgrade_change project_changes[] = {
+	{ 8, has_published_port,   "A new port of a database, and any port of a site with a password, listens on 127.0.0.1",
+	                           "Write `0.0.0.0:` before a port that must be public" },
 	{ 7, is_from_git,          "No commit switches between a lone Dockerfile and Compose files",
 	                           "Switch with `dcos compose remote -f FILE` or `--dockerfile FILE`" },
 	{ 7, is_from_git,          "The rights of the user who ran `remote --set` limit later pushes",

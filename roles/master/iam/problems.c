@@ -4,6 +4,7 @@
 #include "roles/master/iam/iam.h"
 #include "roles/master/iam/table.h"
 #include "roles/node/access/exposure.h"
+#include "roles/node/by_hand.h"
 #include "roles/node/machine/boot.h"
 
 /* `install` and --security open a new cluster on request, and `security disable` stores the mode. */
@@ -22,7 +23,8 @@ static bool is_open_on_request(struct master *m, bool installed)
 void iam_find_problems(struct master *m, struct problem_list *l)
 {
 	iam_Mode mode = access_mode(iam_access(m->iam));
-	bool installed = cstr_eq(m->config.common.state_dir, INSTALLED_STATE_DIR);
+	bool installed =
+		cstr_eq(m->config.common.state_dir, INSTALLED_STATE_DIR) && !by_hand_is_started();
 	AUTO_FREE char *exposed = exposure_describe(iam_access(m->iam));
 	if (exposed && !problems_find(l, PROBLEM_PORTS_PUBLIC, m->config.common.cluster))
 		(void)problems_add(l, PROBLEM_PORTS_PUBLIC, m->config.common.cluster, "%s",
