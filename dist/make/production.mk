@@ -28,8 +28,11 @@ RUN_weather-12 = PROTECT=yes SEED=12 LAYOUT=three-public ROUNDS="setting-log:lea
 RUN_weather-21 = SEED=21 bash tests/weather/weather.sh
 RUN_wordpress = APP=wordpress OF_DATA= THREE_SERVERS= bash tests/applications/life.sh
 RUN_take-over = ONLY="is_protected|takes_over" bash tests/faults/postgres_two_servers.sh
+RUN_canaries = bash tests/production/canaries.sh
+RUN_canaries-by-hand = BY_HAND=yes $(RUN_canaries)
+CANARY_RUNS = $(B)/runs/canaries.sh $(B)/runs/canaries-by-hand.sh
 SERVER_RUNS = $(patsubst %,$(B)/runs/%.sh,weather-12 weather-21 wordpress take-over grid)
-$(SERVER_RUNS): $(B)/runs/%.sh: dist/make/production.mk
+$(SERVER_RUNS) $(CANARY_RUNS): $(B)/runs/%.sh: dist/make/production.mk
 	$(Q)mkdir -p $(@D) && echo 'exec env E2E_NAME=$* E2E_CPU_SHARES=$(if $(filter weather-% wordpress,$*),3000,1024) $(RUN_$*)' > $@
 
 prepare-tests test-long: $(D)/servers/wordpress/index.json $(D)/servers/mariadb/index.json
@@ -47,6 +50,8 @@ test-guides: all $(SERVER_ROOT) $(SERVER_IMAGES) ## the guides that need servers
 	$(Q)E2E_SECONDS=1500 tests/run tests/production/guides.sh
 bench-production: all $(SERVER_ROOT) $(SERVER_IMAGES) ## the same, and its times must be within their limits
 	$(Q)JUDGE_TIMES=1 bash tests/production/year.sh
+test-canaries: deep-inputs $(CANARY_RUNS)    ## who finds a project's secrets, on an installed server and with roles by hand
+	$(Q)E2E_SECONDS=1500 tests/run $(CANARY_RUNS)
 WEATHER_SEEDS = 1 2 3 4 5
 test-weather: all $(SERVER_ROOT) $(SERVER_IMAGES) ## faults by seed, and an operator who runs the printed remedies; SEED=N, or LAYOUT=NAME ROUNDS="..."
 	$(Q)for seed in $(if $(LAYOUT),0,$(or $(SEED),$(WEATHER_SEEDS))); do \
@@ -55,5 +60,5 @@ test-weather-protected: all $(SERVER_ROOT) $(SERVER_IMAGES)
 	$(Q)PROTECT=yes SEED=3 E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh
 	$(Q)PROTECT=yes LAYOUT=three ROUNDS='power-cut:database:idle:late private-cut:database:backup:soon' FINALE=no \
 		E2E_SECONDS=$${E2E_SECONDS:-3000} tests/run tests/weather/weather.sh
-test-deep: test-guides test-weather-protected
-.PHONY: test-guides test-production bench-production test-weather test-weather-protected
+test-deep: test-canaries test-guides test-weather-protected
+.PHONY: test-canaries test-guides test-production bench-production test-weather test-weather-protected
