@@ -122,11 +122,10 @@ static void choose_seal(struct release_plan *p, struct dom *clone)
 		compose_warn(&p->compose, NULL,
 			     "this clone has no seal: it can reach the outside with production's "
 			     "addresses and keys, and may send mail or call webhooks");
-	if (wants && !json_at(p->in->order, "sealed"))
-		compose_inform(
-			&p->compose, NULL,
-			"the clone is sealed: it reaches only its own services. A clone made "
-			"with --unsealed reaches the outside");
+	if (wants && !exists && !json_at(p->in->order, "sealed"))
+		compose_warn(&p->compose, NULL,
+			     "the clone is sealed: it reaches only its own services. A clone made "
+			     "with --unsealed reaches the outside");
 }
 
 static void note_override(struct release_plan *p, struct dom *clone)

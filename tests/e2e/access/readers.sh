@@ -96,10 +96,9 @@ test_a_plan_names_a_file_without_its_lines() {
 }
 
 test_only_a_grant_on_the_registry_pulls() {
-	mkdir "$WORK/image"
-	echo made-up >"$WORK/image/.env"
-	DCOS_ACS_TOKEN=$(<"$WORK/token.writer") dcos-node image build -t master.mesos:5000/shop/web:1 --store-dir "$WORK/store" \
-		--push --own-registry 192.168.65.90:5000 "$WORK/image"
+	python3 tests/lib/mkimage.py oci "$WORK/image" shop/web:1 1
+	skopeo --insecure-policy copy --dest-tls-verify=false --dest-creds "writer:$(<"$WORK/token.writer")" \
+		"oci:$WORK/image:shop/web:1" docker://192.168.65.90:5000/shop/web:1
 	[ "$(ask reader /v2/shop/web/manifests/1 -o /dev/null -w '%{http_code}')" = 403 ]
 	dcos security org users grant reader dcos:registry:/shop read
 	ask reader /v2/shop/web/manifests/1 -H 'Accept: application/vnd.oci.image.manifest.v1+json' | jq -e .layers
