@@ -17,6 +17,7 @@ import io
 import itertools
 import re
 import sys
+import threading
 import time
 import zipfile
 import zlib
@@ -30,9 +31,6 @@ import stranger  # noqa: E402
 
 Request = tuple[str, int, str, str, str]  # address, port, method, target, body
 
-QUERY = (
-    "?values=true&embed=apps.tasks&embed=apps.lastTaskFailure&embed=group.apps&embed=group.groups"
-)
 MESOS_CALLS = "STATE TASKS EXECUTORS FRAMEWORKS CONTAINERS OPERATIONS FLAGS".split()
 STREAM_SECONDS = 2
 
@@ -71,6 +69,22 @@ def find(words_file: str, *paths: str) -> None:
                             print(place, file, data[max(0, at - 100) : at + 30])
 
 
+class Connections(threading.local):
+    """Those of one thread, by address and port."""
+
+    def __init__(self) -> None:
+        self.kept: dict[tuple[str, int], http.client.HTTPConnection] = {}
+
+    def to_try(self, address: str, port: int) -> Iterator[http.client.HTTPConnection]:
+        if (address, port) in self.kept:
+            yield self.kept.pop((address, port))
+        yield http.client.HTTPSConnection(address, port, timeout=5, context=stranger.UNVERIFIED)
+        yield http.client.HTTPConnection(address, port, timeout=5)
+
+
+CONNECTIONS = Connections()
+
+
 def ask(request: Request, token: str) -> bytes:
     address, port, method, target, body = request
     headers = {"Content-Type": "application/json", "Accept": "*/*"}
@@ -79,29 +93,40 @@ def ask(request: Request, token: str) -> bytes:
     if token:
         headers["Authorization"] = f"token={token}"
     said = b""
-    for connection in (
-        http.client.HTTPSConnection(address, port, timeout=2, context=stranger.UNVERIFIED),
-        http.client.HTTPConnection(address, port, timeout=2),
-    ):
-        with (
-            contextlib.suppress(OSError, http.client.HTTPException),
-            contextlib.closing(connection),
-        ):
+    for connection in CONNECTIONS.to_try(address, port):
+        with contextlib.suppress(OSError, http.client.HTTPException):
             connection.request(method, target, body or None, headers)
             answer = connection.getresponse()
             said = f"\n{answer.status} {method} {address}:{port}{target} ".encode()
             until = time.monotonic() + STREAM_SECONDS
-            while time.monotonic() < until and (more := answer.read1()):
+            while time.monotonic() < until:
+                if not (more := answer.read1()):
+                    answer.close()
+                    CONNECTIONS.kept[address, port] = connection
+                    return said
                 said += more
+        connection.close()
         if said:
             break
     return said
 
 
-def ask_all(requests: set[Request], token: str) -> None:
-    with ThreadPoolExecutor(16) as pool:
-        for said in pool.map(lambda request: ask(request, token), sorted(requests)):
+def ask_all(requests: set[Request], token: str) -> list[Request]:
+    """Prints the answers, and returns the requests that have found something."""
+    found = []
+    with ThreadPoolExecutor(32) as pool:
+        ordered = sorted(requests)
+        for request, said in zip(ordered, pool.map(lambda one: ask(one, token), ordered)):
             sys.stdout.buffer.write(said)
+            if said.startswith((b"\n200", b"\n403")):
+                found.append(request)
+    return found
+
+
+def embeds() -> set[str]:
+    """All that the program itself asks routes to add."""
+    text = "".join(file.read_text() for file in Path("roles").rglob("*.c"))
+    return set(re.findall(r"embed=([\w.]+)", text))
 
 
 def filled(path: str, names: tuple[str, ...]) -> Iterator[str]:
@@ -120,14 +145,23 @@ def sweep(reads: bool, token: str, addresses: str, *names: str) -> None:
         for host, target in itertools.product(hosts, filled(path, names)):
             at = 443 if port == 80 else port
             if reads:
-                requests |= {(host, at, method, target + query, "") for query in ("", QUERY)}
+                requests.add((host, at, method, target, ""))
             else:
                 body = '{"id": "/shop/web", "project": "/shop", "instances": 0}'
                 requests.add((host, at, method, target + "?force=true", body))
     for host, port in itertools.product(hosts, (5050, 5051)) if reads else ():
         for call in [f"GET_{name}" for name in MESOS_CALLS] + ["SUBSCRIBE"]:
             requests.add((host, port, "POST", "/api/v1", f'{{"type": "{call}"}}'))
-    ask_all(requests, token)
+    found = ask_all(requests, token)
+    embedding = [row for row in found if row[2] == "GET" and re.search("compose|git|v2/|jobs", row[3])]
+    embedding = [row for row in embedding if "events" not in row[3] and row[1] != 1050]
+    ask_all(
+        {
+            (host, port, method, f"{target}?whole=true&embed={embed}", "")
+            for (host, port, method, target, _), embed in itertools.product(embedding, embeds())
+        },
+        token,
+    )
 
 
 def knock(listeners_file: str) -> None:

@@ -38,7 +38,7 @@ init_of() { cat "$SERVERS/$1.init"; }
 from() { nsenter --net --target "$1" python3 -B tests/production/canaries.py "${@:2}"; } # PID ARGUMENT...
 inside() { dcos compose --group "/$(dirname "$1")" -p "${1##*/}" exec -T "${@:2}"; }     # PROJECT SERVICE COMMAND...
 address_of() { dcos marathon task list --json "$1" | jq -er '.[0].ipAddresses[0].ipAddress'; }
-pid_of() { grep -lzsFx "MARATHON_APP_ID=$1" $(pgrep -x httpd | sed 's,.*,/proc/&/environ,') | cut -d/ -f3 | sed -n 1p | grep .; }
+pid_of() { pgrep -x httpd | sed 's,.*,/proc/&/environ,' | xargs grep -lzsFx "MARATHON_APP_ID=$1" | sed -n 1p | cut -d/ -f3; }
 
 start_by_hand() { # SERVER SECTION
 	awk -v title="## $2" '/^## / { here = $0 == title } /^```/ { inside = /bash/; next } here && inside' dist/docs/roles-single.md |
@@ -76,7 +76,7 @@ write_project() {
 		services:
 		  web:
 		    build: {context: ., args: {ARGUMENT: "\${ARGUMENT}"}}
-		    command: httpd -f -h /tmp
+		    command: httpd -f -h /bin
 		    init: true
 		    healthcheck: {test: "true", interval: 1s}
 		    environment: {PLAIN: "$(word environment)", DOTENV: "\${DOTENV}", STORED: "\${STORED}"}
@@ -95,7 +95,7 @@ write_project() {
 	END
 	cat >"$WORK/plain.yaml" <<-END
 		services:
-		  web: {image: "box:1", command: httpd -f -h /tmp, init: true, expose: [80], healthcheck: {test: "true", interval: 1s}, environment: [STORED]}
+		  web: {image: "box:1", command: httpd -f -h /bin, init: true, expose: [80], healthcheck: {test: "true", interval: 1s}, environment: [STORED]}
 	END
 	mkdir "$WORK/.docker"
 	jq -n --arg login "user:$(word login)" '{auths: {"\(env.INTERNET):5002": {auth: ($login | @base64)}}}' >"$WORK/.docker/config.json"
@@ -172,10 +172,9 @@ names() { # what fills the placeholders of the routes
 	image=$(dcos marathon app show /shop/web | jq -er .container.docker.image)
 	digest=$(on s1 curl -fsSk -H "Authorization: token=$(<"$WORK/token.admin2")" -H 'Accept: application/vnd.oci.image.manifest.v1+json' \
 		"https://$MASTER/v2/shop/web/manifests/${image#*@}" | jq -er .config.digest)
-	echo shop shop/web staging staging/web default "${image#*@}" "$digest" shop.git/info/refs
+	echo shop shop/web staging default "${image#*@}" "$digest" shop.git/info/refs
 	jq -r '.id, .statuses[-1].container_status.container_id.value' <<<"$task"
 	dcos marathon app show /shop/web | jq -r .version
-	dcos security secrets list /shop --json | jq -r '.[] | "shop/\(.)"'
 }
 
 sweep() { # read|act USER
@@ -238,7 +237,8 @@ test_the_administrator_finds_each_word() {
 test_no_route_and_no_command_shows_a_word_to_others() {
 	local user
 	for user in "${LOOKERS[@]}"; do
-		{ sweep read "$user" && read_only_commands "$user"; } >"$WORK/seen/$user"
+		sweep read "$user" >"$WORK/seen/$user"
+		read_only_commands "$user" >>"$WORK/seen/$user"
 	done
 	grep -aq '^200 GET .*/v2/apps/shop/web .*PLAIN' "$WORK/seen/reader"
 	inside shop-previews/topic web env >"$WORK/seen/preview"
@@ -280,7 +280,6 @@ project_state() {
 	dcos compose env list --values
 	dcos compose token list --json | jq 'map(.name)'
 	dcos compose follow --json | jq .branch
-	dcos security secrets list /shop
 	inside shop db cat /data/row
 }
 

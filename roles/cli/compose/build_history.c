@@ -65,7 +65,7 @@ void build_history_warn(struct project *p, const struct dom *service, const char
 			(void)fprintf(
 				stderr,
 				"Warning: the stored variable %s is in the history of the image of "
-				"%s, which the project's readers can see. "
+				"%s, where all who may pull it can see it. "
 				"If the value is secret, change it, and pass it in build.secrets\n",
 				variable, service->key);
 	}

@@ -19,6 +19,7 @@
 #include "roles/compose/release/record.h"
 #include "roles/compose/release/rollout.h"
 #include "roles/compose/release/wording.h"
+#include "roles/mesos/hidden.h"
 #include "roles/terminal/goes_on.h"
 
 #define LOOK_FIRST_US (10 * MSEC) /* the pauses then grow with the wait */
@@ -86,6 +87,18 @@ static int report_notes(struct project *p, yyjson_val *plan, struct err *e)
 	return project_report(p, e);
 }
 
+/* Plans end up in the logs of CI. A reference to a secret holds no value. */
+static void hide_variables(struct dom *row)
+{
+	const char *field = dom_text(row, "field", "");
+	if (!cstr_eq(field, "env") && !cstr_starts(field, "env."))
+		return;
+	if (dom_find(row, "before") && !dom_find(dom_find(row, "before"), "secret"))
+		dom_put_text(row, "before", HIDDEN_VALUE);
+	if (dom_find(row, "after") && !dom_find(dom_find(row, "after"), "secret"))
+		dom_put_text(row, "after", HIDDEN_VALUE);
+}
+
 /* The rows as Marathon's dry run has given them. */
 static yyjson_val *changes_of_apps(struct arena *a, yyjson_val *plan)
 {
@@ -94,8 +107,10 @@ static yyjson_val *changes_of_apps(struct arena *a, yyjson_val *plan)
 		dom_remove(change, dom_find(change, "service"));
 		if (dom_find(change, "appFields"))
 			dom_put(change, "fields", dom_copy(dom_find(change, "appFields")));
-		dom_each(dom_find(change, "fields"), row)
+		dom_each(dom_find(change, "fields"), row) {
 			dom_remove(row, dom_find(row, "key"));
+			hide_variables(row);
+		}
 	}
 	return dom_json_value(a, changes);
 }
