@@ -10,7 +10,7 @@
 #include "net/tls/tls.h"
 #include "roles/install/networks.h"
 
-#define HTTPS_WANTED STATE_DIR "/https-wanted" /* so that a repeated `install` completes it */
+#define HTTPS_WANTED       STATE_DIR "/https-wanted" /* so that a repeated `install` completes it */
 #define LETS_ENCRYPT_TERMS "https://letsencrypt.org/repository/"
 
 bool acme_settings_is_email(const char *text)
@@ -109,8 +109,7 @@ int acme_settings_apply(const struct settings *s, struct err *e)
 		const char *flag, *value;
 	} flags[] = {
 		{ (s->contact_is_new || is_default) && contact, "--contact", contact },
-		{ sets_directory, "--directory-url",
-		  directory ? directory : ACME_LETS_ENCRYPT },
+		{ sets_directory, "--directory-url", directory ? directory : ACME_LETS_ENCRYPT },
 		{ needs_ca && access(ACME_CA, F_OK) == 0, "--directory-ca-file", ACME_CA },
 		{ s->page_names_are_new, "--cluster-names", s->page_names ? s->page_names : "" },
 	};
@@ -125,7 +124,8 @@ int acme_settings_apply(const struct settings *s, struct err *e)
 	}
 	const bool is_asked = n > 3 && (contact || s->page_names);
 	if (n > 3 && !is_asked && !is_default && !s->join && !s->restore)
-		printf("The settings of HTTPS stay as they are; `dcos domain enable` changes them.\n");
+		printf("The settings of HTTPS stay as they are; `dcos domain enable` changes "
+		       "them.\n");
 	if (!is_asked && !is_default)
 		return 0;
 	int status = program_run_dcos(argv, &said, e);

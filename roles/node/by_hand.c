@@ -5,9 +5,9 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
-#include "roles/node/machine/versions.h"
 #include "roles/node/presence.h"
 
+#define ROUTER_DIR   "/run/dcos" /* of BY_HAND_ROUTER */
 #define ADDRESS_FILE "%s.ip"
 #define SETTLE_US    (5 * SEC) /* roles that were started together are ready by then */
 
@@ -97,7 +97,7 @@ void by_hand_tell_router(const struct node *n, uint16_t port)
 	AUTO_FREE char *address = port == 80 ? xstrdup(n->ip) : xasprintf("%s:%u", n->ip, port);
 	struct err e = { 0 };
 	if (port != 0 && by_hand_is_started() &&
-	    (node_mkdirs(RUN_DIR, 0755, &e) != 0 ||
+	    (node_mkdirs(ROUTER_DIR, 0755, &e) != 0 ||
 	     file_write_text(BY_HAND_ROUTER, 0600, address, &e) != 0))
 		LOG(INFO, "`dcos` on this machine needs `dcos cluster setup`", "reason=%s", e.text);
 }

@@ -47,9 +47,8 @@ static bool is_ordering(const struct project *p, yyjson_val *sites, yyjson_val *
 
 static void warn_of(yyjson_val *domain)
 {
-	const char *usual = json_bool(domain, "automatic", false)
-				    ? "its order has not ended"
-				    : "none is ordered for this name";
+	const char *usual = json_bool(domain, "automatic", false) ? "its order has not ended"
+								  : "none is ordered for this name";
 	(void)fprintf(stderr,
 		      "Warning: %s has no certificate, so browsers refuse it: %s\n"
 		      "To serve it by plain HTTP, give its service "

@@ -255,7 +255,8 @@ struct cluster_build *build_add(struct builds *bs, const char *project)
 	dom_put_number(b->record, "serial", dom_number(newest, "serial", 0) + 1);
 	dom_put_number(b->record, "number", dom_number(previous, "number", 0) + 1);
 	build_set(bs, b, "project", project);
-	build_set(bs, b, "cache", dom_find(previous, "purged") ? cache : dom_text(previous, "cache", cache));
+	build_set(bs, b, "cache",
+		  dom_find(previous, "purged") ? cache : dom_text(previous, "cache", cache));
 	b->project = build_text(b, "project");
 	builds_publish_caches(bs);
 	build_enter(bs, b, BUILD_QUEUED, "created");

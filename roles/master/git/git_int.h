@@ -78,9 +78,9 @@ void git_record_revoke_login(struct git_project *p, const char *use);
 struct git_order {
 	struct git_project *project;
 	const char *verb;
-	const char *token; /* the pusher's, or NULL; copied */
+	const char *token;  /* the pusher's, or NULL; copied */
 	bool only_previews; /* that token does not cover production */
-	int io_fd;         /* its standard input and output, or -1; the caller keeps it */
+	int io_fd;          /* its standard input and output, or -1; the caller keeps it */
 	/* Called once. `again`: the job has left work. */
 	void (*ended)(void *arg, const struct err *outcome, bool again);
 	void *arg;

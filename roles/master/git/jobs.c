@@ -84,8 +84,9 @@ static void on_read(struct git_worker *w, yyjson_val *v UNUSED)
 	       arena_printf(&a, "http://%s:%u", m->node.ip, m->config.adminrouter_port));
 	jw_str(&out, "directory", directory);
 	jw_str(&out, "token", w->token);
-	AUTO_FREE char *root =
-		w->order.only_previews ? own_client_root_token(w->order.project->git->master) : NULL;
+	AUTO_FREE char *root = w->order.only_previews
+				       ? own_client_root_token(w->order.project->git->master)
+				       : NULL;
 	jw_str(&out, "readerToken", root);
 	jw_int(&out, "time", loop_unix_us(m->node.loop));
 	jw_int(&out, "asks", w->order.project->asks);

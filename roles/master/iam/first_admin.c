@@ -40,7 +40,8 @@ static void print_welcome(struct iam *iam)
 	       "It is not shown again; `dcos security org users update " ADMIN "` sets another.\n",
 	       iam->first_password);
 	if (identity_token(n, &token, &(struct err){ 0 }) == 0)
-		printf("\nAs root on each agent (add --public for an agent that takes visitors):\n\n"
+		printf("\nAs root on each agent (add --public for an agent that takes "
+		       "visitors):\n\n"
 		       "  (umask 077; echo %s >token)\n"
 		       "  dcos-node agent --masters %s --join-token-file token\n\n",
 		       token, n->ip);

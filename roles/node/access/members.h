@@ -8,7 +8,8 @@
 
 struct cluster_members {      /* zeroed: empty */
 	struct map addresses; /* as text */
-	struct map trusted;   /* of these, the containers in groups' networks with the reach `cluster` */
+	struct map
+		trusted; /* of these, the containers in groups' networks with the reach `cluster` */
 	int64_t until_us;
 };
 

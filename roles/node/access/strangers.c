@@ -107,9 +107,10 @@ bool strangers_refuse_container(struct strangers *s, const struct node *n, const
 
 static void refuse_container(struct http_req *r)
 {
-	http_reply_message(r, 403,
-			   "This cluster has no login, so it refuses the containers of projects; give "
-			   "the service 'x-dcos: {reach: [outside, cluster]}'");
+	http_reply_message(
+		r, 403,
+		"This cluster has no login, so it refuses the containers of projects; give "
+		"the service 'x-dcos: {reach: [outside, cluster]}'");
 }
 
 const struct route strangers_container_refusal = { .fn = refuse_container,

@@ -33,9 +33,9 @@ struct git_job {
 	struct arena arena;
 	int leader_fd;
 	const char *id, *cluster_url;
-	const char *pusher_token;                 /* NULL: no push, or an open cluster */
+	const char *pusher_token; /* NULL: no push, or an open cluster */
 	const char *reader_token; /* reads production for a pusher of previews; else NULL */
-	const char *caches;                       /* the directory of all projects */
+	const char *caches;       /* the directory of all projects */
 	const char *home, *git_dir, *work, *jail; /* this project's; `work` lasts for one turn */
 	struct dom *record;
 	int64_t read_unix_us;      /* when the record was read: later wishes are not in it */

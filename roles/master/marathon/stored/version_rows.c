@@ -44,10 +44,11 @@ int version_write_files(const rec_App *row, struct buf *out, struct err *e)
 			       row->id);
 	for (size_t i = 0; i < trees.trees_count; i++) {
 		if (has_lost_contents(&trees.trees[i]))
-			return err_set(e, E_DENIED,
-				       "the files of %s were sealed under other keys, or exported by "
-				       "a reader; deploy it again from the original files",
-				       row->id);
+			return err_set(
+				e, E_DENIED,
+				"the files of %s were sealed under other keys, or exported by "
+				"a reader; deploy it again from the original files",
+				row->id);
 		trees.trees[i].app = row->id;
 		trees.trees[i].config = row->last_config_change_at;
 	}

@@ -64,8 +64,8 @@ static void warn_of_overrides(const struct shelf *s, const volume_Operation *sec
 	};
 	struct arena *a = s->job->arena;
 	const struct recovery_file file =
-		recovery_file_make(a, repository_of(s, secrets), secrets->passphrase, secrets->restic_env,
-				   secrets->restic_env_count);
+		recovery_file_make(a, repository_of(s, secrets), secrets->passphrase,
+				   secrets->restic_env, secrets->restic_env_count);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (!cstr_eq(recovery_file_value(&file, rows[i].name), rows[i].usual))
 			leader_say(s->job,

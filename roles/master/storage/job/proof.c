@@ -89,8 +89,8 @@ static int prove_state(struct volume_job *j)
 	const char *repository =
 		recovery_file_repository(j->arena, shelf.schedule.restic, secrets.restic);
 	struct recovery_file file =
-		recovery_file_make(j->arena, repository, secrets.passphrase,
-				   secrets.restic_env, secrets.restic_env_count);
+		recovery_file_make(j->arena, repository, secrets.passphrase, secrets.restic_env,
+				   secrets.restic_env_count);
 	file.cluster_id = j->cluster_id;
 	recovery_file_write(&file, &text);
 	if (recovery_file_lacks(j->arena, &file))
