@@ -11,12 +11,14 @@
 #include "roles/node/by_hand.h"
 #include "roles/node/cluster_of.h"
 #include "roles/node/identity/closed.h"
+#include "roles/node/presence.h"
 #include "store/features.h"
 
-#define ROLES      "master,agent,dns,gen-resolvconf,lb,log,registry"
-#define EVERYBODY  "0.0.0.0/0,::/0"
-#define PRIVATE4   "10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10"
-#define NOT_PUBLIC PRIVATE4 ",127.0.0.0/8,169.254.0.0/16,::1/128,fc00::/7,fe80::/10"
+#define UNSAFE_FILE "%s.unsafe"
+#define ROLES       "master,agent,dns,gen-resolvconf,lb,log,registry"
+#define EVERYBODY   "0.0.0.0/0,::/0"
+#define PRIVATE4    "10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10"
+#define NOT_PUBLIC  PRIVATE4 ",127.0.0.0/8,169.254.0.0/16,::1/128,fc00::/7,fe80::/10"
 
 static bool has_value(const struct role_flags *f, const char *name, const char *value)
 {
@@ -94,7 +96,6 @@ const struct kept_flag kept_flags[] = {
 	{ .flag = NULL },
 };
 /* clang-format on */
-static_assert(ARRAY_LEN(kept_flags) <= 64, "kept_flags_find_unsafe has a bit for each row");
 
 static bool is_of_role(const struct kept_flag *row, const char *role)
 {
@@ -197,17 +198,35 @@ int kept_flags_store(const struct role_flags *f, struct err *e)
 								: err_sys(e, "remove '%s'", mark);
 }
 
-uint64_t kept_flags_find_unsafe(const struct role_flags *f)
+/* ---- unsafe values ---- */
+
+static bool file_has_row(const char *path, const struct kept_flag *row)
 {
-	AUTO_FREE char *path = node_path(f->node, NODE_FLAGS_FILE, f->node->role), *text = NULL;
-	uint64_t found = 0;
-	if (file_read(path, &text, &(struct err){ 0 }) != 0)
-		return 0;
+	AUTO_FREE char *line = line_of(row), *text = NULL;
+	return file_read(path, &text, &(struct err){ 0 }) == 0 && strstr(text, line);
+}
+
+void kept_flags_note_unsafe(const struct role_flags *f)
+{
+	const char *role = f->node->role;
+	AUTO_FREE char *flags = node_path(f->node, NODE_FLAGS_FILE, role);
+	AUTO_FREE char *path = node_path(f->node, UNSAFE_FILE, role);
+	AUTO_BUF struct buf lines = BUF_INIT;
 	for (const struct kept_flag *row = kept_flags; row->flag; row++) {
 		AUTO_FREE char *line = line_of(row);
-		if (row->safe && is_of_role(row, f->node->role) && strstr(text, line) &&
+		if (row->safe && cstr_eq(row->roles, role) && file_has_row(flags, row) &&
 		    has_value(f, row->flag, row->value))
-			found |= 1ull << (row - kept_flags);
+			buf_puts(&lines, line);
 	}
-	return found;
+	if (lines.len == 0)
+		(void)unlink(path); /* most machines have none */
+	else                        /* a full disk must not keep the role from starting */
+		(void)file_write(path, 0644, buf_view(&lines), &(struct err){ 0 });
+}
+
+bool kept_flags_is_unsafe(const struct node *n, const struct kept_flag *row)
+{
+	AUTO_FREE char *path = node_path(n, UNSAFE_FILE, row->roles);
+	return row->safe && file_has_row(path, row) &&
+	       presence_of(n->config->state_dir, row->roles).alive;
 }

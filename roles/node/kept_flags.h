@@ -7,6 +7,7 @@
  *
  *   ROLE.conf    flags of that role, below those of --config, the environment and the command line
  *   ROLE.older   the role has not started since the upgrade; has the level at which the cluster began
+ *   ROLE.unsafe  the lines of ROLE.conf whose unsafe value the running role has
  *   level        the feature level of the release that has last prepared this directory
  */
 #pragma once
@@ -20,7 +21,7 @@ struct role_flags {
 
 struct kept_flag {
 	uint32_t since; /* clusters that began below this feature level had `value` */
-	const char *roles, *flag, *value;
+	const char *roles, *flag, *value;              /* several roles only without `safe` */
 	bool (*is_needed)(const struct role_flags *f); /* NULL: always */
 	const char *effect;                            /* of `value`, as a clause */
 	const char
@@ -31,7 +32,9 @@ extern const struct kept_flag kept_flags[]; /* ends with .flag = NULL */
 
 /* Writes ROLE.conf if this is the role's first start on an older state. Blocks. */
 int kept_flags_store(const struct role_flags *f, struct err *e);
-/* Returns a bit for each row whose unsafe value is in force, and comes from ROLE.conf. */
-uint64_t kept_flags_find_unsafe(const struct role_flags *f);
+/* Writes or removes ROLE.unsafe, once all flags are read. Not every role can report to the leader. */
+void kept_flags_note_unsafe(const struct role_flags *f);
+/* Whether a role of this node runs with the row's unsafe value. */
+bool kept_flags_is_unsafe(const struct node *n, const struct kept_flag *row);
 /* The row of this role and flag, or NULL. */
 const struct kept_flag *kept_flags_find(const char *role, const char *flag);

@@ -218,12 +218,12 @@ static int take_stored_flags(struct node *n, const struct flag *const *tables, i
 	int argi;
 	if (node_mkdirs(n->config->state_dir, 0755, e) != 0 || kept_flags_store(&flags, e) != 0)
 		return e->code;
-	if (access(path, F_OK) != 0)
-		return 0;
-	flag_free(tables, n->config);
-	if (parse_flags(tables, n->config, path, argc, argv, false, &argi, e) != 0)
-		return e->code;
-	n->unsafe_flags = kept_flags_find_unsafe(&flags);
+	if (access(path, F_OK) == 0) {
+		flag_free(tables, n->config);
+		if (parse_flags(tables, n->config, path, argc, argv, false, &argi, e) != 0)
+			return e->code;
+	}
+	kept_flags_note_unsafe(&flags);
 	return 0;
 }
 

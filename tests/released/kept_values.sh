@@ -60,7 +60,7 @@ test_the_release_runs_a_project_with_the_old_defaults() {
 	make_release
 	SERVER_BIN=$WORK/release server s1
 	on s1 dcos-node install server
-	on s1 grep -x '.\{14\}4c1d-.*' /var/lib/dcos/cluster-id
+	eventually 10 on s1 grep -x '.\{14\}4c1d-.*' /var/lib/dcos/cluster-id
 	make_blog
 	on s1 dcos-node image build -t master.mesos:5000/box:1 --push box
 	dcos volume create /blog/early
@@ -154,6 +154,7 @@ test_a_reset_deploys_the_usual_value() {
 	plan_of_build | grep 'port 3000, the EXPOSE'
 	server_reboot s1
 	eventually 30 blog defaults list | grep 'no defaults'
+	eventually 20 problems_are ''
 }
 
 run_tests

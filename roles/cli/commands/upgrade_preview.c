@@ -58,7 +58,7 @@ static void print_cluster(struct preview *p)
 	print_subject(p, "The cluster");
 	for (const struct kept_flag *row = kept_flags; row->flag; row++)
 		if (p->cluster.began < row->since)
-			buf_printf(&p->text, "  - --%s: %s%s.\n", row->flag, row->effect,
+			buf_printf(&p->text, "  --%s: %s%s.\n", row->flag, row->effect,
 				   row->safe ? "; `dcos status` warns of that" : "");
 	print_subject(p, "Each machine keeps those of these flags that matter there, in "
 			 "/var/lib/dcos/ROLE.conf");

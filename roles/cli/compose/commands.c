@@ -327,6 +327,6 @@ void compose_reorder_words(char **words, int count)
 	bring_forward(words, count, 1);
 	if (count > 2 && (cstr_eq(words[1], "env") || cstr_eq(words[1], "token") ||
 			  cstr_eq(words[1], "builds") || cstr_eq(words[1], "previews") ||
-			  cstr_eq(words[1], "production")))
+			  cstr_eq(words[1], "production") || cstr_eq(words[1], "defaults")))
 		bring_forward(words, count, 2);
 }

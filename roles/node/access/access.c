@@ -40,7 +40,6 @@ struct access {
 	struct insiders insiders;
 	struct map vouched;          /* secret -> uid, borrowed */
 	struct strangers strangers;
-	struct problem_report unsafe_flags;
 	const struct acls *acls;     /* borrowed; NULL: none */
 
 	/* Only in processes other than masters. */
@@ -59,8 +58,6 @@ struct access *access_new(struct node *n)
 	audit_init(&a->audit);
 	node_peers_init(&a->peers, n, &a->policy);
 	a->was_closed = closed_recall(n);
-	if (n->unsafe_flags != 0)
-		problem_report_start(&a->unsafe_flags, n, problem_report_unsafe_flags);
 	return a;
 }
 
@@ -76,7 +73,6 @@ void access_free(struct access *a)
 	map_fini(&a->vouched);
 	members_fini(&a->strangers.members);
 	problem_report_stop(&a->strangers.report);
-	problem_report_stop(&a->unsafe_flags);
 	free(a);
 }
 

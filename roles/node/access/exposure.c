@@ -67,6 +67,7 @@ static void exposure_on_look(struct problem_report *r)
 {
 	const struct strangers *s = container_of(r, struct strangers, report);
 	AUTO_FREE char *cause = exposure_describe(s->access);
+	problem_report_unsafe_flags(r);
 	if (cause)
 		problem_report_add(r, "ports-public", r->node->config->cluster, cause);
 }

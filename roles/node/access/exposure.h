@@ -10,7 +10,7 @@
 /* Admin Router may take requests at all addresses of a family, despite --ip. */
 enum { EXPOSURE_FRONT4 = 1, EXPOSURE_FRONT6 = 2 };
 
-/* Reports `ports-public` to the leader until the access is freed. */
+/* Reports `ports-public` and `flag-unsafe` to the leader until the access is freed. */
 void exposure_watch(struct access *a, unsigned fronts);
 /* Returns the cause of that problem, which the caller frees, or NULL. */
 char *exposure_describe(struct access *a);

@@ -23,13 +23,13 @@ void problem_report_add(struct problem_report *r, const char *code, const char *
 void problem_report_unsafe_flags(struct problem_report *r)
 {
 	for (const struct kept_flag *row = kept_flags; row->flag; row++) {
-		if (!(r->node->unsafe_flags >> (row - kept_flags) & 1))
+		if (!kept_flags_is_unsafe(r->node, row))
 			continue;
 		r->count++;
 		jw_obj(&r->writer, NULL);
 		jw_str(&r->writer, "code", "flag-unsafe");
 		jw_str(&r->writer, "object", r->node->hostname);
-		jw_str(&r->writer, "role", r->node->role);
+		jw_str(&r->writer, "role", row->roles);
 		jw_str(&r->writer, "flag", row->flag);
 		jw_end(&r->writer);
 	}
