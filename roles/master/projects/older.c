@@ -12,7 +12,7 @@
 #define BEFORE_RECORDS 4
 #define FIRST_RECORDS  5 /* 0.4.0 noted only `isNew` */
 
-struct conversion {
+struct older_projects {
 	struct projects *projects;
 	struct arena arena;
 	uint32_t cluster_began;
@@ -20,7 +20,7 @@ struct conversion {
 	struct map services;          /* project id -> a list of its apps' definitions */
 };
 
-static int read_ids(struct conversion *c, struct err *e)
+static int read_ids(struct older_projects *c, struct err *e)
 {
 	struct dom *stored = dom_new(&c->arena, DOM_LIST),
 		   *converted = dom_new(&c->arena, DOM_LIST);
@@ -34,7 +34,7 @@ static int read_ids(struct conversion *c, struct err *e)
 	return 0;
 }
 
-static void read_services(struct conversion *c)
+static void read_services(struct older_projects *c)
 {
 	map_each(&c->projects->master->marathon->apps, entry) {
 		const struct spec *spec = ((const struct app *)entry->value)->spec;
@@ -60,7 +60,7 @@ static uint32_t began_in(const struct dom *settings)
 	return dom_true(settings, "isNew") ? FIRST_RECORDS : BEFORE_RECORDS;
 }
 
-static struct dom *defaults_of(struct conversion *c, struct arena *a, const char *id,
+static struct dom *defaults_of(struct older_projects *c, struct arena *a, const char *id,
 			       uint32_t began)
 {
 	const struct older_project project = {
@@ -69,7 +69,7 @@ static struct dom *defaults_of(struct conversion *c, struct arena *a, const char
 	return kept_defaults_of(a, &project);
 }
 
-static void store(struct conversion *c, struct project_slot *s, uint32_t began)
+static void store(struct older_projects *c, struct project_slot *s, uint32_t began)
 {
 	struct dom *settings = s->record->settings, *kept = defaults_of(c, &s->arena, s->id, began);
 	int64_t created_us = 0;
@@ -83,7 +83,7 @@ static void store(struct conversion *c, struct project_slot *s, uint32_t began)
 	slot_save(s); /* with all keys that follow from the record */
 }
 
-static void convert_stored(struct conversion *c, const char *id)
+static void convert_stored(struct older_projects *c, const char *id)
 {
 	struct project_slot *s;
 	struct err e = { 0 };
@@ -94,7 +94,7 @@ static void convert_stored(struct conversion *c, const char *id)
 }
 
 /* Releases before 0.4.0 stored no projects. Their services show it by the lack of later defaults. */
-static void convert_unstored(struct conversion *c, const char *id, const struct dom *services)
+static void convert_unstored(struct older_projects *c, const char *id, const struct dom *services)
 {
 	const char *name = dom_text(dom_first(services), "labels." COMPOSE_PROJECT_LABEL, NULL);
 	const struct dom *kept = defaults_of(c, &c->arena, id, BEFORE_RECORDS);
@@ -106,10 +106,10 @@ static void convert_unstored(struct conversion *c, const char *id, const struct 
 
 void older_projects_convert(struct projects *ps)
 {
-	struct conversion c = { .projects = ps,
-				.arena = ARENA_INIT,
-				.cluster_began =
-					cluster_id_level(store_cluster_id(ps->master->store)) };
+	struct older_projects c = { .projects = ps,
+				    .arena = ARENA_INIT,
+				    .cluster_began =
+					    cluster_id_level(store_cluster_id(ps->master->store)) };
 	struct err e = { 0 };
 	if (read_ids(&c, &e) == 0) {
 		read_services(&c);

@@ -33,7 +33,7 @@
 #define CLOSED_KEYS    "dcos/projects/closed"
 #define REACH_KEYS     "dcos/projects/reach"
 #define CONVERTED_KEYS "dcos/projects/converted"
-#define BEGAN_KEYS     "dcos/projects/began" /* written by 0.5.0 and 0.6.0 */
+#define BEGAN_KEYS     "dcos/projects/began" /* 0.6.0 writes it with each record */
 #define PIECE_BYTES    ((size_t)LIMIT_KV_VALUE_BYTES)
 #define CALL_BYTES     ((size_t)LIMIT_OP_BYTES - LIMIT_KV_OPS * KIB)
 
@@ -226,7 +226,14 @@ int stored_list_closed(const struct projects *ps, struct dom *out_ids, struct er
 
 int stored_list_converted(const struct projects *ps, struct dom *out_ids, struct err *e)
 {
-	return list_ids(ps, STR(CONVERTED_KEYS "/"), out_ids, e);
+	struct dom *rewritten = dom_new(out_ids->arena, DOM_LIST);
+	if (list_ids(ps, STR(CONVERTED_KEYS "/"), out_ids, e) != 0 ||
+	    list_ids(ps, STR(BEGAN_KEYS "/"), rewritten, e) != 0)
+		return e->code;
+	dom_each(out_ids, id)
+		if (dom_lists(rewritten, id->text))
+			dom_remove(out_ids, id);
+	return 0;
 }
 
 int stored_list_with_reach(const struct projects *ps, struct dom *out_ids, struct err *e)
@@ -326,6 +333,7 @@ int stored_put_record(const struct projects *ps, struct stored_changes *c,
 	change(c, xasprintf(PROJECT_RECORD_KEYS "%s", id), buf_view(&sealed));
 	change(c, xasprintf(PROJECT_IMAGE_KEYS "%s", id), buf_view(&digests));
 	change(c, xasprintf(CONVERTED_KEYS "%s", id), STR(""));
+	change(c, xasprintf(BEGAN_KEYS "%s", id), str_n(NULL, 0));
 	change(c, xasprintf(REACH_KEYS "%s", id),
 	       dom_at(record->settings, "defaults.reach") ? STR("") : str_n(NULL, 0));
 	change(c, xasprintf(BUSY_KEYS "%s", id),
