@@ -179,6 +179,9 @@ void edge_site_request(struct edge_conn *c, struct edge_request *r)
 			replace_claims(c, r);
 	} else if (edge_rules_are_modern(&c->svc->rules)) {
 		r->visitor = r->peer;
+		if (c->secure && !r->tls) /* a CDN that nobody has named */
+			r->port = STR("443");
+		r->tls = c->secure;
 	}
 	for (struct http_header *f = h->rows; c->svc->rules.compresses && f < h->rows + h->count;
 	     f++)

@@ -227,9 +227,10 @@ read_only_commands() { # USER
 test_the_administrator_finds_each_word() {
 	names >"$WORK/names"
 	sweep read admin2 >"$WORK/seen/routes"
-	holds "$WORK/seen/routes" environment dotenv env_file stored secret mounted argument login
+	holds "$WORK/seen/routes" environment dotenv env_file stored secret mounted argument
 	read_only_commands admin2 >"$WORK/seen/commands"
 	holds "$WORK/seen/commands" environment dotenv env_file stored secret mounted argument copied row
+	holds "$WORK/asked" login
 	holds "$WORK/receiver.err" receiver
 	holds "$WORK/token.laptop" repository
 }
