@@ -4,7 +4,7 @@
 
 #include "roles/cli/cli.h"
 
-/* True in a pipe, as scripts that were written before 0.4.0 match the ids. */
+/* True in a pipe, as scripts match the ids. */
 bool names_are_ids(void);
 /* "shop/my_db" gives "/shop/my-db". The caller frees it; NULL if `name` has no such form. */
 char *names_to_id(const char *name);

@@ -86,8 +86,7 @@ int version_check_running(uint32_t level, bool *out_stopped, struct err *e)
 		AUTO_FREE char *file = xasprintf("/proc/%lld/exe", (long long)states[i].pid);
 		*out_stopped = false;
 		if (!features_are_neighbours(feature_level_of(file), level))
-			return err_set(e, E_UNSUPPORTED, "a running cluster upgrades by one release at a time, and this machine runs "
-				       "one that is further away. Its data and settings are unchanged; " FEATURES_SKIP_ADVICE);
+			return err_set(e, E_UNSUPPORTED, "a running cluster upgrades by one release at a time; " FEATURES_SKIP_ADVICE);
 	}
 	return 0;
 }

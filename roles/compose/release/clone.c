@@ -90,7 +90,7 @@ static void check_vacant(struct release_plan *p, const char *original)
 	const char *present = json_str(p->in->record, "clone.of", NULL);
 	if (!p->in->record)
 		compose_fail(&p->compose, NULL,
-			     "a clone needs masters of release 0.4.0 and the right to update %s; "
+			     "a clone needs the right to update %s; "
 			     "see `dcos-node help upgrades`",
 			     p->to.group);
 	else if (present ? !cstr_eq(present, original)

@@ -240,11 +240,10 @@ static void describe(struct release_plan *p, const struct dom *app)
 	if (dom_true(app, "everyNode"))
 		dom_put_bool(row, "global", true);
 	if (dom_find(row, "schedule") && !p->in->record)
-		compose_fail(
-			c, dom_at(service, "x-dcos.schedule"),
-			"a schedule needs masters of release 0.4.0 and the right to update %s; "
-			"see `dcos-node help upgrades`",
-			p->to.group);
+		compose_fail(c, dom_at(service, "x-dcos.schedule"),
+			     "a schedule needs the right to update %s; "
+			     "see `dcos-node help upgrades`",
+			     p->to.group);
 }
 
 /* ---- `up` ---- */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Masters before version 0.5.0 record no outcome of a deployment, so it is inferred from its apps. */
+/* Marathon drops old outcomes of deployments, so such an outcome is inferred from its apps. */
 #pragma once
 
 #include "roles/mesos/deployment_outcome.h"

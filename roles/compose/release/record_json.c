@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The one reader and the one writer of a project's record. Version 0.4.0 reads the same JSON. */
+/* The one reader and the one writer of a project's record. */
 #include "net/dom_json.h"
 #include "roles/compose/release/record.h"
 
@@ -179,7 +179,7 @@ static void write_field(struct jw *w, const struct release *release, const struc
 		break;
 	case AS_SWITCH:
 		if (*(const bool *)member ||
-		    member == &release->changed) /* 0.4.0 shows false too */
+		    member == &release->changed) /* the API shows false too */
 			jw_bool(w, f->key, *(const bool *)member);
 		break;
 	case AS_DOCUMENT:

@@ -674,7 +674,7 @@ static int in_judge(struct rollout *r)
 {
 	if (!r->has_answer)
 		return ask_for_apps(r);
-	/* Marathon keeps only the last outcomes, and none of a leader of 0.4.0. */
+	/* Marathon keeps only the last outcomes. */
 	const struct deployment_outcome *inferred = infer_outcome(r);
 	if (!r->ended || (r->ended->kind == ENDED_FINISHED && inferred->reverted > 0))
 		r->ended = inferred;

@@ -3,7 +3,7 @@
  * The outcomes of the last deployments that did not simply finish. Each is a value of the key-value
  * service, proposed ahead of the change that ends its deployment, so every leader that lacks the
  * deployment has the outcome. An outcome counts only once its deployment is gone: the change may
- * have been lost. Version 0.4.0 ignores these keys.
+ * have been lost.
  */
 #pragma once
 
