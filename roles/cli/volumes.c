@@ -204,7 +204,7 @@ static void note_operation(const volume_Operation *o, const char *id)
 		[volume_Operation_Type_BACKUP_RESTORE] = "restore",
 		[volume_Operation_Type_PROTECT] = "protection",
 	};
-	const char *name = names[o->type];
+	const char *name = o->dry_run ? NULL : names[o->type];
 	if (!name)
 		goes_on_note("the masters may still carry out this command");
 	else if (!id)
@@ -227,6 +227,9 @@ static int follow(struct cli *c, const volume_Operation *o, int fd, struct answe
 	AUTO_FREE char *path =
 		client_path(VOLUMES_PATH "/operations", json_str(answer_json(a), "id", ""), "");
 	FILE *to = fd == STDOUT_FILENO || c->flags.json ? stderr : stdout;
+	/* The restore itself will say the same as its dry run. */
+	const bool prints =
+		!c->flags.quiet && !(o->dry_run && o->type == volume_Operation_Type_BACKUP_RESTORE);
 	size_t printed = 0;
 	__attribute__((cleanup(lifeline_close))) struct lifeline lifeline = { 0 };
 	note_operation(o, json_str(answer_json(a), "id", ""));
@@ -246,7 +249,7 @@ static int follow(struct cli *c, const volume_Operation *o, int fd, struct answe
 		*a = (struct answer){ 0 };
 		if (client_get(c, path, a, e) != 0)
 			return e->code;
-		if (!c->flags.quiet)
+		if (prints)
 			print_new_lines(c, answer_json(a), &printed, to);
 	}
 	const char *error = json_str(answer_json(a), "error",
@@ -283,8 +286,6 @@ int cli_volumes_run(struct cli *c, const volume_Operation *o, int fd, struct ans
 	note_operation(o, NULL);
 	c->speaks_of_volumes = true;
 	int rc = client_call(c, POST, VOLUMES_PATH "/operations", buf_cstr(&body), NULL, a, e);
-	if (rc == E_NOTFOUND)
-		rc = err_set(e, E_UNSUPPORTED, "these masters cannot manage volumes; upgrade them");
 	if (rc == 0)
 		rc = follow(c, o, fd, a, e);
 	c->speaks_of_volumes = false;

@@ -54,6 +54,36 @@ bool volume_is_within(const char *name, const char *group)
 	return cstr_starts(name, group) && strcspn(name + strlen(group), "/:") == 0;
 }
 
+/* Empty for the root, and for what is no path. A mount's path may follow an app's id. */
+static struct str group_of(const char *name)
+{
+	const struct str owner = str_n(name, name[0] == '/' ? strcspn(name, ":") : 0);
+	return str_head(owner, (size_t)MAX(str_rfind(owner, '/'), (ssize_t)0));
+}
+
+bool volume_is_in(const char *name, const char *group)
+{
+	return name[0] == '/' && str_eq_c(group_of(name), group);
+}
+
+bool volume_projects_have(char *const *projects, const char *project)
+{
+	while (*projects && !cstr_eq(*projects, project))
+		projects++;
+	return *projects;
+}
+
+char **volume_projects(struct arena *a, const char *name, char *const *users, size_t count)
+{
+	char **projects = arena_array(a, char *, count + 2), **end = projects;
+	for (size_t i = 0; i <= count; i++) {
+		char *group = arena_str(a, group_of(i < count ? users[i] : name));
+		if (group[0] && !volume_projects_have(projects, group))
+			*end++ = group;
+	}
+	return projects;
+}
+
 char *volume_owner(struct arena *a, const char *name)
 {
 	return arena_str(a, name[0] == '/' ? str_n(name, strcspn(name, ":")) : STR("/"));

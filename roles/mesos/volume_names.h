@@ -43,6 +43,14 @@ int volume_check_name(const char *name, struct err *e);
 bool volume_is_open_to(const char *name, const char *app);
 /* Whether the volume, or its app, is this group or below it. */
 bool volume_is_within(const char *name, const char *group);
+/* Whether the volume or app lies in this group itself, and not in one below. */
+bool volume_is_in(const char *name, const char *group);
+/*
+ * The projects that a volume belongs to, with a final NULL: the groups of the apps that use it, and
+ * then the one in which its name lies. The first one counts as its writer. The root is no project.
+ */
+char **volume_projects(struct arena *a, const char *name, char *const *users, size_t count);
+bool volume_projects_have(char *const *projects, const char *project);
 /* The app or name whose permissions apply to a volume; "/" if it has none. */
 char *volume_owner(struct arena *a, const char *name);
 

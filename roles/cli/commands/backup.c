@@ -10,7 +10,6 @@
 #include "net/base/rnd.h"
 #include "net/base/text_file.h"
 #include "net/base/time.h"
-#include "roles/cli/commands/newer_code.h"
 #include "roles/cli/commands/timeline.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
@@ -425,6 +424,28 @@ static int run_restore(struct cli *c, volume_Operation o, struct err *e)
 	return 0;
 }
 
+/* If the dry run begins and then fails, the restore itself reports the cause. */
+static void print_warnings(struct cli *c, volume_Operation restore)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct err e = { 0 };
+	yyjson_val *warning;
+	size_t i, n;
+	if (restore.to || (!restore.volume && restore.sources_count == 0))
+		return;
+	restore.dry_run = true;
+	if (run(c, restore, &a, &e) != 0 && e.code == E_INVALID)
+		(void)fprintf(stderr,
+			      "Warning: the project's code may not fit that data; the leading "
+			      "master does not say (%s)\n",
+			      e.text);
+	yyjson_arr_foreach(json_at(answer_json(&a), "warnings"), i, n, warning)
+		(void)fprintf(
+			stderr, "%s%s\n",
+			cstr_eq(json_str(warning, "kind", ""), "newer-settings") ? "" : "Warning: ",
+			json_str(warning, "text", ""));
+}
+
 static int restore_several(struct cli *c, volume_Operation o, struct err *e)
 {
 	AUTO_BUF struct buf names = BUF_INIT;
@@ -436,12 +457,10 @@ static int restore_several(struct cli *c, volume_Operation o, struct err *e)
 			return e->code;
 		buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", word);
 	}
-	newer_code_warn(c, &o);
-	/* A master that ignores `sources` finds no such volume, and so restores nothing. */
-	o.volume = (char *)buf_cstr(&names);
+	print_warnings(c, o);
 	print_choice_of_backup(c);
 	if (cli_volumes_confirm(c, e, "Restore %s? Their apps will not see what was written since.",
-				o.volume) != 0)
+				buf_cstr(&names)) != 0)
 		return e->code;
 	return run_restore(c, o, e);
 }
@@ -462,7 +481,7 @@ static int cmd_restore(struct cli *c, struct err *e)
 		return restore_several(c, o, e);
 	if (print_affected(c, o.volume, &left_out, e) != 0)
 		return e->code;
-	newer_code_warn(c, &o);
+	print_warnings(c, o);
 	const char *lost = left_out ? "the lost volumes that have no copy"
 				    : "every volume that is unreachable or missing";
 	const char *what = o.volume ? o.volume : lost;

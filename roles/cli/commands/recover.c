@@ -14,9 +14,9 @@
 #include "net/base/spawn.h"
 #include "net/base/time.h"
 #include "net/dom_json.h"
-#include "roles/cli/commands/newer_code.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
+#include "roles/compose/release/data_list.h"
 #include "roles/compose/release/trial_rules.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/proofs.h"
@@ -123,10 +123,9 @@ static int await_agent(struct recovery_run *r, struct err *e)
 
 /* ---- code that fits the data ---- */
 
-static bool is_within(const struct dom *volume, const struct dom *project)
+static bool is_of(const struct dom *volume, const struct dom *project)
 {
-	const char *name = dom_text(volume, "name", ""), *id = dom_text(project, "id", "");
-	return cstr_starts(name, id) && name[strlen(id)] == '/' && !dom_find(volume, "standby_of");
+	return data_list_is_of(volume, dom_text(project, "id", ""));
 }
 
 static bool is_lost(const struct dom *volume)
@@ -138,7 +137,7 @@ static bool is_lost(const struct dom *volume)
 static bool has_lost_volume(const struct dom *project, const struct dom *volumes)
 {
 	dom_each(volumes, v)
-		if (is_within(v, project) && is_lost(v))
+		if (is_of(v, project) && is_lost(v))
 			return true;
 	return false;
 }
@@ -185,8 +184,7 @@ static const struct dom *backup_of_data(const struct recovery_run *r, const stru
 {
 	const struct dom *newest = NULL;
 	dom_each(volumes, v) {
-		const struct dom *saved,
-			*b = is_within(v, project) ? find_backup(r, v, &saved) : NULL;
+		const struct dom *saved, *b = is_of(v, project) ? find_backup(r, v, &saved) : NULL;
 		const bool drops_log = is_lost(v) && r->cli->flags.without_log;
 		if (b && (dom_number(saved, "log_us", 0) != 0 || has_base(r, v)) && !drops_log)
 			return NULL;
@@ -255,7 +253,7 @@ static int stop_if_newer(struct recovery_run *r, const struct dom *project,
 	const struct release *now = project_record_find(record, json_int(json, "current", 0));
 	const struct release *then = project_record_find(
 		record, trial_rules_release_of(record->id, json_at(json, "releases"), saved, when));
-	if (newer_code_service(now, then))
+	if (trial_rules_other_image(now, then))
 		return stop_for_return(r, project, now, then, e);
 	if (now && then && now != then)
 		printf("The data of %s is of release %lld. Release %lld has the same images, and "

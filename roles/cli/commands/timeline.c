@@ -6,9 +6,12 @@
 #include "net/base/array.h"
 #include "net/base/shell.h"
 #include "net/base/time.h"
+#include "net/dom_json.h"
 #include "roles/cli/volumes.h"
+#include "roles/compose/release/data_list.h"
 #include "roles/compose/release/record.h"
 #include "roles/compose/release/trial_rules.h"
+#include "roles/mesos/volume_names.h"
 
 #define LOG_LAG_US (10 * SEC) /* by which the listed end of an idle WAL may be early */
 
@@ -35,14 +38,9 @@ static void add(struct timeline_work *w, struct timeline_entry entry)
 	w->out.rows[w->out.count++] = entry;
 }
 
-/* The volumes of a project in a group below it are not its own. */
-static bool is_own(const struct timeline_facts *f, yyjson_val *volume)
+static bool is_own(const struct timeline_work *w, yyjson_val *volume)
 {
-	const char *name = json_str(volume, "name", "");
-	const size_t len = strlen(f->id);
-	if (!cstr_starts(name, f->id) || name[len] != '/' || json_at(volume, "standby_of"))
-		return false;
-	return name[len + 1 + strcspn(name + len + 1, "/:")] != '/';
+	return data_list_is_of(dom_json_read(w->arena, volume), w->facts->id);
 }
 
 static const char *name_of(struct timeline_work *w, yyjson_val *volume)
@@ -76,9 +74,10 @@ static void add_backup(struct timeline_work *w, yyjson_val *b)
 	yyjson_val *v;
 	size_t i, n;
 	yyjson_arr_foreach(json_at(b, "volumes"), i, n, v) {
-		if (!is_own(f, v))
+		if (!is_own(w, v))
 			continue;
-		has_any = true;
+		has_any |= volume_is_in(json_str(v, "name", ""),
+					f->id); /* the command restores those */
 		add_log(w, v);
 	}
 	if (!has_any || json_bool(b, "base_only", false))
@@ -198,7 +197,7 @@ struct timeline_entries timeline_of(struct arena *a, const struct timeline_facts
 	yyjson_arr_foreach(f->backups, i, n, v)
 		add_backup(&w, v);
 	yyjson_arr_foreach(f->volumes, i, n, v)
-		if (is_own(f, v))
+		if (is_own(&w, v))
 			add_volume(&w, v);
 	yyjson_arr_foreach(f->releases, i, n, v)
 		add_release(&w, v);

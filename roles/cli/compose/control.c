@@ -6,6 +6,7 @@
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
+#include "roles/mesos/volume_names.h"
 
 static bool is_named(const struct project *p, const char *service)
 {
@@ -59,7 +60,7 @@ static int settle_volumes(struct project *p, const struct dom *own, struct err *
 		const char *name = json_str(volume, "name", "");
 		const volume_Operation removal = { .type = volume_Operation_Type_REMOVE,
 						   .volume = (char *)json_str(volume, "id", name) };
-		bool is_inside = cstr_eq(compose_path(&p->compose, name, ".."), p->to.group);
+		bool is_inside = volume_is_in(name, p->to.group);
 		bool goes = takes_all_volumes(p) ? is_inside : dom_lists(own, name);
 		if ((!goes && !is_inside) || cstr_eq(json_str(volume, "state", ""), "TRASH") ||
 		    json_at(volume, "standby_of") ||

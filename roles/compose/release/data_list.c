@@ -4,6 +4,7 @@
 #include "net/base/parse.h"
 #include "roles/compose/translate/package_names.h"
 #include "roles/mesos/anchor_volume.h"
+#include "roles/mesos/volume_names.h"
 
 static bool is_within(const char *path, struct str directory)
 {
@@ -54,13 +55,6 @@ static bool is_of_system(const char *path)
 	return str_ends(str_of(path), STR(".sock"));
 }
 
-static bool is_in_group(const char *id, const char *group)
-{
-	const size_t len = strlen(group);
-	return cstr_starts(id, group) && id[len] == '/' &&
-	       id[len + 1 + strcspn(id + len + 1, "/:")] != '/';
-}
-
 static const char *source_of(const struct dom *mount)
 {
 	return dom_text(mount, "external.name", dom_text(mount, "hostPath", ""));
@@ -77,10 +71,23 @@ static bool is_no_data(const struct dom *apps, const char *name)
 	return false;
 }
 
+bool data_list_is_of(const struct dom *volume, const char *project)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct dom *list = dom_find(volume, "users");
+	char **users = arena_array(&a, char *, (list ? list->count : 0) + 1);
+	size_t count = 0;
+	dom_each(list, user)
+		users[count++] = (char *)dom_text(user, "", "");
+	return !dom_find(volume, "standby_of") &&
+	       volume_projects_have(volume_projects(&a, dom_text(volume, "name", ""), users, count),
+				    project);
+}
+
 static bool has_other_users(const char *group, const struct dom *volume)
 {
 	dom_each(dom_find(volume, "users"), user)
-		if (!is_in_group(user->text, group))
+		if (!volume_is_in(user->text, group))
 			return true;
 	return false;
 }
@@ -116,7 +123,7 @@ static void add_mount(struct data_entry **list, const char *group, const struct 
 			data_list_add(mount->arena, list, DATA_SERVER_PATH, name);
 	} else if (!cstr_eq(dom_text(mount, "external.provider", "dcos"), "dcos")) {
 		data_list_add(mount->arena, list, DATA_EXTERNAL, name);
-	} else if (!is_in_group(name, group)) {
+	} else if (!volume_is_in(name, group)) {
 		data_list_add(mount->arena, list, place_outside(group, volumes, name), name);
 	}
 }
@@ -128,7 +135,7 @@ struct data_entry *data_list(const char *group, const struct dom *apps, const st
 		const char *name = dom_text(v, "name", ""), *state = dom_text(v, "state", "");
 		const bool is_live = cstr_eq(state, "READY") || cstr_eq(state, "UNREACHABLE") ||
 				     cstr_eq(state, "MISSING");
-		if (is_live && is_in_group(name, group) && !volume_is_anchor(name) &&
+		if (is_live && volume_is_in(name, group) && !volume_is_anchor(name) &&
 		    !dom_find(v, "standby_of") && !is_no_data(apps, name))
 			data_list_add(apps->arena, &list, place_of_volume(group, apps, v), name);
 	}

@@ -27,6 +27,8 @@ struct data_entry {
 /* `apps` define the services and the packages (members.h), and `volumes` is the cluster's list.
  * The result is in the arena of `apps`. */
 struct data_entry *data_list(const char *group, const struct dom *apps, const struct dom *volumes);
+/* Whether a row of that list, or of a backup, belongs to the project, and is no standby. */
+bool data_list_is_of(const struct dom *volume, const char *project);
 /* Appends an entry, unless the list has that name. */
 void data_list_add(struct arena *a, struct data_entry **list, enum data_place place,
 		   const char *name);
@@ -36,9 +38,15 @@ bool data_list_label_excludes(const char *label, const char *path); /* its value
 /* NULL if the list has no such entry. */
 const struct data_entry *data_list_find(const struct data_entry *list, const char *name);
 
+/* A volume with a name may be large, so a point copies it only with all data. */
+static inline bool data_is_in_each_point(enum data_place place)
+{
+	return place == DATA_OWN_VOLUME || place == DATA_PACKAGE;
+}
+
 static inline bool data_is_in_points(enum data_place place)
 {
-	return place == DATA_OWN_VOLUME || place == DATA_NAMED_VOLUME || place == DATA_PACKAGE;
+	return data_is_in_each_point(place) || place == DATA_NAMED_VOLUME;
 }
 
 static inline bool data_is_in_clones(enum data_place place)

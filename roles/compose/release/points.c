@@ -140,13 +140,6 @@ static bool is_live(yyjson_val *volume)
 	       cstr_eq(state, "MISSING");
 }
 
-static bool is_in_project(const struct release_plan *p, const char *id)
-{
-	const size_t len = strlen(p->to.group);
-	return cstr_starts(id, p->to.group) && id[len] == '/' &&
-	       id[len + 1 + strcspn(id + len + 1, "/:")] != '/';
-}
-
 /* What the running services and the planned ones mount. */
 static const struct data_entry *list_data(struct release_plan *p)
 {
@@ -164,7 +157,7 @@ static const struct data_entry *list_data(struct release_plan *p)
 static bool holds_project_data(const struct release_plan *p, yyjson_val *volume)
 {
 	const char *name = json_str(volume, "name", "");
-	return is_live(volume) && is_in_project(p, name) && !volume_is_anchor(name) &&
+	return is_live(volume) && volume_is_in(name, p->to.group) && !volume_is_anchor(name) &&
 	       !json_at(volume, "standby_of");
 }
 
@@ -273,13 +266,11 @@ static bool follows_trial(const struct release_plan *p)
 	       !dom_true(p->to.clone, "trial");
 }
 
-/* A volume with a name may be large, and a release that must save its data would fail for it. */
 static bool is_saved(const struct release_plan *p, const struct data_entry *entry, bool copies)
 {
-	if (entry && entry->place == DATA_NAMED_VOLUME)
-		return !copies || follows_trial(p) || plan_asks(p, "allData") ||
-		       plan_asks(p, "onlyImages");
-	return entry && data_is_in_points(entry->place);
+	const bool takes_all = !copies || follows_trial(p) || plan_asks(p, "allData") ||
+			       plan_asks(p, "onlyImages");
+	return entry && (takes_all ? data_is_in_points : data_is_in_each_point)(entry->place);
 }
 
 static struct dom *new_point(struct release_plan *p, bool copies)
@@ -510,7 +501,7 @@ void plan_warn_of_clients(struct release_plan *p, yyjson_val *all)
 			continue;
 		struct dom *clients = dom_new(&p->compose.arena, DOM_MAP);
 		yyjson_arr_foreach(json_at(all, "apps"), k, m, other)
-			if (!is_in_project(p, json_str(other, "id", "")) &&
+			if (!volume_is_in(json_str(other, "id", ""), p->to.group) &&
 			    (service ? share_network(app, other)
 				     : names_address(clients->arena, other, app)))
 				dom_put_bool(clients, json_str(other, "id", ""), true);

@@ -138,13 +138,12 @@ static bool has_changed(const struct release *release)
 }
 
 /*
- * After a failure that is the last good release, even if it runs again already: a script that rolls
- * back after every failed `up` must not go further. Otherwise it is the last good one before the
+ * After a failure that is the last good release. Otherwise it is the last good one before the
  * release that brought today's services. A rollback counts as the release that it has restored.
  */
-struct release *project_record_previous(const struct project_record *record)
+static struct release *previous(const struct project_record *record, const struct release *last)
 {
-	if (!record->newest || record->newest->state != RELEASE_SUCCEEDED)
+	if (!last || last->state != RELEASE_SUCCEEDED)
 		return newest(record, INT64_MAX, is_good);
 	const struct release *origin = newest(record, INT64_MAX, has_changed);
 	int64_t before = project_record_number(origin);
@@ -154,6 +153,23 @@ struct release *project_record_previous(const struct project_record *record)
 		before = origin ? project_record_number(origin) : before;
 	}
 	return newest(record, before, is_good);
+}
+
+/* A script that rolls back after every failed `up` must not go further than to what runs again. */
+struct release *project_record_previous(const struct project_record *record)
+{
+	return previous(record, record->newest);
+}
+
+static bool is_not_undone(const struct release *release)
+{
+	return release->state != RELEASE_ROLLED_BACK &&
+	       (release->state != RELEASE_FAILED || project_record_can_restore(release));
+}
+
+struct release *project_record_rollback_target(const struct project_record *record)
+{
+	return previous(record, newest(record, INT64_MAX, is_not_undone));
 }
 
 /* ---- images ---- */

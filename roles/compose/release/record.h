@@ -119,6 +119,8 @@ struct release *project_record_standing_before(const struct project_record *reco
 struct release *project_record_first_pending(const struct project_record *record);
 /* The release to which a rollback returns if the user names none. */
 struct release *project_record_previous(const struct project_record *record);
+/* The one to offer to a person: the last good release that differs from what runs. */
+struct release *project_record_rollback_target(const struct project_record *record);
 
 /* "dcos compose -p NAME", with --group if the project needs that. */
 const char *project_record_command(struct arena *a, const struct project_record *record);

@@ -67,6 +67,15 @@ int64_t trial_rules_release_of(const char *id, yyjson_val *releases, yyjson_val 
 	return 0;
 }
 
+const char *trial_rules_other_image(const struct release *now, const struct release *then)
+{
+	dom_each(now &&then ? now->services : NULL, service)
+		if (!cstr_eq(dom_text(service, "digest", ""),
+			     dom_text(dom_find(then->services, service->key), "digest", "")))
+			return service->key;
+	return NULL;
+}
+
 bool trial_rules_looks_emptied(int64_t restored, int64_t in_production)
 {
 	return 2 * restored < in_production;

@@ -4,6 +4,7 @@
 
 #include "net/dom.h"
 #include "net/json.h"
+#include "roles/compose/release/record.h"
 
 #define VERDICT_PASSED     "passed"
 #define VERDICT_FAILED     "failed"
@@ -27,3 +28,5 @@ int64_t trial_rules_release_of(const char *id, yyjson_val *releases, yyjson_val 
 			       const char *iso_time);
 /* Both count a database's tables with rows. A program fills a few tables of an empty one itself. */
 bool trial_rules_looks_emptied(int64_t restored, int64_t in_production);
+/* A service of the release `now` that had another image in `then`, or NULL. Both may be NULL. */
+const char *trial_rules_other_image(const struct release *now, const struct release *then);

@@ -222,6 +222,7 @@ static void project_get(struct http_req *r)
 	jw_str(&w, "id", id);
 	jw_str(&w, "name", record->name);
 	jw_int(&w, "current", project_record_number(project_record_standing(record)));
+	jw_int(&w, "rollbackTarget", project_record_number(project_record_rollback_target(record)));
 	for (size_t i = 0; i < ARRAY_LEN(switches); i++)
 		jw_bool(&w, switches[i], dom_true(record->settings, switches[i]));
 	jw_int(&w, "began", PROJECT_BEGAN);

@@ -65,7 +65,8 @@ void data_places_reply(struct master *m, struct http_req *r, const char *project
 		jw_str(&w, "place", place_names[list->place]);
 		jw_bool(&w, "backup", data_is_in_backups(list->place));
 		jw_bool(&w, "trial", data_is_in_clones(list->place));
-		jw_bool(&w, "restorePoint", data_is_in_points(list->place));
+		jw_bool(&w, "restorePoint", data_is_in_each_point(list->place));
+		jw_bool(&w, "allData", data_is_in_points(list->place));
 		jw_end(&w);
 	}
 	jw_end(&w);

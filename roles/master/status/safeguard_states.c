@@ -202,12 +202,6 @@ static void judge_wal(const struct guard_survey *s, const struct project_record 
 	t->on += t->off == off;
 }
 
-/* A volume with a name is copied only by `up --all-data`. */
-static bool is_in_each_point(enum data_place place)
-{
-	return data_is_in_points(place) && place != DATA_NAMED_VOLUME;
-}
-
 static void judge_project(const struct guard_survey *s, const struct project_record *p,
 			  struct guard_tally *t)
 {
@@ -222,7 +216,7 @@ static void judge_project(const struct guard_survey *s, const struct project_rec
 		t->command = of_project(s, p, "auto-update check");
 	} else if (is_on && t->id == GUARD_POINTS) {
 		count(t, true);
-		name_left_out(s, p, is_in_each_point, t);
+		name_left_out(s, p, data_is_in_each_point, t);
 	} else if (misfit) {
 		lacks(t, "%s: %s", p->id, misfit);
 	} else if (!is_on && holds) {

@@ -68,6 +68,9 @@ void storage_write_volumes(struct storage *s, struct http_req *r, struct str wor
 	volume_each(&all, v) {
 		if (!storage_shows(s, r, v->name))
 			continue;
+		v->projects = select_projects(&r->arena, v);
+		while (v->projects[v->projects_count])
+			v->projects_count++;
 		buf_puts(out, comma);
 		(void)pb_json_write(out, &volume_Volume_json, v);
 		comma = ",";
@@ -194,7 +197,9 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 		return err_set(e, E_INVALID, "the point's name is too long");
 	if (out->type == volume_Operation_Type_EVACUATE && !out->node)
 		return err_set(e, E_INVALID, "the operation names no node");
-	if (out->dry_run && out->type != volume_Operation_Type_PROTECT &&
+	const bool restores_named = out->type == volume_Operation_Type_BACKUP_RESTORE &&
+				    (out->volume || out->sources_count > 0);
+	if (out->dry_run && !restores_named && out->type != volume_Operation_Type_PROTECT &&
 	    out->type != volume_Operation_Type_POINT_RESTORE &&
 	    out->type != volume_Operation_Type_UPGRADE &&
 	    out->type != volume_Operation_Type_TAKEOVER)
@@ -203,7 +208,7 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 		return err_set(e, E_INVALID, "the time is before 1970");
 	if (out->size_mb < 0 || out->size_mb > INT32_MAX)
 		return err_set(e, E_INVALID, "the size must be from 0 to %d MB", INT32_MAX);
-	out->scheduled = false;
+	out->scheduled = out->only_replays = false;
 	if (actions[out->type] && out->type != volume_Operation_Type_CREATE)
 		out->store = NULL; /* only superusers name directories of nodes */
 	if (out->type == volume_Operation_Type_BACKUP_CREATE)

@@ -40,6 +40,31 @@ static int call_say(struct storage_op *op, volume_Answer *out UNUSED, struct err
 	return 0;
 }
 
+static bool has_warning(const volume_Progress *p, const char *subject)
+{
+	for (size_t i = 0; i < p->warnings_count; i++)
+		if (cstr_eq(p->warnings[i].subject, subject))
+			return true;
+	return false;
+}
+
+static int call_warn_of_code(struct storage_op *op, volume_Answer *out UNUSED, struct err *e UNUSED)
+{
+	const struct storage *s = op->storage;
+	volume_Progress *p = &op->progress;
+	for (char **id = select_projects(&op->call_arena, op->call.volumes); *id; id++) {
+		if (has_warning(p, *id))
+			continue;
+		const volume_Warning w = s->warn_of_code(s->master, *id, op->call.volumes,
+							 op->call.unix_us, &op->arena);
+		if (!w.text)
+			continue;
+		ARRAY_GROW_IN(&op->arena, p->warnings, p->warnings_count, op->warning_cap, 2);
+		p->warnings[p->warnings_count++] = w;
+	}
+	return 0;
+}
+
 static int call_found(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
 	volume_Progress *p = &op->progress;
@@ -185,16 +210,14 @@ static volume_Writer *writer_in(struct storage_op *op, char *group)
 	return w;
 }
 
-/* A shared volume counts as its first user's. */
 static void note_writers(struct storage_op *op, struct volume_list *all)
 {
 	struct arena *a = &op->call_arena;
 	struct map writers = { 0 };
 	volume_each(all, v) {
-		const char *id = v->users_count > 0 ? v->users[0] : volume_owner(a, v->name);
-		if (id[0] != '/' || !id[1] || !select_is_live(v))
+		char *group = select_projects(a, v)[0];
+		if (!group || !select_is_live(v))
 			continue;
-		char *group = arena_strdup(a, path_parent(a, id));
 		if (!map_find_c(&writers, group))
 			(void)map_put_c(&writers, group, writer_in(op, group));
 		volume_Writer *w = map_find_c(&writers, group);
@@ -708,6 +731,7 @@ static const struct {
 	[volume_Call_Verb_CLAIM]         = { job_claims_announce,      true },
 	[volume_Call_Verb_AWAITED]       = { job_claims_awaited,       false },
 	[volume_Call_Verb_MAY_PRUNE]     = { job_claims_may_prune,     false },
+	[volume_Call_Verb_WARN_OF_CODE]  = { call_warn_of_code,        true },
 	[volume_Call_Verb_EXAMINED]      = { call_examined,            false },
 };
 /* clang-format on */

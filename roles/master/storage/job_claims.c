@@ -157,7 +157,7 @@ int job_claims_may_prune(struct storage_op *op, volume_Answer *out UNUSED, struc
 		const struct storage_op *other = row->value;
 		const volume_Operation *o = other->operation;
 		if (!other->progress.done &&
-		    (o->type == volume_Operation_Type_BACKUP_RESTORE ||
+		    ((o->type == volume_Operation_Type_BACKUP_RESTORE && !o->dry_run) ||
 		     (o->type == volume_Operation_Type_DUPLICATE && o->backup)))
 			return err_set(e, E_CONFLICT, "a restore may need them");
 	}
@@ -201,6 +201,15 @@ static bool is_of_services(const struct storage_op *op, const volume_Volume *v)
 	return !select_is_spare(v) && (!is_new || v->users_count > 0);
 }
 
+static bool is_dumped(struct storage_op *op, const volume_Volume *v, const char *project)
+{
+	for (size_t i = 0; i < v->users_count; i++)
+		if (volume_is_in(v->users[i], project) && has_dump_command(op, v->users[i]))
+			return true;
+	return v->kind == volume_Volume_Kind_APP &&
+	       has_dump_command(op, volume_owner(&op->call_arena, v->name));
+}
+
 /* Of the call's volumes, without the project whose claim the job has inherited. */
 static struct volume_use *list_uses(struct storage_op *op, struct arena *a)
 {
@@ -208,10 +217,8 @@ static struct volume_use *list_uses(struct storage_op *op, struct arena *a)
 					     .count = op->call.volumes_count };
 	struct volume_use *uses = NULL;
 	volume_each(&volumes, v)
-		for (size_t i = 0; is_of_services(op, v) && i <= v->users_count; i++) {
-			const char *id =
-				i < v->users_count ? v->users[i] : volume_owner(a, v->name);
-			const char *project = id[0] == '/' && id[1] ? path_parent(a, id) : "/";
+		for (char **id = select_projects(a, v); is_of_services(op, v) && *id; id++) {
+			const char *project = *id;
 			if (!is_project(op, project) ||
 			    (op->inherited && board_find(board_of(op), project, op->inherited)))
 				continue;
@@ -220,7 +227,7 @@ static struct volume_use *list_uses(struct storage_op *op, struct arena *a)
 						    .project = project,
 						    .volume_id = arena_strdup(a, v->id),
 						    .key = arena_strdup(a, select_key(v)) };
-			use->has_dump = is_full_backup(op) && has_dump_command(op, id);
+			use->has_dump = is_full_backup(op) && is_dumped(op, v, project);
 			uses = use;
 		}
 	return uses;

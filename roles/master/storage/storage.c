@@ -182,11 +182,13 @@ void storage_lead(struct storage *s, bool leads)
 		begin(s);
 }
 
-struct storage *storage_new(struct master *m, storage_release_fn *running_release)
+struct storage *storage_new(struct master *m, storage_release_fn *running_release,
+			    storage_warning_fn *warn_of_code)
 {
 	struct storage *s = xcalloc(1, sizeof(*s));
 	s->master = s->index.master = m;
 	s->running_release = running_release;
+	s->warn_of_code = warn_of_code;
 	m->volumes = &s->index;
 	return s;
 }

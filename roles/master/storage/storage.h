@@ -10,15 +10,21 @@
 #pragma once
 
 #include "net/http/http.h"
+#include "proto/volume.pb.h"
 #include "roles/master/master.h"
 #include "roles/master/problems/problems.h"
 
 /* Tells a backup which release of a project has written its data; see projects_running_release. */
 typedef int64_t storage_release_fn(struct master *m, const char *project, struct arena *a,
 				   char **out_created);
+/* Why the project's code may not fit the volume `saved` as of that time. Without `text` if it fits. */
+typedef volume_Warning storage_warning_fn(struct master *m, const char *project,
+					  const volume_Volume *saved, int64_t unix_us,
+					  struct arena *a);
 
 /* Sets m->volumes. */
-struct storage *storage_new(struct master *m, storage_release_fn *running_release);
+struct storage *storage_new(struct master *m, storage_release_fn *running_release,
+			    storage_warning_fn *warn_of_code);
 void storage_free(struct storage *s);
 /* Call after marathon_lead when the leadership begins, and before it when it ends. */
 void storage_lead(struct storage *s, bool leads);

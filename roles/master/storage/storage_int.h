@@ -38,6 +38,7 @@
 struct storage {
 	struct master *master;
 	storage_release_fn *running_release;
+	storage_warning_fn *warn_of_code;
 	struct volume_index index;
 	struct map operations; /* id -> struct storage_op, owned */
 	struct map locks;      /* select_key of a volume -> its struct storage_op */
@@ -125,7 +126,7 @@ struct storage_op {
 	volume_Operation *operation;
 	const char *uid; /* who began it; NULL: the schedule, or anybody in an open cluster */
 	volume_Progress progress;
-	pb_size_t line_cap, backup_cap;
+	pb_size_t line_cap, warning_cap, backup_cap;
 	int64_t begun_us, ended_us;
 
 	const char *inherited;     /* the `work` of the release whose step it is, or NULL */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/summary.h"
 
-#include "roles/master/marathon/definition/ids.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/anchor_volume.h"
 
@@ -19,5 +18,5 @@ bool summary_is_of_project(const volume_Volume *v, const char *project)
 {
 	return select_is_live(v) && v->kind != volume_Volume_Kind_DOCKER && !v->standby_of &&
 	       !volume_is_anchor(v->name) && v->users_count > 0 &&
-	       path_within(v->users[0], project);
+	       volume_is_in(v->users[0], project);
 }

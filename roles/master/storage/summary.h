@@ -7,5 +7,5 @@
 
 struct volume_list summary_volumes(const struct master *m, struct arena *a);
 volume_Overview summary_backups(const struct master *m, struct arena *a);
-/* Whether it is a volume with a place of its own, that a service of the project uses. */
+/* Whether it is a volume with a place of its own, whose first user is a service of the project. */
 bool summary_is_of_project(const volume_Volume *v, const char *project);

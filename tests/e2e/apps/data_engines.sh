@@ -125,6 +125,13 @@ test_a_backup_names_its_release_and_a_proof_an_emptied_volume() {
 	up --force-recreate
 	dcos backup restore --yes /draft 2>&1 | grep 'of an earlier release 2, which is no longer kept'
 	[ "$(dcos backup restore --yes /draft /draft/data 2>&1 | grep -c 'of an earlier release 2')" = 1 ]
+	for dry_run in true false; do # as the page asks
+		expect 202 POST /dcos/v1/volumes/operations "{\"type\": \"BACKUP_RESTORE\", \"volume\": \"/draft/data\", \"dry_run\": $dry_run}"
+		operation=/dcos/v1/volumes/operations/$(jq -r .id "$WORK/body")
+		has_ended() { expect 200 GET "$operation" && json .done; }
+		eventually 20 has_ended
+		json "(.warnings | map([.kind, .subject]) == [[\"unknown-code\", \"/draft\"]]) and (any(.lines[]?; test(\"^Restored\")) != $dry_run)"
+	done
 	dcos compose down -v
 }
 

@@ -199,7 +199,8 @@ END
 	V=2 up --save-data
 	said 'leaves out /crm-rows; `up --all-data`'
 	curl -fsS http://192.168.65.90/dcos/v1/compose/data/crm |
-		jq -e '.data | map([.name, .backup, .restorePoint]) == [["/crm/conf", true, true], ["/crm-rows", true, true]]'
+		jq -e '.data | map([.name, .restorePoint, .allData]) == [["/crm/conf", true, true], ["/crm-rows", false, true]]'
+	dcos volume list --json | jq -e '.[] | select(.name == "/crm-rows" and .state == "READY").projects == ["/crm"]'
 
 	inside web sh -c 'echo old >/rows/row'
 	V=3 up --all-data

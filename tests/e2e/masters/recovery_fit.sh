@@ -28,7 +28,7 @@ deploy() { # PROJECT IMAGE EDITION [FURTHER-VOLUME]
 		    stop_signal: SIGKILL
 		    volumes: ["files:/files"${4:+, \"$4:/$4\"}]
 		  worker: {image: $2, stop_signal: SIGKILL}
-		volumes: {files: ${4:+, $4: }}
+		volumes: {files: ${NAME:+{name: $NAME\}} ${4:+, $4: }}
 	END
 }
 
@@ -60,11 +60,13 @@ test_releases_follow_the_last_backup() {
 	push_postgres
 	start_shop
 	for name in updated grown; do deploy $name "$BOX" first; done
+	NAME=named-files deploy named "$BOX" first
 	dcos backup schedule --store "$WORK/backups" --passphrase-file "$WORK/pass" --restic "$WORK/off-site" --cron '0 0 1 1 * 2150'
 	dcos backup recovery-file "$WORK/recovery"
 	dcos compose protect --yes --no-standby
 	eventually 10 dcos backup create
 	deploy updated "${BOX%:1}:2" second
+	NAME=named-files deploy named "${BOX%:1}:2" second
 	deploy grown "$BOX" second cache
 	eventually 50 has_state_after "$(date -u +%Y%m%dT%H%M%SZ)"
 	sql 'INSERT INTO orders VALUES (1)'
@@ -76,6 +78,7 @@ test_a_new_image_never_meets_the_older_data_and_a_new_volume_begins_empty() {
 	recover
 	said 'The data of /updated is of release 1, so its code returns'
 	[ "$(in_web updated 'cat /files/editions' | sort -u)" = first ]
+	[ "$(in_web named 'cat /files/editions' | sort -u)" = first ]
 	said '/grown/cache is newer than the last backup, so it begins empty'
 	said 'The data of /grown is of release 1. Release 2 has the same images'
 	[ "$(in_web grown 'test -d /cache && cat /files/editions' | xargs)" = 'first second' ]
@@ -91,7 +94,7 @@ test_the_confirmation_repeats_nothing_and_leaves_no_chore() {
 	not said 'is of release'
 	eventually 30 dcos backup create
 	eventually 30 dcos status
-	sh -e "$WORK/remedy"
+	sh -e "$WORK/remedy" </dev/null
 	in_web updated 'test -e /newer'
 }
 

@@ -15,6 +15,7 @@ import { knownVolumes, withNames } from './names.js';
  * @property {string} node
  * @property {string} agent_id
  * @property {string[]} [users]
+ * @property {string[]} [projects]
  * @property {number} used_bytes
  * @property {number} size_mb
  * @property {number} backup_us

@@ -8,7 +8,7 @@
 /* The job's error says why. A proof has nothing to show without the check. */
 static int skip_check(struct volume_job *j, const volume_Volume *saved)
 {
-	if (j->operation->dry_run)
+	if (j->operation->only_replays)
 		return err_set(&j->err, E_UNSUPPORTED, "the log of %s cannot be replayed: %s",
 			       saved->name, arena_strdup(j->arena, j->err.text));
 	leader_say(j, "The database in %s is not checked: %s", saved->name, j->err.text);

@@ -30,7 +30,7 @@ static int replay_log(struct volume_job *j, const volume_Volume *v)
 					   .volume = v->id,
 					   .store = proof->store,
 					   .latest = true,
-					   .dry_run = true };
+					   .only_replays = true };
 	leader_say(j, "Replaying the saved log of %s to its end", v->name);
 	j->operation = &restore;
 	const int rc = saved_restore(j);

@@ -656,6 +656,14 @@ static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
 	return 0;
 }
 
+/* A log goes on after its backup, so the release that this has recorded says nothing then. */
+static void warn_of_code(struct volume_job *j, const struct saved_copies *from)
+{
+	saved_warn_of_code(j, *from->volumes.rows, restored_us(from), !from->replay.base);
+	for (size_t i = 1; i < from->volumes.count; i++)
+		saved_warn_of_code(j, from->volumes.rows[i], from->origins[i]->unix_us, true);
+}
+
 static int restore_words(struct volume_job *j, const struct saved_backups *all, char *const *words,
 			 size_t count)
 {
@@ -663,10 +671,16 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 				  .copies = arena_array(j->arena, struct saved_copies, count),
 				  .parts = arena_array(j->arena, struct replacement, count) };
 	bool *served = arena_array(j->arena, bool, count);
-	if (plan_restore(j, &p, words, count) != 0 || check_fallbacks(j, &p) != 0 ||
-	    place_parts(j, &p) != 0)
+	if (plan_restore(j, &p, words, count) != 0 || check_fallbacks(j, &p) != 0)
 		return j->err.code;
-	if (j->operation->dry_run) { /* of one volume */
+	const volume_Operation *o = j->operation;
+	for (size_t i = 0; i < p.count && !o->to && !o->point && !o->only_replays; i++)
+		warn_of_code(j, &p.copies[i]);
+	if (o->dry_run)
+		return 0;
+	if (place_parts(j, &p) != 0)
+		return j->err.code;
+	if (o->only_replays) { /* of one volume */
 		p.parts->sources = arena_array(j->arena, char *, p.parts->volumes.count);
 		return saved_fill(j, p.parts);
 	}

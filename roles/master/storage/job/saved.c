@@ -306,3 +306,18 @@ int saved_remove(struct volume_job *j)
 		leader_say(j, "Warning: the WAL that only it has used stays: %s", j->err.text);
 	return is_readable ? forget_backup(&shelf, &backup) : 0;
 }
+
+void saved_warn_of_code(struct volume_job *j, volume_Volume v, int64_t unix_us, bool has_writer)
+{
+	const struct volume_list now = select_matching(j->arena, &j->all, v.name, select_is_live);
+	if (now.count > 0) { /* today's users will run on it */
+		v.users = now.rows->users;
+		v.users_count = now.rows->users_count;
+	}
+	v.writer = has_writer ? v.writer : NULL;
+	const volume_Call call = { .verb = volume_Call_Verb_WARN_OF_CODE,
+				   .volumes = &v,
+				   .volumes_count = 1,
+				   .unix_us = unix_us };
+	(void)leader_call(j, &call, j->arena, &(volume_Answer){ 0 }); /* the next call fails too */
+}

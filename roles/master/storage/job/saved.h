@@ -26,6 +26,8 @@ static inline bool saved_is_recovery(const struct volume_job *j)
 int saved_need(struct volume_job *j, struct saved_backups *out);
 /* What to do if the store lacks a backup: `usual`, unless the schedule has had another store. */
 const char *saved_advise_store(const struct shelf *shelf, const char *usual);
+/* Has the leader add a warning for each project whose code may not fit the volume as of that time. */
+void saved_warn_of_code(struct volume_job *j, volume_Volume v, int64_t unix_us, bool has_writer);
 /* The cluster makes a base backup by itself, also of a new, empty database. `base` is a row of `all`. */
 void saved_warn_of_own_base(const struct saved_backups *all, const volume_Backup *base,
 			    const volume_Volume *v);

@@ -202,16 +202,19 @@ struct volume_list select_matching(struct arena *a, const struct volume_list *l,
 	return exact.count > 0 ? exact : of_app;
 }
 
+char **select_projects(struct arena *a, const volume_Volume *v)
+{
+	return volume_projects(a, v->name, v->users, v->users_count);
+}
+
 struct volume_list select_project(struct arena *a, const struct volume_list *l, const char *word)
 {
-	const char *prefix = arena_printf(a, "%s/", select_name(a, word));
+	const char *group = select_name(a, word);
 	struct volume_list found = { 0 };
-	volume_each(l, v) {
-		const char *owner = volume_owner(a, v->name);
+	volume_each(l, v)
 		if (select_is_live(v) && !v->standby_of && !volume_is_anchor(v->name) &&
-		    cstr_starts(owner, prefix) && !strchr(owner + strlen(prefix), '/'))
+		    volume_is_in(v->name, group))
 			(void)select_add(a, &found, v);
-	}
 	return found;
 }
 

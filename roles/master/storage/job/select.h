@@ -42,6 +42,7 @@ struct volume_list select_followers(struct arena *a, const struct volume_list *l
 /* The volumes with this id or name, or else those of the app with this id. `is` may be NULL. */
 struct volume_list select_matching(struct arena *a, const struct volume_list *l, const char *word,
 				   volume_filter *is);
+char **select_projects(struct arena *a, const volume_Volume *v); /* see volume_projects */
 /* The live volumes directly in the group `word`, without standbys and those that stand for host paths. */
 struct volume_list select_project(struct arena *a, const struct volume_list *l, const char *word);
 /* Like select_matching, but E_NOTFOUND for none, and E_CONFLICT for those of several instances. */

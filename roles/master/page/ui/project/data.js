@@ -9,10 +9,10 @@ import { BackupLine } from '../views/backups.js';
 import { VolumeCard } from '../views/protection.js';
 import { COMPOSE, getIfAny, useVolumes } from './model.js';
 
-/** @typedef {{ name: string, place: string, backup: boolean, trial: boolean, restorePoint: boolean }} Place */
+/** @typedef {{ name: string, place: string, backup: boolean, trial: boolean, restorePoint: boolean, allData: boolean }} Place */
 
 const POLL_MS = 10000;
-const UNCOVERED = { backup: false, trial: false, restorePoint: false };
+const UNCOVERED = { backup: false, trial: false, restorePoint: false, allData: false };
 /** @type {Record<string, string>} */
 const KINDS = {
 	volume: 'A volume of the project',
@@ -40,7 +40,13 @@ const COLUMNS = [
 	{ name: 'Kind', width: '25%', cell: (p) => KINDS[p.place] },
 	{ name: 'Backups', cell: (p) => coverage(p.backup) },
 	{ name: 'Trials and proofs', cell: (p) => coverage(p.trial) },
-	{ name: 'Restore points', cell: (p) => coverage(p.restorePoint) },
+	{
+		name: 'Restore points',
+		cell: (p) =>
+			p.allData && !p.restorePoint
+				? html`<${State} of=${['wait', 'Only after a trial, or with --all-data']} />`
+				: coverage(p.restorePoint),
+	},
 ];
 
 /** @param {import('./model.js').TabProps} props */

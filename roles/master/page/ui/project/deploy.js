@@ -8,7 +8,7 @@ import { groupOf } from '../live.js';
 import { renamed } from '../ways.js';
 import { Check, Choice } from '../form.js';
 import { Diff } from '../diff.js';
-import { COMPOSE, addressOf, loadReleases, rollbackTarget } from './model.js';
+import { COMPOSE, addressOf, loadRecord } from './model.js';
 import { beginStrict } from './strict.js';
 import { isProject, shownName } from '../names.js';
 
@@ -168,8 +168,8 @@ export function Rollback({ project, number = 0, before, yes = 'Roll back', close
 		allData: restoreData,
 	};
 	const planned = useLoad(async () => {
-		const releases = await loadReleases(project.id);
-		const target = number || rollbackTarget(releases);
+		const { releases = [], rollbackTarget } = (await loadRecord(project.id)) ?? {};
+		const target = number || rollbackTarget;
 		if (!target) throw new Error('There is no earlier good release.');
 		return {
 			...(await dryRun({ ...request, restore: target, before: withData ? before : undefined })),

@@ -34,7 +34,7 @@ import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../v
  */
 /** @typedef {{ id: string, service: string, sites?: string[], published?: string[], [more: string]: any }} Service a row of live.js */
 /** @typedef {{ id: string, name: string }} Named `id` is the project's group */
-/** @typedef {Named & { services: Service[], releases: Release[], current?: Release, cloneOf?: string, maintenance?: boolean, strict?: boolean, probe?: boolean, saveData?: boolean, git?: import('./git.js').Git }} Project */
+/** @typedef {Named & { services: Service[], releases: Release[], current?: Release, rollbackTarget?: number, cloneOf?: string, maintenance?: boolean, strict?: boolean, probe?: boolean, saveData?: boolean, git?: import('./git.js').Git }} Project */
 /** @typedef {{ project: Project, members: Service[], item?: string, query: URLSearchParams }} TabProps */
 /** @typedef {{ project: Project, close: () => void }} DialogProps */
 /**
@@ -62,32 +62,11 @@ export const isPending = (release) => ['waiting', 'deploying'].includes(release?
 /** @param {Release} [release] */
 export const hasFailed = (release) => ['failed', 'rolled-back'].includes(release?.state ?? '');
 
-/**
- * The number of the last good release that differs from what runs. The API's own choice is meant
- * for scripts, and stays at a release that runs again after a failure.
- * @type {(releases: Release[]) => number | undefined}
- */
-export function rollbackTarget(releases) {
-	const goodBefore = (end = Infinity) =>
-		releases.findLast((r) => r.number < end && r.restorable && r.state === 'succeeded')?.number;
-	/** @param {Release} r */
-	const isUndone = (r) => r.state === 'rolled-back' || (r.state === 'failed' && !r.restorable);
-	const lasting = releases.filter((r) => !isUndone(r));
-	if (lasting.at(-1)?.state !== 'succeeded') return goodBefore();
-	/** The release that first brought the services of this one. @type {(number: number) => number} */
-	function originOf(number) {
-		const origin = lasting.findLast((r) => r.number <= number && r.changed);
-		return origin?.restores ? originOf(origin.restores) : (origin?.number ?? number);
-	}
-	return goodBefore(originOf(goodBefore() ?? 0));
-}
-
-/** @type {(id: string) => Promise<Release[]>} */
-export const loadReleases = async (id) =>
-	(await getIfAny(`${COMPOSE}/projects${encodeURI(id)}`))?.releases ?? [];
+/** @type {(id: string) => Promise<{ releases?: Release[], rollbackTarget?: number } | undefined>} */
+export const loadRecord = (id) => getIfAny(`${COMPOSE}/projects${encodeURI(id)}`);
 
 /** @type {(id: string) => Promise<number | undefined>} */
-export const loadRollbackTarget = async (id) => rollbackTarget(await loadReleases(id));
+export const loadRollbackTarget = async (id) => (await loadRecord(id))?.rollbackTarget;
 
 /** @type {(id: string) => Service[]} */
 export const servicesOf = (id) =>
@@ -112,6 +91,7 @@ export function projectOf(id, [stored, git]) {
 		services,
 		releases,
 		current,
+		rollbackTarget: stored?.rollbackTarget,
 		git,
 		cloneOf: stored?.clone?.of,
 		maintenance: stored?.maintenance,
@@ -146,10 +126,7 @@ export const useVolumes = (id) =>
 	usePoll(
 		async () =>
 			(await listVolumes()).filter(
-				(v) =>
-					isOriginal(v) &&
-					!v.name.endsWith(ANCHOR_ENDING) &&
-					[v.name, ...(v.users ?? [])].some((name) => groupOf(name) === id),
+				(v) => isOriginal(v) && !v.name.endsWith(ANCHOR_ENDING) && v.projects?.includes(id),
 			),
 		VOLUMES_MS,
 	);

@@ -33,7 +33,6 @@ import {
 	hasFailed,
 	mayNotChange,
 	plainly,
-	rollbackTarget,
 	useMembers,
 } from './model.js';
 
@@ -121,13 +120,12 @@ function Known({ project, tab, ...rest }) {
 	const pending = releases.find(isPending);
 	const why = mayNotChange(project);
 	const shown = TABS.find((t) => t.path === tab) ?? TABS[0];
-	const earlier = rollbackTarget(releases);
 	const change = project.git?.repository
 		? { run: () => openDialog(DeployCommit, { project }) }
 		: { to: projectLink(id, 'files') };
 	const note = html`<div class="addresses"><${State} of=${project.maintenance ? ['wait', 'in maintenance'] : stateOf(members, newest)} />${addressesOf(members).slice(0, ADDRESSES_SHOWN)}</div>`;
 	const actions = html`
-		<${Act} why=${why || (!earlier && 'There is no earlier good release.')} run=${() => openDialog(Rollback, { project })}>Roll back…<//>
+		<${Act} why=${why || (!project.rollbackTarget && 'There is no earlier good release.')} run=${() => openDialog(Rollback, { project })}>Roll back…<//>
 		${!shown.deploys && html`<${Act} primary why=${why} ...${change}>Deploy a change<//>`}`;
 	const content =
 		shown.secret && why

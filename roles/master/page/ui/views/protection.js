@@ -51,8 +51,9 @@ export function Operate({ operation, children, ...question }) {
 	const [progress, setProgress] = useState('');
 	async function run() {
 		try {
-			const { lines = ['Done'] } = await finish(operation(), setProgress);
+			const { lines = ['Done'], warnings = [] } = await finish(operation(), setProgress);
 			toast(reworded(lines.slice(-2).join('\n')));
+			for (const { text } of warnings) toast(reworded(text), 'wait');
 		} finally {
 			setProgress('');
 			refresh();
@@ -150,10 +151,16 @@ export function Restore({ volume, close }) {
 		to: to.trim() ? targetOf(to.trim()) : undefined,
 		...(backup === 'time' ? { at_us: Date.parse(at) * 1000 } : { backup: backup || undefined }),
 	});
+	// If the dry run fails, the restore itself reports the cause.
+	const warned = useLoad(async () => {
+		if (to.trim() || Number.isNaN(Date.parse(at))) return [];
+		return (await finish({ ...operation(), dry_run: true }).catch(() => ({}))).warnings ?? [];
+	}, [backup, at, !to.trim()]);
 	return html`<${Operate} title="Restore ${shownName(volume.name)}" yes="Restore" danger close=${close} operation=${operation}>
 		<${Choice} label="Return to" ...${bind('backup')} options=${options} hint=${inWords(error?.message)} />
 		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}." />`}
 		<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${shownName(volume.name).split(':')[0]}-before" />
+		${warned.value?.map((/** @type {{ text: string }} */ w) => html`<p class="wait-text"><${Words} text=${w.text} /></p>`)}
 		<p class="hint">The services of ${to.trim() || shownName(volume.name)} restart, and will not see what was written since. ${fate}</p><//>`;
 }
 

@@ -70,6 +70,25 @@ TEST(release_record, a_rollback_after_a_failure_goes_no_further_than_the_last_go
 	EQ_INT(previous_of("f"), 0);
 }
 
+static int64_t target_of(const char *history)
+{
+	struct arena a;
+	const struct release *target = project_record_rollback_target(record_of(&a, history));
+	const int64_t number = project_record_number(target);
+	arena_fini(&a);
+	return number;
+}
+
+TEST(release_record, a_person_is_offered_a_release_that_differs_also_after_an_undone_failure)
+{
+	EQ_INT(target_of("gb"), 0);
+	EQ_INT(target_of("ggb"), 1);
+	EQ_INT(target_of("ggsbb"), 1);
+	EQ_INT(target_of("ggf"), 2);
+	EQ_INT(target_of("ggfb"), 2);
+	EQ_INT(target_of("ggg2b"), 1);
+}
+
 TEST(release_record, repeated_rollbacks_go_on_backwards)
 {
 	EQ_INT(previous_of("ggg2"), 1);
