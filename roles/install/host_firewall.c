@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/install/host_firewall.h"
 
+#include <fcntl.h>
 #include <stdio.h>
+#include <sys/file.h>
 
 #include "net/linux/uplink.h"
 #include "net/base/map.h"
 #include "net/base/parse.h"
 #include "roles/discovery/overlay.h"
+#include "roles/node/machine/firewall_members.h"
+#include "roles/node/node.h"
 #include "roles/runtime/network/firewall_probe.h"
 
 static const char *const links[] = { "ucr-br0", "m-+", OVERLAY_DEVICE, OVERLAY_WG_DEVICE };
@@ -20,7 +24,14 @@ static const char *const foreign_bridges[] = { "docker+", "br-+", "podman+", "cn
 static const char *const docker_ranges[] = { "172.16.0.0/12", "192.168.0.0/16", "10.88.0.0/15" };
 #define NAME_SERVERS "198.51.100.0/30"
 
-enum opening { OPEN_PORT, OPEN_NODES, OPEN_LINK, OPEN_NAMES_BY_LINK, OPEN_NAMES_BY_RULE };
+enum opening {
+	OPEN_PORT,
+	OPEN_NODES,
+	OPEN_LINK,
+	OPEN_NAMES_BY_LINK,
+	OPEN_JOINING,
+	OPEN_BY_RICH_RULE
+};
 
 /* The commands for one opening. Each is followed by its port, network or interface. */
 struct firewall_form {
@@ -37,6 +48,7 @@ static const struct firewall_form ufw[] = {
 	UFW(OPEN_NODES, "",       "allow from "),
 	UFW(OPEN_NODES, "route ", "allow out on ucr-br0 from "),
 	UFW(OPEN_NODES, "route ", "allow out on m-+ from "),
+	UFW(OPEN_JOINING, "",     "allow from "),
 	UFW(OPEN_LINK,  "",       "allow in on "),
 	UFW(OPEN_LINK,  "route ", "allow in on "),
 	UFW(OPEN_NAMES_BY_LINK, "", "allow in on "),
@@ -53,8 +65,8 @@ static const struct firewall_form firewalld[] = {
 	FIREWALLD(OPEN_NODES, "--permanent --zone=trusted ", "source"),
 	FIREWALLD(OPEN_LINK,  "--zone=trusted ",             "interface"),
 	FIREWALLD(OPEN_LINK,  "--permanent --zone=trusted ", "interface"),
-	FIREWALLD(OPEN_NAMES_BY_RULE, "",                    "rich-rule"),
-	FIREWALLD(OPEN_NAMES_BY_RULE, "--permanent ",        "rich-rule"),
+	FIREWALLD(OPEN_BY_RICH_RULE, "",                    "rich-rule"),
+	FIREWALLD(OPEN_BY_RICH_RULE, "--permanent ",        "rich-rule"),
 	{ 0 },
 };
 /* clang-format on */
@@ -146,11 +158,52 @@ static void open_names(struct firewall_change *c)
 			 arena_printf(c->arena, "%s to " NAME_SERVERS " port 53",
 				      foreign_bridges[i]));
 	for (size_t i = 0; i < ARRAY_LEN(docker_ranges); i++)
-		open_one(c, OPEN_NAMES_BY_RULE,
+		open_one(c, OPEN_BY_RICH_RULE,
 			 arena_printf(c->arena,
 				      "'rule family=\"ipv4\" source address=\"%s\" destination "
 				      "address=\"" NAME_SERVERS "\" service name=\"dns\" accept'",
 				      docker_ranges[i]));
+}
+
+static void open_joining(struct firewall_change *c, const struct settings *s, const char *ranges)
+{
+	AUTO_FREE char *given = settings_role_flag(s->role_flags, "master.rpc-port");
+	const char *port = given ? given : arena_printf(c->arena, "%d", RPC_PORT_MASTER);
+	for (struct str rest = str_of(ranges), one; parse_item(&rest, &one);) {
+		const char *range = arena_str(c->arena, one);
+		open_one(c, OPEN_JOINING,
+			 arena_printf(c->arena, "%s to any port %s proto tcp", range, port));
+		open_one(
+			c, OPEN_BY_RICH_RULE,
+			arena_printf(c->arena,
+				     "'rule family=\"ipv4\" source address=\"%s\" port port=\"%s\" "
+				     "protocol=\"tcp\" accept'",
+				     range, port));
+	}
+}
+
+/* Returns who is admitted. A running machine keeps its ranges until `lb` has listed the members. */
+static const char *open_nodes(struct firewall_change *c, const struct settings *s,
+			      enum machine_kind k)
+{
+	AUTO_FREE char *ranges = settings_nodes(s), *members = NULL;
+	const bool has_list = file_read(FIREWALL_MEMBERS, &members, NULL) == 0;
+	if (!settings_admit_members(s))
+		(void)unlink(FIREWALL_MEMBERS);
+	if (!settings_admit_members(s) || (!has_list && c->before[0])) {
+		open_all(c, OPEN_NODES, ranges);
+		return arena_strdup(c->arena, ranges);
+	}
+	if (!has_list) /* or the next run would take this for a running machine */
+		(void)file_write_text(FIREWALL_MEMBERS, 0600, "", NULL);
+	uint32_t ip4;
+	int prefix;
+	for (struct str rest = str_of(members), one; parse_item(&rest, &one);)
+		if (parse_ip4_range(one, &ip4, &prefix) && prefix == 32)
+			open_one(c, OPEN_NODES, arena_str(c->arena, one));
+	if (has_master(k))
+		open_joining(c, s, ranges);
+	return "the cluster's members";
 }
 
 static void undo_except(struct arena *a, const char *commands, const char *kept)
@@ -230,11 +283,20 @@ static bool has_logins(const struct settings *s)
 	       (!s->masters || access(STATE_DIR "/identity/cert.pem", F_OK) == 0);
 }
 
-int host_firewall_open(const struct settings *s, enum machine_kind k, struct err *e)
+/* `lb` may renew the rules while `install` or `uninstall` runs. The caller closes the result. */
+static int lock_rules(void)
+{
+	const int fd = open(CONF_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd >= 0)
+		(void)flock(fd, LOCK_EX);
+	return fd;
+}
+
+static int open_rules(const struct settings *s, enum machine_kind k, size_t *out_failed,
+		      struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_FREE char *before = NULL;
-	AUTO_FREE char *nodes = settings_nodes(s);
 	const char *ports = has_master(k) || k == MACHINE_PUBLIC_AGENT ? "80/tcp,443/tcp" : "";
 	struct firewall_change c = { .arena = &a,
 				     .forms = find_firewall(&a),
@@ -247,14 +309,34 @@ int host_firewall_open(const struct settings *s, enum machine_kind k, struct err
 	if (has_master(k) && !c.only_print && !strstr(c.before, "443/tcp") && !has_logins(s))
 		ports = "";
 	open_all(&c, OPEN_PORT, ports);
-	open_all(&c, OPEN_NODES, nodes);
+	const char *nodes = open_nodes(&c, s, k);
 	for (size_t i = 0; i < ARRAY_LEN(links); i++)
 		open_one(&c, OPEN_LINK, links[i]);
 	open_names(&c);
 	int rc = conclude(&c, ports, nodes, e);
 	buf_fini(&c.undo);
 	map_fini(&c.lists);
+	*out_failed = c.failed;
 	return rc;
+}
+
+int host_firewall_open(const struct settings *s, enum machine_kind k, struct err *e)
+{
+	AUTO_FD int lock UNUSED = lock_rules();
+	size_t failed;
+	return open_rules(s, k, &failed, e);
+}
+
+int host_firewall_renew(const struct settings *s, enum machine_kind k, struct err *e)
+{
+	AUTO_FD int lock = lock_rules();
+	size_t failed = 0;
+	if (!host_firewall_is_managed())
+		return 0;
+	if (open_rules(s, k, &failed, e) != 0)
+		return e->code;
+	(void)syncfs(lock); /* ufw does not sync its files, and they are usually on the same disk */
+	return failed == 0 ? 0 : err_set(e, E_IO, "the firewall lacks rules; see above");
 }
 
 static void print_iptables(const struct firewall_verdict *v, const char *nodes)
@@ -291,6 +373,9 @@ void host_firewall_close(void)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_FREE char *commands = NULL;
+	AUTO_FD int lock UNUSED = lock_rules();
 	if (file_read(FIREWALL_UNDO, &commands, NULL) == 0)
 		undo_except(&a, commands, "");
+	(void)unlink(FIREWALL_UNDO);
+	(void)unlink(FIREWALL_MEMBERS);
 }

@@ -13,6 +13,8 @@ bool host_firewall_is_managed(void);
 bool host_firewall_passes_host_ports(void);
 /* Add the missing rules and remove ours that are no longer needed. With --no-firewall, print them. */
 int host_firewall_open(const struct settings *s, enum machine_kind k, struct err *e);
+/* The same where the firewall is ours already. It needs no machine_lock. E_IO if a rule is still missing. */
+int host_firewall_renew(const struct settings *s, enum machine_kind k, struct err *e);
 /* Test the ways in and out with connections. If one is blocked, print rules that open it. */
 void host_firewall_test(const struct settings *s, enum machine_kind k);
 /* Remove our rules. Prints the commands that fail. */

@@ -45,6 +45,7 @@ static const char install_help[] =
 	"       dcos-node install agent  --masters HOST --join FILE   add an agent (--public: public)\n"
 	"       dcos-node install token [server|master|agent]         on a master: print a join token\n"
 	"       dcos-node install                                     reapply the settings\n"
+	"       dcos-node install firewall                            reapply only the firewall's rules\n"
 	"       dcos-node install --web                               many machines, from a web page\n\n";
 
 #define UP_DIR STATE_DIR "/up"     /* default of `dcos-node up` */
@@ -353,7 +354,7 @@ static int64_t token_life_us(const struct settings *s, const char *word)
 static void print_shared_flags(const struct settings *s)
 {
 	const struct { const char *name, *values; } flags[] = {
-		{ "cluster-network", s->cluster_network },
+		{ "cluster-network", settings_admit_members(s) ? NULL : s->cluster_network },
 		{ "registry-mirror", s->registry_mirrors },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
@@ -613,6 +614,16 @@ static void note_kept_cluster(const struct settings *s, enum machine_kind k)
 		       "uninstall --purge`, which deletes all data, and install again.\n");
 }
 
+static int renew_firewall(struct settings *s, struct err *e)
+{
+	enum machine_kind k;
+	if (geteuid() != 0)
+		return err_set(e, E_DENIED, "only root may change the firewall; use sudo");
+	if (!machine_installed(&k))
+		return err_set(e, E_NOTFOUND, "nothing is installed on this machine");
+	return settings_find_address(s, e) != 0 ? e->code : host_firewall_renew(s, k, e);
+}
+
 static int run(struct settings *s, int argc, char **argv, struct err *e)
 {
 	const char *word = argc > 0 ? argv[0] : NULL;
@@ -630,6 +641,8 @@ static int run(struct settings *s, int argc, char **argv, struct err *e)
 	}
 	if (argc > 1)
 		return err_set(e, E_USAGE, "unexpected argument '%s'; see --help", argv[1]);
+	if (cstr_eq(word, "firewall"))
+		return renew_firewall(s, e);
 	int rc = kind_of(s, word, &k, e);
 	if (rc != 0)
 		return rc;
@@ -694,7 +707,7 @@ static bool changes_machine(int argc, char **argv)
 	for (int i = 1; i < argc; i++)
 		if (strcmp(argv[i], "--preflight") == 0)
 			return false;
-	return geteuid() == 0 && !cstr_eq(argv[1], "token");
+	return geteuid() == 0 && !cstr_eq(argv[1], "token") && !cstr_eq(argv[1], "firewall");
 }
 
 static int change_machine(const char *command, int argc, char **argv)

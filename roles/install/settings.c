@@ -35,6 +35,7 @@
 #define SETTINGS_FILE CONF_DIR "/install.conf"
 #define DOCKER_CONFIG CONF_DIR "/docker_credentials"
 #define DOCKER_CONFIG_OWN "/etc/mesosphere/docker_credentials"    /* written by the operator */
+#define MEMBERS       "members"    /* as --cluster-network */
 #define NO_PROXY      ".mesos,.thisdcos.directory,.dcos.directory,.zk,127.0.0.1,localhost"
 
 #define AT(field) offsetof(struct settings, field)
@@ -51,7 +52,7 @@ const struct flag settings_flags[] = {
 	{ "security",   FLAG_STRING, AT(security),   "strict", 0, 0,  NULL, "mode of a new cluster: strict, permissive or disabled" },
 	{ "superuser",  FLAG_STRING, AT(superuser),  NULL,    0, 0,   NULL, "file with NAME:HASH (default: admin, with a printed password)" },
 	{ "upstream",   FLAG_LIST,   AT(upstream),   NULL,    0, 0,   NULL, "upstream name server; repeatable (default: from /etc/resolv.conf)" },
-	{ "cluster-network", FLAG_LIST, AT(cluster_network), NULL, 0, 0, NULL, "nodes' addresses, for the firewall (default: private network)" },
+	{ "cluster-network", FLAG_LIST, AT(cluster_network), NULL, 0, 0, NULL, "nodes' addresses for the firewall, or `members` (a server's default)" },
 	{ "registry-mirror", FLAG_LIST, AT(registry_mirrors), NULL, 0, 0, NULL, "URL of a registry to ask before Docker Hub; repeatable" },
 	{ "role-flag",  FLAG_LIST,   AT(role_flags), NULL,    0, 0,   NULL, "ROLE.FLAG=VALUE for one role, such as agent.attributes=rack:1" },
 	{ "acme-contact", FLAG_STRING, AT(acme_contact), NULL, 0, 0,  NULL, FLAG_UNDER("HTTPS") "your email address, for the authority of certificates" },
@@ -392,12 +393,22 @@ static void add_ranges(struct buf *out, const char *list, const char *except)
 			buf_printf(out, "%s" STR_FMT, out->len > 0 ? "," : "", STR_ARG(one));
 }
 
+bool settings_admit_members(const struct settings *s)
+{
+	return cstr_eq(s->cluster_network, MEMBERS);
+}
+
+static const char *given_ranges(const struct settings *s)
+{
+	return settings_admit_members(s) ? NULL : s->cluster_network;
+}
+
 char *settings_nodes(const struct settings *s)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	AUTO_FREE char *around = networks_around(s->address);
-	add_ranges(&out, s->cluster_network ? s->cluster_network : around, NULL);
-	if (!s->cluster_network)
+	add_ranges(&out, given_ranges(s) ? given_ranges(s) : around, NULL);
+	if (!given_ranges(s))
 		add_ranges(&out, s->masters, around);
 	return xstrdup(buf_cstr(&out));
 }
@@ -507,7 +518,7 @@ static int check_addresses(const struct settings *s, struct err *e)
 	int prefix;
 	if (s->given_public_ip && inet_pton(AF_INET, s->given_public_ip, &in) != 1)
 		return err_set(e, E_USAGE, "--public-ip: invalid IPv4 address '%s'", s->given_public_ip);
-	for (struct str rest = str_of(s->cluster_network), one; parse_item(&rest, &one);)
+	for (struct str rest = str_of(given_ranges(s)), one; parse_item(&rest, &one);)
 		if (!parse_ip4_range(one, &ip4, &prefix))
 			return err_set(e, E_USAGE, "--cluster-network: expected addresses or ranges such as "
 				       "10.0.0.0/16, not '" STR_FMT "'", STR_ARG(one));
@@ -586,17 +597,26 @@ static int run_scripts(struct settings *s, struct err *e)
 	return domain ? script_fault_domain(domain, &s->domain, e) : 0;
 }
 
+/* An open cluster serves its network, and without our rules nobody would follow the members. */
+static bool is_for_members(const struct settings *s, enum machine_kind k)
+{
+	return has_edge(k) && !s->cluster_network && s->firewall && !cstr_eq(s->security, "disabled") &&
+	       access(SETTINGS_FILE, F_OK) != 0;
+}
+
 int settings_complete(struct settings *s, enum machine_kind k, struct err *e)
 {
 	AUTO_FREE char *given = s->masters;
 	s->masters = given ? known_masters_lines(given) : NULL;
 	if (s->masters && !s->masters[0])        /* an unset variable of a script */
 		free(MOVE(s->masters));
+	if (is_for_members(s, k))
+		s->cluster_network = xstrdup(MEMBERS);
 	drop_empty(s);
 	int rc = check(s, k, e);
 	if (rc == 0)
 		rc = check_addresses(s, e);
-	if (rc == 0 && s->cluster_network && s->firewall_is_named && !has_moved(s))
+	if (rc == 0 && given_ranges(s) && s->firewall_is_named && !has_moved(s))
 		rc = check_masters_admitted(s, e);
 	if (rc == 0)
 		rc = take_role_flags(s, e);
@@ -667,7 +687,7 @@ static void add_agent_lines(struct buf *out, const struct settings *s, enum mach
 {
 	AUTO_FREE char *nodes = settings_nodes(s);
 	if (s->guards_host_ports)
-		add_line(out, "host-ports-from", nodes[0] ? nodes : s->address);
+		add_line(out, "host-ports-from", nodes[0] && !settings_admit_members(s) ? nodes : s->address);
 	add_line(out, "docker-config", find_docker_config());
 	add_list(out, "registry-mirror", s->registry_mirrors);
 	if (!has_master(k))
@@ -708,6 +728,8 @@ void settings_role_text(const struct settings *s, enum machine_kind k, const str
 		add_upstreams(out, s);
 	if (strcmp(row->role, "agent") == 0)
 		add_agent_lines(out, s, k);
+	if (strcmp(row->role, "lb") == 0 && settings_admit_members(s))
+		add_line(out, "admit-members", "true");
 	if (is_master)
 		add_master_lines(out, s, k);
 	if (is_master || strcmp(row->role, "agent") == 0)

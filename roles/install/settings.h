@@ -63,6 +63,8 @@ void settings_free(struct settings *s);
 bool settings_have_password(const char *lines);
 /* Return the value of a flag such as "master.tls-cert", or NULL. The caller frees it. */
 char *settings_role_flag(const char *role_flags, const char *name);
+/* Whether the firewall admits each member, and the rest of settings_nodes only to the port for joining. */
+bool settings_admit_members(const struct settings *s);
 /* Return the addresses of the cluster's nodes, comma-separated; "" if unknown. The caller frees them. */
 char *settings_nodes(const struct settings *s);
 /* Run the scripts, find address and resolvers, normalize lists, and read the token. E_USAGE. */

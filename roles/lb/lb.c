@@ -17,6 +17,7 @@
 #include "net/json.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/discovery/edge_ports.h"
+#include "roles/lb/admission.h"
 #include "roles/lb/edge_feed.h"
 #include "roles/lb/edge_gate.h"
 #include "roles/lb/group_guard.h"
@@ -38,7 +39,7 @@ struct lb_config {
 	struct node_config common;      /* first */
 	uint16_t http_port;
 	char *pin_dir, *vip_cgroup, *data_plane;
-	bool vips, overlay, vip_own_network;
+	bool vips, overlay, vip_own_network, admit_members;
 	char *encrypt_ports, *direct_ports, *trusted_proxies;
 };
 
@@ -51,6 +52,7 @@ static const struct flag lb_flags[] = {
 	{ "encrypt-ports", FLAG_STRING, AT(encrypt_ports), "on",           0,  0,     "DCOS_LB_ENCRYPT_PORTS", "an encrypted overlay carries host ports too" },
 	{ "direct-ports", FLAG_STRING, AT(direct_ports), NULL,             0,  0,     "DCOS_LB_DIRECT_PORTS", "more ports that stay outside it, the same on all nodes" },
 	{ "trusted-proxies", FLAG_STRING, AT(trusted_proxies), NULL,       0,  0,     NULL,               "senders of PROXY lines, for this node's edges that name none" },
+	{ "admit-members", FLAG_BOOL, AT(admit_members), "false",          0,  0,     NULL,               "open an installed machine's firewall to each node" },
 	{ "pin-dir",    FLAG_STRING, AT(pin_dir),     "/sys/fs/bpf/dcos",  0,  0,     "DCOS_LB_PIN_DIR",  "bpffs directory, so that virtual IPs outlive lb" },
 	{ "vip-cgroup", FLAG_STRING, AT(vip_cgroup),  "/",                 0,  0,     "DCOS_LB_VIP_CGROUP", "cgroup2 path of the programs that may use virtual IPs" },
 	{ "vip-own-network", FLAG_BOOL, AT(vip_own_network), "false",      0,  0,     NULL,               "limit virtual IPs to lb's own network namespace" },
@@ -92,6 +94,7 @@ struct lb {
 	const struct l4_type *plane;    /* NULL: none */
 	struct l4 *l4;
 	struct group_guard *groups;
+	struct admission *admission;    /* NULL: the firewall has fixed ranges */
 	struct publisher *publisher;
 	struct edge_feed *edges;
 	struct edge_ports *edge_ports;
@@ -113,6 +116,7 @@ static void on_row(struct view_rows *r, int table, struct str key, struct str va
 	struct err e = { 0 };
 	dcos_ViewName t;
 	group_guard_node(lb->groups, table, value);
+	admission_put_row(lb->admission, table, key, value);
 	if (table == dcos_ViewTable_VIEW_MASTER || table == dcos_ViewTable_VIEW_AGENT)
 		lb->behind |= node_ports_put(&lb->node_ports, table, value);
 	if (table == dcos_ViewTable_VIEW_MASTER) {
@@ -272,6 +276,7 @@ static void on_settled(struct view_rows *r)
 	struct lb *lb = container_of(r, struct lb, rows);
 	if (!lb->known)
 		return;
+	admission_settle(lb->admission);
 	resets_prepare(&lb->resets);
 	publisher_settle(lb->publisher);
 	if (lb->plane != &l4_proxy)
@@ -660,6 +665,7 @@ static int start(struct lb *lb, struct err *e)
 	if (lb->tunnel)
 		tunnel_encrypt_ports(lb->tunnel, lb->config.encrypt_ports, lb->config.direct_ports);
 	lb->groups = group_guard_new(&lb->node);
+	lb->admission = lb->config.admit_members ? admission_new(&lb->node) : NULL;
 	lb->edges = edge_feed_new(lb->node.loop, lb->node.ip, on_edges, lb);
 	edge_feed_name_proxies(lb->edges, lb->config.trusted_proxies);
 	lb->publisher = publisher_new(&lb->node, &lb->node_ports, lb->tunnel, lb->groups);
@@ -691,6 +697,7 @@ static void stop(struct lb *lb)
 	records_view_stop(&lb->names);
 	view_follower_stop(&lb->node);
 	group_guard_free(lb->groups);
+	admission_free(lb->admission);
 	publisher_free(lb->publisher);
 	edge_feed_free(lb->edges);
 	edge_ports_free(lb->edge_ports);

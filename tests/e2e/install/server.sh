@@ -39,6 +39,14 @@ test_the_site_and_the_page_are_public_and_the_cluster_is_private() {
 	on s1 dcos-node doctor | grep 'every port needs a login'
 }
 
+test_a_neighbour_reaches_only_the_port_for_joining_until_its_range_is_named() {
+	not get http://10.9.0.11:12345/endpoint0
+	not socat -u /dev/null TCP:10.9.0.11:5050,connect-timeout=2
+	socat -u /dev/null TCP:10.9.0.11:5060,connect-timeout=2
+	on s1 dcos-node install --cluster-network 10.9.0.0/24
+	socat -u /dev/null TCP:10.9.0.11:5050,connect-timeout=2
+}
+
 test_host_ports_respect_ufw_also_when_docker_starts_later() {
 	get http://10.9.0.11:12345/endpoint0
 	on s1 systemctl enable --now docker
