@@ -16,7 +16,7 @@
 #define RETRY_US  (10 * SEC)
 #define OUTPUT    INSTALLED_STATE_DIR "/firewall.out"
 
-struct admission {
+struct lb_admission {
 	struct node *node;
 	struct map rows;     /* table and key -> its address, owned */
 	struct map admitted; /* addresses */
@@ -27,14 +27,14 @@ struct admission {
 	bool is_running;
 };
 
-static void apply(struct admission *a);
+static void apply(struct lb_admission *a);
 
 static void on_retry(struct loop_timer *t)
 {
-	apply(container_of(t, struct admission, retry));
+	apply(container_of(t, struct lb_admission, retry));
 }
 
-static void fail(struct admission *a, const char *why)
+static void fail(struct lb_admission *a, const char *why)
 {
 	LOG(ERROR, "cannot admit the cluster's members to the firewall", "error=\"%s\"", why);
 	a->is_behind = true;
@@ -43,7 +43,7 @@ static void fail(struct admission *a, const char *why)
 
 static void on_applied(struct child *c, int wait_status)
 {
-	struct admission *a = container_of(c, struct admission, command);
+	struct lb_admission *a = container_of(c, struct lb_admission, command);
 	a->is_running = false;
 	if (wait_status != 0)
 		fail(a, "`dcos-node install firewall` failed; see " OUTPUT);
@@ -51,7 +51,7 @@ static void on_applied(struct child *c, int wait_status)
 		apply(a);
 }
 
-static void apply(struct admission *a)
+static void apply(struct lb_admission *a)
 {
 	static const char *const argv[] = { (EXECUTABLE), "install", "firewall", NULL };
 	AUTO_BUF struct buf lines = BUF_INIT;
@@ -72,7 +72,7 @@ static void apply(struct admission *a)
 		fail(a, e.text);
 }
 
-static void admit_rows(struct admission *a)
+static void admit_rows(struct lb_admission *a)
 {
 	map_each(&a->rows, entry) {
 		a->is_behind |= !map_put_c(&a->admitted, entry->value, a);
@@ -81,7 +81,7 @@ static void admit_rows(struct admission *a)
 
 static void on_lingered(struct loop_timer *t)
 {
-	struct admission *a = container_of(t, struct admission, linger);
+	struct lb_admission *a = container_of(t, struct lb_admission, linger);
 	const size_t before = map_count(&a->admitted);
 	const bool was_behind = a->is_behind || a->rows_changed;
 	map_clear(&a->admitted);
@@ -90,10 +90,10 @@ static void on_lingered(struct loop_timer *t)
 	apply(a);
 }
 
-struct admission *admission_new(struct node *n)
+struct lb_admission *admission_new(struct node *n)
 {
 	AUTO_FREE char *saved = NULL;
-	struct admission *a = xcalloc(1, sizeof(*a));
+	struct lb_admission *a = xcalloc(1, sizeof(*a));
 	a->node = n;
 	a->rows_changed = true;
 	(void)file_read(FIREWALL_MEMBERS, &saved, NULL);
@@ -103,7 +103,7 @@ struct admission *admission_new(struct node *n)
 	return a;
 }
 
-void admission_free(struct admission *a)
+void admission_free(struct lb_admission *a)
 {
 	if (!a)
 		return;
@@ -129,7 +129,7 @@ static const char *address_in(struct arena *arena, int table, struct str value)
 	return pb_read(arena, dcos_ViewAgent_fields, value, &agent, NULL) == 0 ? agent.ip : NULL;
 }
 
-void admission_put_row(struct admission *a, int table, struct str key, struct str value)
+void admission_put_row(struct lb_admission *a, int table, struct str key, struct str value)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	if (!a || (table != dcos_ViewTable_VIEW_MASTER && table != dcos_ViewTable_VIEW_AGENT))
@@ -144,7 +144,7 @@ void admission_put_row(struct admission *a, int table, struct str key, struct st
 	a->rows_changed |= ip ? !cstr_eq(before, ip) : before != NULL;
 }
 
-void admission_settle(struct admission *a)
+void admission_settle(struct lb_admission *a)
 {
 	if (!a || !a->rows_changed)
 		return;

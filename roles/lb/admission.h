@@ -7,11 +7,11 @@
 
 #include "roles/node/node.h"
 
-struct admission;
+struct lb_admission;
 
-struct admission *admission_new(struct node *n);
+struct lb_admission *admission_new(struct node *n);
 /* These take NULL. */
-void admission_free(struct admission *a);
-void admission_put_row(struct admission *a, int table, struct str key, struct str value);
+void admission_free(struct lb_admission *a);
+void admission_put_row(struct lb_admission *a, int table, struct str key, struct str value);
 /* Admits new nodes at once. One that has left stays admitted for a minute, since it may only be restarting. */
-void admission_settle(struct admission *a);
+void admission_settle(struct lb_admission *a);

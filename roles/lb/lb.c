@@ -94,7 +94,7 @@ struct lb {
 	const struct l4_type *plane;    /* NULL: none */
 	struct l4 *l4;
 	struct group_guard *groups;
-	struct admission *admission;    /* NULL: the firewall has fixed ranges */
+	struct lb_admission *admission; /* NULL: the firewall has fixed ranges */
 	struct publisher *publisher;
 	struct edge_feed *edges;
 	struct edge_ports *edge_ports;

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""log_upload.py UPLOADER STORE COUNT: prints the number of requests of each upload.
-
-The repository speaks restic's REST protocol. It deletes only locks, which is the worst case."""
+"""log_upload.py UPLOADER STORE COUNT: prints the number of requests of each upload."""
 
 import hashlib
 import json
@@ -10,38 +8,13 @@ import subprocess
 import sys
 import threading
 from base64 import b64encode
-from collections import defaultdict
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).parents[1] / "lib"))
+from restic_rest import Repository, folders, requests  # noqa: E402
+
 PASSWORD = "made-up"
-folders: dict[str, dict[str, bytes]] = defaultdict(dict)
-requests: list[str] = []
-
-
-class Repository(BaseHTTPRequestHandler):
-    def serve(self) -> None:
-        requests.append(self.requestline)
-        folder, _, name = self.path.rpartition("/")
-        files, status, body = folders[folder], 200, b""
-        if self.command == "POST":
-            files[name] = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        elif self.command == "DELETE":
-            folders["/locks"].pop(name, None)
-        elif not name:
-            body = json.dumps([{"name": n, "size": len(b)} for n, b in files.items()]).encode()
-        elif name in files:
-            first, last = self.headers.get("Range", "bytes=0-").removeprefix("bytes=").split("-")
-            body = files[name][int(first) : int(last) + 1 if last else None]
-        else:
-            status = 404
-        self.send_response_only(status)
-        self.send_header("Content-Type", "application/vnd.x.restic.rest.v2")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(b"" if self.command == "HEAD" else body)
-
-    do_GET = do_HEAD = do_POST = do_DELETE = serve  # noqa: N815
 
 
 def run(command: str, given: bytes = b"") -> bytes:

@@ -153,7 +153,9 @@ def sweep(reads: bool, token: str, addresses: str, *names: str) -> None:
         for call in [f"GET_{name}" for name in MESOS_CALLS] + ["SUBSCRIBE"]:
             requests.add((host, port, "POST", "/api/v1", f'{{"type": "{call}"}}'))
     found = ask_all(requests, token)
-    embedding = [row for row in found if row[2] == "GET" and re.search("compose|git|v2/|jobs", row[3])]
+    embedding = [
+        row for row in found if row[2] == "GET" and re.search("compose|git|v2/|jobs", row[3])
+    ]
     embedding = [row for row in embedding if "events" not in row[3] and row[1] != 1050]
     ask_all(
         {

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Who can see a secret, or act as production? A project has a random word in each place where users keep secrets.
-# s1 is installed; with BY_HAND=yes, s1 and s2 run the roles as dist/docs/roles-single.md starts them.
+# s1 is installed; with BY_HAND=yes, s1 and s2 run the roles as dist/docs/roles-single.md starts them, and a registry.
 # shellcheck disable=SC2016
 needs_static=1
 . tests/lib/e2e.sh
@@ -26,6 +26,7 @@ holds_no_word() { # PATH...
 	canaries find "$WORK/words" "$@" >"$WORK/found"
 	not grep . "$WORK/found"
 }
+holds_only_images_and_data() { canaries find "$WORK/words" "$@" | not grep -Ev '^(argument|copied|row) '; } # PATH...
 holds() { # PATH PLACE...
 	local place
 	canaries find "$WORK/words" "$1" >"$WORK/found"
@@ -42,7 +43,7 @@ pid_of() { pgrep -x httpd | sed 's,.*,/proc/&/environ,' | xargs grep -lzsFx "MAR
 
 start_by_hand() { # SERVER SECTION
 	awk -v title="## $2" '/^## / { here = $0 == title } /^```/ { inside = /bash/; next } here && inside' dist/docs/roles-single.md |
-		sed "s,dcos-node agent,& --registry-mirror http://$INTERNET:5000 --insecure-registry $INTERNET," >"$WORK/commands"
+		sed "s,dcos-node agent,& --registry-mirror http://$INTERNET:5000 --insecure-registry $INTERNET,; s/lb log/& registry/" >"$WORK/commands"
 	on "$1" bash -eux -c "$(<"$WORK/commands")"
 }
 
@@ -144,12 +145,13 @@ test_it_is_pushed_and_has_a_backup_a_clone_and_a_preview() {
 	git_push "$(<"$WORK/token.laptop")" main
 	on s1 sh -c 'echo a made-up passphrase >passphrase'
 	kept dcos backup schedule --store /var/backups/dcos --passphrase-file ../passphrase --now
-	kept dcos compose clone shop staging
+	kept dcos compose clone shop staging --with-data
 	dcos compose previews on preview.example.com
 	dcos compose token create outsider --previews >"$WORK/token.previews"
 	type_in sh -c 'git checkout -q --orphan topic && git rm -qrf . && cp ../plain.yaml compose.yaml'
 	git_push "$(<"$WORK/token.previews")" topic
 	type_in git checkout -q main
+	[ -n "${BY_HAND:-}" ] || grep 'topic.preview.example.com has no certificate.*could not resolve' "$WORK/output/commands"
 }
 
 test_it_has_a_reader_and_a_neighbour() {
@@ -260,7 +262,7 @@ test_no_port_tells_a_container_a_neighbour_or_the_internet() {
 		from "$(pid_of $app)" knock "$WORK/listeners" >>"$WORK/seen/strangers"
 	done
 	holds_no_word "$WORK/seen/strangers"
-	grep -ao '^200 GET [^ ]*' "$WORK/seen/strangers" | not grep -v /row
+	not grep -aoP '^200 GET \S+(?<!/row) ' "$WORK/seen/strangers"
 }
 
 test_a_copy_stays_a_copy() {
@@ -308,16 +310,23 @@ test_output_alerts_logs_a_bundle_the_state_and_its_backup_hold_no_word() {
 	for host in "${HOSTS[@]}"; do
 		on "$host" sh -c 'journalctl --no-pager; cat /var/lib/dcos/*.log || true' >"$WORK/output/$host"
 	done
-	holds_no_word "$WORK/output" "$SERVERS"/s1/var/{backups/dcos,lib/dcos/master}
+	holds_no_word "$WORK/output" "$SERVERS/s1/var/lib/dcos/master"
+	# A local store, which only root can read, has the volumes and the images as they are.
+	[ "$(on s1 stat -c %a /var/backups/dcos)" = 700 ]
+	holds_only_images_and_data "$SERVERS/s1/var/backups/dcos"
 }
 
 # What stays is the volumes in the trash, and the registry's blobs until it collects them.
-test_a_purge_leaves_no_word_on_the_servers() {
+test_a_purge_leaves_no_variable_and_no_file() {
+	local caches=$SERVERS/$WORKER/var/lib/mesos/slave/build-caches
+	holds "$caches" copied
 	kept dcos compose -p staging down -v --purge
 	kept dcos compose down -v --purge
+	eventually 20 holds_no_word "$caches"
 	holds_no_word "$WORK/output"
-	sweep read admin2 >"$WORK/seen/purged"
-	canaries find "$WORK/words" "$WORK/seen/purged" "$SERVERS/$WORKER/var/lib/dcos" | not grep -Ev '^(argument|copied|row|receiver) '
+	sweep read reader >"$WORK/seen/purged"
+	holds_no_word "$WORK/seen/purged"
+	holds_only_images_and_data "$SERVERS/$WORKER"/var/lib/{dcos,mesos}
 }
 
 run_tests

@@ -30,6 +30,7 @@ test_the_master_prints_a_password_and_the_command_of_the_agents() {
 	on s1 cat master.log | tee "$WORK/printed"
 	grep "Log in as 'admin'" "$WORK/printed"
 	grep 'must admit .* all ports from 10.9.0.0/24' "$WORK/printed"
+	not grep 'no public address' "$WORK/printed"
 	on s1 test ! -e /etc/systemd/system/dcos.target
 }
 

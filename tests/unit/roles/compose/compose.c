@@ -422,7 +422,8 @@ TEST(compose, passwords_redirects_and_rewrites_of_traefik_are_followed_or_refuse
 					 OPTION("m.basicauth.removeheader", "true")),
 		"labels",
 		"AUTH':'traefik:anna:" SHA1_HASH ",ben:" SHA1_HASH
-		"','HAPROXY_0_DEFAULTS':'traefik','HAPROXY_0_GROUP':'external','HAPROXY_0_REQUEST_HEADERS':'-Authorization'");
+		"','HAPROXY_0_DEFAULTS':'traefik','HAPROXY_0_GROUP':'external','HAPROXY_0_REQUEST_"
+		"HEADERS':'-Authorization'");
 	refused(MIDDLEWARES("m", OPTION("m.basicauth.users", "anna:$$apr1$$salt$$hash")),
 		"htpasswd -nB");
 	refused(MIDDLEWARES("m", OPTION("m.basicauth.usersfile", "/users")),
