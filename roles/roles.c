@@ -53,6 +53,7 @@ const struct role roles[] = {
 	{ "cli",           { "dcos", "dcos-cli" },                       cli_main,           "the dcos command", false },
 	{ "kv",            { NULL },                                     kv_main,            "keys and values in the cluster's replicated state", true },
 	{ "backup",        { NULL },                                     backup_main,        "save the cluster's state to a file; `restore FILE` loads it", false },
+	{ "copies",        { NULL },                                     copies_main,        "list backups, or write one as tar, without a cluster", true },
 	{ "restore",       { NULL },                                     restore_main,       "restore a cluster from a backup, with this node as its master", true },
 	{ "replay",        { NULL },                                     replay_main,        "re-run the scheduler on a captured state and print its offers", true },
 	{ "image",         { NULL },                                     image_main,         "manage local images: pull, push, build, save, load, prune", false },

@@ -15,6 +15,7 @@ struct role {
 extern const struct role roles[];            /* ends with .name = NULL */
 
 int master_main(int argc, char **argv);      /* roles/master */
+int copies_main(int argc, char **argv);      /* roles/agent: read stored copies */
 int backup_main(int argc, char **argv);      /* roles/master: write the cluster's state to a file */
 int restore_main(int argc, char **argv);     /* roles/master: restore it from the file */
 int replay_main(int argc, char **argv);      /* roles/master: run the allocator on a captured state */

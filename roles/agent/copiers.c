@@ -15,6 +15,7 @@
 #include "roles/agent/sealed_spec.h"
 #include "roles/mesos/databases.h"
 #include "roles/runtime/container/freezer.h"
+#include "store/features.h"
 
 #define PLACE_US      (30 * SEC)
 #define LAST_ROUND_US (30 * SEC)
@@ -137,7 +138,7 @@ static int pass_on(struct copier_child *k, const volume_Ask *ask, struct rpc_req
 
 static bool may_freeze(const volume_Ask *work)
 {
-	return work->verb == volume_Ask_Verb_PACK ||
+	return work->verb == volume_Ask_Verb_PACK || work->verb == volume_Ask_Verb_COPY_SAVE ||
 	       (work->verb == volume_Ask_Verb_LEAD && !work->snapshots);
 }
 
@@ -299,7 +300,8 @@ static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err 
 		return 0;
 	const bool fetches = (ask->verb == volume_Ask_Verb_FILES && ask->tag) ||
 			     ask->verb == volume_Ask_Verb_PROVE_OFF_SITE;
-	if (ask->verb >= volume_Ask_Verb_PUT && ask->sources_count == 0 && !fetches)
+	if (ask->verb >= volume_Ask_Verb_PUT && ask->dirs_count + ask->sources_count == 0 &&
+	    !fetches)
 		return ask->path && ask->path[0] == '/'
 			       ? 0
 			       : err_set(e, E_INVALID, "a backup store needs an absolute path");
@@ -317,6 +319,7 @@ static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err 
 	ask->paths = arena_array(f->arena, char *, ask->sources_count + 1);
 	for (ask->paths_count = 0; ask->paths_count < ask->sources_count; ask->paths_count++)
 		ask->paths[ask->paths_count] = volume_files_path(f, ask->sources[ask->paths_count]);
+	ask->stored = ask->sources_count > 0 && volume_files_is_stored(f, ask->sources[0]);
 	if (access(incoming, F_OK) ==
 	    0) /* even a needless mkdir would wait for a disk that hangs */
 		return 0;
@@ -367,6 +370,10 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 	if (!ask->of_keeper && count_for_jobs(a) >= LIMIT_VOLUME_COPIERS)
 		return err_set(e, E_BUSY, "%d copies are in progress; try again later",
 			       LIMIT_VOLUME_COPIERS);
+	if (ask->verb == volume_Ask_Verb_COPY_BEGIN &&
+	    features_note(a->config.common.state_dir, STORED_COPIES_LEVEL, STORED_COPIES_NAME, e) !=
+		    0)
+		return e->code;
 	const struct container *host = runs_inside(ask) ? find_host(a, ask, e) : NULL;
 	if ((runs_inside(ask) && !host) || find_paths(f, ask, e) != 0)
 		return e->code;
@@ -391,7 +398,8 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 	if (ask->snapshots || ask->verb == volume_Ask_Verb_MIRROR ||
 	    ask->verb == volume_Ask_Verb_FOLLOW)
 		pools_wake(a);
-	if (ask->verb == volume_Ask_Verb_CONSOLE || ask->verb > volume_Ask_Verb_LOOK)
+	if (ask->verb == volume_Ask_Verb_CONSOLE ||
+	    (ask->verb > volume_Ask_Verb_LOOK && ask->verb < volume_Ask_Verb_SWAP))
 		disk_pulse_wake(a);
 	if (!host)
 		return pass_on(k, ask, req, e);

@@ -218,7 +218,8 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 	if (ask.verb == volume_Ask_Verb_LOADED)
 		return pulls_serve_loaded(a, &ask, req, e);
 	struct volume_files f = volume_report_files(a, &arena);
-	if (ask.verb >= volume_Ask_Verb_SEND && ask.verb < volume_Ask_Verb_SWAP)
+	if ((ask.verb >= volume_Ask_Verb_SEND && ask.verb < volume_Ask_Verb_SWAP) ||
+	    (ask.verb >= volume_Ask_Verb_COPY_BEGIN && ask.verb <= volume_Ask_Verb_COPY_RESTORE))
 		return copiers_open(&f, &ask, req, e);
 	int rc = change(&f, &ask, e);
 	/* Before the answer, so that the job's next list shows the change. */

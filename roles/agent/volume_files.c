@@ -101,6 +101,12 @@ static char *top_of(const struct volume_files *f, const char *source)
 	return volume_files_top_of(f, source);
 }
 
+bool volume_files_is_stored(const struct volume_files *f, const char *source)
+{
+	return cstr_starts(source, VOLUME_DIR_TRASH) &&
+	       access(join(f, join(f, top_of(f, source), source), VOLUME_STORED_COPY), F_OK) == 0;
+}
+
 char *volume_files_path(const struct volume_files *f, const char *source)
 {
 	const char *mount = volume_files_mount(volume_files_resource(f, source));
@@ -108,7 +114,9 @@ char *volume_files_path(const struct volume_files *f, const char *source)
 	if (mount || of_server)
 		return mount ? arena_strdup(f->arena, mount) : of_server;
 	char *path = join(f, top_of(f, source), source);
-	return cstr_starts(source, VOLUME_DIR_TRASH) ? join(f, path, "data") : path;
+	if (!cstr_starts(source, VOLUME_DIR_TRASH))
+		return path;
+	return join(f, path, volume_files_is_stored(f, source) ? VOLUME_STORED_COPY : "data");
 }
 
 /* ---- listing ---- */
@@ -173,8 +181,10 @@ static void add_trash(struct copy_list *l, const char *slot)
 	AUTO_BUF struct buf bytes = { .max = MIB };
 	AUTO_FD int fd = open(join(f, slot, "about"), O_RDONLY | O_CLOEXEC);
 	volume_Copy copy;
-	if (access(join(f, slot, "data"), F_OK) != 0 || read_whole(fd, &bytes) != 0 ||
-	    pb_read(f->arena, volume_Copy_fields, buf_view(&bytes), &copy, NULL) != 0 || !copy.dir)
+	if (read_whole(fd, &bytes) != 0 ||
+	    pb_read(f->arena, volume_Copy_fields, buf_view(&bytes), &copy, NULL) != 0 ||
+	    !copy.dir ||
+	    access(join(f, slot, copy.stored ? VOLUME_STORED_COPY : "data"), F_OK) != 0)
 		return;
 	copy.trash = strrchr(slot, '/') + 1;
 	add_copy(l, copy);
@@ -228,16 +238,20 @@ int volume_files_create(const struct volume_files *f, const char *dir, struct er
 	return file_sync_parent(path) != 0 ? err_sys(e, "create '%s'", path) : 0;
 }
 
-static int make_slot(const struct volume_files *f, const char *dir, char *point, char **out_slot,
-		     struct err *e)
+static volume_Copy describe_in_point(const struct volume_files *f, const char *dir, char *point)
+{
+	volume_Copy copy = describe(f, dir);
+	copy.point = point;
+	return copy;
+}
+
+static int make_slot(const struct volume_files *f, volume_Copy copy, char **out_slot, struct err *e)
 {
 	AUTO_BUF struct buf about = BUF_INIT;
 	char id[37];
-	volume_Copy copy = describe(f, dir);
 	copy.removed_us = loop_unix_us(f->agent->node.loop);
-	copy.point = point;
 	rnd_uuid4(id);
-	char *trash = join(f, top_of(f, dir), VOLUME_DIR_TRASH);
+	char *trash = join(f, top_of(f, copy.dir), VOLUME_DIR_TRASH);
 	*out_slot = arena_printf(f->arena, "%s%.8s", trash, id);
 	(void)mkdir(trash, 0700); /* usually there */
 	if (mkdir(*out_slot, 0700) != 0)
@@ -256,7 +270,7 @@ static int move_to_trash(const struct volume_files *f, const char *dir, bool eve
 		return err_set(e, E_UNSUPPORTED, "'%s' is a whole disk, which has no trash", path);
 	if ((!even_empty && rmdir(path) == 0) || (lstat(path, &st) != 0 && errno == ENOENT))
 		return 0;
-	if (make_slot(f, dir, point, &slot, e) != 0 ||
+	if (make_slot(f, describe_in_point(f, dir, point), &slot, e) != 0 ||
 	    move_durably(f, path, join(f, slot, "data"), e) != 0)
 		return e->code;
 	LOG(INFO, "volume moved to the trash", "volume=\"%s\" path=\"%s\"", dir, slot);
@@ -279,21 +293,27 @@ int volume_files_trash_even_empty(const struct volume_files *f, const char *dir,
 	return give_up(f, dir, true, e);
 }
 
-static int delete_soon(const struct volume_files *f, const char *source, struct err *e)
+/* Returns false if the files are still in their place, as on a full disk. */
+static bool set_aside(const struct volume_files *f, const char *source)
 {
 	char id[37];
 	rnd_uuid4(id);
-	char *top = top_of(f, source), *path = join(f, top, source);
-	char *removed = join(f, top, "removed"), *aside = join(f, removed, id);
-	if (access(path, F_OK) != 0)
-		return 0;
+	char *top = top_of(f, source), *removed = join(f, top, "removed");
 	(void)mkdir(removed, 0700);
-	if (rename(path, aside) != 0) { /* on a full disk, delete it where it is */
-		aside = path;
-		if (unlink(join(f, path, "about")) != 0 && cstr_starts(source, VOLUME_DIR_TRASH))
-			return err_sys(e, "remove '%s'", path);
-	}
-	gc_now(f->agent->gc, aside);
+	if (rename(join(f, top, source), join(f, removed, id)) != 0)
+		return false;
+	gc_now(f->agent->gc, join(f, removed, id));
+	return true;
+}
+
+static int delete_soon(const struct volume_files *f, const char *source, struct err *e)
+{
+	char *path = join(f, top_of(f, source), source);
+	if (access(path, F_OK) != 0 || set_aside(f, source))
+		return 0;
+	if (unlink(join(f, path, "about")) != 0 && cstr_starts(source, VOLUME_DIR_TRASH))
+		return err_sys(e, "remove '%s'", path);
+	gc_now(f->agent->gc, path);
 	return 0;
 }
 
@@ -306,6 +326,15 @@ int volume_files_purge(const struct volume_files *f, const char *source, struct 
 	return delete_soon(f, source, e);
 }
 
+void volume_files_expire_ready(const struct volume_files *f, const char *source)
+{
+	const char *ready = join(f, source, VOLUME_READY_FILES);
+	struct stat st;
+	if (stat(join(f, top_of(f, source), ready), &st) == 0 &&
+	    llabs(loop_unix_us(f->agent->node.loop) - st.st_ctime * SEC) > HOUR)
+		(void)set_aside(f, ready); /* or the next time */
+}
+
 static int check_install(const struct volume_files *f, const volume_Ask *ask, size_t index,
 			 struct err *e)
 {
@@ -313,6 +342,8 @@ static int check_install(const struct volume_files *f, const volume_Ask *ask, si
 	const char *from = volume_files_path(f, source);
 	if (access(from, F_OK) != 0)
 		return err_sys(e, "find '%s'", from);
+	if (volume_files_is_stored(f, source))
+		return err_set(e, E_MALFORMED, "'%s' must be restored first", from);
 	if (linked(f, dir).path && server_path_check(f->arena, linked(f, dir).path, e) != 0)
 		return e->code;
 	if (cstr_starts(dir, VOLUME_DIR_ROLES) && !ask->reserve_later &&
@@ -358,7 +389,7 @@ static int keep_snapshot(const struct volume_files *f, const volume_Ask *ask, st
 	char **slots = arena_array(f->arena, char *, ask->dirs_count + 1);
 	int rc = 0;
 	for (size_t i = 0; rc == 0 && i < ask->dirs_count; i++) {
-		rc = make_slot(f, ask->dirs[i], ask->point, &slots[i], e);
+		rc = make_slot(f, describe_in_point(f, ask->dirs[i], ask->point), &slots[i], e);
 		if (rc == 0)
 			rc = pool_link(&at, ask->dirs[i], join(f, slots[i], "data"), e);
 	}
@@ -379,8 +410,12 @@ int volume_files_keep(const struct volume_files *f, const volume_Ask *ask, struc
 		if (i >= ask->sources_count || !cstr_starts(ask->sources[i], VOLUME_DIR_INCOMING))
 			return err_set(e, E_MALFORMED, "each volume needs one staged copy");
 		const char *stage = volume_files_path(f, ask->sources[i]);
-		if (make_slot(f, ask->dirs[i], ask->point, &slot, e) != 0 ||
-		    move_durably(f, stage, join(f, slot, "data"), e) != 0)
+		volume_Copy copy = describe_in_point(f, ask->dirs[i], ask->point);
+		copy.stored = ask->stored;
+		copy.used_bytes = ask->bytes;
+		if (make_slot(f, copy, &slot, e) != 0 ||
+		    move_durably(f, copy.stored ? join(f, stage, VOLUME_STORED_COPY) : stage,
+				 join(f, slot, copy.stored ? VOLUME_STORED_COPY : "data"), e) != 0)
 			return e->code;
 	}
 	return 0;

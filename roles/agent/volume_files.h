@@ -5,6 +5,7 @@
  *
  *   cluster/ named/ roles/    volumes, see roles/mesos/volume_names.h
  *   trash/ID/data, about      a removed or replaced volume, and its volume.Copy
+ *            copy, ready      or a restore point as a stored copy; its files, just before a rollback
  *   incoming/SESSION          a copier's stage
  *   pools/ copies/            of protected volumes, see copier/pool.h and copier/copy_dir.h
  *   paths/ tops/              links for volumes that are a path of the server, see server_path.h
@@ -32,6 +33,8 @@ const char *volume_files_mount(const mesos_v1_Resource *r);
 const mesos_v1_Resource *volume_files_resource(const struct volume_files *f, const char *dir);
 /* Where the files of a dir, "trash/ID" or "incoming/SESSION" are or would be. */
 char *volume_files_path(const struct volume_files *f, const char *source);
+bool volume_files_is_stored(const struct volume_files *f,
+			    const char *source); /* as in volume.Copy */
 void volume_files_list(const struct volume_files *f, volume_Report *out);
 
 /* The directory "volumes" from which a rename can replace the files of `source`. */
@@ -50,6 +53,8 @@ int volume_files_install(const struct volume_files *f, const volume_Ask *ask, st
 int volume_files_keep(const struct volume_files *f, const volume_Ask *ask, struct err *e);
 /* Deletes "trash/ID" or "incoming/SESSION" in the background. */
 int volume_files_purge(const struct volume_files *f, const char *source, struct err *e);
+/* Deletes the ready files of "trash/ID" that no rollback has come for. */
+void volume_files_expire_ready(const struct volume_files *f, const char *source);
 /* These three serve the verbs of the same names. After a crash, ADOPT can be repeated. */
 int volume_files_swap(const struct volume_files *f, const volume_Ask *ask, struct err *e);
 int volume_files_adopt(const struct volume_files *f, const volume_Ask *ask, struct err *e);

@@ -92,7 +92,7 @@ static void send_report(struct volume_reporter *r)
 		volume_Copy *c = &report.copies[i];
 		const struct dir_tree_usage *u =
 			map_find_c(&r->sizes, volume_files_path(&f, source_of(&f, c)));
-		c->used_bytes = u ? u->bytes : 0;
+		c->used_bytes = c->stored ? c->used_bytes : u ? u->bytes : 0;
 		c->written_us = u ? u->written_us : 0;
 	}
 	remember_sizes(r, &report);
@@ -145,6 +145,8 @@ static void reporter_on_due(struct loop_timer *t)
 	for (size_t i = 0; i < report.copies_count; i++) {
 		const volume_Copy *c = &report.copies[i];
 		struct err e = { 0 };
+		if (c->point)
+			volume_files_expire_ready(&f, source_of(&f, c));
 		if (!has_expired(r, c))
 			(void)map_put_c(&r->measuring, volume_files_path(&f, source_of(&f, c)), r);
 		else if (volume_files_purge(&f, source_of(&f, c), &e) == 0)

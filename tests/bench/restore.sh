@@ -36,7 +36,7 @@ back_up_with_peer() {
 	mount --mkdir --bind "$WORK/peer" /run/disk
 	cp "$PEERS/pgbackrest/usr/bin/pgbackrest" /run/disk
 	mkdir $DATA
-	tar -xf "$WORK"/backups/*/shop-rows.*.tar -C $DATA
+	dcos-node copies tar "$WORK"/backups/*/shop-rows.*.copy | tar -x -C $DATA
 	printf "archive_mode = on\narchive_command = '%s archive-push %%p'\n" "${BACKREST[*]}" >$DATA/postgresql.auto.conf
 	chown -R postgres: $DATA
 	peer_server start

@@ -70,7 +70,7 @@ test_every_row_from_before_the_backup_comes_back() {
 	dcos marathon group remove --force --wait /
 	rm -r "$WORK/store"
 	restic --no-cache restore latest --tag complete --target "$WORK/fetched"
-	[ "$(rows_in_archive "$WORK"/fetched/*/shop-db-data.*.tar)" -ge "${least[sqlite]}" ]
+	[ "$(rows_in_archive "$WORK"/fetched/*/shop-db-data.*.copy)" -ge "${least[sqlite]}" ]
 	for program in postgres mariadb; do
 		dcos backup restore --yes --store "a1:$WORK/fetched" /$program --to /old-$program
 		add_database $program /old-$program idle

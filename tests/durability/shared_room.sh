@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A backup store on a file system with reflinks: a backup takes room only for what has changed.
+# A backup takes room only for what has changed, and with reflinks a freeze reads no large file.
 . tests/lib/e2e.sh
 . tests/lib/volumes.sh
 e2e_cluster=1
@@ -9,7 +9,7 @@ e2e_before_end() { umount -ql "$volumes" "$disk"; rm "$disk.image"; }
 
 used_mb() { sync -f "$disk"; df --output=used -m "$disk" | tail -n 1; }
 back_up() { dcos backup create --store "a1:$disk/store" --passphrase-file "$WORK/pass"; }
-newest_archive() { find "$disk/store" -name 'data.*.tar' | sort | tail -n 1; }
+newest_copy() { find "$disk/store" -name 'data.*.copy' | sort | tail -n 1; }
 
 test_a_volume_of_64_mb_is_backed_up() {
 	mkdir "$disk" "$WORK/files"
@@ -40,16 +40,18 @@ test_the_newer_backup_is_whole_without_the_older_one() {
 	diff -r "$(files_of /data)" "$(files_of /restored)"
 }
 
-test_other_programs_read_the_padded_archive() {
+test_other_programs_read_the_archive_of_a_copy() {
+	dcos-node copies tar "$(newest_copy)" >"$WORK/copy.tar"
 	for reader in 'tar -x' 'busybox tar -x' 'python3 -m tarfile -e /dev/stdin'; do
 		dir=$(mktemp -d)
-		(cd "$dir" && $reader) <"$(newest_archive)" 2>&1 | not grep -i -e pax -e error
+		(cd "$dir" && $reader) <"$WORK/copy.tar" 2>&1 | not grep -i -e pax -e error
 		diff -r "$(files_of /data)" "$dir"
 	done
 }
 
 # The stage lasts while the client does not read.
 test_a_busy_file_is_shared_during_the_freeze() {
+	for name in /data /restored; do dcos volume remove $name; done
 	mkdir "$disk/volumes"
 	mount --bind "$disk/volumes" "$volumes"
 	add_app /db "{$(mounting /rows), cmd: \"while sleep 0.1; do date +%s%N | dd of=data/table conv=notrunc status=none; done\"}"
@@ -58,6 +60,8 @@ test_a_busy_file_is_shared_during_the_freeze() {
 	head -c 64M /dev/urandom >>"$table"
 	is_shared() { filefrag -v "$volumes"/incoming/*/*/table | grep shared; }
 	dcos volume export /rows - | { eventually 10 is_shared >&2 && tar -xO ./table; } | cmp -i 20 - "$table"
+	back_up
+	dcos-node copies tar "$disk"/store/*/rows.*.copy | tar -xO ./table | cmp -i 20 - "$table"
 }
 
 run_tests

@@ -71,14 +71,16 @@ test_nor_does_a_restore_point() {
 	never_reached_the_reserve 'with a restore point'
 }
 
-# The data, its restore point, the last backup and the staged copy leave no room for the next one.
+# The data, its restore point and the last backup leave no room for the next one.
 test_an_only_copy_stays_and_is_named() {
 	only=$(newest_backup)
 	dcos backup schedule --restic ''
 	change_all
+	leave_free $(($(<"$WORK/fifth") * 9 / 10))
 	refused "\`dcos backup remove $only\` deletes it" dcos backup create | tee "$WORK/said"
 	said 'a restore point has the only copy of an earlier /shop/files'
 	[ -e "$STORE_DIR/$only/backup.json" ]
+	rm "$DISK/filler"
 }
 
 test_a_small_restore_works_at_the_reserve() {

@@ -84,7 +84,7 @@ test_a_lost_group_returns_with_the_log_whichever_volume_is_named() {
 	log_catches_up
 	node_down "$lost"
 	eventually 20 volume /shop/rows UNREACHABLE id
-	whole=$(dirname "$WORK"/backups/*/shop-dumps.*.tar)
+	whole=$(dirname "$WORK"/backups/*/shop-dumps.*.copy)
 	mv "$whole" "$WORK/aside"
 	refused 'lacks /shop/dumps' dcos backup restore --yes /shop/dumps
 	mv "$WORK/aside" "$whole"

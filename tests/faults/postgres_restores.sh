@@ -134,14 +134,11 @@ test_a_backup_outlasts_a_stall_of_its_process() {
 	json '.error == null'
 }
 
-test_a_changed_byte_of_an_archive_replaces_nothing() {
+test_a_changed_byte_of_a_backup_replaces_nothing() {
 	mapfile -t ids < <(bases)
-	archive=$(echo "$WORK/backups/${ids[0]}"/shop-rows.*.tar)
 	started=$(sql 'SELECT pg_postmaster_start_time()')
-	for offset in $(($(stat -c %s "$archive") - 1000000)) 0; do # in the data, and in a header
-		printf '?' | dd of="$archive" bs=1 seek=$offset conv=notrunc
-		refused 'is damaged; use another backup' restore --backup "${ids[0]}"
-	done
+	rot "$WORK/backups/${ids[0]}"/shop-rows.*.copy
+	refused 'is damaged in its file.*; use another backup' restore --backup "${ids[0]}"
 	sql_is 'SELECT pg_postmaster_start_time()' "$started"
 }
 

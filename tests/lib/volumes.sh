@@ -39,10 +39,19 @@ no_row_is_lost() {
 	ledger_writes
 	sort --check --numeric-sort --unique "$WORK/acknowledged"
 }
-rows_in_archive() { # FILE
+# Damages a stored copy as a failing disk would, so the pack keeps its time.
+rot() { # COPY [OFFSET]
+	local pack time
+	pack=$(find "$1" -name 'pack-*' -printf '%T@ %p\n' | sort -n | tail -n 1 | cut -d' ' -f2-)
+	time=$(stat -c %y "$pack")
+	printf rot | dd of="$pack" bs=1 seek="${2:-8}" conv=notrunc status=none
+	touch -d "$time" "$pack"
+}
+
+rows_in_archive() { # FILE, or a stored copy
 	local dir
 	dir=$(mktemp -d)
-	tar -xf "$1" -C "$dir"
+	if [ -d "$1" ]; then dcos-node copies tar "$1"; else cat "$1"; fi | tar -x -C "$dir"
 	tests/lib/ledger.py check "$dir/db"
 }
 

@@ -6,12 +6,15 @@
 #include <libgen.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include "net/base/file.h"
+#include "net/base/map.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
+#include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/room.h"
-#include "roles/agent/copier/same_file.h"
+#include "roles/agent/copier/stored.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"
 #include "roles/runtime/host/dir_tree.h"
@@ -40,10 +43,37 @@ static void remove_files(const char *dir, const char *suffix)
 	DIR *d = opendir(dir);
 	for (const struct dirent *de; d && (de = readdir(d));)
 		if (str_ends(str_of(de->d_name), str_of(suffix)) &&
-		    !cstr_eq(de->d_name, BACKUP_OFF_SITE_FILE))
-			(void)unlinkat(dirfd(d), de->d_name, 0);
+		    !cstr_eq(de->d_name, BACKUP_OFF_SITE_FILE) && de->d_name[0] != '.' &&
+		    unlinkat(dirfd(d), de->d_name, 0) != 0) {
+			AUTO_FREE char *copy = xasprintf("%s/%s", dir, de->d_name);
+			(void)dir_tree_remove(copy, &(struct err){ 0 }); /* or it goes with `dir` */
+		}
 	if (d)
 		(void)closedir(d);
+}
+
+void copier_remove_unfinished(const char *dir)
+{
+	if (volume_is_backup_id(strrchr(dir, '/') + 1))
+		remove_files(dir, ".partial");
+}
+
+/* Makes `path` a hard link to `earlier`, if that has the contents of `fd`. */
+static bool link_if_equal(int fd, const char *earlier, const char *path)
+{
+	AUTO_FD int other = open(earlier, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	AUTO_FREE char *chunks = xmalloc(2 * MIB);
+	const off_t size = lseek(fd, 0, SEEK_END);
+	if (lseek(other, 0, SEEK_END) != size)
+		return false;
+	/* A damaged file must not pass for an equal one because its cached pages are intact. */
+	(void)posix_fadvise(other, 0, 0, POSIX_FADV_DONTNEED);
+	for (off_t at = 0, n; at < size; at += n)
+		if ((n = pread(fd, chunks, MIB, at)) <= 0 ||
+		    pread(other, chunks + MIB, (size_t)n, at) != n ||
+		    memcmp(chunks, chunks + MIB, (size_t)n) != 0)
+			return false;
+	return link(earlier, path) == 0;
 }
 
 int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
@@ -56,8 +86,9 @@ int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	if (access(work->path, F_OK) == 0)
 		return err_set(e, E_IO, "'%s' exists; give each cluster a store of its own",
 			       work->path);
-	if (volume_is_backup_id(strrchr(dir, '/') + 1))
-		remove_files(dir, ".partial"); /* a backup writes one file at a time */
+	if (!str_ends(str_of(work->path),
+		      STR("/" BACKUP_STATE_FILE))) /* the images are begun by then */
+		copier_remove_unfinished(dir);
 	AUTO_FD int fd = open(partial, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return err_sys(e, "create '%s'", partial);
@@ -65,7 +96,7 @@ int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
 		(void)unlink(partial);
 		return e->code;
 	}
-	const bool linked = work->earlier && same_file_share(fd, work->earlier, work->path);
+	const bool linked = work->earlier && link_if_equal(fd, work->earlier, work->path);
 	if ((linked ? unlink(partial) : rename(partial, work->path)) != 0 ||
 	    file_sync_parent(work->path) != 0 || file_sync_parent(dir) != 0)
 		return err_sys(e, "write '%s'", work->path);
@@ -92,6 +123,8 @@ static int read_stored(struct copier_channel *c, const volume_Ask *work, copier_
 
 int copier_get(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
+	if (stored_is_copy(work->path) && !work->snapshot)
+		return channel_confirm(c, e) != 0 ? e->code : stored_send(c, work, work->path, e);
 	return read_stored(c, work, channel_write, c, e) != 0 ? e->code : channel_end(c, e);
 }
 
@@ -101,15 +134,24 @@ static int add_to_sum(void *digest, struct str bytes, struct err *e UNUSED)
 	return 0;
 }
 
-int copier_sum(struct copier_channel *c, const volume_Ask *work, struct err *e)
+static int sum_file(struct copier_channel *c, const volume_Ask *work, uint8_t out[32],
+		    struct err *e)
 {
 	struct digest *d = digest_new();
+	const int rc = read_stored(c, work, add_to_sum, d, e);
+	digest_end(d, out);
+	return rc;
+}
+
+int copier_sum(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
 	uint8_t sum[32];
 	char hex[2 * sizeof(sum) + 1];
-	int rc = read_stored(c, work, add_to_sum, d, e);
-	digest_end(d, sum);
+	if (stored_is_copy(work->path) ? channel_confirm(c, e) || stored_check(work, sum, e)
+				       : sum_file(c, work, sum, e))
+		return e->code;
 	hex_encode(sum, sizeof(sum), hex);
-	return rc != 0 || channel_write(c, str_of(hex), e) != 0 ? e->code : channel_end(c, e);
+	return channel_write(c, str_of(hex), e) != 0 ? e->code : channel_end(c, e);
 }
 
 /* The top directory of the file system that has `path`, or would get it. The caller frees it. */
@@ -131,6 +173,37 @@ static char *find_mount_point(const char *path)
 	return top;
 }
 
+struct freed_room {
+	struct map links; /* inode -> the number of its names so far, as a pointer */
+	int64_t bytes;
+};
+
+/* A backup has files, and directories of files. Each is freed with its last name. */
+static void count_freed(struct freed_room *f, const char *path, int depth)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct stat st;
+	if (lstat(path, &st) != 0)
+		return;
+	for (char **name = S_ISDIR(st.st_mode) && depth < 2 ? pool_names(&a, path) : NULL;
+	     name && *name; name++)
+		count_freed(f, arena_printf(&a, "%s/%s", path, *name), depth + 1);
+	const struct str inode = str_n((const char *)&st.st_ino, sizeof(st.st_ino));
+	const uintptr_t names = (uintptr_t)map_find(&f->links, inode) + 1;
+	(void)map_put(&f->links, inode, (void *)names); /* NOLINT(performance-no-int-to-ptr) */
+	f->bytes += names == st.st_nlink ? st.st_blocks * 512 : 0;
+}
+
+static void list_freed(const volume_Ask *work, struct buf *lines)
+{
+	struct freed_room f = { 0 };
+	for (size_t i = 0; i < work->copies_count; i++) {
+		count_freed(&f, work->copies[i], 0);
+		buf_printf(lines, "%lld\n", (long long)f.bytes);
+	}
+	map_fini(&f.links);
+}
+
 int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_BUF struct buf lines = BUF_INIT;
@@ -139,17 +212,23 @@ int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	if (count < 0 && errno != ENOENT)
 		return err_sys(e, "read '%s'", work->path);
 	while (count-- > 0) { /* the newest first */
-		if (volume_is_backup_id(all[count]->d_name))
+		if (work->copies_count == 0 && volume_is_backup_id(all[count]->d_name))
 			buf_printf(&lines, "%s\n", all[count]->d_name);
 		free(all[count]);
 	}
 	free(all);
+	list_freed(work, &lines);
 	AUTO_FREE char *mount_point = find_mount_point(work->path);
 	AUTO_FD int disk = mount_point ? open(mount_point, O_PATH | O_CLOEXEC) : -1;
 	if (work->bytes > 0 &&
 	    (work->background ? room_check_ample : room_check)(disk, work->bytes, e) != 0)
 		return e->code;
-	const volume_Piece first = { .mount_point = mount_point, .device = room_device(disk) };
+	struct statvfs fs = { 0 };
+	(void)fstatvfs(disk, &fs); /* some network file systems do not tell */
+	const volume_Piece first = { .mount_point = mount_point,
+				     .device = room_device(disk),
+				     .free_bytes = (int64_t)(fs.f_bavail * fs.f_frsize),
+				     .total_bytes = (int64_t)(fs.f_blocks * fs.f_frsize) };
 	if (channel_answer(c, &first, e) != 0 || channel_write(c, buf_view(&lines), e) != 0)
 		return e->code;
 	return channel_end(c, e);
@@ -170,6 +249,10 @@ int copier_delete(struct copier_channel *c, const volume_Ask *work, struct err *
 	AUTO_FREE char *manifest = xasprintf("%s/" BACKUP_MANIFEST_FILE, work->path);
 	if (!volume_is_backup_id(strrchr(work->path, '/') + 1))
 		return err_set(e, E_INVALID, "'%s' is not a backup", work->path);
+	if (work->sweeps) {
+		copier_remove_unfinished(work->path);
+		return channel_confirm(c, e);
+	}
 	if (work->keeps_list)
 		return keep_only_list(work->path, manifest, e) != 0 ? e->code
 								    : channel_confirm(c, e);

@@ -14,7 +14,10 @@ typedef int copier_fn(struct copier_channel *c, const volume_Ask *work, struct e
 copier_fn copier_send, copier_receive, copier_mirror, copier_unpack;      /* transfer.c */
 copier_fn copier_pack;                                                    /* snapshot.c */
 copier_fn copier_put, copier_get, copier_sum, copier_list, copier_delete; /* backups.c */
-copier_fn copier_upload, copier_find_restic, copier_list_off_site;        /* restic.c */
+copier_fn copier_copy_begin, copier_copy_save, copier_copy_end;           /* stored.c */
+copier_fn copier_copy_restore;
+void copier_remove_unfinished(const char *dir); /* the files and copies of a backup; backups.c */
+copier_fn copier_upload, copier_find_restic, copier_list_off_site; /* restic.c */
 copier_fn copier_open_off_site;
 int copier_check_repository(const volume_Ask *work, struct err *e);
 copier_fn copier_prove_off_site;                                      /* state_proof.c */

@@ -44,6 +44,10 @@ static copier_fn *const verbs[] = {
 	[volume_Ask_Verb_REHEARSE]      = copier_upgrade,
 	[volume_Ask_Verb_TRY_IMAGE]     = copier_upgrade,
 	[volume_Ask_Verb_SNAPSHOT]      = copier_snapshot,
+	[volume_Ask_Verb_COPY_BEGIN]    = copier_copy_begin,
+	[volume_Ask_Verb_COPY_SAVE]     = copier_copy_save,
+	[volume_Ask_Verb_COPY_END]      = copier_copy_end,
+	[volume_Ask_Verb_COPY_RESTORE]  = copier_copy_restore,
 	[volume_Ask_Verb_FIND_RESTIC]   = copier_find_restic,
 	[volume_Ask_Verb_LIST_OFF_SITE] = copier_list_off_site,
 	[volume_Ask_Verb_OPEN_OFF_SITE] = copier_open_off_site,
@@ -64,7 +68,8 @@ static int serve(struct copier_channel *c, struct err *e)
 		background_yield_disk();
 		(void)setpriority(PRIO_PROCESS, 0, PRIO_MAX);
 	}
-	const bool restores = work->verb == volume_Ask_Verb_UNPACK && work->own_archive;
+	const bool restores = work->verb == volume_Ask_Verb_COPY_RESTORE ||
+			      (work->verb == volume_Ask_Verb_UNPACK && work->own_archive);
 	if (!work->background && (restores || work->verb == volume_Ask_Verb_FILES ||
 				  work->verb == volume_Ask_Verb_EXAMINE))
 		room_open_reserve(work->bytes);

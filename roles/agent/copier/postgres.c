@@ -10,7 +10,7 @@
 #include "net/base/file.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
-#include "roles/agent/copier/tar.h"
+#include "roles/agent/copier/stored.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/mesos/postgres.h"
 #include "roles/mesos/postgres_login.h"
@@ -152,6 +152,17 @@ static int base_on_end(void *program, struct err *e)
 	return inside_wait(program, e) != 0 ? err_wrap(e, "pg_basebackup") : 0;
 }
 
+struct base_archive {
+	const char *root;
+	const struct tar_graft *graft;
+};
+
+static int write_base(void *archive, tar_write_fn *write, void *arg, struct err *e)
+{
+	const struct base_archive *b = archive;
+	return tar_pack_grafted(b->root, b->graft, write, arg, e);
+}
+
 /* The result is an ordinary archive of the volume, with the log that makes it consistent. */
 int copier_base(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
@@ -171,7 +182,8 @@ int copier_base(struct copier_channel *c, const volume_Ask *work, struct err *e)
 					 .arg = &program,
 					 .edited = POSTGRES_OWN_CONF,
 					 .edit = postgres_conf_detached };
-	return tar_pack_grafted(work->paths[0], &graft, channel_write, c, e) != 0
-		       ? e->code
-		       : channel_end(c, e);
+	struct base_archive archive = { work->paths[0], &graft };
+	const int rc = work->copies_count > 0 ? stored_fill(work, write_base, &archive, e)
+					      : write_base(&archive, channel_write, c, e);
+	return rc != 0 ? rc : channel_end(c, e);
 }

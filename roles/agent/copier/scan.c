@@ -193,15 +193,20 @@ static int send_data(struct scan_pass *p, const struct walk_entry *entry,
 
 /* ---- entries ---- */
 
-static bool settle(const struct walk_entry *entry)
+bool scan_settle(const struct walk_entry *entry, int64_t unix_us)
 {
 	const unsigned all =
 		SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-	return entry->st.st_ctim.tv_sec + SETTLE_S <= time_unix_us() / SEC &&
+	return entry->st.st_ctim.tv_sec + SETTLE_S <= unix_us / SEC &&
 	       sync_file_range(entry->fd, 0, 0, all) == 0;
 }
 
-static int64_t ctime_of(const struct stat *st)
+bool scan_is_old(const struct stat *st, int64_t unix_us)
+{
+	return st->st_ctim.tv_sec + STALL_S <= unix_us / SEC;
+}
+
+int64_t scan_ctime_ns(const struct stat *st)
 {
 	return st->st_ctim.tv_sec * 1000000000 + st->st_ctim.tv_nsec;
 }
@@ -209,7 +214,7 @@ static int64_t ctime_of(const struct stat *st)
 static bool looks_same(const struct scanned_file *f, const struct stat *st)
 {
 	return f->has_data && f->inode == st->st_ino && f->size == st->st_size &&
-	       f->ctime_ns == ctime_of(st);
+	       f->ctime_ns == scan_ctime_ns(st);
 }
 
 static bool reads_same(const struct scan_pass *p, const struct scanned_file *f)
@@ -252,7 +257,7 @@ static int send_entry(struct scan_pass *p, struct walk_entry *entry, const struc
 	static const struct scanned_file nothing;
 	volume_Record *r = &entry->record;
 	struct scanned_file now = { .inode = entry->st.st_ino,
-				    .ctime_ns = ctime_of(&entry->st),
+				    .ctime_ns = scan_ctime_ns(&entry->st),
 				    .size = entry->st.st_size,
 				    .has_data = S_ISREG(r->mode) && !r->hardlink,
 				    .has_attributes = r->attributes_count > 0 };
@@ -261,8 +266,8 @@ static int send_entry(struct scan_pass *p, struct walk_entry *entry, const struc
 	const struct scanned_file *before = r->patch ? old : &nothing;
 	if (is_unchanged(p->scan, before, &entry->st))
 		return 0;
-	bool is_old = entry->st.st_ctim.tv_sec + STALL_S <= time_unix_us() / SEC;
-	now.aged = now.has_data && p->may_settle && settle(entry);
+	bool is_old = scan_is_old(&entry->st, time_unix_us());
+	now.aged = now.has_data && p->may_settle && scan_settle(entry, time_unix_us());
 	p->sum_count = 0;
 	const bool may_share = now.has_data && p->scan->share && now.size >= SHARE_BYTES;
 	p->unsent = !may_share && before->aged && looks_same(before, &entry->st) ? r : NULL;
@@ -334,7 +339,7 @@ static int scan_on_entry(void *arg, struct walk_entry *entry, struct err *e)
 	return 0;
 }
 
-static bool has_reliable_ctime(const char *path)
+bool scan_has_reliable_ctime(const char *path)
 {
 	struct statfs fs;
 	return statfs(path, &fs) == 0 &&
@@ -346,7 +351,7 @@ int tree_scan_pass(struct tree_scan *s, bool last, struct err *e)
 {
 	AUTO_FREE pb_bytes_array_t *block = xmalloc(PB_BYTES_ARRAY_T_ALLOCSIZE(SCAN_BLOCK_BYTES));
 	struct scan_pass p = { .scan = s,
-			       .may_settle = !last && !s->own && has_reliable_ctime(s->root),
+			       .may_settle = !last && !s->own && scan_has_reliable_ctime(s->root),
 			       .digest = digest_new(),
 			       .at = &s->files,
 			       .block = block };

@@ -32,3 +32,9 @@ int tree_scan_pass(struct tree_scan *s, bool last, struct err *e);
 /* Makes the next pass of an `own` tree read back what `r` has written to `path`. */
 void tree_scan_note(struct tree_scan *s, const char *path, const volume_Record *r);
 void tree_scan_fini(struct tree_scan *s);
+
+/* The conditions under which a file may be skipped later; see scan.c. Call the first before reading. */
+bool scan_settle(const struct walk_entry *entry, int64_t unix_us);
+bool scan_is_old(const struct stat *st, int64_t unix_us);
+bool scan_has_reliable_ctime(const char *path);
+int64_t scan_ctime_ns(const struct stat *st);

@@ -6,7 +6,7 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/staging.h"
-#include "roles/agent/copier/tar.h"
+#include "roles/agent/copier/stored.h"
 
 static int pack_staged(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
@@ -26,12 +26,22 @@ static int pack_staged(struct copier_channel *c, const volume_Ask *work, struct 
 	return 0;
 }
 
+static int pack_stored(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	if (channel_answer(c, &(volume_Piece){ 0 }, e) != 0 ||
+	    channel_confirm(c, e) != 0) /* the order to freeze */
+		return e->code;
+	return stored_send(c, work, work->paths[0], e);
+}
+
 int copier_pack(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_FD int borrowed = -1;
 	struct pool_place at;
 	char *snapshot;
+	if (work->stored)
+		return pack_stored(c, work, e);
 	if (!pool_find_all(&a, work, &at) || pool_find_nested(&a, work))
 		return pack_staged(c, work, e);
 	if (pool_borrow(&a, &at, &snapshot, &borrowed, e) != 0 ||

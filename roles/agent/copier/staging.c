@@ -78,11 +78,12 @@ static pid_t start_thawer(const struct cgroup_host *host, const volume_Ask *ask,
 	_exit(got != 0);
 }
 
-int staging_freeze(struct staging *s, const volume_Ask *ask, struct err *e)
+int staging_while_frozen(const volume_Ask *ask, int (*fn)(void *arg, struct err *e), void *arg,
+			 struct err *e)
 {
 	struct cgroup_host host;
 	if (ask->cgroups_count == 0)
-		return staging_pass(s, true, e);
+		return fn(arg, e);
 	if (cgroup_detect("/proc/self/mountinfo", &host, e) != 0)
 		return e->code;
 	int rc = 0, alive = -1;
@@ -94,12 +95,22 @@ int staging_freeze(struct staging *s, const volume_Ask *ask, struct err *e)
 	for (size_t i = 0; rc == 0 && i < ask->cgroups_count; i++)
 		rc = freezer_freeze(&host, ask->cgroups[i], e);
 	if (rc == 0)
-		rc = staging_pass(s, true, e);
+		rc = fn(arg, e);
 	(void)close(alive);
 	(void)waitpid(thawer, NULL, 0);
 	(void)alarm(0);
 	(void)signal(SIGTERM, SIG_DFL);
 	return rc;
+}
+
+static int last_pass(void *staging, struct err *e)
+{
+	return staging_pass(staging, true, e);
+}
+
+int staging_freeze(struct staging *s, const volume_Ask *ask, struct err *e)
+{
+	return staging_while_frozen(ask, last_pass, s, e);
 }
 
 int staging_warm(struct staging *s, struct err *e)

@@ -24,6 +24,9 @@ int staging_pass(struct staging *s, bool last, struct err *e);
 int staging_warm(struct staging *s, struct err *e); /* the passes before a last one */
 /* Lets the last pass share large files instead of reading them, if it can. Nothing may follow it. */
 int staging_use_reflinks(struct staging *s, struct err *e);
+/* Calls `fn` with ask->cgroups frozen. They thaw however this process ends. */
+int staging_while_frozen(const volume_Ask *ask, int (*fn)(void *arg, struct err *e), void *arg,
+			 struct err *e);
 /* A last pass, with ask->cgroups frozen. */
 int staging_freeze(struct staging *s, const volume_Ask *ask, struct err *e);
 /* Syncs the copies and reads them back. After a last pass, E_CORRUPT unless they are equal. */

@@ -4,10 +4,10 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <errno.h>
-#include <stdio.h>
 
-#define CHUNK_BYTES  ((size_t)(128 * KIB))
-#define RECORD_BYTES 512
+#define CHUNK_BYTES      ((size_t)(128 * KIB))
+#define SPARSE_BYTES     (128 * KIB)
+#define MEMBER_BYTES_MAX ((size_t)4 * GIB) /* the index of some forty million files */
 
 struct tar_stream {
 	struct archive *archive;
@@ -16,8 +16,7 @@ struct tar_stream {
 	void *arg;
 	struct err err; /* of those two functions */
 	pb_bytes_array_t *chunk;
-	int64_t written_bytes;
-	struct buf *held;              /* collects what libarchive writes; NULL: it passes */
+	int64_t file_at, file_bytes;   /* of the entry that tar_writer_data fills */
 	const struct tar_graft *graft; /* may be NULL */
 	uint32_t graft_uid, graft_gid;
 };
@@ -33,63 +32,18 @@ static int tar_failed(const struct tar_stream *t, struct err *e)
 
 /* ---- packing ---- */
 
-static int pass_on(struct tar_stream *t, struct str bytes)
-{
-	t->written_bytes += (int64_t)bytes.len;
-	return t->err.code != 0 ? t->err.code : t->write(t->arg, bytes, &t->err);
-}
-
 static la_ssize_t tar_on_write(struct archive *a UNUSED, void *arg, const void *data, size_t len)
 {
 	struct tar_stream *t = arg;
-	const bool ok =
-		t->held ? buf_append(t->held, data, len) : pass_on(t, str_n(data, len)) == 0;
-	return ok ? (la_ssize_t)len : -1;
+	return t->err.code == 0 && t->write(t->arg, str_n(data, len), &t->err) == 0
+		       ? (la_ssize_t)len
+		       : -1;
 }
 
-/* A global header with nothing but a comment, which every reader skips (POSIX, pax, type g). */
-static int write_padding(struct tar_stream *t, size_t bytes)
-{
-	AUTO_FREE char *pad = xcalloc(1, bytes);
-	char *comment = pad + RECORD_BYTES;
-	const size_t comment_bytes = bytes - RECORD_BYTES;
-	unsigned sum = 0;
-	assert(bytes % RECORD_BYTES == 0 && comment_bytes > 0);
-	(void)snprintf(pad, 100, "pax_global_header");
-	(void)snprintf(pad + 100, 8, "0000644");                         /* mode */
-	(void)snprintf(pad + 124, 12, "%011o", (unsigned)comment_bytes); /* size */
-	memset(pad + 148, ' ', 8); /* the checksum, while it is summed */
-	pad[156] = 'g';
-	memcpy(pad + 257, "ustar\00000", sizeof("ustar\00000")); /* magic and version */
-	for (size_t i = 0; i < RECORD_BYTES; i++)
-		sum += (uint8_t)pad[i];
-	(void)snprintf(pad + 148, 7, "%06o", sum);
-
-	const int begun = snprintf(comment, comment_bytes, "%zu comment=", comment_bytes);
-	memset(comment + begun, '.', comment_bytes - (size_t)begun);
-	comment[comment_bytes - 1] = '\n';
-	return pass_on(t, str_n(pad, bytes));
-}
-
-/* Writes an entry's header, after as much padding as lets a large file's data begin at a block. */
+/* A warning says that a name is not UTF-8; it is written as it is. */
 static int write_header(struct tar_stream *t, struct archive_entry *header)
 {
-	AUTO_BUF struct buf held = BUF_INIT;
-	if (archive_write_finish_entry(t->archive) < ARCHIVE_WARN)
-		return -1;
-	t->held = &held;
-	/* A warning says that a name is not UTF-8; it is written as it is. */
-	const bool failed = archive_write_header(t->archive, header) < ARCHIVE_WARN;
-	t->held = NULL;
-	const size_t over = ((size_t)t->written_bytes + held.len) % TAR_BLOCK_BYTES;
-	size_t gap = over > 0 && archive_entry_size(header) >= TAR_ALIGNED_BYTES
-			     ? TAR_BLOCK_BYTES - over
-			     : 0;
-	if (gap == RECORD_BYTES) /* too little for a header and its comment */
-		gap += TAR_BLOCK_BYTES;
-	if (failed || (gap > 0 && write_padding(t, gap) != 0))
-		return -1;
-	return pass_on(t, buf_view(&held));
+	return archive_write_header(t->archive, header) < ARCHIVE_WARN ? -1 : 0;
 }
 
 static int add_extents(struct archive_entry *out, const struct walk_entry *entry, struct err *e)
@@ -126,7 +80,8 @@ static struct archive_entry *header_of(const volume_Record *r)
 		archive_entry_copy_symlink(out, r->symlink);
 	for (size_t i = 0; i < r->attributes_count; i++) {
 		const volume_Attribute *at = &r->attributes[i];
-		archive_entry_xattr_add_entry(out, at->name, at->value->bytes, at->value->size);
+		const struct str value = at->value ? pb_bytes_view(at->value) : STR("");
+		archive_entry_xattr_add_entry(out, at->name, value.p, value.len);
 	}
 	return out;
 }
@@ -244,28 +199,88 @@ static int graft_entries(struct tar_stream *t, struct err *e)
 	return rc;
 }
 
+struct tar_stream *tar_writer_new(tar_write_fn *fn, void *arg)
+{
+	struct tar_stream *t = xmalloc(sizeof(*t));
+	*t = (struct tar_stream){ .archive = archive_write_new(),
+				  .write = fn,
+				  .arg = arg,
+				  .chunk = xcalloc(1, PB_BYTES_ARRAY_T_ALLOCSIZE(CHUNK_BYTES)) };
+	(void)archive_write_set_format_pax(t->archive);
+	(void)archive_write_set_bytes_per_block(t->archive, 0); /* the sink has its own buffer */
+	(void)archive_write_set_format_option(t->archive, "pax", "xattrheader", "SCHILY");
+	/* If this fails, so does the first header. */
+	(void)archive_write_open(t->archive, t, NULL, tar_on_write, NULL);
+	return t;
+}
+
+/* libarchive wants to be given a sparse file's holes too, and skips them. */
+static int write_zeros_until(struct tar_stream *t, int64_t at, struct err *e)
+{
+	while (t->file_at < at) {
+		const size_t len = (size_t)MIN(at - t->file_at, (int64_t)CHUNK_BYTES);
+		if (archive_write_data(t->archive, t->chunk->bytes, len) < 0)
+			return tar_failed(t, e);
+		t->file_at += (int64_t)len;
+	}
+	return 0;
+}
+
+int tar_writer_entry(struct tar_stream *t, const volume_Record *r, const struct tar_range *ranges,
+		     size_t count, struct err *e)
+{
+	if (write_zeros_until(t, t->file_bytes, e) != 0)
+		return e->code;
+	struct archive_entry *header = header_of(r);
+	t->file_at = 0;
+	t->file_bytes = S_ISREG(r->mode) ? archive_entry_size(header) : 0;
+	int64_t hole_bytes = t->file_bytes;
+	for (size_t i = 0; i < count; i++)
+		hole_bytes -= ranges[i].bytes;
+	/* Not every reader knows sparse files, so small holes are written out. */
+	const bool is_sparse = hole_bytes >= SPARSE_BYTES;
+	for (size_t i = 0; is_sparse && i < count; i++)
+		archive_entry_sparse_add_entry(header, ranges[i].at, ranges[i].bytes);
+	if (is_sparse && count == 0) /* a file without any extent would not count as sparse */
+		archive_entry_sparse_add_entry(header, t->file_bytes - 1, 1);
+	const int rc = write_header(t, header);
+	archive_entry_free(header);
+	return rc != 0 ? tar_failed(t, e) : 0;
+}
+
+int tar_writer_data(void *stream, const volume_Record *r, struct err *e)
+{
+	struct tar_stream *t = stream;
+	assert(r->offset >= t->file_at);
+	if (write_zeros_until(t, r->offset, e) != 0)
+		return e->code;
+	t->file_at += r->data->size;
+	return archive_write_data(t->archive, r->data->bytes, r->data->size) < 0 ? tar_failed(t, e)
+										 : 0;
+}
+
+int tar_writer_end(struct tar_stream *t, int rc, struct err *e)
+{
+	if (rc == 0)
+		rc = write_zeros_until(t, t->file_bytes, e);
+	if (rc == 0 && archive_write_close(t->archive) != ARCHIVE_OK)
+		rc = tar_failed(t, e);
+	t->err.code = rc; /* a failed archive must not get a proper end */
+	(void)archive_write_free(t->archive);
+	free(t->chunk);
+	free(t);
+	return rc;
+}
+
 int tar_pack_grafted(const char *root, const struct tar_graft *graft, tar_write_fn *fn, void *arg,
 		     struct err *e)
 {
-	AUTO_FREE pb_bytes_array_t *chunk = xmalloc(PB_BYTES_ARRAY_T_ALLOCSIZE(CHUNK_BYTES));
-	struct tar_stream t = { .archive = archive_write_new(),
-				.write = fn,
-				.arg = arg,
-				.chunk = chunk,
-				.graft = graft };
-	(void)archive_write_set_format_pax(t.archive);
-	(void)archive_write_set_bytes_per_block(t.archive, 0); /* unbuffered, for write_header */
-	(void)archive_write_set_format_option(t.archive, "pax", "xattrheader", "SCHILY");
-	int rc = archive_write_open(t.archive, &t, NULL, tar_on_write, NULL) != ARCHIVE_OK
-			 ? tar_failed(&t, e)
-			 : walk_tree(root, tar_on_known, tar_on_entry, &t, e);
+	struct tar_stream *t = tar_writer_new(fn, arg);
+	t->graft = graft;
+	int rc = walk_tree(root, tar_on_known, tar_on_entry, t, e);
 	if (rc == 0 && graft)
-		rc = graft_entries(&t, e);
-	if (rc == 0 && archive_write_close(t.archive) != ARCHIVE_OK)
-		rc = tar_failed(&t, e);
-	t.err.code = rc; /* a failed archive must not get a proper end */
-	(void)archive_write_free(t.archive);
-	return rc;
+		rc = graft_entries(t, e);
+	return tar_writer_end(t, rc, e);
 }
 
 int tar_pack(const char *root, tar_write_fn *fn, void *arg, struct err *e)
@@ -303,7 +318,7 @@ static volume_Record record_of(struct arena *a, struct archive_entry *in, bool o
 	return r;
 }
 
-static int unpack_data(struct tar_stream *t, struct tree_writer *w, struct err *e)
+static int unpack_data(struct tar_stream *t, record_fn *emit, void *arg, struct err *e)
 {
 	volume_Record r = { .type = volume_Record_Type_DATA, .data = t->chunk };
 	const void *data;
@@ -314,36 +329,33 @@ static int unpack_data(struct tar_stream *t, struct tree_writer *w, struct err *
 		for (size_t at = 0; at < len; at += r.data->size, r.offset += r.data->size) {
 			r.data->size = (pb_size_t)MIN(len - at, CHUNK_BYTES);
 			memcpy(r.data->bytes, (const char *)data + at, r.data->size);
-			if (tree_writer_apply(w, &r, e) != 0)
+			if (emit(arg, &r, e) != 0)
 				return e->code;
 		}
 	}
 	return status == ARCHIVE_EOF ? 0 : tar_failed(t, e);
 }
 
-static int unpack_entries(struct tar_stream *t, struct tree_writer *w, bool own, struct err *e)
+typedef int tar_entry_fn(struct tar_stream *t, struct archive_entry *in, void *arg, struct err *e);
+
+static int read_entries(struct tar_stream *t, tar_entry_fn *fn, void *arg, struct err *e)
 {
 	struct archive_entry *in;
 	int status;
 	while ((status = archive_read_next_header(t->archive, &in)) == ARCHIVE_OK ||
-	       status == ARCHIVE_WARN) {
-		AUTO_ARENA struct arena a = ARENA_INIT;
-		volume_Record r = record_of(&a, in, own);
-		if (!own && r.path && (S_ISCHR(r.mode) || S_ISBLK(r.mode)))
-			return err_set(e, E_DENIED, "'%s' is a device; leave it out of the archive",
-				       r.path);
-		if (tree_writer_apply(w, &r, e) != 0 || (w->file >= 0 && unpack_data(t, w, e) != 0))
+	       status == ARCHIVE_WARN)
+		if (fn(t, in, arg, e) != 0)
 			return e->code;
-	}
 	if (status != ARCHIVE_EOF)
 		return tar_failed(t, e);
 	/* libarchive also reports the end if the input stops between two entries. */
 	if (archive_filter_bytes(t->archive, 0) == archive_read_header_position(t->archive))
 		return err_set(e, E_MALFORMED, "the archive is cut short; create it again");
-	return tree_writer_finish(w, e);
+	return 0;
 }
 
-int tar_unpack(struct tree_writer *w, bool own, tar_read_fn *fn, void *arg, struct err *e)
+static int read_archive(tar_read_fn *fn, void *arg, tar_entry_fn *take, void *take_arg,
+			struct err *e)
 {
 	AUTO_FREE pb_bytes_array_t *chunk = xmalloc(PB_BYTES_ARRAY_T_ALLOCSIZE(CHUNK_BYTES));
 	struct tar_stream t = {
@@ -354,7 +366,74 @@ int tar_unpack(struct tree_writer *w, bool own, tar_read_fn *fn, void *arg, stru
 	(void)archive_read_support_filter_zstd(t.archive);
 	int rc = archive_read_open(t.archive, &t, NULL, tar_on_read, NULL) != ARCHIVE_OK
 			 ? tar_failed(&t, e)
-			 : unpack_entries(&t, w, own, e);
+			 : read_entries(&t, take, take_arg, e);
 	(void)archive_read_free(t.archive);
+	return rc;
+}
+
+struct tar_records {
+	bool own;
+	record_fn *emit;
+	void *arg;
+};
+
+static int records_on_entry(struct tar_stream *t, struct archive_entry *in, void *arg,
+			    struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct tar_records *to = arg;
+	const volume_Record r = record_of(&a, in, to->own);
+	if (!to->own && r.path && (S_ISCHR(r.mode) || S_ISBLK(r.mode)))
+		return err_set(e, E_DENIED, "'%s' is a device; leave it out of the archive",
+			       r.path);
+	if (to->emit(to->arg, &r, e) != 0)
+		return e->code;
+	return S_ISREG(r.mode) && !r.hardlink ? unpack_data(t, to->emit, to->arg, e) : 0;
+}
+
+int tar_read_records(bool own, tar_read_fn *fn, void *arg, record_fn *emit, void *emit_arg,
+		     struct err *e)
+{
+	return read_archive(fn, arg, records_on_entry, &(struct tar_records){ own, emit, emit_arg },
+			    e);
+}
+
+int tar_unpack(struct tree_writer *w, bool own, tar_read_fn *fn, void *arg, struct err *e)
+{
+	return tar_read_records(own, fn, arg, tree_writer_apply, w, e) != 0
+		       ? e->code
+		       : tree_writer_finish(w, e);
+}
+
+struct tar_members {
+	tar_member_fn *take;
+	void *arg;
+	struct buf bytes;
+};
+
+static int members_on_entry(struct tar_stream *t, struct archive_entry *in, void *arg,
+			    struct err *e)
+{
+	struct tar_members *to = arg;
+	const char *path = archive_entry_pathname(in);
+	if (!path || archive_entry_filetype(in) != AE_IFREG)
+		return 0;
+	buf_reset(&to->bytes);
+	for (la_ssize_t n = 1; n > 0; buf_grew(&to->bytes, (size_t)n)) {
+		uint8_t *room = buf_room(&to->bytes, CHUNK_BYTES);
+		if (!room)
+			return err_set(e, E_TOOBIG, "'%s' is too large", path);
+		if ((n = archive_read_data(t->archive, room, CHUNK_BYTES)) < 0)
+			return tar_failed(t, e);
+	}
+	const char *slash = strrchr(path, '/');
+	return to->take(to->arg, slash ? slash + 1 : path, buf_view(&to->bytes), e);
+}
+
+int tar_read_members(tar_read_fn *fn, void *arg, tar_member_fn *take, void *take_arg, struct err *e)
+{
+	struct tar_members to = { take, take_arg, { .max = MEMBER_BYTES_MAX } };
+	const int rc = read_archive(fn, arg, members_on_entry, &to, e);
+	buf_fini(&to.bytes);
 	return rc;
 }

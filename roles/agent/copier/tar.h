@@ -2,14 +2,8 @@
 /* Converts directory trees to and from tar archives (pax), with attributes and holes. */
 #pragma once
 
+#include "roles/agent/copier/scan.h"
 #include "roles/agent/copier/writer.h"
-
-/*
- * In a packed archive, the data of a file of this size or more begins at a block of the disk. Two
- * archives can then share the blocks that the file has in both (same_file.h).
- */
-#define TAR_ALIGNED_BYTES (64 * KIB)
-#define TAR_BLOCK_BYTES   ((size_t)4096)
 
 typedef int tar_write_fn(void *arg, struct str bytes, struct err *e);
 /* *out is valid until the next call, and empty at the end. */
@@ -35,3 +29,27 @@ int tar_pack_grafted(const char *root, const struct tar_graft *graft, tar_write_
  * only root can set are dropped.
  */
 int tar_unpack(struct tree_writer *w, bool own, tar_read_fn *fn, void *arg, struct err *e);
+/* The same, but the entries and their data go to `emit`. */
+int tar_read_records(bool own, tar_read_fn *fn, void *arg, record_fn *emit, void *emit_arg,
+		     struct err *e);
+
+/* Passes on each regular file as a whole, under the last part of its path. */
+typedef int tar_member_fn(void *arg, const char *name, struct str bytes, struct err *e);
+int tar_read_members(tar_read_fn *fn, void *arg, tar_member_fn *take, void *take_arg,
+		     struct err *e);
+
+/* ---- an archive from records ---- */
+
+struct tar_stream;
+
+struct tar_range {
+	int64_t at, bytes;
+};
+
+struct tar_stream *tar_writer_new(tar_write_fn *fn, void *arg);
+/* A regular file has data only in the ranges, which are in order and do not touch. */
+int tar_writer_entry(struct tar_stream *t, const volume_Record *r, const struct tar_range *ranges,
+		     size_t count, struct err *e);
+record_fn tar_writer_data; /* arg: the stream */
+/* Frees the stream. Unless the outcome so far, `rc`, is 0, the archive gets no proper end. */
+int tar_writer_end(struct tar_stream *t, int rc, struct err *e);

@@ -232,10 +232,12 @@ int tree_snapshots_check_room(const volume_Ask *work, int fd, int64_t bytes, str
 	return would_fit ? 0 : room_check(fd, bytes, e);
 }
 
-static int make_room(const volume_Ask *work, int fd, int64_t bytes, struct err *e)
+int tree_snapshots_make_room(const volume_Ask *work, int fd, int64_t bytes, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct kept_snapshots l = { 0 };
+	if (room_check(fd, bytes, NULL) == 0)
+		return 0;
 	if (tree_snapshots_check_room(work, fd, bytes, e) != 0)
 		return e->code;
 	for (char **entry = pool_names(&a, snapshots_of_trees(&a, work->top, "")); *entry; entry++)
@@ -255,7 +257,7 @@ int tree_snapshots_open_writer(const volume_Ask *work, struct tree_writer *w, co
 	if (rc != E_NOSPACE || w->root < 0)
 		return rc;
 	*e = (struct err){ 0 };
-	return make_room(work, w->root, bytes, e);
+	return tree_snapshots_make_room(work, w->root, bytes, e);
 }
 
 /* ---- taking ---- */

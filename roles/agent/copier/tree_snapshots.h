@@ -24,7 +24,9 @@ struct tree_moment {
 void tree_snapshots_take(const char *volumes, const char *mirror, struct tree_moment moment);
 /* Like room_check, but the room of snapshots counts as free, unless the work is in the background. */
 int tree_snapshots_check_room(const volume_Ask *work, int fd, int64_t bytes, struct err *e);
-/* Like tree_writer_open. If only that check passes, it deletes the oldest snapshots to make the room. */
+/* If only that check passes, deletes the oldest snapshots to make the room. */
+int tree_snapshots_make_room(const volume_Ask *work, int fd, int64_t bytes, struct err *e);
+/* tree_writer_open, and then that. */
 int tree_snapshots_open_writer(const volume_Ask *work, struct tree_writer *w, const char *root,
 			       int64_t bytes, struct err *e);
 /* Deletes those that are no longer due, and all on a filling disk. Returns whether it found any. */

@@ -17,7 +17,7 @@ struct walk_entry {
 };
 
 typedef int walk_fn(void *arg, struct walk_entry *entry, struct err *e);
-/* Returns true if a regular file has no attributes and need not be opened. */
+/* Returns true if a regular file need not be opened. Its record then lacks the attributes. */
 typedef bool walk_known_fn(void *arg, const char *path, const struct stat *st);
 /* The order in which paths are visited, like strcmp. */
 int walk_order(const char *a, const char *b);

@@ -2,10 +2,14 @@
 #include "roles/master/backup/blobs.h"
 
 #include <fcntl.h>
+#include <libgen.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 
 #include "net/base/file.h"
+#include "roles/agent/blocks/block_read.h"
+#include "roles/agent/copier/room.h"
+#include "roles/mesos/volume_names.h"
 #include "roles/runtime/image/names.h"
 
 #define RANGE_BYTES (4 * MIB)
@@ -16,11 +20,6 @@ struct blob_head {
 	uint64_t bytes;
 };
 static_assert(sizeof(struct blob_head) == 72, "head of a blob");
-
-struct backup_blob {
-	const char *repo, *url;
-	int64_t bytes; /* -1: left out */
-};
 
 static void find_blob(struct backup_blobs *b, struct str repo, const char *digest)
 {
@@ -77,7 +76,7 @@ int backup_blobs_find(struct backup_blobs *b, struct err *e)
 }
 
 static int copy_ranges(struct master_client *c, const struct backup_blob *blob, struct digest *sum,
-		       struct backup_writer *w, struct err *e)
+		       backup_sink *sink, void *arg, struct err *e)
 {
 	for (long long at = 0; at < blob->bytes; at += RANGE_BYTES) {
 		AUTO_FREE char *range =
@@ -87,37 +86,43 @@ static int copy_ranges(struct master_client *c, const struct backup_blob *blob, 
 		AUTO_BUF struct buf piece = c->reply; /* the writer may use the client too */
 		c->reply = (struct buf)BUF_INIT;
 		digest_add(sum, piece.data, piece.len);
-		if (backup_writer_add(w, buf_view(&piece), e) != 0)
+		if (sink(arg, buf_view(&piece), e) != 0)
 			return e->code;
 	}
 	return 0;
 }
 
-static int write_blob(struct master_client *c, const char *digest, const struct backup_blob *blob,
-		      struct backup_writer *w, struct err *e)
+int backup_blobs_read(struct backup_blobs *b, const char *digest, backup_sink *sink, void *arg,
+		      struct err *e)
 {
-	struct blob_head head = { .bytes = (uint64_t)blob->bytes };
+	const struct backup_blob *blob = map_find_c(&b->by_digest, digest);
+	struct digest *sum = digest_new();
 	uint8_t got[32];
 	char hex[NAMES_DIGEST];
-	memcpy(head.digest, digest, sizeof(head.digest));
-	if (backup_writer_add(w, str_n((const char *)&head, sizeof(head)), e) != 0)
-		return e->code;
-	struct digest *sum = digest_new();
-	int rc = copy_ranges(c, blob, sum, w, e);
+	int rc = copy_ranges(b->client, blob, sum, sink, arg, e);
 	digest_end(sum, got);
 	hex_encode(got, sizeof(got), hex);
 	if (rc == 0 && strcmp(hex, digest) != 0)
-		return err_set(e, E_CORRUPT, "its layer sha256:%s is damaged; delete the image",
-			       digest);
-	return rc;
+		rc = err_set(e, E_CORRUPT, "its layer sha256:%s is damaged; delete the image",
+			     digest);
+	return rc != 0 ? err_wrap(e, "save the image %s", blob->repo) : 0;
+}
+
+static int add_to_file(void *writer, struct str bytes, struct err *e)
+{
+	return backup_writer_add(writer, bytes, e);
 }
 
 int backup_blobs_write(struct backup_blobs *b, struct backup_writer *w, struct err *e)
 {
 	map_each(&b->by_digest, entry) {
 		const struct backup_blob *blob = entry->value;
-		if (blob->bytes >= 0 && write_blob(b->client, entry->key, blob, w, e) != 0)
-			return err_wrap(e, "save the image %s", blob->repo);
+		struct blob_head head = { .bytes = (uint64_t)blob->bytes };
+		memcpy(head.digest, entry->key, sizeof(head.digest));
+		if (blob->bytes >= 0 &&
+		    (backup_writer_add(w, str_n((const char *)&head, sizeof(head)), e) != 0 ||
+		     backup_blobs_read(b, entry->key, add_to_file, w, e) != 0))
+			return e->code;
 	}
 	return 0;
 }
@@ -190,8 +195,63 @@ static int extract_all(const struct backup_file *f, struct str file, size_t at, 
 	return 0;
 }
 
-int backup_blobs_extract(const struct backup_file *f, const char *dir, struct err *e)
+/* ---- beside the file ---- */
+
+static char *copy_beside(const struct backup_file *f)
 {
+	AUTO_FREE char *file = xstrdup(f->path);
+	return xasprintf("%s/" BACKUP_IMAGES_COPY, dirname(file));
+}
+
+/* `rc` is the outcome of reading the copy. */
+static int judge(const char *copy, struct block_damage *d, int rc, struct err *e)
+{
+	if (rc == 0)
+		rc = block_read_explain(d, copy, e);
+	buf_fini(&d->paths);
+	if (rc != E_NOTFOUND)
+		return rc;
+	return err_set(e, E_CORRUPT,
+		       "the backup's images, '%s', are missing; bring the backup's whole directory",
+		       copy);
+}
+
+int backup_blobs_check(const struct backup_file *f, struct err *e)
+{
+	AUTO_FREE char *copy = copy_beside(f);
+	struct block_damage d = { 0 };
+	uint8_t sum[32];
+	return f->head.images_beside ? judge(copy, &d, block_read_check(copy, &d, sum, e), e) : 0;
+}
+
+static int extract_beside(struct backup_file *f, const char *dir, bool salvages, struct err *e)
+{
+	AUTO_FREE char *copy = copy_beside(f), *parent = xstrdup(dir);
+	struct block_damage d = { 0 };
+	struct tree_writer w;
+	if (node_mkdirs(dirname(parent), 0700, e) != 0)
+		return e->code;
+	room_open_reserve(0); /* nothing runs here yet */
+	int rc = tree_writer_open(&w, dir, 0, e);
+	if (rc == 0)
+		rc = block_read_tree(copy, &w, &d, e);
+	for (struct str rest = buf_view(&d.paths); rc == 0 && rest.len > 0;) {
+		const volume_Record gone = { .type = volume_Record_Type_REMOVE,
+					     .path = (char *)str_cut(&rest, '\0').p };
+		rc = tree_writer_apply(&w, &gone, e);
+	}
+	if (rc == 0)
+		rc = tree_writer_sync(&w, e);
+	tree_writer_close(&w);
+	rc = judge(copy, &d, rc, e);
+	f->is_salvaged = rc == E_CORRUPT && salvages;
+	return f->is_salvaged ? 0 : rc;
+}
+
+int backup_blobs_extract(struct backup_file *f, const char *dir, bool salvages, struct err *e)
+{
+	if (f->head.images_beside)
+		return extract_beside(f, dir, salvages, e);
 	const size_t at = (size_t)f->dump_at + f->head.dump_bytes, end = at + f->head.blob_bytes;
 	char *file = mmap(NULL, end, PROT_READ, MAP_PRIVATE, f->fd, 0);
 	if (file == MAP_FAILED)

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "roles/master/backup/blobs.h"
 #include "roles/master/backup/take.h"
 #include "roles/node/known_masters.h"
 #include "roles/node/state_dir.h"
@@ -129,6 +130,8 @@ static int verify(struct backup *b, struct err *e)
 	backup_Keys keys;
 	uint64_t rows = 0;
 	int rc = backup_file_open(&f, b->path, &rows, e);
+	if (rc == 0)
+		rc = backup_blobs_check(&f, e);
 	if (rc == 0 && f.head.keys && b->config.passphrase_file)
 		rc = passphrase_get(b->config.passphrase_file, false, &b->passphrase, e);
 	if (rc == 0 && b->passphrase)

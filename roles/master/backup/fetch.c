@@ -89,6 +89,9 @@ int fetch_file(struct arena *a, const struct recovery_file *f, const struct fetc
 {
 	const char *inside = arena_printf(a, "/%s/" BACKUP_STATE_FILE, state->id);
 	*out_path = arena_printf(a, "%s%s", dir, inside);
-	return run(a, f, WORDS("restore", state->snapshot, "--include", inside, "--target", dir),
+	const char *images = arena_printf(a, "/%s/" BACKUP_IMAGES_COPY, state->id);
+	return run(a, f,
+		   WORDS("restore", state->snapshot, "--include", inside, "--include", images,
+			 "--target", dir),
 		   NULL, e);
 }

@@ -13,7 +13,7 @@ struct fetch_state {
 int fetch_list(struct arena *a, const struct recovery_file *f, struct fetch_state **out,
 	       struct err *e);
 /*
- * Writes the state to *out_path, below `dir`. restic goes on after damage, so after an error the
+ * Writes the state to *out_path, below `dir`, with its images beside it. restic goes on after damage, so after an error the
  * file may still have most of its parts.
  */
 int fetch_file(struct arena *a, const struct recovery_file *f, const struct fetch_state *state,

@@ -125,7 +125,7 @@ static int build(struct node *n, struct backup_file *f, const backup_Keys *keys,
 		rc = rehearsal_mark(n->config->state_dir, e);
 	AUTO_FREE char *blobs = node_path(n, "registry/blobs");
 	if (rc == 0)
-		rc = backup_blobs_extract(f, blobs, e);
+		rc = backup_blobs_extract(f, blobs, container_of(n->config, struct restore_config, common)->salvage, e);
 	AUTO_FREE char *lost = node_path(n, QUORUM_RECOVERED_FILE);
 	return rc == 0 ? disk_write_file(&disk_real, n->config->state_dir, lost, QUORUM_RECOVERED_ALL "\n", sizeof(QUORUM_RECOVERED_ALL), e) : rc;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Terminal I/O for backup and restore: passphrase prompt, progress and file summary. */
 #include "roles/master/backup/cmd.h"
+#include "roles/mesos/volume_names.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -150,5 +151,8 @@ void backup_show(const struct backup_file *f, uint64_t rows, bool json)
 	       h->cluster ? h->cluster : "", h->cluster_id ? h->cluster_id : "", when, h->master ? h->master : "", h->version ? h->version : "",
 	       h->state_format, (unsigned long long)h->index, (unsigned long long)rows, (unsigned long long)h->dump_bytes,
 	       h->keys ? "sealed with a passphrase" : "none: after a restore, " WITHOUT_KEYS);
-	printf("images    %llu bytes\n", (unsigned long long)h->blob_bytes);
+	if (h->images_beside)
+		printf("images    in " BACKUP_IMAGES_COPY ", beside this file\n");
+	else
+		printf("images    %llu bytes\n", (unsigned long long)h->blob_bytes);
 }

@@ -13,6 +13,7 @@
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/databases.h"
 #include "roles/mesos/logged.h"
+#include "store/features.h"
 
 #define DATABASE_RANKS 4
 #define LATER          1 /* result of a verb that answers by itself */
@@ -334,6 +335,10 @@ static int call_relay(struct storage_op *op, volume_Answer *out UNUSED, struct e
 
 static int call_ask(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
+	if (op->call.ask && op->call.ask->verb == volume_Ask_Verb_COPY_BEGIN &&
+	    store_use_feature(op->storage->master->store, STORED_COPIES_LEVEL, STORED_COPIES_NAME,
+			      e) != 0)
+		return e->code;
 	return ask_agent(op, op->call.agent_id, op->call.ask, e);
 }
 

@@ -140,6 +140,7 @@ static void add_copy(struct volume_census *c, const char *agent_id, const volume
 		return;
 	}
 	volume_Volume *v = add(c, name, agent_id, copy->dir, copy);
+	v->stored = copy->stored;
 	v->id = copy->trash ? copy->trash : select_id(a, agent_id, copy->dir);
 	v->kind = copy->foreign ? volume_Volume_Kind_FRAMEWORK : v->kind;
 	if (copy->trash)

@@ -79,7 +79,7 @@ test_the_commands_of_the_timeline_work() {
 	said 'backup off site +1 +dcos backup restore /shop --backup'
 	: >"$WORK/restic-calls"
 	$(command_for 'backup off site') --yes
-	[ "$(grep -c '^dump .*\.tar$' "$WORK/restic-calls")" = 1 ]
+	[ "$(grep -c '^dump .*\.copy$' "$WORK/restic-calls")" = 1 ]
 	note_is first
 	$(command_for 'trash of /shop/files') --yes
 	note_is fourth
@@ -110,7 +110,7 @@ test_backups_go_on_in_their_order_after_the_clock_was_a_month_ahead() {
 	dcos backup restore --yes /shop/files
 	note_is latest
 	in_repository restore latest --tag complete --target "$WORK/fetched"
-	[ "$(tar -xOf "$WORK"/fetched/*/*.tar ./note)" = latest ]
+	[ "$(dcos-node copies tar "$WORK"/fetched/*/shop-files.*.copy | tar -xO ./note)" = latest ]
 }
 
 test_a_store_that_was_installed_anew_gets_a_backup_at_once() {

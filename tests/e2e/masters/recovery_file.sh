@@ -123,7 +123,7 @@ test_a_damaged_image_costs_only_itself() {
 	dcos backup create
 	restore_state
 	ls "$WORK/bare/registry/blobs" >"$WORK/all-blobs"
-	pack=$(pack_of cluster.backup)
+	pack=$(pack_of images)
 	mv "$pack" "$WORK/taken"
 	refused 'cannot be read' restore_state
 	status=0
@@ -163,7 +163,7 @@ test_an_unreadable_log_or_archive_stops_only_its_own_volume() {
 	node_down "$lost"
 	eventually 20 volume /shop/rows UNREACHABLE id
 	with_the_file restore latest --tag complete --target "$WORK/saved"
-	rm "$WORK"/saved/*/loose-bad.*.tar
+	rm -r "$WORK"/saved/*/loose-bad.*.copy
 	mv "$repository" "$WORK/out-of-reach"
 	refused '2 of the lost volumes' dcos backup restore --yes --store "$spare:$WORK/saved" | tee "$WORK/said"
 	said 'Not restored: /shop/rows: the log of /shop/rows cannot be read.*--without-log'

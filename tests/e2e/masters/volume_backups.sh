@@ -42,7 +42,7 @@ test_a_backup_of_a_busy_database_is_whole_and_old_ones_go() {
 	for _ in 1 2 3; do
 		least=$(last_row)
 		dcos backup create
-		[ "$(rows_in_archive "$store/$(newest)"/shop-db-data.*.tar)" -ge "$least" ]
+		[ "$(rows_in_archive "$store/$(newest)"/shop-db-data.*.copy)" -ge "$least" ]
 	done
 	no_row_is_lost
 	dcos backup list --json | jq -e 'length == 2'
@@ -89,8 +89,9 @@ test_an_unchanged_volume_takes_no_new_room_and_outlives_the_removal_of_its_first
 	tar -c README.md | dcos volume import /still -
 	other=(--store "a2:$WORK/other")
 	for _ in 1 2; do dcos backup create "${other[@]}"; done
-	[ "$(stat -c %i "$WORK"/other/*/still.*.tar | uniq -c | awk '{ print $1 }')" = 2 ]
-	[ "$(stat -c %i "$WORK"/other/*/shop-db-data.*.tar | uniq | wc -l)" = 2 ]
+	[ "$(stat -c %h "$WORK"/other/*/{still.*,images}.copy/pack-* | sort -u)" = 2 ]
+	[ "$(stat -c %s "$WORK"/other/*/cluster.backup | sort -n | tail -n 1)" -lt 1000000 ]
+	dcos-node copies list "$WORK/other" | grep -c 'Z/still\..*\.copy$' | grep -x 2
 	mapfile -t ids < <(ls "$WORK/other")
 	refused 'there is no such backup' dcos backup remove --yes "${other[@]}" ../store
 	dcos backup remove --yes "${other[@]}" "${ids[0]}"
@@ -122,9 +123,11 @@ test_several_volumes_are_restored_together_or_not_at_all() {
 	restore /pics
 	both_say saved
 	write newer
-	echo rot | tee -a "$WORK"/both/*/pics-two.*.tar
-	refused 'is damaged' restore /pics/one /pics/two
+	rot "$WORK"/both/*/pics-two.*.copy
+	refused "is damaged in its file './word'" restore /pics/one /pics/two
 	both_say newer
+	restore --force /pics/one /pics/two | grep "Warning: /pics/two has zeros.*'./word'"
+	grep saved "$(files_of /pics/one)/word"
 	dcos volume remove /pics/one
 	dcos volume remove /pics/two
 }
@@ -181,18 +184,20 @@ test_a_project_is_spread_over_the_nodes_but_an_instance_stays_whole() {
 }
 
 test_a_damaged_backup_is_reported_and_not_restored() {
-	archives=("$store/$(newest)"/*.tar)
-	echo rot | dd of="${archives[0]}" bs=1 seek=9000 conv=notrunc status=none
+	copy=$(echo "$store/$(newest)"/shop-db-data.*.copy)
+	for pack in "$copy"/pack-*; do dd if=/dev/urandom of="$pack" bs=64K count=1 conv=notrunc status=none; done
+	not dcos-node copies tar "$copy" >/dev/null
 	not dcos backup verify
 	eventually 5 has_problem backup-failed
 	not dcos backup restore --yes /shop/db
 	no_row_is_lost
 	dcos backup create
+	dcos backup verify
 	eventually 5 not has_problem backup-failed
 }
 
 test_a_dead_nodes_volume_is_restored_and_its_copy_kept_when_it_returns() {
-	saved=$(rows_in_archive "$store/$(newest)"/shop-db-data.*.tar)
+	saved=$(rows_in_archive "$store/$(newest)"/shop-db-data.*.copy)
 	dcos-node down --state-dir "$WORK/state" --node a1
 	eventually 10 volume /shop/db UNREACHABLE id
 	written=$(last_row)
@@ -262,7 +267,7 @@ test_everything_returns_on_fewer_bare_machines() {
 	echo yes | dcos node decommission "$(volume /shop/db UNREACHABLE agent_id)" | grep "/shop/db:data is only on this node"
 	eventually 10 explains /shop/db "dcos backup restore"
 	dcos backup restore --yes --store "$WORK/fetched"
-	continues_after "$(rows_in_archive "$WORK"/fetched/*/shop-db-data.*.tar)"
+	continues_after "$(rows_in_archive "$WORK"/fetched/*/shop-db-data.*.copy)"
 	eventually 5 dcos-node image pull --store-dir "$WORK/pulled" master.mesos:5000/own:1
 	dcos backup schedule | grep paused
 	dcos backup schedule --store "$store" --restic= --json | jq -e '.schedule.paused == false'

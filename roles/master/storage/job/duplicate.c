@@ -41,6 +41,12 @@ static bool goes_alone(const volume_Volume *v)
 	return v->protection == protect_Record_Method_POSTGRES;
 }
 
+bool duplicate_goes_with(const struct volume_list *sources, size_t first, size_t other)
+{
+	const volume_Volume *a = &sources->rows[first], *b = &sources->rows[other];
+	return a == b || (!goes_alone(a) && !goes_alone(b) && cstr_eq(a->agent_id, b->agent_id));
+}
+
 static int copy_together(struct volume_job *j, struct duplication *d, duplicate_fn *deliver)
 {
 	d->targets.to = job_node_of(d->sources.rows);
@@ -138,12 +144,10 @@ int duplicate_each(struct volume_job *j, struct volume_list sources, struct volu
 		if (is_done[i])
 			continue;
 		for (size_t k = i; k < count; k++) {
-			const volume_Volume *first = &sources.rows[i], *v = &sources.rows[k];
-			if (k > i && (goes_alone(first) || goes_alone(v) ||
-				      !cstr_eq(first->agent_id, v->agent_id)))
+			if (!duplicate_goes_with(&sources, i, k))
 				continue;
 			is_done[k] = true;
-			(void)select_add(j->arena, &d.sources, v);
+			(void)select_add(j->arena, &d.sources, &sources.rows[k]);
 			(void)select_add(j->arena, &d.targets.volumes, &targets.rows[k]);
 		}
 		if (copy_together(j, &d, deliver) != 0)

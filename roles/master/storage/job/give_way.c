@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/job/give_way.h"
 
+#include "net/base/array.h"
 #include "net/base/time.h"
+#include "net/json.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/proofs.h"
 #include "roles/terminal/amounts.h"
 
 #define UNLIMITED_BYTES (INT64_MAX / 2) /* more room than any disk has */
 #define RECLAIM_US      (5 * MINUTE)
 #define LOOK_US         (200 * MSEC)
+#define STEP_BYTES      (32 * MIB) /* more than a copier adds between two looks at the disk */
 
 struct store_survey {
 	const struct shelf *shelf;
@@ -135,37 +140,208 @@ static void name_only_copies(const struct store_survey *v)
 				   amounts_bytes(j->arena, copy->used_bytes), copy->id);
 }
 
-/* The last whole backup, and the largest copy that the store's node has staged for it. */
-static int64_t bytes_for_backup(const struct shelf *s)
+/* ---- backups that are nowhere else ---- */
+
+static bool has_volumes(const struct volume_job *j, const char *project)
 {
+	volume_each(&j->all, v)
+		for (size_t i = 0; i < v->users_count; i++)
+			if (volume_is_within(v->users[i], project))
+				return true;
+	return false;
+}
+
+int give_way_list_proved(struct volume_job *j, char ***out_ids)
+{
+	const keyval_List list = { .prefix = PROOFS_KEY_PASSED "/",
+				   .has_recurse = true,
+				   .recurse = true,
+				   .has_values = true,
+				   .values = true };
 	char **ids = NULL;
-	volume_Backup b;
-	for (int rc = shelf_list(s, &ids); rc == 0 && *ids; ids++) {
-		int64_t staged = 0;
-		if (shelf_read(s, *ids, &b) != 0 || !is_whole(&b))
-			continue;
-		for (const volume_Volume *v = b.volumes; v && v < b.volumes + b.volumes_count; v++)
-			if (!v->protection && cstr_eq(v->agent_id, s->node.agent_id))
-				staged = MAX(staged, v->used_bytes);
-		return b.bytes + staged;
+	size_t count = 0, cap = 0;
+	for (keyval_List page = list;;) {
+		keyval_Answer answer;
+		yyjson_val *proof;
+		if (master_client_kv(&j->client, &(keyval_Call){ .list = &page }, j->arena, &answer,
+				     &j->err) != 0)
+			return j->err.code;
+		for (const keyval_Item *i = answer.items; i && i < answer.items + answer.items_count; i++) {
+			ARRAY_GROW_IN(j->arena, ids, count, cap, 8);
+			if (has_volumes(j, i->key + strlen(PROOFS_KEY_PASSED)) &&
+			    json_parse_in(j->arena, pb_bytes_view(i->value), &proof, NULL) == 0)
+				ids[count++] = (char *)json_str(proof, "backup", "");
+		}
+		if (!(page.after = answer.next))
+			break;
 	}
+	ARRAY_GROW_IN(j->arena, ids, count, cap, 1);
+	ids[count] = NULL;
+	*out_ids = ids;
 	return 0;
 }
 
+static bool is_among(char *const *ids, const char *id)
+{
+	while (*ids && !cstr_eq(*ids, id))
+		ids++;
+	return *ids != NULL;
+}
+
+/* Oldest first. */
+static int list_expendable(const struct shelf *s, const volume_Backup *all, size_t count,
+			   char **out_ids, size_t *out_count)
+{
+	struct volume_job *j = s->job;
+	struct volume_list live = { 0 };
+	char **proved;
+	if (give_way_list_proved(j, &proved) != 0)
+		return j->err.code;
+	volume_each(&j->all, v)
+		if (select_is_live(v))
+			(void)select_add(j->arena, &live, v);
+	*out_count = 0;
+	for (size_t i = count; i-- > 0;)
+		if (!all[i].off_site && !is_among(proved, all[i].id) &&
+		    !store_rules_is_needed(all, i, &live, time_unix_us()))
+			out_ids[(*out_count)++] = all[i].id;
+	return 0;
+}
+
+static int note_reach(const struct shelf *s, const volume_Backup *all, size_t count,
+		      char *const *gone)
+{
+	volume_Status status = { 0 };
+	if (schedule_load(s->job, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
+		return s->job->err.code;
+	status.gave_way_us = time_unix_us();
+	for (size_t i = 0; i < count; i++)
+		if (is_whole(&all[i]) && !is_among(gone, all[i].id))
+			status.oldest_us = all[i].unix_us;
+	return schedule_store(s->job, VOLUME_KEY_STATUS, volume_Status_fields, &status);
+}
+
+/* Makes room for `bytes`, if it can. *out_count: how many backups have gone. */
+static int delete_oldest(const struct shelf *s, int64_t bytes, size_t *out_count)
+{
+	struct volume_job *j = s->job;
+	struct store_disk disk = { .coming_bytes = bytes,
+				   .keep_is_asked = schedule_keep_is_asked(&s->schedule) };
+	volume_Backup *all;
+	size_t count, expendable = 0;
+	*out_count = 0;
+	if (shelf_measure(s, NULL, 0, &disk, NULL) != 0)
+		return j->err.code == E_UNSUPPORTED ? 0 : j->err.code;
+	if (disk.free_bytes - bytes >= store_rules_floor(&disk))
+		return 0;
+	if (shelf_read_own(s, &all, &count) != 0)
+		return j->err.code;
+	char **ids = arena_array(j->arena, char *, count + 1);
+	int64_t *freed = arena_array(j->arena, int64_t, count + 1);
+	if (list_expendable(s, all, count, ids, &expendable) != 0 ||
+	    shelf_measure(s, ids, expendable, &disk, freed) != 0)
+		return j->err.code;
+	ids[store_rules_count_going(&disk, freed, expendable)] = NULL;
+	for (; ids[*out_count]; ++*out_count) {
+		if (shelf_delete(s, ids[*out_count]) != 0)
+			return j->err.code;
+		leader_say(j, "Room is short, so the old backup %s was deleted", ids[*out_count]);
+	}
+	return *out_count > 0 ? note_reach(s, all, count, ids) : 0;
+}
+
+/* ---- occasions ---- */
+
+/* What the last two whole backups have added, whichever is less, as one may have been a first. */
+static int64_t bytes_for_backup(const struct shelf *s)
+{
+	int64_t bytes = 0;
+	char **ids = NULL;
+	size_t found = 0;
+	volume_Backup b;
+	for (int rc = shelf_list(s, &ids); rc == 0 && *ids && found < 2; ids++) {
+		if (shelf_read(s, *ids, &b) != 0 || !is_whole(&b))
+			continue;
+		const int64_t added = b.images_sha256 ? b.new_bytes : b.bytes;
+		bytes = found++ == 0 ? added : MIN(bytes, added);
+	}
+	return bytes;
+}
+
+/* The newest local backup stays for now: without it, the next one could share nothing. */
 void give_way_to_backup(const struct shelf *s)
 {
+	struct volume_job *j = s->job;
 	const int64_t bytes = bytes_for_backup(s);
 	struct store_survey v;
-	if (!lacks_room_after_reclaim(s, bytes) || survey(s, &v) != 0)
-		return;
+	size_t gone;
+	if (lacks_room_after_reclaim(s, bytes) && survey(s, &v) == 0) {
+		if (make_room(&v, bytes, SHORTAGE_LITTLE) != 0)
+			leader_say(j, "Room is short, but %s", j->err.text);
+		if (pg_room_make(s, bytes) != 0)
+			leader_say(j, "Room is short, but the saved WAL stays: %s", j->err.text);
+	}
+	if (delete_oldest(s, bytes, &gone) != 0 || (gone > 0 && pg_room_sweep(s) != 0))
+		leader_say(j, "Old backups cannot give way: %s", j->err.text);
+}
+
+/* By how much the volumes have grown since their last backups. */
+static int64_t bytes_of_growth(const struct shelf *s, const struct volume_list *volumes)
+{
+	volume_Backup *all;
+	size_t count = 0;
+	int64_t bytes = 0;
+	(void)shelf_read_own(s, &all, &count); /* then all is new */
+	volume_each(volumes, v) {
+		const volume_Volume *last = NULL;
+		for (size_t i = 0; !last && i < count; i++) {
+			const struct volume_list saved = { .rows = all[i].volumes,
+							   .count = all[i].volumes_count };
+			if (!all[i].off_site && all[i].images_sha256)
+				last = select_matching(s->job->arena, &saved, v->id, NULL).rows;
+		}
+		bytes += MAX(v->used_bytes - (last ? last->used_bytes : 0), (int64_t)0);
+	}
+	return bytes;
+}
+
+static int64_t free_bytes_of(const struct shelf *s)
+{
+	struct store_disk disk = { 0 };
+	(void)shelf_measure(s, NULL, 0, &disk, NULL); /* then nothing seems to be freed */
+	return disk.free_bytes;
+}
+
+bool give_way_to_volumes(const struct shelf *s, const char *id, const struct volume_list *volumes)
+{
+	struct volume_job *j = s->job;
+	const volume_Ask sweep = { .verb = volume_Ask_Verb_DELETE,
+				   .path = shelf_path(s, id, NULL),
+				   .sweeps = true };
+	const int64_t growth = bytes_of_growth(s, volumes), stopped_at = free_bytes_of(s);
+	struct store_survey v;
+	size_t gone;
+	/* It may have been the disk of the volumes' node. */
+	if (!shelf_lacks_room(s, MAX(growth, (int64_t)STEP_BYTES), SHORTAGE_DIRE) ||
+	    remote_ask(j, s->node, sweep) != 0 || survey(s, &v) != 0)
+		return false;
+	const int64_t before = free_bytes_of(s);
+	const int64_t bytes = MAX(growth, before - stopped_at + STEP_BYTES / 2);
+	(void)lacks_room_after_reclaim(s, bytes);
 	if (make_room(&v, bytes, SHORTAGE_DIRE) != 0)
-		leader_say(s->job, "Room is short, but %s", s->job->err.text);
-	if (pg_room_make(s, bytes) != 0)
-		leader_say(s->job, "Room is short, but the saved WAL stays: %s", s->job->err.text);
-	if (!shelf_lacks_room(s, bytes, SHORTAGE_DIRE))
-		return;
+		leader_say(j, "Room is short, but %s", j->err.text);
+	/* No WAL goes now, since it may be needed by a base in this unfinished backup. */
+	if (delete_oldest(s, bytes, &gone) != 0)
+		leader_say(j, "Room is short, but %s", j->err.text);
+	return free_bytes_of(s) > before && !shelf_lacks_room(s, bytes - STEP_BYTES / 2, SHORTAGE_DIRE);
+}
+
+void give_way_name_the_rest(const struct shelf *s)
+{
+	struct store_survey v;
 	pg_room_name_logs(s);
-	name_only_copies(&v);
+	if (survey(s, &v) == 0)
+		name_only_copies(&v);
 }
 
 static bool has_far_backups(const struct shelf *s)
@@ -194,7 +370,9 @@ int give_way_to_production(struct volume_job *j)
 	const bool failed = lacks_room_after_reclaim(&s, 0) &&
 			    (survey(&s, &v) != 0 || make_room(&v, 0, SHORTAGE_LITTLE) != 0);
 	const struct err copies = failed ? j->err : (struct err){ 0 };
-	if (pg_room_make(&s, 0) == 0)
+	size_t gone;
+	if (pg_room_make(&s, 0) == 0 && delete_oldest(&s, 0, &gone) == 0 &&
+ (gone == 0 || pg_room_sweep(&s) == 0))
 		j->err = copies;
 	return j->err.code;
 }

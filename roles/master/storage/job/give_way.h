@@ -1,16 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Makes room on the disk of the schedule's store. Unused images and build caches go first, then local
- * copies of backups in the order of store_rules.h. A backup goes only after all its files were read
- * back from the repository and had their checksums. Its list of volumes stays, so it can still be
- * listed and restored; see shelf.h. The oldest saved WAL goes last; see pg_room.c.
+ * Makes room on the disk of the schedule's store, in this order:
+ *
+ *   1. Unused images and build caches.
+ *   2. Local copies of backups that are off site, in the order of store_rules.h. Such a copy goes only
+ *      after all its files were read back from the repository and had their checksums. Its list of
+ *      volumes stays, so it can still be listed and restored; see shelf.h.
+ *   3. The oldest saved WAL; see pg_room.c.
+ *   4. The oldest backups that are nowhere else, unless store_rules.h or a proof needs them.
  */
 #pragma once
 
 #include "roles/master/storage/job/shelf.h"
 
-/* Before a backup: makes room for one like the last. If that fails, names the copies that stay. */
+/* Before a backup: makes room for one like the last. */
 void give_way_to_backup(const struct shelf *s);
+/* During the backup `id`, after these volumes have not fitted. Returns whether anything has gone. */
+bool give_way_to_volumes(const struct shelf *s, const char *id, const struct volume_list *volumes);
+/* After a backup has lacked room: names the copies that stay, with the commands that delete them. */
+void give_way_name_the_rest(const struct shelf *s);
+/* The last backup on which each project has passed a proof, and a final NULL. */
+int give_way_list_proved(struct volume_job *j, char ***out_ids);
 /* After an upload: follows the repository's thinning. With a history, only the newest stays local. */
 int give_way_to_repository(const struct shelf *s);
 job_fn give_way_to_production; /* while the store's disk is filling */

@@ -91,6 +91,10 @@ void remote_flush(struct volume_job *j, const struct volume_list *volumes);
 /* Opens a PACK session and takes its snapshot. One remote_read for each volume follows. */
 int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
 		    struct remote_copier *out);
+/* The two halves of that. `ask` has the verb, and gets the sources. */
+int remote_open_instant(struct volume_job *j, const struct volume_list *volumes, volume_Ask ask,
+			struct remote_copier *out);
+int remote_take_instant(struct remote_copier *c, const struct volume_list *volumes);
 /* Passes one file or pass to `sink`. */
 int remote_read(struct remote_copier *c, remote_sink *sink, void *arg);
 remote_sink remote_write; /* arg: a struct remote_copier; e: its job's */
@@ -156,12 +160,17 @@ int replace_note_superseded(struct volume_job *j, const volume_Volume *v, int64_
 
 /* ---- duplicate.c: stages a copy of each source for its target, and lets `deliver` place it ---- */
 typedef int duplicate_fn(struct volume_job *j, struct replacement *r);
+/* The sources that are copied at one instant with rows[first], which is the first of them. */
+bool duplicate_goes_with(const struct volume_list *sources, size_t first, size_t other);
 int duplicate_each(struct volume_job *j, struct volume_list sources, struct volume_list targets,
 		   duplicate_fn *deliver);
 
 /* ---- manage.c: stages r->sources[index], which is `copy` and not in use, on r->to ---- */
 int manage_send_copy(struct volume_job *j, const volume_Volume *copy, struct replacement *r,
 		     size_t index);
+/* Restores a copy in the trash for `v`, on its own node. With `prepares`, for the next such call. */
+int manage_restore_near(struct volume_job *j, const volume_Volume *copy, const volume_Volume *v,
+			bool prepares, struct remote_copier *out_stage);
 int manage_fill_empty(struct volume_job *j, struct replacement *r); /* of one volume */
 
 /* ---- one function for each type of operation ---- */

@@ -222,6 +222,37 @@ int manage_purge(struct volume_job *j)
 
 /* ---- restoring ---- */
 
+int manage_restore_near(struct volume_job *j, const volume_Volume *copy, const volume_Volume *v,
+			bool prepares, struct remote_copier *out_stage)
+{
+	char *source = select_source(j->arena, copy), *dir = v->dir;
+	const volume_Ask restore = { .verb = volume_Ask_Verb_COPY_RESTORE,
+				     .sources = &source,
+				     .sources_count = 1,
+				     .dirs = &dir,
+				     .dirs_count = 1,
+				     .bytes = copy->used_bytes,
+				     .prepares = prepares };
+	return remote_open(j, job_node_of(copy), restore, out_stage) != 0 ? j->err.code
+									  : remote_end(out_stage);
+}
+
+static int send_stored(struct volume_job *j, const volume_Volume *copy, struct replacement *r,
+		       size_t index, struct remote_copier *out_stage)
+{
+	const struct volume_list one = { .rows = (volume_Volume *)copy, .count = 1 };
+	const volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
+				    .dirs = &r->volumes.rows[index].dir,
+				    .dirs_count = 1,
+				    .bytes = copy->used_bytes,
+				    .own_archive = true };
+	struct remote_copier archive;
+	return remote_snapshot(j, &one, &archive) != 0 ||
+			       remote_open(j, r->to, unpack, out_stage) != 0
+		       ? j->err.code
+		       : remote_relay(&archive, out_stage);
+}
+
 /*
  * A rename does not reach another node or disk, so such a copy is sent and stays where it is.
  * So is the copy of a restore point, which would be useless without it.
@@ -230,6 +261,15 @@ int manage_send_copy(struct volume_job *j, const volume_Volume *copy, struct rep
 		     size_t index)
 {
 	struct remote_copier from, to;
+	int rc = E_UNSUPPORTED; /* also the answer of an agent of 0.6.0 */
+	if (select_is_trash(copy) && cstr_eq(copy->agent_id, r->to.agent_id))
+		rc = manage_restore_near(j, copy, &r->volumes.rows[index], false, &to);
+	else if (copy->stored)
+		rc = send_stored(j, copy, r, index, &to);
+	if (rc == 0)
+		r->sources[index] = remote_stage(&to);
+	if (rc != E_UNSUPPORTED || copy->stored)
+		return rc;
 	volume_Ask send = { .verb = volume_Ask_Verb_SEND,
 			    .sources = &r->sources[index],
 			    .sources_count = 1 };

@@ -96,6 +96,8 @@ int pg_base_open(struct volume_job *j, volume_Volume *v, struct pg_base *base)
 	const volume_Ask ask = { .verb = volume_Ask_Verb_BASE,
 				 .sources = &v->dir,
 				 .sources_count = 1,
+				 .copies = &base->into,
+				 .copies_count = base->into != NULL,
 				 .task = w.is.primary->task };
 	if (hold_log(&base->console) != 0)
 		return j->err.code;

@@ -3,8 +3,11 @@
 
 #include "net/base/time.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/master/storage/job/stored.h"
+#include "roles/master/volume_index/volume_index.h"
 
 #define PACKAGE_START_US (5 * MINUTE)
+#define STORE_ANSWER_US  (3 * SEC)
 
 const volume_Volume *point_find_copy(const struct volume_job *j, const char *name)
 {
@@ -34,6 +37,10 @@ int point_measure(struct volume_job *j, const volume_Volume *v, int64_t *bytes)
 				  .sources = &source,
 				  .sources_count = 1 };
 	struct remote_copier files;
+	if (v->stored) {
+		*bytes += v->used_bytes;
+		return 0;
+	}
 	if (remote_open(j, job_node_of(v), send, &files) != 0)
 		return j->err.code;
 	*bytes += files.bytes;
@@ -69,12 +76,109 @@ int point_keep_all(struct volume_job *j, struct replacement *all, size_t count)
 	return 0;
 }
 
-/* A lock would keep a standby from taking over while the other volumes are copied. */
-static int keep_and_unlock(struct volume_job *j, struct replacement *r)
+/* Even a first point shares the blocks of the last backup, if the store is on that node and answers. */
+static char **list_backups_beside(struct volume_job *j, struct job_node node, struct shelf *out)
 {
-	const int rc = keep(j, r);
-	leader_unlock(j);
+	const struct err before = j->err;
+	volume_Schedule schedule = { 0 };
+	struct remote_copier look;
+	char **ids = NULL;
+	if (schedule_load(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &schedule) == 0 &&
+	    cstr_eq(schedule.store_agent_id, node.agent_id) && shelf_open(j, out) == 0 &&
+	    remote_open(j, node,
+			(volume_Ask){ .verb = volume_Ask_Verb_LIST,
+				      .path = out->dir,
+				      .patience_us = STORE_ANSWER_US },
+			&look) == 0) {
+		remote_close(&look);
+		(void)shelf_list(out, &ids); /* then the point builds on none */
+	}
+	j->err = before;
+	return ids;
+}
+
+static int begin_copies(struct volume_job *j, const struct volume_list *volumes,
+			struct stored_target *targets)
+{
+	const struct job_node node = job_node_of(volumes->rows);
+	struct shelf shelf;
+	char **backups = list_backups_beside(j, node, &shelf);
+	volume_each(volumes, v) {
+		volume_Ask begin = { .dirs = &v->dir, .dirs_count = 1 };
+		if (backups)
+			shelf_add_earlier(&shelf, backups,
+					  shelf_file_of(j->arena, v, BACKUP_COPY_ENDING + 1),
+					  &begin);
+		if (stored_begin(j, node, begin, v, targets++) != 0)
+			return j->err.code;
+	}
+	return 0;
+}
+
+/* A protected database is alone in `volumes`. It is paused only if it gives no base backup. */
+static int fill_copies(struct volume_job *j, const struct volume_list *volumes,
+		       struct stored_target *targets)
+{
+	struct pg_base base = { .into = targets->begun.first.path };
+	const bool has_base = volumes->rows->protection == protect_Record_Method_POSTGRES &&
+			      pg_base_open(j, volumes->rows, &base) == 0;
+	int64_t frozen_us;
+	int rc = j->err.code;
+	if (has_base)
+		rc = stored_await(targets, &base.archive);
+	else if (!j->operation->no_pause)
+		rc = stored_save(j, volumes, targets, &frozen_us);
+	pg_console_close(&base.console);
 	return rc;
+}
+
+static int keep_copies(struct volume_job *j, const struct volume_list *volumes)
+{
+	struct stored_target *targets = arena_array(j->arena, struct stored_target, volumes->count);
+	if (leader_order(j, volume_Call_Verb_LOCK, volumes, NULL) != 0)
+		return j->err.code;
+	const int rc = begin_copies(j, volumes, targets);
+	if (rc != 0) /* 0.6.0 keeps a tree of files */
+		return rc == E_UNSUPPORTED ? duplicate_each(j, *volumes, *volumes, keep) : rc;
+	volume_each(volumes, v)
+		leader_say(j, "Copying %s to a restore point", v->name);
+	if (fill_copies(j, volumes, targets) != 0)
+		return j->err.code;
+	for (size_t i = 0; i < volumes->count; i++) {
+		char *stage = remote_stage(&targets[i].begun);
+		const volume_Ask ask = { .verb = volume_Ask_Verb_KEEP,
+					 .point = j->operation->point,
+					 .sources = &stage,
+					 .sources_count = 1,
+					 .dirs = &volumes->rows[i].dir,
+					 .dirs_count = 1,
+					 .stored = true,
+					 .bytes = targets[i].done.bytes };
+		if (remote_ask(j, targets[i].begun.node, ask) != 0)
+			return j->err.code;
+	}
+	return 0;
+}
+
+static int keep_all_copies(struct volume_job *j, const struct volume_list *volumes)
+{
+	bool *is_done = arena_array(j->arena, bool, volumes->count + 1);
+	for (size_t i = 0; i < volumes->count; i++) {
+		struct volume_list together = { 0 };
+		if (is_done[i])
+			continue;
+		for (size_t k = i; k < volumes->count; k++) {
+			if (!duplicate_goes_with(volumes, i, k))
+				continue;
+			is_done[k] = true;
+			(void)select_add(j->arena, &together, &volumes->rows[k]);
+		}
+		const int rc = keep_copies(j, &together);
+		leader_unlock(j); /* or no standby could take over while the others are copied */
+		if (rc != 0)
+			return rc;
+	}
+	return 0;
 }
 
 /* E_UNSUPPORTED: they must be copied. */
@@ -165,7 +269,7 @@ int point_save(struct volume_job *j)
 	    delete_earlier_points(j, &volumes) != 0 || keep_snapshots(j, &volumes) != 0)
 		return j->err.code;
 	leader_unlock(j);
-	return duplicate_each(j, volumes, volumes, keep_and_unlock);
+	return keep_all_copies(j, &volumes);
 }
 
 /* ---- restoring ---- */
@@ -207,6 +311,24 @@ static int add_to_parts(struct volume_job *j, const char *word, struct replaceme
 	return point_measure(j, copy, &r->bytes);
 }
 
+/* While the services still run. An agent of 0.6.0 copies later, as does one that lacks the copy. */
+static int prepare(struct volume_job *j, const struct replacement *r)
+{
+	if (point_check_room(j, r->to, r->bytes) != 0)
+		return j->err.code;
+	volume_each(&r->volumes, v) {
+		const volume_Volume *copy = point_find_copy(j, v->name);
+		struct remote_copier stage;
+		if (!cstr_eq(copy->agent_id, r->to.agent_id))
+			continue;
+		leader_say(j, "Preparing the files of %s", v->name);
+		const int rc = manage_restore_near(j, copy, v, true, &stage);
+		if (rc != 0 && rc != E_UNSUPPORTED)
+			return rc;
+	}
+	return 0;
+}
+
 static bool takes_logins(struct volume_job *j, volume_Volume *v)
 {
 	AUTO_CONSOLE struct pg_console console = { 0 };
@@ -240,7 +362,7 @@ int point_restore(struct volume_job *j)
 			return j->err.code;
 	for (size_t i = 0; i < count; i++)
 		if (leader_order(j, volume_Call_Verb_LOCK, &parts[i].volumes, NULL) != 0 ||
-		    point_check_room(j, parts[i].to, parts[i].bytes) != 0)
+		    (o->dry_run && prepare(j, &parts[i]) != 0))
 			return j->err.code;
 	if (o->dry_run)
 		return 0;

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A restore point is a copy of each of some volumes in their nodes' trash, under one name. The
- * trash bounds its age. Each operation can be repeated, since a new leader plans a release again.
+ * trash bounds its age. A copy is a snapshot of btrfs or a stored copy; the old files of an upgrade
+ * and a replayed database stay trees. A dry run of a restore makes the files ready, so that the restore
+ * itself only renames them.
+ *
+ * Each operation can be repeated, since a new leader plans a release again.
  */
 #pragma once
 

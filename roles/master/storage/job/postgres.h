@@ -77,6 +77,7 @@ int pg_read_end(struct volume_job *j, struct job_node node, char *source, protec
 struct pg_base {
 	struct pg_console console;
 	struct remote_copier archive; /* for remote_read or remote_relay */
+	char *into; /* optional: a begun copy on the volume's node, which gets the archive instead */
 };
 /* Begins a base backup of a protected volume that is in use. Close base->console in any case. */
 int pg_base_open(struct volume_job *j, volume_Volume *v, struct pg_base *base);

@@ -101,27 +101,38 @@ void remote_flush(struct volume_job *j, const struct volume_list *volumes)
 	j->err = before;
 }
 
-int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
-		    struct remote_copier *out)
+int remote_open_instant(struct volume_job *j, const struct volume_list *volumes, volume_Ask ask,
+			struct remote_copier *out)
 {
-	volume_Ask pack = { .verb = volume_Ask_Verb_PACK,
-			    .sources = arena_array(j->arena, char *, volumes->count) };
+	ask.sources = arena_array(j->arena, char *, volumes->count);
+	volume_each(volumes, v)
+		ask.sources[ask.sources_count++] = select_source(j->arena, v);
+	remote_flush(j, volumes);
+	return remote_open(j, job_node_of(volumes->rows), ask, out);
+}
+
+int remote_take_instant(struct remote_copier *c, const struct volume_list *volumes)
+{
+	struct volume_job *j = c->job;
 	volume_Piece done;
 	bool freezes = false; /* a protected database does not pause for its dumps */
-	volume_each(volumes, v) {
-		pack.sources[pack.sources_count++] = select_source(j->arena, v);
+	volume_each(volumes, v)
 		freezes |= !v->follows;
-	}
-	remote_flush(j, volumes);
-	if (remote_open(j, job_node_of(volumes->rows), pack, out) != 0)
-		return j->err.code;
 	if (select_is_live(volumes->rows) && leader_await(j, volume_Call_Verb_HOLD, volumes) != 0)
 		return j->err.code;
 	const int64_t begun_us = time_now_us();
-	if (exchange(out, (volume_Ask){ .last = freezes }, j->arena, &done) != 0)
+	if (exchange(c, (volume_Ask){ .last = freezes }, j->arena, &done) != 0)
 		return j->err.code;
-	out->frozen_us = time_now_us() - begun_us;
+	c->frozen_us = time_now_us() - begun_us;
 	return leader_order(j, volume_Call_Verb_RESUME, NULL, NULL);
+}
+
+int remote_snapshot(struct volume_job *j, const struct volume_list *volumes,
+		    struct remote_copier *out)
+{
+	const volume_Ask pack = { .verb = volume_Ask_Verb_PACK };
+	return remote_open_instant(j, volumes, pack, out) != 0 ? j->err.code
+							       : remote_take_instant(out, volumes);
 }
 
 int remote_read(struct remote_copier *c, remote_sink *sink, void *arg)

@@ -7,6 +7,7 @@
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/saved.h"
+#include "roles/master/storage/job/unpack.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/terminal/amounts.h"
@@ -36,50 +37,11 @@ static void add_copy(struct arena *a, struct saved_copies *to, const volume_Volu
 	(void)select_add(a, &to->volumes, v);
 }
 
-/* The store's node computes the checksum meanwhile. Nothing uses the stage until that is right. */
-static int send_archive(const struct shelf *shelf, const volume_Backup *b,
-			const volume_Volume *copy, struct remote_copier *stage)
-{
-	if (!b->id)
-		return remote_relay(&container_of(b, struct recalled_volume, backup)->archive,
-				    stage);
-	struct volume_job *j = shelf->job;
-	/* restic checks what it delivers, so a file off site is not fetched twice. */
-	const bool checks = !shelf->off_site && !b->off_site && !j->operation->force;
-	const bool relays = !stage->first.end;
-	const volume_Ask get = shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file);
-	const volume_Ask add_up = shelf_ask(shelf, volume_Ask_Verb_SUM, b->id, copy->file);
-	struct remote_copier archive, sum;
-	if ((relays && remote_open(j, shelf->node, get, &archive) != 0) ||
-	    (checks && remote_open(j, shelf->node, add_up, &sum) != 0))
-		return j->err.code;
-	const int rc = relays ? remote_relay(&archive, stage) : remote_end(stage);
-	if (checks && rc != E_CLOSED && shelf_check_sum(shelf, &sum, get.path, copy->sha256) != 0)
-		return j->err.code;
-	return rc;
-}
-
-/* The node that reads the store unpacks an archive by itself, without the leader in between. */
-static void name_archive(const struct shelf *shelf, const volume_Backup *b,
-			 const volume_Volume *copy, volume_Ask *unpack)
-{
-	const volume_Ask get = shelf_ask(shelf, volume_Ask_Verb_GET, b->id, copy->file);
-	*(get.snapshot ? &unpack->archive : &unpack->path) = get.path;
-	unpack->snapshot = get.snapshot;
-	unpack->env = get.env;
-	unpack->env_count = get.env_count;
-}
-
 static int saved_fill(struct volume_job *j, struct replacement *r)
 {
 	struct saved_copies *from = r->arg;
 	for (size_t i = 0; i < r->volumes.count; i++) {
 		const volume_Volume *copy = &from->volumes.rows[i];
-		volume_Ask unpack = { .verb = volume_Ask_Verb_UNPACK,
-				      .dirs = &r->volumes.rows[i].dir,
-				      .dirs_count = 1,
-				      .bytes = copy->used_bytes,
-				      .own_archive = true };
 		struct remote_copier stage;
 		if (replace_repeats(r, i))
 			continue;
@@ -93,10 +55,7 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 				   "Warning: this backup of %s lacks what its database had only in "
 				   "memory: %s",
 				   copy->name, copy->unflushed);
-		if (origin->id && cstr_eq(from->shelf->node.agent_id, r->to.agent_id))
-			name_archive(from->shelf, origin, copy, &unpack);
-		if (remote_open(j, r->to, unpack, &stage) != 0 ||
-		    send_archive(from->shelf, origin, copy, &stage) != 0)
+		if (unpack_saved(j, from->shelf, origin, copy, r, i, &stage) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&stage);
 		if (from->replay.base && cstr_eq(from->replay.base->id, copy->id) &&

@@ -11,6 +11,7 @@
 #include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/store_rules.h"
+#include "roles/master/storage/job/stored.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/proofs.h"
@@ -35,9 +36,13 @@ struct saving {
 	struct map frozen;     /* id of a saved volume -> how long it was frozen, in the arena */
 	char **spared;         /* the backups that the repository must keep, whatever their age */
 	pb_size_t spared_count, spared_cap;
+	char **earlier; /* the ids in the store, newest first; NULL: unknown */
+	int64_t lacking_bytes;  /* of the volumes that have found no room */
 	int relisted;
-	bool written, off_site;
+	bool is_plain; /* 0.6.0 must be able to read it, so volumes become tar archives */
+	bool has_files, written, off_site;
 	bool has_yielded; /* a base backup to other work or a stop; no failure of the schedule */
+	bool has_enough;  /* the store has as many whole backups as were asked for */
 	bool may_thin;    /* so `spared` is complete */
 };
 
@@ -61,6 +66,13 @@ static void note_shortfall(struct saving *s, const volume_Volume *v, const char 
 
 /* ---- contents ---- */
 
+static void note_lacking_image(struct saving *s, const struct err *lacking)
+{
+	s->backup.lacks_image |= lacking->code != 0;
+	if (lacking->code != 0)
+		note_lacking(s, lacking->text);
+}
+
 static int produce_state(void *arg, remote_sink *sink, void *sink_arg)
 {
 	struct saving *s = arg;
@@ -68,17 +80,62 @@ static int produce_state(void *arg, remote_sink *sink, void *sink_arg)
 	struct backup_take take = { .client = &j->client,
 				    .arena = j->arena,
 				    .passphrase = s->secrets.passphrase,
-				    .registry_port = j->registry_port };
+				    .registry_port = s->is_plain ? j->registry_port : 0 };
 	struct backup_writer writer;
 	if (backup_take_begin(&take, &j->err) != 0)
 		return j->err.code;
+	take.begun.head->has_images_beside = take.begun.head->images_beside = !s->is_plain;
 	backup_writer_open_sink(&writer, sink, sink_arg);
 	int rc = backup_take_write(&take, &writer, &j->err);
 	backup_writer_close(&writer);
-	s->backup.lacks_image = take.lacking.code != 0;
-	if (take.lacking.code != 0)
-		note_lacking(s, take.lacking.text);
+	note_lacking_image(s, &take.lacking);
 	return rc;
+}
+
+static void add_bytes(volume_Backup *b, const struct stored_target *t)
+{
+	b->bytes += t->done.bytes;
+	b->new_bytes += t->done.new_bytes;
+}
+
+/* An upgrade can be reverted until the first whole backup, whatever the cluster saves by itself. */
+static bool stays_plain(const struct saving *s)
+{
+	const volume_Operation *o = s->job->operation;
+	volume_Backup last;
+	return (o->type == volume_Operation_Type_SAVE_RELEASES || o->volume) && s->shelf.previous &&
+	       shelf_read(&s->shelf, s->shelf.previous, &last) == 0 && !last.images_sha256;
+}
+
+/* Into `to`, which is the store or its shelf of releases. The images of both are one series. */
+static int save_state(struct saving *s, const struct shelf *to)
+{
+	struct volume_job *j = s->job;
+	volume_Backup *b = &s->backup;
+	const struct shelf releases = shelf_of_releases(&s->shelf);
+	volume_Ask begin = { .path = shelf_path(to, b->id, BACKUP_IMAGES_COPY),
+			     .input = volume_Ask_Input_RECORDS };
+	struct stored_target images;
+	struct err lacking = { 0 };
+	char **ids;
+	shelf_add_earlier(&s->shelf, s->earlier, BACKUP_IMAGES_COPY, &begin);
+	if (s->shelf.far && shelf_list(&releases, &ids) == 0)
+		shelf_add_earlier(&releases, ids, BACKUP_IMAGES_COPY, &begin);
+	const int rc = stays_plain(s) ? E_UNSUPPORTED : stored_begin(j, to->node, begin, NULL, &images);
+	s->is_plain = rc == E_UNSUPPORTED;
+	s->has_files = rc == 0;
+	if ((rc != 0 && !s->is_plain) ||
+	    shelf_put(to, b, BACKUP_STATE_FILE, produce_state, s, &b->state_sha256) != 0)
+		return j->err.code;
+	s->has_files = true;
+	if (s->is_plain)
+		return 0;
+	if (stored_save_images(j, &images, &lacking) != 0)
+		return j->err.code;
+	note_lacking_image(s, &lacking);
+	b->images_sha256 = images.done.sha256;
+	add_bytes(b, &images);
+	return 0;
 }
 
 static int produce_volume(void *snapshot, remote_sink *sink, void *sink_arg)
@@ -97,15 +154,7 @@ static int produce_manifest(void *arg, remote_sink *sink, void *sink_arg)
 	return sink(sink_arg, buf_view(&json), &s->job->err);
 }
 
-static char *file_of(struct arena *a, const volume_Volume *v, const char *suffix)
-{
-	char *name = arena_printf(a, "%.200s.%s.%s", v->name + 1, v->id, suffix);
-	for (char *p = name; *(p += strspn(p, "abcdefghijklmnopqrstuvwxyz0123456789._")); p++)
-		*p = '-';
-	return name;
-}
-
-/* The archive is what a restore uses. A dump shows that the program can read all of its data. */
+/* The copy is what a restore uses. A dump shows that the program can read all of its data. */
 static void save_dump(struct saving *s, volume_Volume *v)
 {
 	struct volume_job *j = s->job;
@@ -113,7 +162,7 @@ static void save_dump(struct saving *s, volume_Volume *v)
 			   .sources = &v->dir,
 			   .sources_count = 1,
 			   .limit_bytes = DUMP_BYTES + DUMP_FACTOR * v->used_bytes };
-	char *file = file_of(j->arena, v, "dump");
+	char *file = shelf_file_of(j->arena, v, "dump");
 	int64_t before = s->backup.bytes;
 	struct remote_copier dump;
 	int rc = remote_open(j, job_node_of(v), ask, &dump);
@@ -143,18 +192,66 @@ static void say_paths_left_out(struct volume_job *j, const volume_Volume *anchor
 			   MAX(group_len, 1), anchor->name);
 }
 
-static int save_archive(struct saving *s, volume_Volume *v, struct remote_copier *archive)
+static void say_saved(struct volume_job *j, const volume_Volume *v)
 {
-	struct volume_job *j = s->job;
-	const int64_t before = s->backup.bytes;
-	v->file = file_of(j->arena, v, "tar");
-	if (shelf_put(&s->shelf, &s->backup, v->file, produce_volume, archive, &v->sha256) != 0)
-		return j->err.code;
-	v->used_bytes = s->backup.bytes - before;
 	if (volume_is_anchor(v->name))
 		say_paths_left_out(j, v);
 	else
 		leader_say(j, "Saved %s (%s)", v->name, amounts_bytes(j->arena, v->used_bytes));
+}
+
+static int save_archive(struct saving *s, volume_Volume *v, struct remote_copier *archive)
+{
+	const int64_t before = s->backup.bytes;
+	v->file = shelf_file_of(s->job->arena, v, "tar");
+	if (shelf_put(&s->shelf, &s->backup, v->file, produce_volume, archive, &v->sha256) != 0)
+		return s->job->err.code;
+	v->used_bytes = s->backup.bytes - before;
+	say_saved(s->job, v);
+	return 0;
+}
+
+/* With `sweeps`, what an earlier volume has left unfinished goes first. */
+static int begin_copy(struct saving *s, volume_Volume *v, bool sweeps, struct stored_target *out)
+{
+	v->file = shelf_file_of(s->job->arena, v, BACKUP_COPY_ENDING + 1);
+	volume_Ask begin = { .path = shelf_path(&s->shelf, s->backup.id, v->file),
+			     .sweeps = sweeps };
+	shelf_add_earlier(&s->shelf, s->earlier, v->file, &begin);
+	return stored_begin(s->job, s->shelf.node, begin, v, out);
+}
+
+static void note_copy(struct saving *s, volume_Volume *v, const struct stored_target *t)
+{
+	v->sha256 = t->done.sha256;
+	v->used_bytes = t->done.bytes;
+	add_bytes(&s->backup, t);
+	say_saved(s->job, v);
+}
+
+static int save_archives(struct saving *s, struct volume_list *volumes, int64_t *out_frozen_us)
+{
+	struct remote_copier snapshot;
+	if (remote_snapshot(s->job, volumes, &snapshot) != 0)
+		return s->job->err.code;
+	*out_frozen_us = snapshot.frozen_us;
+	volume_each(volumes, v)
+		if (save_archive(s, v, &snapshot) != 0)
+			return s->job->err.code;
+	return 0;
+}
+
+static int save_copies(struct saving *s, struct volume_list *volumes, int64_t *out_frozen_us)
+{
+	struct volume_job *j = s->job;
+	struct stored_target *targets = arena_array(j->arena, struct stored_target, volumes->count);
+	for (size_t i = 0; i < volumes->count; i++)
+		if (begin_copy(s, &volumes->rows[i], i == 0, &targets[i]) != 0)
+			return j->err.code;
+	if (stored_save(j, volumes, targets, out_frozen_us) != 0)
+		return j->err.code;
+	for (size_t i = 0; i < volumes->count; i++)
+		note_copy(s, &volumes->rows[i], &targets[i]);
 	return 0;
 }
 
@@ -183,17 +280,12 @@ static bool is_wanted(const struct saving *s, const volume_Volume *v)
 static int save_together(struct saving *s, struct volume_list *volumes)
 {
 	struct volume_job *j = s->job;
-	struct remote_copier snapshot;
+	int64_t *frozen_us = arena_new(j->arena, int64_t);
 	volume_each(volumes, v)
 		pg_census_take(j, v);
 	if (leader_order(j, volume_Call_Verb_LOCK, volumes, NULL) != 0 ||
-	    remote_snapshot(j, volumes, &snapshot) != 0)
+	    (s->is_plain ? save_archives : save_copies)(s, volumes, frozen_us) != 0)
 		return j->err.code;
-	volume_each(volumes, v)
-		if (save_archive(s, v, &snapshot) != 0)
-			return j->err.code;
-	int64_t *frozen_us = arena_new(j->arena, int64_t);
-	*frozen_us = snapshot.frozen_us;
 	volume_each(volumes, v) {
 		note_saved(s, v);
 		(void)map_put_c(&s->frozen, v->id, frozen_us);
@@ -210,6 +302,23 @@ static int open_base(struct volume_job *j, volume_Volume *v, struct pg_base *bas
 			return rc;
 		pg_console_close(&base->console);
 	}
+}
+
+static int store_base(struct saving *s, volume_Volume *v, struct pg_base *base)
+{
+	struct volume_job *j = s->job;
+	struct stored_target t;
+	if (s->is_plain)
+		return open_base(j, v, base) != 0 ? j->err.code
+						  : save_archive(s, v, &base->archive);
+	if (begin_copy(s, v, true, &t) != 0)
+		return j->err.code;
+	base->into = cstr_eq(v->agent_id, s->shelf.node.agent_id) ? t.begun.first.path : NULL;
+	if (open_base(j, v, base) != 0 ||
+	    (base->into ? stored_await : stored_take_archive)(&t, &base->archive) != 0)
+		return j->err.code;
+	note_copy(s, v, &t);
+	return 0;
 }
 
 /* The database's task; NULL if it does not run, or is no longer protected. */
@@ -232,8 +341,7 @@ static int save_base(struct saving *s, volume_Volume v)
 	if (!is_base_only(s))
 		pg_census_take(j, &v);
 	const int locking = leader_order(j, volume_Call_Verb_LOCK, &one, NULL);
-	const bool failed =
-		locking || open_base(j, &v, &base) || save_archive(s, &v, &base.archive);
+	const bool failed = locking || store_base(s, &v, &base);
 	if (!failed && pg_base_finish(j, &v, &base) != 0)
 		note_shortfall(s, &v, "base backup");
 	if (!failed)
@@ -246,6 +354,18 @@ static int save_base(struct saving *s, volume_Volume v)
 	return failed ? j->err.code : 0;
 }
 
+/* After a copy of these volumes has lacked room. Returns whether another attempt may succeed. */
+static bool makes_room(struct saving *s, const struct volume_list *volumes)
+{
+	const struct err cause = s->job->err;
+	const bool has_made = !s->is_plain && schedule_may_delete(&s->shelf) &&
+			      give_way_to_volumes(&s->shelf, s->backup.id, volumes);
+	s->job->err = cause;
+	volume_each(volumes, v)
+		s->lacking_bytes += has_made ? 0 : v->used_bytes + 1;
+	return has_made;
+}
+
 /* Saves the volumes of one group and node that are not yet in `tried`. */
 static void save_group(struct saving *s, const volume_Volume *first, struct map *tried)
 {
@@ -255,8 +375,11 @@ static void save_group(struct saving *s, const volume_Volume *first, struct map 
 		if (cstr_eq(v->group, first->group) && cstr_eq(v->agent_id, first->agent_id) &&
 		    !map_put_c(tried, v->id, s))
 			(void)select_add(j->arena, &volumes, v);
-	int rc = save_together(s, &volumes);
-	leader_unlock(j);
+	int rc;
+	do {
+		rc = save_together(s, &volumes);
+		leader_unlock(j);
+	} while (rc == E_NOSPACE && makes_room(s, &volumes));
 	/* They were moved or removed since the last list. */
 	bool moved = rc == E_CONFLICT && s->relisted++ < RELISTS_MAX && leader_list(j) == 0;
 	volume_each(&volumes, v) {
@@ -291,7 +414,12 @@ static void save_volumes(struct saving *s)
 	volume_each(&s->job->all, v) {
 		if (!select_is_database(v) || !is_wanted(s, v))
 			continue;
-		if (save_base(s, *v) == 0)
+		const struct volume_list one = watch_only(v);
+		int rc;
+		do
+			rc = save_base(s, *v);
+		while (rc == E_NOSPACE && !is_base_only(s) && makes_room(s, &one));
+		if (rc == 0)
 			(void)map_put_c(&tried, v->id, s);
 		else if (is_base_only(s))
 			note_lacking(s, arena_printf(s->job->arena, "%s: %s", v->name,
@@ -333,9 +461,8 @@ static const char *find_newest(struct saving *s)
 	volume_SavedReleases releases = { 0 };
 	volume_Status status = { 0 };
 	struct shelf far;
-	char **ids = NULL;
-	if (shelf_list(&s->shelf, &ids) == 0) /* else writing fails too, and says why */
-		s->shelf.previous = ids[0];
+	if (shelf_list(&s->shelf, &s->earlier) == 0) /* else writing fails too, and says why */
+		s->shelf.previous = s->earlier[0];
 	const char *newest = s->shelf.previous;
 	if (!s->shelf.far ||
 	    schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0 ||
@@ -353,6 +480,8 @@ static void name_backup(struct saving *s)
 	struct volume_job *j = s->job;
 	const char *newest = find_newest(s);
 	volume_Backup *b = &s->backup;
+	if (cstr_eq(newest, store_rules_id_at(j->arena, time_unix_us()))) /* its id is its time */
+		master_client_pause(&j->client, SEC - time_unix_us() % SEC + MSEC);
 	*b = (volume_Backup){ .cluster_id = j->cluster_id,
 			      .unix_us = time_unix_us(),
 			      .scheduled = j->operation->scheduled,
@@ -371,8 +500,7 @@ static int write_backup(struct saving *s)
 	struct volume_job *j = s->job;
 	volume_Backup *b = &s->backup;
 	char *sum;
-	if (shelf_put(&s->shelf, b, BACKUP_STATE_FILE, produce_state, s, &b->state_sha256) != 0 ||
-	    leader_list(j) != 0)
+	if (save_state(s, &s->shelf) != 0 || leader_list(j) != 0)
 		return j->err.code;
 	leader_say(j, "Saved the cluster's state, keys and images (%s)",
 		   amounts_bytes(j->arena, b->bytes));
@@ -469,30 +597,13 @@ static bool is_spared(const struct saving *s, const char *id)
 	return false;
 }
 
-/* The last backup on which the app's project has passed a proof. */
-static int spare_last_proved(struct saving *s, const char *app)
-{
-	struct volume_job *j = s->job;
-	const char *slash = strrchr(app, '/');
-	char *key = arena_printf(j->arena, PROOFS_KEY_PASSED "%.*s", slash ? (int)(slash - app) : 0,
-				 app);
-	keyval_Answer answer;
-	yyjson_val *proof;
-	struct err e = { 0 };
-	const int rc = master_client_kv(&j->client, &(keyval_Call){ .get = key }, j->arena, &answer,
-					&j->err);
-	if (rc == 0 && answer.items_count > 0 &&
-	    json_parse_in(j->arena, pb_bytes_view(answer.items->value), &proof, &e) == 0)
-		spare(s, json_str(proof, "backup", ""));
-	return rc == E_NOTFOUND || rc == E_INVALID ? 0 : rc;
-}
-
 static int spare_proved(struct saving *s)
 {
-	volume_each(&s->job->all, v)
-		for (size_t i = 0; i < v->users_count; i++)
-			if (spare_last_proved(s, v->users[i]) != 0)
-				return s->job->err.code;
+	char **ids;
+	if (give_way_list_proved(s->job, &ids) != 0)
+		return s->job->err.code;
+	for (; *ids; ids++)
+		spare(s, *ids);
 	return 0;
 }
 
@@ -545,6 +656,7 @@ static int prune(struct saving *s)
 		if (shelf_delete(&s->shelf, *ids) != 0)
 			return j->err.code;
 		leader_say(j, "Deleted the old backup %s", *ids);
+		s->has_enough |= alike && !old.base_only && old.lacking_count == 0;
 	}
 	return 0;
 }
@@ -611,6 +723,8 @@ static int record(const struct saving *s, struct err *outcome)
 		return j->err.code;
 	if (s->written)
 		update_volumes(s, &status);
+	if (s->has_enough)
+		status.gave_way_us = 0;
 	if (s->uploaded.repository_id)
 		status.repository_id = s->uploaded.repository_id;
 	if (s->off_site)
@@ -642,7 +756,6 @@ static int save(struct saving *s)
 	    schedule_secrets(j, &s->shelf.schedule, &s->secrets) != 0 ||
 	    (s->shelf.scheduled && schedule_follow_store(&s->shelf) != 0))
 		return j->err.code;
-	master_client_pause(&j->client, SEC); /* so that its id can be its time */
 	if (s->shelf.far && j->recovered_us != 0)
 		off_site_copy_lists(&s->shelf);
 	if (!is_base_only(s) && schedule_may_delete(&s->shelf))
@@ -685,8 +798,11 @@ int save_backup(struct volume_job *j)
 	if (save(&s) != 0)
 		outcome = j->err;
 	leader_unlock(j);
-	if ((s.backup.state_sha256 || (s.backup.id && outcome.code == E_CLOSED)) && !s.written)
+	if ((s.has_files || (s.backup.id && outcome.code == E_CLOSED)) && !s.written)
 		(void)shelf_delete(&s.shelf, s.backup.id); /* or a later backup prunes it */
+	if ((s.lacking_bytes > 0 || outcome.code == E_NOSPACE) && s.shelf.scheduled && !is_base_only(&s) &&
+	    shelf_lacks_room(&s.shelf, s.lacking_bytes, SHORTAGE_LITTLE))
+		give_way_name_the_rest(&s.shelf);
 	s.has_yielded |= is_base_only(&s) && outcome.code == E_CLOSED; /* cancelled */
 	int rc = s.has_yielded ? 0 : record(&s, &outcome);
 	map_fini(&s.frozen);
@@ -699,30 +815,34 @@ int save_backup(struct volume_job *j)
 /* ---- the state alone, after a release ---- */
 
 /* Its tags lack the cluster's plain id, by which every version finds the backups. */
-static int send_state(struct saving *s, char *store)
+static int send_state(struct saving *s, const struct shelf *releases)
 {
 	struct volume_job *j = s->job;
 	volume_Backup *b = &s->backup;
 	char *sum;
-	if (shelf_put(&s->shelf, b, BACKUP_STATE_FILE, produce_state, s, &b->state_sha256) != 0 ||
-	    shelf_put(&s->shelf, b, BACKUP_MANIFEST_FILE, produce_manifest, s, &sum) != 0)
+	if (save_state(s, releases) != 0 ||
+	    shelf_put(releases, b, BACKUP_MANIFEST_FILE, produce_manifest, s, &sum) != 0)
 		return j->err.code;
-	const volume_Ask ask = { .path = shelf_path(&s->shelf, b->id, NULL),
-				 .store = store,
+	s->written = true;
+	const volume_Ask ask = { .path = shelf_path(releases, b->id, NULL),
+				 .store = s->shelf.dir,
 				 .tag = arena_printf(j->arena, "release,release-%s", j->cluster_id),
 				 .keep = RELEASES_KEPT };
-	return off_site_upload(&s->shelf, &s->secrets, ask, &s->uploaded);
+	return off_site_upload(releases, &s->secrets, ask, &s->uploaded);
 }
 
-static int clear_shelf(const struct shelf *shelf)
+/* Deletes the state `id`, or all others. */
+static int clear_shelf(const struct shelf *shelf, const char *id, bool others)
 {
 	char **ids;
 	int rc = shelf_list(shelf, &ids);
 	for (; rc == 0 && *ids; ids++)
-		rc = shelf_delete(shelf, *ids);
+		if (cstr_eq(*ids, id) != others)
+			rc = shelf_delete(shelf, *ids);
 	return rc;
 }
 
+/* The last state stays in the store, so that the next one shares its images. */
 int save_releases(struct volume_job *j)
 {
 	struct saving s = { .job = j };
@@ -733,13 +853,12 @@ int save_releases(struct volume_job *j)
 		return err_set(&j->err, E_CONFLICT,
 			       "no active schedule has a repository; see `dcos backup schedule`");
 	name_backup(&s);
-	char *store = s.shelf.dir;
-	s.shelf.dir = arena_printf(j->arena, "%s/.releases", store);
-	s.shelf.previous = NULL;
-	if (clear_shelf(&s.shelf) != 0)
+	const struct shelf releases = shelf_of_releases(&s.shelf);
+	if (clear_shelf(&releases, s.backup.id, false) != 0)
 		return j->err.code;
-	const struct err sending = send_state(&s, store) != 0 ? j->err : (struct err){ 0 };
-	(void)clear_shelf(&s.shelf); /* or the next job does */
+	const struct err sending = send_state(&s, &releases) != 0 ? j->err : (struct err){ 0 };
+	(void)clear_shelf(&releases, s.backup.id,
+			  s.written && !s.is_plain); /* or the next job does */
 	if (sending.code != 0)
 		return err_set(&j->err, sending.code, "%s", sending.text);
 	const volume_SavedReleases saved = { .sum = j->operation->releases,

@@ -143,6 +143,11 @@ int schedule_check_store(struct shelf *s)
 	return locate_store(s, false);
 }
 
+bool schedule_keep_is_asked(const volume_Schedule *s)
+{
+	return s->keep_is_asked || s->keep != DEFAULT_KEEP; /* 0.6.0 has noted only the number */
+}
+
 bool schedule_may_delete(const struct shelf *s)
 {
 	struct volume_job *j = s->job;
@@ -203,6 +208,7 @@ int schedule_set(struct volume_job *j)
 		return j->err.code;
 	if (o->cron || !s->cron)
 		s->cron = o->cron ? o->cron : DEFAULT_CRON;
+	s->keep_is_asked |= o->keep > 0;
 	if (o->keep > 0 || s->keep == 0)
 		s->keep = o->keep > 0 ? o->keep : DEFAULT_KEEP;
 	if (o->history)

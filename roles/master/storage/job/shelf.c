@@ -6,6 +6,8 @@
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/proofs.h"
 
+#define EARLIER_MAX 100 /* base backups of single databases may lie between two whole backups */
+
 /* A machine that was installed anew has another id, so the store's address counts as well. */
 static int find_node(struct shelf *s, char *word)
 {
@@ -72,6 +74,14 @@ char *shelf_path(const struct shelf *s, const char *backup, const char *file)
 {
 	return arena_printf(s->job->arena, "%s/%s%s%s", s->off_site ? "" : s->dir, backup,
 			    file ? "/" : "", file ? file : "");
+}
+
+char *shelf_file_of(struct arena *a, const volume_Volume *v, const char *suffix)
+{
+	char *name = arena_printf(a, "%.200s.%s.%s", v->name + 1, v->id, suffix);
+	for (char *p = name; *(p += strspn(p, "abcdefghijklmnopqrstuvwxyz0123456789._")); p++)
+		*p = '-';
+	return name;
 }
 
 static int collect(void *buf, struct str bytes, struct err *e)
@@ -162,6 +172,28 @@ int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device)
 		return s->job->err.code;
 	*out_device = c.first.device;
 	return remote_read(&c, collect, &unused);
+}
+
+int shelf_measure(const struct shelf *s, char *const *ids, size_t count, struct store_disk *out_disk,
+		  int64_t *out_freed)
+{
+	AUTO_BUF struct buf lines = BUF_INIT;
+	volume_Ask list = { .verb = volume_Ask_Verb_LIST,
+			    .path = s->dir,
+			    .copies = arena_array(s->job->arena, char *, count + 1) };
+	struct remote_copier c;
+	for (size_t i = 0; i < count; i++)
+		list.copies[list.copies_count++] = shelf_path(s, ids[i], NULL);
+	if (remote_open(s->job, s->node, list, &c) != 0 || remote_read(&c, collect, &lines) != 0)
+		return s->job->err.code;
+	out_disk->free_bytes = c.first.free_bytes;
+	out_disk->total_bytes = c.first.total_bytes;
+	struct str rest = buf_view(&lines);
+	bool is_known = c.first.total_bytes > 0; /* not from 0.6.0, or from some network disks */
+	for (size_t i = 0; i < count; i++)
+		is_known = is_known && str_i64(str_cut(&rest, '\n'), &out_freed[i]);
+	return is_known ? 0
+			: err_set(&s->job->err, E_UNSUPPORTED, "the store does not tell its room");
 }
 
 bool shelf_lacks_room(const struct shelf *s, int64_t bytes, enum shortage shortage)
@@ -272,8 +304,12 @@ int shelf_check_sum(const struct shelf *s, struct remote_copier *summing, const 
 		    const char *sha256)
 {
 	AUTO_BUF struct buf sum = BUF_INIT;
-	if (remote_read(summing, collect, &sum) != 0)
-		return s->job->err.code;
+	const int rc = remote_read(summing, collect, &sum);
+	if (rc == E_CORRUPT)
+		return err_set(&s->job->err, rc, "%s; use another backup, and check that disk",
+			       arena_strdup(s->job->arena, s->job->err.text));
+	if (rc != 0)
+		return rc;
 	if (!cstr_eq(buf_cstr(&sum), sha256))
 		return err_set(&s->job->err, E_CORRUPT,
 			       "'%s' %s %s is damaged; use another backup, and check that disk",
@@ -293,6 +329,8 @@ int shelf_check(const struct shelf *s, const char *backup, const char *file, con
 int shelf_check_files(const struct shelf *s, const volume_Backup *b)
 {
 	int rc = shelf_check(s, b->id, BACKUP_STATE_FILE, b->state_sha256);
+	if (rc == 0 && b->images_sha256)
+		rc = shelf_check(s, b->id, BACKUP_IMAGES_COPY, b->images_sha256);
 	for (size_t i = 0; rc == 0 && i < b->volumes_count; i++) {
 		const volume_Volume *v = &b->volumes[i];
 		rc = shelf_check(s, b->id, v->file, v->sha256);
@@ -315,6 +353,25 @@ int shelf_delete(const struct shelf *s, const char *backup)
 	return remote_ask(s->job, s->node,
 			  (volume_Ask){ .verb = volume_Ask_Verb_DELETE,
 					.path = shelf_path(s, backup, NULL) });
+}
+
+void shelf_add_earlier(const struct shelf *s, char *const *ids, const char *file, volume_Ask *ask)
+{
+	size_t count = 0;
+	while (ids && ids[count] && count < EARLIER_MAX)
+		count++;
+	ask->copies = arena_resize(s->job->arena, ask->copies, ask->copies_count * sizeof(char *),
+				   (ask->copies_count + count + 1) * sizeof(char *));
+	for (size_t i = 0; i < count; i++)
+		ask->copies[ask->copies_count++] = shelf_path(s, ids[i], file);
+}
+
+struct shelf shelf_of_releases(const struct shelf *s)
+{
+	struct shelf releases = *s;
+	releases.dir = arena_printf(s->job->arena, "%s/" SHELF_RELEASES, s->dir);
+	releases.previous = NULL;
+	return releases;
 }
 
 struct shelf_file {
@@ -347,6 +404,7 @@ int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_p
 	if (rc != 0 || remote_end(&f.copier) != 0)
 		return s->job->err.code;
 	b->bytes += f.bytes;
+	b->new_bytes += f.bytes;
 	*out_sha256 = arena_alloc(s->job->arena, 2 * sizeof(sum) + 1);
 	hex_encode(sum, sizeof(sum), *out_sha256);
 	return shelf_check(s, b->id, file, *out_sha256);

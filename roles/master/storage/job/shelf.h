@@ -2,12 +2,18 @@
 /*
  * A backup store: a directory on one agent's machine.
  *
- *   DIRECTORY/20260131T030000Z/cluster.backup     state, keys and images, as of `dcos-node backup`
- *                              shop-db-data.ID.tar
+ *   DIRECTORY/20260131T030000Z/cluster.backup     state and keys, as of `dcos-node backup`
+ *                              images.copy/       stored copies; see roles/agent/blocks
+ *                              shop-db-data.ID.copy/
  *                              backup.json        written last; without it there is no backup
  *   DIRECTORY/20260130T030000Z/off-site.json      the same list, if only the repository has the files
+ *   DIRECTORY/.releases/ID/                       the state and images after the last release
+ *
+ * Before 0.7.0, each volume was a file NAME.ID.tar, and the images were in the state's file.
  */
 #pragma once
+
+#define SHELF_RELEASES ".releases"
 
 #include "roles/master/storage/job/job.h"
 #include "roles/master/storage/job/store_rules.h"
@@ -51,12 +57,16 @@ volume_Ask shelf_ask(const struct shelf *s, volume_Ask_Verb verb, const char *ba
 char *shelf_name(const struct shelf *s); /* "NODE:DIRECTORY" */
 char *shelf_path(const struct shelf *s, const char *backup,
 		 const char *file); /* file may be NULL */
+char *shelf_file_of(struct arena *a, const volume_Volume *v, const char *suffix); /* its name */
 /* The ids, newest first, and a final NULL. */
 int shelf_list(const struct shelf *s, char ***out_ids);
 /* Where the store's file system is mounted on its node; NULL if that runs an older release. */
 int shelf_find_mount(const struct shelf *s, char **out_mount);
 /* E_NOSPACE unless the store's disk can take so much more. */
 int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device);
+/* The disk's room, and for each of these backups what deleting it and those before it would free. */
+int shelf_measure(const struct shelf *s, char *const *ids, size_t count, struct store_disk *out_disk,
+		  int64_t *out_freed);
 bool shelf_lacks_room(const struct shelf *s, int64_t bytes, enum shortage shortage);
 /* E_NOTFOUND: it is unfinished. */
 int shelf_read(const struct shelf *s, const char *id, volume_Backup *out);
@@ -70,6 +80,9 @@ int shelf_check_sum(const struct shelf *s, struct remote_copier *summing, const 
 int shelf_check_files(const struct shelf *s, const volume_Backup *b); /* all of them */
 int shelf_delete(const struct shelf *s, const char *backup);
 int shelf_keep_only_list(const struct shelf *s, const char *backup);
+/* Makes `ask` build on the copies called `file` in these backups, which end with NULL. */
+void shelf_add_earlier(const struct shelf *s, char *const *ids, const char *file, volume_Ask *ask);
+struct shelf shelf_of_releases(const struct shelf *s);
 /* Stores what `produce` passes to the sink, and checks the file. Adds to b->bytes. */
 typedef int shelf_producer(void *arg, remote_sink *sink, void *sink_arg);
 int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_producer *produce,
@@ -107,6 +120,7 @@ int schedule_store(struct volume_job *j, const char *key, const pb_msgdesc_t *fi
  */
 int schedule_follow_store(struct shelf *s);
 int schedule_check_store(struct shelf *s); /* the same, but the schedule stays as it is */
+bool schedule_keep_is_asked(const volume_Schedule *s);
 /* Not while a restore may read an old backup, and not in a restored cluster that is still paused. */
 bool schedule_may_delete(const struct shelf *s);
 /* The passphrase and restic's variables: the operation's, or else the schedule's. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/job/store_rules.h"
 
+#include "roles/mesos/disk_space.h"
+
 #include <time.h>
 
 #define ID_FORMAT "%Y%m%dT%H%M%SZ"
@@ -39,4 +41,78 @@ size_t store_rules_give_way(struct stored_copy *copies, size_t count, enum short
 		going++;
 	assert(going == 0 || copies[going - 1].worth != COPY_ONLY);
 	return going;
+}
+
+/* ---- backups that are nowhere else ---- */
+
+int64_t store_rules_floor(const struct store_disk *d)
+{
+	return (d->keep_is_asked ? 1 : 2) * disk_space_low(d->total_bytes);
+}
+
+/* The fewest that leave `wanted` bytes free after the next backup; count + 1 if all do not. */
+static size_t count_for(const struct store_disk *d, int64_t wanted, const int64_t *freed,
+			size_t count)
+{
+	size_t going = 0;
+	while (going <= count &&
+	       d->free_bytes + (going > 0 ? freed[going - 1] : 0) - d->coming_bytes < wanted)
+		going++;
+	return going;
+}
+
+size_t store_rules_count_going(const struct store_disk *d, const int64_t *freed, size_t count)
+{
+	const size_t ample = count_for(d, store_rules_floor(d), freed, count);
+	const size_t fitting = count_for(d, disk_space_reserve(d->total_bytes), freed, count);
+	if (ample <= count)
+		return ample;
+	if (fitting > count && d->coming_bytes > 0)
+		return 0;
+	size_t going = count; /* the floor is out of reach, so the newer ones go only if that helps */
+	const int64_t trifle_bytes = disk_space_low(d->total_bytes) / 10;
+	while (going > 0 && freed[count - 1] - (going > 1 ? freed[going - 2] : 0) < trifle_bytes)
+		going--;
+	return fitting <= count ? MAX(going, fitting) : going;
+}
+
+static const volume_Volume *find_volume(const volume_Volume *rows, size_t count, const char *id)
+{
+	for (size_t i = 0; i < count; i++)
+		if (cstr_eq(rows[i].id, id))
+			return &rows[i];
+	return NULL;
+}
+
+static bool is_whole(const volume_Backup *b)
+{
+	return b->lacking_count == 0 && !b->base_only;
+}
+
+static bool has_successor(const volume_Backup *backups, size_t index, const volume_Volume *v)
+{
+	for (const volume_Backup *b = backups; b < backups + index; b++) {
+		const volume_Volume *newer = find_volume(b->volumes, b->volumes_count, v->id);
+		if (newer && (newer->log_us != 0 || v->log_us == 0))
+			return true;
+	}
+	return false;
+}
+
+bool store_rules_is_needed(const volume_Backup *backups, size_t index, const struct volume_list *live,
+			   int64_t unix_us)
+{
+	const volume_Backup *b = &backups[index];
+	const volume_Backup *next_whole = NULL;
+	for (size_t i = 0; i < index; i++)
+		next_whole = is_whole(&backups[i]) ? &backups[i] : next_whole;
+	/* A volume that the next whole backup lacks was removed before that, at the latest. */
+	const bool is_recent = !next_whole || unix_us - next_whole->unix_us < VOLUME_TRASH_US;
+	if (index == 0 || (is_whole(b) && !next_whole))
+		return true;
+	for (const volume_Volume *v = b->volumes; v && v < b->volumes + b->volumes_count; v++)
+		if ((is_recent || find_volume(live->rows, live->count, v->id)) &&
+		    !has_successor(backups, index, v))
+			return true;
+	return false;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "net/base/arena.h"
+#include "roles/master/storage/job/select.h"
 
 /*
  * The id of a backup that is made now. Ids alone order backups, so it follows `newest`, which may be
@@ -32,3 +33,28 @@ struct stored_copy {
 
 /* Sorts the copies by worth, and then oldest first. Returns how many of them may go. */
 size_t store_rules_give_way(struct stored_copy *copies, size_t count, enum shortage shortage);
+
+/* ---- backups that are nowhere else ---- */
+
+struct store_disk {
+	int64_t free_bytes, total_bytes;
+	int64_t coming_bytes; /* of the next backup */
+	bool keep_is_asked;   /* so backups yield only to a disk that is filling */
+};
+
+/* The free room that backups leave to production and builds. */
+int64_t store_rules_floor(const struct store_disk *d);
+
+/*
+ * Backups share their blocks, so freed[i] is what deleting the oldest i + 1 would free. Returns how many
+ * of the oldest go. None goes for nothing: not for a trifle, nor for a backup that still would not fit.
+ */
+size_t store_rules_count_going(const struct store_disk *d, const int64_t *freed, size_t count);
+
+/*
+ * Whether backups[index] must stay, apart from proofs. The backups are finished and newest first.
+ * That holds for the last whole backup, and for the last backup and the last base backup of each
+ * volume that is in use or may have been removed within a week.
+ */
+bool store_rules_is_needed(const volume_Backup *backups, size_t index, const struct volume_list *live,
+			   int64_t unix_us);

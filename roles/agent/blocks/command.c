@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `dcos-node copies`: lists the stored copies below a directory, or writes one as a tar archive. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "net/base/file.h"
+#include "net/base/time.h"
+#include "roles/agent/blocks/block_read.h"
+#include "roles/agent/copier/pool.h"
+#include "roles/mesos/volume_names.h"
+#include "roles/node/node.h"
+#include "roles/roles.h"
+#include "roles/terminal/amounts.h"
+
+#define DEPTH_MAX 3 /* a store, a backup, a copy; or the trash, a slot, its copy */
+
+#define HELP                                                                                       \
+	"Reads backups and restore points without a cluster.\n"                                    \
+	"`list` shows the copies in a backup store, in one backup, or in a node's trash.\n"        \
+	"`tar` writes the files of one copy to the standard output, as a tar archive.\n"           \
+	"Example: dcos-node copies tar /var/backups/dcos/20261231T030000Z/shop-data.*.copy | tar " \
+	"-x"
+
+struct copy_listing {
+	size_t count, damaged;
+};
+
+static void print_copy(struct copy_listing *l, const char *path)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BLOCK_INDEX struct block_index x = { 0 };
+	AUTO_FD int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct err e = { 0 };
+	char saved[32];
+	struct tm utc;
+	if (l->count++ == 0)
+		printf("%-20s  %8s  %8s  %s\n", "SAVED", "ENTRIES", "SIZE", "COPY");
+	if (block_index_open(dir, &x, &e) != 0) {
+		l->damaged++;
+		printf("%-20s  %8s  %8s  %s: %s\n", "---", "---", "---", path, e.text);
+		return;
+	}
+	const time_t seconds = x.saved_us / SEC;
+	if (!gmtime_r(&seconds, &utc) || strftime(saved, sizeof(saved), "%FT%TZ", &utc) == 0)
+		saved[0] = '\0';
+	printf("%-20s  %8zu  %8s  %s\n", saved, x.file_count,
+	       amounts_bytes(&a, block_index_bytes(&x)), path);
+}
+
+static int by_text(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static void list_below(struct copy_listing *l, const char *path, int depth)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (str_ends(str_of(path), STR(BACKUP_COPY_ENDING)) ||
+	    str_ends(str_of(path), STR("/" VOLUME_STORED_COPY))) {
+		print_copy(l, path);
+		return;
+	}
+	if (depth == DEPTH_MAX)
+		return;
+	char **names = pool_names(&a, path);
+	size_t count = 0;
+	while (names[count])
+		count++;
+	qsort(names, count, sizeof(*names), by_text);
+	for (size_t i = 0; i < count; i++)
+		if (names[i][0] != '.')
+			list_below(l, arena_printf(&a, "%s/%s", path, names[i]), depth + 1);
+}
+
+static int list(const char *path, struct err *e)
+{
+	struct copy_listing l = { 0 };
+	AUTO_FD int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (dir < 0)
+		return err_sys(e, "open '%s'", path);
+	list_below(&l, path, 1);
+	if (l.count == 0)
+		return err_set(e, E_NOTFOUND,
+			       "'%s' has no copy; name a backup store. Backups from before 0.7.0 "
+			       "are tar archives already",
+			       path);
+	return l.damaged > 0 ? err_set(e, E_CORRUPT,
+				       "%zu of the copies cannot be read; use another", l.damaged)
+			     : 0;
+}
+
+static int write_out(void *arg UNUSED, struct str bytes, struct err *e)
+{
+	return fwrite(bytes.p, 1, bytes.len, stdout) != bytes.len ? err_sys(e, "write the archive")
+								  : 0;
+}
+
+static int write_tar(const char *path, struct err *e)
+{
+	struct block_damage d = { 0 };
+	if (isatty(STDOUT_FILENO))
+		return err_set(e, E_USAGE, "the archive would go to the terminal; add `>FILE.tar`");
+	int rc = block_read_tar(path, write_out, NULL, &d, e);
+	if (rc == 0 && fflush(stdout) != 0)
+		rc = err_sys(e, "write the archive");
+	for (struct str rest = buf_view(&d.paths); rest.len > 0;)
+		(void)fprintf(stderr, "Damaged: %s\n", str_cut(&rest, '\0').p);
+	buf_fini(&d.paths);
+	if (rc != 0 || d.count == 0)
+		return rc;
+	return err_set(
+		e, E_CORRUPT,
+		"the archive has zeros in place of the damaged blocks; take those files from "
+		"another copy");
+}
+
+static int run(char **words, int count, struct err *e)
+{
+	if (count != 2 || (!cstr_eq(words[0], "list") && !cstr_eq(words[0], "tar")))
+		return err_set(
+			e, E_USAGE,
+			"give `list DIRECTORY` or `tar COPY`; see `dcos-node copies --help`");
+	for (size_t len = strlen(words[1]); len > 1 && words[1][len - 1] == '/';)
+		words[1][--len] = '\0';
+	return cstr_eq(words[0], "list") ? list(words[1], e) : write_tar(words[1], e);
+}
+
+int copies_main(int argc, char **argv)
+{
+	static const struct flag none[] = { FLAG_END };
+	static const struct flag *const tables[] = { none, NULL };
+	struct node_config config = { .config = NULL };
+	struct node n;
+	struct err e = { 0 };
+	int code, argi;
+	if (node_command_init(&n, "copies", tables, &config, argc, argv,
+			      "list DIRECTORY | tar COPY", HELP, &argi, &code))
+		code = run(argv + argi, argc - argi, &e) == 0 ? 0 : node_die("copies", &e);
+	node_fini(&n);
+	flag_free(tables, &config);
+	return code;
+}

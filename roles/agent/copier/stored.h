@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What other verbs need of stored.c, the copier's side of the stored copies in roles/agent/blocks. */
+#pragma once
+
+#include "roles/agent/copier/copier.h"
+#include "roles/agent/copier/tar.h"
+
+bool stored_is_copy(const char *path); /* in a backup store, by its name */
+/* Sends the copy as a tar archive of its files. */
+int stored_send(struct copier_channel *c, const volume_Ask *work, const char *path, struct err *e);
+/* Reads all of the copy work->path, also off site, and gives the checksum of its index. */
+int stored_check(const volume_Ask *work, uint8_t out_sum[32], struct err *e);
+/* Fills the begun copy work->copies[0] from the tar archive that `produce` writes. */
+typedef int stored_producer(void *arg, tar_write_fn *write, void *write_arg, struct err *e);
+int stored_fill(const volume_Ask *work, stored_producer *produce, void *arg, struct err *e);

@@ -1,0 +1,129 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# One ext4 disk has a project's data, its restore points and its backups, and there is no copy off site.
+# The data is 15 % of the disk, and 5 % of its blocks change each day. NIGHTS=60 DISK_MB=20480 is a real server's life.
+# shellcheck disable=SC2016
+export DCOS_NODE=${CLOCK:-$PWD/build/musl/clock}
+. tests/lib/e2e.sh
+. tests/lib/volumes.sh
+. tests/lib/compose.sh
+. tests/lib/nights.sh
+exec </dev/null
+e2e_cluster=1
+
+DISK=$WORK/state/a1/slave/volumes
+STORE_DIR=$DISK/store
+DISK_MB=${DISK_MB:-256}
+NIGHTS=${NIGHTS:-9}
+DATA_BYTES=$((DISK_MB * 1048576 * 15 / 100))
+e2e_before_end() {
+	stop_cluster >/dev/null
+	umount --quiet --lazy "$DISK"
+	rm -f "$WORK/disk"
+}
+
+change() { # PERCENT
+	python3 - "$(files_of /shop/files)/data" "$1" <<'END'
+import os, random, sys
+fd = os.open(sys.argv[1], os.O_WRONLY)
+blocks = os.fstat(fd).st_size // 4096
+for block in random.sample(range(blocks), blocks * int(sys.argv[2]) // 100):
+    os.pwrite(fd, os.urandom(4096), block * 4096)
+END
+}
+sum() { sha256sum <"$(files_of "$1")/data"; }
+back_up() {
+	dcos backup create
+	sum /shop/files >"$WORK/sum-$(newest_backup)"
+	[ "$(disk avail)" -gt $(($(disk size) / 10)) ]
+}
+oldest_is_right() {
+	local id
+	id=$(dcos backup list --json | jq -er '.[-1].id')
+	dcos-node copies tar "$STORE_DIR/$id"/shop-files.*.copy | tar -xO ./data | sha256sum | cmp - "$WORK/sum-$id"
+}
+
+test_every_night_succeeds_and_costs_what_has_changed() {
+	start_nights
+	truncate -s "${DISK_MB}M" "$WORK/disk"
+	mke2fs -q -t ext4 -b 4096 -m 0 "$WORK/disk"
+	mount --mkdir -o loop "$WORK/disk" "$DISK"
+	push_box
+	dcos volume create /shop/files --node a1
+	project shop <<'END'
+services:
+  web: {image: $BOX, stop_signal: SIGKILL, environment: [DAY], volumes: ["files:/files"]}
+volumes: {files: {}}
+END
+	DAY=0 up
+	head -c $DATA_BYTES /dev/urandom >"$(files_of /shop/files)/data"
+	dcos backup schedule --store "a1:$STORE_DIR" --passphrase-file "$WORK/pass" --cron '0 0 1 1 * 2150'
+	dcos backup prove --weekly off
+	back_up
+	for day in $(seq "$NIGHTS"); do
+		set_days "$day"
+		change 5
+		[ $((day % 3)) != 0 ] || DAY=$day up --save-data --steady 0
+		back_up
+		[ $((day % 7)) != 0 ] || dcos backup prove shop
+		echo "night $day: $(disk used) bytes are used" >>"${FIGURES:-/dev/null}"
+	done
+	[ "$(local_backups)" = 7 ]
+	[ "$(du -sB1 --exclude=cluster "$DISK" | cut -f1)" -lt $((DATA_BYTES * 3)) ]
+	oldest_is_right
+	not has_problem backups-cut
+}
+
+test_a_rollback_has_its_files_ready_before_the_services_stop() {
+	cd "$WORK/shop"
+	saved=$(sum /shop/files)
+	DAY=last up --save-data --steady 0
+	change 5
+	task=$(dcos task -q web)
+	point=$(dcos volume show --json /shop/files | jq -r 'map(select(.point)) | max_by(.removed_us).id')
+	cp "$DISK/trash/$point/copy/index" "$WORK/index"
+	truncate -s 0 "$DISK/trash/$point"/copy/index*
+	refused 'the restore point cannot be used.*index is damaged' dcos compose rollback --with-data --yes
+	[ "$(dcos task -q web)" = "$task" ]
+	cp "$WORK/index" "$DISK/trash/$point/copy/index"
+	dcos compose rollback --with-data --yes
+	[ "$(sum /shop/files)" = "$saved" ]
+	not compgen -G "$DISK/trash/*/ready"
+	for id in $(dcos volume list --json | jq -r '.[] | select(.state == "TRASH").id'); do dcos volume remove --purge --yes "$id"; done
+}
+
+test_old_backups_give_way_to_new_ones_but_not_the_last_proved() {
+	dcos backup prove shop
+	proved=$(newest_backup)
+	for _ in 1 2 3 4 5 6; do
+		change 100
+		back_up
+	done
+	[ "$(local_backups)" -lt 7 ]
+	[ -e "$STORE_DIR/$proved/backup.json" ]
+	oldest_is_right
+	eventually 5 has_problem backups-cut
+}
+
+test_a_backup_that_has_not_fitted_makes_room_and_goes_on() {
+	for _ in 1 2; do back_up; done # so the next one is expected to be as small
+	dcos backup schedule --keep 20
+	change 100
+	leave_free $((DATA_BYTES * 9 / 10))
+	dcos backup create | grep 'Room is short, so the old backup'
+	rm "$DISK/filler"
+	dcos backup verify
+}
+
+test_no_backup_goes_for_one_that_can_never_fit() {
+	change 100
+	back_up
+	before=$(dcos backup list --json | jq -r '.[].id')
+	dcos volume create /huge --node a2
+	fallocate -l "${DISK_MB}M" "$(files_of /huge)/data"
+	eventually 60 eval '[ "$(volume /huge READY used_bytes)" -gt $DATA_BYTES ]'
+	refused 'is incomplete: /huge' dcos backup create
+	for id in $before; do [ -e "$STORE_DIR/$id/backup.json" ]; done
+}
+
+run_tests
