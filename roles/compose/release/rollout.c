@@ -721,6 +721,7 @@ static int in_verify(struct rollout *r)
 		.expected = dom_find(r->state, "expected"),
 		.deployed = dom_find(r->state, "deployed"),
 		.outdated = dom_find(r->state, "outdated"),
+		.steady_us = watch_us(r),
 		.watches = left_us > -LOOK_EVERY_US,
 		.is_strict = steady_us(r) > 0,
 	};

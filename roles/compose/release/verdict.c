@@ -51,7 +51,8 @@ struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deploy
 	return v;
 }
 
-static bool has_young(yyjson_val *app)
+/* The time that an instance was ready during its deployment counts. */
+static bool has_young(yyjson_val *app, int64_t steady_us)
 {
 	yyjson_val *task;
 	size_t i, n;
@@ -59,7 +60,8 @@ static bool has_young(yyjson_val *app)
 	if (yyjson_arr_size(json_at(app, "healthChecks")) > (of_image ? 1 : 0))
 		return false;
 	yyjson_arr_foreach(json_at(app, "tasks"), i, n, task)
-		if (strcmp(json_str(task, "startedAt", ""), json_str(app, "version", "")) >= 0)
+		if (strcmp(json_str(task, "startedAt", ""), json_str(app, "version", "")) >= 0 &&
+		    json_int(task, "readyForSeconds", -1) * SEC < steady_us)
 			return true;
 	return false;
 }
@@ -71,7 +73,6 @@ static void judge_deployed(struct arena *a, const char *name, yyjson_val *app,
 	yyjson_val *last = json_at(app, "lastTaskFailure");
 	int64_t wanted = json_int(app, "tasksWanted", json_int(app, "instances", 0));
 	bool has_failed = strcmp(json_str(last, "timestamp", ""), json_str(app, "version", "")) > 0;
-	v->is_young |= has_young(app);
 	if (json_at(app, "deployments.0") || json_int(app, "tasksRunning", 0) >= wanted)
 		return;
 	v->task = has_failed ? arena_strdup(a, json_str(last, "taskId", NULL)) : NULL;
@@ -116,6 +117,7 @@ static void judge(struct arena *a, const struct verdict_question *q, const struc
 	} else if (!dom_lists(q->deployed, id)) {
 		judge_unchanged(a, q, app, v);
 	} else if (q->watches) {
+		v->is_young |= has_young(app, q->steady_us);
 		judge_deployed(a, name, app, v);
 	}
 }

@@ -25,6 +25,7 @@ struct verdict_question {
 	const struct dom *expected; /* app id -> the time of the configuration that it must have */
 	const struct dom *deployed; /* the ids of those that the release has started */
 	const struct dom *outdated; /* tasks that had failed before their app was tried again */
+	int64_t steady_us;          /* for which one of those must have been ready */
 	bool watches;               /* those count as failed if an instance is missing */
 	bool is_strict;             /* an app that has failed lately is not ready */
 };

@@ -122,6 +122,8 @@ void out_task(struct jw *w, const char *key, const struct instance *i)
 	jw_time(w, "stagedAt", i->staged_us);
 	if (i->started_us)
 		jw_time(w, "startedAt", i->started_us);
+	if (s && s->ready_us > 0 && i->visible) /* only for apps with our `readySeconds` */
+		jw_int(w, "readyForSeconds", (loop_unix_us(i->app->ma->loop) - i->visible_us) / SEC);
 	jw_str(w, "version", i->version);
 	jw_str(w, "role", i->role);
 	out_domain(w, i, "region", "zone");
