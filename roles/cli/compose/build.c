@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "net/dom_json.h"
 #include "net/tls/tls.h"
 #include "roles/cli/compose/build_history.h"
 #include "roles/cli/compose/build_remote.h"
@@ -487,22 +488,69 @@ static int build_one(struct project *p, const struct dom *builder, const char **
 	return rc;
 }
 
+/* The registry has each layer once, so the manifest alone makes an image of another name. */
+static int copy_image(struct project *p, const char *from, const struct dom *builder,
+		      const char **out, struct err *e)
+{
+	AUTO_ANSWER struct answer manifest = { 0 }, stored = { 0 };
+	struct arena *a = builder->arena;
+	struct str digest = str_of(from + strlen(COMPOSE_REGISTRY));
+	const char *source = arena_str(a, str_cut(&digest, '@')), *id = repository_of(p, builder);
+	struct cli *c = p->cli;
+	c->accept = "Accept: */*";
+	int rc = client_call(c, GET,
+			     arena_printf(a, "/v2%s/manifests/" STR_FMT, source, STR_ARG(digest)),
+			     NULL, NULL, &manifest, e);
+	c->accept = NULL;
+	if (rc != 0)
+		return rc;
+	c->content_type = arena_printf(a, "Content-Type: %s",
+				       json_str(answer_json(&manifest), "mediaType",
+						"application/vnd.oci.image.manifest.v1+json"));
+	rc = client_call(c, PUT, arena_printf(a, "/v2%s/manifests/%s", id, tag_of(builder)),
+			 manifest.body, NULL, &stored, e);
+	c->content_type = NULL;
+	if (rc == 0)
+		*out = arena_printf(a, COMPOSE_REGISTRY "%s@" STR_FMT, id, STR_ARG(digest));
+	return rc;
+}
+
+/* `built` maps each `build:` so far to its image. A user who may build but not push builds again. */
+static int build_once(struct project *p, const struct dom *builder, struct dom *built,
+		      const char **out, struct err *e)
+{
+	const char *recipe = dom_json_text(builder->arena, dom_find(builder, "build"));
+	const char *same = dom_text(dom_find(built, recipe), "", NULL);
+	/* A builder must know an `image` under that name, for another FROM. */
+	if (cstr_starts(same, COMPOSE_REGISTRY) && !dom_find(builder, "image") &&
+	    copy_image(p, same, builder, out, &(struct err){ 0 }) == 0) {
+		(void)fprintf(stderr, "%s has the same build, so it gets that image\n",
+			      builder->key);
+		build_remote_record(p, builder, project_built_name(p, builder), *out);
+		return 0;
+	}
+	if (build_one(p, builder, out, e) != 0)
+		return e->code;
+	dom_put_text(built, recipe, *out);
+	return 0;
+}
+
 /* Its dependencies go first, as it may be built on their images. */
 static int build_in_order(struct project *p, const struct dom *service, struct dom *visited,
-			  struct err *e)
+			  struct dom *built, struct err *e)
 {
 	if (!service || dom_lists(visited, service->key))
 		return 0;
 	dom_put_text(visited, NULL, service->key);
 	dom_each(dom_find(service, "depends_on"), on)
-		if (build_in_order(p, dom_find(p->services, on->key), visited, e) != 0)
+		if (build_in_order(p, dom_find(p->services, on->key), visited, built, e) != 0)
 			return e->code;
 	const struct dom *builder = is_wanted(p, service) ? builder_of(p, service) : NULL;
 	struct dom *image = dom_find(p->to.images, compose_image_name(&p->compose, service));
 	if (!builder || !image || !is_unbuilt(image->text))
 		return 0;
 	if (!p->cli->flags.dry_run)
-		return build_one(p, builder, &image->text, e);
+		return build_once(p, builder, built, &image->text, e);
 	printf("%s would be built\n", service->key);
 	(void)fflush(stdout); /* a push reports the last line as its error */
 	return 0;
@@ -519,8 +567,9 @@ bool project_must_build(const struct project *p)
 int project_build_images(struct project *p, struct err *e)
 {
 	struct dom *visited = dom_new(&p->compose.arena, DOM_LIST);
+	struct dom *built = dom_new(&p->compose.arena, DOM_MAP);
 	dom_each(p->services, service)
-		if (build_in_order(p, service, visited, e) != 0)
+		if (build_in_order(p, service, visited, built, e) != 0)
 			return e->code;
 	return 0;
 }

@@ -83,6 +83,18 @@ test_a_second_build_sends_and_runs_only_what_changed() {
 	said '^Nothing to change'
 }
 
+test_services_with_the_same_build_are_built_once() {
+	project twins <<<'services: {web: &same {build: ., stop_signal: SIGKILL, command: sleep 100000}, worker: *same}'
+	printf 'FROM box:1\nCOPY page /\n' >Dockerfile
+	echo both >page
+	up --build
+	[ "$(grep -c '^Building' "$WORK/said")" = 1 ]
+	[ "$(inside worker cat /page)" = both ]
+	up
+	said '^Nothing to change'
+	dcos compose down --purge
+}
+
 test_scale_ships_no_code_and_builds_only_what_is_not_deployed() {
 	project small <<<'services: {web: {build: ., init: true, command: sleep 100000}}'
 	printf 'FROM box:1\nCOPY page /\n' >Dockerfile
