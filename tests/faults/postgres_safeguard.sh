@@ -67,4 +67,24 @@ test_a_lost_database_gets_the_log_that_goes_beyond_its_newest_backup() {
 	eventually 20 inside web sh -c '[ "$(cat /files/upload)" = newest ]'
 }
 
+test_a_project_s_user_returns_to_a_point_that_is_a_time() {
+	in_shop
+	eventually 60 copy_is LOG FOLLOWING
+	eventually 60 dcos backup create
+	echo 'a long password' >"$WORK/password"
+	dcos security enable strict
+	dcos security org users create --password-file "$WORK/password" bob
+	dcos security org users grant bob /shop full
+	for right in dcos:host:port:5432 dcos:registry; do dcos security org users grant bob $right full; done
+	dcos compose save-data on
+	echo first >page
+	sed -i "s,'files:/files',&\, './page:/page:ro'," compose.override.yaml
+	up
+	dcos volume list --json | jq -e 'map(select(.point).name) == ["/shop/files"]'
+	sql 'INSERT INTO orders VALUES (2)'
+	dcos auth login --username bob --password-file "$WORK/password"
+	dcos compose rollback --with-data --yes
+	eventually 20 sql_is 'TABLE orders' 1
+}
+
 run_tests

@@ -273,7 +273,8 @@ static bool is_saved(const struct release_plan *p, const struct data_entry *entr
 	return entry && (takes_all ? data_is_in_points : data_is_in_each_point)(entry->place);
 }
 
-static struct dom *new_point(struct release_plan *p, bool copies)
+/* A database whose WAL is saved is copied only if this very release has asked for that. */
+static struct dom *new_point(struct release_plan *p, bool copies, bool is_asked)
 {
 	struct dom *point = copy_into(&p->compose.arena, p->in->point);
 	yyjson_val *v;
@@ -296,7 +297,7 @@ static struct dom *new_point(struct release_plan *p, bool copies)
 			     NULL, name);
 		dom_put(dom_open(point, "users", DOM_MAP), name,
 			dom_json_read(point->arena, json_at(v, "users")));
-		if (!copies && log_reaches_now(v))
+		if (!is_asked && log_reaches_now(v))
 			dom_put_text(dom_open(point, "logged", DOM_LIST), NULL, name);
 	}
 	return dom_find(point, "volumes") ? point : NULL;
@@ -310,7 +311,7 @@ static void choose_saved(struct release_plan *p)
 	    (!is_asked && !migrations_are_possible(p) &&
 	     !(follows_trial(p) && yyjson_arr_size(p->changes) > 0)))
 		return;
-	p->point = new_point(p, copies);
+	p->point = new_point(p, copies, is_asked);
 	if (copies || follows_trial(p))
 		warn_of_left_out(p, p->point);
 }

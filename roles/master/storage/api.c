@@ -140,6 +140,14 @@ static bool permits_point(struct http_req *r, const volume_Operation *o)
 	return true;
 }
 
+/* A release returns to its point in the WAL. The time is from its record, not from its user. */
+static bool is_replay_of_point(struct http_req *r, const volume_Operation *o)
+{
+	return o->type == volume_Operation_Type_BACKUP_RESTORE && o->point && o->volume &&
+	       o->at_us != 0 && o->sources_count == 0 && !o->to && !o->node && !o->backup &&
+	       !o->store && claims_of_request(((struct storage *)r->arg)->master, r);
+}
+
 static bool permits(struct http_req *r, const volume_Operation *o)
 {
 	enum may may = actions[o->type];
@@ -151,6 +159,8 @@ static bool permits(struct http_req *r, const volume_Operation *o)
 		return permits_pairs(r, o);
 	if (is_about_point(o))
 		return permits_point(r, o);
+	if (is_replay_of_point(r, o))
+		may = actions[volume_Operation_Type_RESTORE];
 	/* Marathon's dry run has let the release's user mount that volume and run that image. */
 	if (o->type == volume_Operation_Type_CHECK_POSTGRES &&
 	    claims_of_request(((struct storage *)r->arg)->master, r))

@@ -57,6 +57,21 @@ static struct release_plan *plan_with(struct point_case *c, const char *order, c
 	return p;
 }
 
+TEST(points, a_saved_wal_replaces_the_copy_unless_the_release_itself_asks_for_one)
+{
+	struct point_case c;
+	struct release_plan *p = plan_with(&c, "{'saveData':true}", "postgres:15.1", "/p/db");
+	struct arena *a = &p->compose.arena;
+	TRUE(!dom_find(p->point, "logged"));
+	c.in.record = c.in.order;
+	c.in.order = parse(a, "{}");
+	plan_choose_point(p);
+	EQ_STR(dom_json_text(a, dom_find(p->point, "logged")), "[\"/p/db\"]");
+	FALSE(dom_lists(dom_find(plan_save_point(p)->body, "sources"), "/p/db"));
+	FALSE(dom_true(p->point, "automatic"));
+	compose_fini(&p->compose);
+}
+
 TEST(points, an_automatic_point_takes_only_the_log_and_snapshots)
 {
 	struct point_case c;
