@@ -32,7 +32,8 @@
 /* restic retries for a quarter of an hour, also if a bucket does not exist. */
 #define ANSWER_MS        (45 * 1000)
 #define CLOCK_SKEW_US    (5 * MINUTE)
-#define FORGET_MAX       20 /* snapshots at a time; more than are added between two times */
+#define FORGET_MAX       20  /* snapshots at a time; more than are added between two times */
+#define LIST_ROUNDS      160 /* of ANSWER_MS, while the repository answers */
 #define NO_LIMIT         (-1)
 
 static int explain_failure(const char *verb, int log_fd, struct err *e)
@@ -70,6 +71,33 @@ int copier_end_restic(struct restic_child *r, int rc, struct err *e)
 	return status == 0 || (rc != 0 && !has_ended) ? rc : explain_failure(r->verb, log_fd, e);
 }
 
+static bool says_something(const struct restic_child *r, int limit_ms)
+{
+	return poll(&(struct pollfd){ r->out_fd, POLLIN, 0 }, 1, limit_ms) != 0;
+}
+
+static bool repository_answers(void)
+{
+	struct err e = { 0 };
+	struct restic_child probe;
+	if (start_restic(WORDS("cat", "config", "--no-lock"), &probe, &e) != 0)
+		return false;
+	struct pollfd end = { .fd = probe.out_fd }; /* only a hang-up ends this wait */
+	if (poll(&end, 1, ANSWER_MS) == 0)
+		(void)kill(probe.pid, SIGKILL);
+	return copier_end_restic(&probe, 0, &e) == 0;
+}
+
+/* restic is silent while it lists, which takes long where no snapshot of the WAL is ever deleted. */
+static bool awaits_output(const struct restic_child *r, int limit_ms)
+{
+	const bool lists = cstr_eq(r->verb, "snapshots");
+	for (int round = 1; !says_something(r, limit_ms); round++)
+		if (!lists || round == LIST_ROUNDS || !repository_answers())
+			return false;
+	return true;
+}
+
 /* Passes restic's output to `sink`, if there is one. limit_ms: for its first output or its end. */
 static int run_restic_within(int limit_ms, const char *const *argv, copier_sink *sink, void *arg,
 			     struct err *e)
@@ -79,7 +107,7 @@ static int run_restic_within(int limit_ms, const char *const *argv, copier_sink 
 	int rc = 0;
 	if (start_restic(argv, &r, e) != 0)
 		return e->code;
-	if (poll(&(struct pollfd){ r.out_fd, POLLIN, 0 }, 1, limit_ms) == 0) {
+	if (!awaits_output(&r, limit_ms)) {
 		(void)dprintf(r.log_fd, "the repository does not answer; check its address, and "
 					"that its bucket exists\n");
 		(void)kill(r.pid, SIGKILL);
@@ -269,7 +297,7 @@ static int forget_oldest(const char *tag, struct err *e)
 	AUTO_BUF struct buf future = BUF_INIT;
 	yyjson_val *all, *snapshot;
 	size_t i, n;
-	if (ask_restic(&a, 4 * ANSWER_MS,
+	if (ask_restic(&a, ANSWER_MS,
 		       CACHED_WORDS("snapshots", "--json", "--no-lock", "--tag", tag), &all,
 		       e) != 0)
 		return e->code;
@@ -314,8 +342,8 @@ int copier_forget_history(const char *store, const volume_Ask *ask, struct err *
 	if (chdir(store) != 0)
 		return err_sys(e, "open '%s'", store);
 	AUTO_FD int lock = lock_store(".", LOCK_EX);
-	if (ask_restic(&a, 4 * ANSWER_MS,
-		       WORDS("snapshots", "--json", "--no-lock", "--tag", ask->tag), &all, e) != 0)
+	if (ask_restic(&a, ANSWER_MS, WORDS("snapshots", "--json", "--no-lock", "--tag", ask->tag),
+		       &all, e) != 0)
 		return e->code;
 	yyjson_arr_foreach(all, i, n, snapshot)
 		if (run_restic(WORDS("forget", json_str(snapshot, "id", "")), NULL, NULL, e) != 0)
@@ -332,8 +360,8 @@ int copier_list_off_site(struct copier_channel *c, const volume_Ask *work, struc
 	yyjson_val *all, *snapshot;
 	size_t i, n;
 	prepare(work);
-	if (ask_restic(&a, 4 * ANSWER_MS,
-		       WORDS("snapshots", "--json", "--no-lock", "--tag", work->tag), &all, e) != 0)
+	if (ask_restic(&a, ANSWER_MS, WORDS("snapshots", "--json", "--no-lock", "--tag", work->tag),
+		       &all, e) != 0)
 		return e->code;
 	yyjson_arr_foreach(all, i, n, snapshot) {
 		const char *backup = strrchr(json_str(snapshot, "paths.0", ""), '/');
@@ -394,7 +422,7 @@ static int remove_locks_of_dead(struct arena *a, const char *tag, struct err *e)
 		return e->code;
 	if (ids.len == 0)
 		return 0;
-	if (ask_restic(a, 4 * ANSWER_MS, WORDS("snapshots", "--json", "--no-lock", "--tag", tag),
+	if (ask_restic(a, ANSWER_MS, WORDS("snapshots", "--json", "--no-lock", "--tag", tag),
 		       &snapshots, e) != 0)
 		return e->code;
 	for (struct str rest = buf_view(&ids); rest.len > 0;) {
