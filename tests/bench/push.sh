@@ -15,7 +15,8 @@ stamp() { while read -r line; do echo "$EPOCHREALTIME $line"; done; } # the log 
 by_push() { git push --verbose dcos main; }
 by_up() { dcos compose up -d --build --builder cluster; }
 by_docker() { docker build -t site . && docker_compose up -d --no-build; }
-is_live() { "$1" curl -fsS -m 5 "http://$2:8000/page" | cmp - page; } # WHERE HOST
+# A request that reaches Docker's port during a restart hangs for a second, so each is given up early.
+is_live() { "$1" curl -fsS -m 0.1 "http://$2:8000/page" | cmp - page; } # WHERE HOST
 
 ms_until_live() { # DEPLOY WHERE HOST
 	local start
