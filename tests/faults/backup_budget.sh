@@ -83,7 +83,7 @@ test_a_rollback_has_its_files_ready_before_the_services_stop() {
 	point=$(dcos volume show --json /shop/files | jq -r 'map(select(.point)) | max_by(.removed_us).id')
 	cp "$DISK/trash/$point/copy/index" "$WORK/index"
 	truncate -s 0 "$DISK/trash/$point"/copy/index*
-	refused 'the restore point cannot be used.*index is damaged' dcos compose rollback --with-data --yes
+	refused 'its index is damaged. No data was replaced' dcos compose rollback --with-data --yes
 	[ "$(dcos task -q web)" = "$task" ]
 	cp "$WORK/index" "$DISK/trash/$point/copy/index"
 	dcos compose rollback --with-data --yes
@@ -106,8 +106,9 @@ test_old_backups_give_way_to_new_ones_but_not_the_last_proved() {
 }
 
 test_a_backup_that_has_not_fitted_makes_room_and_goes_on() {
-	for _ in 1 2; do back_up; done # so the next one is expected to be as small
 	dcos backup schedule --keep 20
+	change 100
+	for _ in 1 2; do back_up; done # so the next one is expected to be as small
 	change 100
 	leave_free $((DATA_BYTES * 9 / 10))
 	dcos backup create | grep 'Room is short, so the old backup'

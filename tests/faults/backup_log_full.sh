@@ -91,7 +91,7 @@ test_a_log_gives_way_only_to_a_base_backup_that_is_off_site() {
 	mv "$REPOSITORY" "$WORK/away"
 	not dcos backup create # it stays local
 	mv "$WORK/away" "$REPOSITORY"
-	leave_free $((150 << 20))
+	leave_free $((195 << 20))
 	write_log 27
 	write_log 28
 	[ -e "$oldest" ]

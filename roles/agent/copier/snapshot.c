@@ -8,6 +8,24 @@
 #include "roles/agent/copier/staging.h"
 #include "roles/agent/copier/stored.h"
 
+/* With `prepares`, a copier of this node takes the tree from its place, and no archive is made. */
+static int hand_out(struct copier_channel *c, char *tree, bool is_own, struct err *e)
+{
+	if (channel_await(c, e) != 0)
+		return e->code;
+	if (c->ask.prepares)
+		return channel_answer(c, &(volume_Piece){ .path = tree }, e);
+	if (tar_pack(tree, channel_write, c, e) != 0 || (is_own && dir_tree_remove(tree, e) != 0))
+		return e->code;
+	return channel_end(c, e);
+}
+
+/* A tree that was handed out lasts as long as this process. */
+static int await_taker(struct copier_channel *c, struct err *e)
+{
+	return c->ask.prepares ? channel_await(c, e) : 0;
+}
+
 static int pack_staged(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_STAGING struct staging s = { 0 };
@@ -15,15 +33,14 @@ static int pack_staged(struct copier_channel *c, const volume_Ask *work, struct 
 		return err_sys(e, "create '%s'", work->stage);
 	if (staging_open(&s, work, work->stage, e) != 0 || staging_warm(&s, e) != 0 ||
 	    staging_use_reflinks(&s, e) != 0 ||
-	    channel_answer(c, &(volume_Piece){ .bytes = s.bytes }, e) != 0 ||
+	    channel_answer(c, &(volume_Piece){ .bytes = s.bytes, .path = work->stage }, e) != 0 ||
 	    channel_await(c, e) != 0 || staging_freeze(&s, &c->ask, e) != 0 ||
 	    channel_confirm(c, e) != 0)
 		return e->code;
 	for (size_t i = 0; i < s.count; i++)
-		if (tar_pack(s.volumes[i].path, channel_write, c, e) != 0 ||
-		    dir_tree_remove(s.volumes[i].path, e) != 0 || channel_end(c, e) != 0)
+		if (hand_out(c, s.volumes[i].path, true, e) != 0)
 			return e->code;
-	return 0;
+	return await_taker(c, e);
 }
 
 static int pack_stored(struct copier_channel *c, const volume_Ask *work, struct err *e)
@@ -45,14 +62,14 @@ int copier_pack(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	if (!pool_find_all(&a, work, &at) || pool_find_nested(&a, work))
 		return pack_staged(c, work, e);
 	if (pool_borrow(&a, &at, &snapshot, &borrowed, e) != 0 ||
-	    channel_answer(c, &(volume_Piece){ .bytes = pool_measure_all(work) }, e) != 0 ||
+	    channel_answer(c, &(volume_Piece){ .bytes = pool_measure_all(work), .path = snapshot },
+			   e) != 0 ||
 	    channel_confirm(c, e) != 0) /* the order to freeze */
 		return e->code;
 	for (size_t i = 0; i < work->sources_count; i++) {
-		const char *path =
-			arena_printf(&a, "%s/%s", snapshot, pool_entry(&a, work->sources[i]));
-		if (tar_pack(path, channel_write, c, e) != 0 || channel_end(c, e) != 0)
+		char *path = arena_printf(&a, "%s/%s", snapshot, pool_entry(&a, work->sources[i]));
+		if (hand_out(c, path, false, e) != 0)
 			return e->code;
 	}
-	return 0;
+	return await_taker(c, e);
 }

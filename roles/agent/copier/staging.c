@@ -8,6 +8,7 @@
 #include <sys/statfs.h>
 #include <sys/wait.h>
 
+#include "net/base/rnd.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/tree_snapshots.h"
@@ -35,13 +36,16 @@ int staging_open(struct staging *s, const volume_Ask *work, const char *into, st
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	*s = (struct staging){ .volumes = xcalloc(work->paths_count + 1, sizeof(*s->volumes)) };
+	rnd_bytes(s->key, sizeof(s->key));
 	for (size_t i = 0; i < work->paths_count; i++) {
 		struct staged_volume *v = &s->volumes[s->count++];
 		v->path = repeats(work, i)
 				  ? xasprintf("%s/%zu", into, i)
 				  : xasprintf("%s/%s", into, pool_entry(&a, work->sources[i]));
-		v->scan = (struct tree_scan){ .root = work->paths[i], .emit = apply, .arg = v };
-		v->check = (struct tree_scan){ .root = v->path, .own = true };
+		v->scan = (struct tree_scan){
+			.root = work->paths[i], .emit = apply, .arg = v, .key = s->key
+		};
+		v->check = (struct tree_scan){ .root = v->path, .own = true, .key = s->key };
 		s->bytes += pool_measure(work->paths[i]).bytes;
 		if (tree_snapshots_open_writer(work, &v->writer, v->path, s->bytes, e) != 0)
 			return e->code;

@@ -16,6 +16,7 @@ struct staging {
 	} * volumes;
 	size_t count;
 	int64_t bytes;
+	uint8_t key[AEAD_KEY_BYTES]; /* of the scans */
 };
 
 /* Each source goes to its pool_entry in the existing directory `into`. */

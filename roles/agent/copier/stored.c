@@ -444,7 +444,7 @@ static int restore_into(struct copier_channel *c, const volume_Ask *work, struct
 		return read_off_site(work, work->archive, w, sum, e);
 	if (!path)
 		return read_stream(work, "the copy off site", channel_read, c, w, sum, e);
-	if (work->paths_count > 0 && !work->stored)
+	if (!work->stored && !stored_is_copy(work->path))
 		return copy_tree(path, w, e);
 	return judge(work, path, &d, block_read_tree(path, w, &d, e), e);
 }
@@ -459,15 +459,27 @@ static int restore_anew(struct copier_channel *c, const volume_Ask *work, struct
 	return failed ? e->code : 0;
 }
 
-/* A copy in the trash can be restored ahead of time. Its files then wait beside it. */
+static int keep_taken(struct copier_channel *c, const volume_Ask *work, bool syncs, struct err *e)
+{
+	AUTO_FD int dir = open(work->stage, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (syncs && syncfs(dir) != 0)
+		return err_sys(e, "write the copy to the disk");
+	return channel_confirm(c, e);
+}
+
+/*
+ * Takes a tree by a rename where it can: one that PACK has handed out, or the files of a copy in the
+ * trash, which wait beside it if they were restored ahead of time.
+ */
 int copier_copy_restore(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_FREE char *slot = work->paths_count > 0 ? xstrdup(work->paths[0]) : NULL;
 	AUTO_FREE char *ready = slot ? xasprintf("%s/" VOLUME_READY_FILES, dirname(slot)) : NULL;
 	if (slot && !cstr_starts(work->sources[0], VOLUME_DIR_TRASH))
 		return err_set(e, E_MALFORMED, "'%s' is not in the trash", work->sources[0]);
-	const bool is_ready = ready && rename(ready, work->stage) == 0;
-	if ((is_ready ? channel_confirm(c, e) : restore_anew(c, work, e)) != 0)
+	const char *tree = work->path && !stored_is_copy(work->path) ? work->path : ready;
+	const bool is_taken = tree && rename(tree, work->stage) == 0;
+	if ((is_taken ? keep_taken(c, work, tree != ready, e) : restore_anew(c, work, e)) != 0)
 		return e->code;
 	if (ready && work->prepares)
 		(void)rename(work->stage, ready); /* on another disk, they are restored again */

@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #define CHUNK_BYTES      ((size_t)(128 * KIB))
+#define USTAR_NAME_BYTES 100
 #define SPARSE_BYTES     (128 * KIB)
 #define MEMBER_BYTES_MAX ((size_t)4 * GIB) /* the index of some forty million files */
 
@@ -46,10 +47,19 @@ static int write_header(struct tar_stream *t, struct archive_entry *header)
 	return archive_write_header(t->archive, header) < ARCHIVE_WARN ? -1 : 0;
 }
 
+/* libarchive gives a sparse file its name as cut for ustar, if that name is long and not ASCII. */
+static bool may_be_sparse(const char *path)
+{
+	bool is_ascii = true;
+	for (const char *p = path; *p; p++)
+		is_ascii &= (unsigned char)*p < 0x80;
+	return is_ascii || strlen(path) <= USTAR_NAME_BYTES;
+}
+
 static int add_extents(struct archive_entry *out, const struct walk_entry *entry, struct err *e)
 {
 	off_t size = entry->record.size, hole = lseek(entry->fd, 0, SEEK_HOLE);
-	if (hole < 0 || hole >= size)
+	if (hole < 0 || hole >= size || !may_be_sparse(entry->record.path))
 		return 0;
 	for (hole = 0; hole < size;) {
 		off_t data = lseek(entry->fd, hole, SEEK_DATA);
@@ -238,7 +248,7 @@ int tar_writer_entry(struct tar_stream *t, const volume_Record *r, const struct 
 	for (size_t i = 0; i < count; i++)
 		hole_bytes -= ranges[i].bytes;
 	/* Not every reader knows sparse files, so small holes are written out. */
-	const bool is_sparse = hole_bytes >= SPARSE_BYTES;
+	const bool is_sparse = hole_bytes >= SPARSE_BYTES && may_be_sparse(r->path);
 	for (size_t i = 0; is_sparse && i < count; i++)
 		archive_entry_sparse_add_entry(header, ranges[i].at, ranges[i].bytes);
 	if (is_sparse && count == 0) /* a file without any extent would not count as sparse */

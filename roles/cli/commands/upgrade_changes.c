@@ -9,6 +9,9 @@ static bool has_logins(const struct upgraded *u)
 static bool is_open(const struct upgraded *u)
 {
 	return !u->has_logins;
+static bool has_backups(const struct upgraded *u)
+{
+	return u->has_backups;
 }
 
 static bool is_from_git(const struct upgraded *u)
@@ -77,6 +80,10 @@ const struct upgrade_change cluster_changes[] = {
 	                 "Give it the flag `--internal-addr 0.0.0.0` where they must be public" },
 	{ 8, NULL,       "`compose clone` seals a new clone that inherits variables or data",
 	                 "Give --unsealed where a clone must reach the outside" },
+	{ 8, has_backups, "A volume in a backup is no tar archive any more, and the first such backup ends `--revert`",
+	                 "Scripts that read the store need `dcos-node copies tar`, and those that copy it `rsync -H`" },
+	{ 8, has_backups, "When the store's disk is filling, the oldest backups are deleted to make room",
+	                 "Give the store more room, or `backup schedule --keep N` to let them stay longer" },
 	{ 7, NULL,       "On a server, a container that starts gets at most a third of the processes that all containers may have",
 	                 "Give `pids_limit: -1` to a service that needs more" },
 	{ 6, NULL,       "`backup restore --at` refuses a snapshot that is far from that time",

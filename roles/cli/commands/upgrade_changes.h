@@ -15,6 +15,7 @@ struct upgraded {
 	yyjson_val *apps;    /* the project's, or all; a list as in GET /v2/apps */
 	yyjson_val *git;     /* the project's row of GET /dcos/v1/git/projects, or NULL */
 	bool has_logins;     /* the cluster requires them */
+	bool has_backups;    /* it has a schedule for them */
 };
 
 struct upgrade_change {

@@ -20,7 +20,7 @@ struct preview {
 	struct cli *cli;
 	struct arena arena;
 	struct upgraded cluster;
-	yyjson_val *projects, *git;
+	yyjson_val *projects, *git, *backups;
 	struct buf text; /* the lines about one subject */
 	bool has_printed;
 };
@@ -112,12 +112,14 @@ static int survey(struct preview *p, struct err *e)
 	    fetch(p, "/dcos/v1/security", &security, e) != 0 ||
 	    fetch(p, "/service/marathon/v2/apps", &apps, e) != 0 ||
 	    fetch(p, PROJECTS "?brief=true", &projects, e) != 0 ||
+	    fetch(p, "/dcos/v1/backups", &backups, e) != 0 ||
 	    fetch(p, "/dcos/v1/git/projects", &git, e) != 0)
 		return e->code;
 	p->cluster = (struct upgraded){
 		.began = cluster_id_level(json_str(metadata, "CLUSTER_ID", "")),
 		.apps = json_at(apps, "apps"),
 		.has_logins = !cstr_eq(json_str(security, "mode", ""), "disabled"),
+		.has_backups = json_at(backups, "schedule") != NULL,
 	};
 	p->projects = json_at(projects, "projects");
 	p->git = json_at(git, "projects");

@@ -324,9 +324,11 @@ static void check_backups(struct problem_list *l, const volume_Overview *o,
 			     o->status->log_cut);
 	if (o->schedule && o->status->gave_way_us != 0 &&
 	    l->unix_us - o->status->gave_way_us < (int64_t)o->schedule->keep * DAY)
-		problems_add(l, PROBLEM_BACKUPS_CUT, "backups",
-			     "room was short, so fewer than the last %u are kept; they reach back %s",
-			     o->schedule->keep, amounts_age(&l->arena, l->unix_us - o->status->oldest_us));
+		problems_add(
+			l, PROBLEM_BACKUPS_CUT, "backups",
+			"room was short, so fewer than the last %u are kept; they reach back %s",
+			o->schedule->keep,
+			amounts_age(&l->arena, l->unix_us - o->status->oldest_us));
 	if (o->next_us != 0 && l->unix_us - o->next_us > OVERDUE_US)
 		problems_add(l, PROBLEM_BACKUP_OVERDUE, "backups", "a backup was due %s ago",
 			     amounts_age(&l->arena, l->unix_us - o->next_us));

@@ -12,6 +12,22 @@ struct duplication {
 	struct pg_base base; /* its `archive` sends the sources, also those of a snapshot */
 };
 
+/* Within a node, the staged tree itself becomes the copy. */
+static int fill_stage(struct remote_copier *archive, struct job_node to, volume_Ask unpack,
+		      struct remote_copier *out)
+{
+	struct volume_job *j = archive->job;
+	volume_Piece tree;
+	if (!archive->first.path || !cstr_eq(archive->node.agent_id, to.agent_id))
+		return remote_open(j, to, unpack, out) != 0 ? j->err.code
+							    : remote_relay(archive, out);
+	if (remote_step(archive, (volume_Ask){ .prepares = true }, j->arena, &tree) != 0)
+		return j->err.code;
+	unpack.verb = volume_Ask_Verb_COPY_RESTORE;
+	unpack.path = tree.path;
+	return remote_open(j, to, unpack, out) != 0 ? j->err.code : remote_end(out);
+}
+
 static int duplicate_fill(struct volume_job *j, struct replacement *r)
 {
 	struct duplication *d = container_of(r, struct duplication, targets);
@@ -27,8 +43,7 @@ static int duplicate_fill(struct volume_job *j, struct replacement *r)
 			j->operation->point ? "a restore point" : r->volumes.rows[i].name;
 		leader_say(j, "Copying %s to %s", source->name,
 			   j->operation->upgrade ? "try the new image" : target);
-		if (remote_open(j, r->to, unpack, &stage) != 0 ||
-		    remote_relay(&d->base.archive, &stage) != 0)
+		if (fill_stage(&d->base.archive, r->to, unpack, &stage) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&stage);
 	}

@@ -166,7 +166,8 @@ int give_way_list_proved(struct volume_job *j, char ***out_ids)
 		if (master_client_kv(&j->client, &(keyval_Call){ .list = &page }, j->arena, &answer,
 				     &j->err) != 0)
 			return j->err.code;
-		for (const keyval_Item *i = answer.items; i && i < answer.items + answer.items_count; i++) {
+		for (const keyval_Item *i = answer.items;
+		     i && i < answer.items + answer.items_count; i++) {
 			ARRAY_GROW_IN(j->arena, ids, count, cap, 8);
 			if (has_volumes(j, i->key + strlen(PROOFS_KEY_PASSED)) &&
 			    json_parse_in(j->arena, pb_bytes_view(i->value), &proof, NULL) == 0)
@@ -333,7 +334,8 @@ bool give_way_to_volumes(const struct shelf *s, const char *id, const struct vol
 	/* No WAL goes now, since it may be needed by a base in this unfinished backup. */
 	if (delete_oldest(s, bytes, &gone) != 0)
 		leader_say(j, "Room is short, but %s", j->err.text);
-	return free_bytes_of(s) > before && !shelf_lacks_room(s, bytes - STEP_BYTES / 2, SHORTAGE_DIRE);
+	return free_bytes_of(s) > before &&
+	       !shelf_lacks_room(s, bytes - STEP_BYTES / 2, SHORTAGE_DIRE);
 }
 
 void give_way_name_the_rest(const struct shelf *s)
@@ -372,7 +374,7 @@ int give_way_to_production(struct volume_job *j)
 	const struct err copies = failed ? j->err : (struct err){ 0 };
 	size_t gone;
 	if (pg_room_make(&s, 0) == 0 && delete_oldest(&s, 0, &gone) == 0 &&
- (gone == 0 || pg_room_sweep(&s) == 0))
+	    (gone == 0 || pg_room_sweep(&s) == 0))
 		j->err = copies;
 	return j->err.code;
 }

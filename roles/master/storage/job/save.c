@@ -36,8 +36,8 @@ struct saving {
 	struct map frozen;     /* id of a saved volume -> how long it was frozen, in the arena */
 	char **spared;         /* the backups that the repository must keep, whatever their age */
 	pb_size_t spared_count, spared_cap;
-	char **earlier; /* the ids in the store, newest first; NULL: unknown */
-	int64_t lacking_bytes;  /* of the volumes that have found no room */
+	char **earlier;        /* the ids in the store, newest first; NULL: unknown */
+	int64_t lacking_bytes; /* of the volumes that have found no room */
 	int relisted;
 	bool is_plain; /* 0.6.0 must be able to read it, so volumes become tar archives */
 	bool has_files, written, off_site;
@@ -121,7 +121,8 @@ static int save_state(struct saving *s, const struct shelf *to)
 	shelf_add_earlier(&s->shelf, s->earlier, BACKUP_IMAGES_COPY, &begin);
 	if (s->shelf.far && shelf_list(&releases, &ids) == 0)
 		shelf_add_earlier(&releases, ids, BACKUP_IMAGES_COPY, &begin);
-	const int rc = stays_plain(s) ? E_UNSUPPORTED : stored_begin(j, to->node, begin, NULL, &images);
+	const int rc =
+		stays_plain(s) ? E_UNSUPPORTED : stored_begin(j, to->node, begin, NULL, &images);
 	s->is_plain = rc == E_UNSUPPORTED;
 	s->has_files = rc == 0;
 	if ((rc != 0 && !s->is_plain) ||
@@ -800,8 +801,8 @@ int save_backup(struct volume_job *j)
 	leader_unlock(j);
 	if ((s.has_files || (s.backup.id && outcome.code == E_CLOSED)) && !s.written)
 		(void)shelf_delete(&s.shelf, s.backup.id); /* or a later backup prunes it */
-	if ((s.lacking_bytes > 0 || outcome.code == E_NOSPACE) && s.shelf.scheduled && !is_base_only(&s) &&
-	    shelf_lacks_room(&s.shelf, s.lacking_bytes, SHORTAGE_LITTLE))
+	if ((s.lacking_bytes > 0 || outcome.code == E_NOSPACE) && s.shelf.scheduled &&
+	    !is_base_only(&s) && shelf_lacks_room(&s.shelf, s.lacking_bytes, SHORTAGE_LITTLE))
 		give_way_name_the_rest(&s.shelf);
 	s.has_yielded |= is_base_only(&s) && outcome.code == E_CLOSED; /* cancelled */
 	int rc = s.has_yielded ? 0 : record(&s, &outcome);

@@ -174,8 +174,8 @@ int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device)
 	return remote_read(&c, collect, &unused);
 }
 
-int shelf_measure(const struct shelf *s, char *const *ids, size_t count, struct store_disk *out_disk,
-		  int64_t *out_freed)
+int shelf_measure(const struct shelf *s, char *const *ids, size_t count,
+		  struct store_disk *out_disk, int64_t *out_freed)
 {
 	AUTO_BUF struct buf lines = BUF_INIT;
 	volume_Ask list = { .verb = volume_Ask_Verb_LIST,

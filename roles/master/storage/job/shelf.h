@@ -65,8 +65,8 @@ int shelf_find_mount(const struct shelf *s, char **out_mount);
 /* E_NOSPACE unless the store's disk can take so much more. */
 int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device);
 /* The disk's room, and for each of these backups what deleting it and those before it would free. */
-int shelf_measure(const struct shelf *s, char *const *ids, size_t count, struct store_disk *out_disk,
-		  int64_t *out_freed);
+int shelf_measure(const struct shelf *s, char *const *ids, size_t count,
+		  struct store_disk *out_disk, int64_t *out_freed);
 bool shelf_lacks_room(const struct shelf *s, int64_t bytes, enum shortage shortage);
 /* E_NOTFOUND: it is unfinished. */
 int shelf_read(const struct shelf *s, const char *id, volume_Backup *out);

@@ -69,7 +69,8 @@ size_t store_rules_count_going(const struct store_disk *d, const int64_t *freed,
 		return ample;
 	if (fitting > count && d->coming_bytes > 0)
 		return 0;
-	size_t going = count; /* the floor is out of reach, so the newer ones go only if that helps */
+	size_t going =
+		count; /* the floor is out of reach, so the newer ones go only if that helps */
 	const int64_t trifle_bytes = disk_space_low(d->total_bytes) / 10;
 	while (going > 0 && freed[count - 1] - (going > 1 ? freed[going - 2] : 0) < trifle_bytes)
 		going--;
@@ -99,8 +100,8 @@ static bool has_successor(const volume_Backup *backups, size_t index, const volu
 	return false;
 }
 
-bool store_rules_is_needed(const volume_Backup *backups, size_t index, const struct volume_list *live,
-			   int64_t unix_us)
+bool store_rules_is_needed(const volume_Backup *backups, size_t index,
+			   const struct volume_list *live, int64_t unix_us)
 {
 	const volume_Backup *b = &backups[index];
 	const volume_Backup *next_whole = NULL;

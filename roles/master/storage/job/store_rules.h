@@ -56,5 +56,5 @@ size_t store_rules_count_going(const struct store_disk *d, const int64_t *freed,
  * That holds for the last whole backup, and for the last backup and the last base backup of each
  * volume that is in use or may have been removed within a week.
  */
-bool store_rules_is_needed(const volume_Backup *backups, size_t index, const struct volume_list *live,
-			   int64_t unix_us);
+bool store_rules_is_needed(const volume_Backup *backups, size_t index,
+			   const struct volume_list *live, int64_t unix_us);

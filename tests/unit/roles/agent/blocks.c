@@ -77,7 +77,7 @@ static void describe_entry(struct store_test *t, const char *path, size_t root_l
 	struct stat st;
 	char text[4096];
 	EQ_INT(lstat(path, &st), 0);
-	put_hash(out, path + root_len, strlen(path + root_len));
+	buf_json_cstr(out, path + root_len);
 	buf_printf(out, " %o %u:%u %lld.%ld", st.st_mode, st.st_uid, st.st_gid,
 		   (long long)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
 	if (S_ISREG(st.st_mode)) {
@@ -208,12 +208,14 @@ static size_t check_copy(struct store_test *t, const struct test_copy *c, enum t
 	const char *root = restore(t, c->path, reader, &d);
 	struct str got = str_of(describe(t, root)), wanted = str_of(c->model);
 	size_t differing = 0, names = 0;
-	if (d.count == 0)
-		EQ_STR(got, c->model);
-	else
-		TRUE(c->may_be_damaged);
-	while (got.len > 0 || wanted.len > 0)
-		differing += !str_eq(str_cut(&got, '\n'), str_cut(&wanted, '\n'));
+	TRUE(d.count == 0 || c->may_be_damaged);
+	while (got.len > 0 || wanted.len > 0) {
+		const struct str is = str_cut(&got, '\n'), should = str_cut(&wanted, '\n');
+		differing += !str_eq(is, should);
+		if (differing > 0 && d.count == 0)
+			FAIL("reader %d has given\n" STR_FMT "\nin place of\n" STR_FMT, reader,
+			     STR_ARG(is), STR_ARG(should));
+	}
 	for (struct str rest = buf_view(&d.paths); rest.len > 0;) {
 		struct stat st;
 		EQ_INT(lstat(path_in(t, root, str_cut(&rest, '\0').p), &st), 0);
@@ -245,6 +247,16 @@ TEST(blocks, a_copy_takes_room_for_the_changed_blocks_and_outlives_the_earlier_o
 	remove_copy(t, 0);
 	check_newest(t);
 	TRUE(dir_tree_bytes(path_in(t, test_dir(), "restored")) < 21 * MIB);
+	arena_fini(&t->arena);
+}
+
+TEST(blocks, a_sparse_file_keeps_a_long_name_that_is_not_ascii)
+{
+	struct store_test test, *t = &test;
+	begin(t);
+	shell(t, "truncate -s 1M \xc3\xa4$(printf %0200d 1)");
+	(void)save(t);
+	check_newest(t);
 	arena_fini(&t->arena);
 }
 
