@@ -118,7 +118,7 @@ static void copier_on_data(struct stream *s)
 {
 	struct copier_child *k = stream_arg(s);
 	struct str rest = buf_view(stream_in(s)), frame;
-	if (!channel_frame_cut(&rest, &frame))
+	if (!frame_cut(&rest, &frame))
 		return;
 	if (k->req)
 		rpc_reply(MOVE(k->req), frame);
@@ -129,7 +129,7 @@ static void copier_on_data(struct stream *s)
 static int pass_on(struct copier_child *k, const volume_Ask *ask, struct rpc_req *req,
 		   struct err *e)
 {
-	if (channel_frame_put(stream_out(k->stream), volume_Ask_fields, ask, e) != 0)
+	if (frame_put(stream_out(k->stream), volume_Ask_fields, ask, e) != 0)
 		return e->code;
 	stream_kick(k->stream);
 	k->req = req;

@@ -81,9 +81,10 @@ bool volume_is_backup_id(const char *name);
 #define BACKUP_MANIFEST_FILE "backup.json"
 #define BACKUP_OFF_SITE_FILE "off-site.json"
 #define BACKUP_STATE_FILE    "cluster.backup"
-#define BACKUP_COPY_ENDING   ".copy" /* of a directory with a stored copy; see roles/agent/blocks */
-#define BACKUP_IMAGES_COPY   "images" BACKUP_COPY_ENDING
-#define VOLUME_STORED_COPY   "copy"  /* the same, in a stage or in the trash */
-#define VOLUME_READY_FILES   "ready" /* in the trash: that copy, restored ahead of time */
-#define STORED_COPIES_LEVEL  8
-#define STORED_COPIES_NAME   "backups and restore points that share their blocks"
+#define BACKUP_COPY_ENDING                                                                         \
+	".copy" /* of a directory with a stored copy; see roles/trees/block_index.h */
+#define BACKUP_IMAGES_COPY  "images" BACKUP_COPY_ENDING
+#define VOLUME_STORED_COPY  "copy"  /* the same, in a stage or in the trash */
+#define VOLUME_READY_FILES  "ready" /* in the trash: that copy, restored ahead of time */
+#define STORED_COPIES_LEVEL 8
+#define STORED_COPIES_NAME  "backups and restore points that share their blocks"

@@ -9,7 +9,7 @@
 
 #include "net/base/file.h"
 #include "net/tls/tls.h"
-#include "roles/agent/blocks/block_read.h"
+#include "roles/trees/block_read.h"
 #include "roles/runtime/host/dir_tree.h"
 
 #define PACKS_MAX 4

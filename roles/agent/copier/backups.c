@@ -13,7 +13,7 @@
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/pool.h"
-#include "roles/agent/copier/room.h"
+#include "roles/trees/room.h"
 #include "roles/agent/copier/stored.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"

@@ -13,7 +13,7 @@
 #include <sys/syscall.h>
 
 #include "net/base/file.h"
-#include "roles/agent/copier/room.h"
+#include "roles/trees/room.h"
 #include "roles/agent/copier/tool.h"
 #include "roles/mesos/volume_names.h"
 

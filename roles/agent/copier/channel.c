@@ -4,38 +4,13 @@
 #include "net/base/file.h"
 #include "net/limits.h"
 
-int channel_frame_put(struct buf *out, const pb_msgdesc_t *fields, const void *msg, struct err *e)
-{
-	uint32_t len = 0;
-	size_t at = out->len;
-	buf_append(out, &len, sizeof(len));
-	if (pb_write(fields, msg, out, e) != 0)
-		return e->code;
-	len = (uint32_t)(out->len - at - sizeof(len));
-	memcpy(out->data + at, &len, sizeof(len));
-	return 0;
-}
-
-bool channel_frame_cut(struct str *rest, struct str *out)
-{
-	uint32_t len;
-	if (rest->len < sizeof(len))
-		return false;
-	memcpy(&len, rest->p, sizeof(len));
-	if (rest->len - sizeof(len) < len)
-		return false;
-	*out = str_n(rest->p + sizeof(len), len);
-	*rest = str_from(*rest, sizeof(len) + len);
-	return true;
-}
-
 int channel_await(struct copier_channel *c, struct err *e)
 {
 	struct str rest = { 0 }, frame;
 	if (c->asked)
 		return 0;
 	buf_reset(&c->in);
-	while (!channel_frame_cut(&rest, &frame)) {
+	while (!frame_cut(&rest, &frame)) {
 		uint8_t *room = buf_room(&c->in, LIMIT_VOLUME_PIECE_BYTES);
 		ssize_t n = room ? read(STDIN_FILENO, room, LIMIT_VOLUME_PIECE_BYTES) : -1;
 		if (n <= 0)
@@ -53,7 +28,7 @@ int channel_answer(struct copier_channel *c, const volume_Piece *piece, struct e
 	if (channel_await(c, e) != 0)
 		return e->code;
 	buf_reset(&c->in); /* decoded already; its memory serves for the answer */
-	if (channel_frame_put(&c->in, volume_Piece_fields, piece, e) != 0)
+	if (frame_put(&c->in, volume_Piece_fields, piece, e) != 0)
 		return e->code;
 	c->asked = false;
 	return file_write_all(STDIN_FILENO, buf_view(&c->in)) != 0 ? err_sys(e, "answer the agent")

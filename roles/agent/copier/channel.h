@@ -8,11 +8,7 @@
 
 #include "net/protobuf/pb_util.h"
 #include "proto/volume.pb.h"
-
-/* Appends a frame: the message's length as a u32, then the message. */
-int channel_frame_put(struct buf *out, const pb_msgdesc_t *fields, const void *msg, struct err *e);
-/* Cuts a whole frame off *rest, or returns false. */
-bool channel_frame_cut(struct str *rest, struct str *out);
+#include "roles/trees/frame.h"
 
 struct copier_channel {
 	volume_Ask ask; /* the last one, in the arena */

@@ -10,7 +10,7 @@
 #include "roles/agent/copier/btrfs.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/copy_dir.h"
-#include "roles/agent/copier/room.h"
+#include "roles/trees/room.h"
 #include "roles/agent/copier/staging.h"
 #include "roles/agent/copier/tree_snapshots.h"
 #include "roles/node/node.h"

@@ -13,7 +13,7 @@
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/postgres.h"
-#include "roles/agent/copier/room.h"
+#include "roles/trees/room.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/node/node.h"
 

@@ -5,8 +5,8 @@
 
 #include "net/base/large.h"
 #include "roles/agent/copier/copier.h"
-#include "roles/agent/copier/room.h"
-#include "roles/agent/copier/scan.h"
+#include "roles/trees/room.h"
+#include "roles/trees/scan.h"
 #include "roles/mesos/background.h"
 #include "roles/roles.h"
 

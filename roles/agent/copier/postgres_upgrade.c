@@ -18,7 +18,7 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/agent/copier/inside.h"
-#include "roles/agent/copier/writer.h"
+#include "roles/trees/writer.h"
 #include "roles/mesos/postgres.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/mesos/wal.h"

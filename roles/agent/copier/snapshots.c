@@ -14,7 +14,7 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/snapshot_rules.h"
-#include "roles/agent/copier/tar.h"
+#include "roles/trees/tar.h"
 #include "roles/mesos/disk_space.h"
 #include "roles/mesos/volume_names.h"
 

@@ -16,7 +16,7 @@
 #include "net/base/read_whole.h"
 #include "net/base/spawn.h"
 #include "roles/agent/copier/data_dir.h"
-#include "roles/agent/copier/room.h"
+#include "roles/trees/room.h"
 #include "roles/mesos/databases.h"
 #include "roles/runtime/host/dir_tree.h"
 

@@ -5,8 +5,8 @@
  */
 #pragma once
 
-#include "roles/agent/copier/scan.h"
-#include "roles/agent/copier/writer.h"
+#include "roles/trees/scan.h"
+#include "roles/trees/writer.h"
 
 struct staging {
 	struct staged_volume {

@@ -18,8 +18,8 @@
 #include "net/base/file.h"
 #include "net/base/time.h"
 #include "net/limits.h"
-#include "roles/agent/blocks/block_read.h"
-#include "roles/agent/blocks/block_save.h"
+#include "roles/trees/block_read.h"
+#include "roles/trees/block_save.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/staging.h"
 #include "roles/agent/copier/tree_snapshots.h"
@@ -269,7 +269,7 @@ static int read_records(struct copier_channel *c, struct block_save *s, struct e
 		if (!buf_str(&in, piece))
 			return err_set(e, E_TOOBIG, "a record is too long");
 		struct str rest = buf_view(&in), frame;
-		while (channel_frame_cut(&rest, &frame)) {
+		while (frame_cut(&rest, &frame)) {
 			AUTO_ARENA struct arena a = ARENA_INIT;
 			volume_Record r;
 			if (pb_read(&a, volume_Record_fields, frame, &r, e) != 0 ||

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What other verbs need of stored.c, the copier's side of the stored copies in roles/agent/blocks. */
+/* What other verbs need of stored.c, the copier's side of the stored copies in roles/trees/block_index.h. */
 #pragma once
 
 #include "roles/agent/copier/copier.h"
-#include "roles/agent/copier/tar.h"
+#include "roles/trees/tar.h"
 
 bool stored_is_copy(const char *path); /* in a backup store, by its name */
 /* Sends the copy as a tar archive of its files. */

@@ -22,14 +22,14 @@
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/copy_dir.h"
-#include "roles/agent/copier/tar.h"
+#include "roles/trees/tar.h"
 #include "roles/agent/copier/tree_snapshots.h"
 #include "roles/node/node.h"
 
 int transfer_send_record(void *channel, const volume_Record *r, struct err *e)
 {
 	AUTO_BUF struct buf frame = BUF_INIT;
-	int rc = channel_frame_put(&frame, volume_Record_fields, r, e);
+	int rc = frame_put(&frame, volume_Record_fields, r, e);
 	return rc != 0 ? rc : channel_write(channel, buf_view(&frame), e);
 }
 
@@ -71,7 +71,7 @@ static int apply_records(struct tree_writer *w, struct tree_scan *check, struct 
 			 struct buf *digest, struct err *e)
 {
 	struct str rest = buf_view(in), frame;
-	while (channel_frame_cut(&rest, &frame)) {
+	while (frame_cut(&rest, &frame)) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		volume_Record r;
 		if (pb_read(&a, volume_Record_fields, frame, &r, e) != 0)

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "roles/agent/copier/channel.h"
-#include "roles/agent/copier/scan.h"
-#include "roles/agent/copier/writer.h"
+#include "roles/trees/scan.h"
+#include "roles/trees/writer.h"
 
 record_fn transfer_send_record; /* arg: the channel */
 int transfer_send_pass(struct copier_channel *c, struct tree_scan *scan, struct err *e);

@@ -11,8 +11,8 @@
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/agent/copier/pool.h"
-#include "roles/agent/copier/room.h"
-#include "roles/agent/copier/scan.h"
+#include "roles/trees/room.h"
+#include "roles/trees/scan.h"
 #include "roles/agent/copier/snapshots.h"
 #include "roles/node/node.h"
 

@@ -10,7 +10,7 @@
  */
 #pragma once
 
-#include "roles/agent/copier/writer.h"
+#include "roles/trees/writer.h"
 
 /* Volumes that are given the same moments keep snapshots of the same times. */
 struct tree_moment {

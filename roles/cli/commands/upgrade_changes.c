@@ -9,6 +9,8 @@ static bool has_logins(const struct upgraded *u)
 static bool is_open(const struct upgraded *u)
 {
 	return !u->has_logins;
+}
+
 static bool has_backups(const struct upgraded *u)
 {
 	return u->has_backups;

@@ -107,7 +107,7 @@ static int print_project(struct preview *p, const char *id, struct err *e)
 
 static int survey(struct preview *p, struct err *e)
 {
-	yyjson_val *metadata, *security, *apps, *projects, *git;
+	yyjson_val *metadata, *security, *apps, *projects, *git, *backups;
 	if (fetch(p, "/metadata", &metadata, e) != 0 ||
 	    fetch(p, "/dcos/v1/security", &security, e) != 0 ||
 	    fetch(p, "/service/marathon/v2/apps", &apps, e) != 0 ||

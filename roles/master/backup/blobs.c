@@ -7,8 +7,8 @@
 #include <sys/sendfile.h>
 
 #include "net/base/file.h"
-#include "roles/agent/blocks/block_read.h"
-#include "roles/agent/copier/room.h"
+#include "roles/trees/block_read.h"
+#include "roles/trees/room.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/runtime/image/names.h"
 

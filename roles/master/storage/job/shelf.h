@@ -3,7 +3,7 @@
  * A backup store: a directory on one agent's machine.
  *
  *   DIRECTORY/20260131T030000Z/cluster.backup     state and keys, as of `dcos-node backup`
- *                              images.copy/       stored copies; see roles/agent/blocks
+ *                              images.copy/       stored copies; see roles/trees/block_index.h
  *                              shop-db-data.ID.copy/
  *                              backup.json        written last; without it there is no backup
  *   DIRECTORY/20260130T030000Z/off-site.json      the same list, if only the repository has the files

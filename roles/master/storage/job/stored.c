@@ -5,8 +5,8 @@
 
 #include "net/base/time.h"
 #include "net/limits.h"
-#include "roles/agent/blocks/block_dir.h"
-#include "roles/agent/copier/channel.h"
+#include "roles/trees/block_dir.h"
+#include "roles/trees/frame.h"
 #include "roles/master/backup/blobs.h"
 
 bool stored_is_copy_file(const char *file)
@@ -131,7 +131,7 @@ struct image_sender {
 
 static int send_record(struct image_sender *s, const volume_Record *r, struct err *e)
 {
-	if (channel_frame_put(&s->frames, volume_Record_fields, r, e) != 0)
+	if (frame_put(&s->frames, volume_Record_fields, r, e) != 0)
 		return e->code;
 	const size_t whole = s->frames.len - s->frames.len % LIMIT_VOLUME_PIECE_BYTES;
 	if (remote_write(&s->end, str_head(buf_view(&s->frames), whole), e) != 0)

@@ -3,8 +3,8 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 
-#include "roles/agent/copier/scan.h"
-#include "roles/agent/copier/writer.h"
+#include "roles/trees/scan.h"
+#include "roles/trees/writer.h"
 #include "tests/lib/test.h"
 
 struct copy_test {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/blocks/block_index.h"
+#include "roles/trees/block_index.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

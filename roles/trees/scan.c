@@ -8,7 +8,7 @@
  *   - Its pages were written back first, so the next write through a mapping updates the ctime.
  *   - The file system is one that is known to behave like that.
  */
-#include "roles/agent/copier/scan.h"
+#include "roles/trees/scan.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/blocks/block_read.h"
+#include "roles/trees/block_read.h"
 
 #include <fcntl.h>
 
 #include "net/base/map.h"
-#include "roles/agent/copier/scan.h"
+#include "roles/trees/scan.h"
 
 #define CHUNK_BYTES ((uint32_t)(256 * KIB))
 #define OPEN_PACKS  64

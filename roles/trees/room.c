@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/copier/room.h"
+#include "roles/trees/room.h"
 
 #include <sys/stat.h>
 #include <sys/statvfs.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/blocks/block_save.h"
+#include "roles/trees/block_save.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +11,7 @@
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "net/tls/tls.h"
-#include "roles/agent/copier/scan.h"
+#include "roles/trees/scan.h"
 
 #define READ_BYTES  ((size_t)(256 * KIB))
 #define ROWS_READ   64

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/copier/writer.h"
+#include "roles/trees/writer.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,7 @@
 #include "net/base/array.h"
 #include "net/base/file.h"
 #include "net/limits.h"
-#include "roles/agent/copier/room.h"
+#include "roles/trees/room.h"
 #include "roles/runtime/host/dir_tree.h"
 
 #define CHECK_EVERY_BYTES MIB

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/copier/walk.h"
+#include "roles/trees/walk.h"
 
 #include <dirent.h>
 #include <errno.h>

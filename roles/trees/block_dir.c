@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/blocks/block_dir.h"
+#include "roles/trees/block_dir.h"
 
 #include <dirent.h>
 #include <errno.h>

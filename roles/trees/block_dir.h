@@ -18,7 +18,7 @@
  */
 #pragma once
 
-#include "roles/agent/blocks/block_index.h"
+#include "roles/trees/block_index.h"
 
 #define BLOCK_BASIS_FILE     "basis"
 #define BLOCK_PARTIAL_ENDING ".partial"

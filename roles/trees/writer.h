@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "roles/agent/copier/walk.h"
+#include "roles/trees/walk.h"
 
 struct tree_writer {
 	int root;

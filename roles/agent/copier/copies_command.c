@@ -6,7 +6,7 @@
 
 #include "net/base/file.h"
 #include "net/base/time.h"
-#include "roles/agent/blocks/block_read.h"
+#include "roles/trees/block_read.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"

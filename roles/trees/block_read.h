@@ -6,8 +6,8 @@
  */
 #pragma once
 
-#include "roles/agent/blocks/block_index.h"
-#include "roles/agent/copier/tar.h"
+#include "roles/trees/block_index.h"
+#include "roles/trees/tar.h"
 
 struct block_damage {
 	struct buf paths; /* of the damaged files, each with its NUL; the caller frees it */

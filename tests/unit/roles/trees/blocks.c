@@ -11,8 +11,8 @@
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "net/tls/tls.h"
-#include "roles/agent/blocks/block_read.h"
-#include "roles/agent/blocks/block_save.h"
+#include "roles/trees/block_read.h"
+#include "roles/trees/block_save.h"
 #include "roles/runtime/host/dir_tree.h"
 #include "tests/lib/test.h"
 

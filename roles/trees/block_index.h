@@ -16,7 +16,7 @@
 
 #include "net/protobuf/pb_util.h"
 #include "proto/volume.pb.h"
-#include "roles/agent/blocks/block_pack.h"
+#include "roles/trees/block_pack.h"
 
 #define BLOCK_INDEX_FILE "index"
 #define BLOCK_SPARE_FILE "index.spare"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/blocks/block_pack.h"
+#include "roles/trees/block_pack.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/copier/tar.h"
+#include "roles/trees/tar.h"
 
 #include <archive.h>
 #include <archive_entry.h>

@@ -7,7 +7,7 @@
 
 #include "net/base/map.h"
 #include "net/tls/aead.h"
-#include "roles/agent/copier/walk.h"
+#include "roles/trees/walk.h"
 
 #define SCAN_BLOCK_BYTES (128 * KIB)
 

@@ -2,8 +2,8 @@
 /* Converts directory trees to and from tar archives (pax), with attributes and holes. */
 #pragma once
 
-#include "roles/agent/copier/scan.h"
-#include "roles/agent/copier/writer.h"
+#include "roles/trees/scan.h"
+#include "roles/trees/writer.h"
 
 typedef int tar_write_fn(void *arg, struct str bytes, struct err *e);
 /* *out is valid until the next call, and empty at the end. */

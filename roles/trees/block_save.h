@@ -4,11 +4,11 @@
  * one at the same place of the same file in the pass before, or at first in the basis, and writes only
  * those that differ. The last pass becomes the index.
  *
- * A pass over a directory skips a file by the rules of roles/agent/copier/scan.c.
+ * A pass over a directory skips a file by the rules of roles/trees/scan.c.
  */
 #pragma once
 
-#include "roles/agent/blocks/block_dir.h"
+#include "roles/trees/block_dir.h"
 
 struct block_save;
 
