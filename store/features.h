@@ -34,6 +34,7 @@ static inline bool features_are_neighbours(uint64_t level, uint64_t other)
  * name without this call. E_UNSUPPORTED: a master still runs an older release.
  */
 int store_use_feature(struct store *s, uint32_t level, const char *name, struct err *e);
+bool store_has_feature(struct store *s, uint32_t level, const char *name); /* it is in use */
 
 /* Add a feature to the list in `dir`. Blocks for a sync the first time. */
 int features_note(const char *dir, uint32_t level, const char *name, struct err *e);

@@ -111,6 +111,15 @@ static struct log_command *enqueue(struct store *s, const struct envelope *v)
 	return c;
 }
 
+bool store_has_feature(struct store *s, uint32_t level, const char *name)
+{
+	AUTO_FREE char *line = xasprintf("%u %s", level, name);
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct err e = { 0 };
+	struct str list;
+	return store_read(s, &txn, &e) == 0 && fsm_get_features(txn, &list, &e) == 0 && features_have(list, str_of(line));
+}
+
 int store_use_feature(struct store *s, uint32_t level, const char *name, struct err *e)
 {
 	AUTO_FREE char *line = xasprintf("%u %s", level, name);

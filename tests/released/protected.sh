@@ -86,4 +86,13 @@ test_the_project_returns_from_off_site_and_stays_protected() {
 	copies_catch_up
 }
 
+test_only_a_whole_backup_ends_the_way_back_and_says_so_once() {
+	not compgen -G "$WORK/backups/*/*.copy"
+	eventually 20 dcos backup create | grep 'upgrade --revert` refuses from now on'
+	dcos backup create 2>&1 | tee "$WORK/said"
+	not said revert
+	restore /shop --store off-site
+	note_is 1
+}
+
 run_tests

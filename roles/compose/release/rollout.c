@@ -443,7 +443,7 @@ static int fail_step(struct rollout *r, const char *cause)
 /* The release may repair what has kept the check from running, so it goes on with a warning. */
 static int skip_check(struct rollout *r, const char *cause)
 {
-	dom_put_text(dom_open(r->state, "unchecked", DOM_LIST), NULL,
+	dom_put_text(dom_open(r->state, "warnings", DOM_LIST), NULL,
 		     arena_printf(&r->arena,
 				  "the new image was not checked against the database in %s: %s",
 				  dom_text(r->steps->body, "volume", ""), cause));
@@ -468,6 +468,9 @@ static int in_copy(struct rollout *r)
 			with_names(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")), "",
 					       step->is_check ? "checking the data"
 							      : "copying the data")));
+	if (cstr_eq(json_str(r->answer, "warnings.0.kind", ""), "no-revert"))
+		dom_put_text(dom_open(r->state, "warnings", DOM_LIST), NULL,
+			     arena_strdup(&r->arena, json_str(r->answer, "warnings.0.text", "")));
 	dom_put_text(r->state, "leaves", arena_strdup(&r->arena, step->leaves));
 	dom_put_bool(r->state, "copied", dom_find(r->state, "leaves"));
 	r->steps = step->next;

@@ -765,7 +765,7 @@ static void save_state(struct release_driver *d)
 	release_claim_applied(d->slot, d->release);
 	if (d->release->point && dom_find(d->release->rollout, "unsaved"))
 		points_drop_copies(d->release, dom_text(d->release->rollout, "unsaved", ""));
-	add_warnings(d, dom_find(d->release->rollout, "unchecked"));
+	add_warnings(d, dom_find(d->release->rollout, "warnings"));
 	if (d->outputs[NEW_RESULT].id[0])
 		slot_attach(d->slot, d->release, PART_RESULT, &d->outputs[NEW_RESULT]);
 	stored_part_fini(&d->outputs[NEW_RESULT]);

@@ -13,6 +13,7 @@
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/databases.h"
 #include "roles/mesos/logged.h"
+#include "store/cluster_id.h"
 #include "store/features.h"
 
 #define DATABASE_RANKS 4
@@ -333,11 +334,33 @@ static int call_relay(struct storage_op *op, volume_Answer *out UNUSED, struct e
 	return LATER;
 }
 
+/* Only a cluster that has run the previous release has a way back to lose. */
+static int use_stored_copies(struct storage_op *op, struct err *e)
+{
+	static const volume_Warning last_way_back = {
+		.kind = "no-revert",
+		.subject = "/",
+		.text = "0.6.0 cannot read this copy, so `dcos-node upgrade --revert` refuses from now on",
+	};
+	struct store *store = op->storage->master->store;
+	volume_Progress *p = &op->progress;
+	if (store_has_feature(store, STORED_COPIES_LEVEL, STORED_COPIES_NAME))
+		return 0;
+	if (store_use_feature(store, STORED_COPIES_LEVEL, STORED_COPIES_NAME, e) != 0)
+		return e->code;
+	if (cluster_id_level(store_cluster_id(store)) >= STORED_COPIES_LEVEL ||
+	    has_warning(p, last_way_back.subject))
+		return 0;
+	storage_op_say(op, last_way_back.text);
+	ARRAY_GROW_IN(&op->arena, p->warnings, p->warnings_count, op->warning_cap, 2);
+	p->warnings[p->warnings_count++] = last_way_back;
+	return 0;
+}
+
 static int call_ask(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
 	if (op->call.ask && op->call.ask->verb == volume_Ask_Verb_COPY_BEGIN &&
-	    store_use_feature(op->storage->master->store, STORED_COPIES_LEVEL, STORED_COPIES_NAME,
-			      e) != 0)
+	    use_stored_copies(op, e) != 0)
 		return e->code;
 	return ask_agent(op, op->call.agent_id, op->call.ask, e);
 }
