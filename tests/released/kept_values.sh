@@ -132,6 +132,14 @@ test_a_new_project_with_early_data_gets_the_usual_defaults() {
 	dcos compose -p fresh defaults list | grep 'no defaults'
 }
 
+test_a_refused_reset_keeps_the_default() {
+	dcos marathon app update --wait /blog/web backoffSeconds=2
+	refused 'would lose that change' blog defaults reset reach
+	blog defaults reset --dry-run --force reach | grep 'outside,published,group'
+	blog defaults list | grep '^reach'
+	blog up --wait --force
+}
+
 test_status_names_the_unsafe_values_and_their_remedies_end_them() {
 	local ip remedy
 	ip=$(private_ip s1)

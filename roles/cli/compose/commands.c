@@ -196,9 +196,6 @@ static const struct flag release_flags[] = {
 	WAITING, SWITCH("force", force, "override a running release, and changes made by hand"), FLAG_YES, DRY_RUN,
 	NO_SAVE_DATA, PROJECT, FLAG_END,
 };
-static const struct flag reset_flags[] = {
-	WAITING, SWITCH("force", force, "override a running release, and changes made by hand"), FLAG_YES, NO_SAVE_DATA, PROJECT, FLAG_END,
-};
 static const struct flag rollback_flags[] = {
 	REPORT,
 	SWITCH("with-data", compose.with_data, "also return the volumes; later writes are lost"),
@@ -258,7 +255,7 @@ const struct command compose_commands[] = {
 	{ "compose cp",      "<source> <target>", 2, 2, cp_flags, compose_cmd_cp, "Copy files to or from SERVICE:PATH; - is a tar stream" },
 	{ "compose defaults", "", 0, 0, NULL,         NULL,                "Manage the defaults that an upgrade has kept for the project" },
 	{ "compose defaults list", "", 0, 0, project_flags, compose_cmd_defaults_list, "List the project's own defaults" },
-	{ "compose defaults reset", "<name>...", 1, 4, reset_flags, compose_cmd_defaults_reset, "Return to the usual values, and deploy that" },
+	{ "compose defaults reset", "<name>...", 1, 16, release_flags, compose_cmd_defaults_reset, "Return to the usual values, and deploy that" },
 	{ "compose down",    SERVICES, down_flags,    compose_cmd_down,    "Remove the services, and keep their volumes" },
 	{ "compose env",     "", 0, 0, NULL,          NULL,                "Manage the variables that the cluster stores for a project" },
 	{ "compose env list", "", 0, 0, env_list_flags, compose_cmd_env_list, "List the variables, and where each comes from" },

@@ -33,31 +33,22 @@ static const struct kept_default *find_default(const char *name)
 	return NULL;
 }
 
-static int store_reset(struct project *p, struct err *e)
+int compose_cmd_defaults_reset(struct cli *c, struct err *e)
 {
-	AUTO_ANSWER struct answer a = { 0 };
-	struct cli *c = p->cli;
-	struct dom *order = project_order(p), *names = dom_open(order, "resetDefaults", DOM_LIST);
+	AUTO_PROJECT struct project p = { 0 };
+	if (project_open_stored(&p, c, false, e) != 0)
+		return e->code;
+	struct dom *order = project_order(&p), *names = dom_open(order, "resetDefaults", DOM_LIST);
+	(void)dom_open(order, "variables", DOM_MAP);
 	for (int i = 0; i < c->argc; i++) {
 		if (!find_default(c->args[i]))
 			return err_set(e, E_USAGE,
 				       "'%s' is no default; `%s defaults list` has their names",
-				       c->args[i], project_command(p));
+				       c->args[i], project_command(&p));
 		dom_put_text(names, NULL, c->args[i]);
 	}
-	return client_call(c, POST, COMPOSE_API "/settings", project_json(order), NULL, &a, e);
-}
-
-int compose_cmd_defaults_reset(struct cli *c, struct err *e)
-{
-	AUTO_PROJECT struct project p = { 0 };
-	if (project_open_stored(&p, c, false, e) != 0 || store_reset(&p, e) != 0)
-		return e->code;
 	for (int i = 0; i < c->argc; i++)
-		printf("Unless the files say otherwise, %s.\n", find_default(c->args[i])->usual);
+		printf("After this release, %s.\n", find_default(c->args[i])->usual);
 	(void)fflush(stdout);
-	struct dom *order = project_order(&p);
-	(void)dom_open(order, "variables", DOM_MAP);
-	dom_put_bool(order, "reapply", true);
 	return points_add_to_up(&p, order, e) != 0 ? e->code : project_release(&p, order, false, e);
 }

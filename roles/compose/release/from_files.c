@@ -404,7 +404,7 @@ static void add_affected(struct release_plan *p, struct compose *before, struct 
 	describe(p, dom_put(p->apps, NULL, app));
 }
 
-/* Only the services whose definitions depend on the change are deployed; with `reapply`, all. */
+/* Only the services whose definitions depend on the change are deployed; after a reset of defaults, all. */
 static void define_affected(struct release_plan *p)
 {
 	AUTO_COMPOSE struct compose before;
@@ -420,7 +420,7 @@ static void define_affected(struct release_plan *p)
 		old = dom_find(compose_translate(&before, &was), "apps");
 	}
 	dom_each(dom_find(compose_translate(c, &p->to), "apps"), app)
-		if (plan_asks(p, "reapply") ||
+		if (json_at(p->in->order, "resetDefaults") ||
 		    !plan_is_same(app, plan_find_service(old, plan_service_in(app))))
 			add_affected(p, &before, app);
 	dom_each(dom_find(c->model, "services"), service) {
@@ -470,6 +470,10 @@ void plan_define_variables(struct release_plan *p)
 		compose_fail(
 			c, NULL,
 			"a domain needs a running service and its files; " COMPOSE_NEEDS_DIRECTORY);
+	else if (!c->model && has_apps(p) && json_at(p->in->order, "resetDefaults"))
+		compose_fail(c, NULL,
+			     "the cluster does not have the files of what runs; "
+			     "first " COMPOSE_NEEDS_DIRECTORY);
 	else if (!c->model && has_apps(p))
 		compose_warn(c, NULL,
 			     "the cluster does not have the files of what runs, so the services "

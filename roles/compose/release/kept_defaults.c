@@ -71,3 +71,11 @@ struct dom *kept_defaults_of(struct arena *a, const struct older_project *p)
 			dom_put_text(kept, row->name, row->value);
 	return kept;
 }
+
+void kept_defaults_reset(struct dom *kept, yyjson_val *names)
+{
+	yyjson_val *name;
+	size_t i, n;
+	yyjson_arr_foreach(names, i, n, name)
+		dom_remove(kept, dom_find(kept, yyjson_get_str(name)));
+}

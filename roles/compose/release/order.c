@@ -62,10 +62,11 @@ static const struct order_member of_release[] = {
 	COUNT("stopSeconds"),
 	SWITCH("saveData"), SWITCH("restoreData"), SWITCH("allData"), COUNT("before"), SWITCH("upgradePostgres"), SWITCH("stopFirst"), SWITCH("onlyImages"),
 	TEXT("commit", LIMIT_RELEASE_TEXT_BYTES), TEXT("author", LIMIT_RELEASE_TEXT_BYTES), TEXT("message", LIMIT_RELEASE_TEXT_BYTES),
-	SWITCH("force"), SWITCH("reapply"), SWITCH("noDeps"), SWITCH("recreate"), SWITCH("noRecreate"), SWITCH("removeOrphans"),
+	SWITCH("force"), SWITCH("noDeps"), SWITCH("recreate"), SWITCH("noRecreate"), SWITCH("removeOrphans"),
 	SWITCH("anyNode"), SWITCH("acceptLosses"), TEXT("lacksCommit", LIMIT_RELEASE_TEXT_BYTES), TEXT("comparedCommit", LIMIT_RELEASE_TEXT_BYTES),
 	{ "answering",     MAP,    is_switch,       LIMIT_COMPOSE_SERVICES, 0,                  "a map from services to true or false" },
 	{ "databaseLogins", MAP,   is_text,         LIMIT_YAML_KEYS,        LIMIT_YAML_BYTES,   "a map from logins to accounts" },
+	{ "resetDefaults", LIST,   is_text,         LIMIT_YAML_KEYS,        LIMIT_RELEASE_TEXT_BYTES, "a list of names" },
 	SWITCH("search"),
 	{ "searched",      LIST,   is_text,         LIMIT_COMPOSE_SERVICES, IMAGE_BYTES,        "a list of warnings" },
 	{ "uncommitted",   LIST,   is_text,         UNCOMMITTED_FILES_MAX,  IMAGE_BYTES,        "a list of paths" },
@@ -76,6 +77,7 @@ static const struct order_member of_release[] = {
 /* Members that need or exclude each other. */
 static const struct { const char *one; bool needs; const char *other; } pairs[] = {
 	{ "basedOn",       true,  "edit" },
+	{ "resetDefaults", true,  "variables" },
 	{ "onlyImages",    true,  "edit" },
 	{ "keepVariables", true,  "restore" },
 	{ "restoreData",   true,  "restore" },
@@ -98,8 +100,7 @@ static const struct { const char *one; bool needs; const char *other; } pairs[] 
 };
 static const struct order_member of_pull[] = { PLACE, IMAGES("pulled"), { .name = NULL } };
 static const struct order_member of_settings[] = {
-	PLACE, SWITCH("strict"), SWITCH("maintenance"), SWITCH("probe"), SWITCH("acceptAnswers"), SWITCH("saveData"),
-	{ "resetDefaults", LIST, is_text, 16, LIMIT_RELEASE_TEXT_BYTES, "a list of names" }, { .name = NULL },
+	PLACE, SWITCH("strict"), SWITCH("maintenance"), SWITCH("probe"), SWITCH("acceptAnswers"), SWITCH("saveData"), { .name = NULL },
 };
 static const struct order_member of_updates[] = {
 	PLACE, TEXT("action", LIMIT_RELEASE_TEXT_BYTES), TEXT("cron", LIMIT_RELEASE_TEXT_BYTES), COUNT("waitSeconds"), TEXT("token", TOKEN_BYTES),

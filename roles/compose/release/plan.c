@@ -2,6 +2,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/changed_keys.h"
 #include "roles/compose/release/internal_ports.h"
+#include "roles/compose/release/kept_defaults.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/wording.h"
@@ -65,6 +66,14 @@ const char *plan_list_keys(struct release_plan *p, const struct dom *map)
 			    count > KEYS_SAID ? ", and more" : "");
 }
 
+/* The project's record loses those that the order resets only when the release has succeeded. */
+static yyjson_val *defaults_of(struct arena *a, const struct release_input *in)
+{
+	struct dom *kept = dom_json_read(a, json_at(in->record, "defaults"));
+	kept_defaults_reset(kept, json_at(in->order, "resetDefaults"));
+	return dom_json_value(a, kept);
+}
+
 void release_plan_open(struct release_plan *p, const struct release_input *in)
 {
 	*p = (struct release_plan){ .in = in };
@@ -72,7 +81,7 @@ void release_plan_open(struct release_plan *p, const struct release_input *in)
 	p->compose.collects = json_at(in->order, "inherited"); /* a push lists all its obstacles */
 	struct arena *a = &p->compose.arena;
 	p->to = (struct compose_target){ .group = in->group,
-					 .defaults = json_at(in->record, "defaults"),
+					 .defaults = defaults_of(a, in),
 					 .replaces = plan_asks(p, "force") };
 	p->differences = dom_new(a, DOM_MAP);
 	p->apps = dom_new(a, DOM_LIST);
@@ -154,6 +163,8 @@ const char *release_plan_path(struct release_plan *p, const char *query)
 	dom_each(dom_json_read(a, json_at(p->in->order, "inherited.editors")), editor)
 		query = arena_printf(a, "%s&alsoFor=%s", query,
 				     compose_survey_quote(a, editor->text));
+	if (json_at(p->in->record, "defaults.reach") && !json_at(p->to.defaults, "reach"))
+		query = arena_printf(a, "%s&usualReach=true", query);
 	return arena_printf(a, COMPOSE_MARATHON "/v2/groups?partialUpdate=true&managedBy=%s%s%s",
 			    compose_survey_quote(a, compose_set_name(&p->compose, p->to.group)),
 			    p->removed->first ? "&prune=true" : "", query);

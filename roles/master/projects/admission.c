@@ -17,7 +17,7 @@ bool admission_repeats(const struct release_driver *d, const struct project_reco
 	const struct release *standing = project_record_standing(record);
 	if (!d->rollout->idle || d->rollout->plan->adopts || project_record_first_pending(record) ||
 	    !standing || standing->state != RELEASE_SUCCEEDED ||
-	    project_record_number(standing) != d->standing)
+	    project_record_number(standing) != d->standing || json_at(d->in.order, "resetDefaults"))
 		return false;
 	if (d->in.kind == RELEASE_ROLLBACK)
 		return d->restores == d->standing ||

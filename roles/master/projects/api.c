@@ -14,7 +14,6 @@
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/projects/data_places.h"
-#include "roles/master/projects/defaults.h"
 #include "roles/master/projects/expiry.h"
 #include "roles/master/projects/guarding.h"
 #include "roles/master/projects/history.h"
@@ -535,7 +534,6 @@ static void settings_post(struct http_req *r)
 	if (json_at(body, "probe"))
 		dom_put_bool(s->record->settings, "probe", json_bool(body, "probe", false));
 	guarding_note_choices(s->record, body);
-	defaults_reset(s->record, json_at(body, "resetDefaults"));
 	if (json_bool(body, "acceptAnswers", false))
 		judging_accept(ps, id);
 	if (json_bool(body, "maintenance", false))

@@ -8,17 +8,6 @@ bool defaults_reach_all(const struct master *m, const char *id)
 		 : stored_has_reach(m->projects, id);
 }
 
-void defaults_reset(struct project_record *record, yyjson_val *names)
-{
-	struct dom *kept = dom_find(record->settings, "defaults");
-	yyjson_val *name;
-	size_t i, n;
-	yyjson_arr_foreach(names, i, n, name)
-		dom_remove(kept, dom_find(kept, yyjson_get_str(name)));
-	if (!dom_first(kept))
-		dom_remove(record->settings, kept);
-}
-
 static void add_problem(struct problem_list *l, const struct project_record *record)
 {
 	const char *run = arena_printf(&l->arena, "%s defaults reset reach",

@@ -7,6 +7,4 @@
 
 /* On the leader: whether the project with this id has the default `reach`. */
 bool defaults_reach_all(const struct master *m, const char *id);
-/* Removes the defaults that the list `names` has. */
-void defaults_reset(struct project_record *record, yyjson_val *names);
 void defaults_find_problems(struct master *m, struct problem_list *l);

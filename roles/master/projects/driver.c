@@ -14,6 +14,7 @@
  */
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "roles/compose/release/kept_defaults.h"
 #include "roles/compose/release/members.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/overlap.h"
@@ -321,6 +322,9 @@ static void finish(struct release_driver *d)
 		d->release->is_blameless = r->ended && spares_code(&r->ended->cause);
 		r->reason = arena_printf(&d->arena, "%s%s", r->reason, advice);
 		r->reason_with_ids = arena_printf(&d->arena, "%s%s", r->reason_with_ids, advice);
+	} else {
+		kept_defaults_reset(dom_find(d->slot->record->settings, "defaults"),
+				    json_at(d->in.order, "resetDefaults"));
 	}
 	driver_end_release(d->slot, d->release, r->outcome, r->reason);
 	put_reason_with_ids(d);

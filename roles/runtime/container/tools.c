@@ -221,6 +221,13 @@ static int tool_database(const dcos_ContainerSpec *s, char *const *args UNUSED, 
 		       : rc;
 }
 
+/* A leader of 0.6.0 still launches the health check that 0.5.0 gave to strict sites. */
+static int tool_pass(const dcos_ContainerSpec *s UNUSED, char *const *args UNUSED,
+		     struct err *e UNUSED)
+{
+	return 0;
+}
+
 /* ---- running one ---- */
 
 /* clang-format off */
@@ -230,6 +237,7 @@ static const struct {
 	int (*fn)(const dcos_ContainerSpec *s, char *const *args, struct err *e);
 } tools[] = {
 	{ "database", 0, tool_database },
+	{ "front-page", 2, tool_pass },
 	{ "id",     0, tool_id },
 	{ "pack",   2, tool_pack },
 	{ "ps",     0, tool_ps },

@@ -166,10 +166,12 @@ bool api_sets_user(const struct change *c, const struct spec *before)
 	return host_use_sets_user(iam_door(c->ma->master->iam, IAM_MARATHON), c->req, before);
 }
 
+/* ?usualReach=true is for the release that resets that default of its project. */
 static bool reaches_all(const struct change *c, const char *id)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	return id && id[0] == '/' && c->ma->reaches_all && c->ma->reaches_all(c->ma->master, path_parent(&a, id));
+	return id && id[0] == '/' && c->req && c->ma->reaches_all && !http_query_bool(c->req, "usualReach", false) &&
+	       c->ma->reaches_all(c->ma->master, path_parent(&a, id));
 }
 
 struct spec *api_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *in, const struct api_group *g, const struct spec *before, bool replace)

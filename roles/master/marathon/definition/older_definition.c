@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/marathon/definition/older_definition.h"
 
-/* 0.5.0 gave the sites of strict projects a last health check with a tool that no longer exists. */
+/* 0.5.0 gave the sites of strict projects a last health check of their front page. */
 static bool checks_front_page(yyjson_val *app)
 {
 	yyjson_val *last = yyjson_arr_get_last(yyjson_obj_get(app, "healthChecks"));
