@@ -19,7 +19,7 @@
 #include "roles/install/install.h"
 #include "roles/install/settings.h"
 #include "roles/node/access/access.h"
-#include "roles/node/identity/closed.h"
+#include "roles/node/closed.h"
 
 #define CLOSING STATE_DIR "/close-cluster"
 

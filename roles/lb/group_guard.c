@@ -7,7 +7,7 @@
 #include "net/linux/nft_watch.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/lb/group_plan.h"
-#include "roles/node/identity/closed.h"
+#include "roles/node/closed.h"
 #include "roles/runtime/network/group_rules.h"
 
 #define LOOK_US (2 * SEC) /* a firewall may flush the table; the agent then makes an empty one */

@@ -10,7 +10,7 @@
 #include "net/base/parse.h"
 #include "roles/node/by_hand.h"
 #include "roles/node/cluster_of.h"
-#include "roles/node/identity/closed.h"
+#include "roles/node/closed.h"
 #include "roles/node/presence.h"
 #include "store/features.h"
 

@@ -69,7 +69,6 @@ struct node {
 	struct loop_timer heartbeat;     /* presence.c */
 	enum audit_level audit;
 	bool rehearsal;                  /* rehearsal.h */
-	uint64_t unsafe_flags;           /* kept_flags_find_unsafe */
 	uint32_t ip4;                /* own address, host byte order */
 	char ip[64];
 	char hostname[256];

@@ -10,7 +10,7 @@
 #include "roles/node/access/acls.h"
 #include "roles/node/access/audit.h"
 #include "roles/node/access/policy.h"
-#include "roles/node/identity/closed.h"
+#include "roles/node/closed.h"
 #include "roles/node/node.h"
 
 #define AUTH_COOKIE "dcos-acs-auth-cookie"

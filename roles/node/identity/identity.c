@@ -31,7 +31,7 @@
 #include "net/rpc.h"
 #include "proto/cluster.pb.h"
 #include "roles/node/cluster_of.h"
-#include "roles/node/identity/closed.h"
+#include "roles/node/closed.h"
 #include "roles/node/identity/join_token.h"
 
 #define PEM_BYTES_MAX (64 * 1024)

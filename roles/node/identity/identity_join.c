@@ -19,7 +19,7 @@
 #include "net/protobuf/pb_util.h"
 #include "net/rpc.h"
 #include "proto/cluster.pb.h"
-#include "roles/node/identity/closed.h"
+#include "roles/node/closed.h"
 #include "roles/node/identity/join_token.h"
 #include "roles/node/known_masters.h"
 

@@ -9,7 +9,7 @@
 #include "net/base/log.h"
 #include "net/base/parse.h"
 #include "net/linux/leave_root.h"
-#include "roles/node/identity/closed.h"
+#include "roles/node/closed.h"
 #include "store/view_reader.h"
 
 #define TREE_DEPTH 2 /* as of registry/blobs/DIGEST */

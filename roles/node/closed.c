@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/node/identity/closed.h"
+#include "roles/node/closed.h"
 
 #include "net/base/file.h"
 #include "roles/node/keeper.h"
