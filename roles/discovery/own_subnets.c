@@ -2,7 +2,6 @@
 #include "roles/discovery/own_subnets.h"
 
 #include "roles/discovery/overlay_api.h"
-#include "roles/discovery/private_range.h"
 #include "roles/mesos/group_network.h"
 
 bool own_subnets_read(struct view *view, const char *ip, struct own_subnets *out)
@@ -17,7 +16,17 @@ bool own_subnets_read(struct view *view, const char *ip, struct own_subnets *out
 	if (range.prefix > 0)
 		out->networks[out->count++] = private_range_containers(range);
 	out->number = own.number;
+	out->further = private_range_further(own.further, own.further_count, OVERLAY_NODES_MAX);
 	return true;
+}
+
+static bool is_own(const struct own_subnets *s, const struct overlay_network *n, uint32_t ip4)
+{
+	const uint32_t number = (ip4 - n->ip4) >> (32 - n->node_prefix);
+	for (size_t i = 0; i < s->further.count; i++)
+		if (s->further.of[i] == number)
+			return true;
+	return number == s->number;
 }
 
 bool own_subnets_lack(const struct own_subnets *s, const char *network, uint32_t ip4)
@@ -26,7 +35,7 @@ bool own_subnets_lack(const struct own_subnets *s, const char *network, uint32_t
 		const bool is_named = group_network_is(network) || cstr_eq(network, n->name) ||
 				      cstr_eq(network, n->six.name);
 		if (is_named && overlay_has(n, ip4) && overlay_fits(n, s->number))
-			return (ip4 & ~0u << (32 - n->node_prefix)) != overlay_subnet(n, s->number);
+			return !is_own(s, n, ip4);
 	}
 	return false;
 }

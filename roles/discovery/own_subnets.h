@@ -5,13 +5,14 @@
  */
 #pragma once
 
-#include "roles/discovery/overlay.h"
+#include "roles/discovery/private_range.h"
 #include "store/view.h"
 
 struct own_subnets {
 	struct overlay_network networks[OVERLAY_NETWORKS_MAX + 1]; /* with the private range */
 	size_t count;
 	uint32_t number;
+	struct further_numbers further;
 };
 
 /* Returns false while the view has no subnets for the node with this address. */

@@ -88,6 +88,25 @@ struct private_range private_range_apps(struct private_range r)
 	return (struct private_range){ r.ip4 | 1u << (31 - r.prefix), r.prefix + 1 };
 }
 
+struct address_block private_range_block(struct private_range r,
+					 const struct overlay_network *first, uint32_t number)
+{
+	const struct overlay_network own =
+		r.prefix > 0 ? private_range_containers(r) : (struct overlay_network){ 0 };
+	if (r.prefix > 0 && overlay_fits(&own, number))
+		return (struct address_block){ overlay_subnet(&own, number), own.node_prefix };
+	return (struct address_block){ overlay_subnet_of6(first, number), first->node_prefix + 1 };
+}
+
+struct further_numbers private_range_further(const uint32_t *numbers, size_t count, uint32_t room)
+{
+	struct further_numbers out = { 0 };
+	for (size_t i = 0; i < count && out.count < FURTHER_NUMBERS_MAX; i++)
+		if (numbers[i] < room)
+			out.of[out.count++] = numbers[i];
+	return out;
+}
+
 struct private_range private_range_choose(const char *taken)
 {
 	for (uint32_t ip4 = USUAL_FIRST; ip4 >= USUAL_LAST; ip4 -= 1u << (32 - USUAL_PREFIX)) {

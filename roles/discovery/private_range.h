@@ -37,6 +37,24 @@ bool private_range_overlaps(struct private_range r, uint32_t ip4, int prefix);
 struct overlay_network private_range_containers(struct private_range r);
 struct private_range private_range_apps(struct private_range r);
 
+/*
+ * The addresses that a number gives to containers in groups' networks: a part of the range, or
+ * else those of "dcos6" in the first overlay network. A node with many containers gets further numbers.
+ */
+#define FURTHER_NUMBERS_MAX 15
+struct further_numbers {
+	uint32_t of[FURTHER_NUMBERS_MAX];
+	size_t count;
+};
+struct address_block {
+	uint32_t ip4;
+	int prefix;
+};
+struct address_block private_range_block(struct private_range r,
+					 const struct overlay_network *first, uint32_t number);
+/* Those of a row's numbers that are below `room`; see overlay_room. */
+struct further_numbers private_range_further(const uint32_t *numbers, size_t count, uint32_t room);
+
 /* The first of the usual ranges that overlaps none of a list such as "10.0.0.0/16,…"; or none. */
 struct private_range private_range_choose(const char *taken);
 /* The entry of that list that overlaps the range; its `p` is NULL if none does. */

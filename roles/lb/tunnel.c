@@ -47,6 +47,7 @@
 
 struct tunnel_peer {
 	uint32_t ip4, number;
+	struct further_numbers further;
 	struct wg_key key;
 	bool has_key;
 	bool has_detour;                     /* through the node `relay` */
@@ -69,6 +70,8 @@ struct tunnel {
 	uint32_t highest;                    /* of the nodes' numbers */
 	char *networks_text;
 	int64_t number;                      /* this node's number; -1: none yet */
+	struct further_numbers further;
+	bool config_is_due;                  /* the agent's lacks some of those */
 	uint32_t mtu;                        /* the containers' MTU */
 	bool ready, failed;                  /* tunnel setup has run; it failed */
 	struct err error, error6;            /* why it failed; why it carries no IPv6 */
@@ -174,6 +177,14 @@ static uint32_t private_gateway(const struct tunnel *t)
 	return has ? overlay_subnet(n, (uint32_t)t->number) + 1 : 0;
 }
 
+static struct address_block block_of(const struct tunnel *t, uint32_t number) { return private_range_block(t->range, t->networks, number); }
+
+/* The rows of nodes may come before that of the networks. */
+static struct further_numbers usable(const struct tunnel *t, const struct further_numbers *f)
+{
+	return private_range_further(f->of, f->count, overlay_room(t->networks, t->network_count));
+}
+
 /* ---- the agent's CNI configuration ---- */
 
 static char *net6_text(const uint8_t ip6[16], int prefix)
@@ -229,9 +240,14 @@ static int write_groups(const struct tunnel *t, const char *dir, struct err *e)
 		buf_printf(&out, "\"private\":\"%s/%d\",", ip_text(t->range.ip4, ip), t->range.prefix);
 	if (gateway == 0 && overlay_has6(t->networks, t->network_count))
 		buf_printf(&out, "\"pool\":\"%s\",", t->networks->six.name);
-	buf_printf(&out, "\"subnet\":\"%s/%d\",\"mtu\":%u,\"near\":[",
-		   ip_text(gateway ? gateway - 1 : overlay_subnet_of6(t->networks, (uint32_t)t->number), ip),
-		   gateway ? OVERLAY_NODE_PREFIX : t->networks->node_prefix + 1, t->mtu);
+	const struct address_block own = block_of(t, (uint32_t)t->number);
+	const struct further_numbers further = usable(t, &t->further);
+	buf_printf(&out, "\"subnet\":\"%s/%d\",\"further\":[", ip_text(own.ip4, ip), own.prefix);
+	for (size_t i = 0; i < further.count; i++) {
+		const struct address_block block = block_of(t, further.of[i]);
+		buf_printf(&out, "%s{\"subnet\":\"%s/%d\"}", i > 0 ? "," : "", ip_text(block.ip4, ip), block.prefix);
+	}
+	buf_printf(&out, "],\"mtu\":%u,\"near\":[", t->mtu);
 	for (size_t i = 0; i < t->routed_count; i++)
 		buf_printf(&out, "\"%s/%d\",", ip_text(t->networks[i].ip4, ip), t->networks[i].prefix);
 	buf_printf(&out, "\"%s/%d\"]},", ip_text(overlay_tunnel_ip(0) - 1, ip), OVERLAY_TUNNEL_PREFIX);
@@ -321,6 +337,12 @@ static int set_route(const struct tunnel *t, const struct tunnel_peer *p, uint32
 		int prefix = t->networks[i].node_prefix;
 		rc = p->gone ? nl_route_del(subnet, prefix, dev, e) : nl_route_add_with(subnet, prefix, gateway, dev, from, e);
 	}
+	const struct further_numbers further = usable(t, &p->further);
+	for (size_t i = 0; i < further.count && rc == 0; i++) {
+		const struct address_block b = block_of(t, further.of[i]);
+		const struct nl_route_options from = { .source4 = private_range_overlaps(t->range, b.ip4, b.prefix) ? private_gateway(t) : 0 };
+		rc = p->gone ? nl_route_del(b.ip4, b.prefix, dev, e) : nl_route_add_with(b.ip4, b.prefix, gateway, dev, from, e);
+	}
 	return rc;
 }
 
@@ -363,23 +385,40 @@ static int set_peer(const struct tunnel *t, const struct tunnel_peer *p, struct 
 	return rc == 0 && p->gone ? nl_tunnel_peer(OVERLAY_DEVICE, false, inside, mac, p->ip4, e) : rc;
 }
 
+/* Adds the further blocks of p to the WireGuard peer that carries its traffic. */
+static int allow_further(const struct tunnel *t, const struct tunnel_peer *p, struct wg_peer carrier, struct err *e)
+{
+	static_assert(FURTHER_NUMBERS_MAX <= WG_ALLOWED_MAX, "one request has them all");
+	const struct further_numbers further = usable(t, &p->further);
+	carrier.adds = true;
+	carrier.allowed_count = further.count;
+	for (size_t i = 0; i < further.count; i++) {
+		const struct address_block b = block_of(t, further.of[i]);
+		carrier.allowed[i] = (struct wg_network){ .family = AF_INET, .prefix = (uint8_t)b.prefix };
+		memcpy(carrier.allowed[i].ip, &(uint32_t){ htonl(b.ip4) }, sizeof(b.ip4));
+	}
+	return further.count > 0 ? wg_peer_set(&t->wg.device, &carrier, e) : 0;
+}
+
 static int add_encrypted_detour(const struct tunnel *t, const struct tunnel_peer *p, struct err *e)
 {
 	const struct tunnel_wg_config c = wg_config(t);
 	struct wg_peer relay = tunnel_wg_peer(&c, p->number, t->relay.ip4, &t->relay.key);
 	relay.adds = true;
-	return wg_peer_set(&t->wg.device, &relay, e);
+	return wg_peer_set(&t->wg.device, &relay, e) != 0 ? e->code : allow_further(t, p, relay, e);
 }
 
 static int set_encrypted_peer(const struct tunnel *t, const struct tunnel_peer *p, struct err *e)
 {
-	const struct tunnel_peer direct = { .number = p->number, .gone = true };
+	const struct tunnel_peer direct = { .number = p->number, .further = p->further, .gone = true };
 	(void)set_route(t, &direct, 0, NULL, e);     /* left from before this node had a number */
 	if (t->number < 0 || t->failed || !p->has_key)
 		return tunnel_ports_set_peer(&t->ports, p->ip4, false, e);
 	const struct tunnel_wg_config c = wg_config(t);
 	const struct wg_peer peer = tunnel_wg_peer(&c, p->number, p->ip4, &p->key);
 	int rc = wg_peer_set(&t->wg.device, &peer, e);
+	if (rc == 0)
+		rc = allow_further(t, p, peer, e);
 	if (rc == 0 && p->has_detour && t->relay.has_key)
 		rc = add_encrypted_detour(t, p, e);
 	if (rc == 0)
@@ -412,8 +451,13 @@ static void remove_if_stale(void *arg, uint32_t ip4, int prefix, uint32_t gatewa
 	const struct route_check *c = arg;
 	const uint32_t number = gateway - overlay_tunnel_ip(0);
 	const struct overlay_network *networks = c->t->networks;
+	const struct tunnel_peer *p = map_find(&c->peers, str_n((const char *)&number, sizeof(number)));
+	const struct further_numbers further = p ? usable(c->t, &p->further) : (struct further_numbers){ 0 };
 	struct err e;
-	if (number < overlay_room(networks, c->t->network_count) && map_find(&c->peers, str_n((const char *)&number, sizeof(number))))
+	for (size_t i = 0; i < further.count; i++)
+		if (ip4 == block_of(c->t, further.of[i]).ip4)
+			return;
+	if (p && number < overlay_room(networks, c->t->network_count))
 		for (size_t i = 0; i < c->t->routed_count && overlay_fits(&networks[i], number); i++)
 			if (ip4 == overlay_subnet(&networks[i], number) && prefix == networks[i].node_prefix)
 				return;
@@ -533,6 +577,8 @@ static void note_number(struct tunnel *t, uint32_t number)
 	t->highest = highest;
 }
 
+static struct further_numbers further_of(const dcos_ViewOverlay *row) { return private_range_further(row->further, row->further_count, OVERLAY_NODES_MAX); }
+
 static void set_node(struct tunnel *t, const char *ip, uint32_t ip4, const dcos_ViewOverlay *row)
 {
 	struct tunnel_peer *p = map_find_c(&t->peers, ip);
@@ -542,8 +588,9 @@ static void set_node(struct tunnel *t, const char *ip, uint32_t ip4, const dcos_
 		p = xcalloc(1, sizeof(*p));
 		(void)map_put_c(&t->peers, ip, p);
 	}
-	t->stale_peers |= p->has_key;
-	*p = (struct tunnel_peer){ .ip4 = ip4, .number = row ? row->number : p->number, .due = true, .gone = !row,
+	const struct further_numbers further = row ? further_of(row) : p->further;
+	t->stale_peers |= p->has_key || further.count < p->further.count;
+	*p = (struct tunnel_peer){ .ip4 = ip4, .number = row ? row->number : p->number, .further = further, .due = true, .gone = !row,
 				   .has_detour = row && p->has_detour };
 	p->has_key = row && row->public_key && wg_key_parse(str_of(row->public_key), &p->key);
 }
@@ -566,6 +613,8 @@ void tunnel_row(struct tunnel *t, struct str key, struct str value)
 	bool there = value.p && pb_read(&a, dcos_ViewOverlay_fields, value, &row, NULL) == 0;
 	if (there)
 		note_number(t, row.number);
+	for (size_t i = 0; there && i < row.further_count; i++)
+		note_number(t, row.further[i]);
 	if (str_eq_c(key, OVERLAY_NETWORKS_KEY)) {
 		set_networks(t, there && row.networks ? row.networks : "", private_range_in_row(value));
 		if (there)
@@ -573,8 +622,11 @@ void tunnel_row(struct tunnel *t, struct str key, struct str value)
 	} else if (strcmp(ip, t->node->ip) == 0) {
 		t->ready = t->ready && there && t->number == row.number;
 		t->number = there ? (int64_t)row.number : -1;
-		if (there)
-			set_published(t, &row);
+		if (!there)
+			return;
+		set_published(t, &row);
+		t->config_is_due |= further_of(&row).count != t->further.count;
+		t->further = further_of(&row);
 	} else if (inet_pton(AF_INET, ip, &in) == 1 && (!there || row.number < OVERLAY_NODES_MAX)) {
 		set_node(t, ip, ntohl(in.s_addr), there ? &row : NULL);
 	}
@@ -791,6 +843,12 @@ static void open_end(struct tunnel *t)
 	isolate(t);
 	open_device(t);
 	all_peers_due(t);
+	t->config_is_due = true;
+}
+
+static void configure_agent(struct tunnel *t)
+{
+	t->config_is_due = false;
 	if (tell_agent(t, &t->config_error) == 0)
 		t->config_error.code = 0;
 	else
@@ -803,6 +861,8 @@ void tunnel_settle(struct tunnel *t)
 		return;
 	if (t->number >= 0 && !t->ready)
 		open_end(t);
+	if (t->number >= 0 && t->config_is_due)
+		configure_agent(t);
 	if (!t->tried_visitor_rule)
 		keep_visitor_rule(t);
 	tunnel_ports_follow_masters(&t->ports);

@@ -50,8 +50,11 @@ static bool note_number(void *highest, struct str key UNUSED, struct str value)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	dcos_ViewOverlay row;
-	if (pb_read(&a, dcos_ViewOverlay_fields, value, &row, NULL) == 0)
-		*(uint32_t *)highest = MAX(*(uint32_t *)highest, row.number);
+	if (pb_read(&a, dcos_ViewOverlay_fields, value, &row, NULL) != 0)
+		return true;
+	*(uint32_t *)highest = MAX(*(uint32_t *)highest, row.number);
+	for (size_t i = 0; i < row.further_count; i++)
+		*(uint32_t *)highest = MAX(*(uint32_t *)highest, row.further[i]);
 	return true;
 }
 

@@ -5,7 +5,8 @@
  *   a node without a number --propose--> row in the table "overlay" --> row of the view, for every node
  *
  * A number stays with its address, so a returning node gets its old subnets. The numbers of
- * departed nodes are reused only when all numbers are taken.
+ * departed nodes are reused only when all numbers are taken. A node with many containers gets
+ * further numbers, which stay with it too.
  *
  * The same table holds whether the overlay is encrypted, so that a master without the flag does not turn that off, and each node's public
  * WireGuard key. A key is dropped when its node leaves the view; the node announces it again when it returns.
@@ -28,6 +29,7 @@
 #include "roles/discovery/private_range.h"
 #include "roles/discovery/used_ranges.h"
 #include "roles/node/access/node_peers.h"
+#include "store/features.h"
 #include "store/view_rows.h"
 
 #define PROPOSE_TIMEOUT_US (10 * SEC)
@@ -63,6 +65,8 @@ struct overlay {
 	char *private_range;                 /* as stored, owned; NULL: none */
 	bool encrypted;                      /* as stored */
 	struct map numbers;                  /* address -> number + 1 */
+	struct map further;                  /* address -> struct further_numbers, owned */
+	struct map expected;                 /* address -> number of containers that its blocks are too small for */
 	struct map beyond;                   /* addresses whose number no longer fits the networks */
 	size_t known;                        /* count of numbers before the pending command */
 	struct propose propose;
@@ -91,24 +95,54 @@ static int put_row(struct kv_txn *txn, struct str key, const rec_OverlayNode *ro
 	return rc == 0 ? kv_put(txn, &node_table, key, buf_view(&bytes), e) : rc;
 }
 
+static void mark_taken(struct used_subnets *t, uint32_t number)
+{
+	if (number < OVERLAY_NODES_MAX)
+		t->bits[number / 8] |= (uint8_t)(1u << number % 8);
+}
+
 static bool on_taken(void *arg, struct str key UNUSED, struct str value)
 {
 	struct used_subnets *t = arg;
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	rec_OverlayNode row;
-	if (read_node(&a, value, &row))
-		t->bits[row.number / 8] |= (uint8_t)(1u << row.number % 8);
+	if (!read_node(&a, value, &row))
+		return true;
+	mark_taken(t, row.number);
+	for (size_t i = 0; i < row.further_count; i++)
+		mark_taken(t, row.further[i]);
 	return true;
+}
+
+/* Moves t->count to the next free number. */
+static bool has_free_number(struct used_subnets *t)
+{
+	while (t->count < OVERLAY_NODES_MAX && t->bits[t->count / 8] & 1u << t->count % 8)
+		t->count++;
+	return t->count < OVERLAY_NODES_MAX;
 }
 
 static int give_number(struct kv_txn *txn, struct used_subnets *t, const char *ip, struct err *e)
 {
 	struct str there;
-	while (t->count < OVERLAY_NODES_MAX && t->bits[t->count / 8] & 1u << t->count % 8)
-		t->count++;
-	if (t->count == OVERLAY_NODES_MAX || kv_get(txn, &node_table, str_of(ip), &there, NULL) == 0)
+	if (!has_free_number(t) || kv_get(txn, &node_table, str_of(ip), &there, NULL) == 0)
 		return 0;
 	return put_row(txn, str_of(ip), &(rec_OverlayNode){ .has_number = true, .number = t->count++ }, e);
+}
+
+static int give_further(struct kv_txn *txn, struct used_subnets *t, const rec_OverlayGrowth *g, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	rec_OverlayNode row;
+	struct str value;
+	if (!g->ip || kv_get(txn, &node_table, str_of(g->ip), &value, NULL) != 0 || !read_node(&a, value, &row))
+		return 0;
+	struct further_numbers f = private_range_further(row.further, row.further_count, OVERLAY_NODES_MAX);
+	while (f.count < MIN(g->further, (uint32_t)FURTHER_NUMBERS_MAX) && has_free_number(t))
+		f.of[f.count++] = t->count++;
+	row.further = f.of;
+	row.further_count = (pb_size_t)f.count;
+	return put_row(txn, str_of(g->ip), &row, e);
 }
 
 static int set_key(struct kv_txn *txn, const rec_OverlayNodeKey *k, struct err *e)
@@ -148,6 +182,8 @@ static int apply(struct kv_txn *txn, struct str payload, const struct op_ctx *ct
 		rc = kv_each(txn, &node_table, STR(""), on_taken, &t, e);
 	for (size_t i = 0; rc == 0 && i < c.add_count; i++)
 		rc = give_number(txn, &t, c.add[i], e);
+	for (size_t i = 0; rc == 0 && i < c.grow_count; i++)
+		rc = give_further(txn, &t, &c.grow[i], e);
 	for (size_t i = 0; rc == 0 && i < c.keys_count; i++)
 		rc = set_key(txn, &c.keys[i], e);
 	if (rc == 0 && (c.has_encrypted || c.private_range))
@@ -179,6 +215,9 @@ static dcos_ViewOverlay row_of(const struct overlay *o, struct str ip)
 		.has_number = true, .number = (uint32_t)(uintptr_t)map_find(&o->numbers, ip) - 1,
 		.public_key = map_find(&o->keys, ip), .error = error ? error->text : NULL,
 	};
+	struct further_numbers *further = map_find(&o->further, ip);
+	row.further = further ? further->of : NULL;
+	row.further_count = further ? (pb_size_t)further->count : 0;
 	row.has_only_ipv6 = row.only_ipv6 = error && error->only_ipv6;
 	return row;
 }
@@ -244,6 +283,11 @@ static bool on_stored(void *arg, struct str key, struct str value)
 	(void)map_put(&o->numbers, key, (void *)(uintptr_t)(row.number + 1));
 	if (row.public_key)
 		(void)map_put(&o->keys, key, xstrdup(row.public_key));
+	if (row.further_count > 0) {
+		struct further_numbers *further = xmalloc(sizeof(*further));
+		*further = private_range_further(row.further, row.further_count, overlay_room(o->networks, o->network_count));
+		(void)map_put(&o->further, key, further);
+	}
 	publish_node(o, key);
 	return true;
 }
@@ -254,6 +298,7 @@ static int publish_all(struct overlay *o, struct err *e)
 	map_clear(&o->numbers);
 	map_clear(&o->beyond);
 	clear_owned(&o->keys);
+	clear_owned(&o->further);
 	free(MOVE(o->private_range));
 	o->encrypted = false;
 	int rc = store_read(o->master->store, &txn, e);
@@ -337,6 +382,42 @@ static void ask_numbers(struct overlay *o, const struct map *here, rec_OverlayCh
 	o->known = map_count(&o->numbers) - free_again;
 }
 
+/* Less the block's first and last address, and its gateway. */
+static size_t block_size(const struct overlay *o, uint32_t number)
+{
+	const struct address_block b = private_range_block(private_range_of(o->private_range), o->networks, number);
+	return ((size_t)1 << (32 - b.prefix)) - 3;
+}
+
+/* How many further numbers the node lacks. Half a block stays spare, so that the next one is there in time. */
+static size_t count_lacking(const struct overlay *o, const char *ip, size_t containers)
+{
+	const uintptr_t number = (uintptr_t)map_find_c(&o->numbers, ip);
+	const struct further_numbers *further = map_find_c(&o->further, ip);
+	const size_t count = further ? further->count : 0;
+	if (number == 0)
+		return 0;
+	const size_t size = block_size(o, (uint32_t)number - 1);
+	size_t enough = size - size / 2;
+	for (size_t i = 0; i < count; i++)
+		enough += block_size(o, further->of[i]);
+	return containers > enough ? MIN((containers - enough + size - 1) / size, FURTHER_NUMBERS_MAX - count) : 0;
+}
+
+static void ask_further(struct overlay *o, struct arena *a, rec_OverlayChange *c)
+{
+	c->grow = arena_array(a, rec_OverlayGrowth, map_count(&o->expected) + 1);
+	map_each(&o->expected, entry) {
+		const struct further_numbers *has = map_find_c(&o->further, entry->key);
+		const size_t lacking = count_lacking(o, entry->key, (uintptr_t)entry->value);
+		if (lacking > 0 && store_use_feature(o->master->store, FEATURE_LEVEL, "further blocks of addresses", &(struct err){ 0 }) == 0)
+			c->grow[c->grow_count++] = (rec_OverlayGrowth){
+				.ip = arena_strdup(a, entry->key), .has_further = true, .further = (uint32_t)(lacking + (has ? has->count : 0)),
+			};
+	}
+	map_clear(&o->expected);             /* the next launch asks again */
+}
+
 static void change_keys(const struct overlay *o, const struct map *here, rec_OverlayChange *c)
 {
 	map_each(&o->announced, entry)
@@ -394,6 +475,7 @@ static void look(struct overlay *o)
 	map_each(&o->present, entry)
 		(void)map_put_c(&here, ((struct present_node *)entry->value)->ip, entry->value);
 	ask_numbers(o, &here, &c);
+	ask_further(o, &a, &c);
 	change_keys(o, &here, &c);
 	AUTO_FREE char *range = c.add_count > 0 ? choose_private_range(o) : NULL;
 	c.private_range = range;
@@ -407,6 +489,14 @@ static void look(struct overlay *o)
 		LOG(INFO, "the encryption of the overlay changes", "to=%s", c.encrypted ? "on" : "off");
 	o->numbering = c.add_count > 0;
 	store_propose(o->master->store, rec_Op_OP_OVERLAY, buf_view(&bytes), PROPOSE_TIMEOUT_US, &o->propose, on_proposed);
+}
+
+void overlay_expect_containers(struct overlay *o, const char *ip, size_t count)
+{
+	if (!o || !o->leads || count_lacking(o, ip, count) == 0)
+		return;
+	(void)map_put_c(&o->expected, ip, (void *)count);
+	look(o);
 }
 
 /* Returns NULL unless `ip` is an IPv4 address. */
@@ -559,6 +649,8 @@ static void forget(struct overlay *o)
 	clear_owned(&o->keys);
 	clear_owned(&o->announced);
 	clear_owned(&o->errors);
+	clear_owned(&o->further);
+	map_clear(&o->expected);
 	map_clear(&o->cut_off);
 	map_clear(&o->numbers);
 	map_clear(&o->beyond);
@@ -629,6 +721,8 @@ void overlay_free(struct overlay *o)
 	map_fini(&o->errors);
 	map_fini(&o->cut_off);
 	map_fini(&o->numbers);
+	map_fini(&o->further);
+	map_fini(&o->expected);
 	map_fini(&o->beyond);
 	map_fini(&o->shared_ports);
 	free(o->private_range);

@@ -21,6 +21,8 @@ void overlay_free(struct overlay *o);                        /* NULL ok */
 void overlay_lead(struct overlay *o, bool leads);
 /* One definition more or less publishes this port. Nodes learn of those that components have too. NULL ok. */
 void overlay_count_published(struct overlay *o, const struct published_port *p, int change);
+/* Gives the node further blocks of addresses if so many containers would leave it short. NULL ok. */
+void overlay_expect_containers(struct overlay *o, const char *ip, size_t count);
 /* OVERLAY_KEY: a node announces its public WireGuard key, or why its overlay does not work. */
 void overlay_serve_key(struct rpc_peer *p, struct rpc_req *req, struct str payload);
 extern const struct route overlay_routes[];                  /* arg: struct overlay */

@@ -6,6 +6,7 @@
  *   {"subnet": "9.0.2.128/25", "pool": "dcos6", "mtu": 1420, "near": ["9.0.0.0/8", "44.128.0.0/16"]}
  *
  * In a cluster with a private range, "private" names it, and the subnet is part of it.
+ * "further" lists more subnets, as [{"subnet": …}]. All have the gateway of the first.
  *
  * The link fails closed. The container sends every frame as a broadcast, which the host's end drops
  * unless the rules have made it a unicast. After `nft flush ruleset` it thus reaches nobody.
@@ -29,7 +30,8 @@
 struct group_link {
 	const struct cni_call *call;
 	const char *pool;
-	struct pool_range range;
+	struct pool_range ranges[1 + FURTHER_NUMBERS_MAX];
+	size_t range_count;
 	struct rules_network near[OVERLAY_NETWORKS_MAX + 2];
 	struct private_range private_range;
 	size_t near_count;
@@ -50,7 +52,12 @@ static int read_config(struct group_link *l, yyjson_val *request, struct err *e)
 				 &l->near[i].prefix);
 	if (!valid)
 		return err_set(e, E_INVALID, "only the agent can run it, as lb configures it");
-	return pool_range_read(request, &l->range, e);
+	yyjson_val *further = yyjson_obj_get(request, "further");
+	l->range_count = 1 + MIN(yyjson_arr_size(further), (size_t)FURTHER_NUMBERS_MAX);
+	int rc = pool_range_read(request, l->ranges, e);
+	for (size_t i = 1; rc == 0 && i < l->range_count; i++)
+		rc = pool_range_read(yyjson_arr_get(further, i - 1), &l->ranges[i], e);
+	return rc;
 }
 
 /* A machine with 1 GB tracks only 8,000 flows, and then drops new connections to all its ports. */
@@ -62,9 +69,17 @@ static void make_room_for_flows(void)
 		(void)sysctl_write(FLOWS_PATH, FLOWS_LEAST, &(struct err){ 0 });
 }
 
+/* A further subnet needs only the NAT of what leaves it. */
+static int make_further_rules(const struct group_link *l, const struct pool_range *r, struct err *e)
+{
+	return r == l->ranges ? 0
+			      : rules_bridge(GROUP_RULES_NAME, r->net4, r->prefix, true, l->near,
+					     l->near_count, e);
+}
+
 static int make_rules(const struct group_link *l, struct err *e)
 {
-	const struct rules_network own = { l->range.net4, l->range.prefix };
+	const struct rules_network own = { l->ranges->net4, l->ranges->prefix };
 	int rc = group_rules_make(own, l->near, l->near_count, l->private_range, e);
 	docker_policy_admit(GROUP_LINK_PREFIX "+", false);
 	make_room_for_flows();
@@ -90,11 +105,11 @@ static int settle_inside(void *arg, struct err *e)
 {
 	static const uint8_t broadcast[6] = { 0xff, 0xff, 0xff, 0xff, 0xff, 0xff };
 	const struct group_link *l = arg;
-	int rc = settle_end(l->call->interface, l->ip4, l->range.gateway, e);
+	int rc = settle_end(l->call->interface, l->ip4, l->ranges->gateway, e);
 	if (rc == 0)
-		rc = nl_neighbour_add(l->call->interface, l->range.gateway, broadcast, e);
+		rc = nl_neighbour_add(l->call->interface, l->ranges->gateway, broadcast, e);
 	if (rc == 0)
-		rc = nl_route_add_with(0, 0, l->range.gateway, l->call->interface,
+		rc = nl_route_add_with(0, 0, l->ranges->gateway, l->call->interface,
 				       (struct nl_route_options){ .mtu = l->mtu }, e);
 	return rc == 0 ? group_rules_docker_dns(e) : rc;
 }
@@ -129,7 +144,7 @@ static int make_pair(struct group_link *l, struct err *e)
 	if (rc == 0)
 		rc = guard_host_end(l->name, e);
 	if (rc == 0)
-		rc = settle_end(l->name, l->range.gateway, l->ip4, e);
+		rc = settle_end(l->name, l->ranges->gateway, l->ip4, e);
 	return rc == 0 ? netns_run(l->call->netns, settle_inside, l, e) : rc;
 }
 
@@ -139,14 +154,14 @@ static int add(struct arena *a, struct group_link *l, struct cni_result *r, stru
 	static char *options[] = { "ndots:0", "timeout:2", "attempts:3" };
 	const struct cni_call *c = l->call;
 	const struct pool_range *range;
-	int rc = pool_take(c->data_dir, l->pool, c->container_id, c->interface, &l->range, 1,
-			   &l->ip4, &range, e);
-	if (rc != 0)
+	int rc = pool_take(c->data_dir, l->pool, c->container_id, c->interface, l->ranges,
+			   l->range_count, &l->ip4, &range, e);
+	if (rc != 0 || (rc = make_further_rules(l, range, e)) != 0)
 		return rc;
 	r->ips = arena_new(a, struct cni_ip);
 	r->ip_count = 1;
 	*r->ips = (struct cni_ip){ arena_printf(a, "%s/%d", cni_ip4_text(a, l->ip4), range->prefix),
-				   cni_ip4_text(a, range->gateway), -1 };
+				   cni_ip4_text(a, l->ranges->gateway), -1 };
 	r->nameservers = (struct cni_words){ servers, ARRAY_LEN(servers) };
 	r->options = (struct cni_words){ options, ARRAY_LEN(options) };
 	return make_pair(l, e);
@@ -177,5 +192,7 @@ int plugin_group_link(struct arena *a, const struct cni_call *c, yyjson_val *req
 	if (!c->netns)
 		return err_set(e, E_USAGE, "CNI_NETNS is missing");
 	int rc = make_rules(&l, e); /* also for CHECK: another program may have flushed them */
+	for (size_t i = 1; rc == 0 && !cni_is(c, "ADD") && i < l.range_count; i++)
+		rc = make_further_rules(&l, &l.ranges[i], e);
 	return rc == 0 && cni_is(c, "ADD") ? add(a, &l, r, e) : rc;
 }

@@ -141,9 +141,12 @@ int pool_take(const char *dir, const char *network, const char *owner, const cha
 		errno = error;
 		rc = err_sys(e, "record an address in '%s'", path);
 	}
+	size_t start = 0;
+	while (start < count && (last < ranges[start].first || last > ranges[start].last))
+		start++;
 	for (size_t i = 0; i < count && rc == E_NOSPACE; i++) {
-		rc = take_from(path, &ranges[i], last, out_ip4, e);
-		*out_range = &ranges[i];
+		*out_range = &ranges[(start + i) % count];
+		rc = take_from(path, *out_range, last, out_ip4, e);
 	}
 	if (rc == E_NOSPACE)
 		return err_set(e, E_NOSPACE, "all addresses of network '%s' are taken", network);
