@@ -15,6 +15,7 @@
 #define KEYS_PATH  "/kv/v1/keys/"
 #define STEADY_US  (5 * SEC)
 #define WATCH_US   (10 * SEC)
+#define BATCH      10 /* projects that --next proves */
 #define PROVE_ANEW "run `dcos backup create`, and prove that backup"
 
 static const char count_script[] = PROOFS_CENSUS_SQL(20);
@@ -50,7 +51,8 @@ struct proved_backup {
 	const char *lacking_image;
 	int64_t state_bytes;
 	bool is_off_site, has_vanished; /* the second: a newer backup was there */
-	struct err trouble;             /* why no backup could be chosen */
+	const char *after, *until; /* the projects of a batch; NULL: from the first, to the last */
+	struct err trouble;        /* why no backup could be chosen */
 };
 
 /* ---- one project ---- */
@@ -519,6 +521,18 @@ static int check_recovery(struct cli *c, const struct proved_backup *b, size_t *
 	return c->flags.backup ? 0 : prove_recovery(c, b, counts, e);
 }
 
+static bool is_in_batch(const struct proved_backup *b, const char *project)
+{
+	return (!b->after || strcmp(project, b->after) > 0) &&
+	       (!b->until || strcmp(project, b->until) <= 0);
+}
+
+static const char *group_of_volume(const struct dom *volume)
+{
+	const char *name = dom_text(volume, "name", ""), *slash = strrchr(name, '/');
+	return arena_str(volume->arena, str_n(name, slash ? (size_t)(slash - name) : 0));
+}
+
 /* The volumes of other apps, and of projects without a proof, are only read. */
 static int check_other_volumes(struct cli *c, const struct proved_backup *b, size_t *counts,
 			       struct err *e)
@@ -531,7 +545,8 @@ static int check_other_volumes(struct cli *c, const struct proved_backup *b, siz
 			       .sources = arena_array(b->read->arena, char *,
 						      b->volumes ? b->volumes->count + 1 : 1) };
 	dom_each(b->volumes, volume)
-		if (!dom_lists(b->read, dom_text(volume, "id", "")))
+		if (!dom_lists(b->read, dom_text(volume, "id", "")) &&
+		    is_in_batch(b, group_of_volume(volume)))
 			o.sources[o.sources_count++] = (char *)dom_text(volume, "id", "");
 	if (o.sources_count == 0 || cli_volumes_run(c, &o, -1, &a, &why) == 0)
 		return 0;
@@ -613,6 +628,26 @@ static int renew_week(struct cli *c, struct err *e)
 	return a.status == 404 ? 0 : put_now(c, PROOFS_KEY_WEEKLY, NULL, e);
 }
 
+static int begin_batch(struct cli *c, struct arena *a, struct proved_backup *b, struct err *e)
+{
+	AUTO_ANSWER struct answer cursor = { 0 };
+	if (!c->flags.next_batch)
+		return 0;
+	if (client_call(c, GET, KEYS_PATH PROOFS_KEY_CURSOR, NULL, (const int[]){ 404, 0 }, &cursor,
+			e) != 0)
+		return e->code;
+	b->after = cursor.status == 404 ? NULL : arena_strdup(a, cursor.body);
+	return 0;
+}
+
+/* A week begins with its first batch. */
+static int end_batch(struct cli *c, const struct proved_backup *b, struct err *e)
+{
+	if (put_key(c, PROOFS_KEY_CURSOR, NULL, b->until, e) != 0)
+		return e->code;
+	return b->after ? 0 : renew_week(c, e);
+}
+
 static bool is_meant(const struct cli *c, const struct dom *listed)
 {
 	if (c->argc == 0)
@@ -670,18 +705,31 @@ static int cmd_prove(struct cli *c, struct err *e)
 			       "--test names a service of one project; name that project");
 	if (c->flags.force && c->argc == 0)
 		return err_set(e, E_USAGE, "--accept-loss is for one project; name that project");
+	if (c->flags.next_batch && (c->argc > 0 || !is_recorded(&c->flags)))
+		return err_set(e, E_USAGE, "--next takes no project, backup or store");
 	c->flags.steady_us = STEADY_US;
 	if (proof_turn_take(&turn, c, e) != 0 || choose_backup(c, &a, &backup, e) != 0 ||
-	    check_recovery(c, &backup, counts, e) != 0 ||
+	    begin_batch(c, &a, &backup, e) != 0 ||
+	    (!backup.after && check_recovery(c, &backup, counts, e) != 0) ||
 	    client_get(c, COMPOSE_API "/projects?brief=true", &projects, e) != 0)
 		return e->code;
-	const bool has_good_state =
-		counts[TRIAL_PASSED] > 0; /* counted only if no project is named */
+	/* The state is counted only if no project is named. */
+	const bool has_good_state = backup.after ? backup.is_off_site : counts[TRIAL_PASSED] > 0;
 	backup.is_state_unknown = counts[TRIAL_NOT_JUDGED] > 0;
 	backup.read = dom_new(&a, DOM_LIST);
+	const char *last = NULL;
 	dom_each(dom_json_read(&a, json_at(answer_json(&projects), "projects")), listed) {
 		struct err why = { 0 };
-		if (!is_meant(c, listed) || prove_project(c, listed, &backup, counts, &why) == 0)
+		const size_t judged =
+			counts[TRIAL_PASSED] + counts[TRIAL_FAILED] + counts[TRIAL_NOT_JUDGED];
+		if (!is_meant(c, listed) || !is_in_batch(&backup, dom_text(listed, "id", "")))
+			continue;
+		if (c->flags.next_batch && judged >= BATCH) {
+			backup.until = last;
+			break;
+		}
+		last = dom_text(listed, "id", "");
+		if (prove_project(c, listed, &backup, counts, &why) == 0)
 			continue;
 		if (c->interrupted)
 			return cli_wait_result(c, why.code);
@@ -690,10 +738,10 @@ static int cmd_prove(struct cli *c, struct err *e)
 	}
 	if (has_good_state && check_other_volumes(c, &backup, counts, e) != 0)
 		return e->code;
-	if (c->argc == 0 && !c->flags.backup && !c->flags.backup_store && renew_week(c, e) != 0)
+	if (c->argc == 0 && is_recorded(&c->flags) && end_batch(c, &backup, e) != 0)
 		return e->code;
 	c->exit_code = counts[TRIAL_FAILED] + counts[TRIAL_NOT_JUDGED] > 0;
-	if (c->exit_code == 0 && counts[TRIAL_PASSED] == 0)
+	if (c->exit_code == 0 && counts[TRIAL_PASSED] == 0 && !backup.after)
 		return err_set(e, E_NOTFOUND,
 			       "no %sdeployed project has volumes; see `dcos compose ls`",
 			       c->argc > 0 ? "such " : "");
@@ -704,6 +752,7 @@ static int cmd_prove(struct cli *c, struct err *e)
 static const struct flag prove_flags[] = {
 	{ "accept-loss",  FLAG_BOOL,     FLAG_AT(force),   NULL, 0, 0,   NULL, "the rows that earlier backups had were deleted on purpose" },
 	{ "backup",       FLAG_STRING,   FLAG_AT(backup),  NULL, 0, 0,   NULL, "id of the backup (default: the newest)" },
+	{ "next",         FLAG_BOOL,     FLAG_AT(next_batch), NULL, 0, 0, NULL, "only the next ten projects, as the weekly proofs do" },
 	{ "partial",      FLAG_BOOL,     FLAG_AT(abandon_volumes), NULL, 0, 0, NULL, "pass although some data cannot be in the copy" },
 	{ "test",         FLAG_STRING,   FLAG_AT(name),    NULL, 0, 0,   NULL, "also run this service on the copy" },
 	{ "wait-timeout", FLAG_DURATION, FLAG_AT(wait_us), "6h", 0, DAY, NULL, "for a copy to be restored and started" },

@@ -18,6 +18,7 @@
 
 #define PROOFS_EVERY_US (7 * DAY)
 #define UNPROVED_US     (3 * PROOFS_EVERY_US)
+#define BATCH_US        HOUR       /* from one batch of projects to the next */
 #define RETRY_US        (6 * HOUR) /* of a command that has not come to its end */
 
 /* ---- the weekly command ---- */
@@ -44,6 +45,12 @@ static bool is_due(struct master *m)
 		since_s > (now_us + PROOFS_EVERY_US) / SEC);
 }
 
+static bool has_more_batches(struct master *m)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	return read_key(m, &a, PROOFS_KEY_WEEKLY) && read_key(m, &a, PROOFS_KEY_CURSOR);
+}
+
 static void proofs_on_exit(struct child *c, int wait_status)
 {
 	container_of(c, struct weekly_proofs, command)->running = false;
@@ -54,7 +61,7 @@ static void proofs_on_exit(struct child *c, int wait_status)
 static int start_command(struct weekly_proofs *w, struct master *m, struct err *e)
 {
 	AUTO_FREE char *token = own_client_root_token(m);
-	char *argv[] = { "dcos", "backup", "prove", NULL };
+	char *argv[] = { "dcos", "backup", "prove", "--next", NULL };
 	struct child_spec spec = CHILD_SPEC_INIT;
 	spec.argv = argv;
 	spec.stdout_fd = STDERR_FILENO; /* the report, without what the services have printed */
@@ -65,9 +72,12 @@ void proofs_start_due(struct weekly_proofs *w, struct master *m)
 {
 	const int64_t now_us = loop_now_us(m->node.loop);
 	struct err e = { 0 };
-	if (w->running || now_us < w->after_us || m->node.rehearsal || !is_due(m))
+	const bool goes_on = has_more_batches(m);
+	const bool rests =
+		w->begun_us != 0 && now_us - w->begun_us < (goes_on ? BATCH_US : RETRY_US);
+	if (w->running || rests || m->node.rehearsal || !(goes_on || is_due(m)))
 		return;
-	w->after_us = now_us + RETRY_US;
+	w->begun_us = now_us;
 	w->running = start_command(w, m, &e) == 0;
 	if (!w->running)
 		LOG(WARN, "cannot start the weekly proofs of backups", "error=\"%s\"", e.text);

@@ -12,12 +12,12 @@ struct volume_list;
 struct weekly_proofs {
 	struct child command;
 	bool running;
-	int64_t after_us; /* the loop time before which no command starts */
+	int64_t begun_us; /* the loop time of the last command's start; 0: none */
 };
 
 /* Call regularly, while backups are scheduled. */
 void proofs_start_due(struct weekly_proofs *w, struct master *m);
-/* The command removes its copy and ends. The next leader begins again. */
+/* The command removes its copy and ends. The next leader repeats the batch. */
 void proofs_stop(struct weekly_proofs *w);
 
 /* Call regularly. While weekly proofs are on, each project with volumes has a PROOFS_KEY_SINCE. */
