@@ -9,7 +9,7 @@
 #include "roles/mesos/volume_names.h"
 
 /* Docker reserves nothing. These are small enough for dozens of services on a small server. */
-#define CPUS_DEFAULT  0.02
+#define CPUS_DEFAULT  (COMPOSE_CPUS_DEFAULT_MILLI / 1000.0)
 #define MEM_DEFAULT   (32 * MIB)
 #define TENANT_MEM_MB 512
 #define CPU_PERIOD_US 100000

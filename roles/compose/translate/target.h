@@ -6,6 +6,9 @@
 #include "roles/compose/compose.h"
 
 /* Labels of a project's apps. */
+/* Up to this, a service reserves only a thousandth of a CPU. */
+#define COMPOSE_CPUS_DEFAULT_MILLI 20
+
 #define COMPOSE_PROJECT_LABEL  "DCOS_COMPOSE_PROJECT"
 #define COMPOSE_SERVICE_LABEL  "DCOS_COMPOSE_SERVICE"
 #define COMPOSE_DOMAINS_LABEL  "DCOS_COMPOSE_DOMAINS" /* from --domain, kept for the next `up` */

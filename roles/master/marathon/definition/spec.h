@@ -139,6 +139,7 @@ struct spec {
 
 	/* Our own fields: spec_extensions.c */
 	bool *start_suffices;                   /* per dependency: it need not be ready; NULL: no startAfter */
+	bool is_service, is_copy;               /* of a Compose project; of a clone, a trial or a proof */
 	bool every_node, run_once;
 	bool at_most_once;                      /* its task is never replaced, whatever ends it */
 	bool may_end;                           /* not every task that ends by itself is replaced */

@@ -156,7 +156,12 @@ void spec_read_extensions(struct spec *s, yyjson_val *app)
 			(struct constraint){ "hostname", OP_UNIQUE, NULL };
 	s->any_agent |= s->every_node;
 	s->ready_us = json_int(app, "upgradeStrategy.readySeconds", 0) * SEC;
-	if (json_at(app, "labels." COMPOSE_PROJECT_LABEL)) /* Docker awaits a check's answer */
+	s->is_service = json_at(app, "labels." COMPOSE_PROJECT_LABEL) != NULL;
+	s->is_copy = json_at(app, "labels." COMPOSE_CLONE_LABEL) != NULL;
+	/* Not 0, because Mesos has no limit without a request. */
+	if (s->is_service && s->cpus_milli <= COMPOSE_CPUS_DEFAULT_MILLI)
+		s->cpus_milli = MIN(s->cpus_milli, (int64_t)1);
+	if (s->is_service) /* Docker awaits a check's answer */
 		s->first_check_us = json_int(app, "healthChecks.0.timeoutSeconds", 0) * SEC;
 	read_ends(s, app);
 	read_order(s, yyjson_obj_get(app, "startAfter"));
