@@ -9,6 +9,7 @@
  * waits until no transaction of this process is open and blocks new ones meanwhile.
  */
 #include "store/kv.h"
+#include "store/kv_fork.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -39,7 +40,10 @@ struct kv {
 	pthread_cond_t changed;
 	unsigned active;                        /* open transactions of this process */
 	bool growing;
+	bool is_reopened;                       /* by the child of a fork */
 };
+
+static bool is_child;
 
 struct kv_txn {
 	struct kv *kv;
@@ -331,9 +335,29 @@ int kv_grow(struct kv *kv, struct err *e)
 	return kv_resize(kv, info.me_mapsize * 2, e);
 }
 
+void kv_fork_enter_child(void) { is_child = true; }
+
+/* Another thread may have held the lock at the fork. */
+static int kv_reopen(struct kv *kv, struct err *e)
+{
+	size_t count = 0;
+	while (kv->tables[count])
+		count++;
+	*kv = (struct kv){
+		.dir = kv->dir, .read_only = true, .tables = kv->tables, .dbis = kv->dbis,
+		.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER,
+	};
+	const int rc = kv_open_env(kv, &(struct kv_options){ .read_only = true }, count, e);
+	kv->is_reopened = rc == 0;
+	return rc;
+}
+
 int kv_begin(struct kv *kv, bool write, struct kv_txn **out, struct err *e)
 {
 	MDB_txn *txn = NULL;
+	const int reopened = is_child && !kv->is_reopened ? kv_reopen(kv, e) : 0;
+	if (reopened != 0)
+		return reopened;
 	for (int tries = 0;; tries++) {
 		kv_enter(kv);
 		int rc = mdb_txn_begin(kv->env, NULL, write ? 0 : MDB_RDONLY, &txn);

@@ -57,6 +57,8 @@ struct http_conn {
 	bool with_handler;              /* a handler has the request and has not answered */
 
 	struct buf headers;             /* response headers set by the handler */
+	/* In a fork (aside.c): takes the reply, and does not return. */
+	void (*reply_instead)(struct http_req *r, int status, const char *content_type, struct str body);
 	bool started, chunked, no_body; /* of the response */
 	bool keep_alive, http10, has_content_type;
 	int64_t left;                   /* bytes left of the declared length; -1: none declared */

@@ -107,6 +107,8 @@ void http_reply(struct http_req *r, int status, const char *content_type, struct
 		return;
 	}
 	assert(!c->started);
+	if (c->reply_instead)
+		c->reply_instead(r, status, content_type, body);
 	if (c->stream) {
 		/* the `dcos` CLI decodes any body that has a type */
 		give_head(c, status, body.len > 0 ? content_type : NULL, (int64_t)body.len);

@@ -50,21 +50,26 @@ void http_set_attachment(struct http_req *r, struct str name)
 	http_set_header(r, "Content-Disposition", "attachment; filename=%s" STR_FMT "%s", quote, STR_ARG(name), quote);
 }
 
-static void send_from(struct http_req *r, int fd, const char *content_type, int64_t length)
+static void send_from(struct http_req *r, int status, int fd, const char *content_type, int64_t length)
 {
 	struct file_sender *s = xcalloc(1, sizeof(*s));
 	s->fd = fd;
 	r->user = s;
 	r->gone = sending_free;
 	r->drained = write_on;
-	http_stream_start(r, 200, content_type, length);
+	http_stream_start(r, status, content_type, length);
 	http_stream_bulk(r);
 	write_on(r);
 }
 
 void http_reply_file_rest(struct http_req *r, int fd, const char *content_type)
 {
-	send_from(r, fd, content_type, -1);
+	send_from(r, 200, fd, content_type, -1);
+}
+
+void http_reply_file_part(struct http_req *r, int status, int fd, int64_t length)
+{
+	send_from(r, status, fd, NULL, length);
 }
 
 void http_reply_file(struct http_req *r, int fd, const char *content_type, const char *name)
@@ -76,5 +81,5 @@ void http_reply_file(struct http_req *r, int fd, const char *content_type, const
 		return;
 	}
 	http_set_attachment(r, str_of(name));
-	send_from(r, fd, content_type, (int64_t)st.st_size);
+	send_from(r, 200, fd, content_type, (int64_t)st.st_size);
 }

@@ -10,3 +10,5 @@ void http_set_attachment(struct http_req *r, struct str name);
 void http_reply_file(struct http_req *r, int fd, const char *content_type, const char *name);
 /* The same, but not as an attachment, and from the current offset of fd. */
 void http_reply_file_rest(struct http_req *r, int fd, const char *content_type);
+/* The same with any status. `length` bytes are left of fd; the caller has set Content-Type. */
+void http_reply_file_part(struct http_req *r, int status, int fd, int64_t length);

@@ -8,13 +8,17 @@
 #include "net/loop/loop_int.h"
 
 #include <errno.h>
+#include <time.h>
 
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "net/loop/long_turns.h"
 #include "net/loop/queues.h"
 
 #define SLOW_TURN_US (10 * MSEC)
 #define LONG_TURN_US (20 * MSEC)          /* far below the masters' election timeout of one second */
+#define LOGGED_CPU_US (30 * MSEC)
+#define CPU_STALE_US (2 * MSEC)           /* reading it takes a system call */
 
 struct loop_posted {
 	struct list link;
@@ -29,12 +33,27 @@ bool loop_has_time(struct loop *l)
 	return first || l->mark_us - l->turn_start_us < LONG_TURN_US;
 }
 
+static int64_t thread_cpu_us(void)
+{
+	struct timespec t = { 0 };
+	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+	return t.tv_sec * SEC + t.tv_nsec / 1000;
+}
+
+void long_turns_log(struct loop *l)
+{
+	l->cpu_us = thread_cpu_us();
+	l->cpu_read_us = time_now_us();
+}
+
 void loop_take_time(struct loop *l)
 {
 	l->now_us = time_now_us();
 	l->unix_us = time_unix_us();
 	l->turn_start_us = l->mark_us = l->now_us;
 	l->longest_us = 0;
+	if (l->cpu_read_us != 0 && l->now_us - l->cpu_read_us > CPU_STALE_US)
+		long_turns_log(l);
 }
 
 void loop_put_off(struct loop *l, struct loop_defer *d, void (*fn)(struct loop_defer *d))
@@ -192,6 +211,10 @@ void loop_end_turn(struct loop *l)
 		LOG(DEBUG, "slow turn", "ms=%lld longest_ms=%lld fn=%p", (long long)(busy / MSEC),
 		    (long long)(l->longest_us / MSEC), l->longest_fn);
 	}
+	const int64_t cpu_us = l->cpu_read_us != 0 && busy > LOGGED_CPU_US ? thread_cpu_us() - l->cpu_us : 0;
+	if (cpu_us > LOGGED_CPU_US)
+		LOG(INFO, "long turn", "cpu_ms=%lld ms=%lld longest_ms=%lld fn=%p", (long long)(cpu_us / MSEC),
+		    (long long)(busy / MSEC), (long long)(l->longest_us / MSEC), l->longest_fn);
 }
 
 /* Set the one libev timer to the heap's first timer. */

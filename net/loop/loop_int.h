@@ -60,6 +60,7 @@ struct loop {
 	int64_t turn_start_us;
 	int64_t long_turn_us;         /* turn_start_us at the last call of loop_has_time */
 	uint64_t slow_turns;
+	int64_t cpu_us, cpu_read_us;  /* the thread's CPU time, and when it was read; 0: it is not */
 };
 
 /* Initialise what real and virtual loops share. l->rnd must be seeded. */

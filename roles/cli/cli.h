@@ -50,7 +50,7 @@ struct cli_flags {
 	char *node, *backup, *backup_store, *passphrase_file, *cron, *history, *restic, *restic_env;       /* of volumes and backups */
 	int64_t keep;
 	char *at;
-	bool no_standby, failover, without_log;
+	bool next_batch, no_standby, failover, without_log;
 	bool purge, pause, resume, move_volumes, abandon_volumes;
 	char *image_dir, *registry_mirror, *insecure_registry;       /* of `image pull` */
 	struct {

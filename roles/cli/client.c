@@ -254,6 +254,7 @@ static int call_once(struct call_state *s, enum http_method method, const char *
 		.method = method, .url = head.url, .headers = head.lines, .body = c->body_len > 0 ? str_n(body, c->body_len) : str_of(body ? body : ""),
 		.timeout_us = timeout_of(c, method, path),
 		.connect_timeout_us = others ? CONNECT_TIMEOUT_US : 0,
+		.body_max = GIB,         /* the state of 150,000 tasks has a fifth of that */
 	};
 	struct http_call *call = http_call_start(c->loop, &spec, &events, s);
 	while (!s->done && !c->interrupted)

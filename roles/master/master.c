@@ -10,6 +10,7 @@
 #include "net/base/log.h"
 #include "net/http/both.h"
 #include "net/limits.h"
+#include "net/loop/long_turns.h"
 #include "net/protobuf/pb_util.h"
 #include "proto/cluster.pb.h"
 #include "roles/discovery/overlay.h"
@@ -801,6 +802,7 @@ int master_main(int argc, char **argv)
 		free(m);
 		return code;
 	}
+	long_turns_log(m->node.loop);
 	begin(m);
 	code = node_run(&m->node);
 	stop(m, ls);

@@ -26,6 +26,7 @@
 	X(QUOTA,             "quota",            WAIT,    ", ", "{needed} {resource} needed, {free} left of the quota of [role |]{name}") \
 	X(NO_AGENTS,         "noAgents",         WAIT,    "; ", "there are no [agents|servers]") \
 	X(SHORT,             "short",            WAIT,    ", ", "{needed} {resource} needed, at most {free} free" ON_SOME) \
+	X(ROOM_KEPT,         "roomKept",         WAIT,    ", ", "besides the room that a copy must leave for the updates of production") \
 	X(NO_SUCH_DISK,      "noSuchDisk",       WAIT,    ", ", "no disk of the type, size and path that a volume requires" ON_SOME) \
 	X(OTHER_ROLE,        "otherRole",        WAIT,    ", ", "resources of another role" ON_SOME) \
 	X(CONSTRAINTS,       "constraints",      WAIT,    ", ", "constraints not fulfilled" ON_SOME) \

@@ -16,11 +16,13 @@
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/record.h"
 #include "roles/compose/release/trial_rules.h"
+#include "roles/mesos/causes.h"
 #include "roles/terminal/goes_on.h"
 
 #define LOOK_EVERY_US  (200 * MSEC)
 #define RELEASE_US     HOUR /* without --wait-timeout */
 #define RENEW_EVERY_US (TRIAL_LEASE_US / 8)
+#define ROOMLESS_US    (3 * SEC) /* room that was just given up may still be on its way back */
 #define LINE_BYTES     2000
 
 bool trial_stop(struct project_trial *t, enum trial_verdict verdict, const char *fmt, ...)
@@ -332,12 +334,29 @@ static void keep_release(struct project_trial *t, yyjson_val *release)
 	t->release = dom_json_value(t->arena, dom_json_read(t->arena, release));
 }
 
+/* Why a service of the copy fits on no server, or NULL. */
+static const char *find_shortage(struct project_trial *t)
+{
+	yyjson_val *app;
+	size_t i, n;
+	if (project_fetch(&t->copy, &(struct err){ 0 }) != 0)
+		return NULL;
+	yyjson_arr_foreach(t->copy.to.apps, i, n, app)
+		if (project_service_of(&t->copy, app) &&
+		    cstr_starts(json_str(app, "waitingForReason", ""), "Insufficient"))
+			return arena_printf(t->arena, "%s: %s", project_service_of(&t->copy, app),
+					    causes_waiting(t->arena, app, t->copy.names));
+	return NULL;
+}
+
 static bool await_release(struct project_trial *t)
 {
 	AUTO_PROGRESS struct progress progress;
 	struct cli *c = t->copy.cli;
 	const int64_t end_us =
 		loop_now_us(c->loop) + (t->flags.wait_us > 0 ? t->flags.wait_us : RELEASE_US);
+	int64_t room_look_us = loop_now_us(c->loop) + SEC;
+	const char *shortage = NULL;
 	progress_init(&progress);
 	client_begin_wait(c, end_us);
 	for (; check_undisturbed(t); client_pause(c, LOOK_EVERY_US)) {
@@ -346,6 +365,14 @@ static bool await_release(struct project_trial *t)
 		if (json_at(newest, "ended")) {
 			keep_release(t, newest);
 			return true;
+		}
+		if (loop_now_us(c->loop) >= room_look_us) {
+			const bool was_short = shortage != NULL;
+			shortage = find_shortage(t);
+			if (was_short && shortage)
+				return trial_stop(t, TRIAL_NOT_JUDGED, "the copy does not fit (%s)",
+						  shortage);
+			room_look_us = loop_now_us(c->loop) + ROOMLESS_US;
 		}
 		if (loop_now_us(c->loop) >= end_us)
 			return trial_stop(t, TRIAL_NOT_JUDGED,

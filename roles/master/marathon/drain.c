@@ -33,11 +33,13 @@ static void evict(struct instance *i)
 	app_touch(i->app);
 }
 
-static void mark(struct app *app, const char *agent_id, enum departure_move move)
+static void mark(const struct drain_row *row, enum departure_move move)
 {
-	for (size_t k = 0; move != DEPARTURE_STAYS && k < app->instance_count; k++) {
-		struct instance *i = app->instances[k];
-		if (i->killing || !cstr_eq(i->agent_id, agent_id))
+	struct app *app = row->app;
+	for (const struct drain_instance *at = row->here; move != DEPARTURE_STAYS && at;
+	     at = at->next) {
+		struct instance *i = at->instance;
+		if (i->killing)
 			continue;
 		if (move == DEPARTURE_EVICTED)
 			evict(i);
@@ -45,18 +47,16 @@ static void mark(struct app *app, const char *agent_id, enum departure_move move
 			continue;
 		i->leaving = true;
 		free(app->left_agent);
-		app->left_agent = xstrdup(agent_id);
+		app->left_agent = xstrdup(i->agent_id);
 		app_touch(app);
 	}
 }
 
 static void evict_runs(struct marathon *ma, const char *agent_id)
 {
-	map_each(&ma->instances, entry) {
-		struct instance *i = entry->value;
-		if (drain_awaits(i->app->spec) && cstr_eq(i->agent_id, agent_id))
+	instance_each_on(ma, agent_id, i)
+		if (drain_awaits(i->app->spec))
 			evict(i);
-	}
 }
 
 static struct drain_facts gather(struct marathon *ma, const struct drain_plan *p)
@@ -88,7 +88,7 @@ static void carry_out(struct marathon *ma, const struct drain_plan *p)
 	for (const struct drain_row *row = p->rows; row && row < p->rows + p->count; row++) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		bool host_data = !facts.draining && drain_host_data(&a, row->is.spec);
-		mark(row->app, p->agent_id, departure_decide(&facts, &row->is, host_data));
+		mark(row, departure_decide(&facts, &row->is, host_data));
 	}
 }
 
@@ -135,7 +135,7 @@ static void look(struct marathon *ma, bool may_have_marks)
 	ma->leaving_agents = count;
 
 	if (count > 0)
-		drain_plan_all(ma, &round.arena, &round.plans, true);
+		drain_plan_all(ma, &round.arena, &round.plans, DRAIN_TOGETHER);
 	map_each(&round.plans, entry)
 		carry_out(ma, entry->value);
 	map_fini(&round.plans);
@@ -156,12 +156,11 @@ static void on_drain_changed(void *arg)
 	loop_timer_start(ma->loop, &ma->drain_look, 0, on_look);
 }
 
-void drain_force(const struct drain_plan *p, const struct drain_row *row, bool on)
+void drain_force(const struct drain_row *row, bool on)
 {
 	int64_t since_us = row->is.forced_us ? row->is.forced_us : loop_unix_us(row->app->ma->loop);
-	for (size_t k = 0; k < row->app->instance_count; k++)
-		if (cstr_eq(row->app->instances[k]->agent_id, p->agent_id))
-			set_forced(row->app->instances[k], on ? since_us : 0);
+	for (const struct drain_instance *at = row->here; at; at = at->next)
+		set_forced(at->instance, on ? since_us : 0);
 }
 
 void drain_begin(struct marathon *ma)

@@ -10,9 +10,15 @@
 
 /* ---- drain_plan.c ---- */
 
+struct drain_instance {
+	struct drain_instance *next;
+	struct instance *instance;
+};
+
 struct drain_row {
 	struct app *app;
 	struct departure is;
+	struct drain_instance *here; /* all of the app's on the agent */
 };
 
 /* The apps on one agent, sorted by id. In an arena, and valid for this turn. */
@@ -27,8 +33,14 @@ struct drain_plan {
 /* Whether its tasks get time to finish, like those of jobs, instead of being replaced. */
 bool drain_awaits(const struct spec *s);
 struct drain_plan drain_plan_of(struct marathon *ma, struct arena *a, const char *agent_id);
-/* Fills the plans of a map from agent id to struct drain_plan. at_once: they share the room. */
-void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans, bool at_once);
+enum drain_case {
+	DRAIN_TOGETHER,  /* the agents share the room */
+	DRAIN_EACH,      /* each has all of it */
+	DRAIN_EACH_LOST, /* the same, but only apps that run nowhere else get `room` */
+};
+/* Fills the plans of a map from agent id to struct drain_plan. */
+void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans,
+		    enum drain_case which);
 /* A path of the host whose files a moved instance would miss, or NULL. */
 const char *drain_host_data(struct arena *a, const struct spec *s);
 /* Writes the members `apps`, `jobs` and `otherTasks`. */
@@ -45,4 +57,4 @@ void drain_end(struct marathon *ma);
  * Lets a drain stop the instances of this row although the app falls below its minimum. Holds until
  * the drain ends.
  */
-void drain_force(const struct drain_plan *p, const struct drain_row *row, bool on);
+void drain_force(const struct drain_row *row, bool on);

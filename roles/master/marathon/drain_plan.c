@@ -10,15 +10,16 @@
 #define EXACT_VISITS 20000 /* after so many agents, an app that found no room is not tried again */
 
 struct room_search {
-	struct arena scratch; /* of one row */
-	struct map roomless;  /* by app id */
+	struct map roomless;   /* by app id */
+	struct map departures; /* app id -> departure_of */
+	struct map tallies;    /* app id -> struct tally of all its instances */
 	size_t visits;
 	struct arena *arena;
 	struct map promised; /* agent id -> struct resources: scalars that earlier rows will use */
 	const char *from;    /* the agent to leave */
-	int64_t forced_us;   /* since when its drain is bounded; 0: it is not */
 	struct drain_row *row;
 	struct tally *placed;
+	struct drain_instance *imagined; /* the row's replacements, which `placed` counts */
 	int64_t wanted;
 };
 
@@ -40,6 +41,29 @@ static void add_scalars(struct resources *to, const struct resources *r, int sig
 	to->gpus_milli += sign * r->gpus_milli;
 }
 
+static void add_instance(struct arena *a, struct drain_instance **list, struct instance *i)
+{
+	struct drain_instance *first = arena_new(a, struct drain_instance);
+	*first = (struct drain_instance){ .next = *list, .instance = i };
+	*list = first;
+}
+
+static void count_instances(struct tally *t, const struct drain_instance *list, int change)
+{
+	for (; list; list = list->next)
+		tally_count(t, list->instance, change);
+}
+
+static void imagine(struct room_search *s, const struct instance *i)
+{
+	if (s->row->app->spec->constraint_count == 0)
+		return;
+	struct instance *kept = arena_new(s->arena, struct instance);
+	*kept = *i;
+	add_instance(s->arena, &s->imagined, kept);
+	tally_count(s->placed, kept, 1);
+}
+
 static bool search_agent(void *arg, const mesos_v1_AgentInfo *info, const struct resources *total,
 			 const struct resources *free_)
 {
@@ -55,7 +79,7 @@ static bool search_agent(void *arg, const mesos_v1_AgentInfo *info, const struct
 	if (agent.deactivated || agent.in_window || cstr_eq(agent.id, s->from))
 		return true;
 
-	struct place at = place_of_agent(app, &s->scratch, info);
+	struct place at = place_of_agent(app, s->arena, info);
 	const struct instance imagined = {
 		.config = (char *)spec->last_config_change_at,
 		.host = info->hostname,
@@ -76,7 +100,7 @@ static bool search_agent(void *arg, const mesos_v1_AgentInfo *info, const struct
 		s->row->is.room++;
 		add_scalars(&left, &one, -1);
 		add_scalars(promised_on(s, agent.id), &one, 1);
-		tally_count(s->placed, &imagined, 1);
+		imagine(s, &imagined);
 		if (match_missing_port(spec, &nothing) > 0)
 			break; /* fixed ports fit once */
 	}
@@ -104,32 +128,30 @@ static void note_protection(const struct app *app, struct departure *d)
 	d->is_standby = key && volume_index_is_standby(x, key);
 }
 
-static void fill_row(struct room_search *s, struct drain_row *row)
+static struct tally *tally_of(struct room_search *s, const struct app *app)
+{
+	struct tally *t = map_find_c(&s->tallies, app->id);
+	if (!t) {
+		t = tally_new(app->spec, (struct placed){ app->instances, app->instance_count });
+		(void)map_put_c(&s->tallies, app->id, t);
+	}
+	return t;
+}
+
+static void find_room(struct room_search *s, struct drain_row *row)
 {
 	const struct app *app = row->app;
-	row->is = (struct departure){
-		.spec = app->spec,
-		.fails = app->waits == WAIT_TURN || app_is_stuck(app) ||
-			 (app_fails(app) && app->failure.times > 2),
-	};
-	departure_count(&row->is, app->instances, app->instance_count, s->from);
-	note_protection(app, &row->is);
-	if (row->is.forced_us == 0)
-		row->is.forced_us = s->forced_us;
 	s->row = row;
 	s->wanted = departure_needs(&row->is);
 	if (s->wanted == 0 || departure_is_bound(app->spec) || !quota_allows(app))
 		return;
 	if (s->visits > EXACT_VISITS && map_find_c(&s->roomless, app->id))
 		return;
-	s->scratch = (struct arena)ARENA_INIT;
-	s->placed = tally_new(app->spec, (struct placed){ 0 });
-	for (size_t k = 0; k < app->instance_count; k++)
-		if (!cstr_eq(app->instances[k]->agent_id, s->from))
-			tally_count(s->placed, app->instances[k], 1);
+	s->placed = tally_of(s, app);
+	count_instances(s->placed, row->here, -1);
 	mesos_each_agent(app->ma->master->mesos, search_agent, s);
-	tally_free(s->placed);
-	arena_fini(&s->scratch);
+	count_instances(s->placed, MOVE(s->imagined), -1);
+	count_instances(s->placed, row->here, 1);
 	if (row->is.room == 0)
 		(void)map_put_c(&s->roomless, app->id, row);
 }
@@ -139,42 +161,108 @@ bool drain_awaits(const struct spec *s)
 	return s && (s->run_once || s->at_most_once);
 }
 
-static void add_rows(struct arena *a, const struct map *plans, struct app *app)
+/* As seen from an agent without an instance. */
+static struct departure departure_of(const struct app *app)
 {
-	for (size_t k = 0; app->spec && k < app->instance_count; k++) {
-		const struct instance *i = app->instances[k];
-		struct drain_plan *p = map_find_c(plans, i->agent_id);
-		if (p && drain_awaits(app->spec)) {
-			p->runs++;
+	struct departure d = {
+		.spec = app->spec,
+		.fails = app->waits == WAIT_TURN || app_is_stuck(app) ||
+			 (app_fails(app) && app->failure.times > 2),
+	};
+	departure_count(&d, app->instances, app->instance_count, NULL);
+	note_protection(app, &d);
+	return d;
+}
+
+static void count_as_here(struct arena *a, struct drain_row *row, struct instance *i)
+{
+	struct departure counted = { 0 };
+	departure_count(&counted, &i, 1, NULL);
+	row->is.elsewhere -= counted.elsewhere;
+	row->is.ready_elsewhere -= counted.ready_elsewhere;
+	departure_count(&row->is, &i, 1, i->agent_id);
+	add_instance(a, &row->here, i);
+}
+
+/* An app's instances are counted once, however many agents run it. */
+static struct drain_row new_row(struct room_search *s, struct app *app)
+{
+	struct departure *all = map_find_c(&s->departures, app->id);
+	if (!all) {
+		all = arena_new(s->arena, struct departure);
+		*all = departure_of(app);
+		(void)map_put_c(&s->departures, app->id, all);
+	}
+	return (struct drain_row){ .app = app, .is = *all };
+}
+
+static int by_app(const void *left, const void *right)
+{
+	const struct instance *const *a = left, *const *b = right;
+	return strcmp((*a)->app->id, (*b)->app->id);
+}
+
+/* Those that get a row, by app. */
+static struct instance **list_leavers(struct marathon *ma, struct arena *a, struct drain_plan *p,
+				      size_t *out_count)
+{
+	struct instance **all = NULL;
+	size_t count = 0, cap = 0;
+	instance_each_on(ma, p->agent_id, i) {
+		const struct spec *spec = i->app->spec;
+		p->runs += drain_awaits(spec);
+		if (!spec || drain_awaits(spec))
 			continue;
-		}
-		if (p && i->killing && !departure_is_bound(app->spec))
-			p->finishing = true;
-		if (!p || i->killing || (p->count > 0 && p->rows[p->count - 1].app == app))
+		p->finishing |= i->killing && !departure_is_bound(spec);
+		ARRAY_GROW_IN(a, all, count, cap, 32);
+		all[count++] = i;
+	}
+	if (count > 1)
+		qsort(all, count, sizeof(struct instance *), by_app);
+	*out_count = count;
+	return all;
+}
+
+/* An app whose instances there are all being killed gets none. */
+static void add_rows(struct room_search *s, struct marathon *ma, struct drain_plan *p)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	size_t count;
+	struct instance **all = list_leavers(ma, &a, p, &count);
+	for (size_t k = 0; k < count;) {
+		struct drain_row row = new_row(s, all[k]->app);
+		for (; k < count && all[k]->app == row.app; k++)
+			count_as_here(s->arena, &row, all[k]);
+		if (row.is.here == 0)
 			continue;
-		ARRAY_GROW_IN(a, p->rows, p->count, p->cap, 8);
-		p->rows[p->count++] = (struct drain_row){ .app = app };
+		ARRAY_GROW_IN(s->arena, p->rows, p->count, p->cap, 8);
+		p->rows[p->count++] = row;
 	}
 }
 
-void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans, bool at_once)
+void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans,
+		    enum drain_case which)
 {
-	struct room_search search = { .arena = a };
-	size_t count;
-	struct app *const *apps = apps_by_id(ma, &count);
-	for (size_t i = 0; i < count; i++)
-		add_rows(a, plans, apps[i]);
+	struct room_search search = { .arena = a, .departures.borrows = true };
 	map_each(plans, entry) {
 		struct drain_plan *p = entry->value;
 		struct agent_standing agent;
 		(void)mesos_standing(ma->master->mesos, p->agent_id, &agent);
+		add_rows(&search, ma, p);
 		search.from = p->agent_id;
-		search.forced_us = agent.draining && agent.bounded ? agent.since_us : 0;
-		if (!at_once)
+		if (which != DRAIN_TOGETHER)
 			map_clear(&search.promised);
-		for (size_t i = 0; i < p->count; i++)
-			fill_row(&search, &p->rows[i]);
+		for (struct drain_row *row = p->rows; row && row < p->rows + p->count; row++) {
+			if (row->is.forced_us == 0 && agent.draining && agent.bounded)
+				row->is.forced_us = agent.since_us;
+			if (which != DRAIN_EACH_LOST || row->is.ready_elsewhere == 0)
+				find_room(&search, row);
+		}
 	}
+	map_each(&search.tallies, entry)
+		tally_free(entry->value);
+	map_fini(&search.tallies);
+	map_fini(&search.departures);
 	map_fini(&search.promised);
 	map_fini(&search.roomless);
 }
@@ -184,7 +272,7 @@ struct drain_plan drain_plan_of(struct marathon *ma, struct arena *a, const char
 	struct drain_plan p = { .agent_id = agent_id };
 	struct map one = { 0 };
 	(void)map_put_c(&one, agent_id, &p);
-	drain_plan_all(ma, a, &one, true);
+	drain_plan_all(ma, a, &one, DRAIN_TOGETHER);
 	map_fini(&one);
 	return p;
 }

@@ -384,8 +384,20 @@ struct instance *instance_new(struct app *app, const rec_Instance *r)
 	ARRAY_GROW(app->instances, app->instance_count, app->instance_cap, 4);
 	app->instances[app->instance_count++] = i;
 	(void)map_put_c(&app->ma->instances, i->task_id, i);
+	if (i->agent_id)
+		i->next_on_agent = map_put_c(&app->ma->on_agents, i->agent_id, i);
 	count_user(app->ma, i->reservation, 1);
 	return i;
+}
+
+static void unlink_from_agent(struct instance *i)
+{
+	struct map *on_agents = &i->app->ma->on_agents;
+	struct instance *first = map_find_c(on_agents, i->agent_id), **at = &first;
+	while (*at != i)
+		at = &(*at)->next_on_agent;
+	*at = i->next_on_agent;
+	(void)(first ? map_put_c(on_agents, i->agent_id, first) : map_remove_c(on_agents, i->agent_id));
 }
 
 void instance_remove(struct instance *i)
@@ -399,6 +411,8 @@ void instance_remove(struct instance *i)
 		at++;
 	memmove(&app->instances[at], &app->instances[at + 1], (--app->instance_count - at) * sizeof(*app->instances));
 	(void)map_remove_c(&app->ma->instances, i->task_id);
+	if (i->agent_id)
+		unlink_from_agent(i);
 	count_user(app->ma, i->reservation, -1);
 	instance_free(i);
 	app_touch(app);
@@ -526,6 +540,7 @@ void apps_clear(struct marathon *ma)
 		instance_free(i);
 	}
 	map_clear(&ma->instances);
+	map_fini(&ma->on_agents);
 	map_clear(&ma->reservation_users);
 	map_each(&ma->apps, entry)
 		app_free(entry->value);

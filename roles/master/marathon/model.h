@@ -74,6 +74,7 @@ struct marathon {
 	struct map apps;                        /* id -> struct app, owned */
 	struct app **by_id;                     /* the apps sorted by id; NULL: must be rebuilt */
 	struct map instances;                   /* task id -> struct instance, owned */
+	struct map on_agents;                   /* agent id -> the first of its instances */
 	struct map reservations;                /* id -> struct reservation, owned */
 	struct map reservation_users;           /* id -> number of instances, which is never 0 */
 	struct map groups;                      /* id -> struct group, owned */
@@ -152,6 +153,8 @@ void app_set_failure(struct app *app, const rec_TaskFailure *f);
 void app_set_ends(struct app *app, const rec_Ends *ends);    /* copies; it may point into the app's own */
 rec_TaskFailure app_failure_record(struct app *app);         /* with its ends; borrows from app */
 struct instance *instance_new(struct app *app, const rec_Instance *r);     /* added to the model */
+#define instance_each_on(ma, agent_id, i) \
+	for (struct instance *i = map_find_c(&(ma)->on_agents, agent_id); i; i = i->next_on_agent)
 void instance_set_ips(struct instance *i, char *const *ips, size_t count);
 /* copies `seen` */
 void instance_set_check(struct instance *i, size_t k, const mesos_v1_CheckResult *seen);

@@ -16,6 +16,7 @@
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/groups.h"
+#include "roles/master/marathon/kept_room.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
@@ -27,15 +28,18 @@
 #include "roles/master/marathon/scheduler/spread.h"
 #include "roles/master/marathon/scheduler/task.h"
 #include "roles/master/mesos/maintenance.h"
+#include "roles/master/overlay/overlay.h"
 #include "roles/master/secrets/definitions.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/group_network.h"
 #include "roles/mesos/logged.h"
 
 #define REFUSE_SECONDS 300.0          /* --decline_offer_duration of DC/OS */
 #define MOMENT_SECONDS 0.1
 #define INSTANCES_PER_OFFER 100       /* --max_instances_per_offer of DC/OS */
-#define ROUND_COST (4 * MIB)          /* about 0.1 s, and one command; the rest waits for the next offers */
-#define PAUSE_US (100 * MSEC)         /* until those are revived, so that other clients are served */
+#define ROUND_COST (300 * KIB)        /* about 20 ms, and one command; the rest waits for the next offers */
+#define PAUSE_US (10 * MSEC)          /* until those are revived */
+#define EXACT_TRIES 20000             /* apps times offers, up to which the statistics name each offer's own reason */
 #define PAUSE_MAX_SECONDS 1.0         /* they return by themselves after this */
 
 /* An instance to launch: an app's task or a pod's task group. */
@@ -50,6 +54,7 @@ struct launch_offer {
 	struct place at;
 	struct offer_pool pool;                     /* its remaining resources */
 	int64_t cpus_left, mem_left;          /* remaining across all roles, in thousandths */
+	bool takes_addresses;                 /* a start is in a group's network */
 	bool in_window;                       /* its agent is due for maintenance */
 	struct start *starts;
 	size_t start_count, start_cap;
@@ -64,7 +69,13 @@ struct launch {
 	struct arena arena;
 	struct launch_offer *offers;
 	size_t offer_count;
+	struct arena *round;          /* lasts only while the offers are matched */
+	const struct spots *spots;    /* in that arena */
+	struct kept_room kept;        /* likewise */
 	size_t cost;                  /* see ROUND_COST */
+	bool is_partial;              /* the cluster has more agents than one event offers */
+	bool leaves_rest;             /* to those agents */
+	int64_t most_cpus, most_mem;  /* of one offer; INT64_MAX: each is to be tried */
 	bool regrouped;               /* agents that were declined for GROUP_BY may fit now */
 	struct loop_timer pause;      /* before reviving: after a full round, or if `regrouped` */
 };
@@ -74,13 +85,17 @@ struct seeker {
 	struct app *app;                      /* NULL: done with these offers */
 	const struct spec *spec;              /* the app's, or that of its fallback */
 	int64_t *to_launch;                   /* likewise */
-	struct spread *spread;
+	struct spread *spread;                /* NULL until it is first served; likewise the next two */
 	struct tally *placed;
 	struct reservation_ids own;
 	const char *company;                  /* the only agent for its new volumes, or NULL */
 	bool replaces;                        /* old instances are serving */
-	bool served;                          /* it got an instance in this round */
+	size_t served;                        /* the instances that it got in this round */
 };
+
+/* Whether instances may be left although they fit. */
+static bool is_full(const struct launch *l) { return l->cost >= ROUND_COST || l->leaves_rest; }
+static bool revives(const struct launch *l) { return is_full(l) || l->regrouped; }
 
 static void decline(struct marathon *ma, const mesos_v1_OfferID *ids, size_t count, double seconds)
 {
@@ -168,6 +183,7 @@ static bool add_start(struct launch *l, struct launch_offer *lo, const struct sp
 	}
 	if (build(l, s, i, taken, &lo->starts[lo->start_count], &e) == 0) {
 		lo->start_count++;
+		lo->takes_addresses |= s->network_name && group_network_is(s->network_name);
 		return true;
 	}
 	LOG(ERROR, "task not built", "app=%s error=\"%s\"", s->id, e.text);
@@ -265,12 +281,24 @@ static size_t instance_cost(const struct spec *s, const struct instance *i)
 	return base + per_port * s->port_count + per_byte * variables + (i ? 2 * i->arena.used : 0);
 }
 
+static bool takes_kept_room(struct launch *l, const struct spot *spot, const struct seeker *k)
+{
+	if (!k->spec->is_copy)
+		return false;
+	const struct room kept = kept_room_on(&l->kept, l->ma, spot->agent_id);
+	const unsigned why = (unsigned)(spot->cpus_used + k->spec->cpus_milli + kept.cpus_milli > spot->cpus) << REJECT_CPUS |
+			     (unsigned)(spot->mem_used + k->spec->mem_milli + kept.mem_milli > spot->mem) << REJECT_MEM;
+	if (why)
+		note_processed(k->app, why, loop_unix_us(l->ma->loop));
+	return why != 0;
+}
+
 static bool try_spot(struct launch *l, struct spot *spot, size_t at, const struct seeker *k)
 {
 	struct launch_offer *lo = &l->offers[at];
 	struct instance *i = NULL;
 	if (lo->start_count >= INSTANCES_PER_OFFER || !is_offered_to(lo->offer, k->app) ||
-	    apart_awaits_other_agent(k->app, spot->agent_id) || !cut_one(l, lo, k, &i)) {
+	    apart_awaits_other_agent(k->app, spot->agent_id) || takes_kept_room(l, spot, k) || !cut_one(l, lo, k, &i)) {
 		spread_refuse(k->spread, at);
 		return false;
 	}
@@ -309,16 +337,62 @@ static bool has_group_by(const struct spec *s)
 	return false;
 }
 
+/* Its tables grow with the offers, and a round serves only some of thousands of apps. */
+static void prepare(struct launch *l, struct seeker *k)
+{
+	struct app *app = k->app;
+	const struct placed placed = { app->instances, app->instance_count };
+	k->spread = spread_new(l->round, l->spots, k->spec, placed);
+	k->placed = tally_new(k->spec, placed);
+	k->own = reservations_free_ids(l->round, app);
+	for (size_t i = 0; i < app->instance_count; i++)
+		k->replaces |= instance_ready(app->instances[i]) && !instance_stays(app->instances[i], k->spec);
+	avoid_forget_mended(l->ma->master, &app->strikes);
+	spread_mind(k->spread, k->spec == app->spec ? &app->strikes : &app->fallback.strikes, loop_unix_us(l->ma->loop));
+}
+
+/* In a full cluster, thousands of apps would each try hundreds of offers. */
+static bool fits_no_offer(const struct launch *l, const struct seeker *k)
+{
+	const bool lacks_cpus = k->spec->cpus_milli > l->most_cpus;
+	struct launch_stats *stats = &k->app->stats;
+	if (!lacks_cpus && k->spec->mem_milli <= l->most_mem)
+		return false;
+	stats->processed += (int64_t)l->offer_count;
+	stats->unused += (int64_t)l->offer_count;
+	stats->rejected[lacks_cpus ? REJECT_CPUS : REJECT_MEM] += (int64_t)l->offer_count;
+	stats->last_unused_us = loop_unix_us(l->ma->loop);
+	return true;
+}
+
+static void note_largest_offer(struct launch *l)
+{
+	l->most_cpus = l->most_mem = 0;
+	for (const struct launch_offer *lo = l->offers; lo < l->offers + l->offer_count; lo++) {
+		l->most_cpus = MAX(l->most_cpus, lo->cpus_left);
+		l->most_mem = MAX(l->most_mem, lo->mem_left);
+	}
+}
+
 /* Gives the app one instance, or ends its part in this round. */
 static void serve(struct launch *l, struct spot *spots, struct seeker *k)
 {
 	bool wants = k->spec == k->app->spec ? app_wants_offers(k->app) : *k->to_launch > 0;
+	if (wants && l->is_partial && k->served > 0 && k->served >= l->offer_count) {
+		l->leaves_rest = true;
+		wants = false;
+	}
+	wants = wants && !fits_no_offer(l, k);
+	if (wants && !k->spread)
+		prepare(l, k);
 	k->company = wants ? company_agent(l->ma, k->spec) : NULL;
 	if (wants && place_one(l, spots, k)) {
-		k->served = true;
+		k->served++;
+		if (l->most_cpus != INT64_MAX)
+			note_largest_offer(l);
 		return;
 	}
-	l->regrouped |= wants && k->served && has_group_by(k->spec);
+	l->regrouped |= wants && k->served > 0 && has_group_by(k->spec);
 	k->app = NULL;
 }
 
@@ -350,52 +424,67 @@ static void requeue(struct marathon *ma, const struct seeker *seekers, size_t co
 	}
 }
 
-static struct seeker seeker_of(struct launch *l, const struct spots *all, struct app *app, const struct spec *s, int64_t *to_launch)
+/* Returns the number of seekers. */
+static size_t add_seekers(struct marathon *ma, bool copies, struct seeker *out)
 {
-	struct placed placed = { app->instances, app->instance_count };
-	struct seeker k = {
-		.app = app, .spec = s, .to_launch = to_launch, .spread = spread_new(&l->arena, all, s, placed),
-		.placed = tally_new(s, placed), .own = reservations_free_ids(&l->arena, app),
-	};
-	for (size_t i = 0; i < app->instance_count; i++)
-		k.replaces |= instance_ready(app->instances[i]) && !instance_stays(app->instances[i], s);
-	avoid_forget_mended(l->ma->master, &app->strikes);
-	spread_mind(k.spread, s == app->spec ? &app->strikes : &app->fallback.strikes, loop_unix_us(l->ma->loop));
-	return k;
+	size_t count = 0;
+	list_each(&ma->queue, it) {
+		struct app *app = list_entry(it, struct app, queued);
+		if ((app->spec && app->spec->is_copy) != copies)
+			continue;
+		if (app->fallback.to_launch > 0)
+			out[count++] = (struct seeker){ .app = app, .spec = app->fallback.spec, .to_launch = &app->fallback.to_launch };
+		if (app_wants_offers(app))
+			out[count++] = (struct seeker){ .app = app, .spec = app->spec, .to_launch = &app->to_launch };
+	}
+	return count;
 }
 
 /* Places instances round-robin, one per app, until nothing fits or the round is full. */
-static void use_offers(struct launch *l)
+static void serve_all(struct launch *l, struct spot *spots, struct seeker *seekers, size_t count)
 {
-	struct marathon *ma = l->ma;
-	struct spot *spots = arena_array(&l->arena, struct spot, l->offer_count + 1);
-	size_t count = 0, at = 0;
-	for (size_t i = 0; i < l->offer_count; i++)
-		spots[i] = spot_of(l, &l->offers[i]);
-	struct spots *all = spots_new(&l->arena, spots, l->offer_count);
-	list_each(&ma->queue, it)
-		count++;
-	struct seeker *seekers = arena_array(&l->arena, struct seeker, 2 * count + 1);
-	list_each(&ma->queue, it) {
-		struct app *app = list_entry(it, struct app, queued);
-		if (app->fallback.to_launch > 0)
-			seekers[at++] = seeker_of(l, all, app, app->fallback.spec, &app->fallback.to_launch);
-		if (app_wants_offers(app))
-			seekers[at++] = seeker_of(l, all, app, app->spec, &app->to_launch);
-	}
-	for (size_t left = at; left > 0 && l->cost < ROUND_COST; ) {
+	l->most_cpus = l->most_mem = INT64_MAX;
+	if (count * l->offer_count > EXACT_TRIES)
+		note_largest_offer(l);
+	for (size_t left = count; left > 0 && l->cost < ROUND_COST; ) {
 		left = 0;
-		for (size_t i = 0; i < at && l->cost < ROUND_COST; i++) {
+		for (size_t i = 0; i < count && l->cost < ROUND_COST; i++) {
 			if (seekers[i].app)
 				serve(l, spots, &seekers[i]);
 			left += seekers[i].app != NULL;
 			if (l->cost >= ROUND_COST)
-				requeue(ma, seekers, i + 1);
+				requeue(l->ma, seekers, i + 1);
 		}
 	}
-	for (size_t i = 0; i < at; i++)
+	for (size_t i = 0; i < count; i++)
 		tally_free(seekers[i].placed);
+}
+
+/* Production is served before clones, trials and proofs. */
+static void use_offers(struct launch *l)
+{
+	AUTO_ARENA struct arena round = ARENA_INIT;
+	struct marathon *ma = l->ma;
+	struct spot *spots = arena_array(&round, struct spot, l->offer_count + 1);
+	size_t count = 0, copies = 0;
+	for (size_t i = 0; i < l->offer_count; i++)
+		spots[i] = spot_of(l, &l->offers[i]);
+	struct spots *all = spots_new(&round, spots, l->offer_count);
+	l->round = &round;
+	l->spots = all;
+	list_each(&ma->queue, it) {
+		const struct app *app = list_entry(it, struct app, queued);
+		count++;
+		copies += app->spec && app->spec->is_copy;
+	}
+	struct seeker *seekers = arena_array(&round, struct seeker, 2 * count + 1);
+	serve_all(l, spots, seekers, add_seekers(ma, false, seekers));
+	if (copies > 0 && l->cost < ROUND_COST)
+		serve_all(l, spots, seekers, add_seekers(ma, true, seekers));
 	spots_fini(all);
+	kept_room_fini(&l->kept);
+	l->round = NULL;
+	l->spots = NULL;
 }
 
 /* ---- from the store to the agents ---- */
@@ -441,6 +530,14 @@ static size_t add_launches(struct launch *l, struct launch_offer *lo, mesos_v1_O
 	return n;
 }
 
+static void expect_containers(struct master *m, const struct launch_offer *lo)
+{
+	const char *id = lo->offer->agent_id->value, *host, *ip;
+	const size_t tasks = mesos_agent_tasks(m->mesos, id, DRAIN_LEAVES) + mesos_agent_tasks(m->mesos, id, DRAIN_WAITS);
+	if (mesos_agent_address(m->mesos, id, &host, &ip))
+		overlay_expect_containers(m->overlay, ip, tasks + lo->start_count);
+}
+
 static int accept_offer(struct launch *l, struct launch_offer *lo)
 {
 	mesos_v1_Offer_Operation *ops = arena_array(&l->arena, mesos_v1_Offer_Operation, lo->start_count + 4);
@@ -455,25 +552,32 @@ static int accept_offer(struct launch *l, struct launch_offer *lo)
 	count += add_launches(l, lo, &ops[count]);
 	if (unreserve.resources_count > 0)
 		ops[count++] = (mesos_v1_Offer_Operation){ .has_type = true, .type = mesos_v1_Offer_Operation_Type_UNRESERVE, .unreserve = &unreserve };
-	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = l->cost < ROUND_COST ? 0 : PAUSE_MAX_SECONDS };
+	mesos_v1_Filters filters = { .has_refuse_seconds = true, .refuse_seconds = is_full(l) ? PAUSE_MAX_SECONDS : 0 };
 	mesos_v1_scheduler_Call_Accept a = {
 		.offer_ids = lo->offer->id, .offer_ids_count = 1, .operations = ops, .operations_count = (pb_size_t)count, .filters = &filters,
 	};
 	mesos_v1_scheduler_Call call = { .has_type = true, .type = mesos_v1_scheduler_Call_Type_ACCEPT, .accept = &a };
+	if (lo->takes_addresses)
+		expect_containers(l->ma->master, lo);
 	l->ma->metrics.launched += (double)lo->start_count;
-	for (size_t k = 0; k < lo->start_count; k++)
-		LOG(INFO, LOGGED_TASK_LAUNCHED, "task=%s agent=%s host=%s", lo->starts[k].instance_id, lo->offer->agent_id->value, lo->offer->hostname);
 	return sched_client_call(&l->ma->client, &call);
 }
 
-/* Revives, because the allocator lengthens repeated refusals and the rounds would slow down. */
+/*
+ * Revives, because the allocator lengthens repeated refusals and the rounds would slow down. It is
+ * left to the last launch, so that all agents have had their turn before any has a second one.
+ */
 static void on_paused(struct loop_timer *t)
 {
 	struct launch *l = container_of(t, struct launch, pause);
-	list_each(&l->ma->queue, it)
-		roles_ask(list_entry(it, struct app, queued));
-	step_soon(l->ma);
+	struct marathon *ma = l->ma;
 	launch_free(l);
+	list_each(&ma->launches, it)
+		if (revives(list_entry(it, struct launch, link)))
+			return;
+	list_each(&ma->queue, it)
+		roles_ask(list_entry(it, struct app, queued));
+	step_soon(ma);
 }
 
 /* If storing failed, kills the tasks in case their launch went through. */
@@ -491,10 +595,19 @@ static void on_stored(struct propose *p, struct str reply, const struct err *e)
 		}
 		take_back(l, &l->offers[i]);
 	}
-	if (l->cost < ROUND_COST && !l->regrouped)
+	if (!revives(l))
 		launch_free(l);
 	else
 		loop_timer_start(l->ma->loop, &l->pause, PAUSE_US, on_paused);
+}
+
+static void log_launches(const struct launch *l)
+{
+	AUTO_BUF struct buf lines = BUF_INIT;
+	for (const struct launch_offer *lo = l->offers; lo < l->offers + l->offer_count; lo++)
+		for (size_t k = 0; k < lo->start_count; k++)
+			buf_printf(&lines, "task=%s agent=%s host=%s\n", lo->starts[k].instance_id, lo->offer->agent_id->value, lo->offer->hostname);
+	log_write_many(LOGGED_TASK_LAUNCHED, buf_cstr(&lines), lines.len);
 }
 
 static void store_launch(struct launch *l)
@@ -524,6 +637,7 @@ static void store_launch(struct launch *l)
 		return;
 	}
 	store_propose(l->ma->store, op, buf_view(&bytes), STORE_TIMEOUT_US, &l->propose, on_stored);
+	log_launches(l);
 	for (size_t i = 0; i < l->offer_count; i++)
 		if (accept_offer(l, &l->offers[i]) != 0)
 			take_back(l, &l->offers[i]);
@@ -534,6 +648,7 @@ void offers_take(struct marathon *ma, const mesos_v1_Offer *offers, size_t count
 	struct launch *l = xcalloc(1, sizeof(*l));
 	ma->metrics.offers += (double)count;
 	l->ma = ma;
+	l->is_partial = mesos_offers_in_batches(ma->master->mesos);
 	list_init(&l->link);
 	arena_init(&l->arena, ARENA_MAX_DEFAULT);
 	l->offers = arena_array(&l->arena, struct launch_offer, count + 1);
@@ -559,7 +674,7 @@ void offers_take(struct marathon *ma, const mesos_v1_Offer *offers, size_t count
 	if (used > 0)
 		step_soon(ma);        /* suppresses before the other agents of a large cluster are offered */
 	if (unused_count > 0)
-		decline(ma, unused, unused_count, l->cost < ROUND_COST ? REFUSE_SECONDS : PAUSE_MAX_SECONDS);
+		decline(ma, unused, unused_count, is_full(l) ? PAUSE_MAX_SECONDS : REFUSE_SECONDS);
 	if (l->offer_count > 0)
 		store_launch(l);
 	else

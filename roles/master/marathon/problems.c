@@ -53,9 +53,14 @@ struct app_condition marathon_condition_of(const struct app *app)
 	};
 }
 
-/* Fills `out` with app id -> the silent or drained node that has one of its volumes. */
-static void find_absent_volumes(const struct marathon *ma, struct map *out)
+/* Fills `out` with app id -> a silent or drained node that has one of its volumes, or else an instance. */
+static void find_absent_nodes(const struct marathon *ma, struct map *out)
 {
+	map_each(&ma->on_agents, entry) {
+		const char *host = mesos_absent_host(ma->master->mesos, entry->key);
+		for (const struct instance *i = entry->value; host && i; i = i->next_on_agent)
+			(void)map_put_c(out, i->app->id, (void *)host);
+	}
 	map_each(&ma->reservations, entry) {
 		const struct reservation *rv = entry->value;
 		const char *host = mesos_absent_host(ma->master->mesos, rv->agent_id);
@@ -76,11 +81,9 @@ static bool has_sick_instance(const struct app *app)
 	return false;
 }
 
-static const char *node_to_blame(const struct app *app, const struct map *absent_volumes)
+static const char *node_to_blame(const struct app *app, const struct map *absent_nodes)
 {
-	const char *host = map_find_c(absent_volumes, app->id);
-	for (size_t k = 0; !host && k < app->instance_count; k++)
-		host = mesos_absent_host(app->ma->master->mesos, app->instances[k]->agent_id);
+	const char *host = map_find_c(absent_nodes, app->id);
 	if (!host && app->left_agent && !app_fails(app) && !has_sick_instance(app))
 		host = mesos_absent_host(app->ma->master->mesos, app->left_agent);
 	return host;
@@ -188,9 +191,9 @@ void marathon_advise_on_reports(struct master *m, struct problem_list *l)
 
 void marathon_find_problems(struct master *m, struct problem_list *l)
 {
-	struct map absent_volumes = { 0 };
+	struct map absent_nodes = { 0 };
 	size_t found = 0;
-	find_absent_volumes(m->marathon, &absent_volumes);
+	find_absent_nodes(m->marathon, &absent_nodes);
 	map_each(&m->marathon->apps, entry) {
 		const struct app *app = entry->value;
 		if (!app->spec)
@@ -215,9 +218,9 @@ void marathon_find_problems(struct master *m, struct problem_list *l)
 		if (c.fails)
 			continue; /* no node is an excuse for that */
 		p->lacks_room = c.unplaced;
-		p->node = arena_strdup(&l->arena, node_to_blame(app, &absent_volumes));
+		p->node = arena_strdup(&l->arena, node_to_blame(app, &absent_nodes));
 	}
-	map_fini(&absent_volumes);
+	map_fini(&absent_nodes);
 }
 
 void marathon_each_series(void *master, metric_fn *fn, void *fn_arg)

@@ -7,6 +7,7 @@
 #include "roles/master/marathon/step.h"
 
 #include "net/base/log.h"
+#include "net/base/time.h"
 #include "roles/master/marathon/admission.h"
 #include "roles/master/marathon/apart.h"
 #include "roles/master/marathon/avoid.h"
@@ -31,6 +32,8 @@
 
 #define KILL_RETRY_US (30 * SEC)      /* --kill_retry_timeout */
 #define ACTIONS_AT_ONCE 100           /* a larger deployment lets other clients in between steps */
+#define APPS_AT_ONCE 200              /* more dirty apps wait for the next turn, if this one is older than TURN_US */
+#define TURN_US (25 * MSEC)
 #define STEPS_AT_ONCE 100             /* if it has more steps, they are cheap: see events_say.c */
 
 static void on_wake(struct loop_timer *t) { app_touch(container_of(t, struct app_timer, timer)->app); }
@@ -321,16 +324,28 @@ static bool step_deployment(const struct cluster_facts *f, struct marathon *ma, 
 
 /* ---- entry point ---- */
 
+/* Returns whether no app is left. */
+static bool step_apps(const struct cluster_facts *f, struct marathon *ma)
+{
+	for (size_t done = 0; !list_empty(&ma->dirty); done++) {
+		if (done >= APPS_AT_ONCE && time_now_us() - loop_now_us(ma->loop) > TURN_US)
+			return false;
+		step_app(f, list_entry(list_pop(&ma->dirty), struct app, dirty));
+	}
+	return true;
+}
+
 void step_take(struct loop_defer *d)
 {
 	struct marathon *ma = container_of(d, struct marathon, step);
-	struct list *it;
 	bool yield = false;
 	if (!ma->loaded)
 		return;
 	const struct cluster_facts facts = model_facts(ma);
-	while ((it = list_pop(&ma->dirty)))
-		step_app(&facts, list_entry(it, struct app, dirty));
+	if (!step_apps(&facts, ma)) {
+		step_next_turn(ma);
+		return;
+	}
 	for (struct list *at = ma->deployments.next, *next; at != &ma->deployments; at = next) {
 		struct deployment *one = list_entry(at, struct deployment, link);
 		bool pauses = one->action_count > ACTIONS_AT_ONCE &&

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Surveys agents for an app (survey.h), with the same rules that match offers (match.c). */
 #include "net/json.h"
+#include "roles/master/marathon/kept_room.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/marathon/reservations.h"
@@ -9,13 +10,17 @@
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/causes.h"
 
-#define AGENTS_A_TURN 100000      /* tests of an agent; 0.1 to 0.2 s */
+#define AGENTS_A_TURN 5000        /* tests of an agent; about 15 ms */
+#define AGENTS_A_FORK 100000
+
+static int64_t tests_max = AGENTS_A_TURN;
 
 /* What a survey looks up for each agent. */
 struct survey_walk {
 	struct survey *result;
 	struct tally *placed;
 	struct map with_volumes, with_old;     /* sets of agent ids */
+	struct kept_room kept;
 	survey_fn *each;
 	void *arg;
 };
@@ -147,12 +152,28 @@ static void look_at_constraints(struct survey *s, struct arena *a, struct tally 
 		s->without[which]++;
 }
 
+/* The result borrows the ports of `unused`. */
+static struct resources left_for_app(struct survey_walk *walk, const mesos_v1_AgentInfo *info, struct resources unused)
+{
+	const struct app *app = walk->result->app;
+	const struct spec *s = app->spec;
+	if (!s->is_copy || !info->id)
+		return unused;
+	const struct room kept = kept_room_on(&walk->kept, app->ma, info->id->value);
+	const bool fitted = s->cpus_milli <= unused.cpus_milli && s->mem_milli <= unused.mem_milli;
+	unused.cpus_milli = MAX(unused.cpus_milli - kept.cpus_milli, (int64_t)0);
+	unused.mem_milli = MAX(unused.mem_milli - kept.mem_milli, (int64_t)0);
+	walk->result->yields |= fitted && (s->cpus_milli > unused.cpus_milli || s->mem_milli > unused.mem_milli);
+	return unused;
+}
+
 static bool survey_agent(void *arg, const mesos_v1_AgentInfo *info, const struct resources *total,
-			 const struct resources *free_)
+			 const struct resources *unused)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const struct survey_walk *walk = arg;
+	struct survey_walk *walk = arg;
 	struct survey *s = walk->result;
+	const struct resources left = left_for_app(walk, info, *unused), *free_ = &left;
 	struct place at = place_of_agent(s->app, &a, info);
 	const char *host;
 	unsigned why = match_agent(s->app->spec, walk->placed, at, info, free_);
@@ -203,7 +224,9 @@ static int64_t *tested_now(struct marathon *ma)
 	return &ma->surveyed_agents;
 }
 
-bool survey_is_affordable(struct marathon *ma) { return *tested_now(ma) < AGENTS_A_TURN; }
+bool survey_is_affordable(struct marathon *ma) { return *tested_now(ma) < tests_max; }
+void survey_enter_fork(void) { tests_max = AGENTS_A_FORK; }
+bool survey_fits_turn(size_t apps, size_t agents) { return apps * agents <= AGENTS_A_TURN; }
 
 struct survey survey_each(const struct app *app, survey_fn *each, void *arg)
 {
@@ -220,6 +243,7 @@ struct survey survey_each(const struct app *app, survey_fn *each, void *arg)
 	tally_free(walk.placed);
 	map_fini(&walk.with_volumes);
 	map_fini(&walk.with_old);
+	kept_room_fini(&walk.kept);
 	return s;
 }
 

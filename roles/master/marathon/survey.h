@@ -45,6 +45,7 @@ struct survey {
 	struct old_one old;
 	struct taken_port taken_port;    /* on the first agent rejected for a port */
 	bool bound;                      /* only agents with the app's volumes qualify */
+	bool yields;                  /* it is a copy, and would fit but for kept_room.h */
 };
 
 struct place place_of_agent(const struct app *app, struct arena *a, const mesos_v1_AgentInfo *info);
@@ -54,6 +55,8 @@ typedef void survey_fn(void *arg, const mesos_v1_AgentInfo *info, const struct r
 struct survey survey_each(const struct app *app, survey_fn *each, void *arg);
 /* Whether a list of apps may survey one more without delaying other clients. */
 bool survey_is_affordable(struct marathon *ma);
+bool survey_fits_turn(size_t apps, size_t agents);
+void survey_enter_fork(void);      /* in which more are affordable */
 /*
  * Returns the first reason in Marathon's order, or REJECT_COUNT. The role counts only if it rules
  * out all agents.

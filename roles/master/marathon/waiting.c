@@ -47,12 +47,10 @@ static bool wants_other_disks(const struct survey *s)
 /* Returns the id of the app that uses this port on the agent, or NULL. */
 static const char *app_at_port(const struct marathon *ma, const char *agent_id, uint32_t port)
 {
-	map_each(&ma->instances, entry) {
-		const struct instance *i = entry->value;
-		for (size_t k = 0; k < i->port_count && cstr_eq(i->agent_id, agent_id); k++)
+	instance_each_on(ma, agent_id, i)
+		for (size_t k = 0; k < i->port_count; k++)
 			if (i->ports[k] == port)
 				return i->app->id;
-	}
 	return NULL;
 }
 
@@ -188,6 +186,8 @@ static const char *short_of(struct causes *out, const struct survey *s, struct w
 		if (s->short_of[r] > 0)
 			shortage(out, s, (enum reject)r);
 	const struct spec *spec = s->app->spec;
+	if (s->yields)
+		causes_add(out, DUE_ROOM_KEPT);
 	if (s->short_of[REJECT_ROLE] == s->agents && spec->role_count == 1 && cstr_eq(spec->roles[0], "slave_public"))
 		causes_add(out, DUE_NO_PUBLIC_AGENT);
 	survey_suggest(s, out);

@@ -5,6 +5,7 @@
 #include "net/limits.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/master/mesos/model/agents.h"
+#include "roles/master/mesos/model/offers.h"
 
 #define WINDOW_LEAD_US (5 * MINUTE) /* time for instances to move before a window opens */
 
@@ -60,6 +61,16 @@ bool mesos_standing(struct mesos *ms, const char *agent_id, struct agent_standin
 	const struct agent *a = find(ms, agent_id);
 	*out = a ? standing_of(ms, a) : (struct agent_standing){ 0 };
 	return a != NULL;
+}
+
+size_t mesos_agent_count(const struct mesos *ms)
+{
+	return ms->model ? map_count(&ms->model->agents) : 0;
+}
+
+bool mesos_offers_in_batches(const struct mesos *ms)
+{
+	return mesos_agent_count(ms) > OFFERS_AT_ONCE;
 }
 
 void mesos_each_standing(struct mesos *ms, void (*fn)(void *arg, const struct agent_standing *s),

@@ -28,6 +28,9 @@ struct agent_standing {
 };
 /* Returns false, with *out zeroed, for an unknown agent. */
 bool mesos_standing(struct mesos *ms, const char *agent_id, struct agent_standing *out);
+size_t mesos_agent_count(const struct mesos *ms);
+/* Whether there are more agents than a scheduler is offered at once. */
+bool mesos_offers_in_batches(const struct mesos *ms);
 void mesos_each_standing(struct mesos *ms, void (*fn)(void *arg, const struct agent_standing *s),
 			 void *arg);
 /*

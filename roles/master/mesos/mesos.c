@@ -249,6 +249,7 @@ struct mesos *mesos_new(struct master *m)
 	list_init(&ms->dead_scheds);
 	list_init(&ms->proposals);
 	list_init(&ms->held);
+	list_init(&ms->late);
 	list_init(&ms->large_calls);
 	list_init(&ms->awaits);
 	list_init(&ms->followers);
@@ -384,20 +385,21 @@ bool mesos_agent_address(struct mesos *ms, const char *agent_id, const char **ou
 void mesos_agent_use(struct mesos *ms, const char *agent_id, int64_t *out_cpus, int64_t *out_mem, int64_t *out_cpus_used, int64_t *out_mem_used)
 {
 	const struct agent *a = ms->model ? agents_find(ms->model, agent_id) : NULL;
-	struct resources total = { 0 }, used = { 0 };
-	struct resource_set held = { 0 };
+	struct resources total = { 0 }, unused = { 0 };
+	struct resource_set left = { 0 };
 	if (a && a->slot != ALLOC_NONE) {
 		resource_set_total(allocator_agent_total(ms->model->alloc, a->slot), &total);
-		agents_used(a, &held);
-		resource_set_total(&held, &used);
+		allocator_agent_free(ms->model->alloc, a->slot, &left);
+		resource_set_total(&left, &unused);
+		resource_set_total(&a->offered, &unused);
 	}
 	*out_cpus = total.cpus_milli;
 	*out_mem = total.mem_milli;
-	*out_cpus_used = used.cpus_milli;
-	*out_mem_used = used.mem_milli;
-	resource_set_fini(&held);
+	*out_cpus_used = total.cpus_milli - unused.cpus_milli;
+	*out_mem_used = total.mem_milli - unused.mem_milli;
+	resource_set_fini(&left);
 	resources_fini(&total);
-	resources_fini(&used);
+	resources_fini(&unused);
 }
 
 bool mesos_agent_spare(struct mesos *ms, const char *agent_id, struct resources *out)

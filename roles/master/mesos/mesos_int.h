@@ -38,6 +38,11 @@ struct mesos {
 	struct list proposals;
 	struct list held;                   /* turn.c: messages to agents that wait for held_timer */
 	struct loop_timer held_timer;
+	struct list late;                   /* turn.c: connections whose status updates wait for late_timer */
+	struct loop_timer late_timer;
+	int64_t turn_us;                    /* the loop time of the turn that has taken so many updates: */
+	size_t turn_updates;
+	int64_t offers_due_us;              /* they are put off until then at most */
 	struct list large_calls;            /* sched_api.c: the queue of v1_read_large */
 	struct list awaits;                 /* struct await, owned: see ACT_VIEW_AWAIT */
 	struct master_metrics metrics;      /* as of the last refresh */

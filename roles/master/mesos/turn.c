@@ -19,6 +19,9 @@
 #define PROPOSE_TIMEOUT_US (20 * SEC)      /* Mesos' registry_store_timeout */
 #define OPERATOR_TIMEOUT_US HOUR           /* see timeout_of */
 #define SECRET_LAUNCHES_PER_TURN 8         /* a task's certificate takes 5 ms */
+#define UPDATES_PER_TURN 250               /* most of an update's cost comes at the turn's end, so it is not timed */
+#define OFFERS_WITHIN_US (12 * MSEC)       /* an older turn leaves offers to the next, */
+#define OFFERS_EVERY_US (500 * MSEC)       /* unless all turns have been that long */
 
 struct agent_conn {
 	struct conn conn;                  /* first */
@@ -27,6 +30,8 @@ struct agent_conn {
 	struct rpc_call ping;
 	bool pinging;
 	size_t held;                       /* its messages in mesos.held */
+	struct buf late;                   /* its status updates that wait, each after its length as a size_t */
+	struct list late_link;             /* in mesos.late, while there are some */
 	struct list link;
 };
 
@@ -62,6 +67,10 @@ static void on_timer(struct loop_timer *t);
 struct model *mesos_enter(struct mesos *ms)
 {
 	assert(ms->model);
+	if (ms->turn_us != loop_now_us(ms->loop)) {
+		ms->turn_us = loop_now_us(ms->loop);
+		ms->turn_updates = 0;
+	}
 	ms->model->now_us = loop_now_us(ms->loop);
 	ms->model->unix_us = loop_unix_us(ms->loop);
 	loop_defer(ms->loop, &ms->flush, on_flush);
@@ -130,6 +139,60 @@ static void held_drop(struct mesos *ms, const struct agent_conn *ac)
 		if (h->to == ac)
 			held_free(h);
 	}
+}
+
+/* ---- status updates: a few hundred in each turn, and no later message of their agent passes them ---- */
+
+static void late_drop(struct agent_conn *ac)
+{
+	list_remove(&ac->late_link);
+	buf_fini(&ac->late);
+}
+
+static void take_update(struct agent_conn *ac, struct str payload)
+{
+	if (!ac->ms->model || !ac->conn.agent)
+		return;
+	tasks_update(mesos_enter(ac->ms), ac->conn.agent, payload);
+	ac->ms->turn_updates++;
+}
+
+static void late_take(struct agent_conn *ac)
+{
+	for (struct str rest = buf_view(&ac->late); rest.len > 0; ) {
+		size_t len;
+		memcpy(&len, rest.p, sizeof(len));
+		take_update(ac, str_n(rest.p + sizeof(len), len));
+		rest = str_from(rest, sizeof(len) + len);
+	}
+	late_drop(ac);
+}
+
+static bool takes_updates(struct mesos *ms)
+{
+	return ms->turn_us != loop_now_us(ms->loop) || ms->turn_updates < UPDATES_PER_TURN;
+}
+
+static void on_late(struct loop_timer *t)
+{
+	struct mesos *ms = container_of(t, struct mesos, late_timer);
+	while (!list_empty(&ms->late) && takes_updates(ms))
+		late_take(list_entry(ms->late.next, struct agent_conn, late_link));
+	if (!list_empty(&ms->late))
+		loop_timer_start(ms->loop, t, 1, on_late);       /* in the next turn */
+}
+
+static void late_add(struct agent_conn *ac, struct str payload)
+{
+	struct mesos *ms = ac->ms;
+	if (list_empty(&ms->late))
+		loop_timer_start(ms->loop, &ms->late_timer, 1, on_late);
+	if (!list_linked(&ac->late_link))
+		list_push(&ms->late, &ac->late_link);
+	buf_append(&ac->late, &payload.len, sizeof(payload.len));
+	buf_str(&ac->late, payload);
+	if (ac->late.len > LIMIT_STREAM_HIGH_BYTES)
+		late_take(ac);
 }
 
 /* ---- executing acts ---- */
@@ -278,6 +341,7 @@ static void conn_end(struct mesos *ms, struct agent_conn *ac)
 		rpc_call_cancel(&ac->ping);
 	ac->pinging = false;
 	held_drop(ms, ac);
+	late_drop(ac);
 	rpc_peer_set_user(ac->peer, NULL);
 	ac->peer = NULL;
 	list_remove(&ac->link);
@@ -371,6 +435,14 @@ static void free_dead(struct mesos *ms)
 		free(list_entry(it, struct agent_conn, link));
 }
 
+/* Marathon answers offers within the turn, and its launches lead to further offers. */
+static bool puts_offers_off(struct mesos *ms, int64_t now_us)
+{
+	if (!ms->model->puts_offers_off)
+		ms->offers_due_us = now_us + OFFERS_EVERY_US;
+	return ms->model->holdings_wait || (now_us - loop_now_us(ms->loop) > OFFERS_WITHIN_US && now_us < ms->offers_due_us);
+}
+
 static void on_flush(struct loop_defer *d)
 {
 	struct mesos *ms = container_of(d, struct mesos, flush);
@@ -384,6 +456,7 @@ static void on_flush(struct loop_defer *d)
 	model_tick(m);
 	double runs = m->metrics.allocation_runs;
 	int64_t begin_us = time_now_us();    /* the loop's clock does not advance within a turn */
+	m->puts_offers_off = puts_offers_off(ms, begin_us);
 	model_flush(m);
 	if (m->metrics.allocation_runs > runs) {
 		timing_add(&ms->allocation, time_now_us() - begin_us);
@@ -428,6 +501,7 @@ static struct agent_conn *conn_of(struct rpc_peer *p)
 	ac = xcalloc(1, sizeof(*ac));
 	ac->ms = mesos_of_peer(p);
 	ac->peer = p;
+	ac->late = (struct buf)BUF_INIT;
 	/* An agent in a master's state directory has the master's key, which must outlast the agent. */
 	if (is_master(p))
 		(void)str_put(ac->conn.key, sizeof(ac->conn.key), STR("master"));
@@ -449,6 +523,7 @@ static void on_register(struct rpc_peer *p, struct rpc_req *req, struct str payl
 		rpc_fail(req, &e);
 		return;
 	}
+	late_take(conn_of(p));
 	struct conn *conn = &conn_of(p)->conn;
 	conn->own_id_only = access_is_closed(mesos_door(ms)) && !is_master(p);
 	if (conn->own_id_only && agent_claim_check(&ms->master->node, p, payload, &e) != 0)
@@ -469,6 +544,8 @@ static struct agent *agent_of(struct rpc_peer *p)
 		return NULL;
 	if (!ac || !ac->conn.agent)
 		ms->model->metrics.dropped_messages++;
+	if (ac)
+		late_take(ac);
 	return ac ? ac->conn.agent : NULL;
 }
 
@@ -480,10 +557,12 @@ const char *mesos_agent_id(struct rpc_peer *p)
 
 static void on_task_update(struct rpc_peer *p, struct rpc_req *req, struct str payload)
 {
-	struct agent *a = agent_of(p);
+	struct agent_conn *ac = rpc_peer_user(p);
 	(void)req;
-	if (a)
-		tasks_update(mesos_enter(mesos_of_peer(p)), a, payload);
+	if (ac && ac->conn.agent && (!list_empty(&ac->ms->late) || !takes_updates(ac->ms)))
+		late_add(ac, payload);
+	else if (agent_of(p))
+		take_update(ac, payload);
 }
 
 static void on_resources(struct rpc_peer *p, struct rpc_req *req, struct str payload)
@@ -552,6 +631,7 @@ void mesos_agent_gone(struct mesos *ms, struct rpc_peer *p)
 	struct agent_conn *ac = rpc_peer_user(p);
 	if (!ac)
 		return;
+	late_take(ac);
 	conn_end(ms, ac);
 	if (ms->model)
 		agents_gone(mesos_enter(ms), &ac->conn);
@@ -650,8 +730,11 @@ void turn_free(struct mesos *ms)
 	list_each_safe(&ms->held, it)
 		held_free(list_entry(it, struct held_message, link));
 	loop_timer_stop(&ms->held_timer);
-	list_each_safe(&ms->conns, it)
+	loop_timer_stop(&ms->late_timer);
+	list_each_safe(&ms->conns, it) {
+		late_drop(list_entry(it, struct agent_conn, link));
 		free(list_entry(it, struct agent_conn, link));
+	}
 	loop_defer_cancel(&ms->flush);
 	free_dead(ms);
 }

@@ -4,7 +4,7 @@
  * rows changed, and a timer sends them. New readers share one snapshot, rendered by a worker.
  * Changes are held back until the snapshot has been sent:
  *
- *   IDLE --readers wait--> LOADING --rendered--> IDLE --change, FLUSH_US later--> (sent) IDLE
+ *   IDLE --readers wait--> LOADING --rendered, then sent in parts--> IDLE --change, FLUSH_US later--> (sent) IDLE
  */
 #include "roles/master/page/live.h"
 
@@ -23,6 +23,8 @@
 #define HEARTBEAT_US (5 * SEC)
 #define RETRY_US SEC                     /* reconnect delay; there may be a new leader */
 #define BATCH_BYTES ((size_t)(64 * KIB)) /* of rows in one event */
+#define PART_BYTES ((size_t)(2 * MIB))   /* of a snapshot, for each reader in one turn */
+#define ROWS_AT_ONCE 1000                /* of one kind that the loop writes in one turn */
 
 enum kind { NODES, APPS, TASKS, KINDS };
 static const char *const kind_names[KINDS] = { "nodes", "apps", "tasks" };
@@ -32,6 +34,7 @@ struct live_client {
 	struct live *live;
 	struct http_req *req;
 	size_t room;                     /* allowed backlog in bytes; larger for a snapshot */
+	bool gets_snapshot;              /* the one that is being sent */
 	bool missed;                     /* events were dropped as the backlog was full */
 };
 
@@ -51,6 +54,11 @@ struct snapshot {
 	struct event_batch batch;
 	int64_t unix_us;
 	struct live *live;               /* invalid once work.cancelled is set */
+	/* Once it is rendered: */
+	struct loop_timer more;
+	struct map apps;                 /* the IDs of those that `text` still lacks */
+	bool is_whole;
+	size_t sent;
 };
 
 struct live {
@@ -64,6 +72,7 @@ struct live {
 	struct map changed[KINDS];       /* set of row IDs to recheck */
 	struct map told[KINDS];          /* id -> hash of the row last sent */
 	struct buf deployments;          /* as last sent */
+	bool has_more_apps;              /* than the last batch took */
 	bool active;
 	iam_Mode mode;                   /* when the first reader connected */
 	struct loop_timer flush, heartbeat;
@@ -222,6 +231,7 @@ static void row_now(struct live *l, struct kv_txn *txn, enum kind kind, const ch
 /* ---- sending changes ---- */
 
 static void start_loading(struct live *l);
+static void flush_soon(struct live *l);
 
 static void tell_row(struct live *l, struct kv_txn *txn, struct event_batch *b, const char *id)
 {
@@ -277,12 +287,19 @@ static void tell(struct live *l, struct kv_txn *txn)
 {
 	struct event_batch b = { .send = send_to_all, .arg = l };
 	for (enum kind k = NODES; k < KINDS; k++) {
+		size_t told = 0;
 		batch_begin(&b, k);
-		map_each(&l->changed[k], entry)
+		map_each(&l->changed[k], entry) {
+			if (told++ == ROWS_AT_ONCE)
+				break;
 			tell_row(l, txn, &b, entry->key);
+			(void)map_remove_c(&l->changed[k], entry->key);
+		}
 		batch_end(&b);
-		map_clear(&l->changed[k]);
+		if (map_count(&l->changed[k]) > 0)
+			flush_soon(l);
 	}
+	l->has_more_apps = map_count(&l->changed[APPS]) > 0;
 	tell_deployments(l);
 }
 
@@ -294,7 +311,8 @@ static void on_flush(struct loop_timer *t)
 	if (l->loading)
 		return;                  /* on_rendered() schedules another flush */
 	l->flushed_us = loop_now_us(t->loop);
-	marathon_each_waiting(l->master->marathon, note_app, l);     /* agent changes affect why apps wait */
+	if (!l->has_more_apps)
+		marathon_each_waiting(l->master->marathon, note_app, l);     /* agent changes affect why apps wait */
 	if (view_begin(l->master->node.view, &txn, &e) != 0 || view_changes(txn, l->seen, note_change, l, &l->seen, &e) != 0) {
 		start_over(l);
 		return;
@@ -405,17 +423,29 @@ static void add_unreachable(void *arg, const struct unreachable_agent *a)
 	batch_row(&s->batch, buf_view(&json));
 }
 
-/* Adds the rows that only the loop thread may read. */
+static void expect_app(void *arg, const char *id)
+{
+	struct snapshot *s = arg;
+	(void)map_put_c(&s->apps, id, s);
+}
+
+/* Adds more of the rows that only the loop thread may read. */
 static void add_marathon(struct live *l, struct snapshot *s)
 {
 	AUTO_BUF struct buf deployments = BUF_INIT;
 	struct jw w = jw_start(&deployments);
-	batch_begin(&s->batch, NODES);
-	mesos_each_unreachable(l->master->mesos, add_unreachable, s);
-	batch_end(&s->batch);
+	size_t added = 0;
 	batch_begin(&s->batch, APPS);
-	marathon_each_app(l->master->marathon, add_app, s);
+	map_each(&s->apps, entry) {
+		if (added++ == ROWS_AT_ONCE)
+			break;
+		add_app(s, entry->key);
+		(void)map_remove_c(&s->apps, entry->key);
+	}
 	batch_end(&s->batch);
+	s->is_whole = map_count(&s->apps) == 0;
+	if (!s->is_whole)
+		return;
 	marathon_live_deployments(l->master->marathon, &w);
 	add_event(s, "deployments", buf_view(&deployments));
 	add_event(s, "end", STR("{}"));
@@ -424,6 +454,8 @@ static void add_marathon(struct live *l, struct snapshot *s)
 static void snapshot_free(struct snapshot *s)
 {
 	kv_abort(s->txn);
+	loop_timer_stop(&s->more);
+	map_fini(&s->apps);
 	buf_fini(&s->text);
 	free(s);
 }
@@ -439,35 +471,70 @@ static void forget_told(struct live *l)
  * Raises the backlog limit by the snapshot's size. Otherwise changes queued behind it would count
  * as missed, and readers of a large cluster would get snapshots endlessly.
  */
-static void send_snapshot(struct live_client *r, struct str text)
+static void send_part(struct live_client *r, struct str text)
 {
 	AUTO_BUF struct buf own = BUF_INIT;
-	r->missed = false;
 	if (!sight_is_whole(r->live->master, r->req)) {
 		sight_filter(r->live->master, r->req, text, &own);
 		text = buf_view(&own);
 	}
-	r->room = text.len + LIMIT_STREAM_HIGH_BYTES;
+	r->room = http_stream_backlog(r->req) + text.len + LIMIT_STREAM_HIGH_BYTES;
 	r->req->backlog_max = r->room + LIMIT_SSE_BACKLOG_BYTES;
 	(void)http_stream_write(r->req, text.p, text.len);
+}
+
+/* A part ends with an event. */
+static struct str cut_part(struct snapshot *s)
+{
+	const struct str rest = str_from(buf_view(&s->text), s->sent);
+	const char *end = rest.len > PART_BYTES ? memmem(rest.p + PART_BYTES, rest.len - PART_BYTES, "\n\n", 2) : NULL;
+	const struct str part = end ? str_head(rest, (size_t)(end + 2 - rest.p)) : rest;
+	s->sent += part.len;
+	return part;
+}
+
+static void snapshot_on_more(struct loop_timer *t)
+{
+	struct snapshot *s = container_of(t, struct snapshot, more);
+	struct live *l = s->live;
+	if (!s->is_whole)
+		add_marathon(l, s);
+	const struct str part = cut_part(s);
+	const bool is_last = s->is_whole && s->sent == s->text.len;
+	list_each(&l->readers, it) {
+		struct live_client *r = list_entry(it, struct live_client, link);
+		if (r->gets_snapshot)
+			send_part(r, part);
+		r->gets_snapshot &= !is_last;
+	}
+	if (!is_last) {
+		loop_timer_start(t->loop, t, 1, snapshot_on_more);       /* in the next turn */
+		return;
+	}
+	snapshot_free(MOVE(l->loading));
+	flush_soon(l);
 }
 
 static void on_rendered(struct work *w)
 {
 	struct snapshot *s = container_of(w, struct snapshot, work);
 	struct live *l = s->live;
-	if (!w->cancelled) {
-		l->loading = NULL;
-		forget_told(l);          /* or new readers miss a row that reverts */
-		add_marathon(l, s);
-		for (struct list *it; (it = list_pop(&l->waiting)); ) {
-			struct live_client *r = list_entry(it, struct live_client, link);
-			list_push(&l->readers, &r->link);
-			send_snapshot(r, buf_view(&s->text));
-		}
-		flush_soon(l);
+	if (w->cancelled) {
+		snapshot_free(s);
+		return;
 	}
-	snapshot_free(s);
+	forget_told(l);          /* or new readers miss a row that reverts */
+	batch_begin(&s->batch, NODES);
+	mesos_each_unreachable(l->master->mesos, add_unreachable, s);
+	batch_end(&s->batch);
+	marathon_each_app(l->master->marathon, expect_app, s);
+	for (struct list *it; (it = list_pop(&l->waiting)); ) {
+		struct live_client *r = list_entry(it, struct live_client, link);
+		r->missed = false;
+		r->gets_snapshot = true;
+		list_push(&l->readers, &r->link);
+	}
+	loop_timer_start(l->master->node.loop, &s->more, 0, snapshot_on_more);
 }
 
 static void start_loading(struct live *l)
@@ -540,7 +607,7 @@ static void activate(struct live *l)
 static void deactivate(struct live *l)
 {
 	struct snapshot *s = MOVE(l->loading);
-	if (s && work_cancel(&s->work))
+	if (s && (loop_timer_active(&s->more) || work_cancel(&s->work)))
 		snapshot_free(s);
 	if (!l->active)
 		return;

@@ -157,7 +157,7 @@ static void reply_preview(struct http_req *r, const struct known_nodes *k, const
 		drains[i].agent_id = p->nodes[i].agent_id ? p->nodes[i].agent_id : "";
 		(void)map_put_c(&by_agent, drains[i].agent_id, &drains[i]);
 	}
-	drain_plan_all(ma, &r->arena, &by_agent, false);
+	drain_plan_all(ma, &r->arena, &by_agent, DRAIN_EACH);
 	map_fini(&by_agent);
 
 	jw_obj(&w, NULL);

@@ -171,7 +171,7 @@ static void drain(struct reboot *rb, const reboot_Plan *p, const char *agent_id,
 		return;
 	struct drain_plan plan = drain_plan_of(rb->m->marathon, a, agent_id);
 	for (size_t i = 0; i < plan.count; i++)
-		drain_force(&plan, &plan.rows[i], reboot_accepts(p, &plan.rows[i].is));
+		drain_force(&plan.rows[i], reboot_accepts(p, &plan.rows[i].is));
 }
 
 static void reactivate(struct reboot *rb, const reboot_Plan *p)

@@ -2,6 +2,7 @@
 #include "roles/master/status/if_lost.h"
 
 #include "net/base/array.h"
+#include "net/http/aside.h"
 #include "roles/master/marathon/drain.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/mesos/maintenance.h"
@@ -9,6 +10,9 @@
 #include "roles/master/storage/loss_facts.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/supplies.h"
+#include "store/kv_fork.h"
+
+#define INSTANCES_A_TURN 2000 /* each may need a search for room */
 
 /* A master is known by its address, and the agent of the same server by its host name. */
 static void name_voter(void *facts, const struct agent_standing *agent)
@@ -66,7 +70,7 @@ static void gather_apps(struct master *m, struct problem_list *problems, struct 
 	struct agent_plans plans = { .arena = a };
 	size_t cap = 0;
 	mesos_each_standing(m->mesos, add_plan, &plans);
-	drain_plan_all(m->marathon, a, &plans.by_id, false);
+	drain_plan_all(m->marathon, a, &plans.by_id, DRAIN_EACH_LOST);
 	map_each(&plans.by_id, entry) {
 		const struct drain_plan *p = entry->value;
 		struct agent_standing agent;
@@ -108,6 +112,9 @@ void if_lost_reply(struct master *m, struct problem_list *problems, struct http_
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf out = BUF_INIT;
+	if (map_count(&m->marathon->instances) > INSTANCES_A_TURN &&
+	    aside_takes(r, kv_fork_enter_child))
+		return;
 	struct loss_facts f = gather_voters_and_volumes(m, &a);
 	hide_volumes(m, r, &f);
 	gather_apps(m, problems, r, &a, &f);

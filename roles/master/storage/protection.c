@@ -477,11 +477,6 @@ static uint32_t count_voters(struct master *m)
 	return voters;
 }
 
-static void count_agent(void *count, const struct agent_standing *agent UNUSED)
-{
-	++*(uint32_t *)count;
-}
-
 static const volume_Volume *find_live(const struct volume_list *all, const char *id,
 				      const char *name)
 {
@@ -637,7 +632,7 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 		w->primary->disk_failed |= inventory_is_read_only(s, primary);
 	w->standby = site_of(s, a, standby, r ? r->standby_app : NULL);
 	w->primary->cut_off = is_cut_off(s, w->app, primary, standby);
-	mesos_each_standing(m->mesos, count_agent, &w->agents);
+	w->agents = (uint32_t)mesos_agent_count(m->mesos);
 	list_kin(a, &all, primary, r ? r->standby_volume : NULL, out);
 	if (r && select_copies_files(r))
 		watch_copy(op, p, out);

@@ -144,7 +144,7 @@ static void deployment_delete(struct http_req *r)
 
 static void queue_list(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_list(r, STR(""), EMBED_WAITING);
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	if (!ma)

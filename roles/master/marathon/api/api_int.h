@@ -19,6 +19,11 @@ void api_message(struct http_req *r, int status, const char *text);       /* rep
  * error and returns NULL.
  */
 struct marathon *api_begin(struct http_req *r);
+/*
+ * The same for an answer about the app or group `path`, with the EMBED_* that it has by default.
+ * Also returns NULL if the answer is so long that a fork writes it (net/http/aside.h).
+ */
+struct marathon *api_begin_list(struct http_req *r, struct str path, unsigned embed);
 bool api_leads(struct http_req *r);       /* the same check for a request that has waited */
 /* Like api_begin, for an action that cannot be previewed. Refuses ?dryRun=true. */
 struct marathon *api_begin_action(struct http_req *r);

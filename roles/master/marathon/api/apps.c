@@ -56,7 +56,7 @@ static bool has_command(const struct spec *s, struct str part)
 
 void api_apps_list(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_list(r, STR(""), 0);
 	struct err e = { 0 };
 	if (!ma)
 		return;
@@ -116,7 +116,7 @@ static void get_group(struct http_req *r, struct str path)
 void api_app_get(struct http_req *r)
 {
 	struct str path = r->params[0];
-	if (!api_begin(r))
+	if (!api_begin_list(r, path, EMBED_TASKS))
 		return;
 	if (str_eq(path, STR("*")) || str_ends(path, STR("/*"))) {
 		get_group(r, str_head(path, path.len - 1));

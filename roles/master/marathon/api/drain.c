@@ -53,7 +53,7 @@ void api_drain(struct http_req *r)
 	struct agent_standing agent;
 	(void)mesos_standing(ma->master->mesos, p.agent_id, &agent);
 	for (size_t i = 0; r->method == POST && agent.draining && i < p.count; i++)
-		drain_force(&p, &p.rows[i], true);
+		drain_force(&p.rows[i], true);
 
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);

@@ -175,7 +175,7 @@ static void reply_apps(struct http_req *r, const char *group, bool wrapped)
 
 void api_group_get(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_list(r, r->params[0], 0);
 	struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	size_t count;
@@ -207,7 +207,7 @@ void api_group_get(struct http_req *r)
 /* Marathon replies with a bare list. Our first release wrapped it, and that remains the default. */
 void api_group_apps(struct http_req *r)
 {
-	if (api_begin(r))
+	if (api_begin_list(r, r->params[0], 0))
 		reply_apps(r, api_app_id(r, r->params[0]), !api_dialect(r).p);
 }
 

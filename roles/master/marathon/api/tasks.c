@@ -91,7 +91,7 @@ static void list_text(struct http_req *r, struct app **apps, size_t count)
 
 void api_tasks_list(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_list(r, STR(""), EMBED_TASKS);
 	size_t count;
 	if (!ma)
 		return;
@@ -104,7 +104,7 @@ void api_tasks_list(struct http_req *r)
 
 void api_app_tasks(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_list(r, r->params[0], EMBED_TASKS);
 	struct str path = r->params[0];
 	size_t count;
 	if (!ma)

@@ -32,6 +32,7 @@ enum eviction {
  */
 struct instance {
 	struct app *app;               /* borrowed, outlives it */
+	struct instance *next_on_agent;        /* see marathon.on_agents */
 	char *task_id, *version, *agent_id, *host, *agent_ip;
 	char *reservation;             /* id of its reservation, if it has persistent volumes; else NULL */
 	char *role;                    /* the role its resources are allocated to */

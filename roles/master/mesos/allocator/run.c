@@ -293,7 +293,7 @@ void allocator_run(struct allocator *a, int64_t now_us)
 	if (a->all_dirty)
 		mark_all(a);
 	a->all_dirty = false;
-	if (a->shuffles)
+	if (a->shuffles && !a->unfinished)       /* else some agents might wait for many batches */
 		shuffle(a, 0);
 	for (size_t i = 0; i < a->dirty_count && vec_positive(&a->required); i++)
 		look(a, a->dirty[i], true, now_us);

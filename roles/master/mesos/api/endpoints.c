@@ -4,6 +4,7 @@
  * /master, as in libprocess; some also with the old ".json" suffix. The Mesos web UI uses JSONP
  * (?jsonp=callback).
  */
+#include "net/http/aside.h"
 #include "net/base/prometheus.h"
 #include "net/base/time.h"
 #include "net/json.h"
@@ -16,6 +17,7 @@
 #include "roles/master/quorum/leadership.h"
 #include "roles/mesos/v1_shapes.h"
 #include "roles/mesos/version.h"
+#include "store/kv_fork.h"
 
 /* ---- about this master ---- */
 
@@ -244,12 +246,16 @@ static void get_slaves(struct http_req *r) { reply_document(r, &document_slaves)
 static void get_frameworks(struct http_req *r) { reply_document(r, &document_frameworks); }
 static void get_tasks(struct http_req *r) { reply_document(r, &document_tasks); }
 
+#define REPLAYED_A_TURN 100 /* agents */
+
 static void get_allocation(struct http_req *r)
 {
 	struct mesos *ms = r->arg;
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct err e = { 0 };
 	if (!mesos_leads_or_redirect(ms, r) || !mesos_permits(r, ACTION_VIEW_FRAMEWORK, NULL))
+		return;
+	if (map_count(&ms->model->agents) > REPLAYED_A_TURN && aside_takes(r, kv_fork_enter_child))
 		return;
 	if (replay_capture(ms->model, &out, &e) == 0)
 		http_reply_json(r, 200, &out);

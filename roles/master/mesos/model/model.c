@@ -89,7 +89,7 @@ void model_tick(struct model *m)
 
 int64_t model_due_us(const struct model *m)
 {
-	if (!list_empty(&m->loaded_tasks))
+	if (!list_empty(&m->loaded_tasks) || m->puts_offers_off || m->holdings_wait)
 		return m->now_us;
 	return MIN(heap_due_us(&m->deadlines), quota_waits(m) ? INT64_MAX : allocator_due_us(m->alloc));
 }
@@ -107,8 +107,10 @@ void model_flush(struct model *m)
 	forget_dropped(m);
 	agents_drain_flush(m);
 	reconcile_more(m);
-	if (!quota_waits(m))
+	const uint64_t offers_before = m->offers_made;
+	if (!quota_waits(m) && !m->puts_offers_off)
 		offers_make(m);
+	m->holdings_wait = m->offers_made - offers_before >= OFFERS_AT_ONCE;
 	inverse_flush(m);
 	tasks_propose(m);
 	history_flush(m);

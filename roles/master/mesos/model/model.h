@@ -364,6 +364,8 @@ struct model {
 	struct deadline recovery, gc;
 	int64_t last_turn_us;                  /* the latest agent.turn_us assigned */
 	bool recovering;                       /* agents of the registry may still re-register */
+	bool puts_offers_off;                  /* set by the caller of model_flush, when its turn has been long */
+	bool holdings_wait;                    /* for the next flush: Marathon answers a batch of offers before that */
 	size_t recovered_count;                /* agents in AGENT_RECOVERED */
 	task_ends ends;                        /* ended tasks by state, source and reason */
 	bool followed;                         /* the operator API's event stream has subscribers */

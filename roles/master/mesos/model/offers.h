@@ -4,7 +4,7 @@
 
 #include "roles/master/mesos/model/model.h"
 
-#define OFFERS_AT_ONCE 1000              /* per run of the allocator, and per event: about a megabyte */
+#define OFFERS_AT_ONCE 250               /* per run of the allocator, and per event: a few milliseconds */
 
 /* ---- offers.c ---- */
 /* runs the allocator and sends its offers */

@@ -330,7 +330,7 @@ void publish_flush(struct model *m)
 		agent_check(m, list_entry(it, struct agent, dirty_link));
 		write_agent(m, list_entry(it, struct agent, dirty_link));
 	}
-	for (struct list *it; (it = list_pop(&m->dirty_holdings)); )
+	for (struct list *it; !m->holdings_wait && (it = list_pop(&m->dirty_holdings)); )
 		write_holding(m, list_entry(it, struct agent, held_link));
 	for (struct list *it; (it = list_pop(&m->dirty_frameworks)); ) {
 		framework_check(m, list_entry(it, struct framework, dirty_link));
