@@ -185,7 +185,7 @@ $(foreach f,musl san,$(eval $(call program,$(f),dcos-node,$(call ours,$(f)))))
 $(foreach f,musl san,$(eval $(call program,$(f),unit,$(call parts,$(f)) $(call objects,$(f),$(TESTS)),$(TEST_LIBS:%=$(D)/$(f)/lib/lib%.a))))
 SIMULATION = $(wildcard tests/sim/mesos*.c tests/sim/team*.c) tests/sim/disk.c tests/sim/sim.c tests/sim/load.c tests/sim/zookeeper.c tests/sim/chaos.c tests/sim/planned.c tests/sim/projects.c tests/sim/failover.c tests/sim/seeds_main.c tests/lib/linear.c
 $(foreach f,musl san,$(eval $(call program,$(f),sim,$(call parts,$(f)) $(call objects,$(f),$(SIMULATION)))))
-E2E_DEPS = $(E2E_PROGRAMS:%=$(B)/musl/e2e/%) $(B)/musl/linear $(B)/musl/bench/quorum_load $(B)/musl/bench/agents $(B)/musl/steps $(B)/musl/clock
+E2E_DEPS = $(E2E_PROGRAMS:%=$(B)/musl/e2e/%) $(B)/musl/linear $(B)/musl/bench/quorum_load $(B)/musl/bench/agents $(B)/musl/bench/routes $(B)/musl/steps $(B)/musl/clock
 E2E_NPM = $(addprefix $(B)/npm/node_modules/,mesos-framework node-zookeeper-client playwright-core axe-core)
 $(B)/npm/node_modules/%: | $(D)/.packages-test           # also asked for by its test: needs the registry, once
 	@$(call say,FETCH,$*)
