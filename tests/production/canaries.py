@@ -116,7 +116,8 @@ def ask_all(requests: set[Request], token: str) -> list[Request]:
     found = []
     with ThreadPoolExecutor(32) as pool:
         ordered = sorted(requests)
-        for request, said in zip(ordered, pool.map(lambda one: ask(one, token), ordered)):
+        answers = pool.map(lambda one: ask(one, token), ordered)
+        for request, said in zip(ordered, answers, strict=True):
             sys.stdout.buffer.write(said)
             if said.startswith((b"\n200", b"\n403")):
                 found.append(request)
