@@ -312,8 +312,8 @@ test_output_alerts_logs_a_bundle_the_state_and_its_backup_hold_no_word() {
 	done
 	holds_no_word "$WORK/output" "$SERVERS/s1/var/lib/dcos/master"
 	# A local store, which only root can read, has the volumes and the images as they are.
-	[ "$(on s1 stat -c %a /var/backups/dcos)" = 700 ]
-	holds_only_images_and_data "$SERVERS/s1/var/backups/dcos"
+	[ "$(on "$WORKER" stat -c %a /var/backups/dcos)" = 700 ]
+	holds_only_images_and_data "$SERVERS/$WORKER/var/backups/dcos"
 }
 
 # What stays is the volumes in the trash, and the registry's blobs until it collects them.

@@ -56,17 +56,6 @@ static bool has_volume(const struct upgraded *u)
 	return any_app_has(u, "container.volumes.0");
 }
 
-static bool has_published_port(const struct upgraded *u)
-{
-	yyjson_val *app, *row;
-	size_t i, n, k, m;
-	yyjson_arr_foreach(u->apps, i, n, app)
-		yyjson_arr_foreach(json_at(app, "container.portMappings"), k, m, row)
-			if (json_at(row, "publish.0"))
-				return true;
-	return false;
-}
-
 static bool gets_registry_logins(const struct upgraded *u)
 {
 	return any_app_has(u, "env.DOCKER_AUTH_CONFIG");
@@ -74,6 +63,8 @@ static bool gets_registry_logins(const struct upgraded *u)
 
 /* clang-format off */
 const struct upgrade_change cluster_changes[] = {
+	{ 8, NULL,       "The first `compose up` that changes a service with variables or files seals them, and then `--revert` refuses",
+	                 "Release only when the upgrade is to stay" },
 	{ 8, is_open,    "Compose services no longer reach Admin Router in a cluster without logins",
 	                 "Give `x-dcos: {reach: [outside, cluster]}` to a service that needs it" },
 	{ 8, has_logins, "The right to read an app, pod or job no longer shows its variables and files",
@@ -110,8 +101,8 @@ const struct upgrade_change cluster_changes[] = {
 };
 
 const struct upgrade_change project_changes[] = {
-	{ 8, has_published_port,   "A new port of a database, and any port of a site with a password, listens on 127.0.0.1",
-	                           "Write `0.0.0.0:` before a port that must be public" },
+	{ 8, has_site,             "Beside a domain, the passwords and address lists of Traefik labels count; after `down`, an unknown middleware is refused",
+	                           "Give the label traefik.enable=false to a service whose Traefik labels are left over" },
 	{ 7, is_from_git,          "No commit switches between a lone Dockerfile and Compose files",
 	                           "Switch with `dcos compose remote -f FILE` or `--dockerfile FILE`" },
 	{ 7, is_from_git,          "The rights of the user who ran `remote --set` limit later pushes",

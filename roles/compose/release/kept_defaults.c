@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/kept_defaults.h"
 
+#include "roles/compose/translate/closed_ports.h"
 #include "roles/mesos/group_network.h"
 
 #define LEVEL_OF_0_4_0 5 /* which changed all these defaults */
 #define HTTP_PORT      80
 #define HTTPS_PORT     443
 
-enum { OF_EDGE, OF_PORT, OF_BACKEND_TLS, OF_REACH };
+enum { OF_EDGE, OF_PORT, OF_BACKEND_TLS, OF_REACH, OF_PORTS };
 
 /* clang-format off */
 const struct kept_default kept_defaults[] = {
@@ -19,6 +20,8 @@ const struct kept_default kept_defaults[] = {
 			     "the edge speaks TLS to a site's port 443" },
 	[OF_REACH]       = { "reach", "outside,cluster,link-local", "services reach all ports of the nodes, and clouds' credentials",
 			     "services reach only the outside, published ports and their group" },
+	[OF_PORTS]       = { "ports", "0.0.0.0", "published ports of databases and of sites with a password are open to everybody",
+			     "such ports listen on 127.0.0.1 unless they name an address" },
 	{ .name = NULL },
 };
 /* clang-format on */
@@ -32,7 +35,7 @@ static yyjson_val *site_label(yyjson_val *app, size_t port_index, const char *na
 /* Returns a bit for each row of kept_defaults that the app's definition shows. */
 static unsigned find_in_app(yyjson_val *app, struct arena *a)
 {
-	unsigned found = 0;
+	unsigned found = closed_ports_find_open(app) != 0 ? 1u << OF_PORTS : 0;
 	yyjson_val *row;
 	size_t i, n;
 	yyjson_arr_foreach(json_at(app, "container.portMappings"), i, n, row) {
@@ -63,7 +66,7 @@ struct dom *kept_defaults_of(struct arena *a, const struct older_project *p)
 	yyjson_arr_foreach(p->apps, i, n, app)
 		found |= find_in_app(app, a);
 	if (p->began >= LEVEL_OF_0_4_0)
-		found &= 1u << OF_REACH;
+		found &= 1u << OF_REACH | 1u << OF_PORTS;
 	if (p->cluster_began >= LEVEL_OF_0_4_0)
 		found &= ~(1u << OF_REACH);
 	for (const struct kept_default *row = kept_defaults; row->name; row++)

@@ -2,6 +2,7 @@
 /* A service's networks, its names in them, and its ports. */
 #include "net/limits.h"
 #include "roles/compose/load/short_form.h"
+#include "roles/compose/translate/closed_ports.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/discovery/cluster_ports.h"
 #include "roles/mesos/published.h"
@@ -172,37 +173,15 @@ static void advise_firewall(struct compose_service *s, const struct dom *ranges)
 
 /* ---- ports that stay closed until the file names an address ---- */
 
-/* clang-format off */
-static const struct {
-	uint16_t port;
-	const char *name;
-} database_ports[] = {
-	{ 1433, "SQL Server" }, { 1521, "Oracle" },         { 2379, "etcd" },       { 3306, "MySQL" },
-	{ 5432, "PostgreSQL" }, { 5984, "CouchDB" },        { 6379, "Redis" },      { 7687, "Neo4j" },
-	{ 9042, "Cassandra" },  { 9200, "Elasticsearch" },  { 11211, "Memcached" }, { 26257, "CockroachDB" },
-	{ 27017, "MongoDB" },
-};
-/* clang-format on */
-
-static const char *database_at(int64_t port)
-{
-	for (size_t i = 0; i < ARRAY_LEN(database_ports); i++)
-		if (database_ports[i].port == port)
-			return database_ports[i].name;
-	return NULL;
-}
-
 /* Whether the edge turns visitors away from a site at this port of the container. */
 static bool is_restricted(const struct compose_service *s, int64_t port)
 {
-	static const char *const labels[] = { "AUTH", "BACKEND_NETWORK_ALLOWED_ACL",
-					      "FORWARD_AUTH" };
 	unsigned index = 0;
 	dom_each(dom_find(s->container, "portMappings"), row) {
-		for (size_t i = 0; i < ARRAY_LEN(labels); i++)
+		for (const char *const *label = closed_ports_labels; *label; label++)
 			if (dom_number(row, "containerPort", 0) == (double)port &&
 			    dom_find(s->labels,
-				     arena_printf(row->arena, "HAPROXY_%u_%s", index, labels[i])))
+				     arena_printf(row->arena, "HAPROXY_%u_%s", index, *label)))
 				return true;
 		index++;
 	}
@@ -227,31 +206,31 @@ static bool is_open_unasked(const struct compose_service *s, int64_t target, int
 static const char *address_of(struct compose_service *s, const struct dom *port, int64_t target,
 			      int64_t published)
 {
-	const char *given = dom_text(port, "host_ip", NULL), *database = database_at(target);
+	const char *given = dom_text(port, "host_ip", NULL),
+		   *database = closed_ports_database(target);
+	const char *reason = database ? "leads to a database" : "bypasses the site's restrictions";
 	const bool is_web = published == 80 || published == 443;
 	const bool is_all = !given || cstr_eq(given, "0.0.0.0") || cstr_eq(given, "::");
 	if (!is_all || is_web || s->to->clone || !(database || is_restricted(s, target)))
 		return is_all ? NULL : given;
-	if (database && is_open_unasked(s, target, published)) {
-		if (!given)
-			compose_warn(
-				s->compose, port,
-				"port %lld of %s, the usual one of %s, stays open to everybody; "
-				"write 127.0.0.1:%lld:%lld to close it",
-				(long long)published, s->name, database, (long long)published,
-				(long long)target);
+	if (given) /* another spelling would restart the service */
+		return is_open_unasked(s, target, published) ? NULL : "0.0.0.0";
+	if (json_at(s->to->defaults, "ports")) {
+		if (published != 0)
+			compose_warn(s->compose, port,
+				     "port %lld of %s, which %s, stays open to everybody; write "
+				     "127.0.0.1:%lld:%lld to close it",
+				     (long long)published, s->name, reason, (long long)published,
+				     (long long)target);
 		return NULL;
 	}
-	if (given)
-		return "0.0.0.0";
 	if (published != 0)
 		compose_inform(
 			s->compose, port,
 			"%s: port %lld listens only on the servers' 127.0.0.1, because it %s; "
 			"0.0.0.0:%lld:%lld opens it",
-			s->name, (long long)published,
-			database ? "leads to a database" : "bypasses the site's restrictions",
-			(long long)published, (long long)target);
+			s->name, (long long)published, reason, (long long)published,
+			(long long)target);
 	return "127.0.0.1";
 }
 

@@ -529,6 +529,34 @@ static void keep_restrictions(struct compose_service *s, const struct dom *label
 		     s->name);
 }
 
+static bool runs_an_open_site(const struct compose_service *s)
+{
+	bool has_site = false;
+	yyjson_val *name, *value;
+	size_t i, n;
+	yyjson_obj_foreach(json_at(s->running, "labels"), i, n, name, value) {
+		const struct str label = str_of(yyjson_get_str(name));
+		if (str_ends(label, STR("_AUTH")) || str_ends(label, STR("_ALLOWED_ACL")))
+			return false;
+		has_site |= str_ends(label, STR("_VHOST"));
+	}
+	return has_site;
+}
+
+/* A refusal would protect nothing where the site already runs without that restriction. */
+static void keep_or_warn(struct compose_service *s, const struct dom *labels, struct dom *sites)
+{
+	const bool only_warns =
+		!s->compose->failed && !s->compose->is_obstructed && runs_an_open_site(s);
+	keep_restrictions(s, labels, sites);
+	if (!only_warns)
+		return;
+	dom_each(s->compose->notes, note)
+		if (cstr_eq(dom_text(note, "level", ""), "error"))
+			dom_put_text(note, "level", "warning");
+	s->compose->failed = false;
+}
+
 void compose_read_traefik(struct compose_service *s, struct dom *sites)
 {
 	struct dom *labels = dom_new(sites->arena, DOM_MAP);
@@ -536,7 +564,7 @@ void compose_read_traefik(struct compose_service *s, struct dom *sites)
 	if (!labels->first || str_ieq(str_of(dom_text(labels, "enable", "")), STR("false")))
 		return;
 	if (sites->first) {
-		keep_restrictions(s, labels, sites);
+		keep_or_warn(s, labels, sites);
 		return;
 	}
 	dom_each(labels, label)

@@ -376,14 +376,11 @@ static void found_groups(struct change *c)
 	}
 }
 
-/* While a master runs the previous release, which could not read them, values stay in clear. */
 static int record_of(const struct change *c, struct arena *a, const struct spec *s, rec_App *out, struct err *e)
 {
 	*out = spec_record(s);
-	if (!definition_is_of_project(s->json) || !spec_has_values(s) || !store_has_level(c->ma->store, 8))
+	if (!definition_is_of_project(s->json) || !spec_has_values(s) || !store_has_feature(c->ma->store, 8, DEFINITIONS_FEATURE))
 		return 0;
-	if (store_use_feature(c->ma->store, 8, "sealed values of Compose services", e) != 0)
-		return e->code;
 	return definition_seal(c->ma->master->secret_store, a, spec_text(s, false), out, e);
 }
 

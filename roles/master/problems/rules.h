@@ -29,6 +29,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(GIT_STUCK,         "git-stuck",          APP,     "git",      WARNING,  10 * MINUTE, "remove the cause; see `dcos-node help git-follow`") \
 	X(COMMIT_FAILED,     "commit-failed",      APP,     "git",      WARNING,  0,        "push a correction; `dcos compose follow` in the project's folder shows the log") \
 	X(SCHEMA_CHANGED,    "schema-changed",     APP,     "schema",   WARNING,  0,        "deploy a correction, or return code and data: `dcos-node help updates`") \
+	X(PORT_UNGUARDED,    "port-unguarded",     APP,     "port",     WARNING,  0,        "reset the project's default `ports`; see `dcos-node help compose-defaults`") \
 	X(REACH_WIDE,        "reach-wide",         APP,     "reach",    WARNING,  0,        "reset the project's default `reach`; see `dcos-node help compose-defaults`") \
 	X(UPDATE_FAILED,     "update-failed",      APP,     "update",   WARNING,  0,        "`dcos compose auto-update` shows the report") \
 	X(UPDATE_DEPLOYED,   "update-deployed",    APP,     "update",   NOTICE,   0,        "`dcos compose auto-update` shows the report") \

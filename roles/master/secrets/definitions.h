@@ -11,6 +11,9 @@
 #include "proto/mesos.pb.h"
 #include "proto/records.pb.h"
 
+/* Of level 8. Definitions are sealed once a release has recorded it (projects/sealing.h). */
+#define DEFINITIONS_FEATURE "sealed values of Compose services"
+
 struct secret_store;
 
 /* Whether the JSON of an app is that of a Compose service. */

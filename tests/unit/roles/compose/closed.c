@@ -11,7 +11,8 @@
 #define USES(name)         "'traefik.http.routers.r.middlewares=" name "'"
 
 /* Returns the app of the service with these keys, if there is one, and the notes, as JSON. */
-static const char *translate(struct arena *a, const char *keys, const char *running)
+static const char *translate_with(struct arena *a, const char *keys, const char *running,
+				  const char *defaults)
 {
 	AUTO_COMPOSE struct compose c;
 	struct compose_source source;
@@ -20,11 +21,17 @@ static const char *translate(struct arena *a, const char *keys, const char *runn
 	dom_put_text(dom_open(sent, "files", DOM_MAP), "compose.yaml",
 		     arena_printf(a, "services: {s: {image: i, %s}}", keys));
 	EQ_INT(json_parse_in(a, str_of(running), &to.apps, NULL), 0);
+	EQ_INT(json_parse_in(a, str_of(defaults), &to.defaults, NULL), 0);
 	compose_source_open(&c, &source, dom_json_value(a, sent));
 	EQ_INT(compose_source_load(&c, &source, "shop"), 0);
 	const struct dom *group = compose_translate(&c, &to);
 	return arena_printf(a, "%s %s", group ? dom_json_text(a, group) : "refused",
 			    dom_json_text(a, c.notes));
+}
+
+static const char *translate(struct arena *a, const char *keys, const char *running)
+{
+	return translate_with(a, keys, running, "{}");
 }
 
 TEST(compose_closed, a_database_or_a_restricted_site_is_published_only_where_the_file_says)
@@ -48,16 +55,30 @@ TEST(compose_closed, a_database_or_a_restricted_site_is_published_only_where_the
 		HAS(translate(&a, rows[i][0], "[]"), rows[i][1]);
 }
 
-TEST(compose_closed, an_open_port_of_a_database_stays_unless_its_address_was_taken_away)
+TEST(compose_closed, a_kept_default_leaves_ports_open_and_naming_the_address_restarts_nothing)
 {
-	static const char form[] = "[{\"id\": \"/shop/s\", \"container\": {\"portMappings\": "
-				   "[{\"containerPort\": 6379, \"publish\": [\"%s\"]}]}}]";
+	static const char running[] = "[{\"id\": \"/shop/s\", \"container\": {\"portMappings\": "
+				      "[{\"containerPort\": 6379, \"publish\": [\"6379\"]}]}}]";
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const char *kept = translate(&a, "ports: ['6379:6379']", arena_printf(&a, form, "6379"));
+	const char *kept =
+		translate_with(&a, "ports: ['6379:6379']", "[]", "{\"ports\": \"0.0.0.0\"}");
 	HAS(kept, "[\"6379\"]");
 	HAS(kept, "stays open to everybody");
-	HAS(translate(&a, "ports: ['6379:6379']", arena_printf(&a, form, "0.0.0.0:6379")),
-	    "[\"127.0.0.1:6379\"]");
+	HAS(translate(&a, "ports: ['6379:6379']", running), "[\"127.0.0.1:6379\"]");
+	HAS(translate(&a, "ports: ['0.0.0.0:6379:6379']", running), "[\"6379\"]");
+}
+
+TEST(compose_closed, a_site_that_runs_without_a_restriction_gets_only_a_warning)
+{
+	static const char form[] =
+		"[{\"id\": \"/shop/s\", \"labels\": {\"HAPROXY_0_VHOST\": \"a.test\"%s}}]";
+	static const char keys[] = "x-dcos: a.test, labels: [" USES("compress@file") "]";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *open = translate(&a, keys, arena_printf(&a, form, ""));
+	HAS(open, "_VHOST\":\"a.test\"");
+	HAS(open, "compress@file");
+	HAS(translate(&a, keys, arena_printf(&a, form, ", \"HAPROXY_0_AUTH\": \"r:u:h\"")),
+	    "refused");
 }
 
 TEST(compose_closed, a_domain_keeps_the_restrictions_of_traefik_or_is_refused)

@@ -36,6 +36,17 @@ TEST(kept_defaults, a_later_project_keeps_only_the_reach_of_its_cluster)
 
 TEST(kept_defaults, a_project_without_services_keeps_all_that_it_had)
 {
-	keeps(4, 7, "[]", "DEFAULTS port BACKEND_TLS ");
-	keeps(7, 3, "[]", "reach ");
+	keeps(4, 7, "[]", "DEFAULTS port BACKEND_TLS ports ");
+	keeps(7, 3, "[]", "reach ports ");
+}
+
+#define PUBLISHES(port, where)                                                                     \
+	"[{\"container\": {\"portMappings\": [{\"containerPort\": " port                           \
+	", \"publish\": [\"" where "\"]}]}}]"
+
+TEST(kept_defaults, an_open_port_of_a_database_is_kept_in_a_project_of_any_age)
+{
+	keeps(7, 7, PUBLISHES("5432", "5432"), "ports ");
+	keeps(7, 7, PUBLISHES("5432", "127.0.0.1:5432"), "");
+	keeps(7, 7, PUBLISHES("8000", "5432"), "");
 }

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * When the cluster begins to seal the values of Compose services (secrets/definitions.h). 0.6.0 cannot
+ * read them, so only a user's release of files begins that, and never a restart, update or copy.
+ */
+#pragma once
+
+#include "roles/compose/release/plan.h"
+
+struct store;
+
+/* Adds a warning to a plan that ends the way back. */
+void sealing_announce(struct store *store, struct release_plan *plan);
+/* Call it before the plan's record is saved, which its first step awaits. */
+void sealing_begin(struct store *store, const struct release_plan *plan);
