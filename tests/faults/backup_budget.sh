@@ -77,6 +77,7 @@ END
 test_a_rollback_has_its_files_ready_before_the_services_stop() {
 	cd "$WORK/shop"
 	saved=$(sum /shop/files)
+	before=$((NIGHTS / 3 + 1))
 	DAY=last up --save-data --steady 0
 	change 5
 	task=$(dcos task -q web)
@@ -86,7 +87,7 @@ test_a_rollback_has_its_files_ready_before_the_services_stop() {
 	refused 'its index is damaged. No data was replaced' dcos compose rollback --with-data --yes
 	[ "$(dcos task -q web)" = "$task" ]
 	cp "$WORK/index" "$DISK/trash/$point/copy/index"
-	dcos compose rollback --with-data --yes
+	dcos compose rollback --with-data --yes "$before"
 	[ "$(sum /shop/files)" = "$saved" ]
 	not compgen -G "$DISK/trash/*/ready"
 	for id in $(dcos volume list --json | jq -r '.[] | select(.state == "TRASH").id'); do dcos volume remove --purge --yes "$id"; done
