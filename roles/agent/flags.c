@@ -18,7 +18,7 @@ const struct flag agent_flags[] = {
 	{ "resources",           FLAG_TEXT,     AT(resources),                 NULL,                  0, 0,           "MESOS_RESOURCES",         "cpus:4;mem:2048;… or JSON or file://PATH; the rest is detected" },
 	{ "withheld-ports",      FLAG_STRING,   AT(withheld_ports),            NULL,                  0, 0,           "DCOS_WITHHELD_PORTS",     "ports of other programs, not to offer: 3306,9000-9010" },
 	{ "protect-host",        FLAG_BOOL,     AT(protect_host),              "false",               0, 0,           "DCOS_PROTECT_HOST",       "keep memory, CPU, disk and keys of a master from tasks" },
-	{ "default-user",        FLAG_STRING,   AT(default_user),              HOST_SAFE_USER,        0, 0,           "DCOS_DEFAULT_USER",       "with --protect-host: of tasks without an image or a user" },
+	{ "default-user",        FLAG_STRING,   AT(default_user),              HOST_SAFE_USER,        0, 0,           "DCOS_DEFAULT_USER",       "with --protect-host: of tasks without image or user" },
 	{ "oversubscribed-resources", FLAG_TEXT, AT(oversubscribed),           NULL,                  0, 0,           "DCOS_OVERSUBSCRIBED_RESOURCES", "additional revocable resources to offer, such as cpus:2" },
 	{ "nvidia-gpu-devices",  FLAG_STRING,   AT(gpu_devices),               NULL,                  0, 0,           "MESOS_NVIDIA_GPU_DEVICES", "GPUs to offer, by index or device path, such as 0,1" },
 	{ "volume-plugins-dir",  FLAG_STRING,   AT(volume_plugins_dir),        "/opt/dcos/volume-plugins", 0, 0,      "DCOS_VOLUME_PLUGINS_DIR", "plugins for external volumes" },

@@ -792,7 +792,7 @@ int master_main(int argc, char **argv)
 	if (expand_words(&argc, &argv, &e) != 0)
 		return node_die("master", &e);
 	buf_puts(&intro, "Schedules tasks, keeps the cluster's state and serves its APIs. The first master makes a cluster\n"
-		 "with a login; others join with --join TOKEN-FILE HOST (short for --join-token-file TOKEN-FILE --masters HOST).\n"
+		 "with a login; others join with --join FILE HOST (short for --join-token-file FILE --masters HOST).\n"
 		 "--all-roles also runs the side roles, at the private address: `dcos-node help roles`.\n"
 		 "--only zookeeper runs a ZooKeeper server and nothing else; --zoo-cfg FILE takes its settings.\n\n");
 	quorum_command_help(&intro);
