@@ -212,7 +212,7 @@ void out_app_members(struct jw *w, const struct app *app, unsigned embed)
 	if (embed & EMBED_TASKS) {
 		jw_arr(w, "tasks");
 		for (size_t k = 0; k < app->instance_count; k++)
-			out_task(w, NULL, app->instances[k]);
+			out_task(w, NULL, app->instances[k], embed);
 		jw_end(w);
 	}
 	if (embed & EMBED_FAILURE)

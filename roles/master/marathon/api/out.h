@@ -25,7 +25,7 @@ void out_addresses(struct jw *w, const struct instance *i);          /* its ipAd
 void out_volumes(struct jw *w, const struct instance *i);      /* localVolumes: its persistent ones */
 /* writes them if it has a fault domain */
 void out_domain(struct jw *w, const struct instance *i, const char *region_key, const char *zone_key);
-void out_task(struct jw *w, const char *key, const struct instance *i);
+void out_task(struct jw *w, const char *key, const struct instance *i, unsigned embed);
 void out_readiness(struct jw *w, const struct app *app);      /* member readinessCheckResults */
 /* counts in tasksRunning, also while being killed */
 bool instance_counts_as_running(const struct instance *i);

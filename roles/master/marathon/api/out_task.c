@@ -105,7 +105,7 @@ void out_domain(struct jw *w, const struct instance *i, const char *region_key, 
 		jw_str(w, zone_key, zone);
 }
 
-void out_task(struct jw *w, const char *key, const struct instance *i)
+void out_task(struct jw *w, const char *key, const struct instance *i, unsigned embed)
 {
 	const struct spec *s = i->app->spec;
 	jw_obj(w, key);
@@ -122,7 +122,7 @@ void out_task(struct jw *w, const char *key, const struct instance *i)
 	jw_time(w, "stagedAt", i->staged_us);
 	if (i->started_us)
 		jw_time(w, "startedAt", i->started_us);
-	if (s && s->ready_us > 0 && i->visible) /* only for apps with our `readySeconds` */
+	if ((embed & EMBED_WAITING) && s && s->ready_us > 0 && i->visible)
 		jw_int(w, "readyForSeconds", (loop_unix_us(i->app->ma->loop) - i->visible_us) / SEC);
 	jw_str(w, "version", i->version);
 	jw_str(w, "role", i->role);

@@ -37,7 +37,7 @@ static void list_json(struct http_req *r, struct app **apps, size_t count)
 	for (size_t a = 0; a < count; a++)
 		for (size_t k = 0; !spec_is_pod(apps[a]->spec) && k < apps[a]->instance_count; k++)
 			if (wanted_status(r, apps[a]->instances[k]))
-				out_task(&w, NULL, apps[a]->instances[k]);
+				out_task(&w, NULL, apps[a]->instances[k], 0);
 	jw_end(&w);
 	jw_end(&w);
 	http_reply_json(r, 200, &out);
@@ -137,11 +137,11 @@ static void reply_killed(struct http_req *r, const struct victims *v)
 		kill_instance(v->list[i]);
 	jw_obj(&w, NULL);
 	if (v->single) {
-		out_task(&w, "task", v->list[0]);
+		out_task(&w, "task", v->list[0], 0);
 	} else {
 		jw_arr(&w, "tasks");
 		for (size_t i = 0; i < v->count; i++)
-			out_task(&w, NULL, v->list[i]);
+			out_task(&w, NULL, v->list[i], 0);
 		jw_end(&w);
 	}
 	jw_end(&w);
