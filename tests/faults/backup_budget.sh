@@ -108,18 +108,18 @@ test_old_backups_give_way_to_new_ones_but_not_the_last_proved() {
 
 test_a_backup_that_has_not_fitted_makes_room_and_goes_on() {
 	dcos backup schedule --keep 20
-	change 100
+	change 50
 	for _ in 1 2; do back_up; done # so the next one is expected to be as small
 	change 100
-	leave_free $((DATA_BYTES * 9 / 10))
+	leave_free $DATA_BYTES
 	dcos backup create | grep 'Room is short, so the old backup'
 	rm "$DISK/filler"
 	dcos backup verify
 }
 
 test_no_backup_goes_for_one_that_can_never_fit() {
-	change 100
-	back_up
+	change 20
+	for _ in 1 2; do back_up; done
 	before=$(dcos backup list --json | jq -r '.[].id')
 	dcos volume create /huge --node a2
 	fallocate -l "${DISK_MB}M" "$(files_of /huge)/data"

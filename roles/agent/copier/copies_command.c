@@ -19,8 +19,7 @@
 	"Reads backups and restore points without a cluster.\n"                                    \
 	"`list` shows the copies in a backup store, in one backup, or in a node's trash.\n"        \
 	"`tar` writes the files of one copy to the standard output, as a tar archive.\n"           \
-	"Example: dcos-node copies tar /var/backups/dcos/20261231T030000Z/shop-data.*.copy | tar " \
-	"-x"
+	"Example: dcos-node copies tar STORE/20261231T030000Z/shop-data.*.copy | tar -x"
 
 struct copy_listing {
 	size_t count, damaged;
