@@ -56,9 +56,16 @@ test_the_port_stays_open_until_its_default_is_reset() {
 	said 'stays open to everybody'
 	publishes 5432
 	eventually 20 warns true
+	echo 'services: {extra: {image: $BOX, stop_signal: SIGKILL}}' >extra.yaml
+	dcos compose -f compose.yaml -f extra.yaml up --wait
+	up
+	refused 'extra would keep the default' dcos compose defaults reset ports
+	up --remove-orphans
 	dcos compose defaults reset ports
 	publishes 127.0.0.1:5432
 	eventually 20 warns false
+	dcos compose rollback 1
+	publishes 127.0.0.1:5432
 }
 
 run_tests

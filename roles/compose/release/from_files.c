@@ -463,6 +463,19 @@ static bool changes_a_value(const struct release_plan *p)
 	return false;
 }
 
+/* A running service that the stored files lack, or whose profile the last `up` did not have. */
+static const char *find_undefined(const struct release_plan *p)
+{
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *service = plan_service_of(p, app);
+		if (service && !dom_find(dom_find(p->compose.model, "services"), service))
+			return service;
+	}
+	return NULL;
+}
+
 void plan_define_variables(struct release_plan *p)
 {
 	struct compose *c = &p->compose;
@@ -470,10 +483,12 @@ void plan_define_variables(struct release_plan *p)
 		compose_fail(
 			c, NULL,
 			"a domain needs a running service and its files; " COMPOSE_NEEDS_DIRECTORY);
-	else if (!c->model && has_apps(p) && json_at(p->in->order, "resetDefaults"))
-		compose_fail(c, NULL,
-			     "the cluster does not have the files of what runs; "
-			     "first " COMPOSE_NEEDS_DIRECTORY);
+	else if (json_at(p->in->order, "resetDefaults") && find_undefined(p))
+		compose_fail(
+			c, NULL,
+			"%s would keep the default, because the stored files do not define it; "
+			"first " COMPOSE_NEEDS_DIRECTORY " with its profile, or remove it",
+			find_undefined(p));
 	else if (!c->model && has_apps(p))
 		compose_warn(c, NULL,
 			     "the cluster does not have the files of what runs, so the services "

@@ -3,6 +3,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/passwords.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/translate/closed_ports.h"
 
 static long long number_of(const struct release_past *release)
 {
@@ -233,6 +234,23 @@ static void check_choice(struct release_plan *p)
 				number_of(&p->in->standing), number_of(&p->in->standing));
 }
 
+/* A release from before `defaults reset ports` must not open a database to everybody again. */
+static void keep_ports_closed(struct dom *app, yyjson_val *old, yyjson_val *running)
+{
+	yyjson_val *today;
+	size_t i, n;
+	if (closed_ports_find_open(old) == 0 || closed_ports_find_open(running) != 0)
+		return;
+	dom_each(dom_at(app, "container.portMappings"), row)
+		yyjson_arr_foreach(json_at(running, "container.portMappings"), i, n, today)
+			if (json_at(today, "publish.0") && dom_find(row, "publish") &&
+			    json_num(today, "containerPort", 0) ==
+				    dom_number(row, "containerPort", 0) &&
+			    cstr_eq(json_str(today, "protocol", ""), dom_text(row, "protocol", "")))
+				dom_put(row, "publish",
+					dom_json_read(app->arena, json_at(today, "publish")));
+}
+
 void plan_define_restored(struct release_plan *p)
 {
 	struct arena *a = &p->compose.arena;
@@ -258,6 +276,7 @@ void plan_define_restored(struct release_plan *p)
 		pin_image(p, app, row);
 		adapt(app, running);
 		keep_running(app, running);
+		keep_ports_closed(app, old, running);
 	}
 	yyjson_arr_foreach(p->to.apps, i, n, running) {
 		const char *service = plan_service_of(p, running);

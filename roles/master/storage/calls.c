@@ -340,7 +340,8 @@ static int use_stored_copies(struct storage_op *op, struct err *e)
 	static const volume_Warning last_way_back = {
 		.kind = "no-revert",
 		.subject = "/",
-		.text = "0.6.0 cannot read this copy, so `dcos-node upgrade --revert` refuses from now on",
+		.text = "0.6.0 cannot read this copy, so `dcos-node upgrade --revert` refuses from "
+			"now on",
 	};
 	struct store *store = op->storage->master->store;
 	volume_Progress *p = &op->progress;
