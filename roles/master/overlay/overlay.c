@@ -33,6 +33,7 @@
 #include "store/view_rows.h"
 
 #define PROPOSE_TIMEOUT_US (10 * SEC)
+#define FIRST_BLOCK_SPARE 16                 /* addresses */
 #define RETRY_US SEC
 #define PAUSE_A_NODE_US 50                   /* between commands, whose cost grows with the nodes */
 #define ADD_MAX 1000                         /* nodes in one command */
@@ -389,7 +390,10 @@ static size_t block_size(const struct overlay *o, uint32_t number)
 	return ((size_t)1 << (32 - b.prefix)) - 3;
 }
 
-/* How many further numbers the node lacks. Half a block stays spare, so that the next one is there in time. */
+/*
+ * How many further numbers the node lacks. Half a block stays spare, so that the next one is there in time.
+ * The first one comes later, because it ends the way back to a release that knows only one block.
+ */
 static size_t count_lacking(const struct overlay *o, const char *ip, size_t containers)
 {
 	const uintptr_t number = (uintptr_t)map_find_c(&o->numbers, ip);
@@ -398,7 +402,7 @@ static size_t count_lacking(const struct overlay *o, const char *ip, size_t cont
 	if (number == 0)
 		return 0;
 	const size_t size = block_size(o, (uint32_t)number - 1);
-	size_t enough = size - size / 2;
+	size_t enough = size - (count > 0 ? size / 2 : MIN(size / 2, (size_t)FIRST_BLOCK_SPARE));
 	for (size_t i = 0; i < count; i++)
 		enough += block_size(o, further->of[i]);
 	return containers > enough ? MIN((containers - enough + size - 1) / size, FURTHER_NUMBERS_MAX - count) : 0;
