@@ -682,8 +682,8 @@ int protection_may_begin(struct storage_op *op, volume_Answer *out UNUSED, struc
 	if (!op->call.only_log &&
 	    count_second_copies(op->storage, op->call.text) >= LIMIT_SECOND_COPIES)
 		return err_set(e, E_TOOBIG,
-			       "%d volumes have a second copy or snapshots, which is the most; "
-			       "unprotect one",
+			       "%d volumes have or await a second copy or snapshots, which is the "
+			       "most; unprotect one, or give --no-standby for a database",
 			       LIMIT_SECOND_COPIES);
 	return 0;
 }
