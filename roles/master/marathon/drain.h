@@ -41,6 +41,7 @@ enum drain_case {
 /* Fills the plans of a map from agent id to struct drain_plan. */
 void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans,
 		    enum drain_case which);
+bool drain_plan_all_is_long(const struct marathon *ma); /* too long for one turn of the loop */
 /* A path of the host whose files a moved instance would miss, or NULL. */
 const char *drain_host_data(struct arena *a, const struct spec *s);
 /* Writes the members `apps`, `jobs` and `otherTasks`. */

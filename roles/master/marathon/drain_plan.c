@@ -7,7 +7,8 @@
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/volume_index/volume_index.h"
 
-#define EXACT_VISITS 20000 /* after so many agents, an app that found no room is not tried again */
+#define INSTANCES_A_TURN 2000 /* each may need a search for room */
+#define EXACT_VISITS     20000 /* after so many agents, an app that found no room is not tried again */
 
 struct room_search {
 	struct map roomless;   /* by app id */
@@ -265,6 +266,11 @@ void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plan
 	map_fini(&search.departures);
 	map_fini(&search.promised);
 	map_fini(&search.roomless);
+}
+
+bool drain_plan_all_is_long(const struct marathon *ma)
+{
+	return map_count(&ma->instances) > INSTANCES_A_TURN;
 }
 
 struct drain_plan drain_plan_of(struct marathon *ma, struct arena *a, const char *agent_id)

@@ -4,12 +4,14 @@
  * down, "acceptFewer": those that may fall below their minimum, and "noticeSeconds".
  * With ?dryRun=true it answers with each node's drain plan instead.
  */
+#include "net/http/aside.h"
 #include "net/http/unknown.h"
 #include "roles/master/marathon/drain.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/quorum/quorum.h"
 #include "roles/master/reboot/reboot_int.h"
+#include "store/kv_fork.h"
 
 #define NODES_MAX 500 /* the preview of each node may look at every instance */
 
@@ -206,6 +208,10 @@ static void post_plan(struct http_req *r)
 			r, 409, "nodes are being rebooted already; see `dcos node reboot status`");
 		return;
 	}
+	const bool is_preview = http_query_bool(r, "dryRun", false);
+	if (is_preview && drain_plan_all_is_long(rb->m->marathon) &&
+	    aside_takes(r, kv_fork_enter_child))
+		return;
 	struct known_nodes *k = arena_new(&r->arena, struct known_nodes);
 	k->arena = &r->arena;
 	find_nodes(rb->m, k);
@@ -215,7 +221,7 @@ static void post_plan(struct http_req *r)
 		rc = check_nodes(rb, &p, &e);
 	if (rc != 0)
 		http_reply_err(r, &e);
-	else if (http_query_bool(r, "dryRun", false))
+	else if (is_preview)
 		reply_preview(r, k, &p);
 	else
 		reboot_write(rb, &p, r);

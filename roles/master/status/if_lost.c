@@ -12,8 +12,6 @@
 #include "roles/mesos/supplies.h"
 #include "store/kv_fork.h"
 
-#define INSTANCES_A_TURN 2000 /* each may need a search for room */
-
 /* A master is known by its address, and the agent of the same server by its host name. */
 static void name_voter(void *facts, const struct agent_standing *agent)
 {
@@ -112,8 +110,7 @@ void if_lost_reply(struct master *m, struct problem_list *problems, struct http_
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf out = BUF_INIT;
-	if (map_count(&m->marathon->instances) > INSTANCES_A_TURN &&
-	    aside_takes(r, kv_fork_enter_child))
+	if (drain_plan_all_is_long(m->marathon) && aside_takes(r, kv_fork_enter_child))
 		return;
 	struct loss_facts f = gather_voters_and_volumes(m, &a);
 	hide_volumes(m, r, &f);

@@ -77,6 +77,9 @@ test_the_commands_and_the_page_take_short_turns() {
 	within_a_turn 'dcos explain' quietly dcos explain /wide/a0
 	within_a_turn 'dcos status --if-lost' quietly dcos status --if-lost --json
 	[ "$(jq '[.[] | select(.object == "/wide/a0" and .effect == "continues")] | length' "$WORK/body")" = $AGENTS ]
+	within_a_turn 'a preview of reboots' quietly curl -fsS "$DCOS_URL/dcos/v1/reboot?dryRun=true" -H 'Content-Type: application/json' \
+		-d "$(seq 250 | jq -s '{nodes: map("10.0.0.\(.)")}')"
+	json '.nodes | length == 250'
 	no_turn_was_too_long
 }
 
