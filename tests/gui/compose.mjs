@@ -22,7 +22,7 @@ const released = (name) =>
 journey('a pasted file is checked, deployed, shown as a project and taken down', async (page) => {
 	const press = (name) => page.getByRole('button', { name, exact: true }).click();
 	const picture = (name) => page.screenshot({ path: `${process.env.WORK}/${name}.png` });
-	await show(page, 'compose/up');
+	await show(page, 'new/file');
 	await page.getByLabel('Project name').fill('pasted');
 	await page.getByLabel('.env').fill('WORD=<b>');
 	await page.getByLabel('compose.yaml').fill(FILE + '    prots: [80]\n');
@@ -106,7 +106,7 @@ journey('the pages tell of variables, a finished step and a stopped service', as
 	await runs.nth(1).waitFor();
 
 	compose('stop', 'cache');
-	await show(page, 'compose/detail/%2Ftold');
+	await show(page, 'projects/told');
 	await page.getByText('partly stopped').waitFor();
 	compose('down');
 });
@@ -130,7 +130,7 @@ journey('the tutorial is done in forms, from a folder', async (page) => {
 	const top = `${process.env.WORK}/chosen`;
 	fs.mkdirSync(`${top}/app/bin`, { recursive: true });
 	for (const [name, content] of Object.entries(FOLDER)) fs.writeFileSync(`${top}/${name}`, content);
-	await show(page, 'compose/up');
+	await show(page, 'new/file');
 	await page.locator('#folder').setInputFiles(top);
 	await page.getByText('Using the folder').waitFor();
 	await picture('folder');

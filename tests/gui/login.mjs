@@ -61,7 +61,7 @@ journey('the form makes the same tenant as the command', async page => {
 	await page.request.post(base + '/acs/api/v1/auth/login', { data: { uid: 'bob', password: 'secret-bob' } });
 	await page.reload();
 	await page.getByRole('button', { name: 'bob' }).waitFor();
-	await show(page, 'compose/up');
+	await show(page, 'new/file');
 	await wait('his group is filled in', async () => await page.getByLabel('Parent group').inputValue() === '/shop');
 }, { ignoreHTTPSErrors: true });
 

@@ -38,12 +38,13 @@ test_a_url_that_is_changed_to_https_is_verified() {
 	not dcos marathon about
 }
 
-test_an_insecure_setup_of_an_earlier_release_works_and_warns() {
+test_a_setup_without_the_setting_is_verified() {
 	export DCOS_DIR=$WORK/earlier
 	mkdir -p "$DCOS_DIR/clusters/one"
 	printf '[core]\ndcos_url = "https://%s"\n' $master >"$DCOS_DIR/clusters/one/dcos.toml"
-	dcos marathon about 2>"$WORK/said"
-	grep "not verified" "$WORK/said"
+	not dcos marathon about
+	dcos config set core.ssl_verify false
+	dcos marathon about
 }
 
 test_the_registry_verifies_under_its_names() {
