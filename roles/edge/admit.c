@@ -133,7 +133,7 @@ static void conn_admit(struct edge_conn *c, const struct edge_service *guard)
 	edge_site_find_visitor(c, r);
 	/* A redirect would loop behind a CDN that nobody has named. A visitor who lies harms nobody else. */
 	wants_https |= r->wants_https && !claims_https;
-	c->secure |= claims_https && wants_https && c->edge->certified && edge_rules_are_modern(r);
+	c->secure |= claims_https && edge_rules_are_modern(r);
 	/* Behind a trusted proxy, it is the proxy that has the certificate. */
 	bool has_https = c->edge->certified || !IN6_ARE_ADDR_EQUAL(&c->visitor.ip, &c->from.ip);
 	bool to_https = wants_https && !c->secure && has_https;

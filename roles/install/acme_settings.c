@@ -91,7 +91,7 @@ static void print_terms(const char *directory)
 {
 	printf("Sites get certificates from %s.\n"
 	       "Ordering one accepts %s, and makes its name public.\n"
-	       "To serve plain HTTP instead, run `dcos domain disable`.\n",
+	       "To order none, run `dcos domain disable`.\n",
 	       directory ? directory : "Let's Encrypt",
 	       directory ? "that authority's terms" : "its terms, " LETS_ENCRYPT_TERMS);
 }

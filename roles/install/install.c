@@ -351,10 +351,12 @@ static int64_t token_life_us(const struct settings *s, const char *word)
 }
 
 /* The settings that all machines of a cluster should share. */
-static void print_shared_flags(const struct settings *s)
+static void print_shared_flags(const struct settings *s, bool for_server)
 {
+	/* A new server would admit only members, and so cut off the clients of this network. */
+	AUTO_FREE char *ranges = for_server && !s->cluster_network ? settings_nodes(s) : NULL;
 	const struct { const char *name, *values; } flags[] = {
-		{ "cluster-network", settings_admit_members(s) ? NULL : s->cluster_network },
+		{ "cluster-network", settings_admit_members(s) ? NULL : ranges ? ranges : s->cluster_network },
 		{ "registry-mirror", s->registry_mirrors },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
@@ -396,7 +398,7 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 	       s->address, digest, s->as_line ? " && " : "\n  ");
 	printf("echo " STR_FMT " |%s./dcos-node install %s%s --masters %s --join -", STR_ARG(token),
 	       s->as_line ? " " : "\n    ", word, s->is_public ? " --public" : "", s->address);
-	print_shared_flags(s);
+	print_shared_flags(s, cstr_eq(word, "server"));
 	AUTO_FREE char *nodes = settings_nodes(s);
 	(void)fflush(stdout);
 	if (host_firewall_is_managed())
@@ -467,7 +469,7 @@ static void print_agent_command(const struct settings *s)
 	printf("\nAs root on each agent, within a day (add --public for an agent that takes visitors):\n\n"
 	       "  echo %.*s | setsid -f dcos-node agent --all-roles%s --masters %s --join -",
 	       (int)strcspn(token, "\n"), token, s->firewall || host_firewall_is_managed() ? " --firewall" : "", s->address);
-	print_shared_flags(s);
+	print_shared_flags(s, false);
 }
 
 static void print_all_roles(const struct settings *s, enum machine_kind k)

@@ -686,7 +686,7 @@ static void add_master_lines(struct buf *out, const struct settings *s, enum mac
 static void add_agent_lines(struct buf *out, const struct settings *s, enum machine_kind k)
 {
 	AUTO_FREE char *nodes = settings_nodes(s);
-	if (s->guards_host_ports)
+	if (s->guards_host_ports || settings_admit_members(s))
 		add_line(out, "host-ports-from", nodes[0] && !settings_admit_members(s) ? nodes : s->address);
 	add_line(out, "docker-config", find_docker_config());
 	add_list(out, "registry-mirror", s->registry_mirrors);

@@ -11,68 +11,91 @@ static bool sets_variable(const char *docker_parameter)
 
 /* ---- definitions ---- */
 
-static bool hide(yyjson_mut_val *v, const char *instead)
-{
-	return yyjson_mut_is_str(v) && yyjson_mut_set_str(v, instead);
-}
+/* Gets each value, and what a reader sees in its place. */
+typedef bool value_visitor(yyjson_mut_val *v, const char *instead);
 
-static bool hide_variables(yyjson_mut_val *map)
+static bool visit_document(yyjson_mut_val *v, value_visitor *visit);
+
+static bool visit_variables(yyjson_mut_val *map, value_visitor *visit)
 {
 	yyjson_mut_val *name, *value;
 	size_t i, n;
 	bool found = false;
 	yyjson_mut_obj_foreach(map, i, n, name, value)
-		found |= hide(value, HIDDEN_VALUE);
+		found |= visit(value, HIDDEN_VALUE);
 	return found;
 }
 
-static bool hide_files(yyjson_mut_val *list)
+static bool visit_files(yyjson_mut_val *list, value_visitor *visit)
 {
 	yyjson_mut_val *file;
 	size_t i, n;
 	bool found = false;
 	yyjson_mut_arr_foreach(list, i, n, file) {
-		found |= hide(yyjson_mut_obj_get(file, "text"), HIDDEN_VALUE);
-		found |= hide(yyjson_mut_obj_get(file, "base64"), HIDDEN_BASE64);
-		found |= hide_files(yyjson_mut_obj_get(file, "entries"));
+		found |= visit(yyjson_mut_obj_get(file, "text"), HIDDEN_VALUE);
+		found |= visit(yyjson_mut_obj_get(file, "base64"), HIDDEN_BASE64);
+		found |= visit_files(yyjson_mut_obj_get(file, "entries"), visit);
 	}
 	return found;
 }
 
-static bool hide_parameters(yyjson_mut_val *list)
+static bool visit_parameters(yyjson_mut_val *list, value_visitor *visit)
 {
 	yyjson_mut_val *row;
 	size_t i, n;
 	bool found = false;
 	yyjson_mut_arr_foreach(list, i, n, row)
 		if (sets_variable(yyjson_mut_get_str(yyjson_mut_obj_get(row, "key"))))
-			found |= hide(yyjson_mut_obj_get(row, "value"), HIDDEN_VALUE);
+			found |= visit(yyjson_mut_obj_get(row, "value"), HIDDEN_VALUE);
 	return found;
 }
 
-static bool hide_member(const char *name, yyjson_mut_val *v)
+static bool visit_member(const char *name, yyjson_mut_val *v, value_visitor *visit)
 {
 	if (cstr_eq(name, "env") || cstr_eq(name, "environment"))
-		return hide_variables(v);
+		return visit_variables(v, visit);
 	if (cstr_eq(name, "files"))
-		return hide_files(v);
+		return visit_files(v, visit);
 	if (cstr_eq(name, "parameters"))
-		return hide_parameters(v);
+		return visit_parameters(v, visit);
 	if (cstr_eq(name, "labels"))
-		return hide(yyjson_mut_obj_get(v, OPTIONS_LABEL), HIDDEN_VALUE);
-	return !cstr_eq(name, "secrets") && hidden_in_document(v); /* users name the secrets */
+		return visit(yyjson_mut_obj_get(v, OPTIONS_LABEL), HIDDEN_VALUE);
+	return !cstr_eq(name, "secrets") && visit_document(v, visit); /* users name the secrets */
 }
 
-bool hidden_in_document(yyjson_mut_val *v)
+static bool visit_document(yyjson_mut_val *v, value_visitor *visit)
 {
 	yyjson_mut_val *name, *part;
 	size_t i, n;
 	bool found = false;
 	yyjson_mut_arr_foreach(v, i, n, part)
-		found |= hidden_in_document(part);
+		found |= visit_document(part, visit);
 	yyjson_mut_obj_foreach(v, i, n, name, part)
-		found |= hide_member(yyjson_mut_get_str(name), part);
+		found |= visit_member(yyjson_mut_get_str(name), part, visit);
 	return found;
+}
+
+static bool hide(yyjson_mut_val *v, const char *instead)
+{
+	return yyjson_mut_is_str(v) && yyjson_mut_set_str(v, instead);
+}
+
+bool hidden_in_document(yyjson_mut_val *v)
+{
+	return visit_document(v, hide);
+}
+
+static bool is_hidden(yyjson_mut_val *v, const char *instead)
+{
+	return cstr_eq(yyjson_mut_get_str(v), instead);
+}
+
+const char *hidden_refusal(yyjson_mut_val *v, const char *stored)
+{
+	if (!visit_document(v, is_hidden) ||
+	    (stored && (strstr(stored, HIDDEN_VALUE) || strstr(stored, HIDDEN_BASE64))))
+		return NULL;
+	return "it has (hidden) in place of a value; export it as a user who may update it";
 }
 
 char *hidden_in_json(struct str json)

@@ -14,6 +14,11 @@
 bool hidden_in_document(yyjson_mut_val *v);
 /* The same for text. Returns NULL if it has no values; the caller frees the result. */
 char *hidden_in_json(struct str json);
+/*
+ * Why a reader's copy must not be stored, or NULL. `stored` is the JSON of the current version, or NULL;
+ * after a restore without keys, that has hidden values too.
+ */
+const char *hidden_refusal(yyjson_mut_val *v, const char *stored);
 
 /* These overwrite pointers, so the message must be in an arena. */
 void hidden_in_executor(mesos_v1_ExecutorInfo *executor);

@@ -30,7 +30,7 @@ services:
     stop_signal: SIGKILL
     expose: [80]
     environment: [WORD, A=b]
-    labels: ["traefik.http.routers.w.rule=Host(`site.test`)", "traefik.http.routers.w.middlewares=compress@file"]
+    labels: ["traefik.http.routers.w.rule=Host(`site.test`)", "traefik.http.routers.w.middlewares=default@file"]
     x-dcos: {domain: site.test, edge: {ACME: false}}
 END
 	up

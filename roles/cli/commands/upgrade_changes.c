@@ -101,7 +101,7 @@ const struct upgrade_change cluster_changes[] = {
 };
 
 const struct upgrade_change project_changes[] = {
-	{ 8, has_site,             "Beside a domain, the passwords and address lists of Traefik labels count; after `down`, an unknown middleware is refused",
+	{ 8, has_site,             "Beside a domain, the passwords and address lists of Traefik labels count, and `up` refuses an unknown middleware that may restrict",
 	                           "Give the label traefik.enable=false to a service whose Traefik labels are left over" },
 	{ 7, is_from_git,          "No commit switches between a lone Dockerfile and Compose files",
 	                           "Switch with `dcos compose remote -f FILE` or `--dockerfile FILE`" },

@@ -45,10 +45,24 @@ static bool is_ordering(const struct project *p, yyjson_val *sites, yyjson_val *
 	return false;
 }
 
-static void warn_of(yyjson_val *domain)
+/* The edge redirects to HTTPS once it has any certificate. */
+static bool has_any_certificate(yyjson_val *domains)
 {
-	const char *usual = json_bool(domain, "automatic", false) ? "its order has not ended"
-								  : "none is ordered for this name";
+	yyjson_val *domain;
+	size_t i, n;
+	yyjson_arr_foreach(domains, i, n, domain)
+		if (cstr_eq(json_str(domain, "state", ""), "valid") &&
+		    !cstr_eq(json_str(domain, "source", ""), "service"))
+			return true;
+	return false;
+}
+
+static void warn_of(yyjson_val *domain, bool orders)
+{
+	const char *usual = !orders ? "automatic HTTPS is off; run `dcos domain enable`"
+			    : json_bool(domain, "automatic", false)
+				    ? "its order has not ended"
+				    : "none is ordered for this name";
 	(void)fprintf(stderr,
 		      "Warning: %s has no certificate, so browsers refuse it: %s\n"
 		      "To serve it by plain HTTP, give its service "
@@ -61,18 +75,20 @@ void certificates_warn(struct project *p, yyjson_val *sites)
 	const int64_t until_us = time_now_us() + WAIT_US;
 	while (yyjson_obj_size(sites) > 0) {
 		AUTO_ANSWER struct answer a = { 0 };
-		if (client_get(p->cli, "/dcos/v1/domains", &a, &(struct err){ 0 }) != 0 ||
-		    !json_bool(answer_json(&a), "enabled", false))
+		if (client_get(p->cli, "/dcos/v1/domains", &a, &(struct err){ 0 }) != 0)
 			return;
+		const bool orders = json_bool(answer_json(&a), "enabled", false);
 		yyjson_val *domains = json_at(answer_json(&a), "domains"), *domain;
 		size_t i, n;
-		if (time_now_us() < until_us && is_ordering(p, sites, domains)) {
+		if (!orders && !has_any_certificate(domains))
+			return;
+		if (orders && time_now_us() < until_us && is_ordering(p, sites, domains)) {
 			(void)usleep(LOOK_US);
 			continue;
 		}
 		yyjson_arr_foreach(domains, i, n, domain)
 			if (lacks_certificate(p, sites, domain))
-				warn_of(domain);
+				warn_of(domain, orders);
 		return;
 	}
 }

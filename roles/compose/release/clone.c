@@ -147,6 +147,8 @@ void plan_aim(struct release_plan *p)
 	const char *domains = compose_source_lines(&p->compose, json_at(order, "domains"));
 	struct dom *clone = stored || original ? dom_json_read(&p->compose.arena, stored) : NULL;
 	p->to.clone = clone;
+	if (clone && json_at(p->in->record, "originalHosts")) /* else the stored ones stay */
+		dom_put_text(clone, "hosts", json_str(p->in->record, "originalHosts", NULL));
 	if (!original) {
 		p->to.domains = domains;
 		return;

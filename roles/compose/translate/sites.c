@@ -116,6 +116,14 @@ static size_t count_labels(const char *host)
 	return count;
 }
 
+static void add_host(struct buf *hosts, struct str host)
+{
+	for (struct str rest = buf_view(hosts), one; parse_item(&rest, &one);)
+		if (str_eq(one, host))
+			return;
+	buf_printf(hosts, "%s" STR_FMT, hosts->len > 0 ? "," : "", STR_ARG(host));
+}
+
 const char *compose_main_host(struct compose *c, const struct compose_target *to,
 			      struct buf *out_all)
 {
@@ -132,12 +140,14 @@ const char *compose_main_host(struct compose *c, const struct compose_target *to
 		dom_each(compose_fits(c) ? original_sites(&s) : NULL, site)
 			dom_each(dom_find(site, "hosts"), host) {
 				names_domain |= cstr_eq(host->text, domain);
-				buf_printf(out_all, "%s%s", out_all->len > 0 ? "," : "",
-					   host->text);
+				add_host(out_all, str_of(host->text));
 				if (!main || count_labels(host->text) < count_labels(main))
 					main = host->text;
 			}
 	}
+	for (struct str rest = str_of(dom_text(to->clone, "hosts", NULL)), host;
+	     parse_item(&rest, &host);)
+		add_host(out_all, host);
 	if (domain && !main && !obvious_service(services))
 		compose_warn(c, NULL,
 			     "no service has a domain, so %s leads nowhere; name the service by "

@@ -37,9 +37,10 @@ struct compose_target {
 	bool one_off; /* for `run`: one instance beside the service's own, without its names */
 	bool pasted;  /* a file that is missing may well exist where the user is */
 	bool tenant;  /* its apps must have a memory limit */
-	bool several_nodes; /* or their number is not known */
-	bool is_moving;     /* its volumes are about to be filled from Docker's */
-	bool replaces;      /* even apps that are not this project's */
+	bool several_nodes;    /* or their number is not known */
+	bool is_moving;        /* its volumes are about to be filled from Docker's */
+	bool replaces;         /* even apps that are not this project's */
+	bool has_stored_files; /* the release brings no new ones */
 };
 
 /* The id of a project's group below `parent`, or that of a service's app below its group. */

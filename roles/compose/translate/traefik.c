@@ -323,6 +323,18 @@ static bool admits_everybody(const char *option)
 	return false;
 }
 
+/* Of a middleware in Traefik's own settings, only the name is known. */
+static bool sounds_harmless(struct str name)
+{
+	static const char *const words[] = { "compress", "cors",     "gzip", "header",
+					     "hsts",     "redirect", "retry" };
+	AUTO_FREE char *text = str_dup(name);
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
+		if (strcasestr(text, words[i]))
+			return !strcasestr(text, "auth");
+	return false;
+}
+
 static void apply_middlewares(struct compose_service *s, const struct dom *list,
 			      bool only_restrictions, struct dom *edge)
 {
@@ -346,7 +358,7 @@ static void apply_middlewares(struct compose_service *s, const struct dom *list,
 		}
 		if (applies)
 			apply_compounds(c, labels, name, edge);
-		if (!defined)
+		if (!defined && !(only_restrictions && sounds_harmless(name)))
 			compose_fail(c, list,
 				     "no label of the project defines the middleware '" STR_FMT
 				     "'; " INSTEAD,
@@ -529,25 +541,11 @@ static void keep_restrictions(struct compose_service *s, const struct dom *label
 		     s->name);
 }
 
-static bool runs_an_open_site(const struct compose_service *s)
-{
-	bool has_site = false;
-	yyjson_val *name, *value;
-	size_t i, n;
-	yyjson_obj_foreach(json_at(s->running, "labels"), i, n, name, value) {
-		const struct str label = str_of(yyjson_get_str(name));
-		if (str_ends(label, STR("_AUTH")) || str_ends(label, STR("_ALLOWED_ACL")))
-			return false;
-		has_site |= str_ends(label, STR("_VHOST"));
-	}
-	return has_site;
-}
-
-/* A refusal would protect nothing where the site already runs without that restriction. */
+/* A refusal would protect nothing where the files already run, or in a copy of them. */
 static void keep_or_warn(struct compose_service *s, const struct dom *labels, struct dom *sites)
 {
-	const bool only_warns =
-		!s->compose->failed && !s->compose->is_obstructed && runs_an_open_site(s);
+	const bool only_warns = !s->compose->failed && !s->compose->is_obstructed &&
+				(s->to->has_stored_files || s->to->clone);
 	keep_restrictions(s, labels, sites);
 	if (!only_warns)
 		return;

@@ -12,6 +12,7 @@
 #include "roles/master/metronome/may.h"
 #include "roles/master/metronome/metronome_int.h"
 #include "roles/master/quorum/leadership.h"
+#include "roles/mesos/hidden.h"
 
 #define VIA "X-VIA"
 #define BATCH_BYTES_MAX (8 * MIB)      /* each run of a batch has its own copy of definition and env */
@@ -421,7 +422,10 @@ static struct job_definition *definition_asked(struct http_req *r, const char *i
 		(void)yyjson_mut_obj_put(in, yyjson_mut_str(doc, "schedules"), schedules_with(keep, doc, NULL, NULL));
 	const struct job *before = id ? job_find(r->arg, id) : NULL;
 	job_set_user(r, doc, in, before ? before->definition : NULL);
-	yyjson_mut_val *job = job_read(doc, in, &f);
+	const char *hidden = hidden_refusal(in, NULL);
+	if (hidden)
+		fault_add(&f, "/", "%s", hidden);
+	yyjson_mut_val *job = hidden ? NULL : job_read(doc, in, &f);
 	if (!job) {
 		reply_faults(r, &f);
 		return NULL;

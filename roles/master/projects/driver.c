@@ -23,6 +23,7 @@
 #include "roles/compose/translate/probe_labels.h"
 #include "roles/master/marathon/observe.h"
 #include "roles/master/metronome/of_apps.h"
+#include "roles/master/projects/original_hosts.h"
 #include "roles/master/projects/package_apps.h"
 #include "roles/master/projects/driver_int.h"
 #include "roles/master/projects/guarding.h"
@@ -151,9 +152,15 @@ static const struct release *standing_for(const struct release_driver *d,
 }
 
 /* What the plan is told of the record. */
-static yyjson_val *facts_of(struct arena *a, const struct project_record *record)
+static yyjson_val *facts_of(struct release_driver *d, const struct project_record *record)
 {
+	struct arena *a = &d->arena;
 	struct dom *facts = dom_json_read(a, dom_json_value(a, record ? record->settings : NULL));
+	const char *original = json_str(yyjson_doc_get_root(d->body), "cloneOf",
+					dom_text(facts, "clone.of", NULL));
+	if (original)
+		dom_put_text(facts, "originalHosts",
+			     original_hosts_of(d->projects->master, original, a));
 	if (record)
 		dom_put(facts, "pulled", dom_json_read(a, dom_json_value(a, record->pulled)));
 	return dom_json_value(a, facts);
@@ -207,7 +214,7 @@ static int read_inputs(struct release_driver *d, const struct project_record *re
 	    package_apps_read(d->projects->master, &d->arena, base_record->id, &d->base.packages,
 			      e) != 0)
 		return e->code;
-	d->in.record = facts_of(&d->arena, record);
+	d->in.record = facts_of(d, record);
 	d->in.standing.head = release_as_json(&d->arena, standing);
 	d->in.restored.head = release_as_json(&d->arena, restored);
 	d->saved = dom_json_value(&d->arena, own ? own->rollout : NULL);

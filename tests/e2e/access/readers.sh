@@ -60,6 +60,12 @@ test_marathon_and_metronome_hide_them() {
 	ask reader $M/apps/shop/web | jq -e '.app | .env == {KEY: "(hidden)"} and .files[1].entries[0].path == "a"'
 }
 
+test_the_copy_of_a_reader_is_not_stored() {
+	ask reader $M/apps/shop/web | jq '.app | {id, cmd, env}' | refused 'in place of a value' dcos marathon app update /shop/web
+	ask reader $M/pods/shop/pod | jq '.id = "/shop/copy" | del(.version)' | refused 'in place of a value' dcos marathon pod add
+	ask reader /service/metronome/v1/jobs/shop.mail | jq '.id = "shop.copy"' | refused 'in place of a value' dcos job add
+}
+
 test_mesos_hides_them() {
 	local agent
 	agent=$(dcos node --json | jq -er '.[] | select(.type == "agent").id')

@@ -84,4 +84,11 @@ test_the_seal_lasts_through_releases_and_clones() {
 	refused 'would not keep it apart' dcos marathon app update /staging/app <../open.json
 }
 
+test_a_clone_knows_a_domain_of_the_original_that_comes_from_a_variable() {
+	project hotel <<<'services: {web: {image: $BOX, command: httpd -f, init: true, expose: [80], healthcheck: {test: "true"}, x-dcos: $DOMAIN}}'
+	DOMAIN=hotel.test up
+	clone hotel trial -e DOMAIN=trial.test --domain trial.test
+	dcos marathon app show /trial/web | jq -e '.labels.HAPROXY_0_COPY_OF | split(",") | any(. == "hotel.test")'
+}
+
 run_tests

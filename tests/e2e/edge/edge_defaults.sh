@@ -51,12 +51,14 @@ test_a_copy_does_not_send_visitors_to_its_original() {
 	NAME=old.test eventually 5 ask 308 /loop
 }
 
-test_the_app_learns_who_asked_for_what_and_no_visitor_can_claim_it() {
+test_the_app_learns_who_asked_for_what_and_a_visitor_can_claim_only_https() {
 	local claims=(-H 'X-Forwarded-For: 192.0.2.7' -H 'X-Real-IP: forged' -H 'X-Forwarded-Host: forged' -H 'X-Forwarded-Proto: https')
 	site
 	NAME=new.test:80 ask 200 / "${claims[@]}"
 	[ "$(grep -i '^x-' "$WORK/body" | tr -d '\r' | sort | xargs)" = \
-		'X-Forwarded-For: 127.0.0.1 X-Forwarded-Host: new.test:80 X-Forwarded-Port: 80 X-Forwarded-Proto: http X-Real-IP: 127.0.0.1' ]
+		'X-Forwarded-For: 127.0.0.1 X-Forwarded-Host: new.test:80 X-Forwarded-Port: 443 X-Forwarded-Proto: https X-Real-IP: 127.0.0.1' ]
+	ask 200 /
+	app_saw 'X-Forwarded-Proto: http'
 	SCHEME=https ask 200 /
 	app_saw 'X-Forwarded-Proto: https'
 	site "$(label TRUSTED_PROXIES 127.0.0.1)"

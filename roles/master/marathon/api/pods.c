@@ -16,6 +16,7 @@
 #include "roles/master/marathon/created_networks.h"
 #include "roles/master/marathon/scheduler/confine.h"
 #include "roles/master/marathon/scheduler/host_use.h"
+#include "roles/mesos/hidden.h"
 
 struct pod_query {
 	const char *id;             /* "/" if there is none */
@@ -210,6 +211,9 @@ struct spec *api_pod_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val 
 	struct app_roles roles = api_roles(r, g, path);
 	confine(c, doc, in, path);
 	check_copies(in, &f);
+	const char *hidden = hidden_refusal(in, NULL);
+	if (hidden)
+		fault_add(&f, "/", "%s", hidden);
 	yyjson_mut_val *pod = f.count == 0 ? pod_read(doc, in, g->id, &roles, &f) : NULL;
 	change_warn(c, &f);
 	if (!pod || f.count > 0) {

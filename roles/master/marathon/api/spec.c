@@ -14,6 +14,7 @@
 #include "roles/master/marathon/created_networks.h"
 #include "roles/master/marathon/scheduler/confine.h"
 #include "roles/master/marathon/scheduler/host_use.h"
+#include "roles/mesos/hidden.h"
 #include "roles/node/machine/versions.h"
 
 /* ---- service ports (AssignDynamicServiceLogic) ---- */
@@ -185,6 +186,9 @@ struct spec *api_spec(struct change *c, yyjson_mut_doc *doc, yyjson_mut_val *in,
 		return NULL;
 	}
 	const char *given = yyjson_mut_get_str(yyjson_mut_obj_get(in, "id"));
+	const char *hidden = hidden_refusal(in, before ? before->json : NULL);
+	if (hidden)
+		fault_add(&f, "/", "%s", hidden);
 	sealing_apply(c, doc, in, before ? before->id : path_resolve(&r->arena, g->id, given ? given : ""), before, &f);
 	yyjson_mut_val *app = f.count == 0 ? app_read(doc, in, g->id, &f) : NULL;
 	if (app && before && !replace)

@@ -68,19 +68,6 @@ TEST(compose_closed, a_kept_default_leaves_ports_open_and_naming_the_address_res
 	HAS(translate(&a, "ports: ['0.0.0.0:6379:6379']", running), "[\"6379\"]");
 }
 
-TEST(compose_closed, a_site_that_runs_without_a_restriction_gets_only_a_warning)
-{
-	static const char form[] =
-		"[{\"id\": \"/shop/s\", \"labels\": {\"HAPROXY_0_VHOST\": \"a.test\"%s}}]";
-	static const char keys[] = "x-dcos: a.test, labels: [" USES("compress@file") "]";
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	const char *open = translate(&a, keys, arena_printf(&a, form, ""));
-	HAS(open, "_VHOST\":\"a.test\"");
-	HAS(open, "compress@file");
-	HAS(translate(&a, keys, arena_printf(&a, form, ", \"HAPROXY_0_AUTH\": \"r:u:h\"")),
-	    "refused");
-}
-
 TEST(compose_closed, a_domain_keeps_the_restrictions_of_traefik_or_is_refused)
 {
 	/* clang-format off */
@@ -90,6 +77,8 @@ TEST(compose_closed, a_domain_keeps_the_restrictions_of_traefik_or_is_refused)
 		{ USES("m") ", 'traefik.http.middlewares.m.retry.attempts=3'",            "_VHOST\":\"new.test\"" },
 		{ USES("m") ", 'traefik.http.middlewares.m.forwardauth.address=http://a'", "refused" },
 		{ USES("m") ", " PASSWORD ", " ROUTER("other", "b.test"),                 "refused" },
+		{ USES("compress@file"),                                                  "_VHOST\":\"new.test\"" },
+		{ USES("auth-headers@file"),                                              "refused" },
 		{ USES("auth@file"),                                                      "refused" },
 		{ "'traefik.http.routers.r.entrypoints=vpn'",                             "refused" },
 		{ USES("auth@file") ", traefik.enable=false",                             "_VHOST\":\"new.test\"" },
