@@ -310,7 +310,7 @@ test_case 'images are of a group by their names' '
 	# The registry decides by what its node has heard, which takes a moment.
 	eventually 20 gets 403 guest GET shop/web/tags/list
 	eventually 20 gets 202 owner POST shop/web/blobs/uploads/
-	eventually 20 gets 404 viewer GET shop/web/tags/list
+	gets 403 viewer GET shop/web/tags/list
 	gets 200 owner GET ""
 	gets 404 owner GET shop/web/tags/list            # nothing was pushed yet
 	gets 403 owner POST shop2/web/blobs/uploads/
@@ -333,8 +333,9 @@ test_case 'images are of a group by their names' '
 	grep -Fx "{\"repositories\":[\"shop/web\",\"shop2/web\"]}" "$WORK/body"
 	gets 403 viewer GET shop/web/manifests/1
 	org users grant viewer dcos:registry:/shop read
-	answers 200 viewer /dcos/v1/registry/shop/web/manifests/1 -D "$WORK/head"
+	eventually 20 answers 200 viewer /dcos/v1/registry/shop/web/manifests/1 -D "$WORK/head"
 	grep -i "^Content-Security-Policy: sandbox" "$WORK/head"
+	eventually 20 gets 200 viewer GET shop/web/tags/list
 	gets 200 viewer GET _catalog
 	grep -Fx "{\"repositories\":[\"shop/web\"]}" "$WORK/body"
 	gets 200 viewer GET shop/web/manifests/1
