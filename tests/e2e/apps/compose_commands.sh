@@ -188,7 +188,7 @@ END
 	echo 'exit 1' >app/code
 	not up
 	said 'files\[/app\].entries\[code\].text'
-	said '^ +\+ "exit 1"$'
+	not said '"exit 1"'
 	[ "$(inside web cat /app/code)" = 'exit 0' ]
 
 	inside web sh -c 'echo mine >/app/note; : >/app/upload'
