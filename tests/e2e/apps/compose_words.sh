@@ -158,7 +158,9 @@ test_a_refusal_names_the_grant_for_the_project() {
 	said 'dcos security org users grant eve /shop read$'
 	dcos security org users grant eve /shop read
 	eventually 10 as_eve typed compose ps
+	override 'my_db: {labels: [changed=yes]}'
 	not as_eve typed compose up -d
+	rm compose.override.yaml
 	not as_eve typed compose env set A=b
 	not as_eve typed compose exec my_db env
 	said 'dcos security org users grant eve /shop update$'
