@@ -76,6 +76,9 @@ test_an_older_commit_needs_force_after_an_interrupted_push() {
 	eventually 10 has_begun newer
 	kill -- -$!
 	eventually 10 git_state '.deployments[0] | .state == "deploying" and .release == 4'
+	# Until the master has seen the pusher leave, it shows the branch as it was before that push.
+	shows_no_branch() { push --dry-run dcos HEAD^:refs/heads/main && said 'new branch'; }
+	eventually 10 shows_no_branch
 	refused 'the newer commit' push dcos HEAD^:refs/heads/main
 	touch "$WORK/gate/newer"
 	eventually 10 is_calm
