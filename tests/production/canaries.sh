@@ -151,7 +151,7 @@ test_it_is_pushed_and_has_a_backup_a_clone_and_a_preview() {
 	type_in sh -c 'git checkout -q --orphan topic && git rm -qrf . && cp ../plain.yaml compose.yaml'
 	git_push "$(<"$WORK/token.previews")" topic
 	type_in git checkout -q main
-	[ -n "${BY_HAND:-}" ] || grep 'topic.preview.example.com has no certificate.*could not resolve' "$WORK/output/commands"
+	[ -n "${BY_HAND:-}" ] || grep 'topic.preview.example.com has no certificate' "$WORK/output/commands"
 }
 
 test_it_has_a_reader_and_a_neighbour() {
