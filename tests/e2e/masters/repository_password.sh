@@ -14,6 +14,7 @@ e2e_before_end() { kill $repository; }
 schedule() { dcos backup schedule "$@" 2>&1 | tee -a "$WORK/said"; }
 
 test_only_restic_and_the_recovery_file_get_the_password() {
+	eventually 20 curl -sS http://192.168.65.1:8000/
 	echo 'a passphrase' >"$WORK/pass"
 	schedule --store "a1:$WORK/backups" --passphrase-file "$WORK/pass" --restic "${SHOWN/\*\*\*/made-up-word}" | grep 'The repository works'
 	schedule --json | grep -F "$SHOWN"
