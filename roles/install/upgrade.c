@@ -85,7 +85,8 @@ int version_check_running(uint32_t level, bool *out_stopped, struct err *e)
 			continue;
 		AUTO_FREE char *file = xasprintf("/proc/%lld/exe", (long long)states[i].pid);
 		*out_stopped = false;
-		if (!features_are_neighbours(feature_level_of(file), level))
+		/* Before a service is ready, its process may still be that of systemd or of a shell. */
+		if (states[i].ready && !features_are_neighbours(feature_level_of(file), level))
 			return err_set(e, E_UNSUPPORTED, "a running cluster upgrades by one release at a time; " FEATURES_SKIP_ADVICE);
 	}
 	return 0;

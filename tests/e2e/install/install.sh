@@ -416,7 +416,7 @@ test_case 'an interrupted upgrade or installation is finished by repeating it' '
 '
 
 test_case 'a version that does not start is taken back by itself' '
-	printf "#!/bin/sh\n[ \"\$1\" != --version ] || exec echo \"dcos-node 9.9.9 (bad)\"\nexit 1\n" >"$WORK/bad"
+	printf "#!/bin/sh\n[ \"\$1\" != --version ] || exec echo \"dcos-node 9.9.9 (bad)\"\n[ \"\$2\" != --feature-level ] || exec $E2E_BIN \"\$@\"\nexit 1\n" >"$WORK/bad"
 	chmod +x "$WORK/bad"
 	before=$(on a1 dcos-node pkgpanda list | grep active)
 	not on a1 dcos-node upgrade "$WORK/bad" 2>"$WORK/err"
