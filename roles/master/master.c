@@ -549,7 +549,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->status = status_new(m);
 	m->adminrouter = adminrouter_new(m);
 	m->backups = backups_new(m);
-	m->storage = storage_new(m, projects_running_release, newer_code_warning);
+	m->storage = storage_new(m, projects_running_release, projects_add_logged_points, newer_code_warning);
 	store_on_role(m->store, on_role, m);
 	rc = listen_all(m, ls, e);
 	if (rc == 0)

@@ -66,31 +66,47 @@ static bool *choose_packs(const struct block_index *x)
 	return stays;
 }
 
-static bool share_pack(int from, int to, const struct block_pack *p, bool rereads, struct buf *room)
+enum sharing {
+	SHARING_DONE,
+	SHARING_REFUSED, /* as for damage that is known */
+	SHARING_FOUND_DAMAGE,
+};
+
+static enum sharing share_pack(int from, int to, const struct block_pack *p, bool rereads,
+			       struct buf *room)
 {
 	const struct block_pack_name name = block_pack_name(BLOCK_PACK_PREFIX, p->id);
 	AUTO_FD int fd = block_pack_open_file(from, name.text);
 	if (fd < 0 || !block_pack_is_trusted(fd, p))
-		return false;
+		return SHARING_REFUSED;
 	if (rereads)
 		block_pack_read(fd, p, room);
 	if (rereads ? block_pack_is_intact(p, buf_view(room)) : block_pack_read_table(fd, p, room))
-		return linkat(from, name.text, to, name.text, 0) == 0;
+		return linkat(from, name.text, to, name.text, 0) == 0 ? SHARING_DONE
+								      : SHARING_REFUSED;
 	block_pack_distrust(fd);
-	return false;
+	return SHARING_FOUND_DAMAGE;
 }
 
-static void share_packs(int from, int to, struct block_index *x, int64_t unix_us)
+/* Returns whether it has found damage. */
+static bool share_packs(int from, int to, struct block_index *x, int64_t unix_us)
 {
 	AUTO_BUF struct buf room = BUF_INIT;
 	AUTO_FREE bool *stays = choose_packs(x);
 	const bool rereads = x->read_us > unix_us || x->read_us <= unix_us - BLOCK_REREAD_US;
-	for (size_t i = 0; i < x->pack_count; i++)
-		stays[i] = stays[i] && share_pack(from, to, &x->packs[i], rereads, &room);
+	bool has_damage = false;
+	for (size_t i = 0; i < x->pack_count; i++) {
+		const enum sharing outcome =
+			stays[i] ? share_pack(from, to, &x->packs[i], rereads, &room)
+				 : SHARING_REFUSED;
+		stays[i] = outcome == SHARING_DONE;
+		has_damage |= outcome == SHARING_FOUND_DAMAGE;
+	}
 	block_index_keep_packs(x, stays);
 	for (size_t i = 0; rereads && i < x->file_count; i++)
 		x->files[i]->head.flags &= ~(uint64_t)BLOCK_FILE_SETTLED;
 	x->read_us = rereads ? unix_us : x->read_us;
+	return has_damage;
 }
 
 struct earlier_copy {
@@ -154,7 +170,7 @@ static int write_basis(int dir, const struct block_index *x, struct err *e)
 }
 
 int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_t unix_us,
-		    struct err *e)
+		    bool *out_found_damage, struct err *e)
 {
 	AUTO_FREE char *partial = xasprintf("%s" BLOCK_PARTIAL_ENDING, path);
 	AUTO_BLOCK_INDEX struct block_index x = { 0 };
@@ -164,7 +180,7 @@ int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_
 	if (dir < 0)
 		return err_sys(e, "create '%s'", partial);
 	AUTO_FD int from = find_earlier(dir, earlier, count, &x);
-	share_packs(from, dir, &x, unix_us);
+	*out_found_damage = share_packs(from, dir, &x, unix_us);
 	x.saved_us = unix_us;
 	return write_basis(dir, &x, e);
 }

@@ -26,7 +26,7 @@
 
 /* Builds on the newest of the `earlier` copies that it can share with. Any of them may be missing. */
 int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_t unix_us,
-		    struct err *e);
+		    bool *out_found_damage, struct err *e);
 /* Returns PATH.partial as an open directory, or -1. */
 int block_dir_open_begun(const char *path, struct err *e);
 /* Reads the index in a basis. *out_tables_at: where its tables begin. */

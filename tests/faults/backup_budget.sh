@@ -122,7 +122,7 @@ test_no_backup_goes_for_one_that_can_never_fit() {
 	for _ in 1 2; do back_up; done
 	before=$(dcos backup list --json | jq -r '.[].id')
 	dcos volume create /huge --node a2
-	fallocate -l "${DISK_MB}M" "$(files_of /huge)/data"
+	head -c "${DISK_MB}M" /dev/urandom >"$(files_of /huge)/data"
 	eventually 60 eval '[ "$(volume /huge READY used_bytes)" -gt $DATA_BYTES ]'
 	refused 'is incomplete: /huge' dcos backup create
 	for id in $before; do [ -e "$STORE_DIR/$id/backup.json" ]; done

@@ -71,17 +71,21 @@ test_a_project_s_user_returns_to_a_point_that_is_a_time() {
 	in_shop
 	eventually 60 copy_is LOG FOLLOWING
 	eventually 60 dcos backup create
+	base=$(dcos backup list --json | jq -er ".[0].id")
 	echo 'a long password' >"$WORK/password"
 	dcos security enable strict
 	dcos security org users create --password-file "$WORK/password" bob
 	dcos security org users grant bob /shop full
-	for right in dcos:host:port:5432 dcos:registry; do dcos security org users grant bob $right full; done
+	for right in dcos:host:port:5432 dcos:host:resources dcos:registry; do dcos security org users grant bob $right full; done
 	dcos compose save-data on
 	echo first >page
 	sed -i "s,'files:/files',&\, './page:/page:ro'," compose.override.yaml
 	up
 	dcos volume list --json | jq -e 'map(select(.point).name) == ["/shop/files"]'
 	sql 'INSERT INTO orders VALUES (2)'
+	dcos backup schedule --keep 1
+	dcos backup create
+	dcos backup list | grep "$base"
 	dcos auth login --username bob --password-file "$WORK/password"
 	dcos compose rollback --with-data --yes
 	eventually 20 sql_is 'TABLE orders' 1

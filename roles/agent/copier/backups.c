@@ -244,15 +244,26 @@ static int keep_only_list(const char *dir, const char *manifest, struct err *e)
 	return 0;
 }
 
+static int sweep(const volume_Ask *work, struct err *e)
+{
+	copier_remove_unfinished(work->path);
+	for (size_t i = 0; i < work->copies_count; i++) {
+		AUTO_FREE char *path = xasprintf("%s/%s", work->path, work->copies[i]);
+		if (!stored_is_copy(work->copies[i]) || strchr(work->copies[i], '/'))
+			return err_set(e, E_INVALID, "'%s' is not a copy", path);
+		if (dir_tree_remove(path, e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
 int copier_delete(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_FREE char *manifest = xasprintf("%s/" BACKUP_MANIFEST_FILE, work->path);
 	if (!volume_is_backup_id(strrchr(work->path, '/') + 1))
 		return err_set(e, E_INVALID, "'%s' is not a backup", work->path);
-	if (work->sweeps) {
-		copier_remove_unfinished(work->path);
-		return channel_confirm(c, e);
-	}
+	if (work->sweeps)
+		return sweep(work, e) != 0 ? e->code : channel_confirm(c, e);
 	if (work->keeps_list)
 		return keep_only_list(work->path, manifest, e) != 0 ? e->code
 								    : channel_confirm(c, e);

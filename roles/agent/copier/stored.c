@@ -89,6 +89,7 @@ int copier_copy_begin(struct copier_channel *c, const volume_Ask *work, struct e
 	const char *parent = dirname(arena_strdup(&a, path));
 	char **earlier = arena_array(&a, char *, work->copies_count + work->paths_count + 1);
 	size_t count = 0;
+	bool found_damage;
 	for (size_t i = 0; i < work->copies_count; i++)
 		earlier[count++] = work->copies[i];
 	for (size_t i = 0; i < work->paths_count; i++)
@@ -99,8 +100,11 @@ int copier_copy_begin(struct copier_channel *c, const volume_Ask *work, struct e
 		return err_set(e, E_IO, "'%s' exists; give each cluster a store of its own", path);
 	if (work->sweeps)
 		copier_remove_unfinished(parent);
-	if (block_dir_begin(path, earlier, count, time_unix_us(), e) != 0 ||
-	    channel_answer(c, &(volume_Piece){ .path = path }, e) != 0)
+	if (block_dir_begin(path, earlier, count, time_unix_us(), &found_damage, e) != 0)
+		return e->code;
+	const volume_Piece first = { .path = path,
+				     .damage = found_damage ? "earlier copies are damaged" : NULL };
+	if (channel_answer(c, &first, e) != 0)
 		return e->code;
 	if (work->input == volume_Ask_Input_RECORDS)
 		return list_whole_files(c, path, e);

@@ -73,6 +73,28 @@ void points_read(struct arena *a, const struct project_record *record, const str
 	in->point = point;
 }
 
+size_t points_list_logged(const struct project_record *record, const char *volume, int64_t unix_us,
+			  int64_t out_us[POINTS_LOGGED_MAX])
+{
+	const struct release *failed = migrations_unresolved(record);
+	const struct release *needed = failed ? migrations_saved_by(record, failed) : NULL;
+	int64_t last_us = 0, previous_us = 0, needed_us = 0;
+	size_t count = 0;
+	release_each(record, release) {
+		if (!dom_lists(dom_find(release->point, "logged"), volume) ||
+		    unix_us - time_of(release->point) >= WEEK)
+			continue;
+		previous_us = last_us;
+		last_us = time_of(release->point);
+		needed_us = release == needed ? last_us : needed_us;
+	}
+	const int64_t all_us[POINTS_LOGGED_MAX] = { last_us, previous_us, needed_us };
+	for (size_t i = 0; i < ARRAY_LEN(all_us); i++)
+		if (all_us[i] != 0)
+			out_us[count++] = all_us[i];
+	return count;
+}
+
 void points_record(struct project_record *record, struct release *release,
 		   const struct release_plan *plan, const char *now)
 {

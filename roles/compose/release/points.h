@@ -43,6 +43,13 @@ static inline const char *points_flag(const struct dom *point)
  * The point before a failed migration gets `isNeeded`, and one without its database `lacks`. */
 void points_read(struct arena *a, const struct project_record *record, const struct release *own,
 		 const char *unused_id, struct release_input *in);
+#define POINTS_LOGGED_MAX 3
+/*
+ * The times that the volume's saved WAL must reach: of the last two points, and of the one before a
+ * failed migration. Like a copy, a point counts for a week. Returns how many there are.
+ */
+size_t points_list_logged(const struct project_record *record, const char *volume, int64_t unix_us,
+			  int64_t out_us[POINTS_LOGGED_MAX]);
 /* Records the plan's point, unless an earlier plan of this release has recorded one. */
 void points_record(struct project_record *record, struct release *release,
 		   const struct release_plan *plan, const char *now);

@@ -114,6 +114,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(BACKUP_UNPRUNED,   "backup-unpruned",    CLUSTER, "pruning",  NOTICE,   0,        "that is right for an append-only repository; for any other, run `restic check` on it") \
 	X(LOG_CUT,           "log-cut",            CLUSTER, "room",     NOTICE,   0,        "`dcos backup list` has the times that remain; to keep more, give the store more room") \
 	X(BACKUPS_CUT,       "backups-cut",        CLUSTER, "reach",    NOTICE,   0,        "give the store more room, or add a copy off site with `dcos backup schedule --restic REPOSITORY`") \
+	X(STORE_DAMAGED,     "store-damaged",      CLUSTER, "blocks",   NOTICE,   0,        "newer backups are whole; `dcos backup verify ID` names the files. Check the store's disk") \
 	X(BACKUP_BESIDE,     "backup-beside",      CLUSTER, "place",    NOTICE,   0,        "add a copy off site: `dcos backup schedule --restic REPOSITORY`") \
 	X(MASTER_DOWN,       "master-down",        MASTER,  "answers",  WARNING,  5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \
 	X(MAJORITY_AT_RISK,  "majority-at-risk",   MASTER,  "answers",  CRITICAL, 5 * SEC,  "start it again, or replace it: `dcos-node help recovery-masters`") \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "roles/compose/release/points.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/projects/defaults.h"
@@ -97,6 +98,19 @@ int64_t projects_running_release(struct master *m, const char *id, struct arena 
 		return 0;
 	*out_created = arena_strdup(a, standing->created);
 	return standing->number;
+}
+
+void projects_add_logged_points(struct master *m, const char *id, volume_Volume *v, struct arena *a)
+{
+	AUTO_ARENA struct arena scratch = ARENA_INIT;
+	const struct project_record *record = projects_record(m->projects, id, &scratch);
+	const size_t had = v->points_us_count;
+	if (!record)
+		return;
+	v->points_us = arena_resize(a, v->points_us, had * sizeof(int64_t),
+				    (had + POINTS_LOGGED_MAX) * sizeof(int64_t));
+	v->points_us_count +=
+		points_list_logged(record, v->name, loop_unix_us(m->node.loop), v->points_us + had);
 }
 
 struct projects *projects_new(struct master *m)

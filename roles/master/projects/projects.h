@@ -8,6 +8,7 @@
 
 #include "net/http/http.h"
 #include "net/json.h"
+#include "proto/volume.pb.h"
 #include "roles/master/master.h"
 
 struct projects;
@@ -23,6 +24,9 @@ const struct project_record *projects_record(struct projects *ps, const char *id
 /* On the leader: its number, or 0 if `id` is no project or a release is under way. */
 int64_t projects_running_release(struct master *m, const char *id, struct arena *a,
 				 char **out_created);
+/* On the leader: adds the times of points_list_logged to v->points_us. */
+void projects_add_logged_points(struct master *m, const char *id, volume_Volume *v,
+				struct arena *a);
 /* Writes the releases that wait behind another, and so have no claim yet, as claims_write does. */
 void projects_write_queued(struct master *m, struct http_req *r, struct jw *w);
 

@@ -228,6 +228,17 @@ static void note_writers(struct storage_op *op, struct volume_list *all)
 	map_fini(&writers);
 }
 
+static void note_points(struct storage_op *op, struct volume_list *all)
+{
+	const struct storage *s = op->storage;
+	volume_each(all, v) {
+		if (!select_is_live(v) || !select_is_database(v))
+			continue;
+		for (char **project = select_projects(&op->call_arena, v); *project; project++)
+			s->add_points(s->master, *project, v, &op->call_arena);
+	}
+}
+
 static bool is_returning(struct storage *s, const char *agent_id)
 {
 	struct agent_absence node;
@@ -267,6 +278,9 @@ static int call_list(struct storage_op *op, volume_Answer *out, struct err *e)
 	struct volume_list all = inventory_list(op->storage, &op->call_arena);
 	if (op->operation->type == volume_Operation_Type_BACKUP_CREATE)
 		note_writers(op, &all);
+	if (op->operation->type == volume_Operation_Type_BACKUP_CREATE ||
+	    op->operation->type == volume_Operation_Type_MAKE_ROOM)
+		note_points(op, &all);
 	out->volumes = all.rows;
 	out->volumes_count = all.count;
 	return 0;

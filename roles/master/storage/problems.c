@@ -322,6 +322,10 @@ static void check_backups(struct problem_list *l, const volume_Overview *o,
 	if (o->status->log_cut && l->unix_us - o->status->log_cut_us < DAY)
 		problems_add(l, PROBLEM_LOG_CUT, "backups", "room was short, so %s",
 			     o->status->log_cut);
+	if (o->status->rotted_us != 0 && l->unix_us - o->status->rotted_us < WEEK)
+		problems_add(l, PROBLEM_STORE_DAMAGED, "backups",
+			     "the store has damaged blocks in backups from before %s ago",
+			     amounts_age(&l->arena, l->unix_us - o->status->rotted_us));
 	if (o->schedule && o->status->gave_way_us != 0 &&
 	    l->unix_us - o->status->gave_way_us < (int64_t)o->schedule->keep * DAY)
 		problems_add(

@@ -183,11 +183,12 @@ void storage_lead(struct storage *s, bool leads)
 }
 
 struct storage *storage_new(struct master *m, storage_release_fn *running_release,
-			    storage_warning_fn *warn_of_code)
+			    storage_point_fn *add_points, storage_warning_fn *warn_of_code)
 {
 	struct storage *s = xcalloc(1, sizeof(*s));
 	s->master = s->index.master = m;
 	s->running_release = running_release;
+	s->add_points = add_points;
 	s->warn_of_code = warn_of_code;
 	m->volumes = &s->index;
 	return s;

@@ -17,6 +17,9 @@
 /* Tells a backup which release of a project has written its data; see projects_running_release. */
 typedef int64_t storage_release_fn(struct master *m, const char *project, struct arena *a,
 				   char **out_created);
+/* Tells which base backups a project's restore points need; see projects_add_logged_points. */
+typedef void storage_point_fn(struct master *m, const char *project, volume_Volume *v,
+			      struct arena *a);
 /* Why the project's code may not fit the volume `saved` as of that time. Without `text` if it fits. */
 typedef volume_Warning storage_warning_fn(struct master *m, const char *project,
 					  const volume_Volume *saved, int64_t unix_us,
@@ -24,7 +27,7 @@ typedef volume_Warning storage_warning_fn(struct master *m, const char *project,
 
 /* Sets m->volumes. */
 struct storage *storage_new(struct master *m, storage_release_fn *running_release,
-			    storage_warning_fn *warn_of_code);
+			    storage_point_fn *add_points, storage_warning_fn *warn_of_code);
 void storage_free(struct storage *s);
 /* Call after marathon_lead when the leadership begins, and before it when it ends. */
 void storage_lead(struct storage *s, bool leads);

@@ -38,6 +38,7 @@
 struct storage {
 	struct master *master;
 	storage_release_fn *running_release;
+	storage_point_fn *add_points;
 	storage_warning_fn *warn_of_code;
 	struct volume_index index;
 	struct map operations; /* id -> struct storage_op, owned */

@@ -6,6 +6,7 @@
 #include "net/json.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/disk_space.h"
 #include "roles/mesos/proofs.h"
 #include "roles/terminal/amounts.h"
 
@@ -81,6 +82,8 @@ static int let_go(const struct store_survey *v, const struct stored_copy *copy)
 			       "the backup %s stays local, as it cannot be read off site: %.200s; "
 			       "repair the repository, or run `dcos backup remove %s`",
 			       copy->id, arena_strdup(j->arena, j->err.text), copy->id);
+	if (!schedule_may_delete(v->shelf)) /* a restore has begun meanwhile */
+		return 0;
 	if (shelf_keep_only_list(v->shelf, copy->id) != 0)
 		return j->err.code;
 	leader_say(j, "The backup %s is verified off site, so its local copy has gone", copy->id);
@@ -112,7 +115,7 @@ static int make_room(struct store_survey *v, int64_t bytes, enum shortage worst)
 	const size_t early = store_rules_give_way(v->copies, v->count, SHORTAGE_LITTLE);
 	const size_t going = store_rules_give_way(v->copies, v->count, worst);
 	struct err first = { 0 };
-	for (size_t i = 0; i < going; i++) {
+	for (size_t i = 0; i < going && schedule_may_delete(v->shelf); i++) {
 		if (!shelf_lacks_room(v->shelf, bytes, i < early ? SHORTAGE_LITTLE : worst))
 			break;
 		if (let_go(v, &v->copies[i]) != 0 && first.code == 0)
@@ -222,33 +225,70 @@ static int note_reach(const struct shelf *s, const volume_Backup *all, size_t co
 	return schedule_store(s->job, VOLUME_KEY_STATUS, volume_Status_fields, &status);
 }
 
+struct going_backups {
+	struct store_disk disk;
+	volume_Backup *all;
+	size_t all_count;
+	char **ids; /* oldest first */
+	size_t count;
+};
+
+static int choose_going(const struct shelf *s, int64_t bytes, struct going_backups *out)
+{
+	struct volume_job *j = s->job;
+	struct store_disk *disk = &out->disk;
+	size_t expendable = 0;
+	*out = (struct going_backups){ .disk.coming_bytes = bytes,
+				       .disk.keep_is_asked = schedule_keep_is_asked(&s->schedule) };
+	if (shelf_measure(s, NULL, 0, disk, NULL) != 0)
+		return j->err.code == E_UNSUPPORTED ? 0 : j->err.code;
+	if (disk->free_bytes - bytes >= store_rules_floor(disk))
+		return 0;
+	if (shelf_read_own(s, &out->all, &out->all_count) != 0)
+		return j->err.code;
+	out->ids = arena_array(j->arena, char *, out->all_count + 1);
+	int64_t *freed = arena_array(j->arena, int64_t, out->all_count + 1);
+	if (list_expendable(s, out->all, out->all_count, out->ids, &expendable) != 0 ||
+	    shelf_measure(s, out->ids, expendable, disk, freed) != 0)
+		return j->err.code;
+	out->count = store_rules_count_going(disk, freed, expendable);
+	return 0;
+}
+
+/* The floor may be above the level at which caches, and backups that are off site, have gone. */
+static void clear_to_floor(const struct shelf *s, const struct store_disk *d)
+{
+	const int64_t bytes =
+		d->coming_bytes + store_rules_floor(d) - disk_space_low(d->total_bytes);
+	struct store_survey v;
+	if (lacks_room_after_reclaim(s, bytes) &&
+	    (survey(s, &v) != 0 || make_room(&v, bytes, SHORTAGE_LITTLE) != 0))
+		leader_say(s->job, "Room is short, but %s", s->job->err.text);
+}
+
 /* Makes room for `bytes`, if it can. *out_count: how many backups have gone. */
 static int delete_oldest(const struct shelf *s, int64_t bytes, size_t *out_count)
 {
 	struct volume_job *j = s->job;
-	struct store_disk disk = { .coming_bytes = bytes,
-				   .keep_is_asked = schedule_keep_is_asked(&s->schedule) };
-	volume_Backup *all;
-	size_t count, expendable = 0;
+	struct going_backups going;
 	*out_count = 0;
-	if (shelf_measure(s, NULL, 0, &disk, NULL) != 0)
-		return j->err.code == E_UNSUPPORTED ? 0 : j->err.code;
-	if (disk.free_bytes - bytes >= store_rules_floor(&disk))
-		return 0;
-	if (shelf_read_own(s, &all, &count) != 0)
+	if (choose_going(s, bytes, &going) != 0)
 		return j->err.code;
-	char **ids = arena_array(j->arena, char *, count + 1);
-	int64_t *freed = arena_array(j->arena, int64_t, count + 1);
-	if (list_expendable(s, all, count, ids, &expendable) != 0 ||
-	    shelf_measure(s, ids, expendable, &disk, freed) != 0)
-		return j->err.code;
-	ids[store_rules_count_going(&disk, freed, expendable)] = NULL;
-	for (; ids[*out_count]; ++*out_count) {
-		if (shelf_delete(s, ids[*out_count]) != 0)
+	if (going.count > 0 && !going.disk.keep_is_asked) {
+		clear_to_floor(s, &going.disk);
+		if (choose_going(s, bytes, &going) != 0)
 			return j->err.code;
-		leader_say(j, "Room is short, so the old backup %s was deleted", ids[*out_count]);
 	}
-	return *out_count > 0 ? note_reach(s, all, count, ids) : 0;
+	for (; *out_count < going.count && schedule_may_delete(s); ++*out_count) {
+		const char *id = going.ids[*out_count];
+		if (shelf_delete(s, id) != 0)
+			return j->err.code;
+		leader_say(j, "Room is short, so the old backup %s was deleted", id);
+	}
+	if (*out_count == 0)
+		return 0;
+	going.ids[*out_count] = NULL;
+	return note_reach(s, going.all, going.all_count, going.ids);
 }
 
 /* ---- occasions ---- */
@@ -313,18 +353,28 @@ static int64_t free_bytes_of(const struct shelf *s)
 	return disk.free_bytes;
 }
 
+/* The ended copies of a group go too, since the next attempt saves another instant. */
+static int sweep_attempt(const struct shelf *s, const char *id, const struct volume_list *volumes)
+{
+	struct arena *a = s->job->arena;
+	volume_Ask sweep = { .verb = volume_Ask_Verb_DELETE,
+			     .path = shelf_path(s, id, NULL),
+			     .copies = arena_array(a, char *, volumes->count),
+			     .sweeps = true };
+	volume_each(volumes, v)
+		sweep.copies[sweep.copies_count++] = shelf_file_of(a, v, BACKUP_COPY_ENDING + 1);
+	return remote_ask(s->job, s->node, sweep);
+}
+
 bool give_way_to_volumes(const struct shelf *s, const char *id, const struct volume_list *volumes)
 {
 	struct volume_job *j = s->job;
-	const volume_Ask sweep = { .verb = volume_Ask_Verb_DELETE,
-				   .path = shelf_path(s, id, NULL),
-				   .sweeps = true };
 	const int64_t growth = bytes_of_growth(s, volumes), stopped_at = free_bytes_of(s);
 	struct store_survey v;
 	size_t gone;
 	/* It may have been the disk of the volumes' node. */
 	if (!shelf_lacks_room(s, MAX(growth, (int64_t)STEP_BYTES), SHORTAGE_DIRE) ||
-	    remote_ask(j, s->node, sweep) != 0 || survey(s, &v) != 0)
+	    sweep_attempt(s, id, volumes) != 0 || survey(s, &v) != 0)
 		return false;
 	const int64_t before = free_bytes_of(s);
 	const int64_t bytes = MAX(growth, before - stopped_at + STEP_BYTES / 2);

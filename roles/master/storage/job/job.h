@@ -18,6 +18,7 @@ struct volume_job {
 	char *id, *cluster_id;
 	int64_t recovered_us;
 	uint16_t registry_port;
+	bool found_rot;         /* in a copy that a new one was to build on */
 	bool background;        /* its copiers give way to tasks */
 	bool outdated;          /* another job had changed the record of the last watch_store */
 	bool has_waited;        /* for other work, since the last leader_list */

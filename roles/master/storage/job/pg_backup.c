@@ -162,6 +162,21 @@ static uint64_t first_needed_lsn(const struct log_pruning *p, const char *histor
 	return lsn;
 }
 
+/* Where the base backup begins from which a restore point is reached, or UINT64_MAX. */
+static uint64_t point_lsn(const struct log_pruning *p, const char *history)
+{
+	uint64_t lsn = UINT64_MAX;
+	volume_each(&p->shelf->job->all, v)
+		for (size_t i = 0; i < p->count; i++) {
+			const volume_Volume *base = store_rules_serves_point(p->backups, i, v)
+							    ? pg_base_in(&p->backups[i], v->id)
+							    : NULL;
+			if (base && cstr_eq(base->history, history))
+				lsn = MIN(lsn, base->log_from);
+		}
+	return lsn;
+}
+
 static int remove_history(struct log_pruning *p, char *history, char *path)
 {
 	struct volume_job *j = p->shelf->job;
@@ -198,14 +213,15 @@ static int prune_history(struct log_pruning *p, char *history)
 {
 	struct volume_job *j = p->shelf->job;
 	char *path = pg_history_path(j->arena, j->cluster_id, history, NULL);
-	const uint64_t needed_lsn = first_needed_lsn(p, history);
+	const uint64_t of_point = point_lsn(p, history);
+	const uint64_t needed_lsn = MIN(first_needed_lsn(p, history), of_point);
 	protect_Head head;
 	struct str names;
 	int rc = pg_head_read(&p->store, path, &head);
 	if (rc != 0)
 		return rc == E_NOTFOUND || rc == E_CORRUPT ? 0 : rc;
 	if (head.unix_us != 0 && head.unix_us < p->floor_us && !is_current(j, history) &&
-	    !has_newest_base(p, history))
+	    !has_newest_base(p, history) && of_point == UINT64_MAX)
 		return remove_history(p, history, path);
 	rc = remote_file_names(&p->store, path, &names);
 	while (rc == 0 && names.len > 0) {

@@ -98,7 +98,10 @@ static int prove_state(struct volume_job *j)
 	volume_Ask ask = shelf.off_site->ask;
 	ask.verb = volume_Ask_Verb_PROVE_OFF_SITE;
 	ask.data = pb_bytes_put(j->arena, buf_view(&text));
-	return remote_ask(j, shelf.node, ask);
+	const int rc = remote_ask(j, shelf.node, ask);
+	if (rc == E_CORRUPT || rc == E_IO)
+		shelf_suspect(j, BACKUP_IMAGES_COPY);
+	return rc;
 }
 
 /* No copy of a project has read the volumes `sources`, but a recovery would. */

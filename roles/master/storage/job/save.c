@@ -259,7 +259,7 @@ static int save_copies(struct saving *s, struct volume_list *volumes, int64_t *o
 static void note_saved(struct saving *s, const volume_Volume *v)
 {
 	volume_Volume *entry = select_add(s->job->arena, &s->saved, v);
-	entry->replicas_count = entry->takeovers_count = 0;
+	entry->replicas_count = entry->takeovers_count = entry->points_us_count = 0;
 	entry->frozen_us = entry->snapshots_us = 0;
 	entry->copy_id = entry->subvolume = NULL;
 }
@@ -608,6 +608,20 @@ static int spare_proved(struct saving *s)
 	return 0;
 }
 
+static int spare_bases_of_points(struct saving *s)
+{
+	volume_Backup *all = NULL;
+	size_t count = 0;
+	volume_each(&s->job->all, v) {
+		if (v->points_us_count > 0 && !all && shelf_read_own(&s->shelf, &all, &count) != 0)
+			return s->job->err.code;
+		for (size_t i = 0; i < count; i++)
+			if (store_rules_serves_point(all, i, v) && !is_spared(s, all[i].id))
+				spare(s, all[i].id);
+	}
+	return 0;
+}
+
 /* Such a backup leaves the store only once it is verified off site; see give_way.h. */
 static bool is_in_history(const struct saving *s, const volume_Backup *b)
 {
@@ -618,8 +632,8 @@ static bool is_in_history(const struct saving *s, const volume_Backup *b)
 
 /*
  * The newest backup of each volume that could not be saved stays, however old it is. So does the
- * newest base backup of each database, without which its log is useless, and the one from which
- * the log's window begins.
+ * newest base backup of each database, without which its log is useless, and those from which
+ * the log's window begins and a restore point is reached.
  */
 static int prune(struct saving *s)
 {
@@ -635,7 +649,8 @@ static int prune(struct saving *s)
 	s->may_thin = keep > 0;
 	if (keep == 0)
 		return 0;
-	if (spare_proved(s) != 0 || shelf_list(&s->shelf, &ids) != 0)
+	if (spare_proved(s) != 0 || spare_bases_of_points(s) != 0 ||
+	    shelf_list(&s->shelf, &ids) != 0)
 		return j->err.code;
 	for (; *ids; ids++) {
 		volume_Backup old;
@@ -724,6 +739,8 @@ static int record(const struct saving *s, struct err *outcome)
 		return j->err.code;
 	if (s->written)
 		update_volumes(s, &status);
+	if (j->found_rot && s->shelf.scheduled)
+		status.rotted_us = time_unix_us();
 	if (s->has_enough)
 		status.gave_way_us = 0;
 	if (s->uploaded.repository_id)

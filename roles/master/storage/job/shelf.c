@@ -25,12 +25,13 @@ static bool is_the_schedules(const struct shelf *s)
 		cstr_eq(s->node.agent_id, s->schedule.store_agent_id));
 }
 
-int shelf_open(struct volume_job *j, struct shelf *out)
+/* With `asked` NULL, the schedule's. */
+static int open_store(struct volume_job *j, const char *asked, struct shelf *out)
 {
 	*out = (struct shelf){ .job = j };
 	if (schedule_load(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &out->schedule) != 0)
 		return j->err.code;
-	const char *store = j->operation->store ? j->operation->store : out->schedule.store;
+	const char *store = asked ? asked : out->schedule.store;
 	if (!store)
 		return err_set(&j->err, E_USAGE,
 			       "no backups are scheduled; run `dcos backup schedule`, or give "
@@ -45,7 +46,7 @@ int shelf_open(struct volume_job *j, struct shelf *out)
 			       "--restic for S3 or SFTP",
 			       store);
 	out->dir = arena_str(j->arena, dir);
-	out->scheduled = !j->operation->store;
+	out->scheduled = !asked;
 	const int rc = find_node(out, node);
 	if (rc == E_NOTFOUND && out->scheduled)
 		return err_set(
@@ -59,6 +60,11 @@ int shelf_open(struct volume_job *j, struct shelf *out)
 	if (out->scheduled && out->schedule.restic)
 		out->far = arena_new(j->arena, struct far_backups);
 	return 0;
+}
+
+int shelf_open(struct volume_job *j, struct shelf *out)
+{
+	return open_store(j, j->operation->store, out);
 }
 
 char *shelf_name(const struct shelf *s)
@@ -318,12 +324,33 @@ int shelf_check_sum(const struct shelf *s, struct remote_copier *summing, const 
 	return 0;
 }
 
+void shelf_suspect(struct volume_job *j, const char *file)
+{
+	AUTO_BUF struct buf unused = BUF_INIT;
+	const struct err cause = j->err;
+	struct shelf s;
+	char **ids;
+	int rc = E_NOTFOUND;
+	if (str_ends(str_of(file), STR(BACKUP_COPY_ENDING)) && open_store(j, NULL, &s) == 0 &&
+	    shelf_list(&s, &ids) == 0)
+		for (size_t i = 0; rc != 0 && rc != E_CORRUPT && ids[i] && i < EARLIER_MAX; i++)
+			rc = fetch(&s, shelf_ask(&s, volume_Ask_Verb_SUM, ids[i], file), &unused);
+	if (rc == E_CORRUPT)
+		leader_say(j, "The store has damage too, which the next backup will not share: %s",
+			   j->err.text);
+	j->err = cause;
+}
+
 int shelf_check(const struct shelf *s, const char *backup, const char *file, const char *sha256)
 {
+	const volume_Ask sum = shelf_ask(s, volume_Ask_Verb_SUM, backup, file);
 	struct remote_copier summing;
-	const int rc = remote_open(s->job, s->node, shelf_ask(s, volume_Ask_Verb_SUM, backup, file),
-				   &summing);
-	return rc != 0 ? rc : shelf_check_sum(s, &summing, shelf_path(s, backup, file), sha256);
+	int rc = remote_open(s->job, s->node, sum, &summing);
+	if (rc == 0)
+		rc = shelf_check_sum(s, &summing, shelf_path(s, backup, file), sha256);
+	if (rc == E_CORRUPT && sum.snapshot)
+		shelf_suspect(s->job, file);
+	return rc;
 }
 
 int shelf_check_files(const struct shelf *s, const volume_Backup *b)

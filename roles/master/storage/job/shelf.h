@@ -78,6 +78,11 @@ int shelf_check(const struct shelf *s, const char *backup, const char *file, con
 int shelf_check_sum(const struct shelf *s, struct remote_copier *summing, const char *path,
 		    const char *sha256);
 int shelf_check_files(const struct shelf *s, const volume_Backup *b); /* all of them */
+/*
+ * After damage off site, which may have come from the schedule's store: reads the newest copy of that
+ * name there, so that no further backup shares its damaged packs. Keeps the job's error.
+ */
+void shelf_suspect(struct volume_job *j, const char *file);
 int shelf_delete(const struct shelf *s, const char *backup);
 int shelf_keep_only_list(const struct shelf *s, const char *backup);
 /* Makes `ask` build on the copies called `file` in these backups, which end with NULL. */

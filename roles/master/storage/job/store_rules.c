@@ -100,6 +100,24 @@ static bool has_successor(const volume_Backup *backups, size_t index, const volu
 	return false;
 }
 
+static bool has_base_before(const volume_Backup *b, const char *id, int64_t unix_us)
+{
+	const volume_Volume *base = find_volume(b->volumes, b->volumes_count, id);
+	return base && base->log_us != 0 && base->log_us <= unix_us;
+}
+
+bool store_rules_serves_point(const volume_Backup *backups, size_t index, const volume_Volume *live)
+{
+	for (size_t p = 0; p < live->points_us_count; p++) {
+		size_t i = 0;
+		while (i <= index && !has_base_before(&backups[i], live->id, live->points_us[p]))
+			i++;
+		if (i == index)
+			return true;
+	}
+	return false;
+}
+
 bool store_rules_is_needed(const volume_Backup *backups, size_t index,
 			   const struct volume_list *live, int64_t unix_us)
 {
@@ -111,6 +129,9 @@ bool store_rules_is_needed(const volume_Backup *backups, size_t index,
 	const bool is_recent = !next_whole || unix_us - next_whole->unix_us < VOLUME_TRASH_US;
 	if (index == 0 || (is_whole(b) && !next_whole))
 		return true;
+	volume_each(live, v)
+		if (store_rules_serves_point(backups, index, v))
+			return true;
 	for (const volume_Volume *v = b->volumes; v && v < b->volumes + b->volumes_count; v++)
 		if ((is_recent || find_volume(live->rows, live->count, v->id)) &&
 		    !has_successor(backups, index, v))

@@ -51,10 +51,14 @@ int64_t store_rules_floor(const struct store_disk *d);
  */
 size_t store_rules_count_going(const struct store_disk *d, const int64_t *freed, size_t count);
 
+/* Whether backups[index], of all newest first, has the last base before one of the volume's points. */
+bool store_rules_serves_point(const volume_Backup *backups, size_t index,
+			      const volume_Volume *live);
+
 /*
  * Whether backups[index] must stay, apart from proofs. The backups are finished and newest first.
  * That holds for the last whole backup, and for the last backup and the last base backup of each
- * volume that is in use or may have been removed within a week.
+ * volume that is in use or may have been removed within a week, and for the base of a restore point.
  */
 bool store_rules_is_needed(const volume_Backup *backups, size_t index,
 			   const struct volume_list *live, int64_t unix_us);

@@ -28,7 +28,14 @@ int stored_begin(struct volume_job *j, struct job_node node, volume_Ask ask, con
 		ask.sources[ask.sources_count++] = select_source(j->arena, point);
 	}
 	*out = (struct stored_target){ 0 };
-	return remote_open(j, node, ask, &out->begun);
+	const int rc = remote_open(j, node, ask, &out->begun);
+	if (rc == 0 && out->begun.first.damage) {
+		j->found_rot = true;
+		leader_say(j,
+			   "Warning: %s: %s, which this copy does not share; check the disk of %s",
+			   v ? v->name : "the images", out->begun.first.damage, node.name);
+	}
+	return rc;
 }
 
 /* ---- ending ---- */

@@ -49,6 +49,8 @@ static int fill_from_copy(const struct shelf *shelf, const volume_Ask *get, bool
 {
 	struct volume_job *j = shelf->job;
 	const int rc = fill_stage(shelf, is_near ? NULL : get, stage);
+	if (rc == E_CORRUPT && get->snapshot)
+		shelf_suspect(j, copy->file);
 	if (rc == E_CORRUPT && !get->force)
 		return err_set(
 			&j->err, rc,

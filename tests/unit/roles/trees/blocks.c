@@ -22,6 +22,7 @@
 #define OK(call) ((call) == 0 ? (void)0 : FAIL("%s: %s", #call, t->err.text))
 
 struct store_test {
+	bool found_damage; /* by the last copy */
 	struct arena arena;
 	struct rnd rnd;
 	struct err err;
@@ -133,7 +134,7 @@ static char *begin_copy(struct store_test *t)
 	for (size_t i = 0; i < t->count; i++)
 		earlier[i] = t->copies[i].path;
 	t->unix_us += SEC;
-	OK(block_dir_begin(path, earlier, t->count, t->unix_us, &t->err));
+	OK(block_dir_begin(path, earlier, t->count, t->unix_us, &t->found_damage, &t->err));
 	return path;
 }
 
@@ -362,8 +363,10 @@ TEST(blocks, damage_that_nobody_has_found_ends_with_the_weekly_reading)
 {
 	struct store_test test, *t = &test;
 	begin_with_rot(t);
+	FALSE(t->found_damage);
 	t->unix_us += BLOCK_REREAD_US;
 	(void)save(t);
+	TRUE(t->found_damage);
 	check_newest(t);
 	arena_fini(&t->arena);
 }

@@ -79,3 +79,23 @@ TEST(store_rules, the_last_good_backup_of_each_volume_stays)
 		EQ_INT(store_rules_is_needed(all, i, &live, 10 * DAY), is_needed[i]);
 	FALSE(store_rules_is_needed(all, 4, &live, 13 * DAY));
 }
+
+TEST(store_rules, the_newest_base_backup_before_a_restore_point_stays)
+{
+	volume_Volume bases[4], db = { .id = "db",
+				       .points_us = (int64_t[]){ 8 * DAY + HOUR, 6 * DAY },
+				       .points_us_count = 2 };
+	volume_Backup all[ARRAY_LEN(bases)];
+	const struct volume_list live = { .rows = &db, .count = 1 };
+	for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+		const int64_t unix_us = (9 - (int64_t)i) * DAY;
+		bases[i] = (volume_Volume){ .id = "db", .log_us = unix_us };
+		all[i] = (volume_Backup){ .unix_us = unix_us,
+					  .volumes = &bases[i],
+					  .volumes_count = 1 };
+	}
+	for (size_t i = 1; i < ARRAY_LEN(all); i++)
+		EQ_INT(store_rules_is_needed(all, i, &live, 10 * DAY), i != 2);
+	db.points_us_count = 1;
+	FALSE(store_rules_is_needed(all, 3, &live, 10 * DAY));
+}
