@@ -215,7 +215,7 @@ static int save_archive(struct saving *s, volume_Volume *v, struct remote_copier
 /* With `sweeps`, what an earlier volume has left unfinished goes first. */
 static int begin_copy(struct saving *s, volume_Volume *v, bool sweeps, struct stored_target *out)
 {
-	v->file = shelf_file_of(s->job->arena, v, BACKUP_COPY_ENDING + 1);
+	v->file = shelf_file_of(s->job->arena, v, &BACKUP_COPY_ENDING[1]);
 	volume_Ask begin = { .path = shelf_path(&s->shelf, s->backup.id, v->file),
 			     .sweeps = sweeps };
 	shelf_add_earlier(&s->shelf, s->earlier, v->file, &begin);
