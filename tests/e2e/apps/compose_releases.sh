@@ -315,9 +315,13 @@ SITUATIONS='
 	a wrong key      | echo "    prots: [80]" >>compose.yaml           |                      | {}                         | is not a key
 	a wrong schedule | echo "    x-dcos: {schedule: x}" >>compose.yaml |                      | {}                         | the schedule of b
 	a change by hand | dcos marathon app update /plans/b mem=48        |                      | {}                         | changed by hand
-	an ended service | inside a sh -c ">/tmp/end"; eventually 10 a_has_ended |                | {}                         | a would be restarted
+	an ended service | end_a                                           |                      | {}                         | a would be restarted
 '
 a_has_ended() { dcos marathon app show /plans/a | jq -e '.ended.exitCode == 0'; }
+end_a() {
+	inside --detach a sh -c '>/tmp/end'      # the end of a container kills a command that still runs in it
+	eventually 30 a_has_ended
+}
 plan_as_text() {
 	jq -r '.plan | (.notes[] | select(.level != "info").message), (select(.refused | not) |
 		(.changes[] | {create: "+", update: "~", remove: "-"}[.change] + " " + .id), (.restarts[] + " would be restarted"))' "$WORK/body"

@@ -224,6 +224,7 @@ test_case 'old logs go by their number and their age' '
 	role=$!
 	left() { (cd "$WORK/node" && [ "$(echo dns.log*)" = "$*" ]); }
 	eventually 20 left dns.log dns.log.1 dns.log.3 dns.log.4
+	eventually 10 last dns                       # it deletes them while it starts, and a signal would still kill it
 	kill $role
 	wait $role
 '
