@@ -5,7 +5,7 @@
 /* When the week began, in Unix seconds. Without this key, weekly proofs are off. */
 #define PROOFS_KEY_WEEKLY   "dcos/proofs/weekly"
 #define PROOFS_KEY_CURSOR   "dcos/proofs/cursor" /* the last project of this week's proofs so far */
-#define PROOFS_KEY_PROJECTS "dcos/proofs/projects" /* and a project's id: {verdict, backup, time} */
+#define PROOFS_KEY_PROJECTS "dcos/proofs/projects" /* and its id: {verdict, reason, backup, time} */
 #define PROOFS_KEY_PASSED   "dcos/proofs/passed"   /* and a project's id: {backup, contents} */
 #define PROOFS_KEY_TURN     "dcos/proofs/turn"     /* exists while a proof runs */
 #define PROOFS_KEY_DAMAGE   "dcos/proofs/damage"   /* why a recovery from off site would fail */

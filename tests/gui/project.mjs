@@ -205,7 +205,7 @@ task('variables change, by keyboard alone', 'projects', async ({ page, look, see
 	await enter('Paste .env…');
 	await tabTo(page, 'Lines of NAME=VALUE');
 	await page.keyboard.insertText(
-		'\uFEFF# mail\r\nexport SMTP="a #b$c" # the server\r\n\r\nEMPTY=\r\n',
+		'\uFEFF# mail\r\nexport SMTP="a #b\\$c" # the server\r\n\r\nEMPTY=\r\n',
 	);
 	await enter('Add');
 	await see('3 changes are not deployed');
@@ -417,13 +417,14 @@ task(
 	async ({ page, look, press, fill, confirm, released, row, choose }) => {
 		await press('Add a domain…');
 		await fill({ Domain: 'https://www.example.test/' });
-		await confirm('Add and deploy');
+		await press('Review…');
+		await confirm('Deploy');
 		await released('shop');
 		await row(/www.example.test/);
 		await look('domains');
 		await page.reload();
 		await choose('Actions for www.example.test', 'Remove…');
-		await confirm('Remove');
+		await confirm('Deploy');
 		await released('shop');
 		assert.deepEqual(dcos('domain', 'list').match(/\w+.example.test/g), ['shop.example.test']);
 	},
@@ -436,7 +437,8 @@ task(
 		await press('Add a schedule…');
 		await fill({ Command: 'echo "digest: $TITLE"' });
 		await look('schedule-dialog');
-		await confirm('Add and deploy');
+		await press('Review…');
+		await confirm('Deploy');
 		await released('shop');
 		await choose('Actions for nightly', 'Run now');
 		await see('Started nightly');
@@ -473,7 +475,8 @@ task(
 		await fill({ Domain: 'staging.example.test' });
 		await page.getByLabel('Copy the data too').check();
 		await look('staging-dialog');
-		await confirm('Make the copy');
+		await press('Review…');
+		await confirm('Deploy');
 		await released('shop-staging');
 		await pins(42, 'shop-staging');
 	},

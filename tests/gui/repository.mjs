@@ -137,7 +137,8 @@ task(
 		await press('Add a schedule…');
 		await fill({ Command: 'echo "page $(cat /page)"' });
 		await field('Also deploy it now, until the next commit').check();
-		await press('Add and deploy');
+		await press('Review…');
+		await press('Deploy');
 		await see('A commit without these lines removes the schedule.');
 		await confirm('Done');
 		await released('blog');

@@ -441,9 +441,10 @@ static void print_warnings(struct cli *c, volume_Operation restore)
 			      e.text);
 	yyjson_arr_foreach(json_at(answer_json(&a), "warnings"), i, n, warning)
 		(void)fprintf(
-			stderr, "%s%s\n",
+			stderr, "%s%s%s%s\n",
 			cstr_eq(json_str(warning, "kind", ""), "newer-settings") ? "" : "Warning: ",
-			json_str(warning, "text", ""));
+			json_str(warning, "text", ""), json_at(warning, "remedy") ? "; " : "",
+			json_str(warning, "remedy", ""));
 }
 
 static int restore_several(struct cli *c, volume_Operation o, struct err *e)

@@ -365,6 +365,7 @@ static int store_verdict(const struct project_trial *t, const struct proved_back
 	time_iso(time_unix_us(), now);
 	dom_put_text(proof, "verdict", verdict_names[t->verdict]);
 	dom_put_text(proof, "backup", b->id);
+	dom_put_text(proof, "reason", t->reason);
 	dom_put_text(proof, "time", arena_strdup(t->arena, now));
 	return client_call(c, PUT, path, project_json(proof), NULL, &stored, e);
 }

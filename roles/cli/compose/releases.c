@@ -202,10 +202,7 @@ int project_read_env_files(struct project *p, struct dom *variables, struct err 
 		dom_put_bool(file, "required", true);
 		env_file_read(c, file, &known, variables);
 	}
-	dom_each(variables, variable) /* settings of this command, not variables of the project */
-		if (cstr_starts(variable->key, "COMPOSE_") ||
-		    cstr_eq(variable->key, "DCOS_COMPOSE_GROUP"))
-			dom_remove(variables, variable);
+	env_file_drop_settings(variables);
 	return project_report(p, e);
 }
 

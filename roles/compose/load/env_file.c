@@ -188,6 +188,14 @@ void env_file_read(struct compose *c, const struct dom *file, const struct varia
 
 /* ---- writing ---- */
 
+void env_file_drop_settings(struct dom *variables)
+{
+	dom_each(variables, variable)
+		if (cstr_starts(variable->key, "COMPOSE_") ||
+		    cstr_eq(variable->key, "DCOS_COMPOSE_GROUP"))
+			dom_remove(variables, variable);
+}
+
 void env_file_write_value(struct buf *out, const char *text)
 {
 	if (!strpbrk(text, " \t\n\v\f\r\\\"'`$#&|;<>()")) { /* a shell may read the file too */

@@ -10,6 +10,8 @@
  */
 void env_file_read(struct compose *c, const struct dom *file, const struct variables *known,
 		   struct dom *into);
+/* Removes the settings of the command, such as COMPOSE_FILE, which are no variables of a project. */
+void env_file_drop_settings(struct dom *variables);
 /* Appends a value as such a file has it, in quotes if it needs them. */
 void env_file_write_value(struct buf *out, const char *text);
 /*

@@ -37,15 +37,18 @@ static int call_say(struct storage_op *op, volume_Answer *out UNUSED, struct err
 {
 	if (op->call.method)
 		op->progress.method = arena_strdup(&op->arena, op->call.method);
+	else if (op->call.has_warning)
+		storage_op_warn(op, &op->call.warning);
 	else
 		storage_op_say(op, op->call.text ? op->call.text : "");
 	return 0;
 }
 
-static bool has_warning(const volume_Progress *p, const char *subject)
+static bool has_warning(const volume_Progress *p, const volume_Warning *w)
 {
 	for (size_t i = 0; i < p->warnings_count; i++)
-		if (cstr_eq(p->warnings[i].subject, subject))
+		if (cstr_eq(p->warnings[i].kind, w->kind) &&
+		    cstr_eq(p->warnings[i].subject, w->subject))
 			return true;
 	return false;
 }
@@ -55,11 +58,9 @@ static int call_warn_of_code(struct storage_op *op, volume_Answer *out UNUSED, s
 	const struct storage *s = op->storage;
 	volume_Progress *p = &op->progress;
 	for (char **id = select_projects(&op->call_arena, op->call.volumes); *id; id++) {
-		if (has_warning(p, *id))
-			continue;
 		const volume_Warning w = s->warn_of_code(s->master, *id, op->call.volumes,
 							 op->call.unix_us, &op->arena);
-		if (!w.text)
+		if (!w.text || has_warning(p, &w))
 			continue;
 		ARRAY_GROW_IN(&op->arena, p->warnings, p->warnings_count, op->warning_cap, 2);
 		p->warnings[p->warnings_count++] = w;
@@ -364,11 +365,9 @@ static int use_stored_copies(struct storage_op *op, struct err *e)
 	if (store_use_feature(store, STORED_COPIES_LEVEL, STORED_COPIES_NAME, e) != 0)
 		return e->code;
 	if (cluster_id_level(store_cluster_id(store)) >= STORED_COPIES_LEVEL ||
-	    has_warning(p, last_way_back.subject))
+	    has_warning(p, &last_way_back))
 		return 0;
-	storage_op_say(op, last_way_back.text);
-	ARRAY_GROW_IN(&op->arena, p->warnings, p->warnings_count, op->warning_cap, 2);
-	p->warnings[p->warnings_count++] = last_way_back;
+	storage_op_warn(op, &last_way_back);
 	return 0;
 }
 

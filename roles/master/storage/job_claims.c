@@ -86,10 +86,13 @@ static bool changes_data(const struct claim *c)
 static void warn_if_passed(struct storage_op *op, struct claim *c)
 {
 	if (c->was_passed)
-		storage_op_say(op, arena_printf(&op->call_arena,
-						"Warning: %s was changed meanwhile, so this "
-						"copy may not fit its release",
-						c->project));
+		storage_op_warn(op, &(volume_Warning){ .kind = "changed-meanwhile",
+						       .subject = (char *)c->project,
+						       .text = arena_printf(
+							       &op->call_arena,
+							       "%s was changed meanwhile, so this "
+							       "copy may not fit its release",
+							       c->project) });
 	c->was_passed = false;
 }
 
@@ -113,6 +116,22 @@ void storage_op_say(struct storage_op *op, const char *line)
 		LOG(INFO, LOGGED_VOLUME_STEP, "id=%s step=\"%s\"", p->id, line);
 	ARRAY_GROW_IN(&op->arena, p->lines, p->lines_count, op->line_cap, 8);
 	p->lines[p->lines_count++] = arena_strdup(&op->arena, line);
+}
+
+void storage_op_warn(struct storage_op *op, const volume_Warning *w)
+{
+	volume_Progress *p = &op->progress;
+	struct arena *a = &op->arena;
+	storage_op_say(op, arena_printf(&op->call_arena, "%s%s%s%s",
+					cstr_eq(w->kind, "deleted") ? "" : "Warning: ", w->text,
+					w->remedy ? "; " : "", w->remedy ? w->remedy : ""));
+	ARRAY_GROW_IN(a, p->warnings, p->warnings_count, op->warning_cap, 2);
+	p->warnings[p->warnings_count++] = (volume_Warning){
+		.kind = arena_strdup(a, w->kind),
+		.subject = arena_strdup(a, w->subject ? w->subject : "/"),
+		.text = arena_strdup(a, w->text),
+		.remedy = w->remedy ? arena_strdup(a, w->remedy) : NULL,
+	};
 }
 
 void job_claims_say_wait(struct storage_op *op, const char *what, volume_Answer *out)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/proofs.h"
 
+#include <assert.h>
 #include <signal.h>
 
 #include "net/base/log.h"
@@ -58,10 +59,10 @@ static void proofs_on_exit(struct child *c, int wait_status)
 }
 
 /* The command has the login of root on this master; an open cluster needs none. */
-static int start_command(struct weekly_proofs *w, struct master *m, struct err *e)
+static int start_command(struct weekly_proofs *w, struct master *m, const char *what, struct err *e)
 {
 	AUTO_FREE char *token = own_client_root_token(m);
-	char *argv[] = { "dcos", "backup", "prove", "--next", NULL };
+	char *argv[] = { "dcos", "backup", "prove", (char *)what, NULL };
 	struct child_spec spec = CHILD_SPEC_INIT;
 	spec.argv = argv;
 	spec.stdout_fd = STDERR_FILENO; /* the report, without what the services have printed */
@@ -78,9 +79,23 @@ void proofs_start_due(struct weekly_proofs *w, struct master *m)
 	if (w->running || rests || m->node.rehearsal || !(goes_on || is_due(m)))
 		return;
 	w->begun_us = now_us;
-	w->running = start_command(w, m, &e) == 0;
+	w->running = start_command(w, m, "--next", &e) == 0;
 	if (!w->running)
 		LOG(WARN, "cannot start the weekly proofs of backups", "error=\"%s\"", e.text);
+}
+
+int proofs_start_now(struct weekly_proofs *w, struct master *m, const char *project, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	assert(project[0] == '/');
+	if (!read_key(m, &a, arena_printf(&a, PROJECT_RECORD_KEYS "%s", project)))
+		return err_set(e, E_NOTFOUND, "there is no project %s; see `dcos compose ls`",
+			       project);
+	if (w->running || read_key(m, &a, PROOFS_KEY_TURN))
+		return err_set(e, E_CONFLICT,
+			       "another proof is running; try again when it has ended");
+	w->running = start_command(w, m, project, e) == 0;
+	return w->running ? 0 : e->code;
 }
 
 void proofs_stop(struct weekly_proofs *w)

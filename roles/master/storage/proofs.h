@@ -17,6 +17,8 @@ struct weekly_proofs {
 
 /* Call regularly, while backups are scheduled. */
 void proofs_start_due(struct weekly_proofs *w, struct master *m);
+/* Begins the proof of one project, whose verdict is stored like a weekly one. E_NOTFOUND, E_CONFLICT. */
+int proofs_start_now(struct weekly_proofs *w, struct master *m, const char *project, struct err *e);
 /* The command removes its copy and ends. The next leader repeats the batch. */
 void proofs_stop(struct weekly_proofs *w);
 

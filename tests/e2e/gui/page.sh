@@ -64,7 +64,15 @@ test_case 'what is loaded first is at most 100 KiB, everything 500 KB' '
 	[ "$(stat -c %s build/gen/page.bundle)" -lt 500000 ]
 '
 
-test_case 'the page reads env files as people save them' 'node tests/gui/envfile.mjs'
+test_case 'the leader reads pasted env files as people save them' '
+	printf "\xef\xbb\xbfA=1\r\n\r\n # note\r\nexport B = x#y \$A # note\nC=\"\\\\\$A\"\nCOMPOSE_FILE=x\nD=" >"$WORK/env"
+	expect 200 POST /dcos/v1/compose/env "@$WORK/env"
+	json ". == {variables: {A: \"1\", B: \"x#y 1\", C: \"\$A\", D: \"\"}, notes: []}"
+	expect 200 POST "/dcos/v1/compose/env?literal=true" "KEY=a\$b"
+	json ".variables.KEY == \"a\$b\""
+	expect 200 POST /dcos/v1/compose/env "$(printf "A=1\n\nB=\"open")"
+	json ".notes[0] | .level == \"error\" and .line == 3"
+'
 test_case 'commands in messages become links, and log lines get their release' 'node tests/gui/rules.mjs'
 
 test_case 'the stream tells all rows, then what changes, on any master' '

@@ -39,14 +39,14 @@ const plainRid = rid => rid
 export async function learn() {
 	const before = JSON.stringify([me.mode, me.open, me.uid, [...me.grants]]);
 	try {
-		me.mode = (await get('/dcos/v1/security')).mode;
+		me.mode = (await get('/dcos/v1/security', { asksNoLogin: true })).mode;
 		me.open = me.mode === 'disabled';
 	} catch (e) { if (e.status === 404) me.mode = 'disabled'; }
 	me.uid = cookie();
 	const grants = new Map();
 	if (me.mode !== 'disabled' && me.uid) {
 		try {
-			const all = await get(`/acs/api/v1/users/${encodeURIComponent(me.uid)}/permissions`);
+			const all = await get(`/acs/api/v1/users/${encodeURIComponent(me.uid)}/permissions`, { asksNoLogin: true });
 			for (const grant of [...all.direct, ...all.groups]) {
 				const rid = plainRid(grant.rid), names = grant.actions.map(a => a.name);
 				grants.set(rid, [...(grants.get(rid) || []), ...names]);
@@ -236,7 +236,7 @@ async function logOut() {
 	try { localStorage.logout = Date.now(); } catch { /* no storage */ }
 	location.reload();
 }
-addEventListener('signed-out', () => { learn(); logIn(); });
+addEventListener('signed-out', () => { if (!asking) learn(); logIn(); });
 
 /* The answer to a login. Without `call`, for which 401 means that one has to log in. */
 export const tryLogin = (uid, password) => fetch('/acs/api/v1/auth/login',
@@ -251,7 +251,7 @@ function OwnPassword({ uid, close }) {
 			if (known.status === 401 && !needsCode) throw new Error('The current password is wrong.');
 			if (!known.ok && !needsCode) throw new Error('The current password cannot be checked now. Try again in a minute.');
 			await call('PATCH', '/acs/api/v1/users/' + encodeURIComponent(uid), { password, current_password: old });
-			if (needsCode) return location.reload();       /* which asks for the login */
+			if (needsCode) return toast('Password changed. Log in with it and a new code.', 'good', { stays: true });
 			await call('POST', '/acs/api/v1/auth/login', { uid, password });          /* the old login has ended */
 			toast('Password changed'); }}>
 		<div class="field"><label for="old">Current password</label><input id="old" type="password" required autofocus autocomplete="current-password" value=${old} onInput=${e => setOld(e.target.value)} /></div>

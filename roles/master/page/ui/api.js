@@ -18,7 +18,7 @@ const words = { 'error.path.missing': 'is missing', 'error.expected.int': 'must 
 
 /* "/web: container.docker.image: is missing" of "/container/docker/image" */
 function withoutPlace(text, path) {
-	const place = path.replace(/^\/+/, '').replace(/\((\d+)\)/g, '[$1]').replaceAll('/', '.') + ': ', at = text.indexOf(place);
+	const place = path.replace(/^\/+/, '').replace(/\((\d+)\)/g, '[$1]').replaceAll('/', '.') + ': ', at = path === '/' ? -1 : text.indexOf(place);
 	return at < 0 ? text : text.slice(at + place.length);
 }
 
@@ -58,7 +58,7 @@ export async function send(method, path, body, headers = {}, options = {}) {
 		if (e.name === 'AbortError') throw e;
 		throw new ApiError(0, `The cluster cannot be reached now. ${method === 'GET' ? 'T' : 'Nothing you typed is lost; t'}ry again in a moment.`);
 	}
-	if (answer.status === 401) dispatchEvent(new Event('signed-out'));
+	if (answer.status === 401 && !options.asksNoLogin) dispatchEvent(new Event('signed-out'));
 	if (!answer.ok) throw await failure(answer);
 	return answer;
 }
@@ -69,6 +69,14 @@ export async function call(method, path, body, headers, options) {
 	return text ? JSON.parse(text) : null;
 }
 export const get = (path, options) => call('GET', path, undefined, {}, options);
+
+/* The variables in pasted lines of NAME=VALUE, as the cluster reads an env file. Whatever it remarks on is an error. */
+export async function readEnv(text, query = '') {
+	if (!text?.trim()) return {};
+	const { variables, notes: [note] } = await call('POST', '/dcos/v1/compose/env' + query, text, { 'Content-Type': 'text/plain' });
+	if (note) throw new Error(note.line ? `Line ${note.line}: ${note.message}` : note.message);
+	return variables;
+}
 
 const segments = id => id.split('/').filter(Boolean).map(encodeURIComponent).join('/');
 export const marathon = (method, path, body) => call(method, '/service/marathon/v2/' + path, body);

@@ -21,7 +21,7 @@ import { Act, Words, useLoad, usePoll, useCalm } from './parts.js';
 import { appActions } from './actions.js';
 import { LastLines, Away, Mend } from './reasons.js';
 import { agentAt, remediesOf, sentenceOf, lazy } from './remedies.js';
-import { loadRollbackTarget, mayNotChange, plainly } from './project/model.js';
+import { loadRollbackTarget, mayNotChange, plainly, servicesOf } from './project/model.js';
 import { shownName, waitingOf } from './names.js';
 
 /** @typedef {{ summary: string, loses?: string, steps: { run?: string, on?: string, piped?: boolean }[] }} Remedy */
@@ -55,6 +55,16 @@ function effectOfFailing(a) {
 	return `It keeps failing: ${a.tasksRunning} of ${count(a.instances, 'instance')} running.`;
 }
 
+/** The services of its project that do not run, although others may need them. @param {Service} a */
+const stoppedBeside = (a) =>
+	servicesOf(groupOf(a.id)).filter(
+		(s) => s.id !== a.id && s.instances === 0 && !s.schedule && !s.runOnce,
+	);
+
+/** @type {(a: Service) => Button[]} */
+const startButtons = (a) =>
+	appActions(a).filter((/** @type {Button} */ b) => /^(Start|Resume)/.test(b.name));
+
 /** Live rows say more than the master's sentence, and say it sooner. @type {(p: Listed, a: Service) => unknown} */
 function whyOf(p, a) {
 	const failed = failure(a);
@@ -64,8 +74,10 @@ function whyOf(p, a) {
 	let text = html`<${Words} text=${a.project ? plainly(cause) : cause} project=${a.project && groupOf(a.id)} />`;
 	if (a.tasksUnhealthy > 0) text = whyUnhealthy(p, a);
 	else if (checksFail(a) && !failed) text = `${checksFail(a)}.`;
-	else if (failingWhy(a)) text = `${failingWhy(a)}. ${effectOfFailing(a)}`;
-	return html`${text}${failed && html` <${Mend} id=${a.id} task=${failed} /><${LastLines} t=${failed} />`}`;
+	else if (failingWhy(a))
+		text = `${failingWhy(a)}. ${a.failing || failed ? effectOfFailing(a) : ''}`;
+	const stopped = stoppedBeside(a).map((s) => ` ${s.service} is stopped.`);
+	return html`${text}${stopped}${failed && html` <${Mend} id=${a.id} task=${failed} /><${LastLines} t=${failed} />`}`;
 }
 
 /** @type {(a: Service) => Button[]} */
@@ -79,6 +91,9 @@ function buttonsOf(a) {
 	if (unreachable(a)) return [{ name: 'Data', to: projectLink(project.id, 'data') }];
 	const why = mayNotChange(project);
 	return [
+		...stoppedBeside(a).flatMap((s) =>
+			startButtons(s).map((b) => ({ ...b, name: `Start ${s.service}…` })),
+		),
 		{
 			name: 'Roll back…',
 			why,
@@ -102,9 +117,7 @@ const KINDS = {
 		return {
 			what: shownName(a.id),
 			to: link('services', 'detail', a.id),
-			...(p.code === 'site-stopped' && {
-				buttons: appActions(a).filter((/** @type {Button} */ b) => /^(Start|Resume)/.test(b.name)),
-			}),
+			...(p.code === 'site-stopped' && { buttons: startButtons(a) }),
 			...(RUNS_BADLY.test(p.code) && { why: whyOf(p, a), buttons: buttonsOf(a) }),
 		};
 	},
@@ -140,7 +153,7 @@ function RollbackButton({ undoes: a, ...button }) {
 /** @param {Listed} p */
 function item(p) {
 	const { what = shownName(p.object), to, why, buttons = remediesOf(p) } = KINDS[p.kind]?.(p) ?? {};
-	return html`<li key="${RUNS_BADLY.test(p.code) && p.code.startsWith('app-') ? '' : p.code} ${p.object}">
+	return html`<li key="${RUNS_BADLY.test(p.code) ? '' : p.code} ${p.object}">
 		<span class="dot ${DOTS[p.severity]}"></span>
 		<div>${to ? html`<a href=${to}><b>${what}</b></a>` : html`<b>${what}</b>`}
 			<div>${why ?? html`<${Words} text="${sentenceOf(p, p.cause)}." />`}</div></div>
@@ -179,7 +192,12 @@ function byServer(list) {
 
 /** @param {{ list: Listed[] }} props */
 export function Problems({ list: listed }) {
-	const list = byServer(listed);
+	// The row of a service that runs badly says all that is known of it.
+	const list = byServer(listed).filter(
+		(p, i, all) =>
+			!RUNS_BADLY.test(p.code) ||
+			i === all.findIndex((q) => q.object === p.object && RUNS_BADLY.test(q.code)),
+	);
 	const [all, showAll] = useState(false);
 	const grave = list.filter((p) => p.severity !== 'notice').length;
 	if (list.length === 0) return null;

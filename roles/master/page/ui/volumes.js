@@ -4,6 +4,7 @@ import { ago } from './lib.js';
 import { get, call } from './api.js';
 import { appOf } from './live.js';
 import { knownVolumes, withNames } from './names.js';
+import { keepWarnings } from './warnings.js';
 
 /**
  * @typedef {object} Volume
@@ -26,12 +27,13 @@ import { knownVolumes, withNames } from './names.js';
  * @property {string} [protection]
  * @property {boolean} [failover]
  * @property {string} [follows]
+ * @property {string} [point]
  * @property {number} [snapshots_us]
  * @property {string} [standby_of]
  * @property {Replica[]} [replicas]
  */
 /** @typedef {{ kind: string, state: string, place?: string, behind_us?: number, why?: string, first?: boolean }} Replica */
-/** @typedef {{ id: string, unix_us: number, bytes: number, scheduled?: boolean, volumes?: Volume[], lacking?: string[] }} Backup */
+/** @typedef {{ id: string, unix_us: number, bytes: number, scheduled?: boolean, base_only?: boolean, volumes?: Volume[], lacking?: string[] }} Backup */
 
 const PATH = '/dcos/v1/volumes';
 const LOOK_MS = 300;
@@ -47,7 +49,7 @@ export async function listVolumes() {
 export const reworded = (line) =>
 	withNames(line.replace(/\btask ([\w-]+\.\S+)/g, (all, id) => appOf(id, '') || all));
 
-/** @type {(operation: object, tell?: (progress: string) => void) => Promise<any>} */
+/** The caller of a dry run shows its warnings. @type {(operation: object, tell?: (progress: string) => void) => Promise<any>} */
 export async function finish(operation, tell) {
 	let progress = await call('POST', `${PATH}/operations`, operation);
 	while (!progress.done) {
@@ -56,6 +58,7 @@ export async function finish(operation, tell) {
 		progress = await get(`${PATH}/operations/${progress.id}`);
 	}
 	const lines = progress.lines || [];
+	if (!('dry_run' in operation)) keepWarnings(progress.warnings ?? []);
 	if (progress.error)
 		throw Object.assign(new Error(reworded([...lines.slice(-5), progress.error].join('. '))), {
 			said: progress.error,

@@ -68,10 +68,12 @@ static void say_finding(struct volume_job *j, const char *volume, const volume_F
 			   f->kind, f->path, has_keys ? "keys" : "tables with rows",
 			   (long long)(has_keys ? f->rows : f->filled));
 	else if (f->state == volume_Finding_State_DAMAGED)
-		leader_say(j,
-			   "Warning: the %s database %s in this backup of %s is damaged: %s; "
-			   "choose another backup with --backup",
-			   f->kind, f->path, volume, f->reason);
+		leader_warn(j,
+			    (volume_Warning){ .kind = "damaged",
+					      .subject = (char *)volume,
+					      .remedy = "choose another backup with --backup" },
+			    "the %s database %s in this backup of %s is damaged: %s", f->kind,
+			    f->path, volume, f->reason);
 	else
 		leader_say(j, "The %s database in %s (%s) is not checked: %s", f->kind, volume,
 			   f->path, f->reason);

@@ -51,6 +51,8 @@ int leader_reserve(struct volume_job *j, const struct volume_list *volumes, char
 void leader_unlock(struct volume_job *j); /* this and the next two leave j->err as it is */
 void leader_resume(struct volume_job *j);
 void leader_say(struct volume_job *j, const char *fmt, ...) PRINTF(2, 3);
+/* As leader_say, for what no client may drop. The format is that of w.text. */
+void leader_warn(struct volume_job *j, volume_Warning w, const char *fmt, ...) PRINTF(3, 4);
 int leader_list(struct volume_job *j);
 int leader_find_node(struct volume_job *j, char *word, struct job_node *out);
 /* Replaces a node by the next one, and one that is all zeros by the first. E_NOTFOUND. */

@@ -118,6 +118,23 @@ void leader_say(struct volume_job *j, const char *fmt, ...)
 	tell(j, volume_Call_Verb_SAY, line);
 }
 
+void leader_warn(struct volume_job *j, volume_Warning w, const char *fmt, ...)
+{
+	const struct err before = j->err;
+	volume_Answer answer;
+	char text[1024];
+	va_list ap;
+	va_start(ap, fmt);
+	(void)format_list(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	w.text = text;
+	(void)leader_call(
+		j,
+		&(volume_Call){ .verb = volume_Call_Verb_SAY, .has_warning = true, .warning = w },
+		j->arena, &answer);
+	j->err = before;
+}
+
 int leader_list(struct volume_job *j)
 {
 	volume_Answer answer;
@@ -231,10 +248,12 @@ int leader_await_serving(struct volume_job *j, const struct volume_list *volumes
 			return 0;
 		const bool is_late = time_now_us() >= end_us;
 		if (is_late && !answer.app) {
-			leader_say(j,
-				   "Warning: the service of %s does not listen on port %u yet; see "
-				   "its log",
-				   volumes->rows->name, answer.port);
+			leader_warn(j,
+				    (volume_Warning){ .kind = "not-listening",
+						      .subject = volumes->rows->name,
+						      .remedy = "see its log" },
+				    "the service of %s does not listen on port %u yet",
+				    volumes->rows->name, answer.port);
 			return 0;
 		}
 		if (is_late)

@@ -68,39 +68,51 @@ static void warn_of_overrides(const struct shelf *s, const volume_Operation *sec
 				   secrets->restic_env, secrets->restic_env_count);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (!cstr_eq(recovery_file_value(&file, rows[i].name), rows[i].usual))
-			leader_say(s->job,
-				   "Warning: restic uses %s of --restic-env in place of %s. The "
-				   "recovery file has the value that counts",
-				   rows[i].name, rows[i].replaces);
+			leader_warn(s->job,
+				    (volume_Warning){ .kind = "recovery-file", .subject = "/" },
+				    "restic uses %s of --restic-env in place of %s. The recovery "
+				    "file has the value that counts",
+				    rows[i].name, rows[i].replaces);
 	if (recovery_file_lacks(a, &file))
-		leader_say(s->job, "Warning: %s", recovery_file_lacks(a, &file));
+		leader_warn(s->job, (volume_Warning){ .kind = "recovery-file", .subject = "/" },
+			    "%s", recovery_file_lacks(a, &file));
 }
 
-void off_site_introduce(const struct shelf *s)
+int off_site_introduce(const struct shelf *s)
 {
 	struct volume_job *j = s->job;
 	const volume_Operation *o = j->operation;
 	volume_Ask ask = { .verb = volume_Ask_Verb_OPEN_OFF_SITE, .path = s->dir };
 	volume_Status status = { 0 };
 	volume_Operation secrets;
-	if (!s->schedule.restic || !(o->restic || o->passphrase || o->restic_env_count > 0) ||
-	    schedule_secrets(j, &s->schedule, &secrets) != 0 ||
+	if (!s->schedule.restic || !(o->restic || o->passphrase || o->restic_env_count > 0))
+		return 0;
+	if (schedule_secrets(j, &s->schedule, &secrets) != 0 ||
 	    schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
-		return;
+		return j->err.code;
 	warn_of_overrides(s, &secrets);
 	set_environment(s, &secrets, &ask);
-	ask.repository_id = status.repository_id;
-	if (remote_ask(j, s->node, ask) != 0)
-		leader_say(j,
-			   "Warning: the repository has not passed its test: %s; remove the cause, "
-			   "and repeat this command",
-			   j->err.text);
+	ask.repository_id = o->restic ? NULL : status.repository_id;
+	const int rc = remote_ask(j, s->node, ask);
+	if (rc != 0 && status.repository_id && !o->force)
+		return err_set(&j->err, rc,
+			       "the repository has not passed its test: %s; the schedule stays as "
+			       "it was, so remove the cause, and repeat this command",
+			       arena_strdup(j->arena, j->err.text));
+	if (rc != 0)
+		leader_warn(
+			j,
+			(volume_Warning){ .kind = "repository",
+					  .subject = "/",
+					  .remedy = "remove the cause, and repeat this command" },
+			"the repository has not passed its test: %s", j->err.text);
 	else if (!o->force) /* a recovery has taken these settings from the file */
 		leader_say(
 			j,
 			"The repository works. Run `" RECOVERY_FILE_COMMAND " ~/recovery`, "
 			"and keep that file outside the cluster. Keep an earlier file too, until "
 			"the backups of its repository and passphrase are of no more use");
+	return 0;
 }
 
 void off_site_succeed(const struct shelf *s)
@@ -110,8 +122,8 @@ void off_site_succeed(const struct shelf *s)
 			   .path = s->dir,
 			   .tag = j->cluster_id };
 	if (off_site_environment(s, &ask) != 0 || remote_ask(j, s->node, ask) != 0)
-		leader_say(j, "Warning: the old servers may have left the repository locked: %s",
-			   j->err.text);
+		leader_warn(j, (volume_Warning){ .kind = "repository", .subject = "/" },
+			    "the old servers may have left the repository locked: %s", j->err.text);
 }
 
 static int produce_list(void *arg, remote_sink *sink, void *sink_arg)

@@ -51,10 +51,10 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 			leader_say(j, "Fetching %s (%s) from off site", copy->name,
 				   amounts_bytes(j->arena, copy->used_bytes));
 		if (copy->unflushed)
-			leader_say(j,
-				   "Warning: this backup of %s lacks what its database had only in "
-				   "memory: %s",
-				   copy->name, copy->unflushed);
+			leader_warn(
+				j, (volume_Warning){ .kind = "unflushed", .subject = copy->name },
+				"this backup of %s lacks what its database had only in memory: %s",
+				copy->name, copy->unflushed);
 		if (unpack_saved(j, from->shelf, origin, copy, r, i, &stage) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&stage);
@@ -243,10 +243,10 @@ static void warn_of_lost_release(struct volume_job *j, const volume_Volume *v,
 	if (head->project_revision != 0 && watch_take(j, v->id, NULL, &w) == 0 &&
 	    head->project_revision <= w.is.project_revision)
 		return;
-	leader_say(j,
-		   "Warning: these rows may be newer than the code, as %s after the cluster's last "
-		   "saved state. If `dcos compose releases` lacks a release, deploy it again",
-		   head->project_revision != 0 ? "the project was changed" : "the log goes on");
+	leader_warn(j, (volume_Warning){ .kind = "newer-data", .subject = "/" },
+		    "these rows may be newer than the code, as %s after the cluster's last saved "
+		    "state. If `dcos compose releases` lacks a release, deploy it again",
+		    head->project_revision != 0 ? "the project was changed" : "the log goes on");
 }
 
 static void say_restored(struct volume_job *j, const struct saved_copies *from,
@@ -742,7 +742,8 @@ static int begin_empty(struct volume_job *j, volume_Volume *v)
 	if (replace_find_targets(j, &one, &r) != 0 ||
 	    (!r.to.agent_id && replace_choose(j, &r) != 0) || replace_run(j, &r) != 0)
 		return j->err.code;
-	leader_say(j, "Warning: %s is newer than the last backup, so it begins empty", v->name);
+	leader_warn(j, (volume_Warning){ .kind = "empty", .subject = v->name },
+		    "%s is newer than the last backup, so it begins empty", v->name);
 	return leader_list(j);
 }
 

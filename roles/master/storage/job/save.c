@@ -671,7 +671,8 @@ static int prune(struct saving *s)
 			continue;
 		if (shelf_delete(&s->shelf, *ids) != 0)
 			return j->err.code;
-		leader_say(j, "Deleted the old backup %s", *ids);
+		leader_warn(j, (volume_Warning){ .kind = "deleted", .subject = (char *)*ids },
+			    "Deleted the old backup %s", *ids);
 		s->has_enough |= alike && !old.base_only && old.lacking_count == 0;
 	}
 	return 0;

@@ -111,12 +111,16 @@ void saved_warn_of_own_base(const struct saved_backups *all, const volume_Backup
 		if (!older || cstr_eq(older->history, v->history) ||
 		    !cstr_eq(b->cluster_id, base->cluster_id))
 			continue;
-		leader_say(
+		leader_warn(
 			j,
-			"Warning: the backup %s was made by itself, for the WAL of %s. If that "
-			"volume "
-			"had just begun empty, add `--backup %s` or --at TIME for its earlier data",
-			base->id, v->name, b->id);
+			(volume_Warning){ .kind = "own-base",
+					  .subject = v->name,
+					  .remedy = arena_printf(
+						  j->arena,
+						  "if that volume had just begun empty, add "
+						  "`--backup %s` or --at TIME for its earlier data",
+						  b->id) },
+			"the backup %s was made by itself, for the WAL of %s", base->id, v->name);
 		return;
 	}
 }
@@ -303,7 +307,8 @@ int saved_remove(struct volume_job *j)
 	leader_say(j, "Deleted the backup %s in %s%s", id, shelf_name(&shelf),
 		   shelf.scheduled && shelf.schedule.restic ? "; its copy off site stays" : "");
 	if (pg_room_sweep(&shelf) != 0)
-		leader_say(j, "Warning: the WAL that only it has used stays: %s", j->err.text);
+		leader_warn(j, (volume_Warning){ .kind = "kept-log", .subject = "/" },
+			    "the WAL that only it has used stays: %s", j->err.text);
 	return is_readable ? forget_backup(&shelf, &backup) : 0;
 }
 

@@ -221,13 +221,11 @@ int schedule_set(struct volume_job *j)
 	s->paused = false;
 	if (check_cron(s->cron, &j->err) != 0)
 		return j->err.code;
-	if (o->restic && off_site_forget_repository(j) != 0)
-		return j->err.code;
 	if (ends_recovery && s->restic) /* before this cluster takes a lock */
 		off_site_succeed(&shelf);
-	if (schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s) != 0)
+	if (off_site_introduce(&shelf) != 0 || (o->restic && off_site_forget_repository(j) != 0) ||
+	    schedule_store(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, s) != 0)
 		return j->err.code;
-	off_site_introduce(&shelf);
 	if (!former.store)
 		return schedule_put(
 			j, PROOFS_KEY_WEEKLY,

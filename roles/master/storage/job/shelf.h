@@ -99,8 +99,11 @@ int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volu
 		    volume_Piece *out);
 /* Gives an ask the variables with which restic reaches the schedule's repository. */
 int off_site_environment(const struct shelf *s, volume_Ask *ask);
-/* After a change of the repository or its secrets: tests them, and tells the user. Cannot fail. */
-void off_site_introduce(const struct shelf *s);
+/*
+ * Tests a new repository or new secrets, and tells the user. A failure is only a warning, unless they
+ * would replace a repository that has backups.
+ */
+int off_site_introduce(const struct shelf *s);
 /* Once the servers from before a recovery are gone: removes their locks. Cannot fail. */
 void off_site_succeed(const struct shelf *s);
 /* Lets an empty store list the backups of its repository, as after a recovery. Cannot fail. */

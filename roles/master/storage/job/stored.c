@@ -31,9 +31,14 @@ int stored_begin(struct volume_job *j, struct job_node node, volume_Ask ask, con
 	const int rc = remote_open(j, node, ask, &out->begun);
 	if (rc == 0 && out->begun.first.damage) {
 		j->found_rot = true;
-		leader_say(j,
-			   "Warning: %s: %s, which this copy does not share; check the disk of %s",
-			   v ? v->name : "the images", out->begun.first.damage, node.name);
+		leader_warn(
+			j,
+			(volume_Warning){ .kind = "damaged-copy",
+					  .subject = v ? v->name : "/",
+					  .remedy = arena_printf(j->arena, "check the disk of %s",
+								 node.name) },
+			"%s: %s, which this copy does not share", v ? v->name : "the images",
+			out->begun.first.damage);
 	}
 	return rc;
 }

@@ -57,8 +57,9 @@ static int fill_from_copy(const struct shelf *shelf, const volume_Ask *get, bool
 			"%s; use another backup, or add --force to restore all that is intact",
 			arena_strdup(j->arena, j->err.text));
 	if (rc == 0 && get->force && shelf_check(shelf, b->id, copy->file, copy->sha256) != 0)
-		leader_say(j, "Warning: %s has zeros in place of any damaged block: %s", copy->name,
-			   j->err.text);
+		leader_warn(j, (volume_Warning){ .kind = "damaged", .subject = copy->name },
+			    "%s has zeros in place of any damaged block: %s", copy->name,
+			    j->err.text);
 	return rc;
 }
 

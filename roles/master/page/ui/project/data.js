@@ -2,11 +2,12 @@
 /* Where a project keeps data, and how safe each place is. */
 import { html } from '../lib.js';
 import { shownName } from '../names.js';
-import { Section, Empty, Loaded, State, usePoll } from '../parts.js';
+import { mayNotDo } from '../access.js';
+import { Section, Act, Empty, Loaded, State, openDialog, usePoll } from '../parts.js';
 import { useProblems } from '../problems.js';
 import { Table } from '../table.js';
 import { BackupLine } from '../views/backups.js';
-import { VolumeCard } from '../views/protection.js';
+import { Restore, VolumeCard } from '../views/protection.js';
 import { COMPOSE, getIfAny, useVolumes } from './model.js';
 
 /** @typedef {{ name: string, place: string, backup: boolean, trial: boolean, restorePoint: boolean, allData: boolean }} Place */
@@ -63,8 +64,13 @@ export default function Data({ project: { id } }) {
 		all.length === 0
 			? html`<${Empty} icon="shield" title="No stored data">The project has no volumes. Files outside of a volume end with their container.<//>`
 			: html`${all.map((v) => html`<${VolumeCard} key=${v.id} volume=${v} />`)}<${BackupLine} offersNow />`;
-	return html`<${Section} title="Data" note="Protection keeps a second copy on another server. A backup lets you return to an earlier state.">
-		<${Loaded} from=${useVolumes(id)}>${cards}<//><//>
+	const state = useVolumes(id);
+	const volumes = state.value ?? [];
+	const actions =
+		volumes.length > 1 &&
+		html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(Restore, { volume: volumes[0], volumes })}>Restore all…<//>`;
+	return html`<${Section} title="Data" actions=${actions} note="Protection keeps a second copy on another server. A backup lets you return to an earlier state.">
+		<${Loaded} from=${state}>${cards}<//><//>
 		${
 			places.length > 0 &&
 			html`<${Section} title="What each copy includes" note="A copy protects a place only once you have switched that kind of copy on.">

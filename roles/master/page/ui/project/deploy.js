@@ -41,7 +41,7 @@ export async function dryRun(request) {
 }
 
 /** Stores a release, and returns its project's id. @param {Record<string, unknown>} request */
-export async function deploy(request) {
+async function deploy(request) {
 	const { id, release } = await call('POST', RELEASES, { ...request, search: true });
 	if (release?.number === 1 && !release.ended && request.source) await beginStrict(request);
 	if (release && !release.ended) toast(`Release ${release.number} of ${id.slice(1)} has begun`);
@@ -102,14 +102,16 @@ function Changes({ plan, kept = [], isRollback }) {
 		...plan.changes.filter((c) => !kept.includes(c)).map(line),
 		...plan.restarts.map((service) => html`<li>Restart <b>${service}</b></li>`),
 	];
-	return html`${lines.length > 0 ? html`<ul class="plan">${lines}</ul>` : html`<p>No service changes.</p>`}${plan.notes.map(noteLine)}`;
+	const notes = (isInfo = false) =>
+		plan.notes.filter((n) => (n.level === 'info') === isInfo).map(noteLine);
+	return html`${notes()}${lines.length > 0 ? html`<ul class="plan">${lines}</ul>` : html`<p>No service changes.</p>`}${notes(true)}`;
 }
 
 /**
  * A request with `removeOrphans` only offers to remove the services that its files lack.
  * @param {Planned & { done?: (id: string) => void, children?: unknown, close: () => void }} props
  */
-export function Review({ id, plan, request, done, children, close }) {
+function Review({ id, plan, request, done, children, close }) {
 	const [prune, setPrune] = useState(false);
 	const [tries, setTries] = useState(false);
 	const [saves, setSaves] = useState(false);
@@ -142,8 +144,18 @@ export function Review({ id, plan, request, done, children, close }) {
 			${isUpdate && html`<${Check} value=${tries} onInput=${setTries} label="Try it on a copy of the data first" />`}
 			${isUpdate && !request.upgradePostgres && html`<${Check} value=${saves} onInput=${setSaves} label="Save the data for a rollback" />`}
 			${(tries || saves) && html`<p class="quiet">Services pause while their volumes are copied. Beside a database, a service stops before its new image starts.</p>`}
+			${!request.variables && Object.keys(unsent.get(`variables ${id}`) ?? {}).length > 0 && html`<p class="hint">Your changes in the tab Variables are not part of this release.</p>`}
 			${children}
 		<//>`;
+}
+
+/** For a dialog whose answer is a release: opens its review, or fails with the refusal. @type {(request: Record<string, unknown>, done?: (id: string) => void) => Promise<void>} */
+export async function review(request, done) {
+	const planned = await dryRun(request);
+	const errors = planned.plan.notes.filter((n) => n.level === 'error');
+	if (planned.plan.refused)
+		throw new Error(errors.map((n) => withVolumeNames(n.message)).join('. '));
+	openDialog(Review, { ...planned, done });
 }
 
 /** @type {(releases: import('./model.js').Release[], target: number) => unknown} */
@@ -180,7 +192,7 @@ export function Rollback({ project, number = 0, before, yes = 'Roll back', close
 	const restore = planned.value?.restores ?? number;
 	return html`
 		<${Ask} title="Return ${project.id.slice(1)} to ${restore ? `release ${restore}` : 'an earlier release'}?" yes=${yes} close=${close}
-			unready=${(planned.value?.plan.refused ?? true) || planned.value.request.restoreData !== restoreData} run=${() => deploy({ ...request, restore, before: planned.value?.plan.before })}
+			unready=${(planned.value?.plan.refused ?? true) || planned.value.request.restoreData !== restoreData || planned.value.request.keepVariables !== keepVariables} run=${() => deploy({ ...planned.value.request, restore, before: planned.value?.plan.before })}
 			text="Images and files return together, as a new release. Data in volumes ${withData ? 'and its passwords return too' : 'stays as it is'}.">
 			${planned.value?.note}
 			<${Choice} label="Variables" at="variables" value=${variables} options=${VARIABLES} onInput=${setVariables} />
@@ -234,8 +246,9 @@ addEventListener('beforeunload', (event) => {
 	if ([...unsent.values()].some((edits) => Object.keys(edits).length > 0)) event.preventDefault();
 });
 
-/** State that outlasts a look at another view. It begins as {}. @type {(key: string) => [any, (edits: object) => void]} */
+/** State that outlasts a look at another view, with functions that replace it and add to it. It begins as {}. @type {(key: string) => [any, (edits: object) => void, (some: object) => void]} */
 export function useUnsent(key) {
 	const [edits, set] = useState(unsent.get(key) ?? {});
-	return [edits, (next) => set(unsent.set(key, next).get(key))];
+	const replace = (/** @type {object} */ next) => set(unsent.set(key, next).get(key));
+	return [edits, replace, (some) => replace({ ...unsent.get(key), ...some })];
 }

@@ -2,12 +2,12 @@
 /* The names at which visitors reach a project, with their certificates. */
 import { html } from '../lib.js';
 import { get } from '../api.js';
-import { Section, Act, Ask, Menu, State, openDialog, refresh, usePoll } from '../parts.js';
+import { Section, Act, Ask, Menu, State, openDialog, refresh, toast, usePoll } from '../parts.js';
 import { mayNotDo } from '../access.js';
 import { Choice, Field, useFields } from '../form.js';
 import { Table } from '../table.js';
 import { RenewDialog, SettingsDialog, certificateState, failure } from '../views/domains.js';
-import { deploy } from './deploy.js';
+import { review } from './deploy.js';
 import { addressOf, mayNotChange, siteLink } from './model.js';
 
 /** @typedef {import('./model.js').Project} Project */
@@ -27,7 +27,7 @@ const givenTo = (project, s) => project.current?.services?.[s.service]?.domains 
 /** @type {(project: Project, s: Service, names: string[]) => Promise<void>} */
 async function setDomains(project, s, names) {
 	const domains = (names.length > 0 ? names : ['']).map((name) => `${s.service}=${name}`);
-	await deploy({ ...addressOf(project), domains });
+	await review({ ...addressOf(project), domains });
 }
 
 /** @param {import('./model.js').DialogProps} props */
@@ -52,7 +52,7 @@ export function Add({ project, close }) {
 		const port = typed.port || /:(\d+)/.exec(kept[0])?.[1];
 		await setDomains(project, s, [...kept, port ? `${host}:${port}` : host]);
 	}
-	return html`<${Ask} title="Add a domain" yes="Add and deploy" fields close=${close} run=${run}>
+	return html`<${Ask} title="Add a domain" yes="Review…" fields close=${close} run=${run}>
 		<${Field} label="Domain" required autofocus ...${bind('host')} placeholder="shop.example.com" hint="In DNS, point it at the public addresses of your servers." />
 		<div class="pair"><${Choice} label="Service" required ...${bind('service')} options=${[['', 'Choose…'], ...lasting.map((s) => [s.service])]} />
 			<${Field} label="Port in the container" type="number" min="1" max="65535" ...${bind('port')} placeholder="Automatic" /></div><//>`;
@@ -62,12 +62,6 @@ export function Add({ project, close }) {
 function actionsOf(project, { host, of, certificate }) {
 	const given = givenTo(project, of);
 	const rest = given.filter((name) => name.split(/[:/]/)[0] !== host);
-	const question = {
-		title: `Remove ${host}?`,
-		text: `A new release takes the name from ${of.service}.`,
-		yes: 'Remove',
-		danger: true,
-	};
 	const order = {
 		name: 'Order a certificate…',
 		why: mayNotDo('administer the cluster'),
@@ -82,7 +76,7 @@ function actionsOf(project, { host, of, certificate }) {
 				mayNotChange(project) ||
 				(rest.length === given.length &&
 					'The Compose file has this name. Remove it in the tab Files.'),
-			run: () => openDialog(Ask, { ...question, run: () => setDomains(project, of, rest) }),
+			run: () => setDomains(project, of, rest).catch((error) => toast(error.message, 'bad')),
 		},
 	];
 }

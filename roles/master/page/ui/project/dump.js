@@ -51,6 +51,8 @@ export function Dump({ service: { project, service, image = '' }, task, close })
 		const status = await mine.runCommand(command).finally(() => mine.close());
 		if (status !== 0)
 			throw new Error(`The command did not succeed, so nothing was saved. ${output.complaint}`);
+		if (output.whole().size === 0)
+			throw new Error(`The command has printed nothing, so nothing was saved. ${output.complaint}`);
 		saveFile(file, output.whole());
 	}
 	return html`<${Ask} title="Download a dump of ${service}" yes="Download" fields close=${close} run=${run}

@@ -18,7 +18,7 @@ const lastSent = new Map();
 
 /** @param {{ project: Project, source: import('./deploy.js').Source, number: number }} props */
 function Editor({ project, source: { files, composeFiles }, number }) {
-	/** @type {[Record<string, { before: string, after: string }>, (all: object) => void]} */
+	/** @type {[Record<string, { before: string, after: string }>, (all: object) => void, unknown]} */
 	const [edits, setEdits] = useUnsent(`files ${project.id}`);
 	const [path, choose] = useState(composeFiles[0]);
 	const paths = Object.keys(files).filter((name) => typeof files[name] === 'string');

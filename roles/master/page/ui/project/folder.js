@@ -62,9 +62,9 @@ export async function planWith(request, folder = new Map()) {
 		const paths = [...folder.keys(), ...sent.keys()].filter((path) => sent.has(path));
 		const files = Object.fromEntries(paths.map((path) => [path, sent.get(path)]));
 		const whole = { ...request, source: { ...request.source, files } };
-		const { id, plan } = await dryRun(whole);
-		const more = [...folder].filter(([path]) => !sent.has(path) && isWanted(plan, path));
-		if (more.length === 0) return { id, plan, request: whole };
+		const planned = await dryRun(whole);
+		const more = [...folder].filter(([path]) => !sent.has(path) && isWanted(planned.plan, path));
+		if (more.length === 0) return planned;
 		for (const [path, file] of more) {
 			room -= ((file?.size ?? 0) * 4) / 3 + path.length + 24;
 			if (room < 0)

@@ -25,6 +25,7 @@ import { GIT, hasFailed, mayNotChange, plainly, wordsOf } from './model.js';
  * @typedef {object} Git
  * @property {string} [branch]
  * @property {string[]} [files]
+ * @property {string[]} [domains]
  * @property {{ url: string, forge?: string, authority?: string, hasToken?: boolean, allow?: string[] }} [repository]
  * @property {{ domain: string, of?: string, days?: number, max?: number, inherit?: string[], variables?: Record<string, string> }} [previews]
  * @property {{ path: string, secret: string }} [webhook]
@@ -51,7 +52,7 @@ const FORGES = [
 export const saveGit = (id, members) => call('PUT', `${GIT}/projects${id}`, members).then(refresh);
 
 /** With `again`, the newest commit is deployed even if it has been tried. @param {string} id */
-const checkNow = (id, again = true) =>
+const checkNow = (id, again = false) =>
 	call('POST', `${GIT}/checks${id}${again ? '?retry=true' : ''}`).then(
 		refresh,
 		(/** @type {Error} */ e) => toast(e.message, 'bad'),
@@ -81,14 +82,20 @@ export const RepositoryFields = ({ bind, hasToken, children }) => html`
 		<${FileField} label="Certificate authority" height="3rem" ...${bind('authority')} hint="As PEM, if the host has no public certificate." /></details>`;
 
 /** @param {import('./model.js').DialogProps} props */
-export function Connect({ project: { id, git }, close }) {
+export function Connect({ project: { id, git, services }, close }) {
 	const [typed, bind] = useFields({
 		...git?.repository,
 		branch: git?.branch,
 		files: git?.files?.join(' '),
+		domains: git?.domains?.join(' '),
 	});
-	return html`<${Ask} title="Follow a repository" yes="Save and deploy" fields close=${close} run=${() => saveGit(id, settingsOf(typed))}>
-		<${RepositoryFields} bind=${bind} hasToken=${git?.repository?.hasToken} /><//>`;
+	// Once services run, the tab Domains has their names.
+	const isNew = services.length === 0;
+	const run = () =>
+		saveGit(id, { ...settingsOf(typed), ...(isNew && { domains: wordsOf(typed.domains) }) });
+	return html`<${Ask} title="Follow a repository" yes="Save and deploy" fields close=${close} run=${run}>
+		<${RepositoryFields} bind=${bind} hasToken=${git?.repository?.hasToken}>
+			${isNew && html`<${Field} label="Domains" ...${bind('domains')} hint="Optional, such as web=shop.example.com" />`}<//><//>`;
 }
 
 /** Only rights on the servers are offered, and by their name. @param {Props & { right: string }} props */
@@ -124,7 +131,7 @@ function Force({ project }) {
 
 /** How a change reaches a project that follows a repository. @param {import('./model.js').DialogProps} props */
 export const DeployCommit = ({ project: { id, git }, close }) => html`
-	<${Ask} title="Deploy a change" yes="Check now" close=${close} run=${() => checkNow(id, false)}
+	<${Ask} title="Deploy a change" yes="Check now" close=${close} run=${() => checkNow(id)}
 		text="Push a commit to ${git?.branch ?? 'the default branch'} of ${git?.repository?.url}. The cluster finds and deploys it by itself, or at once if you check now." />`;
 
 /** The cluster's own refusal addresses the repository's token, not the reader. @param {string} right */
@@ -145,13 +152,9 @@ export function GitNews({ project, recalls }) {
 	/** @type {(title: string, why?: string, more?: unknown) => unknown} */
 	const failure = (title, why, more) => html`<div class="problem between" role="alert">
 		<span class="said"><b>${title}${why && ': '}</b><${Words} text=${plainly(why)} /></span>
-		<span class="actions">${more}${git?.repository && html`<${Act} why=${mayNotChange(project)} run=${() => checkNow(id)}>Try again<//>`}</span></div>`;
-	if (git?.trouble)
-		return failure(
-			'Commits are not deployed',
-			git.trouble,
-			html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Connect, { project })}>Correct it…<//>`,
-		);
+		<span class="actions">${more}${git?.repository && html`<${Act} why=${mayNotChange(project)} run=${() => checkNow(id, true)}>Try again<//>`}</span></div>`;
+	const correct = html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Connect, { project })}>Correct it…<//>`;
+	if (git?.trouble) return failure('Commits are not deployed', git.trouble, correct);
 	/* A commit that became a release was built well. */
 	const made = releases.findLast((r) => commit && r.commit?.startsWith(commit) && hasFailed(r));
 	const logs = made
@@ -164,7 +167,7 @@ export function GitNews({ project, recalls }) {
 			last.missingPermission?.startsWith('dcos:host:')
 				? refusalOfCommit(last.missingPermission)
 				: last.reason,
-			html`<${Allow} project=${project} right=${last.missingPermission ?? ''} />${git?.repository && !made && !last.missingPermission && html`<${Force} project=${project} />`}${logs}`,
+			html`${git?.repository && project.services.length === 0 && correct}<${Allow} project=${project} right=${last.missingPermission ?? ''} />${git?.repository && !made && !last.missingPermission && html`<${Force} project=${project} />`}${logs}`,
 		);
 	if (last ? last.state !== 'deploying' : !git?.checking) return null;
 	return html`<div class="card pad deployment" role="status">

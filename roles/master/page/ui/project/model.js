@@ -74,6 +74,14 @@ export const servicesOf = (id) =>
 		.filter((a) => a.project && groupOf(a.id) === id)
 		.sort((a, b) => byText(a.id, b.id));
 
+/** A form for a new project must replace none. @param {string} id */
+export async function refuseTaken(id) {
+	if (servicesOf(id).length > 0 || (await getIfAny(`${GIT}/projects${id}`)))
+		throw new Error(
+			`The project ${id.slice(1)} exists. Choose another name, or change it on its own page.`,
+		);
+}
+
 /** The project's records in the APIs of Compose and of Git. @param {string} id */
 export const loadRecords = (id) =>
 	Promise.all([COMPOSE, GIT].map((api) => getIfAny(`${api}/projects${encodeURI(id)}`)));
@@ -183,6 +191,7 @@ const PURPOSES = {
 	adopted: 'Changes made by hand',
 	edit: 'Edited files',
 	domains: 'Changed domains',
+	rollback: 'Rollback',
 	clone: 'Copied from another project',
 };
 /** @param {Release} release */

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A new project: from a repository, from a Compose file, or from the catalogue. */
 import { html } from '../lib.js';
-import { call } from '../api.js';
+import { call, readEnv } from '../api.js';
 import { go } from '../router.js';
 import { ownGroup } from '../access.js';
 import { Page, Section, Problem, Waiting, useChange, useLoad } from '../parts.js';
 import { Field, FileField, useFields } from '../form.js';
-import { parseEnv } from '../envfile.js';
 import { HttpsOff } from './domains.js';
 import { RepositoryFields, saveGit, settingsOf } from './git.js';
-import { COMPOSE, GIT, NAME_RULE, addressOf, getIfAny, servicesOf, wordsOf } from './model.js';
+import { COMPOSE, GIT, NAME_RULE, addressOf, getIfAny, refuseTaken, wordsOf } from './model.js';
 import { Starts } from './starts.js';
 import { beginStrict } from './strict.js';
 import { Upload } from './upload.js';
@@ -22,18 +21,15 @@ function FromRepository() {
 	const name = typed.name ?? nameIn(typed.url);
 	const id = `${ownGroup()}/${name}`;
 	async function create() {
-		const variables = parseEnv(typed.env);
-		if (servicesOf(id).length > 0 || (await getIfAny(`${GIT}/projects${id}`)))
-			throw new Error(
-				`The project ${name} exists. Choose another name, or connect the repository in its settings.`,
-			);
+		const variables = await readEnv(typed.env);
+		await refuseTaken(id);
 		const settings = { ...settingsOf(typed), domains: wordsOf(typed.domains) };
 		// The variables must precede the first commit, but a refused form is to leave no project.
 		await call('PUT', `${GIT}/projects${id}?dryRun=true`, settings);
-		if (variables.length > 0)
+		if (Object.keys(variables).length > 0)
 			await call('POST', `${COMPOSE}/releases`, {
 				...addressOf({ id, name }),
-				variables: Object.fromEntries(variables),
+				variables,
 			});
 		await saveGit(id, settings);
 		await beginStrict(addressOf({ id, name }));

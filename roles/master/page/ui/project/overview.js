@@ -136,7 +136,7 @@ export default function Overview({ project, members: services }) {
 	const volumes = useVolumes(id).value;
 	const names = services.flatMap((s) => [s.id.slice(1).replaceAll('/', '.'), ...(s.sites ?? [])]);
 	const problems = useProblems()?.filter(
-		(p) => p.object.startsWith(`${id}/`) || names.includes(p.object),
+		(p) => `${p.object}/`.startsWith(`${id}/`) || names.includes(p.object),
 	);
 	const [origin, note] = originOf(project);
 	return html`

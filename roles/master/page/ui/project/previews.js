@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Copies of a project: one for each branch or pull request, and those made by hand, such as staging. */
 import { html, count } from '../lib.js';
-import { call } from '../api.js';
+import { call, readEnv } from '../api.js';
 import { go, projectLink } from '../router.js';
 import {
 	Section,
@@ -17,8 +17,7 @@ import {
 } from '../parts.js';
 import { Check, Choice, Field, FileField, useFields } from '../form.js';
 import { Table } from '../table.js';
-import { parseEnv } from '../envfile.js';
-import { deploy } from './deploy.js';
+import { review } from './deploy.js';
 import { saveGit } from './git.js';
 import {
 	COMPOSE,
@@ -48,19 +47,18 @@ export function Clone({ project, close }) {
 		withData: false,
 		sealed: true,
 	});
-	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
-	async function run(_force, wanted) {
-		const id = await deploy({
+	async function run() {
+		const request = {
 			...addressOf({ id: project.id, name: typed.name }),
 			cloneOf: project.id,
 			cloneDomain: typed.domain.trim() || undefined,
 			withData: typed.withData,
 			sealed: typed.sealed,
-			variables: Object.fromEntries(parseEnv(typed.env)),
-		});
-		if (wanted()) go('projects', id.slice(1));
+			variables: await readEnv(typed.env),
+		};
+		await review(request, (id) => go('projects', id.slice(1)));
 	}
-	return html`<${Ask} title="Copy ${project.name}" yes="Make the copy" fields close=${close} run=${run}
+	return html`<${Ask} title="Copy ${project.name}" yes="Review…" fields close=${close} run=${run}
 			text="The copy gets the current images and variables, and volumes of its own. It runs no schedules and publishes no ports.">
 		<${Field} label="Name" autofocus ...${bind('name')} ...${NAME_RULE} />
 		<${Field} label="Domain" ...${bind('domain')} placeholder="staging.example.com" />
@@ -73,7 +71,7 @@ export function Clone({ project, close }) {
 function Settings({ project: { id, git }, close }) {
 	const was = git?.previews;
 	const lines = Object.entries(was?.variables ?? {}).map(
-		([name, value]) => `${name}=${JSON.stringify(value)}`,
+		([name, value]) => `${name}=${JSON.stringify(value).replaceAll('$', '\\$')}`,
 	);
 	const [typed, bind] = useFields({
 		of: git?.repository?.hasToken ? 'pulls' : 'branches',
@@ -92,7 +90,7 @@ function Settings({ project: { id, git }, close }) {
 				days: Number(typed.days),
 				max: Number(typed.max),
 				inherit: wordsOf(typed.inherit),
-				variables: Object.fromEntries([...removed, ...parseEnv(typed.env)]),
+				variables: { ...Object.fromEntries(removed), ...(await readEnv(typed.env)) },
 			},
 		});
 	return html`<${Ask} title="Previews" yes="Save" fields close=${close} run=${run}>

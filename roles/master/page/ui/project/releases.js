@@ -58,7 +58,7 @@ const servicesText = (release) =>
 /** The values of variables stay off the screen, also those in env files. @param {Content[]} contents */
 function contentChanges([before, after]) {
 	const [old, now] = [before, after].map((c) => valuesOf(c.variables));
-	const variables = after.variables ? differing(old, now) : [];
+	const variables = after.source && after.variables ? differing(old, now) : [];
 	const verb = (name = '') => (name in old ? (name in now ? 'changed' : 'removed') : 'added');
 	/** @param {string} path */
 	function file(path) {
@@ -69,7 +69,7 @@ function contentChanges([before, after]) {
 	}
 	return html`
 		${variables.length > 0 && html`<h3>Variables</h3><ul class="plan">${variables.map((name) => html`<li><code>${name}</code> ${verb(name)}</li>`)}</ul>`}
-		${after.source ? differing(before.source?.files, after.source.files).map(file) : html`<p class="quiet">The cluster keeps no files of this release.</p>`}`;
+		${after.source ? differing(before.source?.files, after.source.files).map(file) : html`<p class="quiet">The cluster keeps no files or variables of this release.</p>`}`;
 }
 
 /** @param {{ project: Project, base?: Release, release: Release }} props */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The services of a project that run at given times. */
-import { html, useState, when } from '../lib.js';
+import { html, when } from '../lib.js';
 import { go, link } from '../router.js';
 import {
 	Section,
@@ -19,7 +19,7 @@ import { mayNotSeeJobs } from '../access.js';
 import { Check, Choice, Field, useFields } from '../form.js';
 import { Table } from '../table.js';
 import { jobIdOf, jobState, listJobs, nextRun, runNow } from '../views/jobs.js';
-import { contentOf, deploy } from './deploy.js';
+import { contentOf, review } from './deploy.js';
 import { OWN_COPY, Source, isFromGit } from './source.js';
 import { loadProduction } from './production.js';
 import { NAME_RULE, addressOf, mayNotChange } from './model.js';
@@ -61,7 +61,17 @@ export function Add({ project, close }) {
 	const inGit = isFromGit(project);
 	const isWhole = useLoad(() => inGit && loadProduction(project.id)).value?.whole;
 	const deploys = !inGit || typed.now;
-	const [isDone, setDone] = useState(false);
+	const snippet = html`<${Snippet} text=${lines.join('\n') + '\n'} what="the service" />`;
+	const toSave = {
+		title: 'Save these lines',
+		children: html`<p>Add the lines below <code>services:</code> in the tab Production.</p>${snippet}`,
+	};
+	const toCommit = {
+		title: 'Commit these lines',
+		children: html`<${Source} project=${project}>Add the lines below <code>services:</code> in its ${path ?? 'Compose file'}, and push.<//>${snippet}
+			<p>${deploys ? 'A commit without these lines removes the schedule.' : 'The schedule appears here when that commit is deployed.'}</p>`,
+	};
+	const showLines = () => inGit && openDialog(Tell, isWhole ? toSave : toCommit);
 	async function add() {
 		if (!found)
 			throw new Error(
@@ -71,27 +81,19 @@ export function Add({ project, close }) {
 		// If the other service is built, this one needs no build of its own.
 		const image = current?.services?.[typed.like]?.image;
 		const images = image?.includes('@') ? { [`${project.name}-${typed.name}`]: image } : undefined;
-		await deploy({ ...addressOf(project), edit, images, basedOn: current?.number });
+		await review({ ...addressOf(project), edit, images, basedOn: current?.number }, showLines);
 	}
 	async function run() {
 		if (services.some((s) => s.service === typed.name))
 			throw new Error(`The service ${typed.name} exists. Choose another name.`);
 		if (deploys) await add();
-		setDone(inGit);
+		else showLines();
 	}
-	const snippet = html`<${Snippet} text=${lines.join('\n') + '\n'} what="the service" />`;
-	if (isDone && isWhole)
-		return html`<${Tell} title="Save these lines" close=${close}>
-			<p>Add the lines below <code>services:</code> in the tab Production.</p>${snippet}<//>`;
-	if (isDone)
-		return html`<${Tell} title="Commit these lines" close=${close}>
-			<${Source} project=${project}>Add the lines below <code>services:</code> in its ${path ?? 'Compose file'}, and push.<//>${snippet}
-			<p>${deploys ? 'A commit without these lines removes the schedule.' : 'The schedule appears here when that commit is deployed.'}</p><//>`;
 	const ending = inGit
 		? html`<${Source} project=${project}>A schedule is part of the Compose file, so you get lines ${isWhole ? 'for the production file' : 'to commit there'}.<//>
 			<${Check} label="Also deploy it now, until the next commit" ...${bind('now')} />`
 		: html`<p class="quiet">This adds a service to the project's files. ${OWN_COPY}</p>${snippet}`;
-	return html`<${Ask} title="Add a schedule" yes=${deploys ? 'Add and deploy' : 'Show the lines'} fields stays=${inGit} close=${close} run=${run} unready=${!value}>
+	return html`<${Ask} title="Add a schedule" yes=${deploys ? 'Review…' : 'Show the lines'} fields close=${close} run=${run} unready=${!value}>
 		<div class="pair"><${Field} label="Name" autofocus ...${bind('name')} ...${NAME_RULE} />
 			<${Choice} label="Image and variables of" ...${bind('like')} options=${services.map((s) => [s.service])} /></div>
 		<${Field} label="Command" class="mono" required ...${bind('command')} />

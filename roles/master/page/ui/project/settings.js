@@ -7,13 +7,29 @@ import { Section, Act, Ask, openDialog, toast } from '../parts.js';
 import { mayNot } from '../access.js';
 import { Check, useFields } from '../form.js';
 import { addColleague } from '../views/colleague.js';
+import { groupOf, rows } from '../live.js';
+import { isOriginal, listVolumes, operate } from '../volumes.js';
 import { Repository } from './git.js';
 import { Tokens } from './tokens.js';
-import { COMPOSE, addressOf, mayNotChange } from './model.js';
+import { COMPOSE, addressOf, mayNotChange, servicesOf } from './model.js';
 
-/** As `dcos compose down`, with or without --purge. @param {import('./model.js').DialogProps} props */
-export function Down({ project: { id, name, services, releases, git }, close }) {
-	const [{ purge }, bind] = useFields({ purge: false });
+const LOOK_MS = 500;
+
+/** Moves a clone's volumes to the trash, once its services have left them. @param {string} id */
+async function removeVolumes(id) {
+	const list = async () =>
+		(await listVolumes()).filter((v) => isOriginal(v) && groupOf(v.name) === id);
+	const isUsed = (/** @type {{ users?: string[] }} */ v) =>
+		v.users?.some((user) => rows.apps.get(user)?.project && groupOf(user) === id);
+	while ((await list()).some(isUsed) || servicesOf(id).length > 0)
+		await new Promise((wake) => setTimeout(wake, LOOK_MS));
+	for (const v of await list())
+		if (v.state === 'READY' && !v.users?.length) await operate({ type: 'REMOVE', volume: v.id });
+}
+
+/** As `dcos compose down`, with or without --purge, and for a clone with -v. @param {import('./model.js').DialogProps} props */
+export function Down({ project: { id, name, services, releases, git, cloneOf }, close }) {
+	const [{ purge, withData }, bind] = useFields({ purge: false, withData: Boolean(cloneOf) });
 	const staying = services.filter((s) => !s.project);
 	const query = new URLSearchParams({
 		partialUpdate: 'true',
@@ -26,12 +42,14 @@ export function Down({ project: { id, name, services, releases, git }, close }) 
 		// A release that waits would bring the services back.
 		if (releases.length > 0) await call('DELETE', `${COMPOSE}/releases${id}`);
 		await marathon('PUT', `groups?${query}`, { apps: [] });
+		if (withData) await removeVolumes(id);
 		if (purge) await call('DELETE', `${COMPOSE}/projects${id}`);
 		toast(`${name} is being taken down`);
 		if (wanted()) go('projects');
 	}
 	return html`<${Ask} title="Take ${name} down?" yes="Take down" danger close=${close} run=${run}
-			text="This removes ${count(services.length - staying.length, 'service')}. The volumes are kept.">
+			text="This removes ${count(services.length - staying.length, 'service')}. The volumes ${withData ? 'stay in the trash for 7 days' : 'are kept'}.">
+		${cloneOf && html`<${Check} label="Also remove the copy's data" ...${bind('withData')} />`}
 		${staying.length > 0 && html`<p class="hint">These are not in the Compose file, and keep running: ${staying.map((s) => s.id.slice(id.length + 1)).join(', ')}.</p>`}
 		${purge && html`<p class="hint">Its deploy tokens end too.</p>`}
 		<${Check} label="Also delete its releases, variables, previews and settings for good" ...${bind('purge')} />

@@ -16,7 +16,7 @@ import {
 } from '../parts.js';
 import { Choice, Field, useFields } from '../form.js';
 import { Table } from '../table.js';
-import { Review, Rollback, dryRun } from './deploy.js';
+import { Rollback, review } from './deploy.js';
 import { COMPOSE, addressOf, imageName, savedNames } from './model.js';
 
 /** @typedef {import('./model.js').Project} Project */
@@ -89,23 +89,20 @@ const Report = ({ title, run, children }) => html`<div class="card pad" role="st
 /** @param {Props} props */
 function Images({ project, known }) {
 	const moved = known.images.filter((i) => i.Update && i.Update !== 'pinned');
-	async function review() {
+	function take() {
 		const images = Object.fromEntries(moved.map((i) => [i.Image, `${i.Image}@${i.Available}`]));
 		const { number: basedOn, commit } = project.current ?? {};
 		const services = moved.map((i) => i.Service);
-		openDialog(
-			Review,
-			await dryRun({
-				...addressOf(project),
-				edit: {},
-				onlyImages: true,
-				basedOn,
-				commit,
-				images,
-				services,
-				noDeps: true,
-			}),
-		);
+		return review({
+			...addressOf(project),
+			edit: {},
+			onlyImages: true,
+			basedOn,
+			commit,
+			images,
+			services,
+			noDeps: true,
+		});
 	}
 	/** @type {import('./model.js').Column<Image>[]} */
 	const columns = [
@@ -118,7 +115,7 @@ function Images({ project, known }) {
 		},
 	];
 	const actions = html`<${Act} why=${known.busy && 'A check or a trial is running.'} run=${() => act(project, 'check').catch(complain)}>Check now<//>
-		${moved.length > 0 && html`<${Act} run=${() => review().catch(complain)}>Take the moved tags…<//>`}`;
+		${moved.length > 0 && html`<${Act} run=${() => take().catch(complain)}>Take the moved tags…<//>`}`;
 	return html`<${Section} title="New images" note=${known.checked && `As of ${timeOf(known.checked)}. For a higher tag, edit the files.`} actions=${actions}>
 		${known.error && html`<p class="problem" role="alert">The check has failed: ${known.error}</p>`}
 		<${Table} label="Images" columns=${columns} rows=${known.images} id=${columns[0].cell} none="The registries have not been asked about these images." /><//>`;

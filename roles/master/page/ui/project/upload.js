@@ -4,10 +4,10 @@ import { html, useState, when } from '../lib.js';
 import { ownGroup } from '../access.js';
 import { go } from '../router.js';
 import { Problem } from '../parts.js';
-import { Field, FileField, useFields } from '../form.js';
-import { ReleaseForm } from './deploy.js';
+import { Field, FileField } from '../form.js';
+import { ReleaseForm, useUnsent } from './deploy.js';
 import { openFolder, planWith } from './folder.js';
-import { addressOf, wordsOf } from './model.js';
+import { addressOf, refuseTaken, wordsOf } from './model.js';
 
 const EXAMPLE = 'services:\n  web:\n    image: nginx\n    expose: [80]';
 
@@ -29,11 +29,13 @@ function FolderField({ chosen, choose }) {
 
 /** Without a project, it makes a new one. @param {{ project?: import('./model.js').Project, env?: string }} props */
 export function Upload({ project, env = '' }) {
-	const [typed, bind, change] = useFields({
-		name: '',
-		file: '',
-		env,
-		...(project && addressOf(project)),
+	const [edits, setEdits, change] = useUnsent(`upload ${project?.id}`);
+	const typed = { name: '', file: '', env, ...(project && addressOf(project)), ...edits };
+	const bind = (name = '') => ({
+		at: `field-${name}`,
+		errors: [],
+		value: typed[name],
+		onInput: (value = '') => change({ [name]: value }),
 	});
 	const [error, setError] = useState(null);
 	const group = typed.group ?? ownGroup();
@@ -42,7 +44,7 @@ export function Upload({ project, env = '' }) {
 		const found = await openFolder(files);
 		change({
 			...found,
-			env: found.env ?? typed.env,
+			env: env ? typed.env : (found.env ?? typed.env), // a laptop's .env is not production's
 			name: typed.name || found.name,
 			chosen: Date.now(),
 		});
@@ -57,14 +59,23 @@ export function Upload({ project, env = '' }) {
 			files: { 'compose.yaml': typed.file, '.env': typed.env },
 		},
 	};
+	async function plan() {
+		const planned = await planWith(request, typed.folder);
+		if (!project && planned.id) await refuseTaken(planned.id);
+		return planned;
+	}
+	function done(id = '') {
+		setEdits({});
+		go('projects', id.slice(1));
+	}
 	return html`
-		<${ReleaseForm} plan=${() => planWith(request, typed.folder)} done=${(id = '') => go('projects', id.slice(1))}>
+		<${ReleaseForm} plan=${plan} done=${done}>
 			<${FolderField} chosen=${typed.chosen} choose=${(/** @type {File[]} */ files) => choose(files).then(setError, setError)} />
 			${error && html`<${Problem} error=${error} />`}
 			${!project && html`<${Field} label="Project name" required autofocus ...${bind('name')} />`}
 			<${FileField} label="compose.yaml" height="12rem" required placeholder=${EXAMPLE} ...${bind('file')}
 				hint="To build images, deploy from a repository or with dcos compose up." />
-			<${FileField} label=".env" height="4rem" ...${bind('env')} hint="Optional. The cluster stores it encrypted." />
+			<${FileField} label=".env" height="4rem" ...${bind('env')} hint=${env ? "That of the current release. The folder's own is not taken." : 'Optional. The cluster stores it encrypted.'} />
 			<${Field} label="Domains" ...${bind('domains')} hint="Optional, such as web=shop.example.com" />
 			<details><summary>More options</summary><div class="pair">
 				<${Field} label="Profiles" ...${bind('profiles')} />

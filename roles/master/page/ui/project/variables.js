@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A project's variables. Changes gather until the user deploys them as one release. */
 import { html, useState, byText, count } from '../lib.js';
-import { get } from '../api.js';
+import { get, readEnv } from '../api.js';
 import { Section, Act, Ask, State, Loaded, openDialog, useLoad } from '../parts.js';
 import { Field, FileField, useFields } from '../form.js';
 import { Table } from '../table.js';
-import { parseEnv } from '../envfile.js';
 import { ReleaseForm, dryRun, useUnsent, valuesOf } from './deploy.js';
 import { COMPOSE, addressOf } from './model.js';
 
@@ -28,16 +27,23 @@ function One({ name = '', value = '', edit, close }) {
 /** @param {EditProps} props */
 function Paste({ edit, close }) {
 	const [{ text }, bind] = useFields({ text: '' });
-	return html`<${Ask} title="Paste an env file" yes="Add" fields close=${close} run=${async () => edit(Object.fromEntries(parseEnv(text)))}>
-		<${FileField} label="Lines of NAME=VALUE" height="10rem" required ...${bind('text')} hint=${'Values are stored as they are: ${…} is not replaced.'} /><//>`;
+	return html`<${Ask} title="Paste an env file" yes="Add" fields close=${close} run=${async () => edit(await readEnv(text))}>
+		<${FileField} label="Lines of NAME=VALUE" height="10rem" required ...${bind('text')} hint=${'As in .env, ${…} is replaced, except in single quotes.'} /><//>`;
 }
+
+/** In quotes if a table would hide its line breaks or spaces. @param {string | null} value */
+const shown = (value) => (/[\n\t]|^ | $| {2}/.test(value ?? '') ? JSON.stringify(value) : value);
 
 /** @param {{ project: import('./model.js').Project, variables: import('./deploy.js').Variables }} props */
 function Editor({ project, variables }) {
-	/** @type {[Edits, (all: Edits) => void]} */
-	const [edits, setEdits] = useUnsent(`variables ${project.id}`);
+	/** @type {[Edits, (all: Edits) => void, (some: Edits) => void]} */
+	const [edits, setEdits, edit] = useUnsent(`variables ${project.id}`);
 	const [visible, setVisible] = useState(false);
-	const edit = (/** @type {Edits} */ some) => setEdits({ ...edits, ...some });
+	/** @param {string} name */
+	function remove(name) {
+		if (name in variables.stored) edit({ [name]: null });
+		else setEdits(Object.fromEntries(Object.entries(edits).filter(([other]) => other !== name)));
+	}
 	const values = { ...valuesOf(variables), ...edits };
 	const changed = Object.keys(edits).length;
 	/** @param {string} name */
@@ -50,11 +56,11 @@ function Editor({ project, variables }) {
 	/** @param {string} name */
 	const buttons = (name) => html`<span class="remedies">
 		<${Act} label="Change ${name}" run=${() => openDialog(One, { name, value: values[name] ?? '', edit })}>Change<//>
-		${(name in variables.stored || name in edits) && html`<${Act} label="Remove ${name}" run=${() => edit({ [name]: null })}>Remove<//>`}</span>`;
+		${(name in variables.stored || name in edits) && html`<${Act} label="Remove ${name}" run=${() => remove(name)}>Remove<//>`}</span>`;
 	/** @type {import('./model.js').Column<string>[]} */
 	const columns = [
 		{ name: 'Name', kind: 'first mono', cell: (name) => name },
-		{ name: 'Value', kind: 'mono', cell: (name) => (visible ? values[name] : '••••••••') },
+		{ name: 'Value', kind: 'mono', cell: (name) => (visible ? shown(values[name]) : '••••••••') },
 		{ name: 'From', kind: 'rare', width: '21%', cell: originOf },
 		{ name: 'Actions', hidden: true, width: '13.5rem', cell: buttons },
 	];

@@ -3,6 +3,7 @@
 import { html, useState, when } from '../lib.js';
 import { get, call } from '../api.js';
 import { Page, Loaded, useLoad, Act, Menu, open, Ask, State, toast } from '../parts.js';
+import { rows } from '../live.js';
 import { Table } from '../table.js';
 import { shownName } from '../names.js';
 
@@ -56,6 +57,17 @@ function useFields(initial) {
 	return { values, field };
 }
 
+/** A group may get its services later, so a typing error is only pointed out. @type {(typed: string, usual: string) => string} */
+function hintOf(typed, usual) {
+	const id = typed.trim().replace(/^\/?/, '/');
+	const names = [
+		...rows.apps.keys(),
+		...[...rows.nodes.values()].flatMap((n) => [`/${n.ip}`, `/${n.name}`]),
+	];
+	const isKnown = id === '/' || names.some((name) => `${name}/`.startsWith(`${id}/`));
+	return isKnown ? usual : `No project, service or server is called ${typed.trim()} now.`;
+}
+
 /** @param {string} name */
 const pathOf = (name) => `${API}/receivers/${encodeURIComponent(name)}`;
 
@@ -83,15 +95,21 @@ export function Add({ close, done }) {
 		const given = typed.map(([key, text]) => [key, text.trim()]).filter(([, text]) => text);
 		const path = `${API}/receivers?name=${encodeURIComponent(values.name.trim())}`;
 		const { name } = await call('POST', path, Object.fromEntries(given));
+		try {
+			await call('POST', `${pathOf(name)}/test`);
+		} catch (/** @type {any} */ error) {
+			await call('DELETE', pathOf(name));
+			throw Object.assign(error, { note: 'The receiver was not added.' });
+		}
+		toast(`${name} took the test`);
 		done();
-		test(name);
 	};
 	return html`<${Ask} title="New receiver" yes="Add and test" close=${close} run=${save} fields>
 		${field('url', 'Address', { required: true, hint: 'The URL of a webhook, or smtp://USER:PASSWORD@HOST:587.' })}
 		${mails && field('to', 'Recipients', { required: true, hint: 'Separated by commas.' })}
 		${field('format', 'Format', { choices: FORMATS })}
 		${field('severity', 'Send', { choices: SEVERITIES })}
-		${field('group', 'Group', { hint: 'Such as /shop. Empty: the whole cluster.' })}
+		${field('group', 'Group', { hint: hintOf(values.group, 'Such as /shop. Empty: the whole cluster.') })}
 		${field('name', 'Name', { hint: 'Empty: that of its format.' })}
 	<//>`;
 }
@@ -104,7 +122,7 @@ function NewSilence({ close, done }) {
 	const { values, field } = useFields({ object: '', seconds: '3600' });
 	const save = () => silence(values.object.trim(), Number(values.seconds)).then(done);
 	return html`<${Ask} title="Silence alerts" yes="Silence" close=${close} run=${save} fields>
-		${field('object', 'About', { hint: 'A service, group, job or server. Empty: everything.' })}
+		${field('object', 'About', { hint: hintOf(values.object, 'A service, group, job or server. Empty: everything.') })}
 		${field('seconds', 'For', { choices: DURATIONS })}
 	<//>`;
 }

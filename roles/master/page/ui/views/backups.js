@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When and where backups are made, and those that there are. */
 import { html, useState, byText, bytes, count, saveFile, when } from '../lib.js';
-import { call, get, send } from '../api.js';
+import { get, readEnv, send } from '../api.js';
 import { rows, nodeName, placeName } from '../live.js';
 import {
 	Page,
@@ -25,9 +25,9 @@ import { mayNotDo } from '../access.js';
 import { Check, Choice, Field, randomPassword, useFields } from '../form.js';
 import { agentAt } from '../remedies.js';
 import { Table } from '../table.js';
-import { parseEnv } from '../envfile.js';
 import { isOriginal, listBackups, listVolumes, operate, reworded, safetyOf } from '../volumes.js';
 import { Operate, protectionActions } from './protection.js';
+import { Proofs, flawOf, loadVerdicts } from './proofs.js';
 import { shownName } from '../names.js';
 
 /** @typedef {{ store: string, cron: string, keep: number, restic?: string, paused?: boolean }} Plan */
@@ -92,6 +92,10 @@ function Settings({ schedule, servers, another, close }) {
 	const now = typed.now ?? (!schedule || store !== `${node}:${directory}` || outdatesFile);
 	const [progress, setProgress] = useState('');
 	const [failure, setFailure] = useState('');
+	function end() {
+		close();
+		if (outdatesFile) openDialog(RecoveryFile);
+	}
 	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
 	async function run(_force, wanted) {
 		await operate({
@@ -101,12 +105,13 @@ function Settings({ schedule, servers, another, close }) {
 			keep: Number(typed.keep),
 			passphrase: typed.passphrase || undefined,
 			restic: repository,
-			restic_env: parseEnv(typed.credentials).map((pair) => pair.join('=')),
+			restic_env: Object.entries(await readEnv(typed.credentials, '?literal=true')).map((pair) =>
+				pair.join('='),
+			),
 		});
 		try {
 			toast(now ? await operate({ type: 'BACKUP_CREATE' }, setProgress) : 'Backups are scheduled');
-			close();
-			if (outdatesFile) openDialog(RecoveryFile);
+			end();
 		} catch (/** @type {any} */ error) {
 			if (!wanted()) throw error;
 			setFailure(error.said ?? error.message);
@@ -115,7 +120,7 @@ function Settings({ schedule, servers, another, close }) {
 		}
 	}
 	if (failure)
-		return html`<${Tell} title="The schedule is saved" close=${close}><p>Backups now go to ${placeName(store)}.</p>${failureOf(failure)}<//>`;
+		return html`<${Tell} title="The schedule is saved" close=${end}><p>Backups now go to ${placeName(store)}.</p>${failureOf(failure)}<//>`;
 	const byName = [...servers].sort((a, b) => byText(a[1], b[1]));
 	const credentials = html`<${Field} label="Its credentials" ...${bind('credentials')} lines
 		placeholder=${schedule?.restic && 'Unchanged'} hint="Lines of NAME=VALUE. Shift-Enter adds one." />`;
@@ -126,12 +131,13 @@ function Settings({ schedule, servers, another, close }) {
 				<${Field} label="Directory" ...${bind('directory')} required /></div>
 			<div class="pair">
 				<${Field} label="When (cron, UTC)" ...${bind('cron')} required class="mono" />
-				<${Field} label="Backups to keep" type="number" min="1" max="1000" ...${bind('keep')} required /></div>
+				<${Field} label="Backups to keep" type="number" min="1" max="1000" ...${bind('keep')} required
+					hint=${Number(typed.keep) < (schedule?.keep ?? 0) && 'The next backup deletes the older ones, also off site.'} /></div>
 			<${Field} label="Copy off site" ...${bind('restic')} placeholder="Optional"
 				hint="A restic repository, such as s3:s3.example.com/bucket. Install restic on that server." />
 			${typed.restic && credentials}
 			<${Field} label="Passphrase" ...${bind('passphrase')} required=${!schedule} autocomplete="off" class="mono"
-				spellcheck=${false} placeholder=${schedule && 'Unchanged'} hint="Without it, variables and the copy off site cannot be restored." />
+				spellcheck=${false} placeholder=${schedule && 'Unchanged'} hint=${schedule?.restic ? 'First give the repository a new one, with restic key add.' : 'Without it, variables and the copy off site cannot be restored.'} />
 			${typed.passphrase && html`<${Check} label="I keep the passphrase outside the cluster" required ...${bind('kept')} />`}
 			<${Check} label="Also back up now" ...${bind('now')} value=${now} />
 		<//>`;
@@ -182,7 +188,7 @@ const verify = (backup) =>
 		operation: () => ({ type: 'BACKUP_VERIFY', backup }),
 	});
 
-/** @type {import('../project/model.js').Column<import('../volumes.js').Backup>[]} */
+/** @type {import('../project/model.js').Column<import('../volumes.js').Backup & { flaw?: string }>[]} */
 const BACKUP_COLUMNS = [
 	{ name: 'Made', kind: 'first', cell: (b) => when(b.unix_us / 1000) },
 	{
@@ -192,6 +198,7 @@ const BACKUP_COLUMNS = [
 				? html`<${State} of=${['wait', `lacks ${b.lacking.map(shownName).join(', ')}`]} />`
 				: count(b.volumes?.length ?? 0, 'volume'),
 	},
+	{ name: 'Proof', hidden: true, cell: (b) => b.flaw && html`<${State} of=${['bad', b.flaw]} />` },
 	{ name: 'Size', cell: (b) => bytes(b.bytes) },
 	{
 		name: 'Actions',
@@ -216,43 +223,23 @@ const VOLUME_COLUMNS = [
 	},
 ];
 
-const WEEKLY = 'dcos/proofs/weekly';
-/** @type {Record<string, string>} */
-const VERDICTS = { passed: 'good', failed: 'bad' };
-
-/** @returns {Promise<{ key: string, text: string }[]>} */
-const proofKeys = async () =>
-	(await get('/kv/v1/keys/?prefix=dcos/proofs/&recurse=true&values=true')).items ?? [];
-
-/** @param {{ key: string, text: string }} item */
-function verdictFact({ key, text }) {
-	const { verdict, time } = JSON.parse(text);
-	return [
-		key.replace('dcos/proofs/projects/', ''),
-		html`<${State} of=${[VERDICTS[verdict] ?? 'wait', verdict]} /> ${when(Date.parse(time))}`,
-	];
-}
-
-function Proofs() {
-	/** @type {{ value?: { key: string, text: string }[] }} */
-	const { value: items } = usePoll(proofKeys, POLL_MS);
-	if (!items) return null;
-	const isOn = items.some(({ key }) => key === WEEKLY);
-	const verdicts = items.filter(({ key }) => key.startsWith('dcos/proofs/projects/'));
-	const text = String(Math.floor(Date.now() / 1000));
-	const op = isOn ? { key: WEEKLY, kind: 'DELETE' } : { key: WEEKLY, text };
-	const turn = () => call('POST', '/kv/v1/call', { change: { ops: [op] } }).then(() => refresh());
-	return html`<${Section} title="Proofs"><div class="card pad"><p class="between">
-		<span class="quiet">${isOn ? 'Each week, a sealed copy of each project starts on the newest backup.' : 'Weekly proofs are off.'}</span>
-		<${Act} run=${turn}>${isOn ? 'Turn off' : 'Prove weekly'}<//></p>
-		${verdicts.length > 0 && html`<${Facts} facts=${verdicts.map(verdictFact)} />`}</div><//>`;
-}
-
 /** @param {Overview & { schedule: Plan }} props */
 function Scheduled({ schedule, status, next_us: next }) {
 	const list = useLoad(listBackups, [status.tried_us]);
+	const verdicts = usePoll(loadVerdicts, POLL_MS).value;
+	/** @type {(import('../volumes.js').Backup & { flaw?: string })[]} */
+	const all = list.value?.map((/** @type {{ id: string }} */ b) => ({
+		...b,
+		flaw: flawOf(b, verdicts),
+	}));
+	const flaw = all?.find((b) => b.unix_us === status.good_us)?.flaw;
 	const facts = [
-		['Last good backup', status.good_us ? when(status.good_us / 1000) : 'None yet'],
+		[
+			'Last complete backup',
+			status.good_us
+				? html`${when(status.good_us / 1000)} ${flaw && html`<${State} of=${['bad', flaw]} />`}`
+				: 'None yet',
+		],
 		['Next', next > 0 && when(next / 1000)],
 		['Store', `${placeName(schedule.store)}, the last ${schedule.keep}`],
 		['Copy off site', schedule.restic || html`<${State} of=${['wait', 'none']} />`],
@@ -263,7 +250,7 @@ function Scheduled({ schedule, status, next_us: next }) {
 	];
 	return html`<section class="card pad"><${Facts} facts=${facts} /></section>
 		<${Section} title="Kept backups"><${Loaded} from=${list}>
-			${() => html`<${Table} label="Backups" columns=${BACKUP_COLUMNS} rows=${list.value} none="No backup has been made yet." />`}<//><//><${Proofs} />`;
+			${() => html`<${Table} label="Backups" columns=${BACKUP_COLUMNS} rows=${all} none="No backup has been made yet." />`}<//><//><${Proofs} />`;
 }
 
 export default function Backups() {

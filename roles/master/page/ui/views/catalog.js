@@ -5,7 +5,7 @@ import { cosmos } from '../api.js';
 import { rows, useLive, appState, groupOf } from '../live.js';
 import { link, go, amend } from '../router.js';
 import { Page, Loaded, useLoad, Filter, Facts, Problem, Empty, Copy, PageDialog, toast, fits, open, Ask, Act, State, useChange, Waiting, Words } from '../parts.js';
-import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
+import { mayNot, mayNotCreate, mayNotDo, ownGroup } from '../access.js';
 import { Table } from '../table.js';
 import { Lost } from '../actions.js';
 import { SecretNames } from './environment.js';
@@ -168,8 +168,14 @@ function Preview({ p, appId, options }) {
 /* What the answer to an installation or an update tells the user. */
 const notesOf = ({ postInstallNotes, warnings = [] }) => [postInstallNotes, ...warnings].filter(Boolean);
 
+/* The first options of a user who may install only in one group. */
+function inOwnGroup(p) {
+	const name = p.config?.properties?.service?.properties?.name?.default;
+	return ownGroup() && name ? { service: { name: `${ownGroup()}/${name.split('/').at(-1)}` } } : {};
+}
+
 /* A form made from the schema of p; run(options, bases) does what the button says, then done(result). given: options to begin with; appId: of an installed one. */
-function OptionsForm({ p, given = {}, appId, button, doing, run, done }) {
+function OptionsForm({ p, given = inOwnGroup(p), appId, button, doing, run, done }) {
 	const draft = `draft:package:${p.name} ${appId || ''}`, passwords = passwordsIn(p.config);
 	const storable = all => passwords.reduce((rest, path) => put(rest, path, undefined), all);
 	const { base, value: options, set, restored, discard } = useDraft(draft, given, storable);
@@ -238,7 +244,8 @@ export function uninstall(name, appId, again) {
 	};
 	return { name: 'Uninstall…', why: mayNot('delete', 'service', appId), run: () => open(close => html`
 		<${Ask} close=${close} danger title="Uninstall ${shownName(appId)}?" yes="Uninstall" run=${run}
-			text="Its instances stop, and its service is removed."><${Lost} id=${appId} uninstalls /><//>`) };
+			text="Its instances stop, and its service is removed.">
+			${name === 'marathon-lb' && html`<p class="problem">All sites and public ports that it serves go down.</p>`}<${Lost} id=${appId} uninstalls /><//>`) };
 }
 
 function Package({ name, query }) {

@@ -11,7 +11,7 @@ import { Page, Problem, useLoad, Loaded, toast, useChange, Waiting } from '../pa
 import { definition, persistent, replacement } from '../actions.js';
 import { SiteOptions } from './site.js';
 import { portsOf, publicPort, usesPort, exposed, balanced } from '../endpoints.js';
-import { mayNot, mayNotCreate, mayNotDo } from '../access.js';
+import { mayNot, mayNotCreate, mayNotDo, ownGroup } from '../access.js';
 import { Code, parse } from '../code.js';
 import { Diff, asText } from '../diff.js';
 import { Field, Guarded, NumberInput, Wrong, RemoveLine, commandHint, fieldsOf, getIn, put, number, norm, useRetyping, without, CHECK_TIMING } from '../form.js';
@@ -29,9 +29,9 @@ const fresh = (group, image) => ({ id: (group || '') + '/' + (image ? image.spli
 	cpus: 0.1, mem: 128, instances: 1 });
 
 /* Its image is part of dcos-node, so it runs without a registry. */
-const example = { id: '/hello', container: { type: 'MESOS', docker: { image: 'mhausenblas/simpleservice:0.3.0' } }, cpus: 0.1, mem: 32, instances: 2,
-	portDefinitions: [{ port: 0, protocol: 'tcp', labels: { VIP_0: '/hello:80' } }],
-	healthChecks: [{ protocol: 'MESOS_HTTP', portIndex: 0, path: '/health', delaySeconds: 2, gracePeriodSeconds: 60, intervalSeconds: 10, timeoutSeconds: 5, maxConsecutiveFailures: 3 }] };
+const example = () => ({ id: ownGroup() + '/hello', container: { type: 'MESOS', docker: { image: 'mhausenblas/simpleservice:0.3.0' } }, cpus: 0.1, mem: 32, instances: 2,
+	portDefinitions: [{ port: 0, protocol: 'tcp', labels: { VIP_0: ownGroup() + '/hello:80' } }],
+	healthChecks: [{ protocol: 'MESOS_HTTP', portIndex: 0, path: '/health', delaySeconds: 2, gracePeriodSeconds: 60, intervalSeconds: 10, timeoutSeconds: 5, maxConsecutiveFailures: 3 }] });
 
 /* ---- ports ---- */
 
@@ -271,7 +271,7 @@ function Form({ spec, set, errors, known, had }) {
 			<${Field} label="Name" ...${text(['id'], { required: true, disabled: known, autofocus: !known, hint: 'Use slashes for groups: /shop/cart is the service "cart" in the group "shop".' })} onInput=${v => retype(before => rename(before, v))} />
 			${!known && html`<div class="field" role="radiogroup" aria-label="What to run"><div class="pair">${Object.entries(kinds).map(([k, name]) => html`
 				<label class="check"><input type="radio" name="kind" checked=${kind === k} onChange=${() => choose(k)} />${name}</label>`)}</div></div>`}
-			${blank && html`<p class="quiet">New here? <button type="button" class="plain" onClick=${() => set(example)}>Fill in an example</button> that runs without internet access.</p>`}
+			${blank && html`<p class="quiet">New here? <button type="button" class="plain" onClick=${() => set(example())}>Fill in an example</button> that runs without internet access.</p>`}
 		</fieldset>
 		${kind === 'pod' ? html`<${PodForm} spec=${spec} set=${set} errors=${errors} had=${had} />` : html`<${AppForm} spec=${spec} set=${set} errors=${errors} had=${had} />`}
 		<${Labels} spec=${spec} set=${set} errors=${errors} />`;
@@ -538,7 +538,7 @@ const Derived = ({ spec, project = groupOf(spec.id) }) => html`
 export default function Edit({ id, version, group, image, tried, like, cpus, mem }) {
 	const state = useLoad(async () => {
 		if (like) return definition(like).then(({ spec }) => ({ first: copyOf(spec), original: spec }));
-		if (!id) return { first: tried ? example : fresh(group, image) };
+		if (!id) return { first: tried ? example() : fresh(group, image) };
 		const { pod, spec } = await definition(id), now = JSON.parse(asText(spec)), newest = spec.version;
 		const old = version && JSON.parse(asText(await marathon('GET', pod ? podPath(id, '::versions/' + version) : appPath(id, '/versions/' + version))));
 		const advised = !pod && (cpus || mem) && { ...now, ...(cpus && { cpus: Number(cpus) }), ...(mem && { mem: Number(mem) }) };

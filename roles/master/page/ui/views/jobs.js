@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Jobs: programs that run to their end, now or by a schedule (Metronome). */
 import { html, useMemo, byText, count, when, cpus, memory, ago } from '../lib.js';
-import { call } from '../api.js';
+import { call, get } from '../api.js';
 import { useLive, changes, groupOf, lastFailed } from '../live.js';
 import { link, go, amend, route } from '../router.js';
-import { Page, Loaded, useLoad, useCalm, Filter, Facts, Menu, Act, State, Later, open, Ask, refresh, toast, fits } from '../parts.js';
+import { Page, Loaded, usePoll, useCalm, Filter, Facts, Menu, Act, State, Words, Later, open, Ask, refresh, toast, fits } from '../parts.js';
 import { mayNot, mayNotCreate } from '../access.js';
 import { Table } from '../table.js';
 
@@ -19,7 +19,13 @@ export function jobState(j) {
 }
 export const nextRun = j => (j.schedules || []).filter(s => s.enabled && s.nextRunAt).map(s => s.nextRunAt).sort()[0];
 
-const run = (j, again) => jobs('POST', `/${part(j.id)}/runs`).then(() => { toast(`Started ${j.service ?? j.id}`); again(); }, e => toast(e.message, 'bad'));
+/* A double click starts one run. */
+const DOUBLE_CLICK_MS = 700, begun = new Map();
+function run(j, again) {
+	if (Date.now() - begun.get(j.id) < DOUBLE_CLICK_MS) return;
+	begun.set(j.id, Date.now());
+	jobs('POST', `/${part(j.id)}/runs`).then(() => { toast(`Started ${j.service ?? j.id}`); again(); }, e => toast(e.message, 'bad'));
+}
 
 /* Change fields of a schedule. Read it first: somebody may have changed others since it was shown. */
 async function changeSchedule(job, id, changed) {
@@ -55,10 +61,11 @@ export const stopRun = (job, id, again, name = job) => ({ name: 'Stop…', dange
 	run: () => ask({ title: `Stop this run of ${name}?`, yes: 'Stop', danger: true, text: `Run ${id} will end without finishing its work.`,
 		run: async () => { await jobs('POST', `/${part(job)}/runs/${part(id)}/actions/stop`); toast(`Stopping a run of ${name}`); again(); } }) });
 
-/* Loaded again while tasks come and go: runs are tasks. */
+/* Loaded again while tasks come and go: runs are tasks. A skipped run has none. */
+const POLL_MS = 10000, WAITS_MS = 3000;
 function useJobs(load, keys) {
 	useLive('tasks');
-	return useLoad(load, [...keys, useCalm(changes.tasks)]);
+	return usePoll(load, POLL_MS, [...keys, useCalm(changes.tasks)]);
 }
 
 export const listJobs = () => jobs('GET', '?embed=activeRuns&embed=schedules&embed=historySummary');
@@ -74,7 +81,7 @@ function Overview({ query }) {
 	], []);
 	return html`
 		<${Page} title="Jobs" actions=${html`<${Filter} label="Filter jobs" value=${typed} onInput=${text => amend({ find: text })} /><${Act} primary to="#/jobs/create" why=${mayNotCreate('job')}>New job<//>`}>
-			<${Loaded} from=${list}>${all => html`<${Table} label="Jobs" columns=${columns} rows=${all.filter(j => fits(find, [j.id, j.description]))} sorted=${{ name: 'Job' }}
+			<${Loaded} from=${list}>${all => html`<${Table} label="Jobs" columns=${columns} rows=${all.filter(j => fits(find, [j.id, j.description])).sort(columns[0].by)} sorted=${{ name: 'Job' }}
 				empty=${!find && { icon: 'jobs', title: 'No jobs yet' }} none=${find ? 'No job matches the filter.' : 'A job runs a command to completion, once or on a schedule.'} />`}<//>
 		<//>`;
 }
@@ -94,8 +101,10 @@ export function Runs({ job: j, name, again, none }) {
 	], [j.id]);
 	const h = j.history, past = [...h.successfulFinishedRuns.map(r => ({ ...r, state: ['good', 'succeeded'] })), ...h.failedFinishedRuns.map(r => ({ ...r, state: ['bad', 'failed'] }))].sort((a, b) => byText(b.createdAt, a.createdAt));
 	const word = r => r.status === 'ACTIVE' ? 'active' : 'starting';
+	const waits = j.activeRuns.some(r => r.status !== 'ACTIVE');
+	const why = usePoll(() => waits && get('/dcos/v1/explain?id=' + part(j.id)), WAITS_MS, [j.id, waits]).value?.waitingFor;
 	const list = [...j.activeRuns.map(r => ({ ...r, active: true, state: ['busy', word(r)] })), ...past];
-	return html`<section><h2>${count(list.length, 'run')}</h2><${Table} label="Runs" columns=${columns} rows=${list} none=${none} /></section>`;
+	return html`<section><h2>${count(list.length, 'run')}</h2>${waits && why && html`<p class="hint">A run waits: <${Words} text=${why} /></p>`}<${Table} label="Runs" columns=${columns} rows=${list} none=${none} /></section>`;
 }
 
 function Job({ id }) {

@@ -2,7 +2,7 @@
 /* Virtual IPs with the instances behind them, the names that the cluster's name server knows, and networks that span all nodes. */
 import { html, useMemo, byText, count } from '../lib.js';
 import { get } from '../api.js';
-import { useLive, changes, taskState, nodeName } from '../live.js';
+import { useLive, changes, taskState, nodeName, nodeState, isLost } from '../live.js';
 import { link, amend } from '../router.js';
 import { Page, Tabs, Loaded, useLoad, useCalm, Filter, Copy, State, fits } from '../parts.js';
 import { Table } from '../table.js';
@@ -17,12 +17,18 @@ function taskMap(tasks) {
 	return out;
 }
 
+/* tasks: of the backends; undefined where the user may not see one. */
+function stateOf(tasks) {
+	if (tasks.length === 0) return ['bad', 'no backend'];
+	return tasks.every(t => t && isLost(t)) ? ['bad', 'not responding'] : ['good', count(tasks.length, 'backend')];
+}
+
 function Addresses({ find }) {
 	const { tasks } = useLive('tasks'), state = useLoad(() => get('/net/v1/vips'), [useCalm(changes.tasks)]), at = useMemo(() => taskMap(tasks), [changes.tasks]);
 	const columns = useMemo(() => [
 		{ name: 'Address', kind: 'first mono', width: '42%', by: (a, b) => byText(a.vip, b.vip), cell: v => html`${v.vip} <${Copy} text=${v.vip} />` },
 		{ name: 'Protocol', kind: 'rare', width: '10%', cell: v => v.protocol },
-		{ name: 'Status', width: '18%', by: (a, b) => a.backend.length - b.backend.length, cell: v => html`<${State} of=${v.backend.length > 0 ? ['good', count(v.backend.length, 'backend')] : ['bad', 'no backend']} />` },
+		{ name: 'Status', width: '18%', by: (a, b) => a.backend.length - b.backend.length, cell: v => html`<${State} of=${stateOf(v.backend.map(b => at.get(address(b))))} />` },
 		{ name: 'Backends', cell: v => v.backend.slice(0, 6).map((b, i) => { const t = at.get(address(b)); return html`${i > 0 && ', '}${t ? html`<a class="mono" href=${link('tasks', t.id)} title="${t.task}: ${taskState(t)[1]}">${address(b)}</a>` : html`<span class="mono">${address(b)}</span>`}`; }) },
 	], [at]);
 	return html`<${Loaded} from=${state}>${all => html`<${Table} label="Virtual addresses" columns=${columns} sorted=${{ name: 'Address' }} id=${v => v.vip + v.protocol}
@@ -47,7 +53,7 @@ const overlayColumns = [
 	{ name: 'Node', kind: 'first', width: '22%', by: (a, b) => byText(a.node, b.node), cell: r => r.to ? html`<a href=${r.to}>${r.node}</a>` : r.node },
 	{ name: 'Network', width: '16%', by: (a, b) => byText(a.network, b.network), cell: r => r.network },
 	{ name: 'Container subnet', kind: 'mono', width: '24%', by: (a, b) => byText(a.subnet, b.subnet), cell: r => r.subnet },
-	{ name: 'Status', by: (a, b) => byText(a.state.status, b.state.status), cell: r => html`<${State} of=${overlayStates[r.state.status] || overlayStates.STATUS_CONFIGURING} /> ${r.state.error}` },
+	{ name: 'Status', by: (a, b) => byText(a.state.status, b.state.status), cell: r => html`<${State} of=${r.isSilent ? ['bad', 'not responding'] : overlayStates[r.state.status] || overlayStates.STATUS_CONFIGURING} /> ${r.state.error}` },
 	{ name: 'Tunnel', kind: 'mono rare', cell: r => r.tunnel },
 ];
 function Overlays({ find }) {
@@ -57,7 +63,7 @@ function Overlays({ find }) {
 	return html`<${Loaded} from=${state}>${({ network, agents = [] }) => {
 		const rows = agents.flatMap(a => (a.overlays || []).map(o => {
 			const n = at.get(a.ip);
-			return { id: a.ip + o.info.name, node: n ? nodeName(n) : a.ip, to: n?.cpus && link('nodes', n.id.slice(6)), network: o.info.name, subnet: o.subnet || o.subnet6, state: o.state || {}, tunnel: o.backend?.vxlan?.vtep_ip };
+			return { id: a.ip + o.info.name, node: n ? nodeName(n) : a.ip, to: n?.cpus && link('nodes', n.id.slice(6)), network: o.info.name, subnet: o.subnet || o.subnet6, state: o.state || {}, isSilent: n && nodeState(n)[0] === 'bad', tunnel: o.backend?.vxlan?.vtep_ip };
 		})).filter(r => fits(find, [r.node, r.network, r.subnet]));
 		return html`
 			<p>${network.overlays.map(o => html`<b>${o.name}</b> <span class="mono">${o.subnet || o.subnet6}</span> `)}<br /><span class="quiet">Containers in a virtual network reach each other across all nodes. Choose one under Network when you run a container image or a pod.</span></p>

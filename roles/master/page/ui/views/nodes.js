@@ -18,8 +18,8 @@ import { shownName } from '../names.js';
 /* ---- what can be done with an agent ---- */
 
 /* fate: what happens to them */
-function Volumes({ n, fate }) {
-	const { value = [], error } = useLoad(async () => (await listVolumes()).filter(v => v.agent_id === agentId(n) && v.state !== 'TRASH').map(v => shownName(v.name)), [n.id]);
+function Volumes({ n, fate, inTrash = false }) {
+	const { value = [], error } = useLoad(async () => (await listVolumes()).filter(v => v.agent_id === agentId(n) && (v.state === 'TRASH') === inTrash).map(v => shownName(v.name)), [n.id]);
 	if (error) return html`<p class="problem">Could not check for persistent volumes: ${error.message}</p>`;
 	return value.length > 0 && html`<p class="problem">${fate}: ${value.slice(0, 10).join(', ')}${value.length > 10 && ` and ${value.length - 10} more`}.</p>`;
 }
@@ -37,6 +37,7 @@ function Drain({ n, close }) {
 				<small>Caps the time that a container gets to shut down, and that a job gets to finish.</small></div>
 			<label class="check"><input type="checkbox" checked=${gone} onChange=${e => setGone(e.target.checked)} />Remove the server permanently after draining</label>
 			<${Volumes} n=${n} fate=${gone ? 'These volumes first move to other servers, with their services' : 'Instances with these volumes stay down until the server is reactivated'} />
+			${gone && html`<${Volumes} n=${n} inTrash fate="Its trash does not move, so these removed volumes and restore points are lost" />`}
 			${bereft.length > 0 && html`
 				<p class="problem">These services would start on another server without their files: ${bereft.join(', ')}.</p>
 				<label class="check"><input type="checkbox" required />Move them anyway</label>`}
@@ -82,7 +83,7 @@ export function nodeActions(n) {
 	const no = mayNotOnNodes('drain or remove nodes');
 	const forget = { name: 'Remove permanently…', danger: true, why: no, run: () => ask({ title: `Remove ${nodeName(n)} permanently?`, yes: 'Remove the server', danger: true,
 		text: 'Do this only if the server will never return. Its containers will start on other servers. Services with volumes on it wait until you restore those or give them up.',
-		children: html`<${Volumes} n=${n} fate="The data in these volumes will be lost" />`,
+		children: html`<${Volumes} n=${n} fate="The data in these volumes will be lost" /><${Volumes} n=${n} inTrash fate="These removed volumes and restore points will be lost" />`,
 		run: async () => { await operator('MARK_AGENT_GONE', { agent_id: { value: agentId(n) } }); forgetNode(n.id); toast(`Removed ${nodeName(n)}`); if (route().parts[1] === agentId(n)) go('nodes'); } }) };
 	if (n.state === 'unreachable') return [forget];
 	return [

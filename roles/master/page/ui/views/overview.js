@@ -45,7 +45,7 @@ async function volumesOf(id) {
 		own.length > 0 &&
 		own.map((v) => {
 			const backup = v.backup_us ? `backed up ${ago(v.backup_us / 1000)} ago` : 'never backed up';
-			return html`<div>${shownName(v.name)} on ${placeName(v.node)}: ${bytes(v.used_bytes || 0)}, ${backup}</div>`;
+			return html`<div>${shownName(v.name)} on ${placeName(v.node)}: ${v.used_bytes ? bytes(v.used_bytes) : 'size unknown'}, ${backup}</div>`;
 		})
 	);
 }

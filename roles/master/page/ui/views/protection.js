@@ -25,10 +25,13 @@ import {
 	isProtected,
 	keepsUp,
 	listBackups,
+	listVolumes,
 	reworded,
 	safetyOf,
 } from '../volumes.js';
 import { isProject, knownVolumes, projectInView, shownName, withNames } from '../names.js';
+import { flawOf, loadVerdicts } from './proofs.js';
+import { warningLine } from '../warnings.js';
 
 /** @typedef {import('../volumes.js').Volume} Volume */
 /** @typedef {{ volume: Volume, close: () => void }} Props */
@@ -51,9 +54,8 @@ export function Operate({ operation, children, ...question }) {
 	const [progress, setProgress] = useState('');
 	async function run() {
 		try {
-			const { lines = ['Done'], warnings = [] } = await finish(operation(), setProgress);
-			toast(reworded(lines.slice(-2).join('\n')));
-			for (const { text } of warnings) toast(reworded(text), 'wait');
+			const { lines = ['Done'], warnings } = await finish(operation(), setProgress);
+			toast(reworded(lines.slice(warnings ? -1 : -2).join('\n')), warnings ? 'wait' : 'good');
 		} finally {
 			setProgress('');
 			refresh();
@@ -114,54 +116,75 @@ const localTime = (ms) =>
 /** In a project's view, a plain name means a volume of that project. @param {string} typed */
 function targetOf(typed) {
 	const project = projectInView();
-	const name = project && !typed.includes('/') ? `${project}/${typed}` : typed;
-	knownVolumes.add(name.replace(/^\/?/, '/'));
-	return name;
+	return project && !typed.includes('/') ? `${project}/${typed}` : typed.replace(/^\/?/, '/');
 }
 
-/** @param {Props} props */
-export function Restore({ volume, close }) {
-	const hasLog = volume.replicas?.some((copy) => copy.kind === 'LOG');
+/** The choices of a backup that has all these volumes. @param {Volume[]} volumes */
+async function backupsOf(volumes) {
+	const [all, verdicts] = await Promise.all([listBackups(), loadVerdicts()]);
+	const projects = volumes.flatMap((v) => v.projects ?? []);
+	const own = verdicts.filter((v) => projects.includes(v.project));
+	return all
+		.filter((b) => volumes.every(({ name }) => b.volumes?.some((v) => v.name === name)))
+		.map((b) => {
+			const remark = flawOf(b, own) ?? (b.base_only && 'automatic, for the log');
+			return [b.id, when(b.unix_us / 1000) + (remark ? ` (${remark})` : '')];
+		});
+}
+
+/** One volume, or with `volumes` all those of a project. @param {{ volume: Volume, volumes?: Volume[], close: () => void }} props */
+export function Restore({ volume, volumes = [volume], close }) {
+	const isAlone = volumes.length === 1;
+	const names = volumes.map((v) => shownName(v.name)).join(', ');
+	const hasLog = isAlone && volume.replicas?.some((copy) => copy.kind === 'LOG');
 	const isHere = volume.state === 'READY';
 	const [{ backup, at, to }, bind] = useFields({
 		backup: hasLog && isHere ? 'time' : '',
 		at: localTime(Date.now() - 60000),
 		to: '',
 	});
-	/** @type {{ value?: import('../volumes.js').Backup[], error?: Error }} */
-	const { value = [], error } = useLoad(listBackups);
-	const [newest, ...older] = value.filter((b) => b.volumes?.some((v) => v.name === volume.name));
+	/** @type {{ value?: string[][], error?: Error }} */
+	const { value: [newest, ...older] = [], error } = useLoad(() => backupsOf(volumes));
 	const options = [
-		...(hasLog || volume.snapshots_us ? [['time', 'A time of my choice']] : []),
+		...(hasLog || (isAlone && volume.snapshots_us) ? [['time', 'A time of my choice']] : []),
 		[
 			'',
 			hasLog && !isHere
 				? 'The last change that was saved'
-				: `The newest backup${newest ? `: ${when(newest.unix_us / 1000)}` : ''}`,
+				: `The newest backup${newest ? `: ${newest[1]}` : ''}`,
 		],
-		...older.map((b) => [b.id, `The backup of ${when(b.unix_us / 1000)}`]),
+		...older.map(([id, name]) => [id, `The backup of ${name}`]),
 	];
+	const target = to.trim() && targetOf(to.trim());
+	/** @type {Volume[]} */
+	const existing = useLoad(listVolumes).value ?? [];
+	const isTaken = existing.some((v) => v.name === target && v.state !== 'TRASH');
 	const fate =
-		isCutOff(volume) && !to.trim()
+		isCutOff(volume) && !target
 			? `Its present files on ${placeName(volume.node)} cannot be read now.`
 			: 'Its present files stay in the trash for 7 days.';
 	const operation = () => ({
 		type: 'BACKUP_RESTORE',
-		volume: volume.id,
-		to: to.trim() ? targetOf(to.trim()) : undefined,
+		...(isAlone ? { volume: volume.id } : { sources: volumes.map((v) => v.id) }),
+		to: target || undefined,
 		...(backup === 'time' ? { at_us: Date.parse(at) * 1000 } : { backup: backup || undefined }),
 	});
+	function start() {
+		if (target) knownVolumes.add(target);
+		return operation();
+	}
 	// If the dry run fails, the restore itself reports the cause.
 	const warned = useLoad(async () => {
-		if (to.trim() || Number.isNaN(Date.parse(at))) return [];
+		if (target || Number.isNaN(Date.parse(at))) return [];
 		return (await finish({ ...operation(), dry_run: true }).catch(() => ({}))).warnings ?? [];
-	}, [backup, at, !to.trim()]);
-	return html`<${Operate} title="Restore ${shownName(volume.name)}" yes="Restore" danger close=${close} operation=${operation}>
+	}, [backup, at, !target]);
+	return html`<${Operate} title="Restore ${names}" yes="Restore" danger close=${close} operation=${start}>
 		<${Choice} label="Return to" ...${bind('backup')} options=${options} hint=${inWords(error?.message)} />
-		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}." />`}
-		<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${shownName(volume.name).split(':')[0]}-before" />
-		${warned.value?.map((/** @type {{ text: string }} */ w) => html`<p class="wait-text"><${Words} text=${w.text} /></p>`)}
-		<p class="hint">The services of ${to.trim() || shownName(volume.name)} restart, and will not see what was written since. ${fate}</p><//>`;
+		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}. That is ${new Date(Date.parse(at) || 0).toISOString().slice(11, 19)} UTC." />`}
+		${isAlone && html`<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${names.split(':')[0]}-before" />`}
+		${isTaken && html`<${Check} label="The volume ${to.trim()} exists. Replace its files" required ...${bind('replaces')} />`}
+		${warned.value?.length > 0 && html`<div class="problem">${warned.value.map(warningLine)}</div>`}
+		${(!target || isTaken) && html`<p class="hint">The services of ${to.trim() || names} restart, and will not see what was written since. ${fate}</p>`}<//>`;
 }
 
 /** @param {Volume} volume */

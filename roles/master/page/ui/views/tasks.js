@@ -166,7 +166,7 @@ function Task({ id, tab, item }) {
 			${away && tab !== 'details' ? html`<p class="problem">Its server is not responding. Logs, files and the terminal are unavailable until it returns.</p>` : html`
 			${tab === 'log' && html`<${Logs} key=${item} t=${t} item=${item} to=${to} />`}
 			${tab === 'details' && html`<${Details} t=${t} />`}
-			${tab === 'files' && html`<${Files} t=${t} at=${item} />`}`}
+			${tab === 'files' && html`<${Files} key=${item} t=${t} at=${item} />`}`}
 			${tab === 'terminal' && html`<${Terminal} t=${t} />` /* it stays, because its shell outlives a restart of the agent */}
 		<//>`;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `dcos security tenant create` and `list`. roles/cli/commands/tenant.c explains the order of the steps. */
+/* `dcos security tenant create`, `list` and `delete`. roles/cli/commands/tenant.c explains the order of the steps. */
 import { html, useState } from '../lib.js';
 import { call, get, marathon } from '../api.js';
 import { go, link } from '../router.js';
-import { Act, Ask, Loaded, open, toast, useLoad } from '../parts.js';
+import { Act, Ask, Loaded, Menu, open, openDialog, refresh, toast, useLoad } from '../parts.js';
 import { Table } from '../table.js';
 import { mayNotDo } from '../access.js';
 
@@ -144,6 +144,31 @@ export const newTenant = () => ({
 	run: () => openForm().catch((error) => toast(error.message, 'bad')),
 });
 
+/** @param {string} path */
+async function remove(path) {
+	const unlessGone = (/** @type {{ status: number }} */ error) =>
+		[400, 404].includes(error.status) || Promise.reject(error);
+	await call('DELETE', `${ACS}/groups/${gidOf(path)}`).catch(unlessGone);
+	await call('DELETE', QUOTAS + path).catch(unlessGone);
+	await call('DELETE', resource(`dcos:tenant:${path}`));
+	refresh();
+}
+
+/** @param {Quota} tenant */
+const removal = ({ group }) => ({
+	name: 'Delete…',
+	danger: true,
+	why: mayNotDo('administer the cluster'),
+	run: () =>
+		openDialog(Ask, {
+			title: `Delete the tenant ${group}?`,
+			text: 'Its users lose their rights, and its limits end. Its services, jobs, volumes, secrets and images remain.',
+			yes: 'Delete',
+			danger: true,
+			run: () => remove(group),
+		}),
+});
+
 const columns = [
 	{
 		name: 'Tenant',
@@ -156,6 +181,13 @@ const columns = [
 		kind: i > 1 ? 'rare' : '',
 		cell: (/** @type {Quota} */ q) => (key in q ? `${q.used[key] ?? 0} of ${q[key]}` : 'no limit'),
 	})),
+	{
+		name: 'Actions',
+		kind: 'tool',
+		hidden: true,
+		cell: (/** @type {Quota} */ q) =>
+			html`<${Menu} label="Actions for ${q.group}" items=${() => [removal(q)]} />`,
+	},
 ];
 
 export function Tenants() {

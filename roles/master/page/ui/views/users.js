@@ -46,7 +46,9 @@ export function userActions(kind, id, done) {
 		toast(`Deleted ${id}`);
 		done();
 	} });
-	return [...kind === 'users' ? [{ name: 'New password…', run: () => form({ user: id, done }) }] : [],
+	const reset = () => ask({ title: `Reset the second factor of ${id}?`, yes: 'Reset', danger: true, text: 'This user then logs in with the password alone, and can set up a new one.',
+		run: () => call('DELETE', acs(`users/${part(id)}/totp`)).then(() => toast(`${id} has no second factor now`)) });
+	return [...kind === 'users' ? [{ name: 'New password…', run: () => form({ user: id, done }) }, { name: 'Reset the second factor…', run: reset }] : [],
 		{ name: 'Delete…', danger: true, run: remove }];
 }
 

@@ -140,7 +140,12 @@ const serviceLink = (id) => html`<a href=${link('services', 'detail', id)}>${id}
 
 /** @type {{ name: string, cell: (v: Volume) => unknown, by?: (a: Volume, b: Volume) => number, inTrash?: boolean, [more: string]: unknown }[]} */
 const COLUMNS = [
-	{ name: 'Volume', kind: 'first', by: (a, b) => byText(a.name, b.name), cell: (v) => v.name },
+	{
+		name: 'Volume',
+		kind: 'first',
+		by: (a, b) => byText(a.name, b.name),
+		cell: (v) => html`${v.name}${v.point && html` <span class="quiet">restore point</span>`}`,
+	},
 	{ name: 'State', inTrash: false, cell: (v) => html`<${State} of=${stateOf(v)} />` },
 	{ name: 'Node', by: (a, b) => byText(a.node, b.node), cell: (v) => v.node },
 	{
