@@ -165,7 +165,7 @@ with open(sys.argv[1], "r+b") as f:
 		dcos('backup', 'create');
 		await hands.press('Prove now…');
 		await hands.confirm('Prove');
-		await hands.see(/app\.db.*damaged/);
+		await hands.see(/is damaged: the SQLite database app\.db/);
 		await hands.row(/failed the proof of shop/);
 		await hands.page.screenshot({ path: `${WORK}/pictures/proof.png`, fullPage: true });
 		await show(hands.page, 'projects/shop');
@@ -201,7 +201,7 @@ task('a job starts once by a double click, and says why it waits', 'jobs', async
 });
 
 task('a tenant reads its whole refusal, and is deleted', 'users/tenants', async (hands) => {
-	dcos('security', 'tenant', 'create', '/blog', '--cpus', '1');
+	dcos('security', 'tenant', 'create', '/blog', '--cpu', '1');
 	await show(hands.page, 'services/create');
 	await hands.page.getByRole('tab', { name: 'JSON' }).click();
 	await hands.page

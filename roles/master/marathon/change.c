@@ -26,7 +26,6 @@
 #include "roles/master/secrets/definitions.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/logged.h"
-#include "store/features.h"
 
 #define PACKED_FROM (1 * MIB)
 #define APPS_AT_ONCE 1000       /* a change of more takes its first step in a later turn */
@@ -379,7 +378,7 @@ static void found_groups(struct change *c)
 static int record_of(const struct change *c, struct arena *a, const struct spec *s, rec_App *out, struct err *e)
 {
 	*out = spec_record(s);
-	if (!definition_is_of_project(s->json) || !spec_has_values(s) || !store_has_feature(c->ma->store, 8, DEFINITIONS_FEATURE))
+	if (!definition_is_of_project(s->json) || !spec_has_values(s) || !definition_has_sealing(c->ma->master->secret_store))
 		return 0;
 	return definition_seal(c->ma->master->secret_store, a, spec_text(s, false), out, e);
 }

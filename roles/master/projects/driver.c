@@ -527,7 +527,7 @@ static void record_plan(struct release_driver *d)
 	const struct release_plan *plan = d->rollout->plan;
 	if (d->rollout->is_blocked)
 		return;
-	sealing_begin(d->projects->master->store, plan);
+	sealing_begin(d->projects->master, plan);
 	if (plan->to.clone)
 		dom_put(s->record->settings, "clone", copy_to(s, plan->to.clone));
 	(void)guarding_apply(d->projects->master,
@@ -688,7 +688,7 @@ static void on_planned(struct release_driver *d)
 	const bool is_idle = yyjson_arr_size(plan->changes) == 0 && !dom_first(plan->restarts);
 	struct err e = { 0 };
 	(void)check_schedules(d, &e);
-	sealing_announce(d->projects->master->store, d->rollout->plan);
+	sealing_announce(d->projects->master, d->rollout->plan);
 	if (d->req && plan->compose.failed) {
 		answer_only(d, d->rollout->refusal ? d->rollout->refusal : 422, NULL, NULL);
 	} else if (d->req && d->is_dry_run && !(d->admits_idle && is_idle)) {

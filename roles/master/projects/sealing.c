@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/projects/sealing.h"
 
+#include "roles/master/master.h"
 #include "roles/master/secrets/definitions.h"
 #include "store/cluster_id.h"
 #include "store/features.h"
@@ -13,12 +14,12 @@ static bool has_values(const struct dom *app)
 	return dom_find(app, "files");
 }
 
-static bool begins(struct store *store, const struct release_plan *plan)
+static bool begins(struct master *m, const struct release_plan *plan)
 {
 	if (plan->in->kind != RELEASE_FILES || plan->to.clone || plan->compose.failed ||
 	    json_bool(plan->in->order, "onlyImages", false) ||
-	    yyjson_arr_size(plan->changes) == 0 || !store_has_level(store, 8) ||
-	    store_has_feature(store, 8, DEFINITIONS_FEATURE))
+	    yyjson_arr_size(plan->changes) == 0 || !store_has_level(m->store, 8) ||
+	    definition_has_sealing(m->secret_store))
 		return false;
 	dom_each(plan->apps, app)
 		if (has_values(app))
@@ -26,17 +27,17 @@ static bool begins(struct store *store, const struct release_plan *plan)
 	return false;
 }
 
-void sealing_announce(struct store *store, struct release_plan *plan)
+void sealing_announce(struct master *m, struct release_plan *plan)
 {
-	const bool has_run_older = cluster_id_level(store_cluster_id(store)) < 8;
-	if (has_run_older && begins(store, plan))
+	const bool has_run_older = cluster_id_level(store_cluster_id(m->store)) < 8;
+	if (has_run_older && begins(m, plan))
 		compose_warn(&plan->compose, NULL,
 			     "this release seals its variables and files, which ends the way back "
 			     "to 0.6.0");
 }
 
-void sealing_begin(struct store *store, const struct release_plan *plan)
+void sealing_begin(struct master *m, const struct release_plan *plan)
 {
-	if (begins(store, plan)) /* after a failure, the next release tries again */
-		(void)store_use_feature(store, 8, DEFINITIONS_FEATURE, &(struct err){ 0 });
+	if (begins(m, plan))
+		definition_begin_sealing(m->secret_store);
 }

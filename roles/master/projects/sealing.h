@@ -7,9 +7,9 @@
 
 #include "roles/compose/release/plan.h"
 
-struct store;
+struct master;
 
 /* Adds a warning to a plan that ends the way back. */
-void sealing_announce(struct store *store, struct release_plan *plan);
-/* Call it before the plan's record is saved, which its first step awaits. */
-void sealing_begin(struct store *store, const struct release_plan *plan);
+void sealing_announce(struct master *m, struct release_plan *plan);
+/* Call it before the plan's first step. */
+void sealing_begin(struct master *m, const struct release_plan *plan);

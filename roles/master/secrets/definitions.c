@@ -3,13 +3,28 @@
 
 #include "net/base/map.h"
 #include "net/http/gzip.h"
+#include "roles/master/master.h"
 #include "roles/master/secrets/sealed.h"
+#include "roles/master/secrets/secrets_int.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/hidden.h"
 #include "roles/mesos/secrets.h"
+#include "store/features.h"
 
+#define LEVEL        8
+#define FEATURE      "sealed values of Compose services"
 /* A stored definition begins with its id, unless it is sealed. */
 #define SEALED_START "{\"sealed\":\""
+
+void definition_begin_sealing(struct secret_store *v)
+{
+	v->seals_definitions = true;
+}
+
+bool definition_has_sealing(const struct secret_store *v)
+{
+	return v->seals_definitions || store_has_feature(v->master->store, LEVEL, FEATURE);
+}
 
 bool definition_is_of_project(const char *json)
 {
@@ -22,7 +37,8 @@ int definition_seal(const struct secret_store *v, struct arena *a, struct str hi
 {
 	AUTO_BUF struct buf packed = BUF_INIT;
 	const char *sealed = NULL;
-	if (gzip_write(str_of(row->json), &packed, e) != 0 ||
+	if (store_use_feature(v->master->store, LEVEL, FEATURE, e) != 0 ||
+	    gzip_write(str_of(row->json), &packed, e) != 0 ||
 	    sealed_write(v, a, row->id, buf_view(&packed), &sealed, e) != 0)
 		return e->code;
 	row->json = arena_printf(a, SEALED_START "%s\"," STR_FMT, sealed,

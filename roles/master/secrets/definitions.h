@@ -11,11 +11,11 @@
 #include "proto/mesos.pb.h"
 #include "proto/records.pb.h"
 
-/* Of level 8. Definitions are sealed once a release has recorded it (projects/sealing.h). */
-#define DEFINITIONS_FEATURE "sealed values of Compose services"
-
 struct secret_store;
 
+/* From this call on, definitions are sealed, which 0.6.0 cannot read (projects/sealing.h). */
+void definition_begin_sealing(struct secret_store *v);
+bool definition_has_sealing(const struct secret_store *v);
 /* Whether the JSON of an app is that of a Compose service. */
 bool definition_is_of_project(const char *json);
 /* The row's JSON becomes `hidden` (roles/mesos/hidden.h), with the whole text as a sealed member. */

@@ -11,6 +11,7 @@ struct secret_store {
 	uint8_t key[SEAL_KEY_BYTES];     /* the same on every master */
 	struct err trouble;              /* why the key is unavailable; code 0: no error */
 	bool follows_state;              /* store_on_applied is registered */
+	bool seals_definitions;          /* a release has asked; the state may not have the feature yet */
 	struct loop_timer tell;          /* batches calls of the listener */
 	void (*listener)(void *arg);     /* NULL: none */
 	void *listener_arg;              /* borrowed */

@@ -55,7 +55,7 @@ static bool has_more_batches(struct master *m)
 static void proofs_on_exit(struct child *c, int wait_status)
 {
 	container_of(c, struct weekly_proofs, command)->running = false;
-	LOG(INFO, "the weekly proofs of backups have ended", "wait_status=%d", wait_status);
+	LOG(INFO, "the proofs of backups have ended", "wait_status=%d", wait_status);
 }
 
 /* The command has the login of root on this master; an open cluster needs none. */

@@ -125,7 +125,7 @@ test_a_push_names_files_from_outside_of_git() {
 	push -o force dcos main
 	revise last
 	push dcos main
-	said '~ file /page$'
+	said '~ file /page *$'
 }
 
 test_up_runs_no_program_that_a_checkout_names() {

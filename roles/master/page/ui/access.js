@@ -5,7 +5,7 @@
  */
 import { html, useState, useEffect, store } from './lib.js';
 import { get, call, send, secretPath } from './api.js';
-import { open, Ask, Dialog, Problem, toast, Icon, useLoad } from './parts.js';
+import { open, Ask, Dialog, Problem, keep, toast, Icon, useLoad } from './parts.js';
 import { useRoute } from './router.js';
 
 const me = { mode: 'disabled', uid: null, grants: new Map(), known: false,
@@ -251,7 +251,7 @@ function OwnPassword({ uid, close }) {
 			if (known.status === 401 && !needsCode) throw new Error('The current password is wrong.');
 			if (!known.ok && !needsCode) throw new Error('The current password cannot be checked now. Try again in a minute.');
 			await call('PATCH', '/acs/api/v1/users/' + encodeURIComponent(uid), { password, current_password: old });
-			if (needsCode) return toast('Password changed. Log in with it and a new code.', 'good', { stays: true });
+			if (needsCode) return keep('Password changed. Log in with it and a new code.');
 			await call('POST', '/acs/api/v1/auth/login', { uid, password });          /* the old login has ended */
 			toast('Password changed'); }}>
 		<div class="field"><label for="old">Current password</label><input id="old" type="password" required autofocus autocomplete="current-password" value=${old} onInput=${e => setOld(e.target.value)} /></div>

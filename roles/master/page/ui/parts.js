@@ -81,18 +81,29 @@ export function Since({ at }) {
 
 let toasts = [], setToasts = () => {};
 const READ_MS = 80;                        /* for each character */
-const endToast = one => setToasts(toasts = toasts.filter(t => t !== one));
-/* stays: until the user closes it. more: what it shows below its text. */
-export function toast(text, kind = 'good', { stays, more } = {}) {
-	const one = { text: inWords(text), kind, stays, more, id: Math.random() }, ms = Math.max(kind === 'bad' ? 12000 : 5000, READ_MS * text.length);
-	setToasts(toasts = [...toasts.filter((t, i) => t.stays || i >= toasts.length - 3), one]);
-	if (!stays) setTimeout(endToast, ms, one);
+export function toast(text, kind = 'good') {
+	const one = { text: inWords(text), kind, id: Math.random() }, ms = Math.max(kind === 'bad' ? 12000 : 5000, READ_MS * text.length);
+	setToasts(toasts = [...toasts.slice(-3), one]);
+	setTimeout(() => setToasts(toasts = toasts.filter(t => t !== one)), ms);
 }
+
+/* Lines that stay until the user closes them, by what they say. */
+let kept = new Map();
+export function keep(key, line = html`<p>${key}</p>`) {
+	kept.set(key, line);
+	setToasts(toasts = [...toasts]);
+}
+function dismiss() {
+	kept = new Map();
+	setToasts(toasts = [...toasts]);
+}
+
 export function Toasts() {
 	const [now, set] = useState([]);
 	setToasts = set;
-	return html`<div class="toasts" role="status">${now.map(t => html`<div key=${t.id} class="toast"><span class="dot ${t.kind}"></span>
-		${t.stays ? html`<div class="stays" tabindex="0">${t.text}${t.more}</div><button class="plain" onClick=${() => endToast(t)}>Dismiss</button>` : t.text}</div>`)}</div>`;
+	return html`<div class="toasts" role="status">${now.map(t => html`<div key=${t.id} class="toast"><span class="dot ${t.kind}"></span>${t.text}</div>`)}
+		${kept.size > 0 && html`<div class="toast"><span class="dot wait"></span><div class="stays" tabindex="0">${[...kept.values()]}</div>
+			<button class="plain" onClick=${dismiss}>Dismiss</button></div>`}</div>`;
 }
 
 /* Without TLS there is no clipboard API. Behind a dialog nothing can be selected, so copy inside it. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The warnings of an operation; see volume.Warning in proto/volume.proto. */
 import { html } from './lib.js';
-import { Words, toast } from './parts.js';
+import { Words, keep } from './parts.js';
 import { withNames } from './names.js';
 
 /** @typedef {{ kind: string, subject: string, text: string, remedy?: string }} Warning */
@@ -22,5 +22,5 @@ export function warningLine({ kind, text, remedy }) {
 
 /** They stay on screen until the user closes them. @param {Warning[]} warnings */
 export function keepWarnings(warnings) {
-	if (warnings.length > 0) toast('', 'wait', { stays: true, more: warnings.map(warningLine) });
+	for (const warning of warnings) keep(warning.text, warningLine(warning));
 }

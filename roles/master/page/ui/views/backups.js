@@ -225,7 +225,7 @@ const VOLUME_COLUMNS = [
 
 /** @param {Overview & { schedule: Plan }} props */
 function Scheduled({ schedule, status, next_us: next }) {
-	const list = useLoad(listBackups, [status.tried_us]);
+	const list = useLoad(listBackups, [status.tried_us, status.good_us]);
 	const verdicts = usePoll(loadVerdicts, POLL_MS).value;
 	/** @type {(import('../volumes.js').Backup & { flaw?: string })[]} */
 	const all = list.value?.map((/** @type {{ id: string }} */ b) => ({

@@ -3,18 +3,7 @@
 import { html, byText, when } from '../lib.js';
 import { call, get } from '../api.js';
 import { groupOf, rows } from '../live.js';
-import {
-	Act,
-	Ask,
-	Facts,
-	Section,
-	State,
-	Words,
-	openDialog,
-	refresh,
-	toast,
-	usePoll,
-} from '../parts.js';
+import { Act, Ask, Section, State, Words, openDialog, refresh, toast, usePoll } from '../parts.js';
 import { Choice, useFields } from '../form.js';
 import { projectInView } from '../names.js';
 
@@ -62,11 +51,14 @@ export function Prove({ close }) {
 }
 
 /** @param {Verdict} one */
-const verdictFact = ({ project, verdict, reason, time }) => [
-	project.slice(1),
-	html`<${State} of=${[COLOURS[verdict] ?? 'wait', verdict]} /> ${when(Date.parse(time))}
-		${reason && html`<div><${Words} text=${reason} project=${project} /></div>`}`,
-];
+const verdictLine = ({
+	project,
+	verdict,
+	reason,
+	time,
+}) => html`<li><b>${project.slice(1)}</b>${' '}
+	<${State} of=${[COLOURS[verdict] ?? 'wait', verdict]} /> <span class="quiet">${when(Date.parse(time))}</span>
+	${reason && html`<div><${Words} text=${reason} project=${project} /></div>`}</li>`;
 
 export function Proofs() {
 	/** @type {{ value?: Key[] }} */
@@ -81,5 +73,5 @@ export function Proofs() {
 		<span class="quiet">${isOn ? 'Each week, a sealed copy of each project starts on the newest backup.' : 'Weekly proofs are off.'}</span>
 		<span class="actions">${runs ? html`<${State} of=${['busy', 'a proof is running']} />` : html`<${Act} run=${() => openDialog(Prove)}>Prove now…<//>`}
 			<${Act} run=${turn}>${isOn ? 'Turn off' : 'Prove weekly'}<//></span></p>
-		${verdicts.length > 0 && html`<${Facts} facts=${verdicts.map(verdictFact)} />`}</div><//>`;
+		${verdicts.length > 0 && html`<ul class="plan">${verdicts.map(verdictLine)}</ul>`}</div><//>`;
 }
