@@ -17,6 +17,8 @@ void compose_init(struct compose *c, const struct compose_disk *disk, const char
 	c->stored = dom_new(&c->arena, DOM_MAP);
 	c->inactive = dom_new(&c->arena, DOM_MAP);
 	c->unset = dom_new(&c->arena, DOM_MAP);
+	c->missed = dom_new(&c->arena, DOM_MAP);
+	c->missed_files = dom_new(&c->arena, DOM_LIST);
 	c->env_files = dom_new(&c->arena, DOM_LIST);
 	c->notes = dom_new(&c->arena, DOM_LIST);
 }
@@ -87,11 +89,14 @@ void compose_inform(struct compose *c, const struct dom *at, const char *fmt, ..
 	va_end(ap);
 }
 
-void compose_ask(struct compose *c, const char *variable)
+void compose_ask(struct compose *c, const char *variable, bool has_default)
 {
 	struct dom *t = dom_find(c->variables, variable);
 	if (t)
 		t->marks |= COMPOSE_ASKED;
+	else if (variable && c->missed->count < LIMIT_YAML_KEYS &&
+		 !(has_default && dom_find(c->missed, variable)))
+		dom_put_bool(c->missed, arena_strdup(&c->arena, variable), !has_default);
 }
 
 bool compose_fits(struct compose *c)

@@ -58,6 +58,8 @@ struct compose {
 	struct dom *inactive; /* the services of other profiles */
 	struct dom *notes;    /* [{level: error|warning|info, file, line, message}] */
 	struct dom *unset;    /* a variable that the files miss -> whether they require it */
+	struct dom *missed;   /* a variable that they use in vain -> whether a use has no default */
+	struct dom *missed_files; /* the paths of env files that may be missing, and are */
 	bool failed;
 	bool collects, is_obstructed; /* see compose_obstruct */
 };
@@ -75,8 +77,8 @@ void compose_fail(struct compose *c, const struct dom *at, const char *fmt, ...)
 void compose_obstruct(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 void compose_warn(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 void compose_inform(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
-/* Marks the variable as COMPOSE_ASKED, if it is set. */
-void compose_ask(struct compose *c, const char *variable);
+/* Marks the variable as COMPOSE_ASKED if it is set, and else notes it in `missed`. */
+void compose_ask(struct compose *c, const char *variable, bool has_default);
 /* Whether the project is within LIMIT_COMPOSE_BYTES; it fails if not. Ask before multiplying. */
 bool compose_fits(struct compose *c);
 

@@ -114,7 +114,8 @@ static void check(struct team *t, bool may_drop_domain)
 static void check_loss(struct team *t, const struct dom *order, const char *word)
 {
 	must(t, strstr(t->leader.losses, word), "nothing vanishes", word);
-	must(t, !t->is_strict || dom_true(order, "acceptLosses"), "a strict project refuses", word);
+	must(t, !t->is_strict || dom_true(order, "acceptLosses") || dom_find(order, "restore"),
+	     "a strict project refuses", word);
 }
 
 /* ---- requests ---- */

@@ -134,7 +134,7 @@ struct dom *capture_environment(struct compose *c)
 	struct dom *used = dom_new(&c->arena, DOM_MAP);
 	for (size_t i = 0; i < ARRAY_LEN(sections); i++)
 		dom_each(dom_find(c->model, sections[i]), declared)
-			compose_ask(c, dom_text(declared, "environment", NULL));
+			compose_ask(c, dom_text(declared, "environment", NULL), false);
 	dom_each(c->variables, variable) {
 		bool is_of_shell = !variable->file && !(variable->marks & COMPOSE_STORED);
 		bool is_used =

@@ -82,7 +82,7 @@ static const struct flag up_flags[] = {
 	BUILD, SWITCH("no-build", compose.no_build, "build nothing"),
 	VALUE("pull", compose.pull, "always: deploy what the tags mean now; loaded: on the servers"),
 	QUIET_PULL, TIMEOUT,
-	SWITCH("yes", yes, "do not ask before replacing the work of others"), SWITCH("y", yes, NULL),
+	SWITCH("yes", yes, "accept the losses that the warnings name"), SWITCH("y", yes, NULL),
 	VALUES("scale", compose.scale, "SERVICE=NUMBER of instances (repeat)"),
 	SWITCH("try", try_now, "first try the update on a sealed copy of the data"),
 	SWITCH("try-only", compose.stop, "the same, but stop after the report"),

@@ -44,10 +44,10 @@ int questions_ask(struct project *p, struct dom *order, struct err *e)
 {
 	static const int allow[] = { ANY_STATUS, 0 }; /* the release itself reports a refusal */
 	AUTO_ANSWER struct answer a = { 0 };
-	if (!p->is_stored || dom_find(order, "acceptLosses"))
-		return 0;
 	if (p->cli->flags.yes)
 		dom_put_bool(order, "acceptLosses", true);
+	if (!p->is_stored || dom_find(order, "acceptLosses"))
+		return 0;
 	if (!project_has_user(p->cli) || json_int(answer_json(&p->stored), "current", 0) == 0)
 		return 0;
 	if (client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(order),

@@ -107,7 +107,7 @@ static const char *spell_path(const struct canon *n, const struct compose_key *k
 	for (char *p = path; (p = strchr(p, '\\'));)
 		*p = '/'; /* written on Windows */
 	if (path[0] == '~') {
-		compose_ask(c, "HOME");
+		compose_ask(c, "HOME", true);
 		path = arena_printf(t->arena, "%s/%s", dom_text(c->variables, "HOME", "~"),
 				    path + 1);
 	}

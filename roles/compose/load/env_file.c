@@ -129,7 +129,7 @@ static void read_variable(struct env_cursor *r, struct dom *into)
 		read_value(r, value);
 		take_stored(r->compose, name, value);
 	} else {
-		compose_ask(r->compose, name);
+		compose_ask(r->compose, name, false);
 		value->text = arena_strdup(into->arena, variables_find(r->known, name));
 		value->marks |= variables_marks(r->known, name);
 	}
@@ -169,6 +169,8 @@ void env_file_read(struct compose *c, const struct dom *file, const struct varia
 	if (c->disk.read(c->disk.arg, &c->arena, path, &text, &e) != 0) {
 		if (e.code != E_NOTFOUND || (dom_true(file, "required") && !has_stored))
 			compose_obstruct(c, file, "%s", e.text);
+		else
+			dom_put_text(c->missed_files, NULL, path);
 		return;
 	}
 	dom_put_text(c->env_files, NULL, path)->tag = dom_text(file, "format", NULL);

@@ -195,9 +195,11 @@ static void fill_unset(const struct compose_scope *s, struct dom *map)
 {
 	dom_each(map, variable) {
 		const struct dom *value = dom_find(s->variables, variable->key);
-		if (variable->text || !value || !compose_fits(s->compose))
+		if (variable->text || !compose_fits(s->compose))
 			continue;
-		compose_ask(s->compose, variable->key);
+		compose_ask(s->compose, variable->key, false);
+		if (!value)
+			continue;
 		dom_replace(variable, dom_copy(value));
 		variable->marks |=
 			variables_marks(&(struct variables){ .map = s->variables }, variable->key);

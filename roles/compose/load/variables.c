@@ -85,7 +85,7 @@ static bool substitute(struct interpolation *x, struct str inner, int depth)
 	int sign = rest.len > 0 ? rest.p[colon] : 0;
 	if (!name[0] || (sign && !strchr("-+?", sign)) || depth > LIMIT_YAML_DEPTH)
 		return false;
-	compose_ask(x->compose, name);
+	compose_ask(x->compose, name, sign == '-' || sign == '+');
 	rest = str_from(rest, sign ? 1 + colon : 0);
 
 	if (sign == '+')

@@ -2,6 +2,8 @@
 /* Refusals that depend on apps which the plan leaves alone. */
 #include "net/base/parse.h"
 #include "net/dom_json.h"
+#include "roles/compose/release/data_list.h"
+#include "roles/compose/release/losses.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/wording.h"
 #include "roles/mesos/group_network.h"
@@ -85,10 +87,16 @@ static void check_orphaned_domains(struct release_plan *p)
 								       : NULL,
 			 site)
 			if (!dom_find(p->sites, site->key))
-				plan_take_away(p,
-					       "the domain %s ends with the service %s; to keep "
-					       "the domain, run `up` with --domain SERVICE=%s",
-					       site->key, plan_service_of(p, app), site->key);
+				plan_take_with_service(
+					p, id->text,
+					(struct plan_loss){
+						LOSS_SITE, site->key,
+						arena_printf(&p->compose.arena,
+							     "to keep the domain, run `up` with "
+							     "--domain SERVICE=%s",
+							     site->key) },
+					"the domain %s ends with the service %s", site->key,
+					plan_service_of(p, app));
 	}
 }
 
@@ -101,11 +109,45 @@ static void check_undone_domains(struct release_plan *p)
 								       : NULL,
 			 site)
 			if (!dom_find(p->sites, site->key))
-				plan_take_away(p,
-					       "this rollback takes the domain %s from %s; add the "
-					       "domain again afterwards",
-					       site->key, plan_service_in(restored));
+				plan_take_away(
+					p,
+					(struct plan_loss){ LOSS_SITE, site->key,
+							    "add the domain again afterwards" },
+					"this rollback takes the domain %s from %s", site->key,
+					plan_service_in(restored));
 	}
+}
+
+static const char *host_of(struct release_plan *p, const struct dom *site)
+{
+	return arena_str(&p->compose.arena, str_n(site->key, strcspn(site->key, "/")));
+}
+
+/* A project is named after its directory, so two applications may have one name. */
+static void check_other_application(struct release_plan *p)
+{
+	struct arena *a = &p->compose.arena;
+	struct dom *running = dom_new(a, DOM_LIST), *hosts = dom_new(a, DOM_MAP);
+	yyjson_val *app;
+	size_t i, n;
+	yyjson_arr_foreach(p->to.apps, i, n, app)
+		if (plan_service_of(p, app))
+			dom_put(running, NULL, dom_json_read(a, app));
+	dom_each(plan_sites_of(running), site) {
+		if (!plan_definition(p, site->text) && !dom_lists(p->removed, site->text))
+			return;
+		dom_put_bool(hosts, host_of(p, site), true);
+	}
+	dom_each(p->sites, site)
+		if (dom_find(hosts, host_of(p, site)))
+			return;
+	if (hosts->first && data_list(p->to.group, running, dom_json_read(a, p->to.volumes)))
+		plan_take_away(p,
+			       (struct plan_loss){ LOSS_SITE, plan_list_keys(p, hosts),
+						   "if these are the files of another application, "
+						   "give it a `name:` of its own" },
+			       "the project %s has data, and would lose all its domains: %s",
+			       p->in->name, plan_list_keys(p, hosts));
 }
 
 /* An administrator may give two apps one name, but the edge serves only one of them. */
@@ -130,6 +172,8 @@ void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
 	}
 	if (!json_at(p->in->order, "inherited")) /* pushed.c has refused that */
 		check_orphaned_domains(p);
+	if (p->in->kind == RELEASE_FILES && !p->in->is_edit && !p->to.clone)
+		check_other_application(p);
 	if (p->in->kind == RELEASE_ROLLBACK && plan_returns_code(p))
 		check_undone_domains(p);
 }

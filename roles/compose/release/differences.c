@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What was changed after the standing release: through Marathon's API, or by an older client. */
+#include "roles/compose/release/losses.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/wording.h"
 
@@ -109,15 +110,15 @@ static void warn_of(struct release_plan *p, const struct dom *fields)
 	p->adopts |= count > 0 && plan_was_edited(p, fields->key);
 	if (count == 0)
 		return;
+	const char *service = dom_text(dom_find(p->names, fields->key), "", fields->key);
 	const char *text =
 		arena_printf(&p->compose.arena,
 			     "%s was changed by hand or by an older client after release %lld, and "
 			     "this release replaces that: %s%s",
-			     dom_text(dom_find(p->names, fields->key), "", fields->key),
-			     (long long)json_int(p->in->standing.head, "number", 0),
+			     service, (long long)json_int(p->in->standing.head, "number", 0),
 			     buf_cstr(&lost), count > FIELDS_SAID ? ", and more" : "");
 	if (plan_was_edited(p, fields->key))
-		plan_take_away(p, "%s", text);
+		plan_take_away(p, (struct plan_loss){ LOSS_WORK, service, NULL }, "%s", text);
 	else
 		compose_warn(&p->compose, NULL, "%s", text);
 }

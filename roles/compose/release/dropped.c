@@ -4,6 +4,8 @@
 #include "net/dom_json.h"
 #include "roles/compose/load/variables.h"
 #include "roles/compose/release/data_list.h"
+#include "roles/compose/release/losses.h"
+#include "roles/compose/release/lost_keys.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
 
@@ -45,8 +47,9 @@ static void check_shared_volume(struct release_plan *p, const struct dom *old,
 	const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
 	const char *name = dom_text(row, "external.name", "");
 	if (planned && !mounts(planned, name) && !cstr_eq(dom_text(row, "mode", ""), "RO"))
-		plan_take_away(p, "%s would no longer mount the volume %s at %s",
-			       plan_service_in(old), name, dom_text(row, "containerPath", ""));
+		plan_take_away(p, (struct plan_loss){ LOSS_DATA, name, NULL },
+			       "%s would no longer mount the volume %s at %s", plan_service_in(old),
+			       name, dom_text(row, "containerPath", ""));
 }
 
 static void check_volumes(struct release_plan *p, const struct dom *old, const struct dom *staying)
@@ -64,27 +67,32 @@ static void check_volumes(struct release_plan *p, const struct dom *old, const s
 				"volume export` and `import` copy its data" OR_FORCE,
 				name);
 		else if (!plan_definition(p, dom_text(old, "id", "")))
-			plan_take_away(p,
-				       "no service would mount the volume %s of the "
-				       "removed service %s",
-				       name, plan_service_in(old));
+			plan_take_with_service(p, dom_text(old, "id", ""),
+					       (struct plan_loss){ LOSS_DATA, name, NULL },
+					       "no service would mount the volume %s of the "
+					       "removed service %s",
+					       name, plan_service_in(old));
 		else
-			plan_take_away(
-				p, "no service would mount the volume %s, which %s has at %s", name,
-				plan_service_in(old), dom_text(row, "containerPath", ""));
+			plan_take_away(p, (struct plan_loss){ LOSS_DATA, name, NULL },
+				       "no service would mount the volume %s, which %s has at %s",
+				       name, plan_service_in(old),
+				       dom_text(row, "containerPath", ""));
 	}
 }
 
-static void check_server_paths(struct release_plan *p, const struct dom *replaced,
+static void check_server_paths(struct release_plan *p, const struct dom *old,
 			       const struct dom *staying)
 {
-	const struct data_entry *planned = data_list(p->to.group, p->apps, NULL),
-				*kept = data_list(p->to.group, staying, NULL);
-	for (const struct data_entry *old = data_list(p->to.group, replaced, NULL); old;
-	     old = old->next)
-		if (old->place == DATA_SERVER_PATH && !data_list_find(planned, old->name) &&
-		    !data_list_find(kept, old->name))
-			plan_take_away(p, "no service would mount the server's path %s", old->name);
+	struct dom *alone = dom_new(old->arena, DOM_LIST);
+	dom_put(alone, NULL, dom_copy(old));
+	for (const struct data_entry *d = data_list(p->to.group, alone, NULL); d; d = d->next)
+		if (d->place == DATA_SERVER_PATH &&
+		    !data_list_find(data_list(p->to.group, p->apps, NULL), d->name) &&
+		    !data_list_find(data_list(p->to.group, staying, NULL), d->name))
+			plan_take_with_service(p, dom_text(old, "id", ""),
+					       (struct plan_loss){ LOSS_DATA, d->name, NULL },
+					       "no service would mount the server's path %s",
+					       d->name);
 }
 
 static bool takes_stored(const struct compose *c, const char *service, const char *variable)
@@ -182,6 +190,9 @@ static void check_variables(struct release_plan *p, const struct compose *standi
 	struct dom *lost = dom_new(old->arena, DOM_MAP);
 	dom_each(planned ? dom_find(old, "env") : NULL, variable) {
 		const char *secret = dom_text(variable, "secret", NULL);
+		if (!dom_find(dom_find(planned, "env"), variable->key) &&
+		    !(secret && cstr_starts(secret, "url-")))
+			continue; /* the commit has deleted it */
 		if (secret &&
 		    (dom_find(p->compose.stored, variable->key) || cstr_starts(secret, "url-")) &&
 		    !cstr_eq(dom_text(dom_find(dom_find(planned, "env"), variable->key), "secret",
@@ -195,7 +206,8 @@ static void check_variables(struct release_plan *p, const struct compose *standi
 	if (planned)
 		check_uses(p, standing, service, lost);
 	if (lost->first)
-		plan_take_away(p, "%s would no longer get the stored value of %s", service,
+		plan_take_away(p, (struct plan_loss){ LOSS_KEY, plan_list_keys(p, lost), NULL },
+			       "%s would no longer get the stored value of %s", service,
 			       plan_list_keys(p, lost));
 }
 
@@ -218,35 +230,27 @@ static void read_running(struct release_plan *p, struct dom *replaced, struct do
 	}
 }
 
-/* Files that do not load show no variable. What a rollback has kept ends with the next files. */
-static void load_standing(const struct release_plan *p, struct compose *c,
-			  const struct compose_source *files)
-{
-	struct dom *variables = dom_json_read(&c->arena, p->in->standing.variables);
-	struct dom *stored = dom_find(variables, "stored");
-	dom_each(dom_find(variables, "kept"), name)
-		dom_remove(stored, dom_find(stored, name->key));
-	if (p->in->standing_source && dom_first(stored))
-		(void)plan_load(c, files, p->in->name, variables);
-}
-
 void dropped_check(struct release_plan *p)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct dom *replaced = dom_new(&a, DOM_LIST), *staying = dom_new(&a, DOM_LIST);
 	if (!json_at(p->in->order, "inherited"))
 		return;
-	if (json_at(p->in->order, "inherited.addedFile"))
-		plan_take_away(p,
-			       "this commit adds %s to the project's Compose files; to "
-			       "deploy without that file, run `%s remote%s`",
-			       json_str(p->in->order, "inherited.addedFile", ""), command_of(p),
-			       json_str(p->in->order, "inherited.earlierFiles", ""));
+	const char *added = json_str(p->in->order, "inherited.addedFile", NULL);
+	if (added)
+		plan_take_away(
+			p,
+			(struct plan_loss){
+				LOSS_WORK, added,
+				arena_printf(
+					&a, "to deploy without that file, run `%s remote%s`",
+					command_of(p),
+					json_str(p->in->order, "inherited.earlierFiles", "")) },
+			"this commit adds %s to the project's Compose files", added);
 	read_running(p, replaced, staying);
 	AUTO_COMPOSE struct compose standing;
 	struct compose_source files;
-	compose_source_open(&standing, &files, p->in->standing_source);
-	load_standing(p, &standing, &files);
+	lost_keys_load_standing(p, &standing, &files);
 	dom_each(replaced, old) {
 		const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
 		if (!planned && is_guarded(p) && !dom_true(old, "runOnce"))
@@ -256,10 +260,12 @@ void dropped_check(struct release_plan *p)
 				"Compose files with `%s remote --dockerfile ''`" OR_FORCE,
 				plan_service_in(old), command_of(p));
 		check_volumes(p, old, staying);
+		check_server_paths(p, old, staying);
 		check_variables(p, &standing, old, planned);
 	}
-	check_server_paths(p, replaced, staying);
 	dom_each(plan_sites_of(replaced), site)
 		if (!dom_find(p->sites, site->key))
-			plan_take_away(p, "no service would answer at %s", site->key);
+			plan_take_with_service(p, site->text,
+					       (struct plan_loss){ LOSS_SITE, site->key, NULL },
+					       "no service would answer at %s", site->key);
 }

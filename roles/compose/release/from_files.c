@@ -6,6 +6,7 @@
 #include "net/dom_json.h"
 #include "net/limits.h"
 #include "roles/compose/load/model.h"
+#include "roles/compose/release/losses.h"
 #include "roles/compose/release/packages.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/translate/translate.h"
@@ -84,19 +85,22 @@ int plan_load(struct compose *c, const struct compose_source *source, const char
 /* A checkout usually lacks the .env with which the project was deployed by hand. */
 static void check_lost_env_file(struct release_plan *p)
 {
-	AUTO_BUF struct buf lost = BUF_INIT;
+	struct compose *c = &p->compose;
+	struct dom *lost = dom_new(&c->arena, DOM_MAP);
 	const bool is_from_git =
 		json_at(p->in->order, "commit") && json_at(p->in->order, "message");
+	const bool is_missing = json_at(p->in->standing.variables, "namedFiles") ||
+				dom_lists(c->missed_files, compose_path(c, c->directory, ".env"));
 	yyjson_val *name, *value;
-	size_t i, n, count = 0;
+	size_t i, n;
 	yyjson_obj_foreach(json_at(p->in->standing.variables, "files"), i, n, name, value) {
 		const char *key = yyjson_get_str(name);
 		if (yyjson_get_len(value) == 0 || !plan_can_store(key) ||
-		    dom_find(p->compose.variables, key) || dom_find(p->compose.stored, key))
+		    dom_find(c->variables, key) || dom_find(c->stored, key))
 			continue;
 		if (is_from_git && !plan_asks(p, "force")) {
 			compose_fail(
-				&p->compose, NULL,
+				c, NULL,
 				"%.80s came from a file .env, which this commit lacks. Beside that "
 				"file, run `dcos compose -p %s env set --env-file .env`; or drop "
 				"its "
@@ -104,15 +108,22 @@ static void check_lost_env_file(struct release_plan *p)
 				key, p->in->name);
 			return;
 		}
-		if (count++ < VARIABLES_SAID)
-			buf_printf(&lost, "%s%.80s", lost.len > 0 ? ", " : "", key);
+		if (dom_find(c->missed, key) && is_missing)
+			dom_put_bool(lost, key, true);
 	}
-	if (count > 0)
+	yyjson_obj_foreach(json_at(p->in->standing.variables, "kept"), i, n, name, value)
+		if (dom_find(c->missed, yyjson_get_str(name))) /* by a rollback, from such a file */
+			dom_put_bool(lost, yyjson_get_str(name), true);
+	if (lost->first)
 		plan_take_away(
 			p,
-			"this release drops what the last `up` took from .env: %s%s. To keep "
-			"that, run `dcos compose -p %s env set --env-file .env` beside the file",
-			buf_cstr(&lost), count > VARIABLES_SAID ? ", and more" : "", p->in->name);
+			(struct plan_loss){ LOSS_KEY, plan_list_keys(p, lost),
+					    arena_printf(&c->arena,
+							 "to keep that, run `dcos compose -p %s "
+							 "env set --env-file .env` beside the file",
+							 p->in->name) },
+			"this release drops what the last `up` took from .env: %s",
+			plan_list_keys(p, lost));
 }
 
 /* Adds to `lost` the standing variables of this origin for which a file now has another value. */
@@ -125,7 +136,8 @@ static void find_replaced(struct release_plan *p, const char *origin, bool with_
 		if (plan_can_store(earlier->key) && !dom_find(c->stored, earlier->key) &&
 		    lost->count < VARIABLES_SAID &&
 		    (now ? now->file && !cstr_eq(now->text, earlier->text)
-			 : with_dropped && earlier->text[0]))
+			 : earlier->text[0] && (with_dropped ||
+						dom_true(dom_find(c->missed, earlier->key), ""))))
 			dom_put_bool(lost, earlier->key, true);
 	}
 }
@@ -134,18 +146,22 @@ static void find_replaced(struct release_plan *p, const char *origin, bool with_
 static void check_defaults(struct release_plan *p)
 {
 	struct dom *lost = dom_new(&p->compose.arena, DOM_MAP);
-	if (p->in->kind != RELEASE_FILES || p->in->is_edit)
+	if (p->in->kind != RELEASE_FILES || p->in->is_edit || json_at(p->in->order, "cloneOf"))
 		return;
 	if (json_at(p->in->standing.variables, "namedFiles") &&
-	    !dom_find(p->variables, "namedFiles"))
+	    !dom_find(p->variables, "namedFiles") && dom_first(dom_find(p->variables, "files")))
 		find_replaced(p, "files", true, lost);
 	find_replaced(p, "shell", false, lost);
 	if (lost->first)
 		plan_take_away(p,
+			       (struct plan_loss){ LOSS_KEY, plan_list_keys(p, lost),
+						   arena_printf(lost->arena,
+								"to keep those values, store them "
+								"with `dcos compose -p %s env set`",
+								p->in->name) },
 			       "this release replaces what the last `up` took from its --env-file "
-			       "or its shell: %s. To keep "
-			       "those values, store them with `dcos compose -p %s env set`",
-			       plan_list_keys(p, lost), p->in->name);
+			       "or its shell: %s",
+			       plan_list_keys(p, lost));
 }
 
 void plan_load_files(struct release_plan *p)
@@ -162,9 +178,8 @@ void plan_load_files(struct release_plan *p)
 		dom_put_bool(p->variables, "namedFiles", true);
 	if (plan_check_inherited_inputs(p))
 		return;
-	if (of_files->first)
-		check_defaults(p);
-	else
+	check_defaults(p);
+	if (!of_files->first)
 		check_lost_env_file(p);
 }
 

@@ -10,6 +10,7 @@
  */
 #include "net/base/parse.h"
 #include "net/dom_json.h"
+#include "roles/compose/release/losses.h"
 #include "roles/compose/release/passwords.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/translate/translate.h"
@@ -371,7 +372,7 @@ void plan_keep_variables(struct release_plan *p)
 			dom_put_bool(lost, name, true);
 	}
 	if (lost->first)
-		plan_take_away(p,
+		plan_take_away(p, (struct plan_loss){ LOSS_KEY, plan_list_keys(p, lost), NULL },
 			       "this rollback undoes later changes of the variables %s, which "
 			       "--code-only would keep",
 			       plan_list_keys(p, lost));

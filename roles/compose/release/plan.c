@@ -3,6 +3,7 @@
 #include "roles/compose/release/changed_keys.h"
 #include "roles/compose/release/internal_ports.h"
 #include "roles/compose/release/kept_defaults.h"
+#include "roles/compose/release/losses.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/wording.h"
@@ -228,6 +229,7 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 	plan_find_upgrades(p);
 	plan_choose_point(p);
 	plan_warn_of_clients(p, exposed);
+	losses_decide(p);
 	p->compose.failed |= p->compose.is_obstructed;
 	if (!p->compose.failed)
 		plan_make_steps(p);
@@ -361,7 +363,11 @@ void release_plan_write(const struct release_plan *p, struct jw *w, const char *
 		write_dom(w, "before", dom_find(p->restored_point, "before"));
 	if (p->needs_upgrade)
 		jw_bool(w, "needsUpgrade", true);
-	write_dom(w, "losses", p->losses);
+	write_dom(w, "lossItems", p->losses);
+	jw_arr(w, "losses");
+	dom_each(p->losses, loss)
+		jw_str(w, NULL, dom_text(loss, "text", ""));
+	jw_end(w);
 	write_dom(w, "sites", p->sites);
 	write_dom(w, "read", p->source.read);
 	write_dom(w, "listed", p->source.listed);

@@ -35,7 +35,7 @@ struct release_input {
 	bool is_resumed;          /* from the record, so no client waits for the plan */
 	bool is_edit;             /* of the stored files */
 	struct release_past standing, restored;
-	yyjson_val *standing_source; /* for a push; else it may be NULL */
+	yyjson_val *standing_source; /* for new files; else it may be NULL */
 	const struct dom *pending;   /* earlier releases, from overlap_find; or NULL */
 	int64_t last_good;           /* the number of the newest release that has succeeded */
 	const struct dom *points;    /* of earlier releases, oldest first (points.h); or NULL */
@@ -58,7 +58,7 @@ struct release_plan {
 	struct dom *sites;    /* HOST[/PATH] -> app id */
 	yyjson_val *changes;  /* as Marathon's dry run lists them */
 	struct dom *kept_passwords;       /* the variables that a rollback keeps unasked */
-	struct dom *losses;               /* the warnings about work that it takes away */
+	struct dom *losses;               /* [{kind, subject, text, remedy}]; see losses.h */
 	struct dom *point;                /* that it saves, or NULL */
 	const struct dom *restored_point; /* or NULL */
 	struct dom *upgrades;             /* see postgres.c; or NULL */

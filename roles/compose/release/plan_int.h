@@ -65,10 +65,8 @@ bool plan_was_edited(const struct release_plan *p, const char *id);
 bool plan_overwrites(const struct release_plan *p, const char *id, const char *field);
 void plan_warn_of_differences(struct release_plan *p);
 
-/* losses.c */
-/* A warning that the release undoes somebody's work. A terminal asks, and a strict project refuses. */
-void plan_take_away(struct release_plan *p, const char *fmt, ...) PRINTF(2, 3);
-void plan_check_losses(struct release_plan *p); /* after the last of those */
+/* others_work.c */
+void plan_check_losses(struct release_plan *p); /* those that no earlier stage reports */
 
 /* clashes.c */
 struct dom *plan_sites_of(const struct dom *apps);

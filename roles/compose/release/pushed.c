@@ -19,6 +19,7 @@
  */
 #include "net/dom_json.h"
 #include "roles/compose/load/changes.h"
+#include "roles/compose/release/losses.h"
 #include "roles/compose/release/plan_int.h"
 
 #define VARIABLES_SAID 5
@@ -131,8 +132,9 @@ static void check_changes(struct release_plan *p)
 	else if (p->in->kind == RELEASE_FILES && !p->in->is_edit &&
 		 !dom_find(p->compose.variables, COMPOSE_CHANGES_VARIABLE))
 		plan_take_away(p,
-			       "this release drops the settings of %s, which only "
-			       "pushes get; to keep them, deploy with `git push`",
+			       (struct plan_loss){ LOSS_WORK, p->in->name,
+						   "to keep them, deploy with `git push`" },
+			       "this release drops the settings of %s, which only pushes get",
 			       is_edited ? "the production file" : "`remote --set`");
 }
 

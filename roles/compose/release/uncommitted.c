@@ -2,6 +2,7 @@
 #include "roles/compose/release/uncommitted.h"
 
 #include "net/dom_json.h"
+#include "roles/compose/release/losses.h"
 #include "roles/compose/release/plan_int.h"
 
 static yyjson_val *standing_note(const struct release_plan *p)
@@ -45,8 +46,10 @@ static void warn_of_loss(struct release_plan *p, const struct dom *lacking)
 			dom_put_bool(replaced, service->text, true);
 	if (replaced->first)
 		plan_take_away(p,
+			       (struct plan_loss){ LOSS_WORK, plan_list_keys(p, replaced),
+						   "to keep the changes, commit them first" },
 			       "%s deployed %s with uncommitted changes, and this release replaces "
-			       "them: %s. To keep the changes, commit them first",
+			       "them: %s",
 			       by ? by : "somebody", plan_list_keys(p, replaced),
 			       lacking->first ? plan_list_keys(p, lacking)
 					      : "files outside of git");

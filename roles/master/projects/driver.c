@@ -158,6 +158,7 @@ static yyjson_val *facts_of(struct release_driver *d, const struct project_recor
 	struct dom *facts = dom_json_read(a, dom_json_value(a, record ? record->settings : NULL));
 	const char *original = json_str(yyjson_doc_get_root(d->body), "cloneOf",
 					dom_text(facts, "clone.of", NULL));
+	dom_put_bool(facts, "strict", dom_true(facts, "strict"));
 	if (original)
 		dom_put_text(facts, "originalHosts",
 			     original_hosts_of(d->projects->master, original, a));
@@ -174,7 +175,6 @@ static int read_inputs(struct release_driver *d, const struct project_record *re
 	const struct release *base = release_derive_base(base_record, yyjson_doc_get_root(d->body));
 	const struct release *standing = standing_for(d, record, own);
 	const struct release *restored = project_record_find(record, d->restores);
-	const bool is_pushed = json_at(yyjson_doc_get_root(d->body), "inherited");
 	const struct {
 		const struct release *release;
 		enum release_part_role role;
@@ -186,7 +186,7 @@ static int read_inputs(struct release_driver *d, const struct project_record *re
 		  PART_SOURCE },
 		{ standing, PART_VARIABLES },
 		{ standing, PART_RESULT },
-		{ is_pushed ? standing : NULL, PART_SOURCE },
+		{ d->in.kind == RELEASE_FILES ? standing : NULL, PART_SOURCE },
 		{ restored, PART_VARIABLES },
 		{ restored, PART_RESULT },
 		{ base, PART_SOURCE },

@@ -133,7 +133,7 @@ test_a_checkout_without_dot_env_is_told_what_it_drops() {
 	up
 	mv .env elsewhere
 	KEPT=shell up
-	said 'Warning: .* from .env: GREETING, WORD\. .* env set --env-file .env'
+	said 'Warning: .* from .env: GREETING, WORD; .* env set --env-file .env'
 	not said hush
 	up --env-file elsewhere
 	dcos compose env set --env-file elsewhere 2>"$WORK/said"

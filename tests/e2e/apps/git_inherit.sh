@@ -101,7 +101,7 @@ test_a_push_names_the_uncommitted_changes_that_it_replaces() {
 	dcos compose releases | grep -E '^1 +push '
 	dcos compose releases | grep -E '^2 .* up .*with uncommitted changes'
 	dcos compose env set KEY=new
-	refused 'web with uncommitted changes, and this release replaces them: page. To' push dcos main
+	refused 'web with uncommitted changes, and this release replaces them: page; to' push dcos main
 	echo better >page
 	up
 	git checkout README .env

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/release/lost_keys.h"
+
+#include "net/dom_json.h"
+#include "roles/compose/release/losses.h"
+#include "roles/compose/release/migrations.h"
+#include "roles/compose/release/plan_int.h"
+
+/* The usual images read these only when they create the database. */
+static const char *const first_passwords[] = {
+	"POSTGRES_PASSWORD", "MARIADB_PASSWORD",    "MARIADB_ROOT_PASSWORD",
+	"MYSQL_PASSWORD",    "MYSQL_ROOT_PASSWORD", "MONGO_INITDB_ROOT_PASSWORD",
+};
+
+/* What a rollback has kept ends with the next files. */
+void lost_keys_load_standing(const struct release_plan *p, struct compose *c,
+			     struct compose_source *files)
+{
+	yyjson_val *source =
+		p->in->kind == RELEASE_VARIABLES ? p->in->source : p->in->standing_source;
+	compose_source_open(c, files, source);
+	struct dom *variables = dom_json_read(&c->arena, p->in->standing.variables);
+	struct dom *stored = dom_find(variables, "stored");
+	dom_each(dom_find(variables, "kept"), name)
+		dom_remove(stored, dom_find(stored, name->key));
+	if (source)
+		(void)plan_load(c, files, p->in->name, variables);
+}
+
+static const struct dom *environment_of(const struct compose *c, const char *service)
+{
+	return dom_find(dom_find(dom_find(c->model, "services"), service), "environment");
+}
+
+static const char *value_in(const struct dom *environment, const char *name)
+{
+	const struct dom *value = dom_find(environment, name);
+	return value && value->text ? value->text : "";
+}
+
+/* Two checkouts have the same file at different paths. */
+static bool is_missed(struct release_plan *p, struct compose *standing, const char *file)
+{
+	struct compose *c = &p->compose;
+	const char *name = compose_relative(standing, standing->directory, file);
+	return dom_lists(c->missed_files, compose_path(c, c->directory, name));
+}
+
+static void check_env_files(struct release_plan *p, struct compose *standing, const char *service)
+{
+	struct dom *lost = dom_new(&p->compose.arena, DOM_MAP);
+	const char *file = NULL;
+	dom_each(environment_of(standing, service), old) {
+		if (!old->text || !old->text[0] || !old->file ||
+		    dom_find(standing->stored, old->key) ||
+		    value_in(environment_of(&p->compose, service), old->key)[0] ||
+		    (old->marks & COMPOSE_ASKED) /* named in `environment`: see from_files.c */ ||
+		    !is_missed(p, standing, old->file))
+			continue;
+		dom_put_bool(lost, old->key, true);
+		file = compose_relative(standing, standing->directory, old->file);
+	}
+	if (file)
+		plan_take_away(
+			p,
+			(struct plan_loss){ LOSS_KEY, plan_list_keys(p, lost),
+					    "put that file back, or take it out of env_file" },
+			"%s would lose %s, because %s is missing", service, plan_list_keys(p, lost),
+			file);
+}
+
+static bool runs_on_database(const struct release_plan *p, const struct dom *app)
+{
+	dom_each(dom_at(app, "container.volumes"), row)
+		if ((migrations_database_of(app) != DATABASE_NONE ||
+		     cstr_eq(dom_text(row, "containerPath", ""), "/data/db")) &&
+		    cstr_eq(dom_text(row, "mode", ""), "RW") &&
+		    (dom_find(row, "hostPath")
+			     ? compose_find_app(&p->to, dom_text(app, "id", "")) != NULL
+			     : compose_has_volume(&p->to, dom_text(row, "external.name", ""))))
+			return true;
+	return false;
+}
+
+static void check_passwords(struct release_plan *p, const struct compose *standing,
+			    const char *service)
+{
+	for (size_t i = 0; i < ARRAY_LEN(first_passwords); i++) {
+		const char *name = first_passwords[i];
+		const char *old = value_in(environment_of(standing, service), name),
+			   *now = value_in(environment_of(&p->compose, service), name);
+		if (old[0] && now[0] && !cstr_eq(old, now))
+			plan_take_away(p,
+				       (struct plan_loss){ LOSS_KEY, name,
+							   "keep the old value, or first change "
+							   "the password in the database itself" },
+				       "the database %s was created with another %s, and does not "
+				       "take the new one, so its clients may be locked out",
+				       service, name);
+	}
+}
+
+static bool may_lose_keys(struct release_plan *p)
+{
+	dom_each(p->apps, app)
+		if (plan_touches(p, dom_text(app, "id", ""), "") &&
+		    (p->compose.missed_files->first || runs_on_database(p, app)))
+			return true;
+	return false;
+}
+
+void lost_keys_check(struct release_plan *p)
+{
+	if (p->in->kind == RELEASE_ROLLBACK || p->to.clone || !p->in->standing.head ||
+	    !may_lose_keys(p))
+		return;
+	AUTO_COMPOSE struct compose standing;
+	struct compose_source files;
+	lost_keys_load_standing(p, &standing, &files);
+	dom_each(p->apps, app) {
+		check_env_files(p, &standing, plan_service_in(app));
+		if (runs_on_database(p, app))
+			check_passwords(p, &standing, plan_service_in(app));
+	}
+}
