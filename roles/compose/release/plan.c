@@ -84,7 +84,8 @@ void release_plan_open(struct release_plan *p, const struct release_input *in)
 	p->to = (struct compose_target){ .group = in->group,
 					 .defaults = defaults_of(a, in),
 					 .has_stored_files = in->kind != RELEASE_FILES ||
-							     plan_asks(p, "onlyImages"),
+							     plan_asks(p, "onlyImages") ||
+							     plan_asks(p, "inherits"),
 					 .replaces = plan_asks(p, "force") };
 	p->differences = dom_new(a, DOM_MAP);
 	p->apps = dom_new(a, DOM_LIST);

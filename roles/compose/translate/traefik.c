@@ -541,11 +541,11 @@ static void keep_restrictions(struct compose_service *s, const struct dom *label
 		     s->name);
 }
 
-/* A refusal would protect nothing where the files already run, or in a copy of them. */
+/* A refusal would protect nothing where the files already run, or in a copy that inherits from them. */
 static void keep_or_warn(struct compose_service *s, const struct dom *labels, struct dom *sites)
 {
 	const bool only_warns = !s->compose->failed && !s->compose->is_obstructed &&
-				(s->to->has_stored_files || s->to->clone);
+				s->to->has_stored_files;
 	keep_restrictions(s, labels, sites);
 	if (!only_warns)
 		return;

@@ -6,8 +6,9 @@
  * done, which is before the process ends.
  *
  * A user of the page can install machines as root, so remote clients need the code printed on the
- * terminal. A code works once: the browser gets a cookie and the next code is printed. Local
- * clients need no code, but Host and Origin must name this machine, to keep other sites' pages out.
+ * terminal. A code works once: the browser gets a cookie and the next code is printed. The same
+ * user and root need no code on this machine, but Host and Origin must name it, to keep other
+ * sites' pages out.
  */
 #include "roles/install/web/web.h"
 
@@ -20,6 +21,7 @@
 #include "gen/version.h"
 #include "net/base/rnd.h"
 #include "net/http/http.h"
+#include "net/http/local_user.h"
 #include "net/json.h"
 #include "roles/install/progress.h"
 #include "roles/install/public_page.h"
@@ -96,6 +98,11 @@ static bool is_own_host(struct str host)
 	       (inet_pton(AF_INET, text, &ip) == 1 && ntohl(ip.s_addr) >> 24 == 127);
 }
 
+static bool is_own_user(int64_t uid)
+{
+	return uid == 0 || uid == getuid();
+}
+
 static bool is_own_page(const struct http_req *r)
 {
 	struct str host = http_req_header(r, "Host"), origin = http_req_header(r, "Origin");
@@ -125,7 +132,8 @@ static const struct route *authorize(void *arg, const struct route *row, struct 
 {
 	static const struct route ask = { .fn = ask_code, .body_max = HTTP_BODY_STREAM }, take = { .fn = take_code };
 	const struct web *w = arg;
-	bool local = r->peer.sa.sa_family == AF_INET && sock_addr_ip4(&r->peer) >> 24 == 127 && is_own_host(http_req_header(r, "Host"));
+	bool local = r->peer.sa.sa_family == AF_INET && sock_addr_ip4(&r->peer) >> 24 == 127 && is_own_host(http_req_header(r, "Host")) &&
+		     is_own_user(http_local_user(r));
 	(void)row;
 	http_set_header(r, "Cache-Control", "no-store, must-revalidate");
 	http_set_header(r, "Pragma", "no-cache");

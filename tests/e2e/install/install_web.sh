@@ -55,6 +55,7 @@ test_case 'PORT chooses the port' '
 
 test_case 'other machines need the code, which works once; pages of other sites get nothing' '
 	expect 403 GET http://10.9.0.254:9000/api/v1/configure
+	[ "$(setpriv --reuid 65534 curl -sS -o /dev/null -w "%{http_code}" $api/configure)" = 403 ]
 	expect 403 GET http://10.9.0.254:9000/?code=0123456789abcdef0123456789abcdef
 	for host in evil.example 127.evil.example:9000 127.0.0.1.evil.example localhost.evil.example; do
 		CURL_FLAGS="-H Host:$host" expect 403 GET $api/configure
