@@ -143,7 +143,7 @@ loss_is_reported() { # trouble|outage SINCE
 
 all_alerts_have_ended() {
 	command jq -nRc '[inputs | fromjson? | select(.who == "pager").message | fromjson.alerts[]] |
-		group_by(.kind, .object, .topic)[][-1] | select(.status != "resolved")' "$WORK/observers.log" | not grep .
+		group_by(.kind, .object, .topic)[][-1] | select(.status == "firing")' "$WORK/observers.log" | not grep .
 }
 
 step() { # NAME: run step_NAME, and judge what must always hold

@@ -175,7 +175,7 @@ def alerts_have_ended():
             for alert in json.loads(line["message"])["alerts"]:
                 last[alert["kind"], alert["object"], alert["topic"]] = alert
     for alert in last.values():
-        if alert["status"] != "resolved":
+        if alert["status"] == "firing":
             yield f"the alert {alert['code']} of {alert['object']} remains: {alert['cause']}"
 
 

@@ -26,6 +26,8 @@ static void write_receiver(const struct cli_flags *f, const char *url, struct bu
 			jw_str(&w, texts[i][0], texts[i][1]);
 	if (f->calm)
 		jw_bool(&w, "calm", true);
+	if (f->all)
+		jw_bool(&w, "releases", true);
 	jw_arr(&w, "headers");
 	for (struct str rest = str_of(f->headers); rest.p && rest.len > 0;)
 		jw_strn(&w, NULL, str_cut(&rest, '\n'));
@@ -181,10 +183,11 @@ static int cmd_silence(struct cli *c, struct err *e)
 /* clang-format off */
 static const struct flag add_flags[] = {
 	{ "name",     FLAG_STRING, FLAG_AT(name),     NULL, 0, 0, NULL, "name of the receiver (default: its format)" },
-	{ "format",   FLAG_STRING, FLAG_AT(format),   NULL, 0, 0, NULL, "json, slack, discord, teams, ntfy, alertmanager, email, heartbeat" },
+	{ "format",   FLAG_STRING, FLAG_AT(format),   NULL, 0, 0, NULL, "json, slack, discord, teams, telegram, ntfy, alertmanager, email, heartbeat" },
 	{ "group",    FLAG_STRING, FLAG_AT(group),    NULL, 0, 0, NULL, "only problems of the apps and jobs in this group" },
 	{ "severity", FLAG_STRING, FLAG_AT(severity), NULL, 0, 0, NULL, "the least that is sent: warning (default) or critical" },
 	{ "calm",     FLAG_BOOL,   FLAG_AT(calm),     "false", 0, 0, NULL, "one message for a lost server; critical only if a person is needed" },
+	{ "releases", FLAG_BOOL,   FLAG_AT(all),      "false", 0, 0, NULL, "also announce each good release, not only failed ones" },
 	{ "header",   FLAG_LIST,   FLAG_AT(headers),  NULL, 0, 0, NULL, "NAME=VALUE to send with each message; repeat" },
 	{ "to",       FLAG_LIST,   FLAG_AT(to),       NULL, 0, 0, NULL, "recipient of the e-mail; repeat" },
 	{ "from",     FLAG_STRING, FLAG_AT(from),     NULL, 0, 0, NULL, "its sender (default: the login, or the first recipient)" },

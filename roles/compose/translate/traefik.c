@@ -544,8 +544,8 @@ static void keep_restrictions(struct compose_service *s, const struct dom *label
 /* A refusal would protect nothing where the files already run, or in a copy that inherits from them. */
 static void keep_or_warn(struct compose_service *s, const struct dom *labels, struct dom *sites)
 {
-	const bool only_warns = !s->compose->failed && !s->compose->is_obstructed &&
-				s->to->has_stored_files;
+	const bool only_warns =
+		!s->compose->failed && !s->compose->is_obstructed && s->to->has_stored_files;
 	keep_restrictions(s, labels, sites);
 	if (!only_warns)
 		return;

@@ -9,6 +9,8 @@
 #include "net/tls/tls.h"
 #include "roles/master/alerts/takeovers.h"
 #include "roles/master/kv/table.h"
+#include "roles/master/problems/news.h"
+#include "roles/master/projects/updates.h"
 #include "roles/master/safeguards/defaults.h"
 #include "roles/node/machine/authorities.h"
 #include "roles/node/rehearsal.h"
@@ -275,25 +277,35 @@ static bool is_outdated(const struct alert_channel *ch)
 	return false;
 }
 
+static void update_with_news(struct alert_channel *ch, const struct problem_list *problems,
+			     const struct problem_list *news, const struct alert_silence *silences)
+{
+	struct problem_list all;
+	news_join(&all, problems, news);
+	ledger_update(&ch->ledger, &ch->receiver, &all, silences);
+	problems_fini(&all);
+}
+
 /* A master without a leader has only one thing to say, and has waited long enough. */
 static void update_ledger(struct alert_channel *ch, const struct problem_list *problems,
-			  const struct alert_silence *silences)
+			  const struct problem_list *news, const struct alert_silence *silences)
 {
 	const struct master *m = ch->owner->master;
 	if (ch->owner->is_local || ch->receiver.format == ALERT_HEARTBEAT ||
 	    !(ch->receiver.is_calm || safeguards_hold_now(m, GUARD_CALM, NULL))) {
-		ledger_update(&ch->ledger, &ch->receiver, problems, silences);
+		update_with_news(ch, problems, news, silences);
 		return;
 	}
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const struct calm_facts facts = { problems, takeovers_list(m, &a), silences };
 	struct problem_list calm;
 	calm_list(&calm, &facts, &ch->receiver, &ch->ledger);
-	ledger_update(&ch->ledger, &ch->receiver, &calm, silences);
+	update_with_news(ch, &calm, news, silences);
 	problems_fini(&calm);
 }
 
-static void channel_step(struct alert_channel *ch, const struct problem_list *problems)
+static void channel_step(struct alert_channel *ch, const struct problem_list *problems,
+			 const struct problem_list *news)
 {
 	const struct alert_silence warm_up = { "", ch->quiet_until_us, ch->owner->silences };
 	int64_t now_us = loop_now_us(ch->owner->master->node.loop);
@@ -305,7 +317,7 @@ static void channel_step(struct alert_channel *ch, const struct problem_list *pr
 	    (ch->owner->is_local || problems->unix_us < ch->quiet_until_us ||
 	     is_mute(ch->owner, now_us)))
 		return;
-	update_ledger(ch, problems, &warm_up);
+	update_ledger(ch, problems, news, &warm_up);
 	channel_save(ch);
 	if (!channel_is_due(ch, now_us) || is_outdated(ch))
 		return;
@@ -317,9 +329,14 @@ static void channel_step(struct alert_channel *ch, const struct problem_list *pr
 void alerts_step(struct alerts *al, const struct problem_list *problems)
 {
 	(void)alerts_load(al, &(struct err){ 0 }); /* else the receivers stay as they were */
+	struct problem_list news;
+	problems_init(&news, problems->unix_us);
+	if (!al->is_local && map_count(&al->channels) > 0)
+		updates_find_news(al->master, &news);
 	map_each(&al->channels, entry) {
-		channel_step(entry->value, problems);
+		channel_step(entry->value, problems, &news);
 	}
+	problems_fini(&news);
 }
 
 bool alerts_are_open(const struct alerts *al)

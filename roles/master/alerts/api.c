@@ -5,6 +5,7 @@
 #include "net/limits.h"
 #include "net/tls/tls.h"
 #include "roles/master/quorum/at_leader.h"
+#include "store/features.h"
 
 #define BODY_MAX    ((size_t)(16 * KIB))
 #define NO_RECEIVER "there is no receiver '%s'; `dcos alert list` shows them"
@@ -101,6 +102,10 @@ static int seal_receiver(struct http_req *r, const char **out_name, struct buf *
 	if (!identity_name_ok(name) || name[0] == '.')
 		return err_set(e, E_INVALID,
 			       "the name is not valid; use up to 63 letters, digits, '-' and '_'");
+	if ((receiver.format == ALERT_TELEGRAM || receiver.wants_releases) &&
+	    store_use_feature(((struct alerts *)r->arg)->master->store, 8,
+			      "receivers for Telegram or for all releases", e) != 0)
+		return e->code;
 	*out_name = name;
 	return seal_write_by_key(key, str_of(name), r->body, sealed, e);
 }

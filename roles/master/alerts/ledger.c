@@ -3,6 +3,7 @@
 
 #include "net/limits.h"
 #include "roles/master/alerts/calm_rules.h"
+#include "roles/master/problems/news.h"
 
 /* So many fit into the one value that stores them. */
 #define ALERTS_MAX (LIMIT_KV_VALUE_BYTES / 512)
@@ -240,6 +241,9 @@ static const struct problem_rule *find_rule(const char *code)
 	for (size_t i = 0; i < PROBLEM_NONE; i++)
 		if (cstr_eq(problem_rules[i].code, code))
 			return &problem_rules[i];
+	for (size_t i = 0; i < NEWS_CODES; i++)
+		if (cstr_eq(news_rules[i].code, code))
+			return &news_rules[i];
 	return calm_rule_named(code);
 }
 

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "net/base/base64.h"
+#include "roles/master/problems/news.h"
 #include "roles/terminal/remedies.h"
 
 #define CHAT_BYTES      1800 /* Discord takes 2,000 characters, and ntfy 4,096 bytes */
@@ -117,7 +118,10 @@ static void write_members(struct jw *w, const struct alert_draft *d)
 	for (size_t i = 0; i < d->count; i++) {
 		const struct alert *a = d->alerts[i];
 		jw_obj(w, NULL);
-		jw_str(w, "status", a->ended ? "resolved" : "firing");
+		jw_str(w, "status",
+		       a->ended                 ? "resolved"
+		       : news_has_rule(a->rule) ? "announced"
+						: "firing");
 		jw_str(w, "code", a->rule->code);
 		write_subject(w, a);
 		jw_str(w, "topic", a->rule->topic);
@@ -200,6 +204,19 @@ static void write_discord(const struct alert_draft *d)
 	jw_obj(&w, NULL);
 	jw_str(&w, "content", chat_text_of(d, false));
 	jw_raw(&w, "allowed_mentions", STR("{\"parse\":[]}"));
+	jw_end(&w);
+}
+
+/* Without a parse_mode, Telegram sees no markup. */
+static void write_telegram(const struct alert_draft *d)
+{
+	struct jw w = start_json(d);
+	jw_obj(&w, NULL);
+	jw_str(&w, "chat_id", d->to->chat);
+	jw_str(&w, "text",
+	       arena_printf(&d->out->arena, "[%.60s] %s", d->sender.cluster,
+			    text_of(d, CHAT_BYTES)));
+	jw_raw(&w, "link_preview_options", STR("{\"is_disabled\":true}"));
 	jw_end(&w);
 }
 
@@ -291,6 +308,7 @@ static void (*const writers[ALERT_FORMATS])(const struct alert_draft *d) = {
 	[ALERT_ALERTMANAGER] = write_alertmanager,
 	[ALERT_EMAIL] = write_mail,
 	[ALERT_TEAMS] = write_teams,
+	[ALERT_TELEGRAM] = write_telegram,
 };
 
 /* ---- choosing the alerts ---- */

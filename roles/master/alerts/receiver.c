@@ -2,12 +2,14 @@
 #include "roles/master/alerts/receiver.h"
 
 #include "net/http/http.h"
+#include "roles/master/problems/news.h"
 
 #define GROUP_LETTERS   "abcdefghijklmnopqrstuvwxyz0123456789.-/"
 #define MAILBOX_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.+-_='@"
 
 const char *const alert_format_names[ALERT_FORMATS] = {
-	"json", "slack", "discord", "ntfy", "alertmanager", "email", "heartbeat", "teams",
+	"json",  "slack",     "discord", "ntfy",     "alertmanager",
+	"email", "heartbeat", "teams",   "telegram",
 };
 
 static int check_members(yyjson_val *root, struct err *e)
@@ -16,16 +18,19 @@ static int check_members(yyjson_val *root, struct err *e)
 	yyjson_val *key, *value;
 	size_t i, n;
 	yyjson_obj_foreach(root, i, n, key, value) {
-		bool good = (yyjson_equals_str(key, "headers") && yyjson_is_arr(value)) ||
-			    (yyjson_equals_str(key, "calm") && yyjson_is_bool(value));
+		bool good =
+			(yyjson_equals_str(key, "headers") && yyjson_is_arr(value)) ||
+			((yyjson_equals_str(key, "calm") || yyjson_equals_str(key, "releases")) &&
+			 yyjson_is_bool(value));
 		for (size_t k = 0; k < ARRAY_LEN(texts); k++)
 			good |= yyjson_equals_str(key, texts[k]) && yyjson_is_str(value);
 		if (!good)
-			return err_set(e, E_INVALID,
-				       "the member \"%.40s\" is unknown or of the wrong type; a "
-				       "receiver has the texts url, format, group, severity, from "
-				       "and to, the switch calm, and the list headers",
-				       yyjson_get_str(key));
+			return err_set(
+				e, E_INVALID,
+				"the member \"%.40s\" is unknown or of the wrong type; a "
+				"receiver has the texts url, format, group, severity, from "
+				"and to, the switches calm and releases, and the list headers",
+				yyjson_get_str(key));
 	}
 	return 0;
 }
@@ -57,10 +62,11 @@ static enum alert_format guess_format(const char *url)
 		const char *part;
 		enum alert_format format;
 	} signs[] = {
-		{ "://hooks.slack.com/", ALERT_SLACK },    { "://discord.com/", ALERT_DISCORD },
-		{ ".api.powerplatform.com", ALERT_TEAMS }, { ".logic.azure.com", ALERT_TEAMS },
-		{ ".webhook.office.com", ALERT_TEAMS },    { "://ntfy.", ALERT_NTFY },
-		{ "/api/v2/alerts", ALERT_ALERTMANAGER },  { "://hc-ping.com/", ALERT_HEARTBEAT },
+		{ "://hooks.slack.com/", ALERT_SLACK },     { "://discord.com/", ALERT_DISCORD },
+		{ ".api.powerplatform.com", ALERT_TEAMS },  { ".logic.azure.com", ALERT_TEAMS },
+		{ ".webhook.office.com", ALERT_TEAMS },     { "://ntfy.", ALERT_NTFY },
+		{ "/api/v2/alerts", ALERT_ALERTMANAGER },   { "://hc-ping.com/", ALERT_HEARTBEAT },
+		{ "://api.telegram.org/", ALERT_TELEGRAM },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(signs); i++)
 		if (strstr(url, signs[i].part))
@@ -77,12 +83,24 @@ static int read_format(const char *name, struct alert_receiver *r, struct err *e
 	if (r->format == ALERT_FORMATS)
 		return err_set(e, E_INVALID,
 			       "there is no format '%.40s'; choose json, slack, discord, teams, "
-			       "ntfy, alertmanager, email or heartbeat",
+			       "telegram, ntfy, alertmanager, email or heartbeat",
 			       name);
 	if ((r->format == ALERT_EMAIL) != is_smtp(r->address.url))
 		return err_set(e, E_INVALID,
 			       "the format does not fit the URL; use smtp:// or smtps:// for "
 			       "e-mail, and https:// for the others");
+	return 0;
+}
+
+static int read_chat(struct arena *a, struct alert_receiver *r, struct err *e)
+{
+	const char *chat = strstr(r->address.url, "/sendMessage?chat_id=");
+	struct str rest = str_of(chat ? strchr(chat, '=') + 1 : "");
+	r->chat = arena_str(a, str_cut(&rest, '&'));
+	if (r->format == ALERT_TELEGRAM && !r->chat[0])
+		return err_set(e, E_INVALID,
+			       "the URL names no chat; write it as "
+			       "https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT");
 	return 0;
 }
 
@@ -92,6 +110,7 @@ static int read_filter(struct arena *a, yyjson_val *root, struct alert_receiver 
 		   *group = json_str(root, "group", "");
 	r->least = cstr_eq(severity, "critical") ? SEVERITY_CRITICAL : SEVERITY_WARNING;
 	r->is_calm = json_bool(root, "calm", false);
+	r->wants_releases = json_bool(root, "releases", false);
 	if (!cstr_eq(severity, severity_name(r->least)))
 		return err_set(e, E_INVALID,
 			       "no alerts have the severity '%.40s'; choose warning or critical",
@@ -169,6 +188,8 @@ int receiver_read(struct arena *a, struct str json, struct alert_receiver *out, 
 	if (rc == 0)
 		rc = read_format(json_str(root, "format", NULL), &r, e);
 	if (rc == 0)
+		rc = read_chat(a, &r, e);
+	if (rc == 0)
 		rc = read_filter(a, root, &r, e);
 	if (rc == 0)
 		rc = read_headers(a, yyjson_obj_get(root, "headers"), &r, e);
@@ -187,18 +208,23 @@ void receiver_write(struct jw *w, const struct alert_receiver *r)
 	jw_str(w, "severity", severity_name(r->least));
 	if (r->is_calm)
 		jw_bool(w, "calm", true);
+	if (r->wants_releases)
+		jw_bool(w, "releases", true);
 }
 
 bool receiver_is_report(const struct problem_rule *rule)
 {
 	return rule == &problem_rules[PROBLEM_UPDATE_DEPLOYED] ||
-	       rule == &problem_rules[PROBLEM_IMAGE_MOVED];
+	       rule == &problem_rules[PROBLEM_IMAGE_MOVED] || news_has_rule(rule);
 }
 
 bool receiver_wants(const struct alert_receiver *r, const struct problem *p)
 {
 	const enum severity severity =
 		receiver_is_report(p->rule) ? SEVERITY_WARNING : p->rule->severity;
-	return r->format != ALERT_HEARTBEAT && severity >= r->least &&
+	const bool is_enough =
+		(news_has_rule(p->rule) && r->wants_releases) ||
+		(severity >= r->least && p->rule != &news_rules[NEWS_RELEASE_DEPLOYED]);
+	return r->format != ALERT_HEARTBEAT && is_enough &&
 	       (!r->group || problem_is_in_group(p, r->group));
 }

@@ -5,6 +5,7 @@
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/order.h"
 #include "roles/master/marathon/groups.h"
+#include "roles/master/problems/news.h"
 #include "roles/master/projects/guarding.h"
 #include "roles/master/projects/job.h"
 #include "roles/master/projects/judging.h"
@@ -30,6 +31,7 @@ struct update_watch {
 	char *id;
 	struct update_step next;
 	bool has_problems;
+	int64_t news_us;      /* see news_last_us */
 	int64_t wal_s;        /* see guarding_wal_due_s */
 	int64_t compare_us;   /* when the services of a cancelled release have settled; or 0 */
 	int64_t lease_end_us; /* 0 unless the project is a trial's copy */
@@ -409,6 +411,7 @@ void updates_note(struct project_updates *u, const char *id, const struct projec
 		return;
 	}
 	w->next = update_rules_next(record);
+	w->news_us = news_last_us(record);
 	w->wal_s = guarding_wal_due_s(record);
 	w->compare_us = migrations_uncompared(record) ? loop_now_us(loop_of(u)) + LOOK_EVERY_US : 0;
 	w->has_problems =
@@ -495,6 +498,22 @@ void updates_find_problems(struct master *m, struct problem_list *l)
 			update_problems_add_left_copy(l, record);
 		else if (app_count > 0)
 			update_problems_add(l, record);
+	}
+}
+
+void updates_find_news(struct master *m, struct problem_list *l)
+{
+	if (!m->projects)
+		return;
+	map_each(&m->projects->updates->watches, entry) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		const struct update_watch *w = entry->value;
+		const struct project_record *record =
+			w->news_us >= l->unix_us - NEWS_LAST_US
+				? projects_record(m->projects, w->id, &a)
+				: NULL;
+		if (record)
+			news_add(l, record);
 	}
 }
 

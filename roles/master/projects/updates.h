@@ -22,6 +22,7 @@ void updates_stop(struct project_updates *u);
 void updates_note(struct project_updates *u, const char *id, const struct project_record *record);
 void updates_renew_lease(struct project_updates *u, const char *id);
 void updates_find_problems(struct master *m, struct problem_list *l);
+void updates_find_news(struct master *m, struct problem_list *l); /* problems/news.h */
 
 /* These answer r, whose user may update the project. `record` may be NULL. */
 void updates_reply(struct project_updates *u, struct http_req *r,

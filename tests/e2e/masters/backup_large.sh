@@ -24,9 +24,10 @@ while_reading() {                            # COMMAND...
 	sort -n "$WORK/times" | awk 'END { print NR, "reads, the slowest took", $1, "s"; exit !(NR > 0 && $1 < 3) }'
 }
 
+ask_token() { dcos-node master token --state-dir "$WORK/m1" >"$WORK/$1.token"; }
 join_two() {
 	for m in m2 m3; do
-		dcos-node master token --state-dir "$WORK/m1" >"$WORK/$m.token"
+		eventually 20 ask_token $m                   # a master answers before it has stored its address
 		master_start $m --join "$WORK/$m.token" "$quorum_prefix.1"
 	done
 	eventually 60 quorum_whole

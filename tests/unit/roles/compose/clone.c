@@ -111,10 +111,9 @@ TEST(compose_clone, what_cannot_be_kept_apart_is_refused)
 
 TEST(compose_clone, a_preview_drops_no_restriction_of_traefik)
 {
-	static const char file[] =
-		"services: {s: {image: i, expose: [80], x-dcos: a.test, labels: "
-		"['traefik.http.routers.r.rule=Host(`a.test`)', "
-		"'traefik.http.routers.r.middlewares=auth@file']}}";
+	static const char file[] = "services: {s: {image: i, expose: [80], x-dcos: a.test, labels: "
+				   "['traefik.http.routers.r.rule=Host(`a.test`)', "
+				   "'traefik.http.routers.r.middlewares=auth@file']}}";
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	HAS(translate(&a, file, "copy.test"), "\"level\":\"error\"");
 }

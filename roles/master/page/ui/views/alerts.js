@@ -22,6 +22,7 @@ const FORMATS = [
 	['slack', 'Slack or Mattermost'],
 	['discord', 'Discord'],
 	['teams', 'Microsoft Teams'],
+	['telegram', 'Telegram'],
 	['ntfy', 'ntfy'],
 	['alertmanager', 'Alertmanager'],
 	['email', 'E-mail'],
@@ -30,6 +31,10 @@ const FORMATS = [
 const SEVERITIES = [
 	['', 'Warnings and critical problems'],
 	['critical', 'Critical problems only'],
+];
+const RELEASES = [
+	['', 'Failed ones, as warnings'],
+	['all', 'All'],
 ];
 const DURATIONS = [
 	['3600', '1 hour'],
@@ -87,6 +92,7 @@ export function Add({ close, done }) {
 		to: '',
 		group: '',
 		severity: '',
+		releases: '',
 		name: '',
 	});
 	const mails = values.url.trim().startsWith('smtp');
@@ -94,7 +100,10 @@ export function Add({ close, done }) {
 		const typed = Object.entries({ ...values, name: '', to: mails ? values.to : '' });
 		const given = typed.map(([key, text]) => [key, text.trim()]).filter(([, text]) => text);
 		const path = `${API}/receivers?name=${encodeURIComponent(values.name.trim())}`;
-		const { name } = await call('POST', path, Object.fromEntries(given));
+		const { name } = await call('POST', path, {
+			...Object.fromEntries(given),
+			releases: values.releases ? true : undefined,
+		});
 		try {
 			await call('POST', `${pathOf(name)}/test`);
 		} catch (/** @type {any} */ error) {
@@ -109,6 +118,7 @@ export function Add({ close, done }) {
 		${mails && field('to', 'Recipients', { required: true, hint: 'Separated by commas.' })}
 		${field('format', 'Format', { choices: FORMATS })}
 		${field('severity', 'Send', { choices: SEVERITIES })}
+		${field('releases', 'Releases', { choices: RELEASES })}
 		${field('group', 'Group', { hint: hintOf(values.group, 'Such as /shop. Empty: the whole cluster.') })}
 		${field('name', 'Name', { hint: 'Empty: that of its format.' })}
 	<//>`;

@@ -1,0 +1,54 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Receivers hear once of each failed release, and on request of each good one.
+# deep: a new leader is quiet for a while
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+exec </dev/null
+
+HOOKS=http://192.168.65.1:8900 got=$WORK/got
+mkdir "$got"
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=receivers \
+	-keyout "$got/key.pem" -out "$got/cert.pem" 2>/dev/null
+e2e_cluster=1
+start_cluster --agents 1 --public-agents 0 >/dev/null
+/usr/bin/python3 tests/lib/alert_receivers.py 192.168.65.1 "$got" 2>"$WORK/receivers.log" &
+receivers=$!
+e2e_before_end() { kill $receivers; }
+
+announced() { jq -r '.alerts[] | select(.status == "announced") | "\(.code) \(.object) \(.cause)"' "$got/$1"; } # HOOK
+heard() { [ "$(announced "$1" | cut -d' ' -f1,2 | sort | xargs)" = "$2" ]; }                                   # HOOK CODES-AND-OBJECTS
+
+test_releases_are_announced() {
+	push_box
+	eventually 20 curl -sSf $HOOKS/up
+	refused 'names no chat' dcos alert add --format telegram $HOOKS/bot1/sendMessage
+	dcos alert add --format telegram "$HOOKS/bot1/sendMessage?chat_id=-42"
+	dcos alert add $HOOKS/usual --name usual
+	dcos alert add $HOOKS/all --name all --releases --group /shop
+	project shop <<<"services: {web: {image: $BOX, init: true, restart: always, command: \"\${RUN:-sleep 1000}\"}}"
+	git init -q
+	git add .
+	git config user.name Developer
+	git config user.email developer@example.com
+	git commit -qm First
+	up
+	dcos compose clone shop staging
+	RUN='cat /typo' not up
+	eventually 60 heard all 'release-deployed /shop/releases/1 release-failed /shop/releases/2'
+	eventually 30 heard usual 'release-failed /shop/releases/2'
+	announced usual | grep "release 2 of shop by Developer.*, commit $(git rev-parse --short=8 HEAD), has failed, and the services are as before: .*web"
+	eventually 30 jq -se 'any(.chat_id == "-42" and (.text | contains("release 2 of shop")))' "$got/sendMessage?chat_id=-42"
+	dcos status --json | jq -e 'all(.code | startswith("release-") | not)'
+}
+
+test_a_restart_repeats_none() {
+	stop_cluster
+	start_cluster --agents 1 --public-agents 0
+	cd "$WORK/shop"
+	RUN='sleep 999' eventually 60 up
+	eventually 120 grep -F /shop/releases/3 "$got/all"
+	heard all 'release-deployed /shop/releases/1 release-deployed /shop/releases/3 release-failed /shop/releases/2'
+}
+
+run_tests
