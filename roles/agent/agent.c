@@ -38,9 +38,10 @@
 #include "roles/agent/nested/attach.h"
 #include "roles/agent/image_gc.h"
 #include "roles/agent/interim.h"
+#include "roles/agent/kept_layers.h"
 #include "roles/agent/layer_share.h"
+#include "roles/agent/layer_watch.h"
 #include "roles/agent/statsd.h"
-#include "roles/agent/stray_watch.h"
 #include "roles/agent/usage.h"
 #include "roles/agent/volume_report.h"
 #include "roles/node/access/access.h"
@@ -197,6 +198,7 @@ static void on_identity(struct node *n)
 	pulls_pin_stored(a);
 	a->image_gc = image_gc_start(a);
 	pools_start(a);
+	kept_layers_start(a);
 	int rc = supervisors_listen(a, &e);
 	if (rc == 0)
 		rc = recover_all(a, &e);
@@ -212,7 +214,7 @@ static void on_identity(struct node *n)
 	interim_start(a);
 	register_start(a);
 	a->cut_off = cut_off_start(a);
-	a->strays = stray_watch_start(a);
+	a->layer_watch = layer_watch_start(a);
 }
 
 int agent_main(int argc, char **argv)
@@ -243,7 +245,8 @@ int agent_main(int argc, char **argv)
 	code = node_run(&a->node);
 	copiers_stop(a);
 	cut_off_stop(MOVE(a->cut_off));
-	stray_watch_stop(MOVE(a->strays));
+	layer_watch_stop(MOVE(a->layer_watch));
+	kept_layers_stop(a);
 	statsd_stop(MOVE(a->statsd));
 	pulls_fini(a);
 	layer_share_free(a->layer_share);

@@ -91,7 +91,8 @@ struct agent {
 	struct disk_pulse *pulse;        /* NULL until a volume here is protected */
 	struct map permits;              /* see interim.h */
 	struct cut_off *cut_off;         /* likewise */
-	struct stray_watch *strays;      /* likewise */
+	struct kept_layers *layers;      /* NULL in tests */
+	struct layer_watch *layer_watch; /* NULL until recovery is done */
 	struct map pulls;                /* session id -> struct early_pull, see pulls.h */
 	struct map copiers;              /* session id -> struct copier_child, see copiers.h */
 	struct map expected_volumes;     /* dirs of Docker volumes that a launch must not create */

@@ -11,6 +11,7 @@
 #include "roles/agent/fetch/fetch.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/host/job.h"
+#include "roles/agent/kept_layers.h"
 #include "roles/agent/nested/attach.h"
 #include "roles/agent/nested/wait.h"
 #include "roles/agent/network.h"
@@ -268,6 +269,7 @@ static bool take_status(struct container *c, struct arena *a, mesos_v1_TaskStatu
 	if (c->terminal && c->phase < CONTAINER_DESTROYING)
 		set_phase(c, CONTAINER_ENDED);
 	LOG(DEBUG, "container state", "container=%s state=%s", c->id, task_state_name(s->state));
+	kept_layers_note_status(c, s);
 	c->events->status(c, s, of_supervisor);
 	if (!c->terminal)
 		return true;
@@ -485,7 +487,8 @@ static void on_removed(void *arg, uint64_t seq UNUSED)
 	AUTO_FREE char *writable = sandbox_writable(c->agent, c->id);
 	assert(c->removing && c->terminal);
 	assert(!c->fetch && !c->image_job && list_empty(&c->waiters));
-	gc_now(c->agent->gc, writable);
+	if (!kept_layers_find(c->agent, c->id))
+		gc_now(c->agent->gc, writable);
 	statsd_close(c->agent->statsd, c->id);
 	c->events->removed(c);
 	container_free(c);

@@ -149,8 +149,7 @@ void from_image_checks(struct arena *a, const mesos_v1_TaskInfo *task,
 
 /* ---- volumes ---- */
 
-/* "/var/lib/data/" -> "var+lib+data" */
-static char *flat_name(struct arena *a, const char *path)
+char *from_image_flat_name(struct arena *a, const char *path)
 {
 	AUTO_BUF struct buf name = BUF_INIT;
 	for (struct str rest = str_of(path); rest.p;) {
@@ -164,9 +163,9 @@ static char *flat_name(struct arena *a, const char *path)
 /* /tmp and /run are declared so that a read-only root works. They are no reason to bind an app to a node. */
 static bool holds_data(struct arena *a, const dcos_ContainerSpec *s, const char *path)
 {
-	const char *name = flat_name(a, path);
+	const char *name = from_image_flat_name(a, path);
 	for (size_t i = 0; i < s->tmpfs_count; i++)
-		if (cstr_eq(flat_name(a, s->tmpfs[i].path), name))
+		if (cstr_eq(from_image_flat_name(a, s->tmpfs[i].path), name))
 			return false;
 	return !cstr_eq(name, "tmp") && !cstr_eq(name, "run");
 }
@@ -193,9 +192,9 @@ static char *take_volume(const mesos_v1_ContainerInfo *c, dcos_ContainerSpec *s)
 static bool mount_above(struct arena *a, const dcos_ContainerSpec *s, const char *path)
 {
 	bool found = false;
-	const char *name = flat_name(a, path);
+	const char *name = from_image_flat_name(a, path);
 	for (const dcos_ContainerMount *m = s->mounts; m && m < s->mounts + s->mounts_count; m++) {
-		const char *outer = flat_name(a, m->target);
+		const char *outer = from_image_flat_name(a, m->target);
 		if (cstr_eq(name, outer))
 			return false;
 		found |= cstr_starts(name, outer) && name[strlen(outer)] == '+';
@@ -219,7 +218,8 @@ static void nest(struct arena *a, dcos_ContainerSpec *s)
 	for (size_t i = 0; i < s->writable_dirs_count; i++)
 		if (mount_above(a, s, s->writable_dirs[i]))
 			add_filled(a, s, s->sandbox,
-				   arena_printf(a, ".volume+%s", flat_name(a, s->writable_dirs[i])),
+				   arena_printf(a, ".volume+%s",
+						from_image_flat_name(a, s->writable_dirs[i])),
 				   s->writable_dirs[i]);
 	for (size_t i = 0; i < s->tmpfs_count; i++)
 		s->tmpfs[i].has_nested = s->tmpfs[i].nested = mount_above(a, s, s->tmpfs[i].path);
@@ -245,7 +245,8 @@ bool from_image_volumes(struct arena *a, const mesos_v1_TaskInfo *task, dcos_Con
 			continue;
 		if (!volume)
 			return false;
-		add_filled(a, s, volume, flat_name(a, s->writable_dirs[i]), s->writable_dirs[i]);
+		add_filled(a, s, volume, from_image_flat_name(a, s->writable_dirs[i]),
+			   s->writable_dirs[i]);
 	}
 	if (s->layers_count > 0 && (task->has_dcos_keeps_image_volumes || task->dcos_files))
 		nest(a, s);

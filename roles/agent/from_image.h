@@ -13,3 +13,5 @@ void from_image_checks(struct arena *a, const mesos_v1_TaskInfo *task,
  * runtime_build. False: the task has to keep them, and has no such volume.
  */
 bool from_image_volumes(struct arena *a, const mesos_v1_TaskInfo *task, dcos_ContainerSpec *s);
+/* The name of a VOLUME's directory in the volume of its app: "/var/lib/data/" gives "var+lib+data". */
+char *from_image_flat_name(struct arena *a, const char *path);

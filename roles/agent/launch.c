@@ -29,6 +29,7 @@
 #include "roles/agent/fetch/fetch.h"
 #include "roles/agent/gpus.h"
 #include "roles/agent/host/job.h"
+#include "roles/agent/kept_layers.h"
 #include "roles/agent/log_rules.h"
 #include "roles/agent/nested/attach.h"
 #include "roles/agent/nested/parent.h"
@@ -570,6 +571,8 @@ static void on_volumes(struct container *c, const struct err *failed)
 		container_fail(c, &e);
 	else if (!from_image_volumes(&c->spec_arena, c->info, c->spec))
 		drop(c, SAYS_IMAGE_VOLUMES);
+	else if (kept_layers_equip(c, &e) != 0)
+		container_fail(c, &e);
 	else
 		launch_start(c);
 }

@@ -19,6 +19,7 @@
 #include "roles/agent/external.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/interim.h"
+#include "roles/agent/kept_layers.h"
 #include "roles/agent/nested/nested.h"
 #include "roles/agent/network.h"
 #include "roles/agent/operations.h"
@@ -150,7 +151,7 @@ static void end_orphans(struct agent *a)
 	}
 }
 
-/* Removes the root file systems of containers that no longer exist. */
+/* Removes the root file systems of containers that no longer exist, apart from the kept ones. */
 static void remove_old_roots(struct agent *a)
 {
 	AUTO_FREE char *dir = xasprintf("%s/provisioner/containers", a->config.work_dir);
@@ -158,7 +159,7 @@ static void remove_old_roots(struct agent *a)
 	struct dirent *de;
 	while (d && (de = readdir(d))) {
 		AUTO_FREE char *path = xasprintf("%s/%s", dir, de->d_name);
-		if (de->d_name[0] != '.' && !container_find(a, de->d_name))
+		if (de->d_name[0] != '.' && !kept_layers_recover(a, de->d_name) && !container_find(a, de->d_name))
 			gc_now(a->gc, path);
 	}
 	if (d)
@@ -226,11 +227,11 @@ int recover_all(struct agent *a, struct err *e)
 		rc = read_rows(a, e);
 	if (rc != 0)
 		return rc;
+	remove_old_roots(a);
 	take_over(a);
 	external_recover(a);
 	end_orphans(a);
 	network_recover(a);
-	remove_old_roots(a);
 	/* slaves/AGENT/frameworks/FRAMEWORK/executors/EXECUTOR/runs/CONTAINER */
 	AUTO_FREE char *slaves = xasprintf("%s/slaves", a->config.work_dir);
 	age_old_sandboxes(a, slaves, 0);

@@ -11,6 +11,7 @@
 #include "net/base/time.h"
 #include "roles/agent/executors.h"
 #include "roles/runtime/host/dir_tree.h"
+#include "roles/agent/kept_layers.h"
 #include "roles/agent/sandbox.h"
 #include "roles/agent/tenant_limits.h"
 #include "roles/agent/usage.h"
@@ -73,6 +74,8 @@ static void enforce(struct container *c)
 	if (limit <= 0 || c->disk_bytes <= limit)
 		return;
 	LOG(WARN, "task exceeds its disk quota", "task=%s bytes=%lld limit=%lld", c->task_id, (long long)c->disk_bytes, (long long)limit);
+	if (tenant_limits_hold(c)) /* its layer counts, so a successor would be killed too */
+		kept_layers_forget(c->agent, c->id);
 	container_kill_for_disk(c, c->disk_bytes, limit);
 }
 

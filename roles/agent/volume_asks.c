@@ -12,6 +12,7 @@
 #include "roles/agent/copier/data_dir.h"
 #include "roles/agent/image_gc.h"
 #include "roles/agent/interim.h"
+#include "roles/agent/layer_watch.h"
 #include "roles/agent/pulls.h"
 #include "roles/agent/server_path.h"
 #include "roles/agent/volume_leases.h"
@@ -215,6 +216,10 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 		return err_set(e, E_MALFORMED, "the copy's id is invalid");
 	if (ask.verb == volume_Ask_Verb_PULL)
 		return pulls_serve(a, &ask, req, e);
+	if (ask.verb == volume_Ask_Verb_SURVEY)
+		return layer_watch_survey(a, &ask, req, e);
+	if (ask.verb == volume_Ask_Verb_RETIRE && !req)
+		return layer_watch_retire(a, &ask, e);
 	if (ask.verb == volume_Ask_Verb_LOADED)
 		return pulls_serve_loaded(a, &ask, req, e);
 	struct volume_files f = volume_report_files(a, &arena);

@@ -293,6 +293,20 @@ int volume_files_trash_even_empty(const struct volume_files *f, const char *dir,
 	return give_up(f, dir, true, e);
 }
 
+int volume_files_trash_layer(const struct volume_files *f, const char *name, const char *path,
+			     struct err *e)
+{
+	const volume_Copy copy = { .dir = volume_dir_of_name(f->arena, name), .of_layer = true };
+	char *slot;
+	if (node_mkdirs(top_of(f, copy.dir), 0755, e) != 0 || make_slot(f, copy, &slot, e) != 0)
+		return e->code;
+	if (move_durably(f, path, join(f, slot, "data"), e) == 0)
+		return 0;
+	if (access(path, F_OK) == 0)
+		gc_now(f->agent->gc, slot);
+	return e->code;
+}
+
 /* Returns false if the files are still in their place, as on a full disk. */
 static bool set_aside(const struct volume_files *f, const char *source)
 {

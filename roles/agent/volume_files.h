@@ -44,6 +44,9 @@ int volume_files_create(const struct volume_files *f, const char *dir, struct er
 /* An empty or missing directory leaves nothing in the trash. A path of the server keeps its files. */
 int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e);
 int volume_files_trash_even_empty(const struct volume_files *f, const char *dir, struct err *e);
+/* Moves a container's files at `path` to the trash, as the named volume `name`. */
+int volume_files_trash_layer(const struct volume_files *f, const char *name, const char *path,
+			     struct err *e);
 /*
  * Puts each source in the place of its dir, whose files go to the trash. All old ones go first: after
  * a crash some may be missing, but no task finds a mix of old and new.

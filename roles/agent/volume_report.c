@@ -5,6 +5,8 @@
 #include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/agent/copier/pool.h"
+#include "roles/agent/kept_layers.h"
+#include "roles/agent/layer_trash.h"
 #include "roles/agent/operations.h"
 #include "roles/agent/supply_watch.h"
 #include "roles/agent/volume_leases.h"
@@ -80,6 +82,36 @@ static void name_missing_programs(struct arena *a, volume_Report *report)
 	}
 }
 
+static void list_with_sizes(struct volume_reporter *r, const struct volume_files *f,
+			    volume_Report *out)
+{
+	volume_files_list(f, out);
+	for (size_t i = 0; i < out->copies_count; i++) {
+		volume_Copy *c = &out->copies[i];
+		const struct dir_tree_usage *u =
+			map_find_c(&r->sizes, volume_files_path(f, source_of(f, c)));
+		c->used_bytes = c->stored ? c->used_bytes : u ? u->bytes : 0;
+		c->written_us = u ? u->written_us : 0;
+	}
+}
+
+/* Call right after measuring. */
+static void trim_layers(struct volume_reporter *r)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	struct volume_files f = volume_report_files(r->agent, &arena);
+	volume_Report report;
+	list_with_sizes(r, &f, &report);
+	for (ssize_t at; (at = layer_trash_choose(&report)) >= 0;) {
+		volume_Copy *c = &report.copies[at];
+		if (volume_files_purge(&f, source_of(&f, c), &(struct err){ 0 }) == 0)
+			LOG(INFO, "a container's files have left the trash early",
+			    "volume=\"%s\" bytes=%lld", c->dir, (long long)c->used_bytes);
+		report.free_bytes += c->used_bytes;
+		c->of_layer = false;
+	}
+}
+
 static void send_report(struct volume_reporter *r)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
@@ -87,14 +119,8 @@ static void send_report(struct volume_reporter *r)
 	struct rpc_peer *leader = r->agent->registered ? leader_peer(r->agent->leader) : NULL;
 	struct volume_files f = volume_report_files(r->agent, &arena);
 	volume_Report report;
-	volume_files_list(&f, &report);
-	for (size_t i = 0; i < report.copies_count; i++) {
-		volume_Copy *c = &report.copies[i];
-		const struct dir_tree_usage *u =
-			map_find_c(&r->sizes, volume_files_path(&f, source_of(&f, c)));
-		c->used_bytes = c->stored ? c->used_bytes : u ? u->bytes : 0;
-		c->written_us = u ? u->written_us : 0;
-	}
+	list_with_sizes(r, &f, &report);
+	kept_layers_list(r->agent, &arena, &report);
 	remember_sizes(r, &report);
 	report.leases = volume_leases_list(r->agent, &arena, &report.leases_count);
 	supply_watch_fill(r->supplies, &f, &report);
@@ -123,6 +149,7 @@ static void reporter_on_measured(struct work *w)
 	r->measuring = (struct map){ 0 };
 	r->rested_us = loop_now_us(l) + rest_us;
 	loop_timer_start_lazy(l, &r->timer, MAX(rest_us, (int64_t)USUAL_US), reporter_on_due);
+	trim_layers(r);
 	send_report(r);
 }
 

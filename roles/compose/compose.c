@@ -54,6 +54,17 @@ static void note(struct compose *c, const char *level, const struct dom *at, con
 	}
 }
 
+void compose_announce(struct compose *c, const char *fmt, ...)
+{
+	const struct dom *last = c->notes->last;
+	va_list ap;
+	va_start(ap, fmt);
+	note(c, "info", NULL, fmt, ap);
+	va_end(ap);
+	if (c->notes->last != last)
+		dom_put_bool(c->notes->last, "always", true);
+}
+
 void compose_fail(struct compose *c, const struct dom *at, const char *fmt, ...)
 {
 	va_list ap;

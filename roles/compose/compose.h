@@ -77,6 +77,8 @@ void compose_fail(struct compose *c, const struct dom *at, const char *fmt, ...)
 void compose_obstruct(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 void compose_warn(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
 void compose_inform(struct compose *c, const struct dom *at, const char *fmt, ...) PRINTF(3, 4);
+/* Information that is shown with every release, and not only when a service's mounts or ports change. */
+void compose_announce(struct compose *c, const char *fmt, ...) PRINTF(2, 3);
 /* Marks the variable as COMPOSE_ASKED if it is set, and else notes it in `missed`. */
 void compose_ask(struct compose *c, const char *variable, bool has_default);
 /* Whether the project is within LIMIT_COMPOSE_BYTES; it fails if not. Ask before multiplying. */

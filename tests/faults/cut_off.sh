@@ -132,7 +132,7 @@ test_visitors_of_a_site_that_runs_only_on_a_cut_off_server_are_passed_on() {
 	repair s2
 	dcos marathon app remove --wait /pinned
 	all_is_well
-	dcos compose restart web # the next case needs an instance on s2
+	dcos compose up -d --no-deps --force-recreate web # the next case needs an instance on s2
 	all_is_well
 }
 

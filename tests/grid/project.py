@@ -196,11 +196,7 @@ class Project:
             time.sleep(WATCH_SECONDS - CALM_SECONDS)
 
     def by_up(self) -> None:
-        began = time.time()
-        is_ok = self.type_in(self.write(2, self.run.trouble))
-        for words, since in ("from now on is lost", began), ("is new and starts empty", 0):
-            if is_ok and self.run.place == "late" and words in self.record.said:
-                self.record.given_up = since, time.time()
+        self.type_in(self.write(2, self.run.trouble))
 
     by_push = by_up
 

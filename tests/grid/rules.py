@@ -73,10 +73,8 @@ def no_silent_outage(r: Record) -> Iterator[str]:
 
 def must_stop_update(run: Run, cause: str) -> bool:
     """A guard has to stop an update that loses a database, or whose restore point lacks data."""
-    if run.place == "late":
-        return "would start an empty database" in cause
     if (run.place, run.data) == ("layer", "sqlite"):
-        return "an update would discard the database" in cause
+        return "would discard the database" in cause
     is_outside = run.place in ("named", "absolute", "shared", "catalogue")
     return is_outside and "a restore point would leave out" in cause
 
@@ -90,7 +88,7 @@ def is_rebuilding(run: Run, code: str) -> bool:
 def no_false_alarm(r: Record) -> Iterator[str]:
     if r.run.trouble != "none":
         return
-    may_refuse = r.run.place in ("layer", "late")
+    may_refuse = r.run.place == "layer"
     yield from (f for f in r.failures if not (may_refuse and must_stop_update(r.run, f)))
     yield from re.findall(r"Warning:.*\bweb\b.*(?:answer|fail|crash).*", r.said)
     seen = [(at, p) for at, problems in reversed(r.looks) for p in alarms(problems)]

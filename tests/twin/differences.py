@@ -43,8 +43,8 @@ class Difference:
     def is_restart(self):
         if self.subject == "signals":  # a text for each instance
             return self.dcos and not any(self.dcos)
-        is_in_tmpfs = self.subject.endswith(" /scratch/mine")
-        return (self.subject == "not restarted" or is_in_tmpfs) and not self.dcos
+        is_wiped = self.subject.endswith((" /scratch/mine", " /own/mine"))
+        return (self.subject == "not restarted" or is_wiped) and not self.dcos
 
     def holds_for_each(self, test):
         """Whether both sides have a value for each instance, and each pair passes."""
@@ -147,11 +147,10 @@ def restarts_for_files(d):
     )
 
 
-def loses_copied_files(d):
-    """The step `copy` cannot always remove its files, as from a container without capabilities."""
-    later = "\n".join(d.twin.history).partition("\ncp ")[2]
-    has_restarted = re.search("^(restart|stop|kill|crash|reboot)", later, re.MULTILINE)
-    return d.observer == "program" and " /tmp/" in d.subject and not d.dcos and has_restarted
+def has_other_replica(d):
+    """Docker removes the replica with the highest number, and the cluster the one that started last."""
+    is_own = d.observer == "program" and re.search(" /(own|tmp)/", d.subject)
+    return is_own and d.followed(rf".*scale {d.service}=")
 
 
 def is_unavailable(d):
@@ -194,7 +193,7 @@ ROWS = [
     Row("`NET_RAW`",                             "safer: the machine's root could read other projects' traffic", lacks_raw_sockets),
     Row("an unhealthy instance",                 "safer: visitors go to the healthy ones", closes_port),
     Row("a site without an instance",            "no server has given a bad answer, so the status is 503", is_unavailable),
-    Row("a restart",                             "the next instance may start on another node", loses_copied_files),
+    Row("a container's own files",               "they must not hold an instance on a node that has failed", has_other_replica),
     Row("`restart: no`",                         "safer: the loss of a database's server must not end its clients for good"),
     Row("a reboot",                              "the cluster reboots and drains nodes by itself, which must end or start no service"),
     Row("a stopped or killed service",           "it has no instance, so there is no status to show", forgets_status),

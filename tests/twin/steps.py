@@ -118,9 +118,9 @@ def down(t):
 
 
 def write(t):
-    """Each program writes to all its mounts, as far as it may."""
+    """Each program writes to its own files and to all its mounts, as far as it may."""
     mounts = "$(grep -oE ' /(rows|modules|declared|data|srv|scratch) ' /proc/mounts)"
-    line = f"for d in {mounts}; do echo {len(t.history)} >$d/mine; done"
+    line = f"for d in /own {mounts}; do echo {len(t.history)} >$d/mine; done"
     t.history.append("write")
     t.both(lambda side: [one.order(line) for name in t.running for one in side.observed[name]])
 

@@ -25,7 +25,7 @@ static const struct {
 	{ "volumes",          IN_WORK_DIR,  "/volumes",          "your data; see `dcos volume list`" },
 	{ "unpacked images",  IN_STORE_DIR, "",                  "on the node, see `dcos-node image ls`, and `rm` what you can pull again" },
 	{ "build caches",     IN_WORK_DIR,  "/build-caches",     "keep less; see `cache` in `dcos compose builds settings`" },
-	{ "container layers", IN_WORK_DIR,  "/provisioner",      "written outside volumes; deleted with their container" },
+	{ "container layers", IN_WORK_DIR,  "/provisioner",      "written outside volumes; a release or `down` replaces them" },
 	{ "sandboxes",        IN_WORK_DIR,  "/slaves",           "delete them sooner; see `dcos-node help recovery-disk`" },
 	{ "old task logs",    IN_WORK_DIR,  "/" OLD_LOGS_DIR,    "keep less; see `dcos-node help recovery-disk`" },
 	{ "registry",         IN_STATE_DIR, "/registry",         "remove what you no longer need of `dcos image list`" },

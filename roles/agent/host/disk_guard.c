@@ -6,6 +6,7 @@
 
 #include "net/base/log.h"
 #include "roles/agent/containers.h"
+#include "roles/agent/kept_layers.h"
 #include "roles/agent/sandbox.h"
 #include "roles/agent/usage.h"
 #include "roles/runtime/host/dir_tree.h"
@@ -60,6 +61,7 @@ static void guard_on_measured(struct work *w)
 	if (c) {
 		LOG(WARN, "task fills the master's disk", "task=%s bytes=%lld", c->task_id,
 		    (long long)worst->bytes);
+		kept_layers_forget(g->agent, c->id); /* or the kill would free nothing */
 		container_kill_for_disk(c, worst->bytes, worst->allowed_bytes);
 	}
 	arena_fini(&g->arena);

@@ -11,6 +11,7 @@
 #include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/protect.h"
 #include "roles/cli/compose/settings.h"
+#include "roles/cli/compose/written.h"
 #include "roles/cli/compose/trial.h"
 
 static int cmd_up(struct cli *c, struct err *e)
@@ -253,6 +254,11 @@ const struct command compose_commands[] = {
 	{ "compose clone",   "<project> <name>", 2, 2, clone_flags, compose_cmd_clone, "Run a copy of a project, such as for staging" },
 	{ "compose config",  SERVICES, config_flags,  compose_cmd_config,  "Print the merged files; needs no cluster" },
 	{ "compose cp",      "<source> <target>", 2, 2, cp_flags, compose_cmd_cp, "Copy files to or from SERVICE:PATH; - is a tar stream" },
+	{ "compose written", "", 0, 0, NULL,          NULL,                "Manage the files that containers write outside of volumes" },
+	{ "compose written list", "", 0, 0, project_flags, compose_cmd_written_list, "List those files, and what was chosen for them" },
+	{ "compose written keep", "<service> <path>...", 2, 50, release_flags, compose_cmd_written_keep, "Move a directory, or sqlite:FILE, into a volume" },
+	{ "compose written ignore", "<service> <path>...", 2, 50, project_flags, compose_cmd_written_ignore, "Declare a path no data, or dismiss a notice" },
+	{ "compose written reset", "<service> <path>...", 2, 50, project_flags, compose_cmd_written_reset, "Take such a choice back" },
 	{ "compose defaults", "", 0, 0, NULL,         NULL,                "Manage the defaults that an upgrade has kept for the project" },
 	{ "compose defaults list", "", 0, 0, project_flags, compose_cmd_defaults_list, "List the project's own defaults" },
 	{ "compose defaults reset", "<name>...", 1, 16, release_flags, compose_cmd_defaults_reset, "Return to the usual values, and deploy that" },
@@ -324,6 +330,7 @@ void compose_reorder_words(char **words, int count)
 	bring_forward(words, count, 1);
 	if (count > 2 && (cstr_eq(words[1], "env") || cstr_eq(words[1], "token") ||
 			  cstr_eq(words[1], "builds") || cstr_eq(words[1], "previews") ||
-			  cstr_eq(words[1], "production") || cstr_eq(words[1], "defaults")))
+			  cstr_eq(words[1], "production") || cstr_eq(words[1], "defaults") ||
+			  cstr_eq(words[1], "written")))
 		bring_forward(words, count, 2);
 }

@@ -11,7 +11,6 @@
 #include "net/linux/leave_root.h"
 #include "roles/cli/compose/database_logins.h"
 #include "roles/cli/compose/deployed.h"
-#include "roles/cli/compose/layer_data.h"
 #include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/saved_wal.h"
 #include "roles/cli/compose/schemas.h"
@@ -65,29 +64,6 @@ static int job_discard(struct project *p, struct dom *input UNUSED, struct dom *
 		       struct err *e)
 {
 	return trial_discard(p, e);
-}
-
-/* -> {warnings} or {refusal}. A rollback has other files, and gets no volume filled. */
-static int job_search(struct project *p, struct dom *order, struct dom *result, struct err *e)
-{
-	AUTO_ANSWER struct answer dry = { 0 };
-	struct err why = { 0 };
-	if (((dom_find(order, "edit") || dom_find(order, "source")) &&
-	     deployed_load_order(p, order, &why) != 0) ||
-	    !layer_data_may_be_lost(p, order) ||
-	    client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(order),
-			NULL, &dry, &why) != 0)
-		return 0; /* the release itself reports a fault of the files */
-	const struct dom *earlier = p->compose.notes->last;
-	p->cli->flags.force = dom_true(order, "force");
-	if (layer_data_guard(p, order, json_at(answer_json(&dry), "plan"), e) != 0)
-		dom_put_text(result, "refusal", arena_strdup(result->arena, e->text));
-	for (const struct dom *note = earlier ? earlier->next : p->compose.notes->first; note;
-	     note = note->next)
-		if (cstr_eq(dom_text(note, "level", ""), "warning") && !dom_find(note, "file"))
-			dom_put_text(dom_open(result, "warnings", DOM_LIST), NULL,
-				     dom_text(note, "message", ""));
-	return 0;
 }
 
 /* ---- trials ---- */
@@ -156,9 +132,8 @@ static int check_all_is_saved(struct project *p, bool is_partial, struct err *e)
 	if (lost)
 		return err_set(
 			e, E_CONFLICT,
-			"an update would discard the database %.200s; mount a new named volume "
-			"at its directory, or list its path in the service's label " DATA_LIST_LABEL
-			", and deploy that by hand",
+			"an update would discard the database %.200s; `dcos status` prints the "
+			"commands that give it a volume, or declare it no data",
 			lost);
 	if (!left_out || is_partial)
 		return 0;
@@ -189,7 +164,6 @@ static int job_try(struct project *p, struct dom *order, struct dom *result, str
 		return e->code;
 	if (is_automatic && check_all_is_saved(p, is_partial, e) != 0)
 		return e->code;
-	dom_put_bool(order, "search", !is_automatic);
 	if (try_update_stored(p, order, is_automatic && !is_partial, &outcome, e) != 0)
 		return e->code;
 	dom_put_text(result, "verdict", verdicts[outcome.verdict]);
@@ -217,26 +191,18 @@ static const struct leader_job {
 	int (*run)(struct project *p, struct dom *input, struct dom *result, struct err *e);
 	bool needs_root; /* for the agent's mirrors; each request to a registry gives root up */
 } jobs[] = {
-	{ "check", job_check, true },
-	{ "discard", job_discard, false },
-	{ "memory", job_memory, false },
-	{ "schemas", job_schemas, false },
-	{ "try", job_try, false },
-	{ "unblock", job_unblock, false },
-	{ "update", job_update, false },
-	{ "logins", database_logins_job, false },
-	{ "wal", saved_wal_job, false },
-	{ "search", job_search, false },
-	{ "collations", job_collations, false },
+	{ "check", job_check, true },    { "discard", job_discard, false },
+	{ "memory", job_memory, false }, { "schemas", job_schemas, false },
+	{ "try", job_try, false },       { "unblock", job_unblock, false },
+	{ "update", job_update, false }, { "logins", database_logins_job, false },
+	{ "wal", saved_wal_job, false }, { "collations", job_collations, false },
 };
 
 static int confine(const struct leader_job *job, struct err *e)
 {
 	AUTO_FD int score_fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	(void)file_write_all(score_fd, STR("500")); /* in place of the master's own */
-	const bool copies_files = job->run == job_search;
-	if ((!copies_files &&
-	     setrlimit(RLIMIT_FSIZE, &(struct rlimit){ OUTPUT_BYTES, OUTPUT_BYTES }) != 0) ||
+	if (setrlimit(RLIMIT_FSIZE, &(struct rlimit){ OUTPUT_BYTES, OUTPUT_BYTES }) != 0 ||
 	    chdir("/") != 0 ||
 	    (geteuid() == 0 && !job->needs_root && !leave_root(COMPOSE_CHECKOUT_UID, 0)))
 		return err_sys(e, "confine the leading master's client");

@@ -236,6 +236,7 @@ int project_ask_stored(struct project *p, bool with_variables, struct err *e)
 	if (rc == 0 && !is_refused && !json_at(answer_json(&p->stored), "probe"))
 		return client_refuse_old_cluster(e);
 	p->to.defaults = json_at(answer_json(&p->stored), "defaults");
+	p->to.choices = json_at(answer_json(&p->stored), "choices");
 	yyjson_val *clone = json_at(answer_json(&p->stored), "clone");
 	if (clone || p->cli->flags.compose.clone_of)
 		p->to.clone = dom_json_read(&p->facts, clone);

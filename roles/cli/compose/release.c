@@ -10,7 +10,6 @@
 #include "roles/cli/client_int.h"
 #include "roles/cli/compose/certificates.h"
 #include "roles/cli/compose/json_report.h"
-#include "roles/cli/compose/layer_data.h"
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/compose/questions.h"
 #include "roles/cli/progress.h"
@@ -62,7 +61,7 @@ static void print_infos(struct project *p, yyjson_val *plan)
 		struct str rest = str_of(json_str(note, "message", ""));
 		const char *id = compose_id(&p->compose, p->to.group,
 					    arena_str(&p->facts, str_cut(&rest, ':')));
-		bool is_news = p->cli->flags.dry_run;
+		bool is_news = p->cli->flags.dry_run || json_bool(note, "always", false);
 		for (size_t k = 0; k < ARRAY_LEN(explained); k++)
 			is_news |= touches(plan, id, explained[k]);
 		if (is_news && cstr_eq(json_str(note, "level", ""), "info"))
@@ -412,31 +411,13 @@ static int submit(struct release_watch *w, const char *path, struct answer *out,
 	return post_order(w, path, out, e);
 }
 
-/* A release that changes nothing replaces no container, so the leader admits it without a search. */
-static int submit_guarded(struct release_watch *w, struct answer *out, struct err *e)
-{
-	if (layer_data_may_be_lost(w->project, w->order)) {
-		if (submit(w, COMPOSE_API "/releases?dryRun=true&unlessIdle=true", out, e) != 0)
-			return e->code;
-		if (out->status >= 400 || json_at(answer_json(out), "release"))
-			return 0;
-		goes_on_clear();
-		if (layer_data_guard(w->project, w->order, json_at(answer_json(out), "plan"), e) !=
-		    0)
-			return e->code;
-		answer_fini(out);
-		*out = (struct answer){ 0 };
-	}
-	return submit(w, COMPOSE_API "/releases", out, e);
-}
-
 static int release_on_master(struct release_watch *w, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	struct project *p = w->project;
 	if ((w->only_checks || p->cli->flags.dry_run
 		     ? post_order(w, COMPOSE_API "/releases?dryRun=true", &a, e)
-		     : submit_guarded(w, &a, e)) != 0)
+		     : submit(w, COMPOSE_API "/releases", &a, e)) != 0)
 		return e->code;
 	yyjson_val *answer = answer_json(&a), *release = json_at(answer, "release");
 	long long restores = (long long)json_int(answer, "restores", 0);

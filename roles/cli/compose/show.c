@@ -7,6 +7,7 @@
 #include "net/yaml_dom.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/rows.h"
+#include "roles/cli/compose/written.h"
 #include "roles/cli/wording.h"
 #include "roles/compose/load/model.h"
 #include "roles/compose/release/wording.h"
@@ -312,7 +313,7 @@ static int add_app(struct project *p, struct dom *rows, yyjson_val *app, struct 
 }
 
 /* Scripts count the columns, so APP is left out only on a terminal. */
-static void print_instances(const struct project *p, const struct dom *rows)
+static void print_instances(struct project *p, const struct dom *rows)
 {
 	dom_each(rows, row) {
 		const char *full = dom_text(row, "Image", "");
@@ -325,6 +326,7 @@ static void print_instances(const struct project *p, const struct dom *rows)
 	else
 		rows_print_table(rows, "<SERVICE|<APP|~IMAGE|<NODE|~STATUS|~PORTS",
 				 "Service|Name|Image|Node|Status|Ports");
+	written_print_notices(p);
 }
 
 /* Marathon lists only what the user may read. */

@@ -2,8 +2,9 @@
 #include "roles/cli/compose/trial_data.h"
 
 #include "net/dom_json.h"
-#include "roles/cli/compose/layer_data.h"
+#include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/trial_checks.h"
+#include "roles/cli/compose/written.h"
 #include "roles/cli/volumes.h"
 
 static struct data_entry *list_mounted(struct project *p, struct arena *a)
@@ -20,15 +21,14 @@ static struct data_entry *list_mounted(struct project *p, struct arena *a)
 const struct data_entry *trial_data_list(struct project *p)
 {
 	struct data_entry *list = list_mounted(p, &p->facts);
-	for (const struct service_instance *one = instances_running(p); one; one = one->next) {
-		struct err why = { 0 };
-		const struct dom *paths = layer_data_find(p, one, &why);
-		if (why.code != 0)
-			trial_say("%s was not searched for a database: %s", one->service, why.text);
-		dom_each(paths, path)
-			data_list_add(&p->facts, &list, DATA_LAYER,
-				      arena_printf(&p->facts, "%s:%s", one->service, path->text));
-	}
+	struct dom *found = dom_new(&p->facts, DOM_LIST), *unseen = dom_new(&p->facts, DOM_MAP);
+	struct err why = { 0 };
+	if (written_find_databases(p, found, unseen, &why) != 0)
+		trial_say("the services were not searched for a database: %s", why.text);
+	dom_each(unseen, service)
+		trial_say("%s was not searched for a database: %s", service->key, service->text);
+	dom_each(found, name)
+		data_list_add(&p->facts, &list, DATA_LAYER, name->text);
 	return list;
 }
 

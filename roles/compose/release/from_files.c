@@ -9,6 +9,7 @@
 #include "roles/compose/release/losses.h"
 #include "roles/compose/release/packages.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/release/written.h"
 #include "roles/compose/translate/translate.h"
 
 #define VARIABLES_SAID 10
@@ -435,7 +436,7 @@ static void define_affected(struct release_plan *p)
 		old = dom_find(compose_translate(&before, &was), "apps");
 	}
 	dom_each(dom_find(compose_translate(c, &p->to), "apps"), app)
-		if (json_at(p->in->order, "resetDefaults") ||
+		if (json_at(p->in->order, "resetDefaults") || written_awaits_volume(p, app) ||
 		    !plan_is_same(app, plan_find_service(old, plan_service_in(app))))
 			add_affected(p, &before, app);
 	dom_each(dom_find(c->model, "services"), service) {

@@ -67,8 +67,7 @@ static const struct order_member of_release[] = {
 	{ "answering",     MAP,    is_switch,       LIMIT_COMPOSE_SERVICES, 0,                  "a map from services to true or false" },
 	{ "databaseLogins", MAP,   is_text,         LIMIT_YAML_KEYS,        LIMIT_YAML_BYTES,   "a map from logins to accounts" },
 	{ "resetDefaults", LIST,   is_text,         LIMIT_YAML_KEYS,        LIMIT_RELEASE_TEXT_BYTES, "a list of names" },
-	SWITCH("search"),
-	{ "searched",      LIST,   is_text,         LIMIT_COMPOSE_SERVICES, IMAGE_BYTES,        "a list of warnings" },
+	SWITCH("search"), /* clients of 0.6.0 ask for what every plan now does */
 	{ "uncommitted",   LIST,   is_text,         UNCOMMITTED_FILES_MAX,  IMAGE_BYTES,        "a list of paths" },
 	{ "fileSums",      MAP,    is_text,         2 * UNCOMMITTED_FILES_MAX, LIMIT_RELEASE_TEXT_BYTES, "a map from paths to their SHA-256" },
 	{ "unbuilt",       LIST,   is_text,         LIMIT_COMPOSE_SERVICES, LIMIT_APP_ID_BYTES, "a list of services" },
@@ -105,6 +104,11 @@ static const struct order_member of_settings[] = {
 static const struct order_member of_updates[] = {
 	PLACE, TEXT("action", LIMIT_RELEASE_TEXT_BYTES), TEXT("cron", LIMIT_RELEASE_TEXT_BYTES), COUNT("waitSeconds"), TEXT("token", TOKEN_BYTES),
 	SWITCH("partial"), { .name = NULL },
+};
+static const struct order_member of_choices[] = {
+	PLACE, TEXT("service", LIMIT_APP_ID_BYTES),
+	{ "choices",       MAP,    is_text_or_null, LIMIT_YAML_KEYS,        LIMIT_RELEASE_TEXT_BYTES, "a map from paths to keep, ignore or null" },
+	{ .name = NULL },
 };
 static const struct order_member of_token[] = {
 	TEXT("name", LIMIT_RELEASE_TEXT_BYTES), COUNT("expiresSeconds"), SWITCH("previews"),
@@ -244,4 +248,9 @@ int release_order_check_updates(yyjson_val *order, struct err *e)
 int release_order_check_token(yyjson_val *order, struct err *e)
 {
 	return check_members(of_token, order, e);
+}
+
+int release_order_check_choices(yyjson_val *order, struct err *e)
+{
+	return check_members(of_choices, order, e);
 }

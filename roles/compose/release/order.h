@@ -12,3 +12,4 @@ int release_order_check_pull(yyjson_val *order, struct err *e);
 int release_order_check_token(yyjson_val *order, struct err *e);
 int release_order_check_settings(yyjson_val *order, struct err *e);
 int release_order_check_updates(yyjson_val *order, struct err *e);
+int release_order_check_choices(yyjson_val *order, struct err *e);

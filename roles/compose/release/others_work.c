@@ -10,7 +10,6 @@
 #include "roles/compose/release/dropped.h"
 #include "roles/compose/release/losses.h"
 #include "roles/compose/release/lost_keys.h"
-#include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/uncommitted.h"
 #include "roles/compose/release/wording.h"
@@ -119,50 +118,8 @@ static void check_edits(struct release_plan *p, const struct dom *service)
 			       plan_list_keys(p, users), service->text, plan_list_keys(p, keys));
 }
 
-/* ---- databases ---- */
-
-static bool mounts_at(yyjson_val *app, const char *path)
-{
-	yyjson_val *row;
-	size_t i, n;
-	yyjson_arr_foreach(json_at(app, "container.volumes"), i, n, row)
-		if (cstr_eq(json_str(row, "containerPath", ""), path))
-			return true;
-	return false;
-}
-
-/* The usual images declare their directory as a VOLUME, so it is in no layer that could be taken over. */
-static void check_hidden_database(struct release_plan *p, const struct dom *app)
-{
-	const char *id = dom_text(app, "id", "");
-	const char *old = arena_printf(&p->compose.arena, "%s" COMPOSE_IMAGE_VOLUME, id);
-	const struct plan_loss loss = {
-		LOSS_DATA, plan_service_in(app),
-		"to keep the rows, dump them before this release, and load them afterwards"
-	};
-	yyjson_val *running = compose_find_app(&p->to, id);
-	if (!running || !compose_has_volume(&p->to, old))
-		return;
-	dom_each(dom_at(app, "container.volumes"), row) {
-		const char *name = dom_text(row, "external.name", NULL),
-			   *path = dom_text(row, "containerPath", "");
-		if (!migrations_is_data_directory(path) || mounts_at(running, path))
-			continue;
-		if (!name && dom_find(row, "hostPath"))
-			plan_take_away(p, loss,
-				       "%s would start on the files in %s, and no longer on its "
-				       "database",
-				       plan_service_in(app), dom_text(row, "hostPath", ""));
-		else if (name && !compose_has_volume(&p->to, name))
-			plan_take_away(p, loss, "%s would start an empty database in %s",
-				       plan_service_in(app), name);
-	}
-}
-
 void plan_check_losses(struct release_plan *p)
 {
-	dom_each(p->in->kind == RELEASE_ROLLBACK ? NULL : p->apps, app)
-		check_hidden_database(p, app);
 	dom_each(p->in->kind == RELEASE_ROLLBACK ? NULL : p->services, row) {
 		note_image_commit(p, row);
 		if (builds_on_stored_files(p))

@@ -7,6 +7,7 @@
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/wording.h"
+#include "roles/compose/release/written.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/volume_names.h"
 
@@ -83,6 +84,7 @@ void release_plan_open(struct release_plan *p, const struct release_input *in)
 	struct arena *a = &p->compose.arena;
 	p->to = (struct compose_target){ .group = in->group,
 					 .defaults = defaults_of(a, in),
+					 .choices = json_at(in->record, "choices"),
 					 .has_stored_files = in->kind != RELEASE_FILES ||
 							     plan_asks(p, "onlyImages") ||
 							     plan_asks(p, "inherits"),
@@ -225,6 +227,7 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 		plan_check_shared_files(p);
 	else if (yyjson_arr_size(p->changes) > 0 && !plan_asks(p, "restoreData"))
 		plan_warn_of_data(p);
+	written_check(p);
 	plan_warn_of_differences(p);
 	plan_check_losses(p);
 	plan_find_upgrades(p);
@@ -306,43 +309,6 @@ static void write_changes(const struct release_plan *p, struct jw *w)
 	write_dom(w, "changes", changes);
 }
 
-/* Git cannot hold an empty directory, so users put a file such as .gitkeep there. */
-static bool brings_files(const struct dom *app, const char *target)
-{
-	dom_each(dom_find(app, "files"), row) {
-		if (!cstr_eq(dom_text(row, "containerPath", ""), target))
-			continue;
-		dom_each(dom_find(row, "entries"), entry) {
-			const char *path = dom_text(entry, "path", "");
-			if (!cstr_eq(path, ".gitkeep") && !cstr_eq(path, ".gitignore") &&
-			    !cstr_eq(path, ".keep"))
-				return true;
-		}
-		return !dom_find(row, "entries");
-	}
-	return false;
-}
-
-static void write_subpaths(const struct release_plan *p, struct jw *w)
-{
-	jw_arr(w, "subpaths");
-	dom_each(p->apps, app)
-		dom_each(dom_at(app, "container.volumes"), row) {
-			const char *target = dom_text(row, "containerPath", "");
-			if (!dom_find(row, "subPath") ||
-			    !cstr_eq(dom_text(row, "external.provider", ""), VOLUME_PROVIDER))
-				continue;
-			jw_obj(w, NULL);
-			jw_str(w, "app", dom_text(app, "id", ""));
-			jw_str(w, "target", target);
-			jw_str(w, "volume", dom_text(row, "external.name", ""));
-			jw_str(w, "subpath", dom_text(row, "subPath", ""));
-			jw_bool(w, "bringsFiles", brings_files(app, target));
-			jw_end(w);
-		}
-	jw_end(w);
-}
-
 void release_plan_write(const struct release_plan *p, struct jw *w, const char *key)
 {
 	jw_obj(w, key);
@@ -357,7 +323,6 @@ void release_plan_write(const struct release_plan *p, struct jw *w, const char *
 		if (stops_first(p, app))
 			jw_str(w, NULL, dom_text(app, "id", ""));
 	jw_end(w);
-	write_subpaths(p, w);
 	write_dom(w, "differences", p->differences);
 	write_dom(w, "keptPasswords", p->kept_passwords);
 	if (p->restored_point)

@@ -7,7 +7,7 @@
  *     release_plan_open      loads the files
  *         the survey; a dry run of release_plan_suspects
  *     release_plan_define    the apps that are wanted
- *         a dry run of release_plan_body; the other apps' sites
+ *         a dry run of release_plan_body; what the containers have written; the other apps' sites
  *     release_plan_order     the steps that lead there
  *
  * Refusals and warnings are the notes of `compose`. After a refusal, skip the later stages.
@@ -56,6 +56,7 @@ struct release_plan {
 	struct dom *services; /* service -> {app, name, image, instances, volumes, …} afterwards */
 	struct dom *names;    /* app id -> service, of those that run and those that will */
 	struct dom *sites;    /* HOST[/PATH] -> app id */
+	yyjson_val *written;  /* the answer to written_ask, or NULL */
 	yyjson_val *changes;  /* as Marathon's dry run lists them */
 	struct dom *kept_passwords;       /* the variables that a rollback keeps unasked */
 	struct dom *losses;               /* [{kind, subject, text, remedy}]; see losses.h */

@@ -14,6 +14,7 @@
 #include "roles/compose/release/points.h"
 #include "roles/compose/release/verdict.h"
 #include "roles/compose/release/wording.h"
+#include "roles/compose/release/written.h"
 
 #define LOOK_FIRST_US (20 * MSEC) /* the pauses then grow with the wait */
 #define LOOK_EVERY_US (300 * MSEC)
@@ -31,6 +32,7 @@ enum {
 	SURVEY,
 	COMPARE,
 	DRY_RUN,
+	WRITTEN,
 	SITES,
 	PLANNED,
 	BLOCKED,
@@ -264,7 +266,17 @@ static int in_dry_run(struct rollout *r)
 	    internal_ports_choose(r->plan, json_at(r->answer, "allMissing"), r->internal))
 		return enter(r, START);
 	r->dry_run = r->answer;
-	return is_ok(r) ? enter(r, SITES) : refuse(r);
+	return is_ok(r) ? enter(r, WRITTEN) : refuse(r);
+}
+
+/* Without an answer the files still go to the trash, and only their names are missing. */
+static int in_written(struct rollout *r)
+{
+	const char *path = r->has_answer ? NULL : written_ask(r->plan, r->dry_run);
+	if (path)
+		return ask(r, "GET", path);
+	r->plan->written = r->has_answer && is_ok(r) ? r->answer : NULL;
+	return enter(r, SITES);
 }
 
 static int64_t steady_us(const struct rollout *r)
@@ -747,10 +759,12 @@ static int in_ended(struct rollout *r UNUSED)
 /* ---- the machine ---- */
 
 static int (*const phases[])(struct rollout *r) = {
-	[START] = in_start, [SURVEY] = in_survey,   [COMPARE] = in_compare, [DRY_RUN] = in_dry_run,
-	[SITES] = in_sites, [PLANNED] = in_planned, [BLOCKED] = in_blocked, [STEP] = in_step,
-	[NOTE] = in_note,   [AWAIT] = in_await,     [OUTCOME] = in_outcome, [JUDGE] = in_judge,
-	[UNDO] = in_undo,   [VERIFY] = in_verify,   [ENDED] = in_ended,     [COPY] = in_copy,
+	[START] = in_start,     [SURVEY] = in_survey,   [COMPARE] = in_compare,
+	[DRY_RUN] = in_dry_run, [WRITTEN] = in_written, [SITES] = in_sites,
+	[PLANNED] = in_planned, [BLOCKED] = in_blocked, [STEP] = in_step,
+	[NOTE] = in_note,       [AWAIT] = in_await,     [OUTCOME] = in_outcome,
+	[JUDGE] = in_judge,     [UNDO] = in_undo,       [VERIFY] = in_verify,
+	[ENDED] = in_ended,     [COPY] = in_copy,
 };
 
 /* Handles the answers that mean the same in every phase. */

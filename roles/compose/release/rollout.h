@@ -4,10 +4,10 @@
  * says what it needs next, and its driver does that. The leading master is the driver, or
  * `dcos compose` if the cluster does not store the release.
  *
- *     SURVEY -> COMPARE -> DRY_RUN -> SITES -> (planned) -> STEP -> ... -> VERIFY -> ENDED
- *        ^--- BLOCKED by another deployment <------'        |  ^
- *                                                           v  |
- *                                  NOTE (save) -> AWAIT -> OUTCOME -> JUDGE -> UNDO -> ENDED
+ *     SURVEY -> COMPARE -> DRY_RUN -> WRITTEN -> SITES -> (planned) -> STEP -> ... -> VERIFY -> ENDED
+ *        ^--- BLOCKED by another deployment <-----------------'        |  ^
+ *                                                                      v  |
+ *                                             NOTE (save) -> AWAIT -> OUTCOME -> JUDGE -> UNDO -> ENDED
  *
  * A step that works on volumes waits in COPY.
  * Marathon rolls a failed deployment back by itself and records the outcome. decide.h says what follows.

@@ -8,6 +8,7 @@
 #include "roles/compose/release/add_step.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/postgres.h"
+#include "roles/compose/release/written.h"
 
 static const char *path_of(struct release_plan *p, const char *list, yyjson_val *app,
 			   const char *rest)
@@ -34,11 +35,9 @@ static struct dom *updated_services(struct release_plan *p)
 static bool needs_restart(struct release_plan *p, const char *service)
 {
 	yyjson_val *app = plan_app_of(p, service), *named = json_at(p->in->order, "services");
-	bool is_named = yyjson_arr_size(named) == 0 ||
-			dom_lists(dom_json_read(&p->compose.arena, named), service);
+	bool is_named = dom_lists(dom_json_read(&p->compose.arena, named), service);
 	return (json_at(app, "ended") && !members_is_done(app)) ||
-	       (yyjson_arr_size(named) > 0 && is_named && members_is_withheld(app)) ||
-	       (app && is_named && plan_asks(p, "recreate"));
+	       (is_named && members_is_withheld(app)) || (app && written_is_recreated(p, service));
 }
 
 /* Whether it is a finished step whose database is created again, perhaps with other data. */
@@ -66,7 +65,11 @@ static void add_restarts(struct release_plan *p, const struct dom *wanted,
 		 service) {
 		app = plan_app_of(p, service->text);
 		bool forces = plan_asks(p, "force") || members_is_held_up(p->to.apps, app);
-		const char *rest = forces ? "/restart?force=true" : "/restart?force=false";
+		bool recreates =
+			dom_lists(wanted, service->text) && written_is_recreated(p, service->text);
+		const char *rest =
+			arena_printf(&p->compose.arena, "/restart?force=%s%s",
+				     forces ? "true" : "false", recreates ? "&recreate=true" : "");
 		struct plan_step *step = add_step(p, "POST", path_of(p, "apps", app, rest));
 		step->restarts = json_str(app, "id", "");
 		dom_put_text(p->restarts, NULL, service->text);

@@ -611,20 +611,6 @@ static void check_left_behind(struct compose_service *s, yyjson_val *old)
 			     name);
 }
 
-/* Only the agent knows which paths the image declares, so this can only warn. */
-static void check_image_volume(struct compose_service *s)
-{
-	const char *image = arena_printf(s->app->arena, "%s" COMPOSE_IMAGE_VOLUME, s->id);
-	dom_each(compose_has_volume(s->to, image) ? dom_find(s->container, "volumes") : NULL, row) {
-		const char *name = dom_text(row, "external.name", NULL);
-		if (name && !compose_has_volume(s->to, name))
-			compose_warn(s->compose, dom_find(s->in, "volumes"),
-				     "%s is new and starts empty; what %s has written to the "
-				     "VOLUMEs of its image stays in %s",
-				     name, s->name, image);
-	}
-}
-
 void compose_translate_mounts(struct compose_service *s)
 {
 	const struct dom *mounts = dom_find(s->in, "volumes");
@@ -645,5 +631,4 @@ void compose_translate_mounts(struct compose_service *s)
 	dom_put_text(s->container, "imageVolumes", compose_starts_first(s) ? "share" : "keep");
 	yyjson_arr_foreach(json_at(s->running, "container.volumes"), i, n, old)
 		check_left_behind(s, old);
-	check_image_volume(s);
 }

@@ -34,6 +34,7 @@ struct compose_target {
 	const struct dom *internal; /* app id -> a list of the ports that are not to be published */
 	yyjson_val *apps, *volumes; /* what the cluster has, as its API lists them */
 	yyjson_val *defaults;       /* the project's own; see release/kept_defaults.h */
+	yyjson_val *choices;        /* likewise; see choices.h */
 	bool one_off; /* for `run`: one instance beside the service's own, without its names */
 	bool pasted;  /* a file that is missing may well exist where the user is */
 	bool tenant;  /* its apps must have a memory limit */

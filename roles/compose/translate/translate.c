@@ -2,6 +2,7 @@
 #include "roles/compose/translate/translate.h"
 
 #include "roles/compose/load/canon.h"
+#include "roles/compose/translate/choices.h"
 #include "roles/compose/translate/service_int.h"
 
 #define MOUNTS_MAX 500 /* each is compared with all others */
@@ -167,6 +168,7 @@ struct dom *compose_translate(struct compose *c, const struct compose_target *to
 			     MOUNTS_MAX);
 		return NULL;
 	}
+	choices_add_mounts(c, to);
 	check_volume_names(c, to);
 	AUTO_BUF struct buf original_hosts = BUF_INIT;
 	const char *main_host = compose_main_host(c, to, &original_hosts);

@@ -516,6 +516,7 @@ void deployment_drop(struct marathon *ma, struct deployment *d)
 		app_touch(app);         /* step.c frees a removed app, once it has given up its volumes */
 	}
 	deployment_free(d);
+	ma->deployment_has_ended = true;
 	step_soon(ma);
 }
 

@@ -16,6 +16,7 @@
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/marathon/events.h"
 #include "roles/master/marathon/groups.h"
+#include "roles/master/marathon/kept_files.h"
 #include "roles/master/marathon/kept_room.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
@@ -36,6 +37,7 @@
 
 #define REFUSE_SECONDS 300.0          /* --decline_offer_duration of DC/OS */
 #define MOMENT_SECONDS 0.1
+#define FILES_WAIT_US (2 * SEC)       /* for the offer of an agent that answers, and has an instance's files */
 #define INSTANCES_PER_OFFER 100       /* --max_instances_per_offer of DC/OS */
 #define ROUND_COST (300 * KIB)        /* about 20 ms, and one command; the rest waits for the next offers */
 #define PAUSE_US (10 * MSEC)          /* until those are revived */
@@ -76,6 +78,7 @@ struct launch {
 	bool is_partial;              /* the cluster has more agents than one event offers */
 	bool leaves_rest;             /* to those agents */
 	int64_t most_cpus, most_mem;  /* of one offer; INT64_MAX: each is to be tried */
+	bool awaits_files;            /* an app has left these offers for another agent's */
 	bool regrouped;               /* agents that were declined for GROUP_BY may fit now */
 	struct loop_timer pause;      /* before reviving: after a full round, or if `regrouped` */
 };
@@ -329,6 +332,30 @@ static bool place_one(struct launch *l, struct spot *spots, const struct seeker 
 	return false;
 }
 
+/* Like place_one, but the agents that have files for the instance come first. */
+static bool place_near_files(struct launch *l, struct spot *spots, const struct seeker *k)
+{
+	struct app *app = k->app;
+	const int64_t now_us = loop_now_us(l->ma->loop);
+	struct map agents = { .borrows = true };
+	bool is_placed = false;
+	kept_files_find_agents(app, k->spec, &agents);
+	for (size_t i = 0; !is_placed && map_count(&agents) > 0 && i < l->offer_count; i++)
+		is_placed = map_remove_c(&agents, spots[i].agent_id) && try_spot(l, &spots[i], i, k);
+	const bool lacks_offer = !is_placed && map_count(&agents) > 0;
+	map_fini(&agents);
+	if (lacks_offer && app->files_awaited_us == 0)
+		app->files_awaited_us = now_us;
+	if (lacks_offer && now_us - app->files_awaited_us < FILES_WAIT_US) {
+		l->awaits_files = true;
+		return false;
+	}
+	is_placed = is_placed || place_one(l, spots, k);
+	if (is_placed)
+		app->files_awaited_us = 0;
+	return is_placed;
+}
+
 static bool has_group_by(const struct spec *s)
 {
 	for (size_t i = 0; i < s->constraint_count; i++)
@@ -386,7 +413,7 @@ static void serve(struct launch *l, struct spot *spots, struct seeker *k)
 	if (wants && !k->spread)
 		prepare(l, k);
 	k->company = wants ? company_agent(l->ma, k->spec) : NULL;
-	if (wants && place_one(l, spots, k)) {
+	if (wants && place_near_files(l, spots, k)) {
 		k->served++;
 		if (l->most_cpus != INT64_MAX)
 			note_largest_offer(l);
@@ -674,7 +701,7 @@ void offers_take(struct marathon *ma, const mesos_v1_Offer *offers, size_t count
 	if (used > 0)
 		step_soon(ma);        /* suppresses before the other agents of a large cluster are offered */
 	if (unused_count > 0)
-		decline(ma, unused, unused_count, is_full(l) ? PAUSE_MAX_SECONDS : REFUSE_SECONDS);
+		decline(ma, unused, unused_count, l->awaits_files ? MOMENT_SECONDS : is_full(l) ? PAUSE_MAX_SECONDS : REFUSE_SECONDS);
 	if (l->offer_count > 0)
 		store_launch(l);
 	else

@@ -16,6 +16,7 @@
 #include "roles/master/marathon/every_node.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/holders.h"
+#include "roles/master/marathon/kept_files.h"
 #include "roles/master/marathon/kill.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/pull_ahead.h"
@@ -125,6 +126,7 @@ static struct app_facts gather(const struct cluster_facts *f, struct app *app)
 		app->nodes = every_node_count(app);
 	return (struct app_facts){
 		.fails = fails,
+		.hands_over = kept_files_need_stop(app),
 		.switches = standby_goes_first(app),
 		.standby_fails = standby_rejects_image(app),
 		.volume_held = decide_needs_holders(app) && app_volume_is_held(app),
@@ -359,6 +361,9 @@ void step_take(struct loop_defer *d)
 		step_soon(ma);
 	} else {
 		reservations_sweep(ma);
+		if (ma->deployment_has_ended)
+			kept_files_retire(ma);
+		ma->deployment_has_ended = false;
 		roles_step(ma);
 		live_deployments_changed(ma);
 	}

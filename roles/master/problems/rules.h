@@ -38,7 +38,10 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(PROJECT_LEFT_DOWN, "project-left-down",  APP,     "removed",  CRITICAL, 0,        "see `dcos-node help operations`") \
 	X(RESTORE_UNFINISHED, "restore-unfinished", APP,    "restore",  CRITICAL, 0,        "repeat the restore, or accept the mixed data: `dcos volume cancel {}`") \
 	X(WORK_WAITING,      "work-waiting",       APP,     "claim",    WARNING,  0,        "see `dcos-node help operations`") \
-	X(DATABASE_STRAY,    "database-in-container", APP,  "stray",    NOTICE,   0,        "mount a new named volume at its directory, which takes over the files: `dcos-node help compose-data`") \
+	X(DATABASE_STRAY,    "database-in-container", APP,  "stray",    NOTICE,   0,        "see `dcos-node help compose-written`") \
+	X(FILES_PILE_UP,     "files-in-container", APP,     "pile",     NOTICE,   0,        "let the program write to a directory without files of the image, and mount a volume there") \
+	X(DEVELOPMENT_SERVER, "development-server", APP,    "server",   NOTICE,   0,        "start a production server in its place") \
+	X(DATABASE_UNUSED,   "database-unused",    APP,     "unused",   NOTICE,   0,        "check that the application's settings name this database") \
 	X(TRIAL_LEFT,        "trial-left",         APP,     "trial",    NOTICE,   0,        "remove the copy: `dcos-node help compose-trials`") \
 	X(PREVIEW_BROKEN,    "preview-broken",     APP,     "running",  NOTICE,   5 * SEC,  "run `dcos explain {}`") \
 	X(SITE_CLOSED,       "site-closed",        APP,     "labels",   CRITICAL, 0,        "correct its labels; see `dcos-node help sites`") \

@@ -85,11 +85,6 @@ struct release *admission_add_release(struct release_driver *d, struct project_s
 	release->author = keep(s, json_str(d->in.order, "author", NULL));
 	release->message = keep(s, json_str(d->in.order, "message", NULL));
 	release->restores = d->restores;
-	dom_each(dom_json_read(&d->arena, json_at(d->in.order, "searched")), warning) {
-		if (!release->warnings)
-			release->warnings = dom_new(&s->arena, DOM_LIST);
-		dom_put_text(release->warnings, NULL, keep(s, warning->text));
-	}
 	overlap_classify(release, d->in.order);
 	slot_attach(s, release, PART_ORDER, &d->outputs[NEW_ORDER]);
 	if (d->in.kind == RELEASE_FILES)

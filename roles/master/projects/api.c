@@ -18,6 +18,7 @@
 #include "roles/master/projects/guarding.h"
 #include "roles/master/projects/history.h"
 #include "roles/master/projects/judging.h"
+#include "roles/master/projects/layer_survey.h"
 #include "roles/master/projects/loaded.h"
 #include "roles/master/projects/login_check.h"
 #include "roles/master/projects/older.h"
@@ -25,6 +26,7 @@
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/updates.h"
+#include "roles/master/projects/written.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/secrets/secret.h"
 #include "roles/master/verdicts/verdicts.h"
@@ -229,6 +231,9 @@ static void project_get(struct http_req *r)
 	if (dom_find(record->settings, "defaults"))
 		write_json(&w, "defaults",
 			   dom_json_value(&r->arena, dom_find(record->settings, "defaults")));
+	if (dom_find(record->settings, "choices"))
+		write_json(&w, "choices",
+			   dom_json_value(&r->arena, dom_find(record->settings, "choices")));
 	if (dom_true(record->settings, "saveData"))
 		jw_bool(&w, "saveData", true);
 	jw_bool(&w, "probe", dom_true(record->settings, "probe"));
@@ -622,6 +627,28 @@ static void data_get(struct http_req *r)
 		data_places_reply(((struct projects *)r->arg)->master, r, id);
 }
 
+static void written_get(struct http_req *r)
+{
+	const char *id = id_in_path(r);
+	if (serves(r, written_get) && admits(r, id, MAY_READ, written_get))
+		layer_survey_reply(((struct projects *)r->arg)->master, r, id);
+}
+
+static void written_post(struct http_req *r)
+{
+	AUTO_JSON yyjson_doc *body = NULL;
+	struct project_slot *s;
+	struct err e = { 0 };
+	if (!open_named(r, written_post, &body, &s))
+		return;
+	if (written_choose(s, yyjson_doc_get_root(body), &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	slot_save(s);
+	slot_reply(s, r, 200, STR("{}"));
+}
+
 static void tokens_call(struct http_req *r)
 {
 	const char *id = id_in_path(r);
@@ -659,6 +686,8 @@ const struct route project_routes[] = {
 	{ POST,   "/dcos/v1/compose/updates",        updates_post,    PERMISSION, 16 * KIB,            "Ask the registries, or set automatic updates: {name, group, action}" },
 	{ GET,    "/dcos/v1/compose/updates/{*id}",  updates_get,     PERMISSION, 0,                   "Its new images, automatic updates and last trial" },
 	{ GET,    "/dcos/v1/compose/verdicts/{*id}", verdicts_get,    PERMISSION, 0,                   "Whether its services work. ?probe= ?steadySeconds=" },
+	{ POST,   "/dcos/v1/compose/written",        written_post,    PERMISSION, 64 * KIB,            "Keep or ignore paths of a service: {name, group, service, choices}" },
+	{ GET,    "/dcos/v1/compose/written/{*id}",  written_get,     PERMISSION, 0,                   "What its containers have written outside of volumes. ?apps=" },
 	ROUTE_END,
 };
 /* clang-format on */

@@ -30,6 +30,7 @@
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/sealing.h"
+#include "roles/master/projects/written.h"
 #include "roles/node/access/access.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/task_cause.h"
@@ -162,6 +163,8 @@ static yyjson_val *facts_of(struct release_driver *d, const struct project_recor
 	if (original)
 		dom_put_text(facts, "originalHosts",
 			     original_hosts_of(d->projects->master, original, a));
+	if (original)
+		written_inherit(d->projects, original, facts);
 	if (record)
 		dom_put(facts, "pulled", dom_json_read(a, dom_json_value(a, record->pulled)));
 	return dom_json_value(a, facts);

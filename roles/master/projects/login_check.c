@@ -5,8 +5,7 @@
 #include "roles/master/projects/job.h"
 #include "roles/node/access/access.h"
 
-#define CHECK_US  (20 * SEC)
-#define SEARCH_US (10 * MINUTE) /* it may copy a database */
+#define CHECK_US (20 * SEC)
 
 /* In the request's arena. */
 struct login_check {
@@ -24,33 +23,6 @@ static void check_on_gone(struct http_req *r)
 	project_job_cancel(((struct login_check *)r->user)->job);
 }
 
-static void go_on(const struct login_check *c)
-{
-	c->req->body = str_of(dom_json_text(&c->req->arena, c->order));
-	c->again(c->req);
-}
-
-/* A search that has failed only warns, as in `dcos compose up`. */
-static void search_on_done(void *arg, const struct dom *result)
-{
-	const struct login_check *c = arg;
-	struct dom *warnings = dom_open(c->order, "searched", DOM_LIST);
-	running_count--;
-	c->req->gone = NULL;
-	if (dom_find(result, "refusal")) {
-		http_reply_message(c->req, 409, "%s", dom_text(result, "refusal", ""));
-		return;
-	}
-	dom_each(dom_find(result, "warnings"), warning)
-		dom_put_text(warnings, NULL, warning->text);
-	if (dom_find(result, "error"))
-		dom_put_text(warnings, NULL,
-			     arena_printf(warnings->arena,
-					  "the services were not searched for a database: %.400s",
-					  dom_text(result, "error", "")));
-	go_on(c);
-}
-
 /* A job that has failed knows no login, and must not hold up the rollback. */
 static void check_on_done(void *arg, const struct dom *result)
 {
@@ -60,7 +32,8 @@ static void check_on_done(void *arg, const struct dom *result)
 	dom_each(dom_find(result, "logins"), login)
 		dom_put_text(logins, login->key, login->text);
 	c->req->gone = NULL;
-	go_on(c);
+	c->req->body = str_of(dom_json_text(&c->req->arena, c->order));
+	c->again(c->req);
 }
 
 static bool is_needed(const struct release_request *request, const struct project_record *record)
@@ -74,34 +47,22 @@ static bool is_needed(const struct release_request *request, const struct projec
 	return today && !cstr_eq(today->parts[PART_VARIABLES], earlier->parts[PART_VARIABLES]);
 }
 
-/* `dcos compose` searches by itself, and sends no edits. */
-static bool needs_search(const struct release_request *request, const struct project_record *record)
-{
-	yyjson_val *order = yyjson_doc_get_root(request->body);
-	return json_bool(order, "search", json_at(order, "edit") != NULL) &&
-	       !json_at(order, "searched") && !http_query_bool(request->req, "dryRun", false) &&
-	       project_record_standing(record) && !dom_find(record->settings, "clone");
-}
-
 bool login_check_defers(const struct release_request *request, const struct project_record *record,
 			void (*again)(struct http_req *r))
 {
 	struct http_req *r = request->req;
-	const bool asks_logins = is_needed(request, record);
-	if ((!asks_logins && !needs_search(request, record)) ||
-	    running_count >= LIMIT_RELEASE_PLANS)
+	if (!is_needed(request, record) || running_count >= LIMIT_RELEASE_PLANS)
 		return false;
 	const struct str token = access_token(r, &(bool){ false });
 	struct login_check *c = arena_new(&r->arena, struct login_check);
 	const struct project_job_order order = {
 		.record = record,
-		.verb = asks_logins ? "logins" : "search",
+		.verb = "logins",
 		.token = token.p ? arena_str(&r->arena, token) : NULL,
-		.input = asks_logins ? arena_printf(&r->arena, "{\"restores\":%lld}",
-						    (long long)request->restores)
-				     : arena_str(&r->arena, r->body),
-		.timeout_us = asks_logins ? CHECK_US : SEARCH_US,
-		.done = asks_logins ? check_on_done : search_on_done,
+		.input = arena_printf(&r->arena, "{\"restores\":%lld}",
+				      (long long)request->restores),
+		.timeout_us = CHECK_US,
+		.done = check_on_done,
 		.arg = c,
 	};
 	*c = (struct login_check){

@@ -12,6 +12,7 @@
 #include "roles/master/metronome/problems.h"
 #include "roles/master/overlay/overlay.h"
 #include "roles/master/projects/defaults.h"
+#include "roles/master/projects/written.h"
 #include "roles/master/projects/expiry.h"
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/maintenance.h"
@@ -27,14 +28,14 @@
 
 /* Each runs on the leader every few seconds. It must be quick and change nothing. */
 static void (*const finders[])(struct master *m, struct problem_list *l) = {
-	quorum_find_problems,   iam_find_problems,         mesos_find_problems,
-	marathon_find_problems, metronome_find_problems,   storage_find_problems,
-	reboot_find_problems,   domains_find_problems,     judging_find_problems,
-	tenants_find_problems,  overlay_find_problems,     cosmos_find_problems,
-	upgrade_find_problems,  rebalance_find_problems,   git_find_problems,
-	if_lost_find_problems,  proofs_find_problems,      maintenance_find_problems,
-	expiry_find_problems,   updates_find_problems,     claims_find_problems,
-	defaults_find_problems, site_errors_name_releases,
+	quorum_find_problems,   iam_find_problems,       mesos_find_problems,
+	marathon_find_problems, metronome_find_problems, storage_find_problems,
+	reboot_find_problems,   domains_find_problems,   judging_find_problems,
+	tenants_find_problems,  overlay_find_problems,   cosmos_find_problems,
+	upgrade_find_problems,  rebalance_find_problems, git_find_problems,
+	if_lost_find_problems,  proofs_find_problems,    maintenance_find_problems,
+	expiry_find_problems,   updates_find_problems,   claims_find_problems,
+	defaults_find_problems, written_find_problems,   site_errors_name_releases,
 };
 
 void finders_run(struct master *m, struct problem_list *l)

@@ -24,7 +24,7 @@ static enum problem_code code_of(const char *name)
 		PROBLEM_IMAGE_LOST,     PROBLEM_PORT_TAKEN,   PROBLEM_MASTER_REMOVED,
 		PROBLEM_DISK_FAILED,    PROBLEM_LINK_BROKEN,  PROBLEM_APP_OUT_OF_MEMORY,
 		PROBLEM_NAMES_FAIL,     PROBLEM_PORTS_PUBLIC, PROBLEM_TUNNEL_BLOCKED,
-		PROBLEM_DATABASE_STRAY, PROBLEM_FLAG_UNSAFE,
+		PROBLEM_FLAG_UNSAFE,
 	};
 	for (size_t i = 0; i < ARRAY_LEN(of_nodes); i++)
 		if (cstr_eq(problem_rules[of_nodes[i]].code, name))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/log.h"
 #include "roles/master/kv/table.h"
+#include "roles/master/marathon/kept_files.h"
 #include "roles/master/marathon/volumes.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/recovery.h"
@@ -113,6 +114,7 @@ static void storage_on_tick(struct loop_timer *t)
 	look_for_gaps(s);
 	bounds_enforce(s);
 	strays_end(s);
+	kept_files_retire(s->master->marathon);
 	start_due_backup(s);
 	follow_proofs(s);
 	own_saves_tick(s);

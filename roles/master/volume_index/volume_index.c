@@ -114,6 +114,16 @@ static void report_free(struct agent_volumes *r)
 	free(r);
 }
 
+static bool is_complete(const volume_Layer *l)
+{
+	bool all = l->app && l->app[0] == '/';
+	for (size_t i = 0; i < l->directories_count; i++)
+		all &= l->directories[i].path != NULL;
+	for (size_t i = 0; i < l->databases_count; i++)
+		all &= l->databases[i].path != NULL;
+	return all;
+}
+
 static int report_read(struct agent_volumes *r, struct str bytes, struct err *e)
 {
 	if (pb_read(&r->arena, volume_Report_fields, bytes, &r->report, e) != 0)
@@ -125,6 +135,9 @@ static int report_read(struct agent_volumes *r, struct str bytes, struct err *e)
 		if (!c->trash)
 			(void)map_put_c(&r->by_dir, c->dir, c);
 	}
+	for (size_t i = 0; i < r->report.layers_count; i++)
+		if (!is_complete(&r->report.layers[i]))
+			return err_set(e, E_MALFORMED, "a container's layer is incomplete");
 	return 0;
 }
 

@@ -13,7 +13,8 @@
 #include "net/base/map.h"
 #include "net/limits.h"
 
-#define OPAQUE "trusted.overlay.opaque"
+#define OF_OVERLAY "trusted.overlay."
+#define OPAQUE OF_OVERLAY "opaque"
 #define PIECE_BYTES (1 << 30)
 
 struct copier {
@@ -65,7 +66,7 @@ static int copy_xattrs(const char *from, const char *to, struct err *e)
 	char names[4096], value[4096];
 	ssize_t len = llistxattr(from, names, sizeof(names));
 	for (char *name = names; len > 0 && name < names + len; name += strlen(name) + 1) {
-		ssize_t n = strcmp(name, OPAQUE) == 0 ? -1 : lgetxattr(from, name, value, sizeof(value));
+		ssize_t n = strncmp(name, OF_OVERLAY, strlen(OF_OVERLAY)) == 0 ? -1 : lgetxattr(from, name, value, sizeof(value));
 		if (n >= 0 && lsetxattr(to, name, value, (size_t)n, 0) != 0 && errno != EOPNOTSUPP)
 			return err_sys(e, "copy attribute '%s' of a file of the image", name);
 	}

@@ -184,8 +184,7 @@ static void remove_if_unchanged(struct merge *m, const dcos_FileEntry *old)
 		(void)renameat(dir_fd, name, to_fd, name);
 }
 
-/* As a directory of data is in a fresh clone: it holds at most a .gitkeep or the like. */
-static bool is_bare(const dcos_FileTree *tree)
+bool merge_is_bare(const dcos_FileTree *tree)
 {
 	for (size_t i = 0; i < tree->entries_count; i++) {
 		struct str path = str_of(tree->entries[i].path);
@@ -200,7 +199,7 @@ static bool is_bare(const dcos_FileTree *tree)
 static void sort_out(struct merge *m, const dcos_FileTree *old, const dcos_FileTree *tree)
 {
 	struct map wanted = { 0 };
-	const bool removes = !is_bare(tree);
+	const bool removes = !merge_is_bare(tree);
 	for (size_t i = 0; i < tree->entries_count; i++)
 		(void)map_put(&wanted, str_of(tree->entries[i].path), &tree->entries[i]);
 	for (size_t i = old->entries_count; i-- > 0;) {

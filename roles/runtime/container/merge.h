@@ -25,3 +25,5 @@
 
 /* The mount's files go into its volume, the directory volume_fd. `root`: as in file_tree.h. */
 int merge_files(int volume_fd, const dcos_ContainerMount *mount, uint32_t root, struct err *e);
+/* As a directory of data is in a fresh clone: it holds at most a .gitkeep or the like. */
+bool merge_is_bare(const dcos_FileTree *tree);

@@ -413,11 +413,13 @@ static int fill_volumes(const dcos_ContainerSpec *s, int root_fd, int users_fd, 
 	int rc = 0;
 	for (size_t i = 0; i < s->mounts_count && rc == 0; i++) {
 		AUTO_FD int fd = -1;
-		if (!s->mounts[i].fill)
+		if (!s->mounts[i].fill && !s->mounts[i].heritage)
 			continue;
 		rc = open_source(&s->mounts[i], &fd, e);
 		if (rc == 0)
-			rc = fill_volume(fd, users_fd, root_fd, s->mounts[i].target, e);
+			rc = fill_volume(fd, users_fd, root_fd, &s->mounts[i], e);
+		if (rc == 0 && s->writable)
+			rc = fill_link(root_fd, s->writable, &s->mounts[i], e);
 	}
 	return rc;
 }

@@ -143,61 +143,6 @@ int parcel_pack(const char *path, bool follow, int out_fd, struct err *e)
 	return rc;
 }
 
-static char *path_below(const char *place, const char *name)
-{
-	return cstr_eq(name, ".")
-		       ? xstrdup(place)
-		       : xasprintf("%s/%s", place, name + (cstr_starts(name, "./") ? 2 : 0));
-}
-
-static int move_entry(struct archive *in, struct archive_entry *entry, const char *place,
-		      struct archive *out, struct err *e)
-{
-	const char *link = archive_entry_hardlink(entry), *name = archive_entry_pathname(entry);
-	if (!name)
-		return failed(in, "read", e);
-	AUTO_FREE char *path = path_below(place, name);
-	AUTO_FREE char *linked = link ? path_below(place, link) : NULL;
-	AUTO_FREE char *chunk = xmalloc(CHUNK_BYTES);
-	archive_entry_copy_pathname(entry, path);
-	if (linked)
-		archive_entry_copy_hardlink(entry, linked);
-	if (archive_write_header(out, entry) < ARCHIVE_WARN)
-		return failed(out, "write", e);
-	for (ssize_t n; (n = archive_read_data(in, chunk, CHUNK_BYTES)) != 0;)
-		if (n < 0 || archive_write_data(out, chunk, (size_t)n) != n)
-			return n < 0 ? failed(in, "read", e) : failed(out, "write", e);
-	return 0;
-}
-
-static int move_part(struct parcel_part part, struct archive *out, struct err *e)
-{
-	struct archive *in = archive_read_new();
-	struct archive_entry *entry;
-	(void)archive_read_support_format_tar(in);
-	int rc = archive_read_open_fd(in, part.fd, CHUNK_BYTES) != ARCHIVE_OK
-			 ? failed(in, "read", e)
-			 : 0;
-	for (int status; rc == 0 && (status = archive_read_next_header(in, &entry)) != ARCHIVE_EOF;)
-		rc = status < ARCHIVE_WARN ? failed(in, "read", e)
-					   : move_entry(in, entry, part.place, out, e);
-	(void)archive_read_free(in);
-	return rc;
-}
-
-int parcel_join(const struct parcel_part *parts, size_t count, int out_fd, struct err *e)
-{
-	struct archive *out = archive_write_new();
-	(void)archive_write_set_format_pax_restricted(out);
-	int rc = archive_write_open_fd(out, out_fd) != ARCHIVE_OK ? failed(out, "write", e) : 0;
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = move_part(parts[i], out, e);
-	if (rc == 0 && archive_write_close(out) != ARCHIVE_OK)
-		rc = failed(out, "write", e);
-	(void)archive_write_free(out);
-	return rc;
-}
-
 /* ---- unpacking ---- */
 
 struct parcel_directory {

@@ -15,14 +15,6 @@
  */
 int parcel_pack(const char *path, bool follow, int out_fd, struct err *e);
 
-struct parcel_part {
-	int fd;            /* what parcel_pack has made of a file, or of DIR/. */
-	const char *place; /* the directory that gets those files; "." is the top */
-};
-
-/* Writes one stream with the files of all parts. Unlike unpacking, this works under the master's unit. */
-int parcel_join(const struct parcel_part *parts, size_t count, int out_fd, struct err *e);
-
 enum parcel_owners {
 	PARCEL_OWNER_SELF,   /* the files belong to this process, and lose their set-id bits */
 	PARCEL_OWNER_PACKED, /* they get the ids in the stream */

@@ -17,7 +17,6 @@
 #include "net/base/time.h"
 #include "net/json.h"
 #include "roles/runtime/container/parcel.h"
-#include "roles/runtime/container/stray_database.h"
 
 /* Whoever may run a session as root may run one as any file's owner, and gains little from these. */
 #define ROOT_CAPABILITIES                                                                          \
@@ -195,32 +194,6 @@ static int tool_signal(const dcos_ContainerSpec *s, char *const *args, struct er
 	return rc;
 }
 
-/* Prints the first database, the program's working directory, and the other databases. */
-static int tool_database(const dcos_ContainerSpec *s, char *const *args UNUSED, struct err *e)
-{
-	struct tool_processes all = { .arena = ARENA_INIT };
-	struct sysinfo machine = { 0 };
-	AUTO_BUF struct buf paths = BUF_INIT;
-	const char *cwd = s->workdir ? s->workdir : "/";
-	const int rc =
-		sysinfo(&machine) != 0 ? err_sys(e, "read the uptime") : list_processes(&all, e);
-	if (rc == 0)
-		stray_database_find("/",
-				    time_unix_us() - (int64_t)machine.uptime * SEC +
-					    all.rows[0].stat[STAT_START] * SEC /
-						    sysconf(_SC_CLK_TCK),
-				    &paths);
-	arena_fini(&all.arena);
-	if (paths.len == 0)
-		return rc;
-	struct str others = buf_view(&paths);
-	const struct str first = str_cut(&others, '\n');
-	return dprintf(STDOUT_FILENO, STR_FMT "\n%s\n" STR_FMT, STR_ARG(first), cwd,
-		       STR_ARG(others)) < 0
-		       ? err_sys(e, "print")
-		       : rc;
-}
-
 /* A leader of 0.6.0 still launches the health check that 0.5.0 gave to strict sites. */
 static int tool_pass(const dcos_ContainerSpec *s UNUSED, char *const *args UNUSED,
 		     struct err *e UNUSED)
@@ -236,7 +209,6 @@ static const struct {
 	size_t arg_count;
 	int (*fn)(const dcos_ContainerSpec *s, char *const *args, struct err *e);
 } tools[] = {
-	{ "database", 0, tool_database },
 	{ "front-page", 2, tool_pass },
 	{ "id",     0, tool_id },
 	{ "pack",   2, tool_pack },

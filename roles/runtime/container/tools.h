@@ -6,7 +6,6 @@
  *
  *   pack follow|plain PATH                 writes a tar stream, see parcel.h
  *   unpack file|archive packed|UID:GID PATH  reads one
- *   database                               prints what stray_database.h finds, and the program's directory
  *   id                                     prints UID:GID
  *   ps                                     prints a line of JSON for each process
  *   signal NUMBER                          signals the container's program

@@ -90,18 +90,18 @@ test_a_detached_command_goes_on_and_logs_follow() {
 
 test_dependants_stop_first_and_a_timeout_replaces_the_grace_period() {
 	project order <<'END'
-x-box: &box {image: $BOX, volumes: [./log:/log], healthcheck: {test: test -e /tmp/up}, stop_grace_period: 1h}
+x-box: &box {image: $BOX, volumes: [./log:/log], healthcheck: {test: test -e /dev/shm/up}, stop_grace_period: 1h}
 services:
   db:
     <<: *box
-    command: sh -c 'trap "echo db >>/log/stops; exit" TERM; >/tmp/up; sleep 100000 & wait'
+    command: sh -c 'trap "echo db >>/log/stops; exit" TERM; >/dev/shm/up; sleep 100000 & wait'
   web:
     <<: *box
-    command: sh -c 'trap "sleep 0.3; echo web >>/log/stops; exit" TERM; >/tmp/up; sleep 100000 & wait'
+    command: sh -c 'trap "sleep 0.3; echo web >>/log/stops; exit" TERM; >/dev/shm/up; sleep 100000 & wait'
     depends_on: [db]
   slow:
     <<: *box
-    command: sh -c 'trap "sleep 100000" TERM; >/tmp/up; sleep 100000 & wait'
+    command: sh -c 'trap "sleep 100000" TERM; >/dev/shm/up; sleep 100000 & wait'
 END
 	up
 	dcos compose stop db web

@@ -332,7 +332,7 @@ test_the_command_and_the_api_make_the_same_plans() {
 	dcos marathon app add <<<'{"id": "/taken", "cmd": "true", "instances": 0, "labels": {"HAPROXY_0_VHOST": "x.example"}}'
 	project plans <<'END'
 services:
-  a: {image: $BOX, init: true, healthcheck: {test: "true"}, environment: [WORD], expose: [80], command: sh -c 'until test -e /tmp/end; do sleep 0.1; done'}
+  a: {image: $BOX, init: true, healthcheck: {test: "true"}, environment: [WORD], expose: [80], command: sh -c 'until busybox rm /tmp/end 2>&-; do sleep 0.1; done'}
   b:
     image: $BOX
     scale: 0

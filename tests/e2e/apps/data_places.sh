@@ -14,69 +14,36 @@ mkdir -p "$WORK/box/app/rows"
 : >"$WORK/box/app/rows/shipped.db"
 push_box >/dev/null 2>&1
 
-write_database() {
-	sleep 1 # the container's start is known only to the second
-	inside web sh -c 'echo SQLite format 3 >/bin/app.db; echo order >/bin/app.db-wal'
-}
+write_database() { inside web sh -c 'echo SQLite format 3 >/bin/app.db; echo order >/bin/app.db-wal'; }
 
 edit() { # TEXT: as the web page does
 	jq -n --arg text "$1" '{name: "diary", edit: {"compose.yaml": $text}}' |
 		curl -sS --json @- http://192.168.65.90/dcos/v1/compose/releases
 }
-has_ended() { dcos compose releases --json | jq -e last.ended; }
 
-test_a_database_in_the_container_goes_to_the_trash_or_into_a_new_volume() {
-	project diary <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
+test_a_database_in_the_container_is_refused_in_the_page_and_taken_over_by_a_new_volume() {
+	project diary <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, labels: {DCOS_NO_DATA: /app/rows}}}"
 	up
-	write_database
-	up --force-recreate
-	said 'discards the database /bin/app.db.*`dcos volume restore /diary/web.discarded`'
-	dcos volume restore --yes /diary/web.discarded
-	grep -x order "$(files_of /diary/web.discarded)/app.db-wal"
-
-	write_database
-	dcos volume remove /diary/web.discarded
-	sed -i 's/SIGKILL/&, environment: [V=2]/' compose.yaml
-	edit "$(<compose.yaml)" |
-		jq -e '.release.warnings[0] | test("discards the database /bin/app.db.*brings its files back")'
-	eventually 30 has_ended
-
-	write_database
 	dcos compose strict on
-	edit "$(sed s/V=2/V=3/ compose.yaml)" | grep 'would discard the database'
-	refused 'would discard the database /bin/app.db of web' up --force-recreate
+	write_database
+	inside web sh -c 'echo SQLite format 3 >/app/rows/cached.db; mkdir -p /pg/global; echo 17 >/pg/PG_VERSION; echo 1 >/pg/global/pg_control'
+	edit "$(sed 's/SIGKILL/&, environment: [V=2]/' compose.yaml)" | grep 'would discard the database'
+	refused 'would discard the database' up --force-recreate
+	said 'database (/bin/app.db, /pg|/pg, /bin/app.db) of web'
+	eventually 20 eval 'dcos status | grep -E "(/bin/app.db|/pg) is in no volume"'
 	inside web busybox chown 7 /bin /bin/app.db
-	echo '{services: {web: {volumes: ["rows:/bin"]}}, volumes: {rows: }}' >compose.override.yaml
+	echo '{services: {web: {volumes: ["rows:/bin", "pg:/pg"]}}, volumes: {rows: , pg: }}' >compose.override.yaml
 	up
-	said 'the new volume /diary/rows has taken over /bin'
-	inside web cat /bin/app.db-wal | grep -x order
+	said 'the new volume /diary/rows takes over what is in /bin'
+	[ "$(inside web cat /bin/app.db-wal /pg/PG_VERSION | xargs)" = 'order 17' ]
 	[ "$(inside web stat -c %u /bin /bin/app.db | xargs)" = '7 7' ]
-}
-
-test_each_database_in_a_container_is_noticed_and_saved() {
-	project stray <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, labels: {DCOS_NO_DATA: /app/rows}}}"
-	up
-	write_database
-	inside web sh -c 'echo SQLite format 3 >/app/rows/cached.db; mkdir -p /pg/global; echo 17 >/pg/PG_VERSION; : >/pg/global/pg_control'
-	eventually 20 eval 'dcos status | grep -E "(/bin/app.db|/pg/\*) is in no volume, so each restart deletes it"'
-	echo '{services: {web: {volumes: ["rows:/pg"]}}, volumes: {rows: }}' >compose.override.yaml
-	up
-	said 'the new volume /stray/rows has taken over /pg'
-	said 'discards the database /bin/app.db in the container'
-	inside web cat /pg/PG_VERSION | grep -x 17
-	dcos volume remove --yes --purge /stray/web.discarded
-	write_database
-	inside web sh -c 'mkdir /my; echo rows >/my/ibdata1'
-	up --force-recreate
-	dcos volume restore --yes /stray/web.discarded
-	[ "$(find "$(files_of /stray/web.discarded)" \( -name ibdata1 -o -name app.db-wal \) -exec cat {} + | sort | xargs)" = 'order rows' ]
 	eventually 20 not eval 'dcos status | grep "in no volume"'
 }
 
 test_a_new_directory_of_the_project_takes_a_database_over_unless_it_has_files() {
 	project blog <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
 	up
-	inside web sh -c 'sleep 2; mkdir /data /kept /code; for d in data kept code; do echo SQLite format 3 $d >/$d/app.db; done
+	inside web sh -c 'mkdir /data /kept /code; for d in data kept code; do echo SQLite format 3 $d >/$d/app.db; done
 		echo photo >/data/upload; busybox ln /data/upload /data/link; busybox chown -R 7 /data /kept'
 	mkdir kept code
 	touch kept/.gitkeep
@@ -85,9 +52,8 @@ test_a_new_directory_of_the_project_takes_a_database_over_unless_it_has_files() 
 	dcos compose strict on
 	refused 'would discard the database /code/app.db of web' up
 	up --yes
-	said 'the new volume /blog/local.data has taken over /data'
-	said "does not take over /code/app.db of web, as the project's directory has files of its own"
-	said 'discards the database /code/app.db in the container.*brings its files back'
+	said 'the new volume /blog/local.data takes over what is in /data'
+	said "the mount at /code takes nothing over, as the project's directory has files of its own"
 	up --force-recreate
 	[ "$(inside web cat /data/app.db /data/link /kept/app.db /code/app.db | xargs)" = 'SQLite format 3 data photo SQLite format 3 kept developer' ]
 	[ "$(inside web stat -c %u /data /data/app.db /kept | xargs)" = '7 7 7' ]
@@ -97,18 +63,17 @@ test_strict_keeps_a_lone_wal_and_starts_on_no_stale_takeover() {
 	project stale <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
 	up
 	dcos compose strict on
-	inside web sh -c 'sleep 2; mkdir /data; printf "\067\177\006\202 and some frames" >/data/app.db-wal'
+	inside web sh -c 'mkdir /data; printf "\067\177\006\202 and some frames" >/data/app.db-wal'
 	refused 'would discard the database /data/app.db of web' up --force-recreate
 	cat >compose.override.yaml <<'END'
 services:
-  step: {image: $BOX, command: "sh -c 'exit $STATUS'"}
-  web: {volumes: ['rows:/data'], depends_on: {step: {condition: service_completed_successfully}}}
+  web: {volumes: ['rows:/data'], command: "sh -c 'test $STATUS = 0 && exec sleep 100000'"}
 volumes: {rows: }
 END
 	STATUS=1 not up
-	inside web sh -c 'echo later >>/data/app.db-wal'
-	STATUS=0 refused 'web would start on the existing volume /stale/rows' up
-	eval "$(said 'is strict' | grep -o 'dcos volume remove [^`]*') --yes"
+	eventually 30 inside web sh -c 'echo later >>/data/app.db-wal'
+	STATUS=0 refused 'the volume /stale/rows has files, so it takes nothing over' up
+	eval "$(said 'takes nothing over' | grep -m1 -o 'dcos volume remove [^`]*') --yes"
 	STATUS=0 up
 	inside web cat /data/app.db-wal | grep -a later
 }
@@ -116,30 +81,21 @@ END
 test_a_database_that_the_image_has_brought_is_found_once_it_is_written() {
 	project notes <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
 	up
-	sleep 1 # as in write_database
 	inside web sh -c 'echo SQLite format 3 >>/app/rows/shipped.db'
-	up --force-recreate
-	said 'discards the database /app/rows/shipped.db'
+	up --force-recreate --yes
+	said 'would discard the database /app/rows/shipped.db'
 }
 
-test_a_mounted_database_is_not_refused_and_the_search_leaves_signals_alone() {
-	local pid status=0
+test_a_mounted_database_is_not_refused() {
 	touch "$WORK/app.db"
 	project ledger <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['$WORK/app.db:/bin/app.db']}}"
 	up
 	dcos compose strict on
 	write_database
-	nohup dcos compose up --force-recreate >"$WORK/said" 2>&1 &
-	pid=$!
-	eventually 30 said 'Restarting web'
-	kill -HUP "$pid"
-	eventually 30 said 'Following the logs'
-	kill "$pid"
-	wait "$pid" || status=$?
-	[ "$status" = 143 ]
+	up --force-recreate
 }
 
-test_strict_starts_no_empty_database_over_the_VOLUME_of_an_image() {
+test_a_new_volume_takes_over_the_VOLUME_of_an_image_and_a_path_is_refused() {
 	CONFIG='{"Volumes": {"/var/lib/mysql": {}}}' tests/lib/mkimage.py docker "$WORK/db.tar" db:latest
 	skopeo copy --quiet --dest-tls-verify=false "docker-archive:$WORK/db.tar" "docker://192.168.65.90:5000/${BOX#*/}v"
 	project wiki <<<"services: {db: {image: '${BOX}v', command: sleep 100000, stop_signal: SIGKILL}}"
@@ -147,14 +103,14 @@ test_strict_starts_no_empty_database_over_the_VOLUME_of_an_image() {
 	dcos compose strict on
 	echo '{services: {db: {volumes: ["dumps:/var/lib/mysql-files"]}}, volumes: {dumps: }}' >compose.override.yaml
 	up
+	inside db sh -c 'echo rows >/var/lib/mysql/ibdata1'
 	mkdir "$WORK/mysql"
 	echo "{services: {db: {volumes: ['dumps:/var/lib/mysql-files', '$WORK/mysql:/var/lib/mysql']}}, volumes: {dumps: }}" >compose.override.yaml
-	refused 'the project is strict' up
-	said "db would start on the files in $WORK/mysql"
+	refused "db would start on the files in $WORK/mysql" up
 	echo '{services: {db: {volumes: ["dumps:/var/lib/mysql-files", "rows:/var/lib/mysql"]}}, volumes: {dumps: , rows: }}' >compose.override.yaml
-	refused 'the project is strict' up
-	said 'db would start an empty database in /wiki/rows'
-	up --yes
+	up
+	said 'the new volume /wiki/rows takes over what is in /var/lib/mysql'
+	grep -x rows "$(files_of /wiki/rows)/ibdata1"
 }
 
 test_a_version_check_that_cannot_run_warns() {

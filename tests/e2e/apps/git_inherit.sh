@@ -174,11 +174,11 @@ test_a_lone_Dockerfile_keeps_its_database_by_the_printed_commands() {
 	ship
 	inside web sh -c 'echo SQLite format 3 >/rails/storage/rows'
 	refused 'would discard the database /rails/storage/rows' ship
-	eval "$(sed -n 's/^remote:   //p' "$WORK/said")"
+	eval "$(grep -m1 -oP '`\Kdcos compose [^`]*written keep[^`]*' "$WORK/said")"
 	ship
 	inside web cat /rails/storage/rows | grep SQLite
 	inside web sh -c 'echo SQLite format 3 >/rails/beside'
-	refused 'A volume at /rails would hide new code' ship
+	refused 'would discard the database /rails/beside' ship
 }
 
 run_tests

@@ -243,7 +243,7 @@ END
 	dcos compose -p diary-copy down
 	dcos compose -p diary exec web sh -c 'busybox mkdir /app/db; echo SQLite format 3 >/app/db/rows'
 	refused 'would discard the database' ship
-	eval "$(sed -n 's/^remote:   //p' "$WORK/said")"
+	eval "$(grep -m1 -oP '`\Kdcos compose [^`]*written keep[^`]*' "$WORK/said")"
 	ship
 	dcos compose -p diary exec web cat /app/db/rows | grep SQLite
 	dcos compose -p diary down

@@ -113,20 +113,18 @@ test_one_command_brings_the_burnt_server_back() {
 	eventually 30 dcos status
 }
 
-# The master's unit forbids system calls that a typed command may use.
-test_a_release_that_the_leader_makes_saves_a_discarded_database() {
+test_a_container_keeps_its_database_and_the_printed_command_gives_it_a_volume() {
 	local file='services: {web: {image: "python:3.13-slim", command: sleep 100000, stop_signal: SIGKILL}}'
+	sql() { dcos compose -p stray exec -T web python3 -c "import sqlite3; sqlite3.connect('/a.db', autocommit=True).execute('$1')"; }
 	type_in sh -c "mkdir ../stray && echo '$file' >../stray/compose.yaml"
 	type_in env -C ../stray dcos compose up -d
-	dcos compose -p stray strict off # or the release is refused
-	sleep 1 # a file counts as written if it is younger than its container
-	dcos compose -p stray exec -T web python3 -c 'import sqlite3; sqlite3.connect("/a.db").execute("CREATE TABLE t (n)")'
-	jq -n --arg text "${file/100000/100001}" '{name: "stray", edit: {"compose.yaml": $text}, search: true}' |
-		curl -sSk --fail-with-body -H "Authorization: token=$(dcos compose -p stray token create page | tail -n 1)" --json @- \
-			"https://$(public_ip "$(<"$WORK/terminal")")/dcos/v1/compose/releases" | tee "$WORK/said"
-	said 'brings its files back'
-	dcos volume restore --yes /stray/web.discarded
-	dcos volume export /stray/web.discarded | tar -t | grep 'a\.db$'
+	sql 'CREATE TABLE t (n)'
+	dcos compose -p stray restart
+	not type_in env -C ../stray dcos compose up -d --force-recreate >"$WORK/said" 2>&1
+	eval "$(grep -m1 -oP '`\Kdcos compose [^`]*written keep[^`]*' "$WORK/said")"
+	type_in env -C ../stray dcos compose up -d --force-recreate
+	sql 'INSERT INTO t VALUES (1)'
+	dcos compose -p stray down -v
 }
 
 up_big() { # TAG [FLAG...]

@@ -382,7 +382,7 @@ const struct route marathon_routes[] = {
 	{ GET,         "/v2/apps/{*id}/versions",           api_app_versions,     "marathon:read",   0,        "Versions of an app, newest first" },
 	{ GET,         "/v2/apps/{*id}/versions/",          api_app_versions,     "marathon:read",   0,        "The same" },
 	{ GET,         "/v2/apps/{*id}/versions/{version}", api_app_version,      "marathon:read",   0,        "An earlier version of an app" },
-	{ POST,        "/v2/apps/{*id}/restart",            api_app_restart,      "marathon:update", BODY_MAX, "Replace all instances. ?force=" },
+	{ POST,        "/v2/apps/{*id}/restart",            api_app_restart,      "marathon:update", BODY_MAX, "Replace all instances. ?force= ?recreate=" },
 	{ GET,         "/v2/apps/{*id}",                    api_app_get,          "marathon:read",   0,        "An app. ?embed=" },
 	{ PUT | PATCH, "/v2/apps/{*id}",                    api_app_put,          "marathon:own",    BODY_MAX, "Create or change an app. ?force= ?partialUpdate= ?dryRun=" },
 	{ DELETE,      "/v2/apps/{*id}",                    api_app_delete,       "marathon:delete", 0,        "Destroy an app. ?force=" },

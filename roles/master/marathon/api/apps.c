@@ -478,7 +478,10 @@ void api_app_restart(struct http_req *r)
 	if (!app || !api_matches(r, app->spec->version))
 		return;
 	struct change *c = change_new(ma, r);
-	change_put(c, api_spec_again(c, app->spec, app->spec->instances, true));
+	struct spec *next = api_spec_again(c, app->spec, app->spec->instances, true);
+	if (http_query_bool(r, "recreate", false))
+		next->generation = next->last_config_change_at;
+	change_put(c, next);
 	api_change(c, http_query_bool(r, "force", false), api_deployed);
 }
 

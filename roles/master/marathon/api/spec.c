@@ -118,7 +118,9 @@ static bool assign_service_ports(struct change *c, yyjson_mut_doc *doc, yyjson_m
 
 /* ---- versions ---- */
 
-static struct spec *make_spec(struct change *c, const char *id, const char *json, const struct spec *before, bool new_config, struct err *e)
+/* generation NULL: a new one. */
+static struct spec *make_spec(struct change *c, const char *id, const char *json, const struct spec *before, bool new_config,
+			      const char *generation, struct err *e)
 {
 	char now[32];
 	struct spec *out = NULL;
@@ -127,7 +129,7 @@ static struct spec *make_spec(struct change *c, const char *id, const char *json
 	rec_App r = {
 		.id = (char *)id, .version = now, .json = (char *)json, .has_unix_us = true, .unix_us = now_us,
 		.has_first_us = true, .first_us = before ? before->first_us : now_us,
-		.checks_reach = before && before->checks_reach,
+		.checks_reach = before && before->checks_reach, .generation = (char *)generation,
 		.last_scaling_at = now, .last_config_change_at = before && !new_config ? (char *)before->last_config_change_at : now,
 	};
 	return spec_new(&r, &out, e) == 0 ? out : NULL;
@@ -147,7 +149,8 @@ struct spec *api_next_version(struct change *c, yyjson_mut_doc *doc, yyjson_mut_
 	yyjson_mut_val *old = before ? spec_definition(doc, before) : NULL;
 	bool new_config = !old || app_config_differs(app, old);
 	AUTO_FREE char *json = yyjson_mut_val_write(app, 0, NULL);
-	struct spec *s = !new_config && yyjson_mut_equals(app, old) ? same_version(before, &e) : make_spec(c, id, json, before, new_config, &e);
+	struct spec *s = !new_config && yyjson_mut_equals(app, old) ? same_version(before, &e) :
+			 make_spec(c, id, json, before, new_config, new_config ? NULL : before->generation, &e);
 	if (!s)
 		http_reply_err(c->req, &e);
 	else if (new_config)
@@ -233,7 +236,7 @@ struct spec *api_spec_again(struct change *c, const struct spec *s, int64_t inst
 	yyjson_mut_val *app = spec_definition(doc, s);
 	yyjson_mut_obj_replace(app, yyjson_mut_str(doc, "instances"), yyjson_mut_sint(doc, instances));
 	AUTO_FREE char *json = yyjson_mut_val_write(app, 0, NULL);
-	struct spec *out = make_spec(c, s->id, json, s, new_config, NULL);
+	struct spec *out = make_spec(c, s->id, json, s, new_config, s->generation, NULL);
 	yyjson_mut_doc_free(doc);
 	assert(out);     /* it was parsed before, so this cannot fail */
 	return out;

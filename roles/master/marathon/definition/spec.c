@@ -335,6 +335,7 @@ static int new_spec(const rec_App *r, bool is_member, struct spec **out, struct 
 	s->version = arena_strdup(&s->arena, r->version);
 	s->last_scaling_at = arena_strdup(&s->arena, r->last_scaling_at);
 	s->last_config_change_at = arena_strdup(&s->arena, r->last_config_change_at);
+	s->generation = r->generation ? arena_strdup(&s->arena, r->generation) : s->last_config_change_at;
 	AUTO_FREE char *converted = older_definition_convert(&doc);
 	s->json = with_role(s, converted ? converted : r->json, is_member || yyjson_obj_get(yyjson_doc_get_root(doc), "role"));
 	s->json_len = strlen(s->json);
@@ -371,6 +372,7 @@ rec_App spec_record(const struct spec *s)
 		.has_first_us = true, .first_us = s->first_us, .has_checks_reach = s->checks_reach, .checks_reach = s->checks_reach,
 		.has_replaced_good = s->replaced != VERSION_UNKNOWN, .replaced_good = s->replaced == VERSION_GOOD,
 		.last_scaling_at = (char *)s->last_scaling_at, .last_config_change_at = (char *)s->last_config_change_at,
+		.generation = s->keeps_files && !cstr_eq(s->generation, s->last_config_change_at) ? (char *)s->generation : NULL,
 	};
 }
 

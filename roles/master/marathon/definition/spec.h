@@ -71,6 +71,7 @@ struct published_ports {
 struct spec {
 	struct arena arena;         /* owns everything below */
 	const char *id, *version, *last_scaling_at, *last_config_change_at;
+	const char *generation;     /* see rec.App */
 	const char *json;           /* canonical definition without version and versionInfo */
 	size_t json_len;
 	size_t known_len;           /* length of json before managedBy and the closing brace: Marathon's members */
@@ -140,6 +141,7 @@ struct spec {
 	/* Our own fields: spec_extensions.c */
 	bool *start_suffices;                   /* per dependency: it need not be ready; NULL: no startAfter */
 	bool is_service, is_copy;               /* of a Compose project; of a clone, a trial or a proof */
+	bool keeps_files;                       /* its containers do; see ../kept_files.h */
 	bool every_node, run_once;
 	bool at_most_once;                      /* its task is never replaced, whatever ends it */
 	bool may_end;                           /* not every task that ends by itself is replaced */

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the fields that Marathon does not have into a spec. */
 #include "net/base/array.h"
+#include "roles/compose/release/data_list.h"
 #include "roles/compose/translate/target.h"
+#include "roles/compose/translate/trial_label.h"
 #include "roles/master/marathon/definition/spec.h"
 #include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/group_network.h"
@@ -148,6 +150,13 @@ static bool has_extensions(const struct spec *s, yyjson_val *app)
 	       !json_bool(app, "portVariables", true);
 }
 
+static bool keeps_files(const struct spec *s, yyjson_val *labels)
+{
+	return s->is_service && s->image && !json_at(labels, COMPOSE_RUN_LABEL) &&
+	       !json_at(labels, COMPOSE_SCHEDULE_LABEL) && !json_at(labels, COMPOSE_TRIAL_LABEL) &&
+	       !data_list_label_excludes(json_str(labels, DATA_LIST_LABEL, NULL), "/");
+}
+
 void spec_read_extensions(struct spec *s, yyjson_val *app)
 {
 	s->every_node = json_bool(app, "everyNode", false);
@@ -158,6 +167,7 @@ void spec_read_extensions(struct spec *s, yyjson_val *app)
 	s->ready_us = json_int(app, "upgradeStrategy.readySeconds", 0) * SEC;
 	s->is_service = json_at(app, "labels." COMPOSE_PROJECT_LABEL) != NULL;
 	s->is_copy = json_at(app, "labels." COMPOSE_CLONE_LABEL) != NULL;
+	s->keeps_files = keeps_files(s, json_at(app, "labels"));
 	/* Not 0, because Mesos has no limit without a request. */
 	if (s->is_service && s->cpus_milli <= COMPOSE_CPUS_DEFAULT_MILLI)
 		s->cpus_milli = MIN(s->cpus_milli, (int64_t)1);

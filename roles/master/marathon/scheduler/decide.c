@@ -257,6 +257,16 @@ static void await_dependency(struct deciding *c, int64_t wanted)
 	look_again(c, c->facts->unix_us + RETURN_LOOK_US);
 }
 
+/* One instance at a time. */
+static void stop_first(struct spec *wanted)
+{
+	const double count = (double)MAX(wanted->instances, (int64_t)1);
+	wanted->health_min = MIN(wanted->health_min, (count - 1) / count);
+	wanted->over_max = 0;
+	if (wanted->upgrade == UPGRADE_BLUE_GREEN)
+		wanted->upgrade = UPGRADE_ROLLING;
+}
+
 struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
 			       const struct app *app, const struct app_facts *is)
 {
@@ -268,6 +278,8 @@ struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
 			      .standby_fails = is->standby_fails };
 	struct spec wanted = s ? *s : (struct spec){ 0 };
 	wanted.instances = s ? app_wanted(app) : 0;
+	if (is->hands_over)
+		stop_first(&wanted);
 	c.surplus = count_ready(app) - wanted.instances;
 	int64_t runs_left = wanted.run_once ? wanted.instances : 0;
 	bool held = order_holds(f, app);
@@ -278,7 +290,7 @@ struct app_decision decide_app(struct arena *a, const struct cluster_facts *f,
 		.count = app->instance_count,
 		.hold = s && held, /* a removed app stops at once; only its volumes wait */
 		.observes = app_replaced_version(app) && wanted.upgrade != UPGRADE_ROLLING,
-		.fallback_count = count_fallback(app),
+		.fallback_count = is->hands_over ? 0 : count_fallback(app),
 		.restore_pause_us = app->fallback.pause_until_us,
 		.fails = is->fails,
 		.check_failed_us = app->check_failed_us,

@@ -21,6 +21,7 @@ struct app_facts {
 	bool doubts_loss; /* it has such volumes, and many machines are silent that may still write */
 	bool switches;    /* its old instance stops only for the switchover to a standby */
 	bool replaces_at_once; /* a site has only lost instances, and does not wait for them */
+	bool hands_over;       /* a new instance needs the files of the one that it replaces */
 	bool standby_fails;    /* with the new image, which would then fail on the app's data too */
 };
 

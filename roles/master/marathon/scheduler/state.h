@@ -66,6 +66,7 @@ struct app {
 	struct strikes strikes;                 /* of the current configuration */
 	struct fallback fallback;
 	char *left_agent;                       /* the last one that a drain made it leave, or NULL */
+	int64_t files_awaited_us;               /* loop time since which it awaits the offer of the agent with its files; 0: not so */
 	int64_t volume_stop_us;                 /* wall clock of a stop for a move or restore, until it is done */
 	bool finished;                          /* the last instance to end had no error */
 	bool has_run;                           /* this leader has seen its configuration run */

@@ -13,6 +13,7 @@
 #include "roles/master/marathon/scheduler/task_ports.h"
 #include "roles/mesos/executor_label.h"
 #include "roles/mesos/group_network.h"
+#include "roles/mesos/kept_files.h"
 #include "roles/mesos/secrets.h"
 #include "roles/mesos/task.h"
 #include "roles/mesos/update_labels.h"
@@ -404,7 +405,7 @@ static mesos_v1_DiscoveryInfo *discovery(struct arena *a, const struct spec *s, 
 	mesos_v1_DiscoveryInfo *d = arena_new(a, mesos_v1_DiscoveryInfo);
 	d->visibility = mesos_v1_DiscoveryInfo_Visibility_FRAMEWORK;
 	d->name = (char *)name;
-	d->labels = task_labels(a, NULL, 6);        /* task_checks may add two */
+	d->labels = task_labels(a, NULL, 7);        /* task_checks may add two */
 	task_add_label(a, d->labels, TASK_LABEL_APP_SINCE, arena_printf(a, "%lld", (long long)s->first_us));
 	if (in->replaces && (s->health_check_count == 0 || json_at(app, "healthChecks.0.command.image")))
 		task_add_label(a, d->labels, TASK_LABEL_REPLACES, "true");
@@ -412,6 +413,8 @@ static mesos_v1_DiscoveryInfo *discovery(struct arena *a, const struct spec *s, 
 		task_add_label(a, d->labels, LABEL_AWAITED_PORT, arena_printf(a, "%u", in->awaited_port));
 	if (in->watches_data)
 		task_add_label(a, d->labels, LABEL_WATCH_DATA, "true");
+	if (s->keeps_files)
+		task_add_label(a, d->labels, KEPT_GENERATION_LABEL, s->generation);
 	d->ports = task_discovery_ports(a, s, in, app);
 	return d;
 }

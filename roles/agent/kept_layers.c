@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/agent/kept_layers.h"
+
+#include <sys/stat.h>
+
+#include "net/base/file.h"
+#include "net/base/log.h"
+#include "net/base/read_whole.h"
+#include "roles/agent/heritage.h"
+#include "roles/agent/sandbox.h"
+#include "roles/agent/volume_report.h"
+#include "roles/compose/release/data_list.h"
+#include "roles/compose/translate/target.h"
+#include "roles/compose/translate/trial_label.h"
+#include "roles/mesos/kept_files.h"
+#include "roles/mesos/update_labels.h"
+#include "roles/node/access/permissions.h"
+#include "roles/runtime/command.h"
+#include "roles/runtime/container/paths.h"
+
+#define REPORT_US     (50 * MSEC)
+#define FIRST_LOOK_US (10 * SEC)
+
+/* ---- the list ---- */
+
+struct kept_layer *kept_layers_find(const struct agent *a, const char *id)
+{
+	return a->layers ? map_find_c(&a->layers->by_id, id) : NULL;
+}
+
+static void layer_free(struct kept_layer *l)
+{
+	if (!l)
+		return;
+	buf_fini(&l->findings);
+	arena_fini(&l->arena);
+	free(l);
+}
+
+static void layers_on_report(struct loop_timer *t)
+{
+	volume_report_send(container_of(t, struct kept_layers, report)->agent);
+}
+
+void kept_layers_report_within(struct agent *a, int64_t delay_us)
+{
+	struct loop_timer *t = &a->layers->report;
+	if (!loop_timer_active(t) || t->node.due_us > loop_now_us(a->node.loop) + delay_us)
+		loop_timer_start(a->node.loop, t, delay_us, layers_on_report);
+}
+
+/* Copies `about`, so that a layer that changes hands for years does not grow. */
+static struct kept_layer *add_layer(struct agent *a, const char *id, volume_Layer about)
+{
+	struct kept_layer *l = xmalloc(sizeof(*l));
+	*l = (struct kept_layer){ .arena = ARENA_INIT_LASTING,
+				  .findings = BUF_INIT,
+				  .rested_us = loop_now_us(a->node.loop) + FIRST_LOOK_US };
+	about.id = (char *)id;
+	const volume_Layer *copy = PB_DUP(&l->arena, volume_Layer, &about, NULL);
+	assert(copy); /* it is part of a task that has been decoded */
+	l->about = *copy;
+	(void)map_put_c(&a->layers->by_id, id, l);
+	kept_layers_report_within(a, REPORT_US);
+	return l;
+}
+
+static char *about_path(const struct agent *a, const char *id)
+{
+	AUTO_FREE char *writable = sandbox_writable(a, id);
+	return xasprintf("%s/about", writable);
+}
+
+void kept_layers_forget(struct agent *a, const char *id)
+{
+	AUTO_FREE char *about = about_path(a, id);
+	if (!kept_layers_find(a, id))
+		return;
+	(void)unlink(about); /* or the next agent process finds the layer again */
+	layer_free(map_remove_c(&a->layers->by_id, id));
+	kept_layers_report_within(a, REPORT_US);
+}
+
+volume_Layer kept_layers_describe(const struct agent *a, struct arena *arena,
+				  const struct kept_layer *l)
+{
+	const struct container *c = container_find(a, l->about.id);
+	volume_Layer out;
+	if (pb_read(arena, volume_Layer_fields, buf_view(&l->findings), &out, NULL) != 0)
+		out = (volume_Layer){ 0 };
+	out.id = arena_strdup(arena, l->about.id);
+	out.app = arena_strdup(arena, l->about.app);
+	out.generation = arena_strdup(arena, l->about.generation);
+	out.task = c ? arena_strdup(arena, c->task_id) : NULL;
+	out.since_us = l->about.since_us;
+	return out;
+}
+
+static int by_app(const void *a, const void *b)
+{
+	const volume_Layer *x = a, *y = b;
+	const int order = strcmp(x->app, y->app);
+	return order != 0 ? order : (x->since_us > y->since_us) - (x->since_us < y->since_us);
+}
+
+void kept_layers_list(const struct agent *a, struct arena *arena, volume_Report *out)
+{
+	if (!a->layers)
+		return;
+	out->layers = arena_array(arena, volume_Layer, map_count(&a->layers->by_id) + 1);
+	map_each(&a->layers->by_id, row)
+		out->layers[out->layers_count++] = kept_layers_describe(a, arena, row->value);
+	qsort(out->layers, out->layers_count, sizeof(*out->layers), by_app);
+}
+
+/* ---- new layers ---- */
+
+static const char *discovery_label(const struct container *c, const char *key)
+{
+	return c->info->discovery ? update_label(c->info->discovery->labels, key) : NULL;
+}
+
+static volume_Layer about_of(struct arena *a, const struct container *c, struct image_strings image)
+{
+	const mesos_v1_ContainerInfo *info = c->info->container;
+	volume_Layer about = {
+		.app = (char *)permission_app_of_task(a, str_of(c->task_id)),
+		.generation = (char *)discovery_label(c, KEPT_GENERATION_LABEL),
+		.since_us = c->created_unix_us,
+		.image = image.rows,
+		.image_count = (pb_size_t)image.count,
+		.mounts = arena_array(a, char *, info->volumes_count + 1u),
+		.no_data = (char *)container_label(c, DATA_LIST_LABEL),
+	};
+	const char *app_since = discovery_label(c, TASK_LABEL_APP_SINCE);
+	(void)str_i64(str_of(app_since ? app_since : ""), &about.app_since_us); /* else 0 */
+	for (size_t i = 0; i < info->volumes_count; i++)
+		if (info->volumes[i].container_path)
+			about.mounts[about.mounts_count++] = info->volumes[i].container_path;
+	return about;
+}
+
+struct about_sync {
+	struct work work;
+	int fd;
+};
+
+/* That commits the journal, and with it the new directory. */
+static void sync_on_worker(struct work *w)
+{
+	(void)fsync(container_of(w, struct about_sync, work)->fd); /* nobody could do better */
+}
+
+static void sync_on_done(struct work *w)
+{
+	struct about_sync *s = container_of(w, struct about_sync, work);
+	(void)close(s->fd);
+	free(s);
+}
+
+/* The sync runs while the container starts. */
+static int create_layer(struct agent *a, const char *id, const volume_Layer *about, struct err *e)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	AUTO_FREE char *writable = sandbox_writable(a, id), *path = about_path(a, id);
+	if (pb_write(volume_Layer_fields, about, &bytes, e) != 0 ||
+	    node_mkdirs(writable, 0755, e) != 0)
+		return e->code;
+	AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0 || file_write_all(fd, buf_view(&bytes)) != 0)
+		return err_sys(e, "write '%s'", path);
+	struct about_sync *s = xcalloc(1, sizeof(*s));
+	s->fd = MOVE_FD(fd);
+	work_submit(a->node.loop, &s->work, sync_on_worker, sync_on_done);
+	(void)add_layer(a, id, *about);
+	return 0;
+}
+
+/* ---- launches ---- */
+
+static bool has_same_image(const volume_Layer *a, const volume_Layer *b)
+{
+	bool same = a->image_count == b->image_count;
+	for (size_t i = 0; same && i < a->image_count; i++)
+		same = cstr_eq(strrchr(a->image[i], '/'), strrchr(b->image[i], '/'));
+	return same;
+}
+
+static bool is_spare(const struct agent *a, const struct kept_layer *l)
+{
+	const struct container *c = container_find(a, l->about.id);
+	return !c || c->phase == CONTAINER_ENDED;
+}
+
+/* Of several layers, the oldest has seen the most. */
+static struct kept_layer *older(struct kept_layer *best, struct kept_layer *l)
+{
+	return best && best->about.since_us <= l->about.since_us ? best : l;
+}
+
+static int inherit(struct container *c, struct kept_layer *l, struct err *e)
+{
+	struct agent *a = c->agent;
+	AUTO_FREE char *from = sandbox_writable(a, l->about.id), *to = sandbox_writable(a, c->id);
+	if (rename(from, to) != 0)
+		return err_sys(e, "give the container its files in '%s'", from);
+	buf_str(&add_layer(a, c->id, l->about)->findings, buf_view(&l->findings));
+	layer_free(map_remove_c(&a->layers->by_id, l->about.id));
+	return 0;
+}
+
+int kept_layers_equip(struct container *c, struct err *e)
+{
+	struct agent *a = c->agent;
+	dcos_ContainerSpec *s = c->spec;
+	struct kept_layer *own = NULL, *predecessor = NULL;
+	if (!a->layers || !discovery_label(c, KEPT_GENERATION_LABEL) || s->layers_count == 0)
+		return 0;
+	const volume_Layer about = about_of(&c->spec_arena, c, c->images[0].layers);
+	if (!about.app)
+		return 0;
+	map_each(&a->layers->by_id, row) {
+		struct kept_layer *l = row->value;
+		if (l->is_retiring || !cstr_eq(l->about.app, about.app) ||
+		    l->about.app_since_us != about.app_since_us)
+			continue;
+		if (!l->about.generation || !cstr_eq(l->about.generation, about.generation))
+			predecessor = older(predecessor, l);
+		else if (is_spare(a, l) && has_same_image(&l->about, &about))
+			own = older(own, l);
+	}
+	s->forgets = false;
+	if (predecessor)
+		heritage_offer(c, &predecessor->about);
+	return own ? inherit(c, own, e) : create_layer(a, c->id, &about, e);
+}
+
+void kept_layers_note_status(const struct container *c, const mesos_v1_TaskStatus *s)
+{
+	struct kept_layer *l = kept_layers_find(c->agent, c->id);
+	const bool is_ready = s->state == mesos_v1_TaskState_TASK_RUNNING &&
+			      (s->healthy || !c->info->health_check);
+	if (l && l->ready_unix_us == 0 && is_ready)
+		l->ready_unix_us = loop_unix_us(c->agent->node.loop);
+}
+
+/* ---- recovery ---- */
+
+static bool read_about(struct agent *a, struct arena *arena, const char *id, volume_Layer *out)
+{
+	AUTO_FREE char *path = about_path(a, id);
+	AUTO_BUF struct buf bytes = { .max = MIB };
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+	return read_whole(fd, &bytes) == 0 &&
+	       pb_read(arena, volume_Layer_fields, buf_view(&bytes), out, NULL) == 0 && out->app;
+}
+
+/* The leader of 0.6.0 has marked no task, and a power cut may have come before the sync. */
+static bool adopt(struct arena *arena, const struct container *c)
+{
+	struct image image = { 0 };
+	char *ref;
+	const char *name = c && !c->session ? command_image(c->info, &(bool){ false }) : NULL;
+	if (!name || !container_label(c, COMPOSE_SERVICE_LABEL) ||
+	    container_label(c, COMPOSE_RUN_LABEL) || container_label(c, COMPOSE_SCHEDULE_LABEL) ||
+	    container_label(c, COMPOSE_TRIAL_LABEL) ||
+	    data_list_label_excludes(container_label(c, DATA_LIST_LABEL), "/"))
+		return false;
+	if (image_ref_normalize(arena, str_of(name), &ref, &(struct err){ 0 }) == 0)
+		(void)image_store_known(arena, c->agent->config.store_dir, ref, &image);
+	const volume_Layer about = about_of(arena, c, image.layers);
+	return about.app && create_layer(c->agent, c->id, &about, &(struct err){ 0 }) == 0;
+}
+
+bool kept_layers_recover(struct agent *a, const char *id)
+{
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	volume_Layer about;
+	if (!a->layers)
+		return false;
+	if (read_about(a, &arena, id, &about))
+		(void)add_layer(a, id, about);
+	else if (!adopt(&arena, container_find(a, id)))
+		return false;
+	kept_layers_find(a, id)->ready_unix_us = loop_unix_us(a->node.loop);
+	return true;
+}
+
+void kept_layers_start(struct agent *a)
+{
+	a->layers = xcalloc(1, sizeof(*a->layers));
+	a->layers->agent = a;
+}
+
+void kept_layers_stop(struct agent *a)
+{
+	if (!a->layers)
+		return;
+	loop_timer_stop(&a->layers->report);
+	map_each(&a->layers->by_id, row)
+		layer_free(row->value);
+	map_fini(&a->layers->by_id);
+	free(MOVE(a->layers));
+}

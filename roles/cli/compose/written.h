@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `dcos compose written`: what containers have written outside of volumes, and the choices about it. */
+#pragma once
+
+#include "roles/cli/compose/project_int.h"
+
+int compose_cmd_written_list(struct cli *c, struct err *e);
+int compose_cmd_written_keep(struct cli *c, struct err *e);
+int compose_cmd_written_ignore(struct cli *c, struct err *e);
+int compose_cmd_written_reset(struct cli *c, struct err *e);
+
+/* Prints the notices about the selected services to stderr. Call after project_fetch. */
+void written_print_notices(struct project *p);
+/* Lists SERVICE:PATH for each database in the containers, and SERVICE -> why for those not searched. */
+int written_find_databases(struct project *p, struct dom *out, struct dom *out_unseen,
+			   struct err *e);

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The leader's part in keeping the files of services' containers; roles/agent/kept_layers.h has the
+ * agent's. Agents report their layers. From those reports follow where an instance prefers to start,
+ * whether its predecessor must stop first, and which layers go to the trash. Nothing here is stored,
+ * and no instance waits for an agent that does not answer.
+ */
+#pragma once
+
+#include "proto/volume.pb.h"
+#include "roles/master/marathon/model.h"
+
+/* Whether the next instance inherits from one that still runs: in a restart, or for a new volume. */
+bool kept_files_need_stop(const struct app *app);
+/* Adds to the set the ids of the agents that have files for the next instance of `s`. */
+void kept_files_find_agents(const struct app *app, const struct spec *s, struct map *out);
+/* Whether no instance will come for the layer on this agent. */
+bool kept_files_are_left(struct marathon *ma, const char *agent_id, const volume_Layer *layer);
+/* Sends all such layers to the trash. */
+void kept_files_retire(struct marathon *ma);
+/* Visits the other layers of connected agents, as of their last reports. */
+void kept_files_each(struct marathon *ma,
+		     void (*fn)(void *arg, const char *agent_id, const volume_Layer *layer),
+		     void *arg);
