@@ -335,6 +335,7 @@ const char *remote_reason(struct arena *a, const struct remote_job *j)
 		{ "No route to host",             "it does not answer: check the address and any firewalls" },
 	}, others[] = {
 		{ "a password is required",       "allow ssh_user to use sudo without a password" },
+		{ "authentication is required",   "allow ssh_user to use sudo without a password" }, /* sudo-rs */
 		{ "must have a tty",              "remove `requiretty` for ssh_user from its /etc/sudoers" },
 		{ "sudo: not found",              "install sudo there, or log in as root: ssh_user: root" },
 		{ "No space left",                "make room on its disk, then repeat this command" },

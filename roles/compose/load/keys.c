@@ -25,7 +25,7 @@ static const struct compose_key file_use[] = {
 static const struct compose_key build[] = {
 	KEY("context", AS_PATH), TEXT("dockerfile"), TEXT("dockerfile_inline"), TEXT("target"),
 	VARIABLES("args"), LABELS("labels"), TEXT("network"), HOSTS("extra_hosts"),
-	BOOL("no_cache"), BOOL("pull"), TEXTS("cache_from"), TEXTS("cache_to"),
+	BOOL("no_cache"), ANY("no_cache_filter"), BOOL("pull"), TEXTS("cache_from"), TEXTS("cache_to"),
 	KEY("additional_contexts", AS_PATH, IS_NAMED, .expand = short_form_labels),
 	OBJECT("secrets", IS_LIST | IS_SHORT, file_use), TEXTS("ssh"), BYTES("shm_size"),
 	TEXTS("platforms"), TEXTS("tags"), BOOL("privileged"), TEXTS("entitlements"),
@@ -118,7 +118,8 @@ static const struct compose_key x_dcos[] = { TEXTS("domain"), TEXTS("reach"), LA
 
 static const struct compose_key service[] = {
 	/* what runs */
-	TEXT("image"), OBJECT("build", IS_SHORT | IS_KEPT, build), TEXT("pull_policy"), TEXT("platform"),
+	TEXT("image"), OBJECT("build", IS_SHORT | IS_KEPT, build), TEXT("platform"),
+	TEXT("pull_policy"), TEXT("pull_refresh_after"),
 	COMMAND("command"), COMMAND("entrypoint"), TEXT("user"), TEXTS("group_add"), TEXT("working_dir"),
 	VARIABLES("environment"), OBJECT("env_file", IS_LIST | IS_SHORT, env_file),
 	LABELS("labels"), OBJECT("label_file", IS_LIST | IS_SHORT, env_file), LABELS("annotations"),
@@ -129,7 +130,7 @@ static const struct compose_key service[] = {
 	TEXTS("profiles"), OBJECT("depends_on", IS_NAMED | IS_EACH, dependency, short_form_dependency),
 	OBJECT("deploy", IS_KEPT, deploy), KEY("scale", AS_INT, IS_KEPT), TEXT("restart"),
 	OBJECT("healthcheck", IS_KEPT, healthcheck), DURATION("stop_grace_period"), TEXT("stop_signal"),
-	OBJECT("post_start", IS_LIST, hook), OBJECT("pre_stop", IS_LIST, hook),
+	ANY("pre_start"), OBJECT("post_start", IS_LIST, hook), OBJECT("pre_stop", IS_LIST, hook),
 	/* network */
 	OBJECT("networks", IS_NAMED, attachment), TEXT("network_mode"),
 	OBJECT("ports", IS_LIST, port, short_form_ports), TEXTS("expose"), TEXTS("links"),
@@ -180,7 +181,7 @@ static const struct compose_key top[] = {
 	OBJECT("volumes", IS_NAMED | IS_EACH, volume, short_form_external),
 	OBJECT("secrets", IS_NAMED | IS_EACH, content, short_form_external),
 	OBJECT("configs", IS_NAMED | IS_EACH, content, short_form_external),
-	ANY("models"), OBJECT("x-dcos", 0, x_dcos_of_project), END,
+	ANY("jobs"), ANY("models"), OBJECT("x-dcos", 0, x_dcos_of_project), END,
 };
 const struct compose_key compose_file_key = OBJECT("a Compose file", 0, top);
 /* clang-format on */

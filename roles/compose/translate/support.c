@@ -24,6 +24,7 @@ static const struct unsupported of_services[] = {
 	{ "blkio_config",                REFUSED, NULL, "set Docker's parameters under x-dcos.app.container.docker" },
 	{ "build.entitlements",          REFUSED, NULL, BY_HAND },
 	{ "build.isolation",             REFUSED, "default", WINDOWS },
+	{ "build.no_cache_filter",       REFUSED, NULL, "use 'no_cache: true', which builds every stage anew" },
 	{ "build.platforms.*",           IGNORED, "linux/amd64", "images are built for linux/amd64" },
 	{ "build.privileged",            REFUSED, NULL, BY_HAND },
 	{ "build.provenance",            IGNORED, "false", BY_HAND },
@@ -63,8 +64,10 @@ static const struct unsupported of_services[] = {
 	{ "platform",                    REFUSED, "linux, amd64, linux/amd64, linux/x86_64", "use an image for linux/amd64" },
 	{ "ports.*.protocol",            REFUSED, "tcp, udp", "use tcp, udp, or network_mode: host" },
 	{ "post_start",                  REFUSED, NULL, "make it a service that depends on this one" },
+	{ "pre_start",                   REFUSED, NULL, "make each step a service, and let this one depend on it with 'condition: service_completed_successfully'" },
 	{ "pre_stop",                    REFUSED, NULL, "handle stop_signal in the entrypoint" },
 	{ "provider",                    REFUSED, NULL, "run it as a service with an image" },
+	{ "pull_refresh_after",          REFUSED, NULL, "write the period into pull_policy, as in every_12h" },
 	{ "runtime",                     REFUSED, "runc, crun", "remove it; for NVIDIA's, use 'gpus:'" },
 	{ "storage_opt",                 IGNORED, NULL, "x-dcos.app.disk limits a service's files" },
 	{ "use_api_socket",              REFUSED, NULL, "there is no Docker daemon; see `dcos-node help api`" },
@@ -78,6 +81,7 @@ static const struct unsupported of_pulls =
 	{ "pull_policy",                 IGNORED, "always, missing, build, never", "write always, missing, daily, weekly or every_12h" };
 static const struct unsupported of_projects[] = {
 	{ "configs.*.template_driver",   REFUSED, NULL, "use 'content:' with variables" },
+	{ "jobs",                        REFUSED, NULL, "make each job a service, with x-dcos.schedule or with a profile for `dcos compose run`" },
 	{ "networks.*.driver",           REFUSED, "bridge, overlay", "remove it, or use network_mode: host" },
 	{ "networks.*.driver_opts",      IGNORED, NULL, CHOSEN },
 	{ "networks.*.enable_ipv4",      IGNORED, "true", "a project's networks have IPv4" },
