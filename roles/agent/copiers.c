@@ -199,17 +199,19 @@ static const char *flush_script(const struct container *c)
 	return NULL;
 }
 
+/* Only the supervisor has the command with its secrets, but one of 0.6.0 has not kept it. */
 static void set_flush_command(struct arena *a, const struct container *c, dcos_ContainerSpec *spec)
 {
-	const mesos_v1_CommandInfo *own = c->info->command;
+	const mesos_v1_CommandInfo *own = spec->argv_count == 0 ? c->info->command : NULL;
 	const char *script = flush_script(c);
 	const char *const shell[] = { "/bin/sh", "-c", script ? script : "", "sh",
 				      own && own->value ? own->value : "" };
-	const size_t count = own ? own->arguments_count : 0;
+	char **words = own ? own->arguments : spec->argv;
+	const size_t count = own ? own->arguments_count : spec->argv_count;
 	spec->argv = memcpy(arena_array(a, char *, ARRAY_LEN(shell) + count), shell, sizeof(shell));
 	spec->argv_count = ARRAY_LEN(shell);
 	for (size_t i = 0; i < count; i++)
-		spec->argv[spec->argv_count++] = own->arguments[i];
+		spec->argv[spec->argv_count++] = words[i];
 }
 
 static bool is_meant(const struct container *c, const volume_Ask *work)
@@ -294,12 +296,15 @@ static void copier_on_place(struct rpc_call *call, struct str place, const struc
 static int find_paths(const struct volume_files *f, volume_Ask *ask, struct err *e)
 {
 	ask->top = volume_files_top(f->agent, f->arena, NULL);
+	ask->image_store = (char *)f->agent->config.store_dir;
+	ask->state_dir = (char *)f->agent->config.common.state_dir;
 	if (ask->copy_id && ask->sources_count == 0)
 		return 0;
 	if (ask->verb == volume_Ask_Verb_FIND_RESTIC || ask->verb == volume_Ask_Verb_LIST_OFF_SITE)
 		return 0;
 	const bool fetches = (ask->verb == volume_Ask_Verb_FILES && ask->tag) ||
-			     ask->verb == volume_Ask_Verb_PROVE_OFF_SITE;
+			     ask->verb == volume_Ask_Verb_PROVE_OFF_SITE ||
+			     ask->verb == volume_Ask_Verb_SAVE_IMAGE;
 	if (ask->verb >= volume_Ask_Verb_PUT && ask->dirs_count + ask->sources_count == 0 &&
 	    !fetches)
 		return ask->path && ask->path[0] == '/'

@@ -13,8 +13,9 @@
 #include "roles/agent/image_gc.h"
 #include "roles/agent/interim.h"
 #include "roles/agent/layer_watch.h"
+#include "roles/agent/operations.h"
 #include "roles/agent/pulls.h"
-#include "roles/agent/server_path.h"
+#include "roles/agent/copier/server_path.h"
 #include "roles/agent/volume_leases.h"
 #include "roles/agent/volume_report.h"
 
@@ -27,6 +28,17 @@ static int check_valid(char *const *dirs, size_t count, struct err *e)
 	return 0;
 }
 
+static int check_paths(const volume_Ask *ask, struct err *e)
+{
+	for (size_t i = 0; i < ask->server_paths_count; i++) {
+		const volume_ServerPath *p = &ask->server_paths[i];
+		if (!volume_dir_is_valid(p->dir) || !cstr_starts(p->dir, VOLUME_DIR_NAMED) ||
+		    !p->path || p->path[0] != '/')
+			return err_set(e, E_INVALID, "a path of the server must be absolute");
+	}
+	return 0;
+}
+
 static int check_unused(const struct agent *a, char *const *dirs, size_t count, struct err *e)
 {
 	map_each(&a->by_container, row) {
@@ -35,6 +47,24 @@ static int check_unused(const struct agent *a, char *const *dirs, size_t count, 
 			if (volume_is_used_by(dirs[i], c->info))
 				return err_set(e, E_BUSY, "task %s uses the volume; stop it first",
 					       c->task_id);
+	}
+	return 0;
+}
+
+/* A container would go on writing to the former files, in the trash. */
+static int check_unmounted(const struct agent *a, const volume_Ask *ask, struct err *e)
+{
+	map_each(&a->by_container, row) {
+		const struct container *c = row->value;
+		const mesos_v1_ContainerInfo *info = c->terminal ? NULL : c->info->container;
+		for (size_t i = 0; info && i < info->volumes_count; i++)
+			for (size_t k = 0; k < ask->server_paths_count; k++)
+				if (info->volumes[i].host_path &&
+				    volumes_leads_to(info->volumes[i].host_path,
+						     ask->server_paths[k].path, &(struct str){ 0 }))
+					return err_set(e, E_CONFLICT,
+						       "task %s mounts '%s' too; stop it first",
+						       c->task_id, info->volumes[i].host_path);
 	}
 	return 0;
 }
@@ -54,7 +84,8 @@ static int install(const struct volume_files *f, const volume_Ask *ask, struct e
 	if (ask->sources_count != ask->dirs_count)
 		return err_set(e, E_MALFORMED, "each volume needs one source");
 	if (check_unused(f->agent, ask->dirs, ask->dirs_count, e) != 0 ||
-	    check_unused(f->agent, ask->sources, ask->sources_count, e) != 0)
+	    check_unused(f->agent, ask->sources, ask->sources_count, e) != 0 ||
+	    check_unmounted(f->agent, ask, e) != 0)
 		return e->code;
 	for (size_t i = 0; ask->detach && i < ask->sources_count; i++)
 		if (data_dir_detach(volume_files_path(f, ask->sources[i]), e) != 0)
@@ -143,6 +174,9 @@ static int change(const struct volume_files *f, const volume_Ask *ask, struct er
 		return install(f, ask, e);
 	case volume_Ask_Verb_KEEP:
 		return volume_files_keep(f, ask, e);
+	case volume_Ask_Verb_WRAP:
+	case volume_Ask_Verb_UNWRAP:
+		return volume_files_arrange(f, ask, e);
 	case volume_Ask_Verb_KILL:
 		return for_each(f, ask->dirs, ask->dirs_count, kill_users, e);
 	case volume_Ask_Verb_EVICT:
@@ -203,7 +237,7 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 	volume_Ask ask;
 	if (pb_read(&arena, volume_Ask_fields, payload, &ask, e) != 0 ||
 	    check_valid(ask.dirs, ask.dirs_count, e) != 0 ||
-	    check_valid(ask.sources, ask.sources_count, e) != 0)
+	    check_valid(ask.sources, ask.sources_count, e) != 0 || check_paths(&ask, e) != 0)
 		return e->code;
 	if (ask.verb == volume_Ask_Verb_EXCHANGE)
 		return copiers_exchange(a, &ask, req, e);
@@ -223,8 +257,9 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 	if (ask.verb == volume_Ask_Verb_LOADED)
 		return pulls_serve_loaded(a, &ask, req, e);
 	struct volume_files f = volume_report_files(a, &arena);
+	f.ask = &ask;
 	if ((ask.verb >= volume_Ask_Verb_SEND && ask.verb < volume_Ask_Verb_SWAP) ||
-	    (ask.verb >= volume_Ask_Verb_COPY_BEGIN && ask.verb <= volume_Ask_Verb_COPY_RESTORE))
+	    (ask.verb >= volume_Ask_Verb_COPY_BEGIN && ask.verb <= volume_Ask_Verb_LOAD_IMAGE))
 		return copiers_open(&f, &ask, req, e);
 	int rc = change(&f, &ask, e);
 	/* Before the answer, so that the job's next list shows the change. */

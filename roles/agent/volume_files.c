@@ -17,7 +17,9 @@
 #include "roles/agent/copier/copy_dir.h"
 #include "roles/agent/copier/snapshots.h"
 #include "roles/agent/gc.h"
-#include "roles/agent/server_path.h"
+#include "roles/agent/copier/server_path.h"
+
+#define OWN_RECORDS_MAX 1000 /* one for each mount of a ./directory */
 
 /* ---- paths ---- */
 
@@ -83,7 +85,12 @@ static char *join(const struct volume_files *f, const char *dir, const char *nam
 
 static struct server_path linked(const struct volume_files *f, const char *source)
 {
-	return server_path_find(f->arena, volume_files_top(f->agent, f->arena, NULL), source);
+	const char *home = volume_files_top(f->agent, f->arena, NULL);
+	for (size_t i = 0; f->ask && i < f->ask->server_paths_count; i++)
+		if (cstr_eq(f->ask->server_paths[i].dir, source))
+			return (struct server_path){ f->ask->server_paths[i].path,
+						     server_path_top(f->arena, home, source) };
+	return server_path_find(f->arena, home, source);
 }
 
 char *volume_files_top_of(const struct volume_files *f, const char *source)
@@ -389,6 +396,39 @@ int volume_files_install(const struct volume_files *f, const volume_Ask *ask, st
 			(void)volume_files_purge(f, sources[i], &(struct err){ 0 });
 	}
 	return 0;
+}
+
+/* Whether the stage has VOLUME_SEEDED_DIR, and nothing else but the records that belong beside it. */
+static bool is_wrapped(const struct volume_files *f, const char *stage)
+{
+	struct stat st;
+	if (lstat(join(f, stage, VOLUME_SEEDED_DIR), &st) != 0 || !S_ISDIR(st.st_mode))
+		return false;
+	for (char **name = entries_of(f, stage, "", OWN_RECORDS_MAX); *name; name++)
+		if (!cstr_eq(*name, VOLUME_SEEDED_DIR) && !cstr_starts(*name, VOLUME_OWN_PREFIX))
+			return false;
+	return true;
+}
+
+int volume_files_arrange(const struct volume_files *f, const volume_Ask *ask, struct err *e)
+{
+	if (ask->sources_count != 1 || !cstr_starts(ask->sources[0], VOLUME_DIR_INCOMING))
+		return err_set(e, E_MALFORMED, "one stage must be named");
+	const char *stage = volume_files_path(f, ask->sources[0]);
+	const char *source = arena_printf(f->arena, "%s.aside", ask->sources[0]);
+	const char *aside = arena_printf(f->arena, "%s.aside", stage);
+	const bool wraps = ask->verb == volume_Ask_Verb_WRAP;
+	const bool is_done = wraps == (!ask->force && is_wrapped(f, stage));
+	(void)unlink(join(f, stage, VOLUME_UNWRAPPED));
+	if (is_done)
+		return 0;
+	if (move_durably(f, stage, aside, e) != 0)
+		return e->code;
+	if (wraps)
+		return move_durably(f, aside, join(f, stage, VOLUME_SEEDED_DIR), e);
+	return move_durably(f, join(f, aside, VOLUME_SEEDED_DIR), stage, e) != 0
+		       ? e->code
+		       : delete_soon(f, source, e);
 }
 
 /* The links come first, as the pool deletes the entries of a subvolume that have none. */

@@ -23,6 +23,7 @@ struct volume_files {
 	struct arena *arena;
 	const mesos_v1_Resource *resources; /* the agent's, including its persistent volumes */
 	pb_size_t resource_count;
+	const volume_Ask *ask; /* for its server_paths; may be NULL */
 };
 
 /* The directory "volumes" of the disk that a resource is on; r NULL: of the work directory. */
@@ -52,6 +53,8 @@ int volume_files_trash_layer(const struct volume_files *f, const char *name, con
  * a crash some may be missing, but no task finds a mix of old and new.
  */
 int volume_files_install(const struct volume_files *f, const volume_Ask *ask, struct err *e);
+/* Serves WRAP and UNWRAP. */
+int volume_files_arrange(const struct volume_files *f, const volume_Ask *ask, struct err *e);
 /* Serves KEEP. */
 int volume_files_keep(const struct volume_files *f, const volume_Ask *ask, struct err *e);
 /* Deletes "trash/ID" or "incoming/SESSION" in the background. */

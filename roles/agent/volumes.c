@@ -173,7 +173,7 @@ int volumes_remove(struct agent *a, const mesos_v1_Resource *volume, bool again,
 		rc = empty_mount(path, aside, e);
 	} else {
 		AUTO_ARENA struct arena arena = ARENA_INIT;
-		struct volume_files files = { a, &arena, volume, 1 };
+		struct volume_files files = { a, &arena, volume, 1, NULL };
 		rc = is_of_app(volume) ? volume_files_trash(&files, volume_dir_of_resource(&arena, volume), e)
 				       : move_aside(base, path, &aside, e);
 		if (rc == 0 && again)

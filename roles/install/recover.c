@@ -191,13 +191,15 @@ int recover_state(struct settings *s, struct err *e)
 
 int recover_data(const struct settings *s, enum machine_kind k, struct err *e)
 {
-	const char *argv[7] = { (BIN_DIR "/dcos"), "backup", "recover", s->restore };
-	size_t n = 4;
+	const char *address = s->public_ip ? s->public_ip : s->address;
+	const char *argv[9] = { (BIN_DIR "/dcos"), "backup", "recover", s->restore, "--address", address };
+	size_t n = has_edge(k) ? 6 : 4;
 	int status = 0;
 	if (s->yes)
 		argv[n++] = "--yes";
 	if (s->without_log)
 		argv[n++] = "--without-log";
+	argv[n] = NULL;
 	printf("\n");
 	if (s->start && has_agent(k))
 		status = program_ask_dcos(argv, e);
@@ -206,7 +208,7 @@ int recover_data(const struct settings *s, enum machine_kind k, struct err *e)
 	if (status != 0 && status != RECOVERY_EXIT_PARTIAL)
 		return status < 0 ? status : err_set(e, E_IO, "the recovery has not ended, see above; repeat this command to go on");
 	if (s->start && has_edge(k) && !s->rehearse)
-		printf("\nPoint the sites' names in DNS to %s.\n", s->public_ip ? s->public_ip : s->address);
+		printf("\nPoint the sites' names in DNS to %s.\n", address);
 	if (status != 0 || s->is_partial)
 		return err_set(e, E_IO, "the cluster runs, but not everything is back; see above, and `dcos status`");
 	return 0;

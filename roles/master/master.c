@@ -37,6 +37,7 @@
 #include "roles/master/mesos/mesos.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/page/page.h"
+#include "roles/master/projects/data_places.h"
 #include "roles/master/projects/newer_code.h"
 #include "roles/master/projects/projects.h"
 #include "roles/master/backup/restore.h"
@@ -549,7 +550,8 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->status = status_new(m);
 	m->adminrouter = adminrouter_new(m);
 	m->backups = backups_new(m);
-	m->storage = storage_new(m, projects_running_release, projects_add_logged_points, newer_code_warning);
+	m->storage = storage_new(m, projects_running_release, projects_add_logged_points, newer_code_warning,
+				 data_places_of_backups);
 	store_on_role(m->store, on_role, m);
 	rc = listen_all(m, ls, e);
 	if (rc == 0)

@@ -8,22 +8,26 @@
 #define LOWEST_MARKS " | LC_ALL=C sort -u | head -n " DATABASE_SAMPLE_TEXT " || :\n"
 
 /* clang-format off */
-/* A copy begins with a recovery, during which pg_isready ends with 1. Extensions fill their own tables. */
+/*
+ * A copy begins with a recovery, during which pg_isready ends with 1. Extensions fill their own tables.
+ * Each table gets a statement of its own, as one for all would need a lock on every table and index.
+ */
 static const char count_postgres[] =
-	"query=\"SELECT format('%s %s %s', count(*) FILTER (WHERE n > 0), coalesce(sum(n), 0), current_database()) FROM (SELECT 0 n\"\n"
 	"own=\"pg_class.oid >= 16384 AND relpersistence = 'p' AND relkind = 'r'\n"
 	"  AND pg_class.oid NOT IN (SELECT objid FROM pg_depend WHERE deptype = 'e')\"\n"
 	"marks=\"SELECT format('SELECT left(md5(left(%I::text, 40)), 6) FROM ONLY %s LIMIT " DATABASE_ROWS_COUNTED "', attname, attrelid::regclass)\n"
 	"  FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid JOIN pg_type t ON t.oid = atttypid WHERE typcategory = 'S' AND $own \\\\gexec\"\n"
-	"tables=\"SELECT \\$\\$$query\\$\\$ || coalesce(' UNION ALL VALUES ' ||\n"
-	"  string_agg(format('((SELECT count(*) FROM (SELECT FROM ONLY %s LIMIT " DATABASE_ROWS_COUNTED ") r))', oid::regclass), ','), '') || ') t'\n"
+	"tables=\"SELECT format('SELECT count(*) FROM (SELECT FROM ONLY %s LIMIT " DATABASE_ROWS_COUNTED ") r', oid::regclass)\n"
 	"  FROM pg_class WHERE $own \\\\gexec\"\n"
 	"set -- '' \"${PGPORT:-}\" /bin/sh -c '\n"
 	"while pg_isready -q; [ $? = 1 ] && [ $((n += 1)) -lt 3600 ]; do sleep 1; done\n"
 	"set -e\n"
 	"names=$(psql -XAtw template1 -c \"SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate\")\n"
 	"printf \"%s\\n\" \"$names\" | while IFS= read -r name; do\n"
-	"  printf \"%s\\n\" \"$0\" | PGDATABASE=$name psql -XqAtw --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse\n"
+	"  counts=$(printf \"%s\\n\" \"$0\" | PGDATABASE=$name psql -XqAtw --set=ON_ERROR_STOP=1 --set=VERBOSITY=terse)\n"
+	"  filled=0 rows=0\n"
+	"  for count in $counts; do filled=$((filled + (count > 0))) rows=$((rows + count)); done\n"
+	"  printf \"%s\\n\" \"$filled $rows $name\"\n"
 	"  printf \"%s\\n\" \"$1\" | PGDATABASE=$name psql -XqAtw 2>/dev/null | grep ." LOWEST_MARKS
 	"done' \"$tables\" \"$marks\"\n"
 	POSTGRES_LOGIN;
@@ -61,20 +65,79 @@ static const char count_mysql[] =
 	"  { echo \"$said\" >&2; exit 1; }\n"
 	COUNT_BY_SQL;
 
-/* An append-only file has each write already, and a server without `save` is meant to forget. */
+/*
+ * The official image has mongosh from version 6 on, and mongo before. Their output differs, so the
+ * counts have a mark. A member of a replica set may be no primary in a copy.
+ */
+static const char count_mongo[] =
+	"shell=$(command -v mongosh || command -v mongo) || { echo 'the image has no mongosh' >&2; exit 1; }\n"
+	"value() { if [ -n \"$2\" ]; then cat \"$2\"; else printf %s \"$1\"; fi; }\n"
+	"user=$(value \"${MONGO_INITDB_ROOT_USERNAME:-${MONGODB_INITDB_ROOT_USERNAME:-${MONGODB_ROOT_USER:-root}}}\" \"$MONGO_INITDB_ROOT_USERNAME_FILE\")\n"
+	"password=$(value \"${MONGO_INITDB_ROOT_PASSWORD:-${MONGODB_INITDB_ROOT_PASSWORD:-$MONGODB_ROOT_PASSWORD}}\" \"$MONGO_INITDB_ROOT_PASSWORD_FILE\")\n"
+	"port=27017 last=\n"
+	"for word in $(tr '\\0=' '  ' </proc/1/cmdline); do [ \"$last\" != --port ] || port=$word; last=$word; done\n"
+	"set -- --quiet --norc --port \"$port\"\n"
+	"[ -z \"$password\" ] || set -- \"$@\" --authenticationDatabase admin --username \"$user\" \"--password=$password\"\n"
+	"until said=$(HOME=/tmp \"$shell\" \"$@\" --eval '\n"
+	"  db.getMongo().setReadPref(\"secondaryPreferred\");\n"
+	"  for (const name of db.getMongo().getDBNames()) {\n"
+	"    if ([\"admin\", \"config\", \"local\"].includes(name)) continue;\n"
+	"    const one = db.getSiblingDB(name);\n"
+	"    let filled = 0, rows = 0;\n"
+	"    for (const c of one.getCollectionInfos()) {\n"
+	"      if (c.type == \"view\" || c.name.startsWith(\"system.\")) continue;\n"
+	"      const count = one.getCollection(c.name).countDocuments({}, {limit: " DATABASE_ROWS_COUNTED "});\n"
+	"      filled += count > 0;\n"
+	"      rows += count;\n"
+	"    }\n"
+	"    print(\"counted \" + filled + \" \" + rows + \" \" + name);\n"
+	"  }' 2>&1); do\n"
+	"  case $said in *ECONNREFUSED* | *'Connection refused'*) [ $((n += 1)) -lt 120 ] && sleep 1 && continue ;; esac\n"
+	"  echo \"$said\" >&2; exit 1\n"
+	"done\n"
+	"printf '%s\\n' \"$said\" | sed -n 's/^counted //p'\n";
+
+/*
+ * An append-only file has each write already, and a server without `save` is meant to forget. The
+ * server has overwritten its own arguments, so the script gets the service's. A word of a shell's
+ * command may name a variable or a file, and any word may name the server's file of settings.
+ */
 static const char flush_redis[] =
 	"set -f\n"
-	"port=6379 password=${REDISCLI_AUTH:-${REDIS_PASSWORD:-$VALKEY_PASSWORD}}\n"
-	"for word in $*; do\n"
-	"  case $last:$word in *['${\"']*) ;; --port:*) port=$word ;; --requirepass:*) password=$word ;; esac\n"
-	"  last=$word\n"
-	"done\n"
+	"port=6379\n"
 	"ask() { \"$(command -v valkey-cli || echo redis-cli)\" -p \"$port\" \"$@\" 2>&1; }\n"
 	"has() { case $(ask info persistence) in *\"$1\"*) ;; *) return 1 ;; esac; }\n"
 	"fail() { echo \"$*\" >&2; exit 1; }\n"
 	"await() { while has rdb_bgsave_in_progress:1; do sleep 0.1; done; }\n"
-	"has aof_enabled || export REDISCLI_AUTH=\"$password\"\n"
-	"has aof_enabled || fail \"$(ask ping); give the service REDISCLI_AUTH, or --appendonly yes\"\n"
+	"expand() {\n"
+	"  text=${1%;}; text=${text#[\\\"\\']}; text=${text%[\\\"\\']}\n"
+	"  case $text in\n"
+	"  '$(cat' | '$(<'*) text=${text#??}; text=${text#cat}; text=${text#<}; expand \"${text:-$2}\"; text=$(cat \"${text%)}\" 2>/dev/null) ;;\n"
+	"  '$'[{A-Za-z_]*) text=${text#?}; text=${text#[{]}; eval \"text=\\${${text%%[!A-Za-z0-9_]*}}\" ;;\n"
+	"  esac\n"
+	"}\n"
+	"offer() { passwords=\"$passwords$1\n\"; }\n"
+	"read_words() {\n"
+	"  for word; do\n"
+	"    shift\n"
+	"    case $word in\n"
+	"    --port) expand \"$1\" \"$2\"; case $text in [1-9]*) port=$text ;; esac ;;\n"
+	"    --requirepass) offer \"$1\"; expand \"$1\" \"$2\"; offer \"$text\" ;;\n"
+	"    *.conf) [ ! -f \"$word\" ] || while read -r key rest || [ -n \"$key\" ]; do\n"
+	"      case $key in port | requirepass) read_words \"--$key\" \"$rest\" ;; esac; done <\"$word\" ;;\n"
+	"    esac\n"
+	"  done\n"
+	"}\n"
+	"read_words \"$@\"\n"
+	"read_words $* $REDIS_ARGS $VALKEY_EXTRA_FLAGS\n"
+	"for word in \"$REDIS_PASSWORD\" \"$VALKEY_PASSWORD\"; do offer \"$word\"; done\n"
+	"for word in $REDIS_PASSWORD_FILE $VALKEY_PASSWORD_FILE; do offer \"$(cat \"$word\")\"; done\n"
+	"for _ in 1 2 3 4 5 6 7 8 9 10; do case $(ask ping) in *refused* | *LOADING*) sleep 0.5 ;; *) break ;; esac; done\n"
+	"until has aof_enabled; do\n"
+	"  [ -n \"$passwords\" ] || fail \"$(ask ping); give the service REDISCLI_AUTH, or --appendonly yes\"\n"
+	"  export REDISCLI_AUTH=\"${passwords%%\n*}\"\n"
+	"  passwords=${passwords#*\n}\n"
+	"done\n"
 	"if has aof_enabled:1 || has rdb_changes_since_last_save:0 || [ \"$(ask config get save)\" = save ]; then exit; fi\n"
 	"await\n"
 	"said=$(ask bgsave)\n"
@@ -143,6 +206,7 @@ const struct database_engine database_engines[ENGINE_COUNT] = {
 	[ENGINE_SQLITE]   = { "SQLite",           { NULL },                            NULL,        NULL,           NULL,       { NULL } },
 	[ENGINE_REDIS]    = { "Redis or Valkey",  { "redis-server", "valkey-server" }, flush_redis, NULL,           open_redis,
 			      { "/dump.rdb", ".aof.manifest", "/appendonly.aof" } },
+	[ENGINE_MONGO]    = { "MongoDB",          { "mongod" },                        NULL,        count_mongo,    NULL,       { "/WiredTiger.turtle" } },
 };
 /* clang-format on */
 

@@ -17,7 +17,14 @@
 #define DATABASE_SAYS_DAMAGED "damaged: "
 #define SQLITE_MAGIC          "SQLite format 3"
 
-enum engine_id { ENGINE_POSTGRES, ENGINE_MYSQL, ENGINE_SQLITE, ENGINE_REDIS, ENGINE_COUNT };
+enum engine_id {
+	ENGINE_POSTGRES,
+	ENGINE_MYSQL,
+	ENGINE_SQLITE,
+	ENGINE_REDIS,
+	ENGINE_MONGO,
+	ENGINE_COUNT
+};
 
 struct database_engine {
 	const char *name;

@@ -2,7 +2,7 @@
 /* The programs of a server that safeguards need. Each agent reports those that it lacks. */
 #pragma once
 
-enum program_use { PROGRAM_FOR_OFF_SITE, PROGRAM_FOR_CHECKS, PROGRAM_FOR_SNAPSHOTS };
+enum program_use { PROGRAM_FOR_OFF_SITE, PROGRAM_FOR_SNAPSHOTS };
 
 /* clang-format off */
 static const struct needed_program {
@@ -10,7 +10,6 @@ static const struct needed_program {
 	enum program_use use;
 } needed_programs[] = {
 	{ "restic",     "restic",      PROGRAM_FOR_OFF_SITE },
-	{ "sqlite3",    "sqlite3",     PROGRAM_FOR_CHECKS },
 	{ "btrfs",      "btrfs-progs", PROGRAM_FOR_SNAPSHOTS },
 	{ "mkfs.btrfs", "btrfs-progs", PROGRAM_FOR_SNAPSHOTS },
 };

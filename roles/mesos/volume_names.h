@@ -23,6 +23,12 @@
 #define VOLUME_TRASH_US WEEK
 #define VOLUME_LEASE_US (20 * SEC) /* see roles/master/storage/lessor.c */
 
+/* The volume of a ./directory has the services' files below this, and its own records beside it. */
+#define VOLUME_SEEDED_DIR "files"
+#define VOLUME_OWN_PREFIX ".dcos-" /* of those records */
+/* An export has this empty file if its only other entry is called VOLUME_SEEDED_DIR. */
+#define VOLUME_UNWRAPPED  ".dcos_unwrapped"
+
 #define VOLUME_DIR_NAMED    "cluster/"
 #define VOLUME_DIR_DOCKER   "named/"
 #define VOLUME_DIR_ROLES    "roles/"

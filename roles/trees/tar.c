@@ -447,3 +447,62 @@ int tar_read_members(tar_read_fn *fn, void *arg, tar_member_fn *take, void *take
 	buf_fini(&to.bytes);
 	return rc;
 }
+
+/* ---- unwrapping ---- */
+
+struct tar_unwrapping {
+	struct tar_wrapper *wrapper;
+	struct tar_stream *out;
+	bool has_namesake, has_more; /* at the new top */
+};
+
+/* The path in the new archive, in the arena; NULL if it is left out. */
+static const char *unwrapped_path(struct arena *a, struct tar_wrapper *w, const char *path)
+{
+	struct str rest = str_of(path + (cstr_starts(path, "./") ? 2 : 0));
+	const char *whole = rest.p;
+	const struct str top = str_cut(&rest, '/');
+	if (str_eq_c(top, w->dir))
+		return arena_printf(a, "./" STR_FMT, STR_ARG(rest));
+	if (top.len == 0 || str_eq_c(top, ".") || str_starts(top, str_of(w->dropped)))
+		return NULL;
+	w->has_others = true;
+	return arena_printf(a, "./%s/%s", w->others, whole);
+}
+
+static int unwrap_on_entry(struct tar_stream *in, struct archive_entry *entry, void *arg,
+			   struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct tar_unwrapping *u = arg;
+	const char *path = unwrapped_path(&a, u->wrapper, archive_entry_pathname(entry));
+	const char *link = archive_entry_hardlink(entry);
+	if (!path)
+		return 0;
+	struct str below = str_of(path + strlen("./"));
+	const struct str top = str_cut(&below, '/');
+	u->has_namesake |= str_eq_c(top, u->wrapper->dir);
+	u->has_more |= top.len > 0 && !str_eq_c(top, u->wrapper->dir);
+	if (link && !(link = unwrapped_path(&a, u->wrapper, link)))
+		return err_set(e, E_UNSUPPORTED, "'%s' is a hard link to a removed file; copy it",
+			       path);
+	archive_entry_copy_pathname(entry, path);
+	if (link)
+		archive_entry_copy_hardlink(entry, link);
+	if (write_header(u->out, entry) != 0)
+		return tar_failed(u->out, e);
+	return graft_data(u->out, in, NULL, e);
+}
+
+int tar_unwrap(struct tar_wrapper *w, tar_read_fn *read, tar_write_fn *write, void *arg,
+	       struct err *e)
+{
+	AUTO_FREE char *mark = xasprintf("./%s", w->mark);
+	struct tar_unwrapping u = { .wrapper = w, .out = tar_writer_new(write, arg) };
+	int rc = read_archive(read, arg, unwrap_on_entry, &u, e);
+	if (rc == 0 && u.has_namesake && !u.has_more)
+		rc = tar_writer_entry(u.out,
+				      &(volume_Record){ .path = mark, .mode = S_IFREG | 0644 },
+				      NULL, 0, e);
+	return tar_writer_end(u.out, rc, e);
+}

@@ -33,6 +33,18 @@ int tar_unpack(struct tree_writer *w, bool own, tar_read_fn *fn, void *arg, stru
 int tar_read_records(bool own, tar_read_fn *fn, void *arg, record_fn *emit, void *emit_arg,
 		     struct err *e);
 
+/* What tar_unwrap takes out of an archive. */
+struct tar_wrapper {
+	const char *dir;     /* a directory at the top, whose contents become the top */
+	const char *dropped; /* how the names begin that are left out beside it */
+	const char *others;  /* the directory that gets whatever else is beside it */
+	const char *mark; /* an empty file, added if `dir` holds only a directory of its own name */
+	bool has_others;  /* set by the function */
+};
+/* Copies an archive of tar_pack, without the directory around its files. */
+int tar_unwrap(struct tar_wrapper *w, tar_read_fn *read, tar_write_fn *write, void *arg,
+	       struct err *e);
+
 /* Passes on each regular file as a whole, under the last part of its path. */
 typedef int tar_member_fn(void *arg, const char *name, struct str bytes, struct err *e);
 int tar_read_members(tar_read_fn *fn, void *arg, tar_member_fn *take, void *take_arg,

@@ -123,7 +123,7 @@ try_only() { type_in env TZ=Asia/Tokyo timeout 900 dcos compose "$@" up -d --try
 
 stage_trial() {
 	try_only -f compose.yaml
-	grep -x 'Trial passed' "$WORK/report"
+	grep -Ex 'Trial passed(; the contents of .* were not read)?' "$WORK/report"
 	[ -z "${DATABASE:-}" ] || grep "the database $DATABASE/.* was counted" "$WORK/report"
 	only_production_has_called
 }

@@ -20,7 +20,9 @@ task('a rollback states the loss, and returns the data', 'projects/wiki', async 
 task('the tab Data says which copies include each place', 'projects/album/data', async (hands) => {
 	const row = hands.page.getByRole('table', { name: 'Places of data' }).getByRole('row');
 	await row.filter({ hasText: /data\s*A volume of the project(\s*Included){3}/ }).waitFor();
-	await row.filter({ hasText: /photos\s*A path of the server(\s*Left out){3}/ }).waitFor();
+	await row
+		.filter({ hasText: /photos\s*A path of the server\s*Included(\s*Left out){2}/ })
+		.waitFor();
 	await hands.look('places');
 });
 

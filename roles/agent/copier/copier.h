@@ -21,6 +21,8 @@ copier_fn copier_upload, copier_find_restic, copier_list_off_site; /* restic.c *
 copier_fn copier_open_off_site;
 int copier_check_repository(const volume_Ask *work, struct err *e);
 copier_fn copier_prove_off_site;                                      /* state_proof.c */
+copier_fn copier_check_path;                                          /* check_path.c */
+copier_fn copier_save_image, copier_load_image;                       /* images.c */
 copier_fn copier_dump;                                                /* dump.c */
 copier_fn copier_files, copier_console;                               /* files.c */
 copier_fn copier_base, copier_unblock;                                /* postgres.c */

@@ -13,8 +13,9 @@
 #include "roles/runtime/container/paths.h"
 #include "roles/runtime/host/dir_tree.h"
 
-#define SEARCH_DEPTH   2
-#define SEARCH_NAMES   32 /* of each directory, so that a volume of uploads is not read */
+#define SEARCH_DIRS    2048 /* at most, so that a volume of uploads is not read */
+#define SEARCH_ENTRIES 512  /* of each of them */
+#define USER_DEPTH     2
 #define CONF_BYTES_MAX MIB
 
 /* ---- files ---- */
@@ -139,25 +140,45 @@ struct data_dir_search {
 	time_t used_s;
 };
 
-static void search(struct data_dir_search *s, const char *path, int depth)
+static size_t list_subdirs(int root, const char *path, struct buf *out)
+{
+	const int fd = open_dir(root, path);
+	DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+	size_t count = 0, seen = 0;
+	for (const struct dirent *de; d && seen++ < SEARCH_ENTRIES && (de = readdir(d));)
+		if ((de->d_type == DT_DIR || de->d_type == DT_UNKNOWN) && de->d_name[0] != '.' &&
+		    !strchr(de->d_name, '\n'))
+			count += buf_printf(out, "%s\n", de->d_name);
+	if (d)
+		(void)closedir(d);
+	return count;
+}
+
+/*
+ * Looks into at most `dirs` directories, and returns how many it has taken. Each subdirectory gets an
+ * equal share of the rest. So a wide tree is soon left, and a narrow one is followed to any depth.
+ */
+static size_t search(struct data_dir_search *s, const char *path, size_t dirs, int depth)
 {
 	AUTO_FREE char *control = xasprintf("%s/global/pg_control", path);
 	AUTO_FD int fd = paths_open_plain(s->volume, control, O_PATH);
 	AUTO_BUF struct buf names = BUF_INIT;
 	struct stat st;
+	size_t taken = 1;
 	if (fd >= 0 && fstat(fd, &st) == 0 && (!s->path || st.st_mtime > s->used_s)) {
 		free(s->path);
 		s->path = xstrdup(path);
 		s->used_s = st.st_mtime;
 	}
-	if (fd >= 0 || depth == SEARCH_DEPTH)
-		return;
-	data_dir_list(s->volume, path, SEARCH_NAMES, &names);
-	for (struct str rest = buf_view(&names); rest.len > 0;) {
+	if (fd >= 0 || dirs == 1 || depth == LIMIT_VOLUME_DEPTH)
+		return taken;
+	size_t left = list_subdirs(s->volume, path, &names);
+	for (struct str rest = buf_view(&names); left > 0 && taken < dirs; left--) {
 		const struct str name = str_cut(&rest, '\n');
 		AUTO_FREE char *below = xasprintf("%s/" STR_FMT, path, STR_ARG(name));
-		search(s, below, depth + 1);
+		taken += search(s, below, MAX((dirs - taken) / left, (size_t)1), depth + 1);
 	}
+	return taken;
 }
 
 int data_dir_open(const char *volume, char **out_path, int *out_fd, struct err *e)
@@ -165,7 +186,7 @@ int data_dir_open(const char *volume, char **out_path, int *out_fd, struct err *
 	AUTO_FD int root = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct data_dir_search s = { .volume = root };
 	if (root >= 0)
-		search(&s, ".", 0);
+		(void)search(&s, ".", SEARCH_DIRS, 0);
 	AUTO_FREE char *path = s.path;
 	const int fd = path ? open_dir(root, path) : -1;
 	if (fd < 0)
@@ -217,9 +238,9 @@ static unsigned list_user_files(int root, const char *prefix, int depth, struct 
 			continue;
 		if (S_ISREG(st.st_mode) && st.st_size < LIMIT_VOLUME_PIECE_BYTES)
 			buf_printf(out, "%s%s\n", prefix, name);
-		else if (!S_ISDIR(st.st_mode) || depth == SEARCH_DEPTH)
+		else if (!S_ISDIR(st.st_mode) || depth == USER_DEPTH)
 			omitted |= DATA_DIR_LARGE_OR_SPECIAL;
-		if (!S_ISDIR(st.st_mode) || depth == SEARCH_DEPTH)
+		if (!S_ISDIR(st.st_mode) || depth == USER_DEPTH)
 			continue;
 		buf_printf(out, "%s\n", below);
 		omitted |= list_user_files(root, below, depth + 1, out);

@@ -9,6 +9,7 @@
 #include "roles/agent/copier/sqlite.h"
 #include "roles/trees/walk.h"
 #include "roles/mesos/databases.h"
+#include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"
 #include "roles/runtime/host/dir_tree.h"
 
@@ -64,12 +65,25 @@ static bool has_been_database(const struct examination *x, const char *path)
 	return false;
 }
 
+/* Journals come and go, and the cluster keeps files of its own beside those of a ./directory. */
+static bool is_content(const char *path)
+{
+	static const char *const journals[] = { "-wal", "-shm", "-journal" };
+	for (size_t i = 0; i < ARRAY_LEN(journals); i++)
+		if (str_ends(str_of(path), str_of(journals[i])))
+			return false;
+	return !cstr_starts(path, "./" VOLUME_OWN_PREFIX);
+}
+
 static int examine_entry(void *arg, struct walk_entry *entry, struct err *e UNUSED)
 {
 	struct examination *x = arg;
 	if (!S_ISREG(entry->st.st_mode))
 		return 0;
-	x->result.files++;
+	if (is_content(entry->record.path)) {
+		x->result.files++;
+		x->result.bytes += entry->st.st_size;
+	}
 	const char *path = entry->record.path + strlen("./");
 	const struct database_engine *engine = engine_of(entry);
 	const bool is_ruined = !engine && has_been_database(x, path);

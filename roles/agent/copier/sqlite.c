@@ -4,10 +4,9 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <sched.h>
+#include <sqlite3.h>
 #include <sys/mman.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -15,6 +14,7 @@
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
 #include "net/base/spawn.h"
+#include "net/limits.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/trees/room.h"
 #include "roles/mesos/databases.h"
@@ -23,7 +23,13 @@
 #define NOBODY        65534
 #define COPY_ATTEMPTS 5
 #define RUN_SECONDS   3600
-#define EXIT_NOT_RUN  127
+#define HEAP_BYTES    GIB
+#define REPORT_BYTES  (4 * KIB)
+#define DESCRIPTORS   (2 * LIMIT_VOLUME_DEPTH + 64) /* a walk holds some for each level */
+#define TEXT_BYTES    MIB                           /* of all that one script prints */
+
+/* SQLite's own extension, which has no header. */
+int sqlite3_shathree_init(sqlite3 *db, char **out_error, const sqlite3_api_routines *api);
 
 static const char *const suffixes[] = { "", "-wal", "-journal" };
 
@@ -98,67 +104,36 @@ static int copy_at_rest(int volume, const char *path, const char *scratch, struc
 	return err_set(e, E_BUSY, "its service writes all the time");
 }
 
-/* ---- the program ---- */
+/* ---- the library, in a process of its own ---- */
 
-/* The file is a tenant's, so the program gets no network, no rights, and limited time and memory. */
-static _Noreturn void become_sqlite(const char *scratch, int in_fd, int out_fd)
+static int collect_row(void *lines, int count UNUSED, char **values, char **names UNUSED)
 {
-	if (dup2(in_fd, STDIN_FILENO) >= 0 && dup2(out_fd, STDOUT_FILENO) >= 0 &&
-	    dup2(out_fd, STDERR_FILENO) >= 0 &&
-	    unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC) == 0 &&
-	    mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0 &&
-	    mount(scratch, "/tmp", NULL, MS_BIND, NULL) == 0 && chdir("/tmp") == 0 &&
-	    setrlimit(RLIMIT_AS, &(struct rlimit){ GIB, GIB }) == 0 &&
-	    prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 && setgroups(0, NULL) == 0 &&
-	    setgid(NOBODY) == 0 && setuid(NOBODY) == 0) {
-		(void)alarm(RUN_SECONDS);
-		(void)execvpe("sqlite3",
-			      (char *[]){ "sqlite3", "-safe", "-batch", "-bail", "db", NULL },
-			      (char *[]){ NULL });
-	}
-	_exit(EXIT_NOT_RUN);
+	return !buf_puts(lines, values[0] ? values[0] : "") || !buf_putc(lines, '\n');
 }
 
-/* E_CORRUPT. A schema or an extension that this sqlite3 does not know is no damage. */
-static int run(const char *scratch, const char *sql, struct buf *out, struct err *e)
+/* Appends a line for each row. E_CORRUPT; a schema that needs an extension is no damage. */
+static int run(sqlite3 *db, const char *sql, struct buf *out, struct err *e)
 {
-	AUTO_FD int in_fd = memfd_create("sql", MFD_CLOEXEC),
-		    out_fd = memfd_create("rows", MFD_CLOEXEC);
-	const bool is_ready = in_fd >= 0 && out_fd >= 0 &&
-			      file_write_all(in_fd, str_of(sql)) == 0 &&
-			      lseek(in_fd, 0, SEEK_SET) == 0;
-	const pid_t pid = is_ready ? fork() : -1;
-	if (pid < 0)
-		return err_sys(e, "start sqlite3");
-	if (pid == 0)
-		become_sqlite(scratch, in_fd, out_fd);
-	const int status = spawn_wait(pid);
-	if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_NOT_RUN)
-		return err_set(e, E_UNSUPPORTED,
-			       "its server cannot run sqlite3; install that package there");
-	if (lseek(out_fd, 0, SEEK_SET) != 0 || read_whole(out_fd, out) != 0)
-		return err_sys(e, "read the answer of sqlite3");
-	const char *said = buf_cstr(out);
-	if (cstr_starts(said, "*** in database") ||
-	    (status != 0 && (strstr(said, "image is malformed") || strstr(said, "not a database"))))
+	const int rc = sqlite3_exec(db, sql, collect_row, out, NULL);
+	if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB ||
+	    cstr_starts(buf_cstr(out), "*** in database"))
 		return err_set(e, E_CORRUPT, "it fails PRAGMA quick_check");
-	return status == 0 ? 0
-			   : err_set(e, E_UNSUPPORTED, "the server's sqlite3 cannot read it: %.*s",
-				     (int)strcspn(said, "\n"), said);
+	return rc == SQLITE_OK ? 0
+			       : err_set(e, E_UNSUPPORTED, "SQLite %s cannot read it: %s",
+					 sqlite3_libversion(), sqlite3_errmsg(db));
 }
 
-static int check_and_count(const char *scratch, volume_Finding *f, struct err *e)
+static int check_and_count(sqlite3 *db, volume_Finding *f, struct err *e)
 {
-	AUTO_BUF struct buf verdict = { .max = MIB }, queries = { .max = MIB },
-			    counts = { .max = MIB };
-	if (run(scratch, "PRAGMA quick_check(1);", &verdict, e) != 0 ||
-	    run(scratch, tables_sql, &queries, e) != 0 ||
-	    run(scratch, buf_cstr(&queries), &counts, e) != 0)
+	AUTO_BUF struct buf verdict = { .max = TEXT_BYTES }, queries = { .max = TEXT_BYTES },
+			    counts = { .max = TEXT_BYTES };
+	if (run(db, "PRAGMA ignore_check_constraints = on; PRAGMA quick_check(1);", &verdict, e) !=
+		    0 ||
+	    run(db, tables_sql, &queries, e) != 0 || run(db, buf_cstr(&queries), &counts, e) != 0)
 		return e->code;
 	for (struct str rest = buf_view(&counts); rest.len > 0;) {
-		int64_t rows;
-		if (!str_i64(str_cut(&rest, '\n'), &rows))
-			return err_set(e, E_MALFORMED, "the answer of sqlite3 makes no sense");
+		int64_t rows = 0;
+		(void)str_i64(str_cut(&rest, '\n'), &rows); /* it is the result of count() */
 		f->filled += rows > 0;
 		f->rows += rows;
 	}
@@ -166,28 +141,104 @@ static int check_and_count(const char *scratch, volume_Finding *f, struct err *e
 }
 
 /* Without a sample, the counts decide alone. */
-static char *take_sample(struct arena *a, const char *scratch)
+static char *take_sample(struct arena *a, sqlite3 *db)
 {
-	AUTO_BUF struct buf statements = { .max = MIB }, marks = { .max = MIB };
+	AUTO_BUF struct buf statements = { .max = TEXT_BYTES }, marks = { .max = TEXT_BYTES };
 	struct err e = { 0 };
-	if (run(scratch, sample_sql, &statements, &e) != 0 ||
-	    run(scratch, buf_cstr(&statements), &marks, &e) != 0 ||
-	    marks.len > (size_t)DATABASE_SAMPLE_MARKS * DATABASE_MARK_BYTES)
+	if (run(db, sample_sql, &statements, &e) != 0 ||
+	    run(db, buf_cstr(&statements), &marks, &e) != 0)
 		return NULL;
 	return arena_str(a, buf_view(&marks));
 }
 
+static int compare_bytes(void *arg UNUSED, int a_len, const void *a, int b_len, const void *b)
+{
+	const int order = memcmp(a, b, (size_t)MIN(a_len, b_len));
+	return order != 0 ? order : a_len - b_len;
+}
+
+/* Programs bring their own collations. The check compares no index with its table, so any will do. */
+static void supply_collation(void *arg UNUSED, sqlite3 *db, int encoding, const char *name)
+{
+	(void)sqlite3_create_collation(db, name, encoding, NULL, compare_bytes);
+}
+
+/* The file is a tenant's, so its reader gets no other file, no network, no rights, and limited time. */
+static int confine(const char *scratch, struct err *e)
+{
+	(void)alarm(RUN_SECONDS);
+	if (unshare(CLONE_NEWNET | CLONE_NEWIPC) != 0 || chroot(scratch) != 0 || chdir("/") != 0 ||
+	    prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 || setgroups(0, NULL) != 0 ||
+	    setgid(NOBODY) != 0 || setuid(NOBODY) != 0)
+		return err_sys(e, "confine the process that reads it");
+	return 0;
+}
+
+static int open_copy(sqlite3 **out, struct err *e)
+{
+	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 1); /* which the limit needs */
+	(void)sqlite3_hard_heap_limit64(HEAP_BYTES);
+	if (sqlite3_open_v2("/db", out, SQLITE_OPEN_READWRITE, NULL) != SQLITE_OK ||
+	    sqlite3_db_config(*out, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) != SQLITE_OK ||
+	    sqlite3_collation_needed(*out, NULL, supply_collation) != SQLITE_OK ||
+	    sqlite3_shathree_init(*out, NULL, NULL) != SQLITE_OK)
+		return err_set(e, E_IO, "SQLite cannot open it: %s", sqlite3_errmsg(*out));
+	return 0;
+}
+
+static void note_failure(struct arena *a, volume_Finding *f, const struct err *e)
+{
+	f->state = e->code == E_CORRUPT ? volume_Finding_State_DAMAGED
+					: volume_Finding_State_UNCHECKED;
+	f->reason = arena_strdup(a, e->text);
+}
+
+/* Writes a volume.Finding to `report`, which is the only descriptor that it keeps. */
+static _Noreturn void read_confined(const char *scratch, int report)
+{
+	struct arena a = ARENA_INIT;
+	struct buf bytes = BUF_INIT;
+	volume_Finding f = { .state = volume_Finding_State_INTACT };
+	struct err e = { 0 };
+	sqlite3 *db = NULL;
+	for (int fd = 0; fd < DESCRIPTORS; fd++)
+		if (fd != report)
+			(void)close(fd);
+	for (int fd = 0; fd <= STDERR_FILENO; fd++) /* SQLite refuses these numbers */
+		(void)open("/dev/null", O_RDWR | O_CLOEXEC);
+	if (confine(scratch, &e) != 0 || open_copy(&db, &e) != 0 ||
+	    check_and_count(db, &f, &e) != 0)
+		note_failure(&a, &f, &e);
+	else
+		f.sample = take_sample(&a, db);
+	_exit(pb_write(volume_Finding_fields, &f, &bytes, &e) != 0 ||
+	      file_write_all(report, buf_view(&bytes)) != 0);
+}
+
+static int read_copy(struct arena *a, const char *scratch, volume_Finding *out, struct err *e)
+{
+	AUTO_BUF struct buf bytes = { .max = REPORT_BYTES };
+	AUTO_FD int report = memfd_create("finding", MFD_CLOEXEC);
+	const pid_t pid = report >= 0 ? fork() : -1;
+	if (pid < 0)
+		return err_sys(e, "start a process");
+	if (pid == 0)
+		read_confined(scratch, report);
+	if (spawn_wait(pid) != 0 || lseek(report, 0, SEEK_SET) != 0 ||
+	    read_whole(report, &bytes) != 0)
+		return err_set(e, E_IO, "the process that reads it has ended early");
+	return pb_read(a, volume_Finding_fields, buf_view(&bytes), out, e);
+}
+
 void sqlite_examine(struct arena *a, int volume, const char *scratch, volume_Finding *f)
 {
+	volume_Finding found = { 0 };
 	struct err e = { 0 };
-	if (copy_at_rest(volume, f->path, scratch, &e) == 0 &&
-	    check_and_count(scratch, f, &e) == 0) {
-		f->state = volume_Finding_State_INTACT;
-		f->sample = take_sample(a, scratch);
-	} else {
-		f->state = e.code == E_CORRUPT ? volume_Finding_State_DAMAGED
-					       : volume_Finding_State_UNCHECKED;
-		f->reason = arena_strdup(a, e.text);
-	}
+	if (copy_at_rest(volume, f->path, scratch, &e) != 0 ||
+	    read_copy(a, scratch, &found, &e) != 0)
+		note_failure(a, &found, &e);
+	found.kind = f->kind;
+	found.path = f->path;
+	*f = found;
 	(void)dir_tree_remove(scratch, &e); /* or the end of the session does */
 }

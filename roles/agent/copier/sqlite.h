@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks and counts a SQLite database with the machine's `sqlite3`, on a private copy of its files. */
+/* Checks and counts a SQLite database in a confined process, on a private copy of its files. */
 #pragma once
 
 #include "roles/agent/copier/channel.h"

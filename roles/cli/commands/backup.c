@@ -122,8 +122,21 @@ static int cmd_create(struct cli *c, struct err *e)
 static const char *kind_of(yyjson_val *backup)
 {
 	if (json_bool(backup, "base_only", false))
-		return "base";
+		return json_bool(backup, "is_first", false) ? "new volumes" : "base";
 	return json_bool(backup, "scheduled", false) ? "scheduled" : "manual";
+}
+
+static const char *lacks_of(struct arena *a, yyjson_val *b)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	yyjson_val *place;
+	size_t i, n;
+	buf_puts(&text, json_str(b, "lacking.0", ""));
+	yyjson_arr_foreach(json_at(b, "left_out"), i, n, place)
+		if (!json_bool(place, "skipped", false))
+			buf_printf(&text, "%s%s", text.len > 0 ? ", " : "",
+				   json_str(place, "name", ""));
+	return arena_strdup(a, buf_cstr(&text));
 }
 
 static void add_row(struct table *t, yyjson_val *b)
@@ -136,7 +149,7 @@ static void add_row(struct table *t, yyjson_val *b)
 					  json_bool(b, "off_site", false) ? ", off site" : ""),
 			     amounts_bytes(&a, json_int(b, "bytes", 0)),
 			     arena_printf(&a, "%zu", yyjson_arr_size(json_at(b, "volumes"))),
-			     json_str(b, "lacking.0", ""),
+			     lacks_of(&a, b),
 		     });
 }
 
@@ -244,6 +257,16 @@ static int cmd_verify(struct cli *c, struct err *e)
 	volume_Operation o = { .type = volume_Operation_Type_BACKUP_VERIFY,
 			       .backup = c->argc > 0 ? c->args[0] : NULL };
 	return run(c, o, NULL, e);
+}
+
+static int cmd_skip(struct cli *c, struct err *e)
+{
+	const volume_Operation o = { .type = volume_Operation_Type_BACKUP_SKIP,
+				     .volume = c->args[0],
+				     .targets = &c->args[1],
+				     .targets_count = 1,
+				     .force = c->flags.force };
+	return cli_volumes_run(c, &o, -1, NULL, e);
 }
 
 static int cmd_remove(struct cli *c, struct err *e)
@@ -593,6 +616,10 @@ static const struct flag remove_flags[] = {
 	{ "force", FLAG_BOOL, FLAG_AT(force), "false", 0, 0, NULL, "also delete a database's log that needs this backup" },
 	FLAG_STORE, FLAG_YES, FLAG_END,
 };
+static const struct flag skip_flags[] = {
+	{ "undo", FLAG_BOOL, FLAG_AT(force), "false", 0, 0, NULL, "the place needs its backups again" },
+	FLAG_END,
+};
 static const struct flag restore_flags[] = {
 	{ "backup", FLAG_STRING, FLAG_AT(backup), NULL, 0, 0, NULL, "id of the backup (default: the newest that has the volume)" },
 	{ "at",     FLAG_STRING, FLAG_AT(at),     NULL, 0, 0, NULL, "for protected volumes: a time with its zone, or latest" },
@@ -624,6 +651,7 @@ const struct command backup_commands[] = {
 	{ "backup remove",   "<backup>",   1,  1,  remove_flags,   cmd_remove,   "Delete a backup from its store" },
 	{ "backup restore",  "[<volume>...]", 0, 64, restore_flags, cmd_restore, "Restore volumes, a project's, or all that are lost" },
 	{ "backup schedule", "",           0,  0,  schedule_flags, cmd_schedule, "Show or set when and where backups are made" },
+	{ "backup skip",     "<project> <place>", 2, 2, skip_flags, cmd_skip,   "Say that a place of a project's data needs no backup" },
 	{ "backup verify",   "[<backup>]", 0,  1,  verify_flags,   cmd_verify,   "Check the files of a backup, by default the newest" },
 	CMD_END,
 };

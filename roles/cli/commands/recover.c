@@ -28,6 +28,7 @@
 #define RETURN_PATH   "/kv/v1/keys/dcos/recovery/returning/"
 #define AGENT_US      MINUTE
 #define PROBE_US      (20 * SEC)
+#define REMIND_US     (30 * SEC)
 #define SERVICES_US   (5 * MINUTE) /* tasks wait a minute for their former server, then pull */
 
 #define DCOS(...) ((const char *const[]){ "dcos", __VA_ARGS__, NULL })
@@ -40,6 +41,7 @@ struct recovery_run {
 	struct dom *backups;  /* NULL until they are needed */
 	int64_t restored_us;
 	bool is_partial;
+	bool owes_address; /* it is to say where DNS must point, once a site works */
 };
 
 /* Any failure has been printed, and makes the recovery partial. */
@@ -230,7 +232,7 @@ static int stop_for_return(struct recovery_run *r, const struct dom *project,
 			   NULL, &stopped, e);
 }
 
-/* Newer code must not start on the data, or it might migrate the data beyond the code that fits. */
+/* Newer code might migrate the data beyond the code that fits, and newer variables may be passwords. */
 static int stop_if_newer(struct recovery_run *r, const struct dom *project,
 			 const struct dom *volumes, struct err *e)
 {
@@ -253,13 +255,7 @@ static int stop_if_newer(struct recovery_run *r, const struct dom *project,
 	const struct release *now = project_record_find(record, json_int(json, "current", 0));
 	const struct release *then = project_record_find(
 		record, trial_rules_release_of(record->id, json_at(json, "releases"), saved, when));
-	if (trial_rules_other_image(now, then))
-		return stop_for_return(r, project, now, then, e);
-	if (now && then && now != then)
-		printf("The data of %s is of release %lld. Release %lld has the same images, and "
-		       "stays\n",
-		       record->id, (long long)then->number, (long long)now->number);
-	return 0;
+	return now && then && now != then ? stop_for_return(r, project, now, then, e) : 0;
 }
 
 /* A project that has got another release since its stop is in its user's hands. */
@@ -285,9 +281,10 @@ static int return_if_stopped(struct recovery_run *r, const struct dom *project, 
 		       id.p, to, name, group, to);
 		return 0;
 	}
-	printf("The data of %s is of release %s, so its code returns to that release. To update it "
-	       "again, run `dcos compose rollback %s %s %lld`\n",
-	       id.p, to, name, group, from);
+	printf("The data of %s is of release %s, so its code returns to that release, with its "
+	       "variables. The newer release %lld exists; to update it again, run `dcos compose "
+	       "rollback --with-variables %s %s %lld`\n",
+	       id.p, to, from, name, group, from);
 	if (!run_dcos(r, DCOS("compose", "rollback", "--yes", "--force", "--with-variables",
 			      "--wait-timeout=10m", name, group, to)))
 		return 0;
@@ -304,7 +301,7 @@ static int return_code(struct recovery_run *r, struct err *e)
 
 /* ---- volumes ---- */
 
-/* No backup has a path of the server, so waiting for such a path would protect nothing. */
+/* A path that is still lacking is in no backup, so waiting for it would protect nothing. */
 static bool lacks_only_paths(const struct dom *volumes)
 {
 	bool lacks_any = false;
@@ -428,30 +425,73 @@ static bool all_work(const struct dom *rows)
 	return true;
 }
 
-/* A site fails its probe while the services behind it start, so a failure counts only at the end. */
-static int await_project(struct recovery_run *r, const struct dom *project, int64_t end_us,
-			 struct dom **out_rows, struct err *e)
+/* Visitors need not wait for the other projects. */
+static void say_address(struct recovery_run *r, const struct dom *row)
+{
+	const char *site = dom_text(dom_first(dom_find(row, "sites")), "site", NULL);
+	if (!r->owes_address || !site || !verdicts_row_is(row, "working"))
+		return;
+	r->owes_address = false;
+	printf("%s works. Point the sites' names in DNS to %s now\n", site,
+	       r->cli->flags.value ? r->cli->flags.value : "this cluster");
+}
+
+/* Renews the project's "rows", and prints the verdicts that have changed. */
+static int look_at_project(struct recovery_run *r, struct dom *project, struct err *e)
 {
 	const struct verdicts_wait w = { .project = dom_text(project, "id", ""),
 					 .timeout_us = PROBE_US };
-	for (; verdicts_await(r->cli, &w, r->arena, out_rows, e) == 0; client_pause(r->cli, SEC))
-		if (all_work(*out_rows) || dom_true(project, "lacks") || time_now_us() > end_us)
+	struct dom *rows;
+	if (verdicts_await(r->cli, &w, r->arena, &rows, e) != 0)
+		return e->code;
+	dom_each(rows, row) {
+		const char *verdict = dom_text(row, "verdict", "");
+		if (!verdicts_row_is(dom_find(dom_find(project, "rows"), row->key), verdict))
+			printf("  %s of %s is %s: %s\n", row->key, w.project, verdict,
+			       dom_text(row, "reason", ""));
+		say_address(r, row);
+	}
+	dom_put(project, "rows", rows);
+	(void)fflush(stdout);
+	return 0;
+}
+
+static bool is_awaited(const struct dom *project)
+{
+	const struct dom *rows = dom_find(project, "rows");
+	return !rows || (!all_work(rows) && !dom_true(project, "lacks"));
+}
+
+/* A site fails its probe while the services behind it start, so a failure counts only at the end. */
+static int await_projects(struct recovery_run *r, struct err *e)
+{
+	const int64_t end_us = time_now_us() + SERVICES_US;
+	puts("Waiting for the services, at most five minutes");
+	(void)fflush(stdout);
+	for (int64_t remind_us = time_now_us() + REMIND_US;; client_pause(r->cli, SEC)) {
+		AUTO_BUF struct buf awaited = BUF_INIT;
+		dom_each(r->projects, project) {
+			if (is_awaited(project) && look_at_project(r, project, e) != 0)
+				return e->code;
+			if (is_awaited(project))
+				buf_printf(&awaited, " %s", dom_text(project, "id", ""));
+		}
+		if (awaited.len == 0 || time_now_us() > end_us)
 			return 0;
-	return e->code;
+		if (time_now_us() < remind_us)
+			continue;
+		remind_us = time_now_us() + REMIND_US;
+		printf("Still waiting for%s\n", buf_cstr(&awaited));
+	}
 }
 
 static int print_verdicts(struct recovery_run *r, struct err *e)
 {
-	const int64_t end_us = time_now_us() + SERVICES_US;
+	const int rc = await_projects(r, e);
 	struct table *t = table_new("<PROJECT|<SERVICE|~SITE|<VERDICT|<EVIDENCE");
-	int rc = 0;
-	puts("Waiting for the services, at most five minutes");
-	(void)fflush(stdout);
 	dom_each(r->projects, project) {
-		struct dom *rows = NULL;
-		rc = rc != 0 ? rc : await_project(r, project, end_us, &rows, e);
-		r->is_partial |= !all_work(rows);
-		dom_each(rows, row) {
+		r->is_partial |= !all_work(dom_find(project, "rows"));
+		dom_each(dom_find(project, "rows"), row) {
 			const struct dom *site = dom_first(dom_find(row, "sites"));
 			table_add(t, (const char *[]){ dom_text(project, "id", ""), row->key,
 						       dom_text(site, "site", ""),
@@ -505,6 +545,7 @@ static int cmd_recover(struct cli *c, struct err *e)
 	else if (restore_volumes(&r, &are_back, e) != 0 || list_old_nodes(&r, &old, e) != 0)
 		return e->code;
 	const bool takes_over = is_pending && !dom_true(progress, "rehearsal");
+	r.owes_address = takes_over;
 	const bool may_end = are_back || c->flags.abandon_volumes;
 	const bool ends = takes_over && may_end && are_gone(&r, old);
 	if ((ends && succeed_old_servers(&r, old, e) != 0) || return_code(&r, e) != 0 ||
@@ -548,6 +589,7 @@ static int cmd_recovery_file(struct cli *c, struct err *e)
 
 /* clang-format off */
 static const struct flag recover_flags[] = {
+	{ "address",     FLAG_STRING, FLAG_AT(value),         NULL, 0, 0, NULL, "the public address, for the advice on DNS" },
 	{ "partial",     FLAG_BOOL, FLAG_AT(abandon_volumes), NULL, 0, 0, NULL, "resume the backups although some volumes are not back" },
 	{ "without-log", FLAG_BOOL, FLAG_AT(without_log),     NULL, 0, 0, NULL, "restore databases as of the backup, without their later commits" },
 	{ "yes",         FLAG_BOOL, FLAG_AT(yes),             NULL, 0, 0, NULL, "the old servers are gone for good" },

@@ -47,9 +47,11 @@ static void print_proofs(yyjson_val *proofs)
 	yyjson_val *project, *proof;
 	size_t i, n;
 	yyjson_obj_foreach(proofs, i, n, project, proof)
-		printf("Last proof of the backups of %s: %s, %s ago\n%s", yyjson_get_str(project),
-		       json_str(proof, "verdict", ""),
-		       wide_age_of_iso(&a, json_str(proof, "time", "")), i + 1 == n ? "\n" : "");
+		printf("Last proof of the backups of %s: %s, %s ago%s%s\n%s",
+		       yyjson_get_str(project), json_str(proof, "verdict", ""),
+		       wide_age_of_iso(&a, json_str(proof, "time", "")),
+		       json_at(proof, "unread") ? "; " : "", json_str(proof, "unread", ""),
+		       i + 1 == n ? "\n" : "");
 }
 
 static void print_work(yyjson_val *all)

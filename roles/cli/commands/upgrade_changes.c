@@ -63,6 +63,10 @@ static bool gets_registry_logins(const struct upgraded *u)
 
 /* clang-format off */
 const struct upgrade_change cluster_changes[] = {
+	{ 8, has_backups, "Backups also save the projects' paths of the server, and exit with 1 if they leave out any data",
+	                 "Run `dcos backup skip PROJECT PLACE` for data that needs no backup" },
+	{ 8, has_backups, "A proof or trial fails if a volume has lost most of its files",
+	                 "List the path of a cache or a queue in the label DCOS_NO_DATA" },
 	{ 8, NULL,       "The first `compose up` that changes a service with variables or files seals them, and then `--revert` refuses",
 	                 "Release only when the upgrade is to stay" },
 	{ 8, is_open,    "Compose services no longer reach Admin Router in a cluster without logins",

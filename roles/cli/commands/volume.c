@@ -44,7 +44,10 @@ static enum colour state_colour(const char *state)
 static const char *backup_of(struct arena *a, const volume_Volume *v)
 {
 	if (v->backup_us != 0)
-		return arena_printf(a, "%s ago", amounts_age(a, time_unix_us() - v->backup_us));
+		return arena_printf(a, "%s ago%s", amounts_age(a, time_unix_us() - v->backup_us),
+				    v->backup_fault ? ", faulty" : "");
+	if (v->backup_fault)
+		return "failed";
 	return v->state <= volume_Volume_State_MISSING && !v->standby_of ? "never" : "";
 }
 
@@ -84,6 +87,10 @@ static int cmd_list(struct cli *c, struct err *e)
 		rc = rc != 0 ? rc : add_row(t, v, e);
 	table_print(t);
 	table_free(t);
+	yyjson_arr_foreach(all, i, n, v)
+		if (json_at(v, "backup_fault"))
+			printf("The last backup of %s: %s\n", json_str(v, "name", ""),
+			       json_str(v, "backup_fault", ""));
 	cli_protect_print(all);
 	if (c->argc > 0)
 		cli_protect_print_takeovers(yyjson_arr_get_first(all));

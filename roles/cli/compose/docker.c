@@ -99,6 +99,7 @@ struct docker_packer {
 	struct archive *out;
 	const char *name; /* of the empty image, and of the container that mounts a source */
 	char *chunk;
+	const struct docker_source *sources;
 };
 
 static int archive_failed(struct archive *a, struct err *e)
@@ -114,12 +115,24 @@ static char *moved_path(const char *place, const char *path)
 	return xasprintf("%s%s", place, path + strcspn(path, "/"));
 }
 
+/* In Docker, a mount hides what the volume around it has at that place. */
+static bool is_hidden(const struct docker_packer *p, const char *place, const char *path)
+{
+	for (const struct docker_source *s = p->sources; s; s = s->next)
+		if (strlen(s->place) > strlen(place) && cstr_starts(path, s->place) &&
+		    strchr("/", path[strlen(s->place)]))
+			return true;
+	return false;
+}
+
 static int pass_entry(struct docker_packer *p, struct archive *in, struct archive_entry *entry,
 		      const char *place, struct err *e)
 {
 	const char *link = archive_entry_hardlink(entry);
 	AUTO_FREE char *path = moved_path(place, archive_entry_pathname(entry));
 	AUTO_FREE char *target = link ? moved_path(place, link) : NULL;
+	if (is_hidden(p, place, path))
+		return 0;
 	archive_entry_copy_pathname(entry, path);
 	if (target)
 		archive_entry_copy_hardlink(entry, target);
@@ -194,7 +207,7 @@ int docker_pack(const void *sources, int fd, struct err *e)
 {
 	AUTO_FREE char *chunk = xmalloc(CHUNK_BYTES);
 	AUTO_FREE char *name = xasprintf("dcos-reader-%d", (int)getpid());
-	struct docker_packer p = { ARENA_INIT, archive_write_new(), name, chunk };
+	struct docker_packer p = { ARENA_INIT, archive_write_new(), name, chunk, sources };
 	struct err ignored = { 0 };
 	/* After Ctrl-C or a hang-up the reader leaves, and this process cleans up. */
 	(void)signal(SIGINT, SIG_IGN);

@@ -175,7 +175,9 @@ static yyjson_val *container_of_service(const struct docker_move *m, const char 
 
 /* ---- what is copied ---- */
 
-static void add_source(struct docker_move *m, const char *volume, struct docker_source source)
+/* Returns the source that fills this place, which is an earlier one if another service mounts the same. */
+static const struct docker_source *add_source(struct docker_move *m, const char *volume,
+					      struct docker_source source)
 {
 	struct docker_copy **copy = &m->copies;
 	while (*copy && !cstr_eq((*copy)->volume, volume))
@@ -187,9 +189,22 @@ static void add_source(struct docker_move *m, const char *volume, struct docker_
 	struct docker_source **end = &(*copy)->sources;
 	for (; *end; end = &(*end)->next)
 		if (cstr_eq((*end)->place, source.place))
-			return; /* another service mounts the same */
+			return *end;
 	*end = arena_new(m->arena, struct docker_source);
 	**end = source;
+	return *end;
+}
+
+/* RabbitMQ and others name their files after the host, which in Docker is the container's id. */
+static void keep_host_name(struct docker_move *m, const struct dom *service)
+{
+	struct project *p = m->project;
+	yyjson_val *container = container_of_service(m, service->key);
+	const char *name = json_str(container, "Config.Hostname", "");
+	if (!name[0] || !cstr_starts(json_str(container, "Id", ""), name))
+		return;
+	p->host_names = p->host_names ? p->host_names : dom_new(m->arena, DOM_MAP);
+	dom_put_text(p->host_names, service->key, name);
 }
 
 static const struct dom *entry_at(struct compose *c, const struct dom *list, const char *key,
@@ -242,7 +257,9 @@ static void plan_mount(struct docker_move *m, const struct dom *service, const s
 		(source.path ? access(source.path, F_OK) == 0
 			     : source.volume && docker_inspect(m->arena, "volume", source.volume));
 	if (exists && !travels)
-		add_source(m, volume, source);
+		(void)add_source(m, volume, source);
+	if (exists && !cstr_eq(dom_text(row, "mode", ""), "RO"))
+		keep_host_name(m, service);
 }
 
 /* As the agent names the directories of an image's VOLUMEs: "var+lib+data". */
@@ -254,36 +271,107 @@ static const char *flat_name(struct compose *c, const char *path)
 	return name;
 }
 
-static void plan_image_volumes(struct docker_move *m, const struct dom *service,
-			       const struct dom *app)
+static bool image_declares(struct docker_move *m, yyjson_val *container, const char *target)
 {
 	struct compose *c = &m->project->compose;
-	yyjson_val *mount;
+	yyjson_val *image = docker_inspect(m->arena, "image", json_str(container, "Image", "-"));
+	yyjson_val *path, *unused;
 	size_t i, n;
-	if (dom_number(app, "instances", 1) > 1 || dom_true(app, "runOnce") ||
-	    dom_true(app, "everyNode"))
-		return; /* these start on fresh ones */
-	yyjson_arr_foreach(json_at(container_of_service(m, service->key), "Mounts"), i, n, mount) {
-		const char *target = json_str(mount, "Destination", "");
-		if (json_at(mount, "Name") &&
-		    !entry_at(c, dom_find(service, "volumes"), "target", target))
-			add_source(m,
-				   arena_printf(m->arena, "%s" COMPOSE_IMAGE_VOLUME,
-						dom_text(app, "id", "")),
-				   (struct docker_source){ .volume = json_str(mount, "Name", ""),
-							   .place = flat_name(c, target) });
-	}
+	yyjson_obj_foreach(json_at(image, "Config.Volumes"), i, n, path, unused)
+		if (cstr_eq(flat_name(c, yyjson_get_str(path)), flat_name(c, target)))
+			return true;
+	return false;
 }
 
-static void plan_copies(struct docker_move *m, const struct dom *apps)
+/* The app's innermost mount above `target`, or NULL. */
+static const struct dom *mount_above(const struct dom *app, const char *target)
+{
+	const struct dom *found = NULL;
+	dom_each(dom_at(app, "container.volumes"), row) {
+		const char *path = dom_text(row, "containerPath", "");
+		if (cstr_starts(target, path) && target[strlen(path)] == '/' &&
+		    strlen(path) > strlen(dom_text(found, "containerPath", "")))
+			found = row;
+	}
+	return found;
+}
+
+/*
+ * Finds the volume and the place in it that the service will see at `target`, where its file mounts
+ * nothing. As in roles/runtime/runtime.c, a VOLUME below another mount is a part of that mount.
+ * Returns NULL if the service would see no volume there.
+ */
+static const char *find_place(struct docker_move *m, const struct dom *app, yyjson_val *container,
+			      const char *target, const char **out_place)
+{
+	struct compose *c = &m->project->compose;
+	const struct dom *outer = mount_above(app, target);
+	if (!outer) {
+		*out_place = flat_name(c, target);
+		return image_declares(m, container, target)
+			       ? arena_printf(m->arena, "%s" COMPOSE_IMAGE_VOLUME,
+					      dom_text(app, "id", ""))
+			       : NULL;
+	}
+	const char *top = dom_text(outer, "subPath", NULL);
+	*out_place = arena_printf(m->arena, "%s%s", top ? top : ".",
+				  target + strlen(dom_text(outer, "containerPath", "")));
+	return cstr_eq(dom_text(outer, "external.provider", ""), "dcos")
+		       ? dom_text(outer, "external.name", NULL)
+		       : NULL;
+}
+
+/* Nothing is copied to a place that the service would not see, or that another volume fills. */
+static int plan_other_volume(struct docker_move *m, const struct dom *service,
+			     const struct dom *app, yyjson_val *mount, struct err *e)
+{
+	const char *target = json_str(mount, "Destination", "");
+	struct docker_source source = { .volume = json_str(mount, "Name", "") };
+	const char *volume =
+		find_place(m, app, container_of_service(m, service->key), target, &source.place);
+	if (!volume || !cstr_eq(add_source(m, volume, source)->volume, source.volume))
+		return err_set(e, E_CONFLICT,
+			       "%s has its %s in Docker's volume %s, and would not see those files "
+			       "here; add the line '- %s' to its volumes",
+			       service->key, target, source.volume, target);
+	keep_host_name(m, service);
+	return 0;
+}
+
+/* Docker makes an anonymous volume for each VOLUME of an image, also below another mount. */
+static int plan_other_volumes(struct docker_move *m, const struct dom *service,
+			      const struct dom *app, struct err *e)
+{
+	struct compose *c = &m->project->compose;
+	const bool keeps_them = dom_number(app, "instances", 1) <= 1 && !dom_true(app, "runOnce") &&
+				!dom_true(app, "everyNode");
+	yyjson_val *mount;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(container_of_service(m, service->key), "Mounts"), i, n, mount) {
+		const char *target = json_str(mount, "Destination", "");
+		if (!json_at(mount, "Name") ||
+		    entry_at(c, dom_find(service, "volumes"), "target", target))
+			continue;
+		if (!keeps_them || cstr_eq(target, "/tmp") || cstr_eq(target, "/run"))
+			printf("Not copied: %s of %s, which is new at each start here\n", target,
+			       service->key);
+		else if (plan_other_volume(m, service, app, mount, e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
+static int plan_copies(struct docker_move *m, const struct dom *apps, struct err *e)
 {
 	dom_each(apps, app) {
 		const struct dom *service = dom_find(
 			m->project->services, dom_text(app, "labels." COMPOSE_SERVICE_LABEL, ""));
 		dom_each(dom_at(app, "container.volumes"), row)
 			plan_mount(m, service, app, row);
-		plan_image_volumes(m, service, app);
+		if (plan_other_volumes(m, service, app, e) != 0)
+			return e->code;
 	}
+	return 0;
 }
 
 /* ---- checks ---- */
@@ -387,7 +475,8 @@ static int look(struct docker_move *m, struct dom **out_apps, struct err *e)
 	moving.several_nodes &= !prepare_own_agent(p);
 	if (!(*out_apps = prepare_try(p, &moving, true)))
 		return err_set(e, E_INVALID, "%s", "");
-	plan_copies(m, *out_apps);
+	if (plan_copies(m, *out_apps, e) != 0)
+		return e->code;
 	if (m->count == 0 && !m->copies)
 		return err_set(
 			e, E_NOTFOUND,

@@ -26,6 +26,7 @@ struct project {
 	bool is_stored;            /* the cluster keeps its releases, though it may have none yet */
 	struct map files;
 	struct dom *given_images;    /* that prepare.c has chosen, as in `to`; or NULL */
+	struct dom *host_names;      /* service -> the one that it had in Docker; or NULL */
 	struct dom *names;           /* app id -> service, of all that the command has seen */
 	bool prints_ids;             /* "/shop/web" and Marathon's fields, for scripts */
 	struct arena sentence;       /* the last of cli_reword */

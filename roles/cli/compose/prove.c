@@ -48,6 +48,7 @@ struct proved_backup {
 	yyjson_val *writers;                  /* `volumes` as JSON */
 	struct dom *read;      /* the ids of the volumes on which a copy has started */
 	bool is_state_unknown; /* the state off site was not judged */
+	const struct dom *left_out, *images; /* as in volume.Backup */
 	const char *lacking_image;
 	int64_t state_bytes;
 	bool is_off_site, has_vanished; /* the second: a newer backup was there */
@@ -120,14 +121,24 @@ static bool check_room_and_logs(struct project_trial *t, const struct proved_bac
 	return trial_check_memory(t) && ask_nodes(t, o);
 }
 
-static bool check_images(struct project_trial *t)
+static bool keeps_image(const struct project *p, const struct proved_backup *b, const char *service)
+{
+	dom_each(b->images, image)
+		dom_each(dom_find(image, "users"), app)
+			if (cstr_eq(dom_text(dom_find(p->names, app->text), "", NULL), service))
+				return true;
+	return false;
+}
+
+static bool check_images(struct project_trial *t, const struct proved_backup *b)
 {
 	yyjson_val *apps = t->copy.to.apps, *app;
 	volume_Operation o = { .targets =
 				       arena_array(t->arena, char *, yyjson_arr_size(apps) + 1) };
 	size_t i, n;
 	yyjson_arr_foreach(apps, i, n, app)
-		if (project_service_of(&t->copy, app))
+		if (project_service_of(&t->copy, app) &&
+		    !keeps_image(t->original, b, project_service_of(&t->copy, app)))
 			o.targets[o.targets_count++] = (char *)json_str(app, "id", "");
 	return ask_nodes(t, o);
 }
@@ -324,6 +335,38 @@ static int store_pass(const struct project_trial *t, const struct proved_backup 
 	return client_call(t->original->cli, PUT, path, project_json(passed), NULL, &stored, e);
 }
 
+static bool holds_path(const struct dom *volume, const char *project, const char *path)
+{
+	const char *root = dom_text(volume, "server_path", NULL);
+	return root && data_list_is_of(volume, project) && data_list_is_within(path, root);
+}
+
+/* A path is in the copy if the backup has it, and the copy has mounted its volume. */
+static bool is_covered(const struct project *p, const struct proved_backup *b,
+		       const struct data_entry *d, const struct dom *contents)
+{
+	dom_each(b->left_out, place)
+		if (cstr_eq(dom_text(place, "project", ""), p->to.group) &&
+		    cstr_eq(dom_text(place, "name", ""), d->name))
+			return dom_true(place, "skipped");
+	dom_each(d->place == DATA_SERVER_PATH ? b->volumes : NULL, v)
+		if (holds_path(v, p->to.group, d->name))
+			return !contents ||
+			       trial_data_has_volume(contents, dom_text(v, "name", "/"));
+	return data_is_in_clones(d->place);
+}
+
+/* The places that the proof says nothing about, with commas; or NULL. `contents` may be NULL. */
+static const char *list_left_out(struct project *p, const struct proved_backup *b,
+				 const struct data_entry *list, const struct dom *contents)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	for (; list; list = list->next)
+		if (!is_covered(p, b, list, contents))
+			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", list->name);
+	return names.len > 0 ? arena_str(&p->facts, buf_view(&names)) : NULL;
+}
+
 static void name_left_out(struct project_trial *t, const char *left_out)
 {
 	if (t->flags.abandon_volumes)
@@ -349,7 +392,7 @@ static bool fails_on_present_data(struct project *p, const char *group)
 
 /* Only a pass ends the problem of a failure. */
 static int store_verdict(const struct project_trial *t, const struct proved_backup *b,
-			 bool has_good_volumes, struct err *e)
+			 bool has_good_volumes, const char *unread, struct err *e)
 {
 	AUTO_ANSWER struct answer last = { 0 }, stored = { 0 };
 	AUTO_FREE char *path =
@@ -366,6 +409,8 @@ static int store_verdict(const struct project_trial *t, const struct proved_back
 	dom_put_text(proof, "verdict", verdict_names[t->verdict]);
 	dom_put_text(proof, "backup", b->id);
 	dom_put_text(proof, "reason", t->reason);
+	if (t->verdict == TRIAL_PASSED && unread[0])
+		dom_put_text(proof, "unread", unread + strlen("; "));
 	dom_put_text(proof, "time", arena_strdup(t->arena, now));
 	return client_call(c, PUT, path, project_json(proof), NULL, &stored, e);
 }
@@ -416,7 +461,7 @@ static int judge_without_volumes(struct project *p, const struct proved_backup *
 	trial_say("Proof of %s not judged: no backup has %s; " TRIAL_DATA_ADVICE, p->to.group,
 		  left_out);
 	counts[t.verdict]++;
-	return is_recorded(&p->cli->flags) ? store_verdict(&t, b, false, e) : 0;
+	return is_recorded(&p->cli->flags) ? store_verdict(&t, b, false, "", e) : 0;
 }
 
 /* `counts` is indexed by the verdict. A project without data gets none. */
@@ -440,7 +485,8 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	}
 	if (project_open_stored(&p, c, false, e) != 0 || project_survey(&p, e) != 0)
 		return e->code;
-	const char *left_out = data_list_left_out(&p.facts, trial_data_list(&p), data_is_in_clones);
+	const struct data_entry *places = trial_data_list(&p);
+	const char *left_out = list_left_out(&p, b, places, NULL);
 	if (!uses_any(&p, b->volumes) && !uses_any(&p, dom_json_read(&p.facts, p.to.volumes))) {
 		if (left_out && !c->flags.abandon_volumes)
 			return judge_without_volumes(&p, b, left_out, counts, e);
@@ -453,13 +499,13 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	dom_each(has_started ? b->volumes : NULL, volume)
 		if (is_used(&p, volume))
 			dom_put_text(b->read, NULL, dom_text(volume, "id", ""));
-	if (has_started && check_images(&t) && check_databases(&t, b) &&
+	if (has_started && check_images(&t, b) && check_databases(&t, b) &&
 	    compare_with_last_pass(&t, b, contents) && test)
 		(void)trial_run_test(&t, test, NULL);
 	if (t.verdict == TRIAL_PASSED && b->lacking_image) /* it may be another project's */
 		(void)trial_stop(&t, TRIAL_NOT_JUDGED, "%s", b->lacking_image);
 	const bool has_good_volumes = t.verdict == TRIAL_PASSED;
-	if (has_good_volumes && left_out)
+	if (has_good_volumes && (left_out = list_left_out(&p, b, places, contents)))
 		name_left_out(&t, left_out);
 	trial_close(&t);
 	if (may_start && !has_started && t.verdict == TRIAL_FAILED &&
@@ -480,7 +526,7 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 	if (!is_off && t.verdict == TRIAL_PASSED && !b->is_state_unknown &&
 	    put_now(c, PROOFS_KEY_SINCE, id, e) != 0)
 		return e->code;
-	return store_verdict(&t, b, has_good_volumes, e);
+	return store_verdict(&t, b, has_good_volumes, trial_data_unchecked(contents), e);
 }
 
 /* ---- the cluster's state ---- */
@@ -606,6 +652,8 @@ static int choose_backup(struct cli *c, struct arena *a, struct proved_backup *o
 		out->store = list.store;
 		out->id = arena_strdup(a, json_str(b, "id", ""));
 		out->volumes = dom_json_read(a, json_at(b, "volumes"));
+		out->left_out = dom_json_read(a, json_at(b, "left_out"));
+		out->images = dom_json_read(a, json_at(b, "images"));
 		out->writers = out->volumes ? dom_json_value(a, out->volumes) : NULL;
 		out->state_bytes = json_int(b, "bytes", 0);
 		dom_each(out->volumes, v)

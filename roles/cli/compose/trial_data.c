@@ -6,6 +6,9 @@
 #include "roles/cli/compose/trial_checks.h"
 #include "roles/cli/compose/written.h"
 #include "roles/cli/volumes.h"
+#include "roles/terminal/amounts.h"
+
+#define JOURNAL_FILES 3
 
 static struct data_entry *list_mounted(struct project *p, struct arena *a)
 {
@@ -66,10 +69,14 @@ static void count_volume(struct project *p, const char *name, const struct dom *
 		return;
 	}
 	dom_put_number(row, "files", json_num(answer_json(&a), "files", 0));
+	dom_put_number(row, "bytes", json_num(answer_json(&a), "bytes", 0));
 	dom_each(dom_json_read(arena, json_at(answer_json(&a), "findings")), f) {
 		const char *state = dom_text(f, "state", ""), *path = dom_text(f, "path", "");
-		if (!cstr_eq(dom_text(f, "kind", ""), database_engines[ENGINE_SQLITE].name))
+		if (!cstr_eq(dom_text(f, "kind", ""), database_engines[ENGINE_SQLITE].name)) {
+			dom_put_bool(dom_open(row, "engines", DOM_MAP), dom_text(f, "kind", ""),
+				     true);
 			continue;
+		}
 		struct dom *file =
 			cstr_eq(state, "DAMAGED")
 				? NULL
@@ -101,6 +108,14 @@ static const char *cut_sample(struct arena *a, struct str *rest)
 	return sample.len > 0 ? arena_str(a, buf_view(&sample)) : NULL;
 }
 
+/* The server's own count stands for the volumes that have its kind of files. */
+static void note_served(struct dom *all, const struct database_engine *engine)
+{
+	dom_each(all, row)
+		if (dom_find(dom_find(row, "engines"), engine->name))
+			dom_put_bool(row, "served", true);
+}
+
 static bool count_server(struct project_trial *t, struct project *p,
 			 const struct service_instance *one, struct dom *out)
 {
@@ -111,6 +126,7 @@ static bool count_server(struct project_trial *t, struct project *p,
 		return false;
 	if (!engine)
 		return true;
+	note_served(out, engine);
 	const struct tool_call shell = { .program = "/bin/sh",
 					 .words = { "-c", engine->count },
 					 .as_service = true };
@@ -132,6 +148,16 @@ static bool count_server(struct project_trial *t, struct project *p,
 	return true;
 }
 
+static const char *key_of_volume(struct arena *a, const char *name)
+{
+	return arena_printf(a, "the volume %s", strrchr(name, '/') + 1);
+}
+
+bool trial_data_has_volume(const struct dom *counted, const char *name)
+{
+	return dom_find(counted, key_of_volume(counted->arena, name));
+}
+
 bool trial_data_count(struct project_trial *t, struct project *p, const struct dom *before,
 		      struct dom *out)
 {
@@ -141,8 +167,7 @@ bool trial_data_count(struct project_trial *t, struct project *p, const struct d
 	for (const struct data_entry *d = list_mounted(p, t->arena); d; d = d->next) {
 		if (d->place != DATA_OWN_VOLUME)
 			continue;
-		const char *key =
-			arena_printf(t->arena, "the volume %s", strrchr(d->name, '/') + 1);
+		const char *key = key_of_volume(t->arena, d->name);
 		count_volume(p, d->name, dom_find(before, key), dom_open(out, key, DOM_MAP));
 	}
 	for (const struct service_instance *one = instances_running(p); one; one = one->next)
@@ -197,6 +222,40 @@ static const char *why_unchecked(const struct dom *all, const char *key)
 	return dom_text(dom_find(all, whole), "unchecked", NULL);
 }
 
+static bool is_unread(const struct dom *row)
+{
+	return dom_number(row, "files", 0) > 0 && !dom_find(row, "filled") &&
+	       !dom_true(row, "served") && !dom_find(row, "unchecked");
+}
+
+static const char *describe_files(const struct dom *row)
+{
+	return arena_printf(row->arena, "files: %lld, %s", (long long)dom_number(row, "files", 0),
+			    amounts_bytes(row->arena, (int64_t)dom_number(row, "bytes", 0)));
+}
+
+/* Known by its name, or by the files of Redis. */
+static bool is_cache_or_queue(const struct dom *old)
+{
+	static const char *const words[] = { "cache", "queue", "spool", "session", "tmp" };
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
+		if (strstr(old->key, words[i]))
+			return true;
+	return dom_find(dom_find(old, "engines"), database_engines[ENGINE_REDIS].name);
+}
+
+/* Files may be merged or compressed, so their number and their bytes must both have halved. */
+static bool have_files_vanished(const struct dom *old, const struct dom *row)
+{
+	const double had = dom_number(old, "files", 0), has = dom_number(row, "files", had);
+	if (dom_true(row, "served") || is_cache_or_queue(old) || 2 * has >= had)
+		return false;
+	/* 0.6.0 has noted no bytes, and has counted the journals of a database too. */
+	if (dom_number(old, "bytes", 0) == 0)
+		return has == 0 && had > JOURNAL_FILES;
+	return 2 * dom_number(row, "bytes", 0) < dom_number(old, "bytes", 0);
+}
+
 static void report(const struct dom *old, const struct dom *row)
 {
 	if (dom_find(row, "unchecked"))
@@ -205,6 +264,8 @@ static void report(const struct dom *old, const struct dom *row)
 		trial_say("  %s is damaged: %s", row->key, dom_text(row, "damage", ""));
 	else if (dom_number(old, "files", 0) > 0 && dom_number(row, "files", 0) == 0)
 		trial_say("  %s has become empty", row->key);
+	else if (is_unread(row))
+		trial_say("  the contents of %s were not read (%s)", row->key, describe_files(row));
 	else if (dom_find(row, "filled"))
 		trial_say("  %s was counted (%stables with rows: %lld)", row->key,
 			  dom_find(row, "files") ? "SQLite " : "", (long long)size_of(row).filled);
@@ -224,11 +285,17 @@ static const char *find_emptied_file(const struct dom *old, const struct dom *ro
 
 const char *trial_data_unchecked(const struct dom *now)
 {
-	dom_each(now, row)
+	AUTO_BUF struct buf text = BUF_INIT, unread = BUF_INIT;
+	dom_each(now, row) {
 		if (dom_find(row, "unchecked"))
-			return arena_printf(now->arena, "; %s was not checked (%s)", row->key,
-					    dom_text(row, "unchecked", ""));
-	return "";
+			buf_printf(&text, "; %s was not checked (%s)", row->key,
+				   dom_text(row, "unchecked", ""));
+		if (is_unread(row))
+			buf_printf(&unread, "%s%s", unread.len > 0 ? ", " : "", row->key);
+	}
+	if (unread.len > 0)
+		buf_printf(&text, "; the contents of %s were not read", buf_cstr(&unread));
+	return text.len > 0 ? arena_str(now->arena, buf_view(&text)) : "";
 }
 
 /* A volume that was not searched may have no database. */
@@ -282,6 +349,13 @@ bool trial_data_compare(struct project_trial *t, const struct dom *before, const
 					  "the SQLite database %s in %s had rows %s, and has lost "
 					  "most of them; %s",
 					  file, old->key, when, advice);
+		if (have_files_vanished(old, dom_find(now, old->key)))
+			return trial_stop(t, TRIAL_FAILED,
+					  "%s has lost most of its files (%s; %s %s); %s. A cache "
+					  "or a queue may empty, if its path is in the service's "
+					  "label " DATA_LIST_LABEL,
+					  old->key, describe_files(dom_find(now, old->key)), when,
+					  describe_files(old), advice);
 	}
 	return true;
 }

@@ -13,20 +13,21 @@
 const struct data_entry *trial_data_list(struct project *p);
 /*
  * Counts what the copy or the original holds. `out` maps each SERVICE/DATABASE, and each volume with
- * its SQLite databases, to {filled, rows, files}. `sqlite` in a volume has each file's figures. A
+ * its SQLite databases, to {filled, rows, files, bytes}. `sqlite` in a volume has each file's figures. A
  * single database also has its `sample`. A volume or service that could not be counted has `unchecked`.
  * A volume has `damage` if a database is damaged, or if a database of `before` (may be NULL) has
  * become another kind of file.
  */
 bool trial_data_count(struct project_trial *t, struct project *p, const struct dom *before,
 		      struct dom *out);
+bool trial_data_has_volume(const struct dom *counted, const char *name); /* in any group */
 /* Stops if a database without a count in `before` is empty, and that of the original is not. */
 bool trial_data_check_empty(struct project_trial *t, const struct dom *before,
 			    const struct dom *now, const char *advice);
-/* The end of a verdict, which names a part that was not counted; or "". */
+/* The end of a verdict, which names the parts that were not counted or not read; or "". */
 const char *trial_data_unchecked(const struct dom *now);
 /* Stops if a SQL database was found, but not counted. `instead` is the command that accepts that. */
 bool trial_data_require_counts(struct project_trial *t, const struct dom *now, const char *instead);
-/* Reports `now`, and fails on new damage, or if a database of `before` has mostly vanished. */
+/* Reports `now`, and fails on new damage, or if most rows or files of `before` have vanished. */
 bool trial_data_compare(struct project_trial *t, const struct dom *before, const struct dom *now,
 			const char *when, const char *advice);

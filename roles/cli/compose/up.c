@@ -139,6 +139,8 @@ int project_up(struct project *p, struct err *e)
 	put_lines(order, "domains", f->compose.domains);
 	dom_put(order, "environment", capture_environment(&p->compose));
 	dom_put(order, "logins", dom_copy(p->to.logins));
+	if (p->host_names)
+		dom_put(order, "hostNames", dom_copy(p->host_names));
 	dom_put(order, "images", dom_copy(p->to.images));
 	put_commit(p, order);
 	project_put_clone(p, order);

@@ -219,6 +219,12 @@ static bool add_copy(struct release_plan *p, struct dom *copy, const char *servi
 {
 	yyjson_val *mounts = yyjson_obj_get(json_at(p->in->order, "copies"), service);
 	const char *source = yyjson_get_str(yyjson_obj_get(mounts, place));
+	const char *own_name = strrchr(target, '/');
+	/* A backup may hold a path of the server, under the name that its volume would have. */
+	if (!source && dom_find(copy, "backup") &&
+	    cstr_starts(own_name, "/" COMPOSE_HOST_VOLUME "."))
+		source = arena_printf(copy->arena, "%s%s", dom_text(p->to.clone, "of", ""),
+				      own_name);
 	if (dom_lists(dom_find(copy, "targets"), target))
 		return true;
 	/* A backup must have each mounted volume, even one that was removed since. */

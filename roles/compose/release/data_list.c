@@ -12,6 +12,11 @@ static bool is_within(const char *path, struct str directory)
 	return str_starts(str_of(path), directory) && strchr("/", path[directory.len]);
 }
 
+bool data_list_is_within(const char *path, const char *directory)
+{
+	return is_within(path, str_of(directory));
+}
+
 bool data_list_label_excludes(const char *label, const char *path)
 {
 	for (struct str rest = str_of(label ? label : ""), item; parse_item(&rest, &item);)
@@ -32,14 +37,15 @@ const struct data_entry *data_list_find(const struct data_entry *list, const cha
 	return list;
 }
 
-void data_list_add(struct arena *a, struct data_entry **list, enum data_place place,
-		   const char *name)
+struct data_entry *data_list_add(struct arena *a, struct data_entry **list, enum data_place place,
+				 const char *name)
 {
 	for (; *list; list = &(*list)->next)
 		if (cstr_eq((*list)->name, name))
-			return;
+			return *list;
 	*list = arena_new(a, struct data_entry);
 	**list = (struct data_entry){ .place = place, .name = name };
+	return *list;
 }
 
 /* Sockets, devices, and what every server has by itself. */
@@ -53,6 +59,27 @@ static bool is_of_system(const char *path)
 		if (is_within(path, str_of(places[i])))
 			return true;
 	return str_ends(str_of(path), STR(".sock"));
+}
+
+bool data_list_is_system_directory(const char *path)
+{
+	static const char *const trees[] = {
+		"/bin",           "/boot", "/lib", "/lib64", "/sbin", "/usr", "/var/lib/containerd",
+		"/var/lib/docker"
+	};
+	static const char *const tops[] = { "",        "/etc",       "/home",    "/media",
+					    "/mnt",    "/opt",       "/root",    "/tmp",
+					    "/var",    "/var/cache", "/var/lib", "/var/log",
+					    "/var/tmp" };
+	struct str bare = str_of(path);
+	bare.len -= str_ends(bare, STR("/"));
+	for (size_t i = 0; i < ARRAY_LEN(tops); i++)
+		if (str_eq_c(bare, tops[i]))
+			return true;
+	for (size_t i = 0; i < ARRAY_LEN(trees); i++)
+		if (is_within(path, str_of(trees[i])))
+			return true;
+	return is_of_system(path);
 }
 
 static const char *source_of(const struct dom *mount)
@@ -115,12 +142,13 @@ static enum data_place place_outside(const char *group, const struct dom *volume
 }
 
 static void add_mount(struct data_entry **list, const char *group, const struct dom *volumes,
-		      const struct dom *mount)
+		      const struct dom *app, const struct dom *mount)
 {
 	const char *name = source_of(mount);
 	if (!dom_find(mount, "external")) {
 		if (name[0] == '/' && !is_of_system(name))
-			data_list_add(mount->arena, list, DATA_SERVER_PATH, name);
+			data_list_add(mount->arena, list, DATA_SERVER_PATH, name)->app =
+				dom_text(app, "id", "");
 	} else if (!cstr_eq(dom_text(mount, "external.provider", "dcos"), "dcos")) {
 		data_list_add(mount->arena, list, DATA_EXTERNAL, name);
 	} else if (!volume_is_in(name, group)) {
@@ -143,7 +171,7 @@ struct data_entry *data_list(const char *group, const struct dom *apps, const st
 		dom_each(dom_at(app, "container.volumes"), mount)
 			if (cstr_eq(dom_text(mount, "mode", ""), "RW") &&
 			    !is_no_data(apps, source_of(mount)))
-				add_mount(&list, group, volumes, mount);
+				add_mount(&list, group, volumes, app, mount);
 	return list;
 }
 

@@ -22,6 +22,7 @@ struct data_entry {
 	struct data_entry *next;
 	enum data_place place;
 	const char *name;
+	const char *app; /* of a path of the server: one that mounts it */
 };
 
 /* `apps` define the services and the packages (members.h), and `volumes` is the cluster's list.
@@ -29,12 +30,13 @@ struct data_entry {
 struct data_entry *data_list(const char *group, const struct dom *apps, const struct dom *volumes);
 /* Whether a row of that list, or of a backup, belongs to the project, and is no standby. */
 bool data_list_is_of(const struct dom *volume, const char *project);
-/* Appends an entry, unless the list has that name. */
-void data_list_add(struct arena *a, struct data_entry **list, enum data_place place,
-		   const char *name);
+/* Appends an entry, unless the list has that name. Returns the entry. */
+struct data_entry *data_list_add(struct arena *a, struct data_entry **list, enum data_place place,
+				 const char *name);
 /* Whether the labels of this app or service say that the path holds no data. */
 bool data_list_excludes(const struct dom *app, const char *path);
 bool data_list_label_excludes(const char *label, const char *path); /* its value, or NULL */
+bool data_list_is_within(const char *path, const char *directory);  /* or is it */
 /* NULL if the list has no such entry. */
 const struct data_entry *data_list_find(const struct data_entry *list, const char *name);
 
@@ -56,8 +58,11 @@ static inline bool data_is_in_clones(enum data_place place)
 
 static inline bool data_is_in_backups(enum data_place place)
 {
-	return data_is_in_clones(place) || place == DATA_OTHER_APP;
+	return data_is_in_clones(place) || place == DATA_OTHER_APP || place == DATA_SERVER_PATH;
 }
+
+/* Whether the path belongs to the operating system, so that no backup reads or replaces it. */
+bool data_list_is_system_directory(const char *path);
 
 /* The names of the entries that are not covered, with commas; or NULL. */
 const char *data_list_left_out(struct arena *a, const struct data_entry *list,

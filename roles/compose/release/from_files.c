@@ -325,6 +325,7 @@ void plan_define_files(struct release_plan *p)
 	p->to.services = wanted_services(p, services);
 	p->to.images = images->first || json_at(p->in->order, "images") ? images : NULL;
 	p->to.logins = logins_for(p);
+	p->to.host_names = json_at(p->in->order, "hostNames");
 	p->to.pasted = compose_source_is_pasted(&p->source);
 	p->to.several_nodes &= !plan_asks(p, "anyNode");
 	dom_each(c->failed ? NULL : dom_find(compose_translate(c, &p->to), "apps"), app) {

@@ -58,6 +58,7 @@ static const struct order_member of_release[] = {
 	{ "services",      LIST,   is_text,         LIMIT_YAML_KEYS,        LIMIT_APP_ID_BYTES, "a list of services" },
 	{ "domains",       LIST,   is_text,         LIMIT_YAML_KEYS,        LIMIT_YAML_BYTES,   "a list of [SERVICE=]HOST" },
 	{ "scale",         MAP,    is_count,        LIMIT_COMPOSE_SERVICES, 0,                  "a map from services to numbers" },
+	{ "hostNames",     MAP,    is_host,         LIMIT_COMPOSE_SERVICES, HOST_BYTES,         "a map from services to host names" },
 	{ "steadySeconds", SINGLE, is_amount,       0,                      0,                  "a number, not below 0" },
 	COUNT("stopSeconds"),
 	SWITCH("saveData"), SWITCH("restoreData"), SWITCH("allData"), COUNT("before"), SWITCH("upgradePostgres"), SWITCH("stopFirst"), SWITCH("onlyImages"),

@@ -11,8 +11,8 @@
 #include "net/base/shell.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/mesos/anchor_volume.h"
+#include "roles/mesos/volume_names.h"
 
-#define SEEDED_DIR  "files" /* beside it, the agent records what it has seeded */
 #define ANCHOR      "project.node" ANCHOR_VOLUME_ENDING
 #define OPTIONS_MAX 100
 #define COPY_FIRST  "bring the data there if you need it (`dcos-node help volumes`), and add --force"
@@ -188,7 +188,7 @@ static const char *outermost(struct compose_service *s, const char *path)
 /* The volume that stands for a path of the server in the project `group`. */
 static const char *volume_of_host(struct compose *c, const char *group, const char *path)
 {
-	return compose_volume_for(c, compose_path(c, group, "host"), path + 1);
+	return compose_volume_for(c, compose_path(c, group, COMPOSE_HOST_VOLUME), path + 1);
 }
 
 /* The path at or above `path` that an administrator has made a volume of `group`; or NULL. */
@@ -269,8 +269,9 @@ static void add_host_path(struct compose_service *s, const struct dom *mount, co
 	s->exclusive = true;
 	const char *root = compose_path(s->compose, "/", outermost(s, path));
 	compose_warn(s->compose, mount,
-		     "%s writes to %s of its server, which is neither moved nor backed up; a named "
-		     "volume is. An administrator includes the path by `dcos volume create %s "
+		     "%s writes to %s of its server, which is neither moved nor in restore points "
+		     "and trials; a named volume is. An administrator includes the path by `dcos "
+		     "volume create %s "
 		     "--path %s%s`",
 		     s->name, path, volume_of_host(s->compose, s->to->group, root),
 		     shell_quote(&s->compose->arena, root),
@@ -388,7 +389,7 @@ static void check_outside(struct compose_service *s, const struct dom *mount, co
 		compose_fail(c, mount,
 			     "another project keeps %s in the volume %s, and %s would not see that "
 			     "data; to share it, "
-			     "mount that as an external volume with 'subpath: " SEEDED_DIR
+			     "mount that as an external volume with 'subpath: " VOLUME_SEEDED_DIR
 			     "', or else add --force",
 			     compose_relative(c, c->directory, path), other, s->name);
 }
@@ -444,7 +445,7 @@ static void add_local(struct compose_service *s, const struct dom *mount, const 
 	}
 	struct dom *row = add_external(s, mount, "dcos", name, shared);
 	dom_put_text(row, "subPath",
-		     compose_path(c, SEEDED_DIR, compose_relative(c, root, path)) + 1);
+		     compose_path(c, VOLUME_SEEDED_DIR, compose_relative(c, root, path)) + 1);
 	dom_put_bool(row, "noCopy", true);
 	if (files > 0)
 		compose_inform(c, mount,

@@ -50,6 +50,18 @@ const char *compose_key_of_parameter(const char *parameter)
 	return parameter;
 }
 
+/* The files that a service has brought from Docker may be named after its host name there. */
+static void keep_host_name(struct compose_service *s)
+{
+	const char *name = json_str(yyjson_obj_get(s->to->host_names, s->name), "",
+				    json_str(s->running, "labels." COMPOSE_HOSTNAME_LABEL, NULL));
+	if (!name || s->several || s->to->one_off || dom_find(s->in, "hostname") ||
+	    dom_find(s->in, "network_mode") || dom_find(s->in, "uts"))
+		return;
+	dom_put_text(s->labels, COMPOSE_HOSTNAME_LABEL, name);
+	compose_add_parameter(s, s->in, "hostname", name);
+}
+
 static void add_options(struct compose_service *s)
 {
 	struct arena *a = s->app->arena;
@@ -265,5 +277,6 @@ void compose_translate_process(struct compose_service *s)
 	add_command(s);
 	add_environment(s);
 	add_options(s);
+	keep_host_name(s);
 	add_resources(s);
 }

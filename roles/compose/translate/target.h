@@ -11,7 +11,8 @@
 
 #define COMPOSE_PROJECT_LABEL  "DCOS_COMPOSE_PROJECT"
 #define COMPOSE_SERVICE_LABEL  "DCOS_COMPOSE_SERVICE"
-#define COMPOSE_DOMAINS_LABEL  "DCOS_COMPOSE_DOMAINS" /* from --domain, kept for the next `up` */
+#define COMPOSE_DOMAINS_LABEL  "DCOS_COMPOSE_DOMAINS"  /* from --domain, kept for the next `up` */
+#define COMPOSE_HOSTNAME_LABEL "DCOS_COMPOSE_HOSTNAME" /* from --from-docker, likewise */
 #define COMPOSE_RUN_LABEL      "DCOS_COMPOSE_RUN"
 #define COMPOSE_CLONE_LABEL    "DCOS_COMPOSE_CLONE"    /* roles/master/marathon/api/clones.h */
 #define COMPOSE_SCHEDULE_LABEL "DCOS_COMPOSE_SCHEDULE" /* roles/master/metronome/of_apps.h */
@@ -20,6 +21,7 @@
 #define COMPOSE_ROLLBACK_LABEL "DCOS_ROLLBACK_DESPITE_DATA"
 
 #define COMPOSE_IMAGE_VOLUME    ".image" /* after an app's id: the VOLUMEs of its image */
+#define COMPOSE_HOST_VOLUME     "host"   /* for compose_volume_for: of a path of the server */
 #define COMPOSE_LOGIN_SECRET    "registry-login"
 #define COMPOSE_NEEDS_DIRECTORY "run `dcos compose up` in the project's directory"
 
@@ -33,6 +35,7 @@ struct compose_target {
 	const struct dom *clone;    /* {of, domain, domains, sealed} of a clone; see clone.c */
 	const struct dom *internal; /* app id -> a list of the ports that are not to be published */
 	yyjson_val *apps, *volumes; /* what the cluster has, as its API lists them */
+	yyjson_val *host_names;     /* service -> the host name that it had in Docker */
 	yyjson_val *defaults;       /* the project's own; see release/kept_defaults.h */
 	yyjson_val *choices;        /* likewise; see choices.h */
 	bool one_off; /* for `run`: one instance beside the service's own, without its names */

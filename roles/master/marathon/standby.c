@@ -22,12 +22,28 @@ static struct app *find_defined(struct marathon *ma, const char *id)
 	return app && app->spec ? app : NULL;
 }
 
+static bool only_reads(const struct spec *s, const char *volume)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *app = NULL, *row;
+	size_t i, n, mounts = 0, readers = 0;
+	(void)json_parse_in(&a, str_of(s->json), &app, NULL); /* it was parsed before */
+	yyjson_arr_foreach(json_at(app, "container.volumes"), i, n, row) {
+		if (!cstr_eq(json_str(row, "external.name", NULL), volume))
+			continue;
+		mounts++;
+		readers += cstr_eq(json_str(row, "mode", ""), "RO");
+	}
+	return mounts > 0 && readers == mounts;
+}
+
 const char *standby_only_service(struct marathon *ma, const volume_Volume *v)
 {
 	const struct app *found = NULL;
 	for (size_t i = 0; i < v->users_count; i++) {
 		const struct app *app = find_defined(ma, v->users[i]);
-		if (!app || app->spec->run_once || app->spec->at_most_once)
+		if (!app || app->spec->run_once || app->spec->at_most_once ||
+		    (v->users_count > 1 && only_reads(app->spec, v->name)))
 			continue;
 		if (found || app->spec->instances > 1 || !app->spec->image)
 			return NULL;

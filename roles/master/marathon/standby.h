@@ -10,7 +10,7 @@
 
 #define STANDBY_LABEL "DCOS_STANDBY_OF" /* the id of the primary's app */
 
-/* The one app with at most one instance that uses the volume, besides those that run once; or NULL. */
+/* The volume's one app, with at most one instance, besides those that run once or only read; or NULL. */
 const char *standby_only_service(struct marathon *ma, const volume_Volume *v);
 /* These two accept a NULL app_id. */
 const char *standby_running_task(struct marathon *ma, const char *app_id, const char *agent_id);

@@ -107,6 +107,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(BACKUP_FREEZES,    "backup-freezes",     CLUSTER, "freeze",   NOTICE,   0,        "`dcos volume protect {}` saves it without a pause") \
 	X(TRASH_FILLS_DISK,  "trash-fills-disk",   NODE,    "trash",    WARNING,  0,        "see `dcos volume list`; `dcos volume remove --purge ID` deletes one early") \
 	X(BACKUP_FAILED,     "backup-failed",      CLUSTER, "outcome",  WARNING,  0,        "remove the cause, then run `dcos backup create`") \
+	X(BACKUP_LEAVES_OUT, "backup-leaves-out",  CLUSTER, "places",   WARNING,  0,        "keep that data in a volume, or run `dcos backup skip {} PLACE` if it needs no backup") \
 	X(BACKUP_UNUSABLE,   "backup-unusable",    CLUSTER, "proof",    WARNING,  0,        "`dcos backup prove {}` shows the cause; remove it, then make and prove a new backup") \
 	X(BACKUP_DAMAGED,    "backup-damaged",     CLUSTER, "recovery", WARNING,  0,        "remove the cause, then run `dcos backup create` and `dcos backup prove`; see `dcos-node help backups-proofs`") \
 	X(BACKUP_UNPROVED,   "backup-unproved",    CLUSTER, "proof",    WARNING,  0,        "`dcos backup prove {}` shows the cause; if the project cannot be proved, run `dcos backup prove {} --weekly off`") \

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/projects/data_places.h"
 
+#include "net/base/array.h"
 #include "net/dom_json.h"
+#include "net/protobuf/pb_json_volume.h"
 #include "roles/compose/release/members.h"
+#include "roles/compose/translate/target.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/groups.h"
+#include "roles/master/projects/guarding.h"
 #include "roles/master/storage/storage.h"
+#include "roles/master/storage/summary.h"
 #include "roles/mesos/group_network.h"
 
 static const char *const place_names[] = {
@@ -51,19 +56,90 @@ const struct data_entry *data_places_list(struct master *m, struct arena *a, con
 	return data_list(project, list_services(m, a, project), volumes);
 }
 
+/* ---- for backups ---- */
+
+static struct dom *describe_volumes(struct arena *a, const struct volume_list *volumes)
+{
+	struct dom *rows = dom_new(a, DOM_LIST);
+	volume_each(volumes, v) {
+		AUTO_BUF struct buf text = BUF_INIT;
+		if (select_is_live(v) && pb_json_write(&text, &volume_Volume_json, v) == 0)
+			dom_put(rows, NULL, dom_json_read(a, parse(a, buf_view(&text))));
+	}
+	return rows;
+}
+
+static char *volume_of_path(struct arena *a, const char *project, const char *path)
+{
+	AUTO_COMPOSE struct compose c = { .arena = ARENA_INIT };
+	return arena_strdup(a,
+			    compose_volume_for(&c, compose_path(&c, project, COMPOSE_HOST_VOLUME),
+					       compose_path(&c, "/", path) + 1));
+}
+
+static volume_Place describe_place(struct arena *a, const char *project, const struct data_entry *d)
+{
+	volume_Place place = { .project = arena_strdup(a, project), .name = (char *)d->name };
+	if (d->place == DATA_SERVER_PATH && data_list_is_system_directory(d->name)) {
+		place.kind = volume_Place_Kind_ELSEWHERE;
+		place.reason = "it is a directory of the server's system";
+	} else if (d->place == DATA_SERVER_PATH) {
+		place.kind = volume_Place_Kind_SERVER_PATH;
+		place.app = (char *)d->app;
+		place.volume = volume_of_path(a, project, d->name);
+	} else if (!data_is_in_backups(d->place)) {
+		place.kind = volume_Place_Kind_ELSEWHERE;
+		place.reason = d->place == DATA_LAYER
+				       ? "it is a database in a container's own files"
+				       : "it is on another machine";
+	}
+	return place;
+}
+
+volume_Places data_places_of_backups(struct master *m, const struct volume_list *volumes,
+				     struct arena *a)
+{
+	const struct dom *rows = describe_volumes(a, volumes);
+	volume_Places all = { 0 };
+	pb_size_t cap = 0;
+	for (const struct project_record **p = guarding_projects(m, a); *p; p++)
+		for (const struct data_entry *d = data_places_list(m, a, (*p)->id, rows); d;
+		     d = d->next) {
+			ARRAY_GROW_IN(a, all.places, all.places_count, cap, 16);
+			all.places[all.places_count++] = describe_place(a, (*p)->id, d);
+		}
+	return all;
+}
+
+/* Why backups leave the entry out, or NULL. */
+static const char *why_left_out(struct arena *a, const volume_Status *status, const char *project,
+				const struct data_entry *d)
+{
+	for (size_t i = 0; status && i < status->left_out_count; i++)
+		if (cstr_eq(status->left_out[i].project, project) &&
+		    cstr_eq(status->left_out[i].name, d->name))
+			return status->left_out[i].reason;
+	return describe_place(a, project, d).reason;
+}
+
+/* ---- the API ---- */
+
 void data_places_reply(struct master *m, struct http_req *r, const char *project)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	const struct data_entry *list =
 		data_places_list(m, &r->arena, project, data_places_volumes(m, r));
+	const volume_Status *status = summary_backups(m, &r->arena).status;
 	jw_obj(&w, NULL);
 	jw_arr(&w, "data");
 	for (; list; list = list->next) {
+		const char *left_out = why_left_out(&r->arena, status, project, list);
 		jw_obj(&w, NULL);
 		jw_str(&w, "name", list->name);
 		jw_str(&w, "place", place_names[list->place]);
-		jw_bool(&w, "backup", data_is_in_backups(list->place));
+		jw_bool(&w, "backup", !left_out);
+		jw_str(&w, "whyNoBackup", left_out);
 		jw_bool(&w, "trial", data_is_in_clones(list->place));
 		jw_bool(&w, "restorePoint", data_is_in_each_point(list->place));
 		jw_bool(&w, "allData", data_is_in_points(list->place));

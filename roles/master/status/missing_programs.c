@@ -88,7 +88,6 @@ void missing_programs_ask(struct master *m, struct http_req *r, void (*then)(str
 
 static const char *const consequences[] = {
 	[PROGRAM_FOR_OFF_SITE] = "no backup can be uploaded",
-	[PROGRAM_FOR_CHECKS] = "a project with SQLite cannot be proved",
 	[PROGRAM_FOR_SNAPSHOTS] = "files are copied without btrfs snapshots",
 };
 

@@ -87,8 +87,6 @@ static const char *missing_for(const struct guard_survey *s, enum safeguard_id i
 {
 	if (id == GUARD_OFF_SITE)
 		return store_lacks_restic(s);
-	if (id == GUARD_PROOFS)
-		return missing_programs_say(s->master, s->arena, PROGRAM_FOR_CHECKS, NULL);
 	if (id == GUARD_STANDBY && s->servers > 1)
 		return missing_programs_say(s->master, s->arena, PROGRAM_FOR_SNAPSHOTS, NULL);
 	return NULL;
@@ -107,8 +105,12 @@ static void find_backups(const struct guard_survey *s, struct guard_tally *t)
 		t->command = "dcos backup create";
 	} else {
 		count(t, b->schedule);
-		for (const struct project_record **p = s->projects; *p && b->schedule; p++)
-			name_left_out(s, *p, data_is_in_backups, t);
+		const volume_Places gaps = summary_left_out(s->master, &s->volumes, s->arena);
+		for (size_t i = 0; b->schedule && i < gaps.places_count; i++) {
+			lacks(t, "%s: it leaves out %s", gaps.places[i].project,
+			      gaps.places[i].name);
+			t->command = "dcos-node help compose-data";
+		}
 	}
 }
 

@@ -234,8 +234,10 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 	out->scheduled = out->only_replays = false;
 	if (actions[out->type] && out->type != volume_Operation_Type_CREATE)
 		out->store = NULL; /* only superusers name directories of nodes */
-	if (out->type == volume_Operation_Type_BACKUP_CREATE)
-		out->volume = NULL; /* only the leader orders a base backup */
+	if (out->type == volume_Operation_Type_BACKUP_CREATE) { /* only the leader orders a part */
+		out->volume = NULL;
+		out->sources_count = 0;
+	}
 	return 0;
 }
 

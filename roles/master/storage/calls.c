@@ -86,6 +86,7 @@ static int call_examined(struct storage_op *op, volume_Answer *out UNUSED, struc
 	op->progress.findings = found.findings;
 	op->progress.findings_count = found.findings_count;
 	op->progress.files = found.files;
+	op->progress.bytes = found.bytes;
 	return 0;
 }
 
@@ -240,6 +241,27 @@ static void note_points(struct storage_op *op, struct volume_list *all)
 	}
 }
 
+/* A user may give any volume the name of a ./directory's, so the mounts decide if there are any. */
+static bool is_wrapped(struct storage_op *op, const volume_Volume *v)
+{
+	bool is = v->users_count == 0;
+	if (!select_is_named_for_directory(v))
+		return false;
+	for (size_t i = 0; !is && i < v->users_count; i++) {
+		const struct app *user = app_find(op->storage->master->marathon, v->users[i]);
+		yyjson_val *app = NULL, *row;
+		size_t k, n;
+		(void)json_parse_in(&op->call_arena, str_of(user->spec->json), &app,
+				    NULL); /* ours */
+		yyjson_arr_foreach(json_at(app, "container.volumes"), k, n, row) {
+			struct str part = str_of(json_str(row, "subPath", ""));
+			is |= cstr_eq(json_str(row, "external.name", NULL), v->name) &&
+			      str_eq_c(str_cut(&part, '/'), VOLUME_SEEDED_DIR);
+		}
+	}
+	return is;
+}
+
 static bool is_returning(struct storage *s, const char *agent_id)
 {
 	struct agent_absence node;
@@ -282,6 +304,8 @@ static int call_list(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (op->operation->type == volume_Operation_Type_BACKUP_CREATE ||
 	    op->operation->type == volume_Operation_Type_MAKE_ROOM)
 		note_points(op, &all);
+	volume_each(&all, v)
+		v->is_wrapped = is_wrapped(op, v);
 	out->volumes = all.rows;
 	out->volumes_count = all.count;
 	return 0;
@@ -774,6 +798,8 @@ static const struct {
 	[volume_Call_Verb_AWAITED]       = { job_claims_awaited,       false },
 	[volume_Call_Verb_MAY_PRUNE]     = { job_claims_may_prune,     false },
 	[volume_Call_Verb_WARN_OF_CODE]  = { call_warn_of_code,        true },
+	[volume_Call_Verb_PLACES]        = { coverage_list_places,     false },
+	[volume_Call_Verb_RUNNING_IMAGES] = { coverage_list_images,    false },
 	[volume_Call_Verb_EXAMINED]      = { call_examined,            false },
 };
 /* clang-format on */

@@ -155,6 +155,7 @@ static void add_copy(struct volume_census *c, const char *agent_id, const volume
 static void set_backup(struct volume_census *c, volume_Volume *v, const volume_Saved *last)
 {
 	const char *host, *ip;
+	v->backup_fault = last ? last->fault : v->backup_fault;
 	if (!last || (last->agent_id &&
 		      !mesos_agent_address(c->storage->master->mesos, last->agent_id, &host, &ip)))
 		return;

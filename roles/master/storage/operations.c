@@ -272,7 +272,7 @@ static int check_room(const struct storage *s, const volume_Operation *next, str
 	/* The leader repeats its own orders, so those do not queue. */
 	const bool queues = job_claims_need_store(next) && job_claims_store_is_busy(s);
 	const bool is_own = next->type == volume_Operation_Type_BACKUP_CREATE &&
-			    (next->scheduled || next->volume);
+			    (next->scheduled || next->volume || next->sources_count > 0);
 	if (queues && (is_own || queued >= LIMIT_VOLUME_JOBS / 4))
 		return err_set(e, E_CONFLICT,
 			       "a backup is being made or verified; try again when it is done");

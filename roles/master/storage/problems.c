@@ -455,6 +455,7 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 	}
 	if (!m->node.rehearsal) { /* it makes no backups */
 		check_backups(l, &backups, &all);
+		coverage_find_problems(s, backups.status, &all, l);
 		own_saves_find_problems(&s->own_saves, l);
 		check_new_store(s, l, &backups);
 		check_store(s, l, backups.schedule);

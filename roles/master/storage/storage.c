@@ -118,6 +118,7 @@ static void storage_on_tick(struct loop_timer *t)
 	start_due_backup(s);
 	follow_proofs(s);
 	own_saves_tick(s);
+	coverage_tick(s);
 	start_due_image_check(s);
 	loop_timer_start_lazy(l, t, TICK_US, storage_on_tick);
 }
@@ -176,6 +177,7 @@ void storage_lead(struct storage *s, bool leads)
 	protection_end(s);
 	volume_index_clear(&s->index);
 	map_fini(&s->used);
+	map_fini(&s->unsaved);
 	fence_clear(s);
 	proofs_stop(&s->proofs);
 	s->own_saves = (struct own_saves){ 0 };
@@ -185,13 +187,15 @@ void storage_lead(struct storage *s, bool leads)
 }
 
 struct storage *storage_new(struct master *m, storage_release_fn *running_release,
-			    storage_point_fn *add_points, storage_warning_fn *warn_of_code)
+			    storage_point_fn *add_points, storage_warning_fn *warn_of_code,
+			    storage_places_fn *list_places)
 {
 	struct storage *s = xcalloc(1, sizeof(*s));
 	s->master = s->index.master = m;
 	s->running_release = running_release;
 	s->add_points = add_points;
 	s->warn_of_code = warn_of_code;
+	s->list_places = list_places;
 	m->volumes = &s->index;
 	return s;
 }

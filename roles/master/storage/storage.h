@@ -13,6 +13,7 @@
 #include "proto/volume.pb.h"
 #include "roles/master/master.h"
 #include "roles/master/problems/problems.h"
+#include "roles/master/storage/job/select.h"
 
 /* Tells a backup which release of a project has written its data; see projects_running_release. */
 typedef int64_t storage_release_fn(struct master *m, const char *project, struct arena *a,
@@ -24,10 +25,14 @@ typedef void storage_point_fn(struct master *m, const char *project, volume_Volu
 typedef volume_Warning storage_warning_fn(struct master *m, const char *project,
 					  const volume_Volume *saved, int64_t unix_us,
 					  struct arena *a);
+/* The places in which the projects keep data. */
+typedef volume_Places storage_places_fn(struct master *m, const struct volume_list *volumes,
+					struct arena *a);
 
 /* Sets m->volumes. */
 struct storage *storage_new(struct master *m, storage_release_fn *running_release,
-			    storage_point_fn *add_points, storage_warning_fn *warn_of_code);
+			    storage_point_fn *add_points, storage_warning_fn *warn_of_code,
+			    storage_places_fn *list_places);
 void storage_free(struct storage *s);
 /* Call after marathon_lead when the leadership begins, and before it when it ends. */
 void storage_lead(struct storage *s, bool leads);

@@ -6,6 +6,7 @@
  *   api.c         HTTP
  *   problems.c    what is wrong with volumes and backups; protection_problems.c is its part
  *   own_saves.c   what the leader orders between two backups
+ *   coverage.c    places of data that no backup holds yet, or that backups leave out
  *   calls.c       the calls of jobs; commit.c, choose.c and relay.c serve one each
  *   strays.c      second copies and leases that no record wants
  *   protection.c  protected volumes: their keepers, and the calls of those
@@ -40,6 +41,7 @@ struct storage {
 	storage_release_fn *running_release;
 	storage_point_fn *add_points;
 	storage_warning_fn *warn_of_code;
+	storage_places_fn *list_places;
 	struct volume_index index;
 	struct map operations; /* id -> struct storage_op, owned */
 	struct map locks;      /* select_key of a volume -> its struct storage_op */
@@ -55,7 +57,9 @@ struct storage {
 	struct node_tokens tokens;
 	struct weekly_proofs proofs;
 	struct own_saves own_saves;
-	struct map protected;         /* id of a record -> struct protected_volume, owned */
+	struct map unsaved;      /* the ids of the volumes that had no backup at the last look, */
+	int64_t unsaved_unix_us; /* and its time */
+	struct map protected;    /* id of a record -> struct protected_volume, owned */
 	struct map protected_members; /* id of a volume in a group -> the same, borrowed */
 	struct loop_timer protected_look;
 	bool has_leases; /* then one of the next two is pending */
@@ -268,6 +272,14 @@ int job_claims_meet_lock(struct storage_op *op, const struct storage_op *owner,
 void job_claims_cross_off(struct storage_op *op); /* the call's volumes have had their turn */
 void job_claims_snapshot(struct storage_op *op);  /* of the locked volumes was taken */
 void job_claims_unlock(struct storage_op *op);    /* a job that is done loses all claims */
+
+/* ---- coverage.c ---- */
+storage_call_fn coverage_list_places, coverage_list_images;
+volume_Places coverage_left_out(struct storage *s, const volume_Status *status,
+				const struct volume_list *all, struct arena *a);
+void coverage_tick(struct storage *s);
+void coverage_find_problems(struct storage *s, const volume_Status *status,
+			    const struct volume_list *all, struct problem_list *l);
 
 /* ---- unrestored.c ---- */
 bool unrestored_load(struct storage *s); /* returns whether marks have gone */

@@ -14,6 +14,14 @@ volume_Overview summary_backups(const struct master *m, struct arena *a)
 	return m->storage ? inventory_backups(m->storage, a) : (volume_Overview){ 0 };
 }
 
+volume_Places summary_left_out(const struct master *m, const struct volume_list *volumes,
+			       struct arena *a)
+{
+	return m->storage ? coverage_left_out(m->storage, inventory_backups(m->storage, a).status,
+					      volumes, a)
+			  : (volume_Places){ 0 };
+}
+
 bool summary_is_of_project(const volume_Volume *v, const char *project)
 {
 	return select_is_live(v) && v->kind != volume_Volume_Kind_DOCKER && !v->standby_of &&

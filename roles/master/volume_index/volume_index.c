@@ -384,7 +384,7 @@ bool volume_index_may_restore(const struct volume_index *x, const char *name, co
 		status = (volume_Status){ 0 };
 	for (size_t i = 0; i < status.volumes_count; i++) {
 		const volume_Saved *last = &status.volumes[i];
-		if (!cstr_eq(last->name, name))
+		if (!cstr_eq(last->name, name) || last->unix_us == 0)
 			continue;
 		if (!last->agent_id || status.repository_id ||
 		    (!cstr_eq(last->agent_id, agent_id) && is_member(x, last->agent_id)))

@@ -22,6 +22,7 @@
 #define VOLUME_KEY_SCHEDULE   VOLUME_KEYS "backup-schedule"
 #define VOLUME_KEY_STATUS     VOLUME_KEYS "backup-status"
 #define VOLUME_KEY_RELEASES   VOLUME_KEYS "backup-releases" /* a volume.SavedReleases */
+#define VOLUME_KEY_SKIPPED    VOLUME_KEYS "backup-skipped"  /* a volume.Places */
 /* With the id of a copy that was replaced while unreachable: a volume.Saved, of its successor. */
 #define VOLUME_KEY_SUPERSEDED VOLUME_KEYS "superseded/"
 #define VOLUME_KEY_PROTECTED  VOLUME_KEYS "protected/" /* with a volume's id: a protect.Record */

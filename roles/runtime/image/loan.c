@@ -205,26 +205,51 @@ static int take_layers(struct arena *a, const struct image_place *from, struct i
 	return layers_unpack(from, jobs, count, e);
 }
 
+static int take_archive(struct arena *a, const dcos_ImageJob *job, const char *archive,
+			struct image *out, struct err *e)
+{
+	AUTO_BUF struct buf record = BUF_INIT;
+	const struct image_place from = { .store = job->store,
+					  .dir = arena_printf(a, "%s/parts", staging_of(a, job)) };
+	if (node_mkdirs(from.dir, 0700, e) != 0 || unpack_all(archive, from.dir, e) != 0 ||
+	    read_below(from.dir, RECORD, LIMIT_IMAGE_JSON_BYTES, &record, e) != 0 ||
+	    image_read(a, buf_view(&record), out, e) != 0)
+		return e->code;
+	(void)unlink(archive);
+	return take_layers(a, &from, out, e);
+}
+
 static int borrow_from(struct arena *a, const dcos_ImageJob *job, const char *lender,
 		       struct image *out, struct err *e)
 {
-	AUTO_BUF struct buf record = BUF_INIT;
 	const char *archive = arena_printf(a, "%s/loan.tar", staging_of(a, job));
-	const struct image_place from = { .store = job->store,
-					  .dir = arena_printf(a, "%s/parts", staging_of(a, job)) };
-	if (node_mkdirs(from.dir, 0700, e) != 0)
+	if (node_mkdirs(staging_of(a, job), 0700, e) != 0)
 		return e->code;
 	int status = download(job, lender, fingerprints_of(a, job), archive);
 	if (status == 403 && reads_tag(a, job))
 		status = download(job, lender, READS_TAG, archive);
 	if (status != 200)
 		return err_set(e, E_NOTFOUND, "%s does not lend the image", lender);
-	if (unpack_all(archive, from.dir, e) != 0 ||
-	    read_below(from.dir, RECORD, LIMIT_IMAGE_JSON_BYTES, &record, e) != 0 ||
-	    image_read(a, buf_view(&record), out, e) != 0)
+	return take_archive(a, job, archive, out, e);
+}
+
+int loan_load(struct arena *a, const dcos_ImageJob *job, const char *archive, struct err *e)
+{
+	const char *at = strchr(job->image, '@');
+	struct image image;
+	if (!at)
+		return err_set(e, E_INVALID, "'%s' has no digest", job->image);
+	AUTO_FD int store = image_store_enter(job->store, false, true, e);
+	AUTO_FD int lock = store >= 0 ? image_store_lock(job->store, job->image, e) : -1;
+	if (lock < 0)
 		return e->code;
-	(void)unlink(archive);
-	return take_layers(a, &from, out, e);
+	if (image_store_recall(a, job->store, job->image, &image))
+		return 0;
+	const int rc = take_archive(a, job, archive, &image, e);
+	(void)dir_tree_remove(staging_of(a, job), &(struct err){ 0 }); /* else a sweep does */
+	if (rc == 0)
+		image_store_memorise(job->store, job->image, at + 1, &image);
+	return rc;
 }
 
 bool loan_borrow(struct arena *a, const dcos_ImageJob *job, struct image *out, char **out_source)

@@ -24,5 +24,7 @@ const char *loan_fingerprint(const struct registry *r);
 bool loan_is_permitted(const struct image *image, struct str proofs);
 /* Writes the stored job->image to job->lend_to. */
 int loan_pack(struct arena *a, const dcos_ImageJob *job, struct err *e);
+/* Stores job->image from such a file, which a backup has kept, and deletes that file. */
+int loan_load(struct arena *a, const dcos_ImageJob *job, const char *archive, struct err *e);
 /* False if none of job->neighbours lends the image. The caller has entered the store. */
 bool loan_borrow(struct arena *a, const dcos_ImageJob *job, struct image *out, char **out_source);

@@ -90,6 +90,9 @@ int image_prepare(struct arena *a, const dcos_ImageJob *job, pull_progress *prog
 		rc = pull_image(a, job, progress, out, &source, e);
 		if (rc != 0 && !job->refresh && loan_borrow(a, job, out, &source))
 			rc = e->code = 0;
+		if (rc == E_NOTFOUND && job->masters && strchr(job->image, '@'))
+			(void)err_set(e, rc, "%.200s; if the registry has deleted that version, `dcos compose up -d --pull always` "
+				      "takes what its tag means today", arena_strdup(a, e->text));
 		if (rc != 0 && job->dirs && job->dirs[0])
 			(void)err_wrap(e, "%s, and it cannot be pulled", nowhere.text);
 		else if (rc != 0)

@@ -91,20 +91,31 @@ test_new_rows_hide_no_loss_and_tables_may_merge() {
 	dcos compose down -v
 }
 
-test_sqlite_is_not_passed_unseen() {
+test_sqlite_needs_no_program() {
 	project unseen <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
 	up
 	sqlite3 "$(files_of /unseen/data)/app.db" 'CREATE TABLE a AS SELECT 1'
 	dcos backup create
 	mount --bind /dev/null /usr/bin/sqlite3
 	trap 'umount -q /usr/bin/sqlite3 || true' EXIT
-	refused 'not judged: the volume data was not counted' prove /unseen
-	eval "$(grep -oP '`\Kdcos [^`]*' "$WORK/said")" | grep 'Proof of /unseen passed; the volume data was not checked'
-	dcos-node image build -t "$BOX" -e EDITION=2 --cmd '["sleep", "1000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"
-	dcos compose auto-update on --after 0s
-	refused 'install that package there' dcos compose auto-update now
-	umount /usr/bin/sqlite3
 	prove /unseen
+	said 'the volume data was counted'
+	dcos compose down -v
+}
+
+test_a_mongodb_that_cannot_be_counted_is_not_passed_unseen() {
+	cp /bin/sleep "$WORK/box/bin/mongod"
+	ldd /bin/sleep | grep -oE '/[^ ]+' | xargs cp -L --parents -t "$WORK/box"
+	publish() { dcos-node image build -t "${BOX}m" -e "EDITION=$1" --cmd '["mongod", "1000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"; }
+	publish 1
+	project forms <<<"{services: {db: {image: '${BOX}m', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
+	up
+	dcos backup create
+	refused 'not judged: the database db was not counted' prove /forms
+	eval "$(grep -oP '`\Kdcos [^`]*' "$WORK/said")" | grep 'Proof of /forms passed; the database db was not checked'
+	publish 2
+	dcos compose auto-update on --after 0s
+	refused 'the image has no mongosh' dcos compose auto-update now
 	dcos compose down -v
 }
 
@@ -118,8 +129,7 @@ test_a_backup_names_its_release_and_a_proof_an_emptied_volume() {
 	prove /draft
 	inside web busybox rm /data/page
 	dcos backup create
-	prove /draft
-	said 'the volume data has become empty'
+	refused 'failed: the volume data has lost most of its files' prove /draft
 	dcos compose down --purge
 	up
 	up --force-recreate
@@ -139,6 +149,8 @@ test_a_project_without_a_volume_gets_a_verdict_too() {
 	project album <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['$WORK/photos:/photos']}}"
 	up
 	refused "Proof of /album not judged: no backup has $WORK/photos" prove /album
+	dcos backup create
+	prove /album
 	dcos compose down -v
 }
 
@@ -159,7 +171,7 @@ END
 	eventually 10 redis ping
 	[ "$(redis lrange jobs 0 -1)" = first ]
 	redis config set requirepass changed
-	dcos backup create | grep 'The copy of /jobs/store.* lacks what its database has only in memory'
+	refused 'its database has writes only in memory' dcos backup create
 	dcos backup restore --yes /jobs | grep 'this backup of /jobs/store.* lacks what its database had only in memory'
 	dcos compose down -v
 }

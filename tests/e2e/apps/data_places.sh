@@ -123,14 +123,12 @@ test_a_version_check_that_cannot_run_warns() {
 	said 'not checked against the database in /stock/rows'
 }
 
-test_a_path_of_the_server_stops_automatic_updates_and_proofs() {
+test_a_path_of_the_server_stops_automatic_updates() {
 	mkdir "$WORK/photos"
 	project album <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['conf:/conf', '$WORK/photos:/photos']}}, volumes: {conf: }}"
 	up
 	dcos backup schedule --store "$WORK/backups" --passphrase-file "$WORK/pass" --now
-	refused "not judged: the copy has run without $WORK/photos" dcos backup prove /album
-	dcos backup prove /album --partial 2>&1 | tee "$WORK/said"
-	said '/photos of web is not copied, .* there$'
+	dcos backup prove /album
 	dcos-node image build -t "$BOX" -e NEW=1 --cmd '["sleep", "100000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"
 	dcos compose auto-update on --after 0s --allow dcos:host:files
 	refused "would leave out $WORK/photos" dcos compose auto-update now

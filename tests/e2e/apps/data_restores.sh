@@ -51,8 +51,8 @@ test_a_damaged_dump_fails_its_proof_and_a_cache_may_empty() {
 	dump=$(files_of /cache/data)/dump.rdb
 	back_up_changed "$dump" spoil "$dump" 110
 	refused 'Proof of /cache failed' dcos backup prove /cache
-	restore /cache || true
-	said 'Warning: the Redis or Valkey database dump.rdb in this backup of /cache/data is damaged'
+	refused 'the Redis or Valkey database dump.rdb in this backup of /cache/data is damaged' restore /cache
+	redis exists first | grep -x 1
 	dcos compose down -v
 }
 
@@ -66,8 +66,7 @@ test_an_append_only_file_may_be_torn_but_not_damaged() {
 	eventually 10 redis set third 3
 	back_up_changed "$log" spoil "$log" 23
 	refused 'Proof of /queue failed' dcos backup prove /queue
-	restore /queue || true
-	said 'appendonly.aof.manifest in this backup of /queue/data is damaged'
+	refused 'appendonly.aof.manifest in this backup of /queue/data is damaged' restore /queue
 	dcos compose down -v
 }
 
@@ -93,8 +92,7 @@ END
 	pages=$(files_of /wiki/rows)/wiki/pages.ibd
 	spoil_row() { spoil "$pages" "$(grep -abo -m1 first "$pages" | cut -d: -f1)"; }
 	back_up_changed "$pages" spoil_row
-	restore /wiki || true
-	said 'Warning: the MySQL or MariaDB database ibdata1 in this backup of /wiki/rows is damaged'
+	refused 'the MySQL or MariaDB database ibdata1 in this backup of /wiki/rows is damaged' restore /wiki
 	dcos compose down -v
 }
 

@@ -59,10 +59,9 @@ test_the_first_command_installs_and_points_to_the_second() {
 }
 
 test_the_plan_names_the_programs_that_the_server_lacks() {
-	not on s1 sh -c 'command -v restic || command -v sqlite3'
+	not on s1 sh -c 'command -v restic'
 	not types 'dcos safeguards' $REPOSITORY '' '' '' no
 	said "Missing on $(private_ip s1): the program restic, .* Install the package restic there"
-	said "Missing on $(private_ip s1): the program sqlite3"
 	dcos safeguards --json | jq -e 'all(.safeguards[]; .state != "on")'
 }
 

@@ -80,11 +80,11 @@ test_a_new_image_never_meets_the_older_data_and_a_new_volume_begins_empty() {
 	[ "$(in_web updated 'cat /files/editions' | sort -u)" = first ]
 	[ "$(in_web named 'cat /files/editions' | sort -u)" = first ]
 	said '/grown/cache is newer than the last backup, so it begins empty'
-	said 'The data of /grown is of release 1. Release 2 has the same images'
-	[ "$(in_web grown 'test -d /cache && cat /files/editions' | xargs)" = 'first second' ]
+	said 'The data of /grown is of release 1, so its code returns'
+	[ "$(in_web grown 'cat /files/editions' | sort -u)" = first ]
 	sql_is 'SELECT count(*) FROM orders' 1
 	not said 'newer than the code'
-	grep -oP 'To update it again, run `\K[^`]+' "$WORK/said" >"$WORK/remedy"
+	grep -oP 'to update it again, run `\K[^`]+' "$WORK/said" >"$WORK/remedy"
 }
 
 test_the_confirmation_repeats_nothing_and_leaves_no_chore() {
@@ -96,6 +96,7 @@ test_the_confirmation_repeats_nothing_and_leaves_no_chore() {
 	eventually 30 dcos status
 	sh -e "$WORK/remedy" </dev/null
 	in_web updated 'test -e /newer'
+	in_web grown 'test -d /cache'
 }
 
 test_rows_of_a_release_that_was_not_saved_are_named() {

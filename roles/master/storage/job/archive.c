@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Exports a volume to the client as a tar archive, and imports one. */
+#include "net/limits.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/trees/tar.h"
+
+#define UNSEEN_DIR "dcos-unmounted"
 
 static int send_to_client(void *job, struct str bytes, struct err *e UNUSED)
 {
@@ -9,6 +13,67 @@ static int send_to_client(void *job, struct str bytes, struct err *e UNUSED)
 	return leader_transfer(job, bytes, &a, &nothing);
 }
 
+/* ---- the volume of a ./directory ---- */
+
+struct unwrapped_export {
+	struct remote_copier *archive;
+	struct arena piece; /* has the bytes that were read last */
+	bool has_ended;
+	struct buf out;
+};
+
+static int export_on_read(void *arg, struct str *out, struct err *e)
+{
+	struct unwrapped_export *x = arg;
+	for (*out = STR(""); out->len == 0 && !x->has_ended;) {
+		volume_Piece piece;
+		arena_reset(&x->piece);
+		if (remote_step(x->archive, (volume_Ask){ 0 }, &x->piece, &piece) != 0)
+			return (*e = x->archive->job->err).code;
+		*out = pb_bytes_view(piece.data);
+		x->has_ended = piece.end;
+	}
+	return 0;
+}
+
+static int export_on_write(void *arg, struct str bytes, struct err *e)
+{
+	struct unwrapped_export *x = arg;
+	struct volume_job *j = x->archive->job;
+	buf_str(&x->out, bytes);
+	for (; x->out.len >= LIMIT_VOLUME_PIECE_BYTES; buf_drop(&x->out, LIMIT_VOLUME_PIECE_BYTES))
+		if (send_to_client(j, str_head(buf_view(&x->out), LIMIT_VOLUME_PIECE_BYTES), e) !=
+		    0)
+			return (*e = j->err).code;
+	return 0;
+}
+
+/* The copier may still fail after the archive's last entry, so the end waits for its word. */
+static int send_unwrapped(struct volume_job *j, const volume_Volume *v,
+			  struct remote_copier *archive)
+{
+	struct unwrapped_export x = { .archive = archive, .piece = ARENA_INIT, .out = BUF_INIT };
+	struct tar_wrapper wrapper = { .dir = VOLUME_SEEDED_DIR,
+				       .dropped = VOLUME_OWN_PREFIX,
+				       .others = UNSEEN_DIR,
+				       .mark = VOLUME_UNWRAPPED };
+	int rc = tar_unwrap(&wrapper, export_on_read, export_on_write, &x, &j->err);
+	for (struct str padding; rc == 0 && !x.has_ended;)
+		rc = export_on_read(&x, &padding, &j->err);
+	if (rc == 0 && x.out.len > 0)
+		rc = send_to_client(j, buf_view(&x.out), &j->err);
+	if (rc == 0 && wrapper.has_others)
+		leader_warn(
+			j, (volume_Warning){ .kind = "unmounted", .subject = v->name },
+			"%s has files that no service sees; the archive has them in " UNSEEN_DIR,
+			v->name);
+	buf_fini(&x.out);
+	arena_fini(&x.piece);
+	return rc;
+}
+
+/* ---- the operations ---- */
+
 static int send_archive(struct volume_job *j, const struct volume_list *one)
 {
 	struct pg_base base = { 0 };
@@ -16,7 +81,8 @@ static int send_archive(struct volume_job *j, const struct volume_list *one)
 	if (!select_is_database(one->rows) || pg_base_open(j, one->rows, &base) != 0)
 		rc = remote_snapshot(j, one, &base.archive);
 	if (rc == 0)
-		rc = remote_read(&base.archive, send_to_client, j);
+		rc = one->rows->is_wrapped ? send_unwrapped(j, one->rows, &base.archive)
+					   : remote_read(&base.archive, send_to_client, j);
 	pg_console_close(&base.console);
 	return rc;
 }
@@ -56,7 +122,7 @@ static int import_fill(struct volume_job *j, struct replacement *r)
 		    remote_write(&copier, piece, &j->err) != 0)
 			return j->err.code;
 	} while (piece.len > 0);
-	return remote_end(&copier);
+	return remote_end(&copier) != 0 ? j->err.code : replace_arrange(j, NULL, r, 0);
 }
 
 int archive_import(struct volume_job *j)

@@ -4,7 +4,9 @@
  * of one node are of one instant, as in a backup; a protected PostgreSQL is copied by itself,
  * without a pause. A new volume is made on the node of its source.
  */
+#include "roles/compose/translate/target.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/mesos/anchor_volume.h"
 
 struct duplication {
 	struct volume_list sources;
@@ -46,6 +48,8 @@ static int duplicate_fill(struct volume_job *j, struct replacement *r)
 		if (fill_stage(&d->base.archive, r->to, unpack, &stage) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&stage);
+		if (replace_arrange(j, source, r, i) != 0)
+			return j->err.code;
 	}
 	return 0;
 }
@@ -110,15 +114,28 @@ static int find_pair(struct volume_job *j, size_t index, struct volume_list *sou
 	return 0;
 }
 
+/* The volume on whose node the source is: itself, or for a path of the server its anchor. */
+static const volume_Volume *find_home(struct volume_job *j, const char *source)
+{
+	const volume_Volume *live = select_matching(j->arena, &j->all, source, select_is_live).rows;
+	const char *group = arena_str(
+		j->arena,
+		str_head(str_of(source), (size_t)MAX(str_rfind(str_of(source), '/'), (ssize_t)0)));
+	volume_each(&j->all, v)
+		if (!live && select_is_live(v) && volume_is_anchor(v->name) &&
+		    volume_is_in(v->name, group))
+			return v;
+	return live;
+}
+
 /* Takes the sources as a backup has them. Targets on their sources' nodes can be mounted together. */
 static int restore_pairs(struct volume_job *j)
 {
 	const volume_Operation *all = j->operation;
 	int rc = 0;
-	j->background = true;
+	j->background = j->is_proof = true;
 	for (size_t i = 0; rc == 0 && i < all->sources_count; i++) {
-		const volume_Volume *live =
-			select_matching(j->arena, &j->all, all->sources[i], select_is_live).rows;
+		const volume_Volume *live = find_home(j, all->sources[i]);
 		const volume_Operation one = {
 			.type = volume_Operation_Type_BACKUP_RESTORE,
 			.volume = all->sources[i],
@@ -131,6 +148,12 @@ static int restore_pairs(struct volume_job *j)
 		j->operation = &one;
 		rc = saved_restore(j);
 		j->operation = all;
+		if (rc == E_NOTFOUND && live && volume_is_anchor(live->name) &&
+		    strstr(all->sources[i], "/" COMPOSE_HOST_VOLUME ".")) {
+			leader_say(j, "The backup lacks %s, so the copy gets an empty directory",
+				   all->sources[i]);
+			rc = 0;
+		}
 	}
 	return rc;
 }

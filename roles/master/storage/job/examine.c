@@ -59,7 +59,6 @@ static void open_copy(struct volume_job *j, const volume_Volume *saved, struct j
 	remote_close(&copier); /* which frees the room of its copy */
 }
 
-/* The volume's other files may be what the user needs, so such damage stops no restore. */
 static void say_finding(struct volume_job *j, const char *volume, const volume_Finding *f)
 {
 	const bool has_keys = cstr_eq(f->kind, database_engines[ENGINE_REDIS].name);
@@ -79,6 +78,14 @@ static void say_finding(struct volume_job *j, const char *volume, const volume_F
 			   f->path, f->reason);
 }
 
+static int refuse(struct volume_job *j, const char *volume, const volume_Finding *f)
+{
+	return err_set(&j->err, E_CORRUPT,
+		       "the %s database %s in this backup of %s is damaged: %.100s; choose another "
+		       "backup with --backup, or add --force to restore the files as they are",
+		       f->kind, f->path, volume, f->reason);
+}
+
 int examine_stage(struct volume_job *j, const volume_Volume *saved, struct job_node node,
 		  char *stage)
 {
@@ -89,6 +96,8 @@ int examine_stage(struct volume_job *j, const volume_Volume *saved, struct job_n
 		leader_say(j, "%s is not searched for databases: %s", saved->name, j->err.text);
 	for (size_t i = 0; i < found.findings_count; i++) {
 		open_copy(j, saved, node, stage, &found.findings[i]);
+		if (found.findings[i].state == volume_Finding_State_DAMAGED && !j->is_proof)
+			return refuse(j, saved->name, &found.findings[i]);
 		if (found.findings[i].state != volume_Finding_State_RECOVERABLE)
 			say_finding(j, saved->name, &found.findings[i]);
 		else if (pg_check_stage(j, saved, node, stage) != 0)

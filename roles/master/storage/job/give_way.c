@@ -326,8 +326,7 @@ void give_way_to_backup(const struct shelf *s)
 		leader_say(j, "Old backups cannot give way: %s", j->err.text);
 }
 
-/* By how much the volumes have grown since their last backups. */
-static int64_t bytes_of_growth(const struct shelf *s, const struct volume_list *volumes)
+int64_t give_way_growth(const struct shelf *s, const struct volume_list *volumes)
 {
 	volume_Backup *all;
 	size_t count = 0;
@@ -353,8 +352,7 @@ static int64_t free_bytes_of(const struct shelf *s)
 	return disk.free_bytes;
 }
 
-/* The ended copies of a group go too, since the next attempt saves another instant. */
-static int sweep_attempt(const struct shelf *s, const char *id, const struct volume_list *volumes)
+int give_way_sweep(const struct shelf *s, const char *id, const struct volume_list *volumes)
 {
 	struct arena *a = s->job->arena;
 	volume_Ask sweep = { .verb = volume_Ask_Verb_DELETE,
@@ -369,12 +367,12 @@ static int sweep_attempt(const struct shelf *s, const char *id, const struct vol
 bool give_way_to_volumes(const struct shelf *s, const char *id, const struct volume_list *volumes)
 {
 	struct volume_job *j = s->job;
-	const int64_t growth = bytes_of_growth(s, volumes), stopped_at = free_bytes_of(s);
+	const int64_t growth = give_way_growth(s, volumes), stopped_at = free_bytes_of(s);
 	struct store_survey v;
 	size_t gone;
 	/* It may have been the disk of the volumes' node. */
 	if (!shelf_lacks_room(s, MAX(growth, (int64_t)STEP_BYTES), SHORTAGE_DIRE) ||
-	    sweep_attempt(s, id, volumes) != 0 || survey(s, &v) != 0)
+	    give_way_sweep(s, id, volumes) != 0 || survey(s, &v) != 0)
 		return false;
 	const int64_t before = free_bytes_of(s);
 	const int64_t bytes = MAX(growth, before - stopped_at + STEP_BYTES / 2);

@@ -17,6 +17,10 @@
 void give_way_to_backup(const struct shelf *s);
 /* During the backup `id`, after these volumes have not fitted. Returns whether anything has gone. */
 bool give_way_to_volumes(const struct shelf *s, const char *id, const struct volume_list *volumes);
+/* Deletes the copies of a failed attempt, ended or not, since the next one saves another instant. */
+int give_way_sweep(const struct shelf *s, const char *id, const struct volume_list *volumes);
+/* By how much the volumes have grown since their last backups. */
+int64_t give_way_growth(const struct shelf *s, const struct volume_list *volumes);
 /* After a backup has lacked room: names the copies that stay, with the commands that delete them. */
 void give_way_name_the_rest(const struct shelf *s);
 /* The last backup on which each project has passed a proof, and a final NULL. */

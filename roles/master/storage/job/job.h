@@ -20,6 +20,7 @@ struct volume_job {
 	uint16_t registry_port;
 	bool found_rot;         /* in a copy that a new one was to build on */
 	bool background;        /* its copiers give way to tasks */
+	bool is_proof;          /* the proof judges the restored databases itself */
 	bool outdated;          /* another job had changed the record of the last watch_store */
 	bool has_waited;        /* for other work, since the last leader_list */
 	bool is_overtaken;      /* that work has moved a volume before this job could lock it */
@@ -89,6 +90,8 @@ typedef int remote_sink(void *arg, struct str bytes, struct err *e);
 int remote_ask(struct volume_job *j, struct job_node node, volume_Ask ask);
 int remote_open(struct volume_job *j, struct job_node node, volume_Ask ask,
 		struct remote_copier *out);
+/* Tells the agent where the volume is, if it is a path of the server. */
+void remote_name_path(struct volume_job *j, volume_Ask *ask, const volume_Volume *v);
 /* Lets the databases in these volumes save what they have only in memory, or says and notes why not. */
 void remote_flush(struct volume_job *j, const struct volume_list *volumes);
 /* Opens a PACK session and takes its snapshot. One remote_read for each volume follows. */
@@ -150,6 +153,11 @@ int replace_find_targets(struct volume_job *j, const struct volume_list *copies,
 int replace_choose(struct volume_job *j, struct replacement *r);
 /* After replace_choose: prefers a node on which all[index] fits beside the earlier ones. */
 void replace_spread(struct volume_job *j, struct replacement *all, size_t index);
+/* Whether the files of `from` need another layout in `to`; see is_wrapped in volume.Volume. */
+bool replace_must_arrange(const volume_Volume *from, const volume_Volume *to);
+/* Gives the staged r->sources[index] its volume's layout. `from` is NULL for a user's archive. */
+int replace_arrange(struct volume_job *j, const volume_Volume *from, const struct replacement *r,
+		    size_t index);
 int replace_run(struct volume_job *j, struct replacement *r);
 /* The users stop once, when all files are ready. No volume may be in two of the replacements. */
 int replace_run_all(struct volume_job *j, struct replacement *all, size_t count);

@@ -23,11 +23,15 @@ int leader_call(struct volume_job *j, const volume_Call *call, struct arena *a, 
 	return master_client_call(&j->client, &method, call, a, out, &j->err);
 }
 
-static volume_Call call_about(volume_Call_Verb verb, const struct volume_list *volumes)
+/* The leader knows a path of a server only by its anchor; see places.h. */
+static volume_Call call_about(struct volume_job *j, volume_Call_Verb verb,
+			      const struct volume_list *volumes)
 {
-	return (volume_Call){ .verb = verb,
-			      .volumes = volumes ? volumes->rows : NULL,
-			      .volumes_count = volumes ? volumes->count : 0 };
+	struct volume_list known = { 0 };
+	for (size_t i = 0; volumes && i < volumes->count; i++)
+		if (!volumes->rows[i].server_path)
+			(void)select_add(j->arena, &known, &volumes->rows[i]);
+	return (volume_Call){ .verb = verb, .volumes = known.rows, .volumes_count = known.count };
 }
 
 static int call_patiently(struct volume_job *j, const volume_Call *call, int64_t most_us,
@@ -51,7 +55,7 @@ static int call_patiently(struct volume_job *j, const volume_Call *call, int64_t
 int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volume_list *volumes,
 		 char *agent_id)
 {
-	volume_Call call = call_about(verb, volumes);
+	volume_Call call = call_about(j, verb, volumes);
 	volume_Answer answer;
 	call.agent_id = agent_id;
 	return call_patiently(j, &call, j->operation->scheduled ? HOUR : BUSY_US, &answer);
@@ -59,7 +63,7 @@ int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volum
 
 int leader_lock(struct volume_job *j, const struct volume_list *volumes, bool at_once)
 {
-	volume_Call call = call_about(volume_Call_Verb_LOCK, volumes);
+	volume_Call call = call_about(j, volume_Call_Verb_LOCK, volumes);
 	volume_Answer answer;
 	call.at_once = at_once;
 	return call_patiently(j, &call, BUSY_US, &answer);
@@ -80,7 +84,7 @@ void leader_end_claims(struct volume_job *j)
 int leader_reserve(struct volume_job *j, const struct volume_list *volumes, char *agent_id,
 		   int64_t *out_bytes)
 {
-	volume_Call call = call_about(volume_Call_Verb_RESERVE, volumes);
+	volume_Call call = call_about(j, volume_Call_Verb_RESERVE, volumes);
 	volume_Answer answer;
 	call.agent_id = agent_id;
 	if (call_patiently(j, &call, BUSY_US, &answer) != 0)
@@ -170,7 +174,7 @@ int leader_find_node(struct volume_job *j, char *word, struct job_node *out)
 int leader_choose(struct volume_job *j, const struct volume_list *volumes, char *word, bool any,
 		  struct job_node *out)
 {
-	volume_Call call = call_about(volume_Call_Verb_CHOOSE, volumes);
+	volume_Call call = call_about(j, volume_Call_Verb_CHOOSE, volumes);
 	if (word && leader_find_node(j, word, out) != 0)
 		return j->err.code;
 	call.agent_id = word ? out->agent_id : NULL;
@@ -182,7 +186,7 @@ int leader_await(struct volume_job *j, volume_Call_Verb verb, const struct volum
 {
 	bool stop = verb == volume_Call_Verb_STOP;
 	int64_t end_us = time_now_us() + (stop ? STOP_US : START_US);
-	volume_Call call = call_about(verb, volumes);
+	volume_Call call = call_about(j, verb, volumes);
 	for (bool said = !stop;; said = true) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		volume_Answer answer;
@@ -238,7 +242,7 @@ int leader_await_writers(struct volume_job *j, const struct volume_list *volumes
 
 int leader_await_serving(struct volume_job *j, const struct volume_list *volumes, int64_t most_us)
 {
-	volume_Call call = call_about(volume_Call_Verb_SERVING, volumes);
+	volume_Call call = call_about(j, volume_Call_Verb_SERVING, volumes);
 	for (int64_t end_us = time_now_us() + most_us;; master_client_pause(&j->client, LOOK_US)) {
 		volume_Answer answer;
 		if (leader_call(j, &call, j->arena, &answer) != 0)
@@ -266,7 +270,7 @@ int leader_await_serving(struct volume_job *j, const struct volume_list *volumes
 int leader_await_images(struct volume_job *j, const struct volume_list *volumes,
 			struct job_node node)
 {
-	volume_Call call = call_about(volume_Call_Verb_PULL, volumes);
+	volume_Call call = call_about(j, volume_Call_Verb_PULL, volumes);
 	call.agent_id = node.agent_id;
 	for (int64_t waited_us = 0;; waited_us += LOOK_US) {
 		AUTO_ARENA struct arena a = ARENA_INIT;

@@ -2,6 +2,7 @@
 /* The job's entry point: `dcos-node master-job STATE_DIR LEADER ID`. */
 #include "roles/master/storage/job/examine.h"
 #include "roles/master/storage/job/give_way.h"
+#include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/roles.h"
 
@@ -28,6 +29,7 @@ static job_fn *const operations[] = {
 	[volume_Operation_Type_CHECK_IMAGES]    = save_check_images,
 	[volume_Operation_Type_BACKUP_REMOVE]   = saved_remove,
 	[volume_Operation_Type_BACKUP_PROVE]    = saved_prove,
+	[volume_Operation_Type_BACKUP_SKIP]     = places_skip,
 	[volume_Operation_Type_PROTECT]         = protect_volume,
 	[volume_Operation_Type_UNPROTECT]       = protect_end,
 	[volume_Operation_Type_TAKEOVER]        = protect_take_over,

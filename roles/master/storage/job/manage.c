@@ -295,9 +295,11 @@ static int restore_fill(struct volume_job *j, struct replacement *r)
 	for (size_t i = 0; i < copies->count; i++) {
 		const volume_Volume *copy = &copies->rows[i];
 		bool near = cstr_eq(copy->agent_id, r->to.agent_id) && !copy->own_disk &&
-			    !copy->point && !r->volumes.rows[i].own_disk;
+			    !copy->point && !r->volumes.rows[i].own_disk &&
+			    !replace_must_arrange(copy, &r->volumes.rows[i]);
 		r->sources[i] = select_source(j->arena, copy);
-		if (!near && manage_send_copy(j, copy, r, i) != 0)
+		if (!near &&
+		    (manage_send_copy(j, copy, r, i) != 0 || replace_arrange(j, copy, r, i) != 0))
 			return j->err.code;
 	}
 	return 0;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checks of `dcos backup prove` that need the nodes. E_CORRUPT fails a proof. */
+#include "roles/master/storage/job/kept_images.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/saved.h"
 #include "roles/mesos/recovery_file.h"
-
-#define LOOK_US (200 * MSEC)
 
 /* Each copy is made on the node of its volume. */
 static int check_room(struct volume_job *j, const struct volume_list *volumes)
@@ -57,18 +56,14 @@ static int find_image(struct volume_job *j, char *app)
 	struct job_node node = { 0 };
 	if (leader_next_node(j, &node) != 0)
 		return j->err.code;
-	const volume_Call call = { .verb = volume_Call_Verb_FIND_IMAGE,
-				   .text = app,
-				   .agent_id = node.agent_id };
-	for (volume_Answer answer; leader_call(j, &call, j->arena, &answer) == 0;
-	     master_client_pause(&j->client, LOOK_US))
-		if (!answer.app)
-			return 0;
-	if (j->err.code != E_IO)
-		return j->err.code;
-	return err_set(&j->err, E_CORRUPT,
-		       "%s; push it again, or deploy another image, and make a backup",
-		       arena_strdup(j->arena, j->err.text));
+	const int rc = kept_images_ask_registry(j, app, node);
+	if (rc != E_IO)
+		return rc;
+	return err_set(
+		&j->err, E_CORRUPT,
+		"%s; run `dcos backup create`, which keeps a running image from its server, or "
+		"push it again",
+		arena_strdup(j->arena, j->err.text));
 }
 
 /* The node gets the recovery file, as a bare server would. It needs room to fetch and to unpack. */

@@ -9,6 +9,7 @@
 
 #define CLOSE_US SEC
 #define FLUSH_US (3 * MINUTE)
+#define FLUSH_TRIES 15
 
 static int ask_node(struct volume_job *j, struct job_node node, volume_Ask *ask, struct arena *a,
 		    volume_Piece *out)
@@ -81,6 +82,17 @@ void remote_close(struct remote_copier *c)
 	c->job->err = before;
 }
 
+void remote_name_path(struct volume_job *j, volume_Ask *ask, const volume_Volume *v)
+{
+	const size_t bytes = ask->server_paths_count * sizeof(*ask->server_paths);
+	if (!v->server_path)
+		return;
+	ask->server_paths = arena_resize(j->arena, ask->server_paths, bytes,
+					 bytes + sizeof(*ask->server_paths));
+	ask->server_paths[ask->server_paths_count++] =
+		(volume_ServerPath){ .dir = v->dir, .path = v->server_path };
+}
+
 void remote_flush(struct volume_job *j, const struct volume_list *volumes)
 {
 	const struct err before = j->err;
@@ -89,9 +101,14 @@ void remote_flush(struct volume_job *j, const struct volume_list *volumes)
 					   .sources = &v->dir,
 					   .sources_count = 1,
 					   .patience_us = FLUSH_US };
-		if (v->state != volume_Volume_State_READY || v->users_count == 0)
+		if (v->state != volume_Volume_State_READY || v->users_count == 0 || v->server_path)
 			continue;
-		const int rc = remote_ask(j, job_node_of(v), flush);
+		int rc = remote_ask(j, job_node_of(v), flush);
+		/* A database that is starting or stopping soon runs, or has saved by itself. */
+		for (int tries = 0; rc == E_BUSY && tries < FLUSH_TRIES; tries++) {
+			master_client_pause(&j->client, SEC);
+			rc = remote_ask(j, job_node_of(v), flush);
+		}
 		if (rc == 0 || rc == E_NOTFOUND || rc == E_UNSUPPORTED)
 			continue;
 		v->unflushed = arena_strdup(j->arena, j->err.text);
@@ -105,8 +122,10 @@ int remote_open_instant(struct volume_job *j, const struct volume_list *volumes,
 			struct remote_copier *out)
 {
 	ask.sources = arena_array(j->arena, char *, volumes->count);
-	volume_each(volumes, v)
+	volume_each(volumes, v) {
 		ask.sources[ask.sources_count++] = select_source(j->arena, v);
+		remote_name_path(j, &ask, v);
+	}
 	remote_flush(j, volumes);
 	return remote_open(j, job_node_of(volumes->rows), ask, out);
 }

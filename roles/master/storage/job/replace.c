@@ -40,6 +40,28 @@ int replace_find_targets(struct volume_job *j, const struct volume_list *copies,
 	return 0;
 }
 
+/* A backup of 0.6.0 does not say whether its volume was wrapped, so the agent looks. */
+bool replace_must_arrange(const volume_Volume *from, const volume_Volume *to)
+{
+	const bool are_alike = select_is_named_for_directory(from) &&
+			       select_is_named_for_directory(to) &&
+			       cstr_eq(strrchr(from->name, '/'), strrchr(to->name, '/'));
+	return !are_alike && (to->is_wrapped || select_is_named_for_directory(from));
+}
+
+int replace_arrange(struct volume_job *j, const volume_Volume *from, const struct replacement *r,
+		    size_t index)
+{
+	const volume_Volume *to = &r->volumes.rows[index];
+	const volume_Ask arrange = { .verb = to->is_wrapped ? volume_Ask_Verb_WRAP
+							    : volume_Ask_Verb_UNWRAP,
+				     .sources = &r->sources[index],
+				     .sources_count = 1,
+				     .force = from && !select_is_named_for_directory(from) };
+	const bool must = from ? replace_must_arrange(from, to) : to->is_wrapped;
+	return must ? remote_ask(j, r->to, arrange) : 0;
+}
+
 void replace_say_sequel(struct volume_job *j, const volume_Volume *v)
 {
 	if (v->state == volume_Volume_State_READY)
@@ -160,6 +182,7 @@ static int install(struct volume_job *j, const struct replacement *r)
 			continue;
 		ask.dirs[ask.dirs_count++] = r->volumes.rows[i].dir;
 		ask.sources[ask.sources_count++] = r->sources[i];
+		remote_name_path(j, &ask, &r->volumes.rows[i]);
 	}
 	return remote_ask(j, r->to, ask);
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Restores volumes from backups, snapshots and the WAL. */
+#include "roles/master/storage/job/restore.h"
+
 #include "net/base/array.h"
 #include "net/base/time.h"
 #include "roles/master/storage/job/examine.h"
 #include "roles/master/storage/job/fallbacks.h"
+#include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
-#include "roles/master/storage/job/saved.h"
 #include "roles/master/storage/job/unpack.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
@@ -55,12 +56,17 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 				j, (volume_Warning){ .kind = "unflushed", .subject = copy->name },
 				"this backup of %s lacks what its database had only in memory: %s",
 				copy->name, copy->unflushed);
-		if (unpack_saved(j, from->shelf, origin, copy, r, i, &stage) != 0)
+		if (places_prepare(j, r->to, &r->volumes.rows[i]) != 0 ||
+		    unpack_saved(j, from->shelf, origin, copy, r, i, &stage) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&stage);
 		if (from->replay.base && cstr_eq(from->replay.base->id, copy->id) &&
 		    pg_replay_apply(j, &from->replay, r->to, r->sources[i]) != 0)
 			return j->err.code;
+		if (replace_arrange(j, copy, r, i) != 0)
+			return j->err.code;
+		if (volume_is_anchor(copy->name))
+			continue;
 		if (j->operation->force)
 			leader_say(j, "%s is not checked, as you gave --force", copy->name);
 		else if (examine_stage(j, copy, r->to, r->sources[i]) != 0)
@@ -70,18 +76,16 @@ static int saved_fill(struct volume_job *j, struct replacement *r)
 	return 0;
 }
 
-/* A backup of another cluster must be asked for by id. */
-static bool is_usable(const struct volume_job *j, const volume_Backup *b)
+bool restore_is_usable(const struct volume_job *j, const volume_Backup *b)
 {
 	return j->operation->backup || cstr_eq(b->cluster_id, j->cluster_id);
 }
 
-/* NULL if the backup lacks the volume. */
-static const volume_Volume *find_saved(struct volume_job *j, const volume_Backup *b,
-				       const char *word)
+const volume_Volume *restore_find_saved(struct volume_job *j, const volume_Backup *b,
+					const char *word)
 {
 	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
-	return is_usable(j, b) ? select_matching(j->arena, &saved, word, NULL).rows : NULL;
+	return restore_is_usable(j, b) ? select_matching(j->arena, &saved, word, NULL).rows : NULL;
 }
 
 /* Takes the newest backup that has the volume. */
@@ -93,7 +97,7 @@ static int find_copies(struct volume_job *j, const struct saved_backups *all, co
 	bool is_saved = false;
 	for (const volume_Backup *b = all->rows; b && b < all->rows + all->count; b++) {
 		struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
-		const volume_Volume *v = find_saved(j, b, word);
+		const volume_Volume *v = restore_find_saved(j, b, word);
 		*out = (struct saved_copies){ .shelf = &all->shelf,
 					      .backup = b,
 					      .replay.newer = newer };
@@ -121,18 +125,17 @@ static int find_copies(struct volume_job *j, const struct saved_backups *all, co
 		       saved_advise_store(&all->shelf, "see `dcos backup list`"));
 }
 
-static bool is_lost(const volume_Volume *v)
+bool restore_is_lost(const volume_Volume *v)
 {
 	return v->state == volume_Volume_State_UNREACHABLE ||
 	       v->state == volume_Volume_State_MISSING;
 }
 
-/* A restore would discard a copy that has what the volume has lost. */
-static int check_no_newer_copy(struct volume_job *j, const volume_Volume *v)
+int restore_check_no_newer_copy(struct volume_job *j, const volume_Volume *v)
 {
 	const bool is_undecided =
 		v->replicas_count > 0 && v->replicas->state == protect_Replica_State_UNDECIDED;
-	if (!(is_lost(v) || is_undecided) || !fallback_has_copy(&j->all, v))
+	if (!(restore_is_lost(v) || is_undecided) || !fallback_has_copy(&j->all, v))
 		return 0;
 	return err_set(&j->err, E_CONFLICT,
 		       "%s has a %s, which a restore would discard; run `dcos volume takeover %s`, "
@@ -140,7 +143,7 @@ static int check_no_newer_copy(struct volume_job *j, const volume_Volume *v)
 		       v->name, v->copy_id ? "second copy" : "standby", v->name);
 }
 
-static bool is_unreadable(struct volume_job *j, const struct saved_backups *all, const char *id)
+bool restore_is_unreadable(struct volume_job *j, const struct saved_backups *all, const char *id)
 {
 	return all->unreadable && select_matching(j->arena, all->unreadable, id, NULL).count > 0;
 }
@@ -153,16 +156,21 @@ static void add_lost_siblings(struct volume_job *j, const struct saved_backups *
 	if (!b->id)
 		return;
 	/* A base backup has only its database. */
-	while (b->base_only || !cstr_eq(b->cluster_id, from->backup->cluster_id))
+	while ((b->base_only && !b->is_first) || !cstr_eq(b->cluster_id, from->backup->cluster_id))
 		if (++b == all->rows + all->count)
 			return;
 	const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
 	volume_each(&saved, v)
 		if (cstr_eq(v->group, from->volumes.rows->group) && !volume_is_anchor(v->name) &&
-		    !is_unreadable(j, all, v->id) &&
+		    !restore_is_unreadable(j, all, v->id) &&
 		    select_matching(j->arena, &from->volumes, v->id, NULL).count == 0 &&
 		    select_matching(j->arena, taken, v->id, NULL).count == 0 &&
-		    select_matching(j->arena, &j->all, v->id, is_lost).count > 0)
+		    select_matching(j->arena, &j->all, v->id, restore_is_lost).count > 0)
+			add_copy(j->arena, from, v, b);
+	const struct volume_list more = places_companions(j, b, &from->volumes, all->unreadable);
+	volume_each(&more, v)
+		if (select_matching(j->arena, &from->volumes, v->id, NULL).count == 0 &&
+		    select_matching(j->arena, taken, v->id, NULL).count == 0)
 			add_copy(j->arena, from, v, b);
 }
 
@@ -183,11 +191,12 @@ static int prefer_later_log(struct volume_job *j, const struct saved_backups *al
 {
 	const volume_Operation *o = j->operation;
 	const volume_Volume *copy = from->volumes.rows;
-	const volume_Volume *lost = select_matching(j->arena, &j->all, copy->id, is_lost).rows;
+	const volume_Volume *lost =
+		select_matching(j->arena, &j->all, copy->id, restore_is_lost).rows;
 	const volume_Backup *b = from->backup;
 	if (!lost || copy->log_us != 0 || o->backup || o->to || o->without_log)
 		return 0;
-	while (!is_usable(j, b) || !pg_base_in(b, copy->id))
+	while (!restore_is_usable(j, b) || !pg_base_in(b, copy->id))
 		if (++b == all->rows + all->count)
 			return 0;
 	struct pg_replay log = { .base = pg_base_in(b, copy->id), .until_us = INT64_MAX };
@@ -211,7 +220,8 @@ static int open_log(struct volume_job *j, struct saved_copies *from)
 	const volume_Operation *o = j->operation;
 	const volume_Volume *copy = from->volumes.rows;
 	const bool is_asked = o->at_us != 0 || o->latest;
-	const struct volume_list lost = select_matching(j->arena, &j->all, copy->id, is_lost);
+	const struct volume_list lost =
+		select_matching(j->arena, &j->all, copy->id, restore_is_lost);
 	const bool wants_newest = lost.count > 0 && !o->backup && !o->to && !o->without_log;
 	const bool is_implied = wants_newest && copy->log_us != 0;
 	if (wants_newest && !is_asked && !is_implied && lost.rows->protection && lost.rows->history)
@@ -255,6 +265,8 @@ static void say_restored(struct volume_job *j, const struct saved_copies *from,
 	const volume_Volume *v = &r->volumes.rows[index];
 	const struct pg_replay *log = &from->replay;
 	struct arena *a = j->arena;
+	if (volume_is_anchor(v->name) && r->volumes.count > 1)
+		return;
 	if (log->base && cstr_eq(log->base->id, from->volumes.rows[index].id))
 		leader_say(j, "Restored %s on %s as of %s, from the backup %s and its log%s%s",
 			   v->name, r->to.name, pg_time(a, restored_us(from)), from->backup->id,
@@ -267,8 +279,9 @@ static void say_restored(struct volume_job *j, const struct saved_copies *from,
 				   ? " that was copied file by file, not at one instant"
 				   : "");
 	else
-		leader_say(j, "Restored %s on %s from the backup %s, which is %s old", v->name,
-			   r->to.name, from->origins[index]->id,
+		leader_say(j, "Restored %s on %s from the backup %s, which is %s old",
+			   v->server_path ? v->server_path : v->name, r->to.name,
+			   from->origins[index]->id,
 			   amounts_age(a, time_unix_us() - from->origins[index]->unix_us));
 	if (log->base && index == 0 && restored_us(from) < j->recovered_us &&
 	    j->operation->at_us == 0)
@@ -316,10 +329,10 @@ static void say_unrestored(struct volume_job *j, const struct saved_copies *from
 	leader_say(j, "Not restored: %s; run `%s`", buf_cstr(&names), command_for(j, from));
 }
 
-static bool has_log(struct volume_job *j, const struct saved_backups *all, const char *word)
+bool restore_has_log(struct volume_job *j, const struct saved_backups *all, const char *word)
 {
 	for (size_t i = 0; i < all->count; i++) {
-		const volume_Volume *v = find_saved(j, &all->rows[i], word);
+		const volume_Volume *v = restore_find_saved(j, &all->rows[i], word);
 		if (v && v->log_us != 0)
 			return true;
 	}
@@ -328,7 +341,7 @@ static bool has_log(struct volume_job *j, const struct saved_backups *all, const
 
 static bool saves_log(struct volume_job *j, const struct saved_backups *all, const volume_Volume *v)
 {
-	return v->history || (v->protection && has_log(j, all, v->id));
+	return v->history || (v->protection && restore_has_log(j, all, v->id));
 }
 
 /* Only the volume that leads a restore gets its log, so in a lost group that is the database. */
@@ -336,13 +349,13 @@ static const char *leading_word(struct volume_job *j, const struct saved_backups
 				const char *word)
 {
 	const volume_Operation *o = j->operation;
-	const struct volume_list lost = select_matching(j->arena, &j->all, word, is_lost);
+	const struct volume_list lost = select_matching(j->arena, &j->all, word, restore_is_lost);
 	if (o->to || o->backup || o->at_us != 0 || lost.count != 1 ||
 	    saves_log(j, all, lost.rows) || lost.rows->backup_us == 0)
 		return word;
 	volume_each(&j->all, v)
-		if (is_lost(v) && saves_log(j, all, v) && cstr_eq(v->group, lost.rows->group) &&
-		    !is_unreadable(j, all, v->id))
+		if (restore_is_lost(v) && saves_log(j, all, v) &&
+		    cstr_eq(v->group, lost.rows->group) && !restore_is_unreadable(j, all, v->id))
 			return v->id;
 	return word;
 }
@@ -423,7 +436,11 @@ static int place_parts(struct volume_job *j, struct restore_plan *p)
 		r->as_of_us = last > 0 ? from->origins[last]->unix_us : restored_us(from);
 		volume_each(&from->volumes, v)
 			r->bytes += v->used_bytes;
-		if (replace_find_targets(j, &from->volumes, r) != 0 || replace_choose(j, r) != 0)
+		if (replace_find_targets(j, &from->volumes, r) != 0)
+			return j->err.code;
+		if (places_stay(j, &from->volumes, r))
+			continue;
+		if (replace_choose(j, r) != 0)
 			return j->err.code;
 		replace_spread(j, p->parts, i);
 	}
@@ -453,17 +470,17 @@ static bool follows_log(struct volume_job *j, const struct saved_backups *all, c
 	const volume_Operation *o = j->operation;
 	word = leading_word(j, all, word);
 	return (o->at_us != 0 || o->latest ||
-		select_matching(j->arena, &j->all, word, is_lost).count > 0) &&
-	       has_log(j, all, word);
+		select_matching(j->arena, &j->all, word, restore_is_lost).count > 0) &&
+	       restore_has_log(j, all, word);
 }
 
-static const volume_Backup *find_common(struct volume_job *j, const struct saved_backups *all,
-					char *const *words, size_t count)
+const volume_Backup *restore_find_common(struct volume_job *j, const struct saved_backups *all,
+					 char *const *words, size_t count)
 {
 	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
 		bool suits = j->operation->at_us == 0 || b->unix_us <= j->operation->at_us;
 		for (size_t i = 0; suits && i < count; i++)
-			suits = find_saved(j, b, words[i]) != NULL;
+			suits = restore_find_saved(j, b, words[i]) != NULL;
 		if (suits)
 			return b;
 	}
@@ -474,9 +491,9 @@ static const volume_Backup *find_common(struct volume_job *j, const struct saved
 static int plan_together(struct volume_job *j, struct restore_plan *p, char *const *words,
 			 size_t count)
 {
-	const volume_Backup *b = find_common(j, p->all, words, count);
+	const volume_Backup *b = restore_find_common(j, p->all, words, count);
 	for (size_t i = 0; !b && i < count; i++)
-		if (!find_common(j, p->all, &words[i], 1))
+		if (!restore_find_common(j, p->all, &words[i], 1))
 			return err_set(
 				&j->err, E_NOTFOUND, "no backup%s in %s has the volume '%s'; %s",
 				j->operation->at_us != 0 ? " from before that time" : "",
@@ -500,7 +517,7 @@ static const volume_Backup *find_snapshot(struct volume_job *j, const struct sav
 					  char *word)
 {
 	const struct recalled_volume *r = recall_find(j, all->snapshots, word);
-	const volume_Backup *b = r ? find_common(j, all, &word, 1) : NULL;
+	const volume_Backup *b = r ? restore_find_common(j, all, &word, 1) : NULL;
 	return r && (!b || b->unix_us < r->backup.unix_us) ? &r->backup : NULL;
 }
 
@@ -590,9 +607,9 @@ static int check_fallbacks(struct volume_job *j, const struct restore_plan *p)
 		return 0;
 	volume_each(&p->taken, saved) {
 		const volume_Volume *v = select_matching(j->arena, &j->all, saved->id, NULL).rows;
-		const volume_Backup *b = find_common(j, p->all, &saved->id, 1);
+		const volume_Backup *b = restore_find_common(j, p->all, &saved->id, 1);
 		if (!v || v->state != volume_Volume_State_READY || (!v->copy_id && !v->follows) ||
-		    has_log(j, p->all, v->id))
+		    restore_has_log(j, p->all, v->id))
 			continue;
 		const struct recalled_volume *r = recall_find(j, p->all->snapshots, v->id);
 		if (r && check_gap(j, v, MAX(r->backup.unix_us, b ? b->unix_us : 0)) != 0)
@@ -623,8 +640,8 @@ static void warn_of_code(struct volume_job *j, const struct saved_copies *from)
 		saved_warn_of_code(j, from->volumes.rows[i], from->origins[i]->unix_us, true);
 }
 
-static int restore_words(struct volume_job *j, const struct saved_backups *all, char *const *words,
-			 size_t count)
+int restore_words(struct volume_job *j, const struct saved_backups *all, char *const *words,
+		  size_t count)
 {
 	struct restore_plan p = { .all = all,
 				  .copies = arena_array(j->arena, struct saved_copies, count),
@@ -635,6 +652,8 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 	const volume_Operation *o = j->operation;
 	for (size_t i = 0; i < p.count && !o->to && !o->point && !o->only_replays; i++)
 		warn_of_code(j, &p.copies[i]);
+	volume_each(&p.taken, saved)
+		places_announce(j, saved);
 	if (o->dry_run)
 		return 0;
 	if (place_parts(j, &p) != 0)
@@ -660,301 +679,4 @@ static int restore_words(struct volume_job *j, const struct saved_backups *all, 
 		if (await_users(j, &p.parts[i].volumes, served[i]) != 0)
 			leader_say(j, "%s", j->err.text);
 	return leader_list(j);
-}
-
-static void say_unreadable(struct volume_job *j, const struct saved_backups *all,
-			   const volume_Volume *v)
-{
-	const char *store = all->shelf.off_site ? STORE_OFF_SITE : j->operation->store;
-	size_t found = 0;
-	leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
-	if (v->log_us != 0 && !j->operation->without_log)
-		leader_say(
-			j,
-			"If only its log is damaged, --without-log restores it as of its backup");
-	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++)
-		if (find_saved(j, b, v->id) && ++found == 2)
-			leader_say(
-				j,
-				"An older backup has it: `dcos backup restore %s --backup %s%s%s`",
-				v->kind == volume_Volume_Kind_APP ? v->id : v->name, b->id,
-				store ? " --store " : "",
-				store ? remedy_word(j->arena, store) : "");
-}
-
-static bool is_still_lost(struct volume_job *j, const volume_Volume *v)
-{
-	return select_matching(j->arena, &j->all, v->id, is_lost).count > 0;
-}
-
-/* The job of an interrupted command goes on, so its repetition can find a volume restored. */
-static bool was_restored_meanwhile(struct volume_job *j, const volume_Volume *v)
-{
-	const struct err cause = j->err;
-	const bool was = cause.code == E_CONFLICT && leader_list(j) == 0 && !is_still_lost(j, v);
-	j->err = cause;
-	return was;
-}
-
-/* Restores the volume with those of its group that can be read. Returns how many cannot. */
-static size_t restore_readable(struct volume_job *j, const struct saved_backups *all,
-			       volume_Volume *v)
-{
-	const struct volume_list *unreadable = all->unreadable;
-	size_t failed = 0;
-	while (!is_unreadable(j, all, v->id)) {
-		const size_t known = unreadable->count;
-		if (restore_words(j, all, &v->id, 1) == 0 || was_restored_meanwhile(j, v))
-			break;
-		failed++;
-		if (unreadable->count == known) {
-			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
-			break;
-		}
-		say_unreadable(j, all, &unreadable->rows[known]);
-	}
-	return failed;
-}
-
-/* The cluster's state is saved with each release, so it can know volumes that no backup has met. */
-static bool is_newer_than_backups(struct volume_job *j, const struct saved_backups *all,
-				  const volume_Volume *v)
-{
-	const char *unread = arena_printf(j->arena, "%s: ", v->name);
-	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
-		if (find_saved(j, b, v->id))
-			return false;
-		for (size_t i = 0; i < b->lacking_count; i++)
-			if (cstr_starts(b->lacking[i], unread))
-				return false;
-	}
-	return v->backup_us == 0;
-}
-
-/* It joins the restored volumes of its group. */
-static int begin_empty(struct volume_job *j, volume_Volume *v)
-{
-	struct replacement r = { .fill = manage_fill_empty, .fenced = true };
-	const struct volume_list one = watch_only(v);
-	volume_each(&j->all, other)
-		if (other->state == volume_Volume_State_READY && cstr_eq(other->group, v->group))
-			r.to = job_node_of(other);
-	if (replace_find_targets(j, &one, &r) != 0 ||
-	    (!r.to.agent_id && replace_choose(j, &r) != 0) || replace_run(j, &r) != 0)
-		return j->err.code;
-	leader_warn(j, (volume_Warning){ .kind = "empty", .subject = v->name },
-		    "%s is newer than the last backup, so it begins empty", v->name);
-	return leader_list(j);
-}
-
-static int restore_lost(struct volume_job *j, struct saved_backups *all)
-{
-	struct volume_list before = j->all, unsaved = { 0 };
-	size_t lost = 0, failed = 0;
-	all->unreadable = arena_new(j->arena, struct volume_list);
-	volume_each(&before, v) {
-		if (!is_lost(v) || v->standby_of || !is_still_lost(j, v))
-			continue;
-		lost++;
-		if (check_no_newer_copy(j, v) != 0) {
-			leader_say(j, "Not restored: %s", j->err.text);
-			failed++;
-		} else if (volume_is_anchor(v->name)) {
-			leader_say(j,
-				   "Not restored: %s stands for a hostPath, which no backup holds; "
-				   "copy those files to a node, then run `dcos backup restore %s "
-				   "--node NODE%s`",
-				   v->name, v->name,
-				   all->shelf.off_site ? " --store " STORE_OFF_SITE : "");
-			failed++;
-		} else if (saved_is_recovery(j) && is_newer_than_backups(j, all, v)) {
-			(void)select_add(j->arena, &unsaved, v);
-		} else {
-			failed += restore_readable(j, all, v);
-		}
-	}
-	volume_each(&unsaved, v)
-		if (is_still_lost(j, v) && begin_empty(j, v) != 0 &&
-		    !was_restored_meanwhile(j, v)) {
-			leader_say(j, "Not restored: %s: %s", v->name, j->err.text);
-			failed++;
-		}
-	if (lost == 0)
-		leader_say(j, "No volume is lost. To take one back in time, name it");
-	if (lost > 0 && all->damaged > 0)
-		return err_set(
-			&j->err, E_CORRUPT,
-			"the newest backup is damaged, so the volumes are of the older backup %s%s",
-			all->rows->id, failed > 0 ? ", and some could not be restored" : "");
-	return failed > 0 ? err_set(&j->err, E_IO, "%zu of the lost volumes could not be restored",
-				    failed)
-			  : 0;
-}
-
-static int check_named(struct volume_job *j, const char *word)
-{
-	const volume_Operation *o = j->operation;
-	if (o->backup || o->to || o->at_us != 0)
-		return 0;
-	const struct volume_list named = select_matching(j->arena, &j->all, word, select_is_live);
-	volume_each(&named, v)
-		if (check_no_newer_copy(j, v) != 0)
-			return j->err.code;
-	return 0;
-}
-
-struct restore_names {
-	char **words;
-	size_t count, cap;
-};
-
-static void add_word(struct arena *a, struct restore_names *n, char *word)
-{
-	ARRAY_GROW_IN(a, n->words, n->count, n->cap, 4);
-	n->words[n->count++] = word;
-}
-
-/*
- * The project's volumes in use, and the removed ones of its last backup before the operation's time.
- * One that only older backups have is left out, as it would take all the others back with it.
- */
-static struct volume_list find_project(struct volume_job *j, const struct saved_backups *all,
-				       const char *word)
-{
-	const int64_t until_us = j->operation->at_us != 0 ? j->operation->at_us : INT64_MAX;
-	struct volume_list found = select_project(j->arena, &j->all, word);
-	struct volume_list last = { 0 }, older = { 0 };
-	bool has_last = false;
-	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
-		const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
-		const struct volume_list own = select_project(j->arena, &saved, word);
-		if (b->base_only || !is_usable(j, b) || own.count == 0)
-			continue;
-		last = has_last ? last : own;
-		has_last |= b->unix_us <= until_us;
-		volume_each(&own, v)
-			if (has_last && select_matching(j->arena, &older, v->name, NULL).count == 0)
-				(void)select_add(j->arena, &older, v);
-	}
-	volume_each(&last, v)
-		if (select_matching(j->arena, &j->all, v->name, select_is_live).count == 0)
-			(void)select_add(j->arena, &found, v);
-	volume_each(&older, v)
-		if (select_matching(j->arena, &found, v->name, NULL).count == 0)
-			leader_say(j,
-				   "%s stays removed: only older backups have it; name it to "
-				   "restore it",
-				   v->name);
-	return found;
-}
-
-/* A word means a project only if it means no volume, in the cluster or in a backup. */
-static int expand_word(struct volume_job *j, const struct saved_backups *all, char *word,
-		       struct restore_names *out)
-{
-	const size_t before = out->count;
-	bool is_volume =
-		j->operation->to || select_matching(j->arena, &j->all, word, NULL).count > 0;
-	for (size_t i = 0; i < all->count; i++)
-		is_volume |= find_saved(j, &all->rows[i], word) != NULL;
-	const struct volume_list project =
-		is_volume ? (struct volume_list){ 0 } : find_project(j, all, word);
-	volume_each(&project, v) {
-		const bool has_snapshot = recall_find(j, all->snapshots, v->id) != NULL;
-		/* The instances of an app share a name, and a new instance has a new id. */
-		char *own = v->kind == volume_Volume_Kind_APP &&
-					    (has_snapshot || find_common(j, all, &v->id, 1))
-				    ? v->id
-				    : v->name;
-		if (!j->operation->latest && check_named(j, own) != 0)
-			return j->err.code;
-		/* Files must not go back without their database, whose log then refuses the time. */
-		if (has_snapshot || (v->history && all->snapshots) || find_common(j, all, &own, 1))
-			add_word(j->arena, out, own);
-		else
-			leader_say(j, "%s stays as it is: it has no such backup", v->name);
-	}
-	if (out->count == before)
-		add_word(j->arena, out, word);
-	return 0;
-}
-
-static struct volume_list list_named(struct volume_job *j, char *const *words, size_t count)
-{
-	struct volume_list all = { 0 };
-	for (size_t i = 0; i < count; i++) {
-		struct volume_list named =
-			select_matching(j->arena, &j->all, words[i], select_is_live);
-		if (named.count == 0)
-			named = select_project(j->arena, &j->all, words[i]);
-		volume_each(&named, v)
-			(void)select_add(j->arena, &all, v);
-	}
-	return all;
-}
-
-/* Volumes that all have a snapshot of the wanted time need no store. */
-static int read_sources(struct volume_job *j, char *const *words, size_t count,
-			struct saved_backups *out)
-{
-	const volume_Operation *o = j->operation;
-	const struct err trouble = saved_need(j, out) != 0 ? j->err : (struct err){ 0 };
-	if (o->at_us == 0 || o->backup || o->store)
-		return trouble.code;
-	const struct volume_list named = list_named(j, words, count);
-	const volume_Volume *missed = NULL;
-	bool needs_store = false, has_any_log = false;
-	out->rows = out->rows ? out->rows : arena_new(j->arena, volume_Backup);
-	volume_each(&named, v) {
-		if (v->history || has_log(j, out, v->name))
-			has_any_log = true;
-		else if (recall_volume(j, v, &out->snapshots) != 0)
-			return j->err.code;
-		needs_store |= !recall_find(j, out->snapshots, v->id);
-		missed = v->copy_id || v->follows ? v : missed;
-	}
-	if (missed && !out->snapshots && !has_any_log)
-		return err_set(
-			&j->err, E_NOTFOUND,
-			"%s has no snapshot of that time; %sleave out --at, and choose a backup "
-			"with --backup",
-			missed->name,
-			missed->snapshots_us == 0
-				? ""
-				: arena_printf(j->arena, "give a time from %s on, or ",
-					       pg_time(j->arena, missed->snapshots_us + SEC)));
-	j->err = trouble;
-	return needs_store || !out->snapshots ? trouble.code : 0;
-}
-
-int saved_restore(struct volume_job *j)
-{
-	const volume_Operation *o = j->operation;
-	char *const *words = o->sources_count > 0 ? o->sources : &o->volume;
-	const size_t count = o->sources_count > 0 ? o->sources_count : o->volume != NULL;
-	struct saved_backups all;
-	if (o->to && count != 1)
-		return err_set(&j->err, E_USAGE, "--to needs the name of %s volume to restore",
-			       count == 0 ? "a" : "only one");
-	if ((o->at_us != 0 || o->latest) && count == 0)
-		return err_set(&j->err, E_USAGE, "--at needs the name of a volume to restore");
-	if (o->without_log && (o->at_us != 0 || o->latest))
-		return err_set(&j->err, E_USAGE, "--at needs the log; leave --without-log out");
-	if (o->at_us > time_unix_us())
-		return err_set(&j->err, E_USAGE, "%s is in the future; check the time's zone",
-			       pg_time(j->arena, o->at_us));
-	for (size_t i = 0; !o->latest && i < count; i++)
-		if (check_named(j, words[i]) != 0)
-			return j->err.code;
-	if (read_sources(j, words, count, &all) != 0)
-		return j->err.code;
-	struct restore_names names = { 0 };
-	for (size_t i = 0; i < count; i++)
-		if (expand_word(j, &all, words[i], &names) != 0)
-			return j->err.code;
-	/* Only a log makes `--at latest` as new as a copy. */
-	for (size_t i = 0; o->latest && i < names.count; i++)
-		if (!has_log(j, &all, names.words[i]) && check_named(j, names.words[i]) != 0)
-			return j->err.code;
-	return count > 0 ? restore_words(j, &all, names.words, names.count) : restore_lost(j, &all);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Makes a backup. A volume that cannot be read does not keep the others from being saved: the backup
- * lists what it lacks, counts as failed, and never takes the place of a complete one.
+ * lists what it lacks, counts as failed, and never takes the place of a complete one. What it leaves
+ * out for a lasting reason (places.h) fails the command too, but that backup counts as complete.
  */
 #include "net/base/array.h"
 #include "net/base/time.h"
@@ -9,7 +10,10 @@
 #include "roles/master/backup/blobs.h"
 #include "roles/master/backup/take.h"
 #include "roles/master/storage/job/give_way.h"
+#include "roles/master/storage/job/kept_images.h"
+#include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/postgres.h"
+#include "roles/master/storage/job/saving.h"
 #include "roles/master/storage/job/store_rules.h"
 #include "roles/master/storage/job/stored.h"
 #include "roles/master/volume_index/volume_index.h"
@@ -24,28 +28,6 @@
 #define DUMP_FACTOR   10
 #define RELEASES_KEPT 3 /* snapshots of the state alone */
 
-struct saving {
-	struct volume_job *job;
-	struct shelf shelf;
-	volume_Operation secrets;
-	volume_Backup backup;
-	struct volume_list saved;
-	pb_size_t lacking_cap;
-	struct err shortfall;  /* the first missing dump or base backup; the files are saved */
-	volume_Piece uploaded; /* the answer of the node that has copied it off site */
-	struct map frozen;     /* id of a saved volume -> how long it was frozen, in the arena */
-	char **spared;         /* the backups that the repository must keep, whatever their age */
-	pb_size_t spared_count, spared_cap;
-	char **earlier;        /* the ids in the store, newest first; NULL: unknown */
-	int64_t lacking_bytes; /* of the volumes that have found no room */
-	int relisted;
-	bool is_plain; /* 0.6.0 must be able to read it, so volumes become tar archives */
-	bool has_files, written, off_site;
-	bool has_yielded; /* a base backup to other work or a stop; no failure of the schedule */
-	bool has_enough;  /* the store has as many whole backups as were asked for */
-	bool may_thin;    /* so `spared` is complete */
-};
-
 static void note_lacking(struct saving *s, const char *what)
 {
 	volume_Backup *b = &s->backup;
@@ -54,7 +36,14 @@ static void note_lacking(struct saving *s, const char *what)
 	leader_say(s->job, "Not saved: %s", what);
 }
 
-/* The job's error is the cause. */
+/* For these two, the job's error is the cause. */
+static void note_lacking_volume(struct saving *s, const volume_Volume *v)
+{
+	(void)map_put_c(&s->faults, v->id, arena_strdup(s->job->arena, s->job->err.text));
+	if (!volume_is_anchor(v->name)) /* it has no files */
+		note_lacking(s, arena_printf(s->job->arena, "%s: %s", v->name, s->job->err.text));
+}
+
 static void note_shortfall(struct saving *s, const volume_Volume *v, const char *missing)
 {
 	leader_say(s->job, "No %s of %s: %s", missing, v->name, s->job->err.text);
@@ -103,8 +92,9 @@ static bool stays_plain(const struct saving *s)
 {
 	const volume_Operation *o = s->job->operation;
 	volume_Backup last;
-	return (o->type == volume_Operation_Type_SAVE_RELEASES || o->volume) && s->shelf.previous &&
-	       shelf_read(&s->shelf, s->shelf.previous, &last) == 0 && !last.images_sha256;
+	return (o->type == volume_Operation_Type_SAVE_RELEASES || saving_is_partial(s)) &&
+	       s->shelf.previous && shelf_read(&s->shelf, s->shelf.previous, &last) == 0 &&
+	       !last.images_sha256;
 }
 
 /* Into `to`, which is the store or its shelf of releases. The images of both are one series. */
@@ -179,26 +169,15 @@ static void save_dump(struct saving *s, volume_Volume *v)
 		   amounts_bytes(j->arena, s->backup.bytes - before));
 }
 
-/* Only services that mount a path of the server use the anchor, and a project that is down has none. */
-static void say_paths_left_out(struct volume_job *j, const volume_Volume *anchor)
-{
-	const int group_len = (int)(strrchr(anchor->name, '/') - anchor->name);
-	for (size_t i = 0; i < anchor->users_count; i++)
-		leader_say(j,
-			   "Left out: the paths of the server that %s mounts; see `dcos-node help "
-			   "compose-data`",
-			   anchor->users[i]);
-	if (anchor->users_count == 0)
-		leader_say(j, "Left out: any path of the server that %.*s has not included",
-			   MAX(group_len, 1), anchor->name);
-}
-
 static void say_saved(struct volume_job *j, const volume_Volume *v)
 {
-	if (volume_is_anchor(v->name))
-		say_paths_left_out(j, v);
-	else
-		leader_say(j, "Saved %s (%s)", v->name, amounts_bytes(j->arena, v->used_bytes));
+	const char *size = amounts_bytes(j->arena, v->used_bytes);
+	if (v->server_path)
+		leader_say(j, "Saved the path %s as %s (%s)", v->server_path, v->name, size);
+	else if (!volume_is_anchor(v->name))
+		leader_say(j, "Saved %s (%s)", v->name, size);
+	else if (!v->writer || v->users_count == 0) /* no list of data has them */
+		leader_say(j, "Left out: the paths of the server that %s stands for", v->name);
 }
 
 static int save_archive(struct saving *s, volume_Volume *v, struct remote_copier *archive)
@@ -261,21 +240,7 @@ static void note_saved(struct saving *s, const volume_Volume *v)
 	volume_Volume *entry = select_add(s->job->arena, &s->saved, v);
 	entry->replicas_count = entry->takeovers_count = entry->points_us_count = 0;
 	entry->frozen_us = entry->snapshots_us = 0;
-	entry->copy_id = entry->subvolume = NULL;
-}
-
-/* With a volume in the operation, this is only the base backup that its log needs. */
-static bool is_base_only(const struct saving *s)
-{
-	return s->job->operation->volume != NULL;
-}
-
-static bool is_wanted(const struct saving *s, const volume_Volume *v)
-{
-	if (cstr_starts(v->name, PROOFS_GROUP "/"))
-		return false;
-	return select_is_live(v) && !v->standby_of &&
-	       (!is_base_only(s) || cstr_eq(v->id, s->job->operation->volume));
+	entry->copy_id = entry->subvolume = entry->backup_fault = NULL;
 }
 
 static int save_together(struct saving *s, struct volume_list *volumes)
@@ -283,7 +248,8 @@ static int save_together(struct saving *s, struct volume_list *volumes)
 	struct volume_job *j = s->job;
 	int64_t *frozen_us = arena_new(j->arena, int64_t);
 	volume_each(volumes, v)
-		pg_census_take(j, v);
+		if (!v->server_path)
+			pg_census_take(j, v);
 	if (leader_order(j, volume_Call_Verb_LOCK, volumes, NULL) != 0 ||
 	    (s->is_plain ? save_archives : save_copies)(s, volumes, frozen_us) != 0)
 		return j->err.code;
@@ -339,7 +305,7 @@ static int save_base(struct saving *s, volume_Volume v)
 	const struct volume_list one = watch_only(&v);
 	struct pg_base base = { 0 };
 	const char *task = task_of(j, &v);
-	if (!is_base_only(s))
+	if (!saving_is_base_only(s))
 		pg_census_take(j, &v);
 	const int locking = leader_order(j, volume_Call_Verb_LOCK, &one, NULL);
 	const bool failed = locking || store_base(s, &v, &base);
@@ -347,7 +313,7 @@ static int save_base(struct saving *s, volume_Volume v)
 		note_shortfall(s, &v, "base backup");
 	if (!failed)
 		note_saved(s, &v);
-	if (is_base_only(s) && (failed || s->shortfall.code != 0))
+	if (saving_is_base_only(s) && (failed || s->shortfall.code != 0))
 		s->has_yielded = locking == E_BUSY || j->err.code == E_CLOSED || !task ||
 				 !cstr_eq(task, task_of(j, &v));
 	pg_console_close(&base.console);
@@ -367,6 +333,39 @@ static bool makes_room(struct saving *s, const struct volume_list *volumes)
 	return has_made;
 }
 
+static int save_with_room(struct saving *s, struct volume_list *volumes)
+{
+	int rc;
+	do {
+		rc = save_together(s, volumes);
+		leader_unlock(s->job);
+	} while (rc == E_NOSPACE && makes_room(s, volumes));
+	return rc;
+}
+
+/* The paths are of the same instant as the volumes, but must not keep those from being saved. */
+static int save_with_paths(struct saving *s, struct volume_list *volumes)
+{
+	struct volume_job *j = s->job;
+	struct volume_list paths = { 0 }, both = { 0 };
+	volume_each(volumes, v)
+		(void)select_add(j->arena, &both, v);
+	volume_each(&s->paths, path) {
+		if (select_matching(j->arena, volumes, path->anchor, NULL).count == 0)
+			continue;
+		(void)select_add(j->arena, &paths, path);
+		(void)select_add(j->arena, &both, path);
+	}
+	const int rc = save_with_room(s, &both);
+	if (rc == 0 || paths.count == 0)
+		return rc;
+	places_give_up(j, s->places, &paths);
+	volume_each(&paths, path)
+		path->anchor = ""; /* so that no later attempt takes it */
+	(void)give_way_sweep(&s->shelf, s->backup.id, &both); /* or the next attempt says why not */
+	return save_with_room(s, volumes);
+}
+
 /* Saves the volumes of one group and node that are not yet in `tried`. */
 static void save_group(struct saving *s, const volume_Volume *first, struct map *tried)
 {
@@ -376,20 +375,14 @@ static void save_group(struct saving *s, const volume_Volume *first, struct map 
 		if (cstr_eq(v->group, first->group) && cstr_eq(v->agent_id, first->agent_id) &&
 		    !map_put_c(tried, v->id, s))
 			(void)select_add(j->arena, &volumes, v);
-	int rc;
-	do {
-		rc = save_together(s, &volumes);
-		leader_unlock(j);
-	} while (rc == E_NOSPACE && makes_room(s, &volumes));
+	const int rc = save_with_paths(s, &volumes);
 	/* They were moved or removed since the last list. */
 	bool moved = rc == E_CONFLICT && s->relisted++ < RELISTS_MAX && leader_list(j) == 0;
 	volume_each(&volumes, v) {
 		if (moved)
 			(void)map_remove_c(tried, v->id);
-		else if (rc != 0 && volume_is_anchor(v->name))
-			say_paths_left_out(j, v);
 		else if (rc != 0)
-			note_lacking(s, arena_printf(j->arena, "%s: %s", v->name, j->err.text));
+			note_lacking_volume(s, v);
 	}
 }
 
@@ -403,7 +396,7 @@ static const volume_Volume *choose_next(struct saving *s, const struct map *trie
 	    0)
 		answer.awaited = NULL;
 	volume_each(&j->all, v)
-		if (is_wanted(s, v) && !map_find_c(tried, v->id) &&
+		if (saving_is_wanted(s, v) && !map_find_c(tried, v->id) &&
 		    (!next || cstr_eq(v->id, answer.awaited)))
 			next = v;
 	return next;
@@ -413,29 +406,28 @@ static void save_volumes(struct saving *s)
 {
 	struct map tried = { 0 };
 	volume_each(&s->job->all, v) {
-		if (!select_is_database(v) || !is_wanted(s, v))
+		if (!select_is_database(v) || !saving_is_wanted(s, v))
 			continue;
 		const struct volume_list one = watch_only(v);
 		int rc;
 		do
 			rc = save_base(s, *v);
-		while (rc == E_NOSPACE && !is_base_only(s) && makes_room(s, &one));
+		while (rc == E_NOSPACE && !saving_is_base_only(s) && makes_room(s, &one));
 		if (rc == 0)
 			(void)map_put_c(&tried, v->id, s);
-		else if (is_base_only(s))
-			note_lacking(s, arena_printf(s->job->arena, "%s: %s", v->name,
-						     s->job->err.text));
+		else if (saving_is_base_only(s))
+			note_lacking_volume(s, v);
 		else if (s->job->err.code != E_NOTFOUND) /* a stopped database is no fault */
 			note_shortfall(s, v, "base backup");
 		else
 			leader_say(s->job, "No base backup of %s, so its files are copied: %s",
 				   v->name, s->job->err.text);
 	}
-	for (const volume_Volume *next; !is_base_only(s) && (next = choose_next(s, &tried));)
+	for (const volume_Volume *next; !saving_is_base_only(s) && (next = choose_next(s, &tried));)
 		save_group(s, next, &tried);
 	map_fini(&tried);
 	volume_each(&s->job->all, v)
-		if (v->state == volume_Volume_State_UNMANAGED && !v->empty)
+		if (v->state == volume_Volume_State_UNMANAGED && !v->empty && !saving_is_first(s))
 			leader_say(s->job, "Left out, as it is unmanaged: %s on %s", v->name,
 				   v->node);
 }
@@ -445,7 +437,7 @@ static int claim_projects(struct saving *s)
 {
 	struct volume_list wanted = { 0 };
 	volume_each(&s->job->all, v)
-		if (is_wanted(s, v))
+		if (saving_is_wanted(s, v))
 			(void)select_add(s->job->arena, &wanted, v);
 	return leader_claim(s->job, &wanted);
 }
@@ -486,14 +478,21 @@ static void name_backup(struct saving *s)
 	*b = (volume_Backup){ .cluster_id = j->cluster_id,
 			      .unix_us = time_unix_us(),
 			      .scheduled = j->operation->scheduled,
-			      .base_only = is_base_only(s) };
+			      .base_only = saving_is_partial(s),
+			      .is_first = saving_is_first(s) };
 	b->id = store_rules_next_id(j->arena, b->unix_us, newest);
 }
 
-static bool is_ahead_of_clock(const struct saving *s)
+static int find_places(struct saving *s)
 {
-	return strcmp(s->backup.id, store_rules_id_at(s->job->arena, s->backup.unix_us + MINUTE)) >
-	       0;
+	volume_Places all = { 0 };
+	if (!saving_is_base_only(s) && places_list(s->job, &all) != 0)
+		return s->job->err.code;
+	s->places.places = all.places;
+	for (size_t i = 0; i < all.places_count; i++)
+		if (saving_has_project(s, all.places[i].project))
+			s->places.places[s->places.places_count++] = all.places[i];
+	return 0;
 }
 
 static int write_backup(struct saving *s)
@@ -503,207 +502,24 @@ static int write_backup(struct saving *s)
 	char *sum;
 	if (save_state(s, &s->shelf) != 0 || leader_list(j) != 0)
 		return j->err.code;
+	s->paths = places_find_paths(&s->shelf, s->places);
 	leader_say(j, "Saved the cluster's state, keys and images (%s)",
 		   amounts_bytes(j->arena, b->bytes));
 	save_volumes(s);
 	if (s->has_yielded)
 		return err_wrap(&j->err, "it was interrupted");
 	volume_each(&s->saved, v) {
-		if (!is_base_only(s))
+		if (!saving_is_base_only(s) && !v->server_path)
 			save_dump(s, v);
 		leader_unlock(j); /* ends its copiers */
 	}
+	places_note_left_out(j, s->places, &s->saved, b);
 	leader_end_claims(j);
+	if (!saving_is_partial(s) && !s->is_plain &&
+	    kept_images_save(&s->shelf, s->earlier, b) != 0)
+		note_lacking(s, j->err.text);
 	s->written = shelf_put(&s->shelf, b, BACKUP_MANIFEST_FILE, produce_manifest, s, &sum) == 0;
 	return s->written ? 0 : j->err.code;
-}
-
-/* ---- retention ---- */
-
-/* A backup replaces only older ones of its own series. */
-static const char *series_of(const volume_Backup *b)
-{
-	if (b->base_only)
-		return "base";
-	if (b->lacking_count > 0)
-		return "incomplete";
-	return b->scheduled ? "scheduled" : "manual";
-}
-
-/* 0: all. */
-static uint32_t count_to_keep(const struct saving *s)
-{
-	return schedule_may_delete(&s->shelf) ? s->shelf.schedule.keep : 0;
-}
-
-/* Removes from `wanted` the volumes that a backup holds. Returns whether there were any. */
-static bool cross_off(struct volume_list *wanted, const volume_Backup *b)
-{
-	size_t before = wanted->count;
-	for (const volume_Volume *v = b->volumes; v && v < b->volumes + b->volumes_count; v++)
-		for (size_t i = wanted->count; i-- > 0;)
-			if (cstr_eq(wanted->rows[i].id, v->id))
-				wanted->rows[i] = wanted->rows[--wanted->count];
-	return wanted->count < before;
-}
-
-/* The base backups of all protected volumes are one series. */
-static struct volume_list list_unsaved(const struct saving *s)
-{
-	struct volume_list out = { 0 };
-	volume_each(&s->job->all, v)
-		if (is_base_only(s) ? select_is_live(v) && select_is_database(v) : is_wanted(s, v))
-			(void)select_add(s->job->arena, &out, v);
-	(void)cross_off(&out, &s->backup);
-	return out;
-}
-
-/* Like cross_off, but only base backups count. */
-static bool cross_off_bases(struct volume_list *wanted, const volume_Backup *b)
-{
-	const size_t before = wanted->count;
-	for (size_t i = wanted->count; i-- > 0;)
-		if (pg_base_in(b, wanted->rows[i].id))
-			wanted->rows[i] = wanted->rows[--wanted->count];
-	return wanted->count < before;
-}
-
-static struct volume_list list_databases(const struct saving *s)
-{
-	struct volume_list out = { 0 };
-	volume_each(&s->job->all, v)
-		if (select_is_live(v) && select_is_database(v))
-			(void)select_add(s->job->arena, &out, v);
-	return out;
-}
-
-static struct volume_list list_without_base(const struct saving *s)
-{
-	struct volume_list out = list_databases(s);
-	(void)cross_off_bases(&out, &s->backup);
-	return out;
-}
-
-static void spare(struct saving *s, const char *id)
-{
-	ARRAY_GROW_IN(s->job->arena, s->spared, s->spared_count, s->spared_cap, 8);
-	s->spared[s->spared_count++] = (char *)id;
-}
-
-static bool is_spared(const struct saving *s, const char *id)
-{
-	for (size_t i = 0; i < s->spared_count; i++)
-		if (cstr_eq(s->spared[i], id))
-			return true;
-	return false;
-}
-
-static int spare_proved(struct saving *s)
-{
-	char **ids;
-	if (give_way_list_proved(s->job, &ids) != 0)
-		return s->job->err.code;
-	for (; *ids; ids++)
-		spare(s, *ids);
-	return 0;
-}
-
-static int spare_bases_of_points(struct saving *s)
-{
-	volume_Backup *all = NULL;
-	size_t count = 0;
-	volume_each(&s->job->all, v) {
-		if (v->points_us_count > 0 && !all && shelf_read_own(&s->shelf, &all, &count) != 0)
-			return s->job->err.code;
-		for (size_t i = 0; i < count; i++)
-			if (store_rules_serves_point(all, i, v) && !is_spared(s, all[i].id))
-				spare(s, all[i].id);
-	}
-	return 0;
-}
-
-/* Such a backup leaves the store only once it is verified off site; see give_way.h. */
-static bool is_in_history(const struct saving *s, const volume_Backup *b)
-{
-	struct shelf far;
-	return s->shelf.far && s->shelf.schedule.history && b->scheduled &&
-	       shelf_open_far(&s->shelf, &far) == 0 && off_site_snapshot(far.off_site, b->id);
-}
-
-/*
- * The newest backup of each volume that could not be saved stays, however old it is. So does the
- * newest base backup of each database, without which its log is useless, and those from which
- * the log's window begins and a restore point is reached.
- */
-static int prune(struct saving *s)
-{
-	struct volume_job *j = s->job;
-	const char *yesterday = store_rules_id_at(j->arena, s->backup.unix_us - DAY);
-	struct volume_list unsaved = list_unsaved(s), without_base = list_without_base(s);
-	struct volume_list without_first_base = list_databases(s);
-	const int64_t floor_us = pg_log_floor_us(&s->shelf, &s->backup);
-	uint32_t kept = s->written;
-	char **ids;
-	const uint32_t keep = count_to_keep(s);
-	s->spared_count = 0;
-	s->may_thin = keep > 0;
-	if (keep == 0)
-		return 0;
-	if (spare_proved(s) != 0 || spare_bases_of_points(s) != 0 ||
-	    shelf_list(&s->shelf, &ids) != 0)
-		return j->err.code;
-	for (; *ids; ids++) {
-		volume_Backup old;
-		if (strcmp(*ids, s->backup.id) >= 0)
-			continue;
-		int rc = shelf_read(&s->shelf, *ids, &old);
-		bool is_ours = rc == 0 && cstr_eq(old.cluster_id, j->cluster_id);
-		bool alike = is_ours && cstr_eq(series_of(&old), series_of(&s->backup));
-		bool abandoned = rc == E_NOTFOUND && strcmp(*ids, yesterday) < 0;
-		bool needed = alike && cross_off(&unsaved, &old);
-		needed |= is_ours && cross_off_bases(&without_base, &old);
-		needed |= is_ours && old.unix_us <= floor_us &&
-			  cross_off_bases(&without_first_base, &old);
-		if (needed)
-			spare(s, *ids);
-		if (!abandoned && (!alike || ++kept <= keep || is_spared(s, *ids) || old.off_site ||
-				   is_in_history(s, &old)))
-			continue;
-		if (shelf_delete(&s->shelf, *ids) != 0)
-			return j->err.code;
-		leader_warn(j, (volume_Warning){ .kind = "deleted", .subject = (char *)*ids },
-			    "Deleted the old backup %s", *ids);
-		s->has_enough |= alike && !old.base_only && old.lacking_count == 0;
-	}
-	return 0;
-}
-
-static int upload(struct saving *s)
-{
-	struct volume_job *j = s->job;
-	volume_Ask ask = { .path = shelf_path(&s->shelf, s->backup.id, NULL),
-			   .spared = s->spared,
-			   .spared_count = s->spared_count,
-			   .is_ahead = is_ahead_of_clock(s) };
-	if (!s->shelf.far)
-		return 0;
-	const uint32_t keep = s->may_thin && list_unsaved(s).count == 0 ? count_to_keep(s) : 0;
-	/* An older agent knows only `keep`, by which it would delete the history. */
-	if (keep > 0 && s->shelf.schedule.history && cstr_eq(series_of(&s->backup), "scheduled")) {
-		ask.history = s->shelf.schedule.history;
-		ask.keep_recent = keep;
-	} else {
-		ask.keep = keep;
-	}
-	ask.tag = arena_printf(j->arena, "%s,%s%s", j->cluster_id, series_of(&s->backup),
-			       s->backup.lacking_count == 0 && !is_base_only(s) ? ",complete" : "");
-	/* restic counts each set of tags by itself, so these displace no base backup. */
-	if (!is_base_only(s) && list_without_base(s).count > 0)
-		ask.tag = arena_printf(j->arena, "%s,no-base", ask.tag);
-	s->off_site = off_site_upload(&s->shelf, &s->secrets, ask, &s->uploaded) == 0;
-	return s->off_site
-		       ? 0
-		       : err_wrap(&j->err, "the backup %s was not copied off site", s->backup.id);
 }
 
 /* ---- the outcome ---- */
@@ -716,19 +532,43 @@ static void update_volumes(const struct saving *s, volume_Status *status)
 			     .agent_id = s->off_site ? NULL : s->shelf.node.agent_id };
 	for (size_t i = 0; i < status->volumes_count; i++)
 		(void)map_put_c(&last, status->volumes[i].id, &status->volumes[i]);
-	volume_each(&s->saved, v)
-		(void)map_put_c(&last, v->id, &now);
+	volume_each(&s->saved, v) {
+		volume_Saved *row = arena_new(j->arena, volume_Saved);
+		*row = now;
+		row->fault = v->unflushed;
+		(void)map_put_c(&last, v->id, row);
+	}
 	status->volumes = arena_array(j->arena, volume_Saved, j->all.count + 1);
 	status->volumes_count = 0;
 	volume_each(&j->all, v) {
 		const volume_Saved *saved = map_find_c(&last, v->id);
 		const int64_t *frozen_us = map_find_c(&s->frozen, v->id);
-		if (saved)
-			status->volumes[status->volumes_count++] =
-				(volume_Saved){ v->id, saved->unix_us, saved->agent_id, v->name,
-						frozen_us ? *frozen_us : saved->frozen_us };
+		char *fault = map_find_c(&s->faults, v->id);
+		if (!saved && !fault)
+			continue;
+		volume_Saved *row = &status->volumes[status->volumes_count++];
+		*row = saved ? *saved : (volume_Saved){ 0 };
+		row->id = v->id;
+		row->name = v->name;
+		row->frozen_us = frozen_us ? *frozen_us : row->frozen_us;
+		row->fault = fault ? fault : row->fault;
 	}
 	map_fini(&last);
+}
+
+static void update_places(const struct saving *s, volume_Status *status)
+{
+	const volume_Backup *b = &s->backup;
+	volume_Place *rows = arena_array(s->job->arena, volume_Place,
+					 status->left_out_count + b->left_out_count + 1);
+	pb_size_t count = 0;
+	for (size_t i = 0; i < b->left_out_count; i++)
+		rows[count++] = b->left_out[i];
+	for (size_t i = 0; i < status->left_out_count; i++)
+		if (!saving_has_project(s, status->left_out[i].project))
+			rows[count++] = status->left_out[i];
+	status->left_out = rows;
+	status->left_out_count = count;
 }
 
 /* Only backups to the schedule's store say whether the schedule works. */
@@ -738,8 +578,10 @@ static int record(const struct saving *s, struct err *outcome)
 	volume_Status status = { 0 };
 	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
 		return j->err.code;
-	if (s->written)
+	if (s->written) {
 		update_volumes(s, &status);
+		update_places(s, &status);
+	}
 	if (j->found_rot && s->shelf.scheduled)
 		status.rotted_us = time_unix_us();
 	if (s->has_enough)
@@ -753,13 +595,13 @@ static int record(const struct saving *s, struct err *outcome)
 		return j->err.code;
 	if (j->operation->scheduled)
 		status.tried_us = time_unix_us();
-	if (s->shelf.scheduled && s->shelf.node.agent_id && !is_base_only(s))
+	if (s->shelf.scheduled && s->shelf.node.agent_id && !saving_is_partial(s))
 		status.tried_agent_id = s->shelf.node.agent_id;
 	/* A base backup says nothing about the failure of a whole backup. */
 	const bool is_of_base = !status.error || cstr_eq(status.error, status.base_error);
-	if (s->shelf.scheduled && is_base_only(s) && is_of_base) {
+	if (s->shelf.scheduled && saving_is_partial(s) && is_of_base) {
 		status.error = status.base_error = outcome->code != 0 ? outcome->text : NULL;
-	} else if (s->shelf.scheduled && !is_base_only(s)) {
+	} else if (s->shelf.scheduled && !saving_is_partial(s)) {
 		status.error = outcome->code != 0 ? outcome->text : NULL;
 		status.base_error = NULL; /* or the same words would pass for a base backup's */
 		status.good_us = outcome->code == 0 ? s->backup.unix_us : status.good_us;
@@ -777,24 +619,26 @@ static int save(struct saving *s)
 		return j->err.code;
 	if (s->shelf.far && j->recovered_us != 0)
 		off_site_copy_lists(&s->shelf);
-	if (!is_base_only(s) && schedule_may_delete(&s->shelf))
+	if (!saving_is_partial(s) && schedule_may_delete(&s->shelf))
 		give_way_to_backup(&s->shelf);
 	if (claim_projects(s) != 0) {
-		s->has_yielded = is_base_only(s) && j->err.code == E_TIMEOUT;
+		s->has_yielded = saving_is_base_only(s) && j->err.code == E_TIMEOUT;
 		return j->err.code;
 	}
+	if (find_places(s) != 0)
+		return j->err.code;
 	name_backup(s);
-	(void)prune(s); /* so that a lower --keep makes room in a full store */
-	if (is_ahead_of_clock(s))
+	(void)saving_prune(s); /* so that a lower --keep makes room in a full store */
+	if (saving_is_ahead_of_clock(s))
 		leader_say(j, "An earlier backup is dated in the future, so this one gets the next "
 			      "id after it; check the clock");
 	if (write_backup(s) != 0)
 		return j->err.code;
 	leader_say(j, "Backup %s is in %s", b->id, shelf_name(&s->shelf));
-	if (prune(s) != 0)
+	if (saving_prune(s) != 0)
 		return j->err.code;
-	const struct err sending = upload(s) != 0 ? j->err : (struct err){ 0 };
-	if (s->shelf.scheduled && pg_backup_done(&s->shelf, b, count_to_keep(s)) != 0)
+	const struct err sending = saving_upload(s) != 0 ? j->err : (struct err){ 0 };
+	if (s->shelf.scheduled && pg_backup_done(&s->shelf, b, saving_count_to_keep(s)) != 0)
 		return j->err.code;
 	/* A new base backup lets the log before it go. What fails here, the next backup does. */
 	if (schedule_may_delete(&s->shelf))
@@ -820,13 +664,15 @@ int save_backup(struct volume_job *j)
 	if ((s.has_files || (s.backup.id && outcome.code == E_CLOSED)) && !s.written)
 		(void)shelf_delete(&s.shelf, s.backup.id); /* or a later backup prunes it */
 	if ((s.lacking_bytes > 0 || outcome.code == E_NOSPACE) && s.shelf.scheduled &&
-	    !is_base_only(&s) && shelf_lacks_room(&s.shelf, s.lacking_bytes, SHORTAGE_LITTLE))
+	    !saving_is_base_only(&s) &&
+	    shelf_lacks_room(&s.shelf, s.lacking_bytes, SHORTAGE_LITTLE))
 		give_way_name_the_rest(&s.shelf);
-	s.has_yielded |= is_base_only(&s) && outcome.code == E_CLOSED; /* cancelled */
+	s.has_yielded |= saving_is_base_only(&s) && outcome.code == E_CLOSED; /* cancelled */
 	int rc = s.has_yielded ? 0 : record(&s, &outcome);
 	map_fini(&s.frozen);
+	map_fini(&s.faults);
 	if (outcome.code == 0)
-		return rc;
+		return rc != 0 ? rc : places_complain(j, &s.backup);
 	j->err = outcome;
 	return outcome.code;
 }

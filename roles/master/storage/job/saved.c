@@ -105,7 +105,9 @@ void saved_warn_of_own_base(const struct saved_backups *all, const volume_Backup
 			    const volume_Volume *v)
 {
 	struct volume_job *j = all->shelf.job;
-	for (const volume_Backup *b = base; base->base_only && b < all->rows + all->count; b++) {
+	if (!base->base_only || base->is_first)
+		return;
+	for (const volume_Backup *b = base; b < all->rows + all->count; b++) {
 		const struct volume_list saved = { .rows = b->volumes, .count = b->volumes_count };
 		const volume_Volume *older = select_matching(j->arena, &saved, v->id, NULL).rows;
 		if (!older || cstr_eq(older->history, v->history) ||
@@ -198,8 +200,10 @@ static void fall_back(const struct shelf *shelf, const volume_Backup *gone, volu
 			volume_Saved *v = &status->volumes[i];
 			if (v->unix_us == gone->unix_us && v->agent_id &&
 			    select_matching(j->arena, &held, v->id, NULL).count > 0)
-				*v = (volume_Saved){ v->id, b.unix_us, shelf->node.agent_id,
-						     v->name, 0 };
+				*v = (volume_Saved){ .id = v->id,
+						     .unix_us = b.unix_us,
+						     .agent_id = shelf->node.agent_id,
+						     .name = v->name };
 		}
 		if (status->good_us == gone->unix_us && b.lacking_count == 0 && !b.base_only)
 			status->good_us = b.unix_us;

@@ -40,6 +40,12 @@ bool select_is_server_path(const volume_Volume *v)
 	return v->kind == volume_Volume_Kind_NAMED && v->own_disk;
 }
 
+bool select_is_named_for_directory(const volume_Volume *v)
+{
+	const char *own = v->kind == volume_Volume_Kind_NAMED ? strrchr(v->name, '/') : NULL;
+	return own && (cstr_starts(own, "/local.") || cstr_starts(own, "/home."));
+}
+
 bool select_is_database(const volume_Volume *v)
 {
 	return v->protection == protect_Record_Method_POSTGRES || v->history;
@@ -93,6 +99,15 @@ char *select_source(struct arena *a, const volume_Volume *v)
 char *select_name(struct arena *a, const char *word)
 {
 	return arena_printf(a, "/%s", word + (word[0] == '/'));
+}
+
+volume_Place *select_place(volume_Places list, const volume_Place *like)
+{
+	for (size_t i = 0; i < list.places_count; i++)
+		if (cstr_eq(list.places[i].project, like->project) &&
+		    cstr_eq(list.places[i].name, like->name))
+			return &list.places[i];
+	return NULL;
 }
 
 volume_Volume *select_add(struct arena *a, struct volume_list *l, const volume_Volume *v)
@@ -290,6 +305,7 @@ int select_or_new(struct arena *a, const struct volume_list *l, const char *word
 		return err_set(e, E_INVALID,
 			       "%s is the id of a copy that is not in use; give a name", word);
 	*out = (volume_Volume){ .name = name, .dir = volume_dir_of_name(a, name) };
+	out->is_wrapped = select_is_named_for_directory(out);
 	return volume_check_name(name, e);
 }
 
@@ -313,9 +329,11 @@ static int target_of(struct arena *a, const struct volume_list *l, const volume_
 			copy->name);
 	if (namesakes.count == 1)
 		return 0;
-	*out = (volume_Volume){
-		.name = copy->name, .kind = copy->kind, .dir = copy->dir, .size_mb = copy->size_mb
-	};
+	*out = (volume_Volume){ .name = copy->name,
+				.kind = copy->kind,
+				.dir = copy->dir,
+				.size_mb = copy->size_mb,
+				.server_path = copy->server_path };
 	/* The old reservation may still be on its way out. */
 	if (copy->kind == volume_Volume_Kind_APP)
 		out->dir = arena_printf(a, "%.*s%s", (int)(select_key(copy) - copy->dir), copy->dir,

@@ -19,6 +19,7 @@ volume_filter select_is_spare; /* an unused copy, in the trash or not */
 volume_filter select_is_trash;
 volume_filter select_is_valid;
 volume_filter select_is_server_path; /* a named volume at a path that an administrator chose */
+volume_filter select_is_named_for_directory; /* as Compose names the volume of ./data or ~/data */
 volume_filter select_is_database; /* protected as one, or its log is saved beside a copy of files */
 
 volume_Volume *select_add(struct arena *a, struct volume_list *l, const volume_Volume *v);
@@ -31,6 +32,8 @@ const char *select_key(const volume_Volume *v);
 char *select_id(struct arena *a, const char *owner, const char *dir);
 /* Where its agent finds its files. */
 char *select_source(struct arena *a, const volume_Volume *v);
+/* The row with the project and the name of `like`, or NULL. */
+volume_Place *select_place(volume_Places list, const volume_Place *like);
 char *select_name(struct arena *a, const char *word); /* adds the leading slash */
 
 /* Sorts by name, with the volume in use before its other copies, newest first; sets `group`. */

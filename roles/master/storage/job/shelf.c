@@ -254,6 +254,8 @@ static bool is_complete(const volume_Backup *b)
 		ok &= select_is_valid(v) && v->id && v->group && v->node && v->sha256 && v->file &&
 		      !strchr(v->file, '/') && (!v->dump_file || !strchr(v->dump_file, '/'));
 	}
+	for (const volume_Volume *v = b->images; v && v < b->images + b->images_count; v++)
+		ok &= v->name && v->sha256 && v->file && !strchr(v->file, '/');
 	return ok;
 }
 
@@ -364,6 +366,8 @@ int shelf_check_files(const struct shelf *s, const volume_Backup *b)
 		if (rc == 0 && v->dump_file)
 			rc = shelf_check(s, b->id, v->dump_file, v->dump_sha256);
 	}
+	for (size_t i = 0; rc == 0 && i < b->images_count; i++)
+		rc = shelf_check(s, b->id, b->images[i].file, b->images[i].sha256);
 	return rc;
 }
 

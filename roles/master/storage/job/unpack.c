@@ -73,6 +73,7 @@ int unpack_saved(struct volume_job *j, const struct shelf *shelf, const volume_B
 			      .bytes = copy->used_bytes,
 			      .own_archive = true,
 			      .force = j->operation->force };
+	remote_name_path(j, &unpack, &r->volumes.rows[index]);
 	if (!b->id)
 		return remote_open(j, r->to, unpack, out_stage) != 0
 			       ? j->err.code

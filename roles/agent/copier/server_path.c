@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/agent/server_path.h"
+#include "roles/agent/copier/server_path.h"
 
 #include <libgen.h>
 #include <limits.h>
@@ -28,12 +28,16 @@ static char *read_link(struct arena *a, const char *link)
 	return len > 0 ? arena_str(a, str_n(target, (size_t)len)) : NULL;
 }
 
+char *server_path_top(struct arena *a, const char *home, const char *dir)
+{
+	return read_link(a, link_of(a, home, TOPS, dir));
+}
+
 struct server_path server_path_find(struct arena *a, const char *home, const char *dir)
 {
 	char *path = cstr_starts(dir, VOLUME_DIR_NAMED) ? read_link(a, link_of(a, home, PATHS, dir))
 							: NULL;
-	return (struct server_path){ path,
-				     path ? read_link(a, link_of(a, home, TOPS, dir)) : NULL };
+	return (struct server_path){ path, path ? server_path_top(a, home, dir) : NULL };
 }
 
 char **server_path_dirs(struct arena *a, const char *home)
@@ -68,10 +72,14 @@ static bool overlap(const char *one, const char *other)
 	return is_within(one, other) || is_within(other, one);
 }
 
+/* As far as the path exists. */
 static char *resolve(struct arena *a, const char *path)
 {
 	AUTO_FREE char *real = realpath(path, NULL);
-	return arena_strdup(a, real ? real : path);
+	if (real || path[0] != '/')
+		return arena_strdup(a, real ? real : path);
+	const char *above = resolve(a, dirname(arena_strdup(a, path)));
+	return arena_printf(a, "%s/%s", above[1] ? above : "", basename(arena_strdup(a, path)));
 }
 
 /* The deepest mount point that overlaps the path. */
@@ -149,16 +157,27 @@ static int put_link(struct arena *a, const char *target, const char *link, struc
 		       : 0;
 }
 
-int server_path_include(struct arena *a, const struct server_path_wish *w, struct err *e)
+int server_path_resolve(struct arena *a, const struct server_path_wish *w, char **out_path,
+			struct err *e)
 {
-	const char *path = resolve(a, w->path), *top = w->home;
+	char *path = resolve(a, w->path);
 	struct stat st;
-	if (w->path[0] != '/' || stat(path, &st) != 0 || !S_ISDIR(st.st_mode))
-		return err_set(e, E_NOTFOUND,
-			       "this server has no directory '%s'; give an absolute path, and the "
-			       "server that has it",
-			       w->path);
-	if (check_apart(a, w, path, e) != 0 || server_path_check(a, path, e) != 0)
+	if (stat(path, &st) == 0 && !S_ISDIR(st.st_mode))
+		return err_set(e, E_UNSUPPORTED,
+			       "'%s' is a single file; mount a directory that holds it", path);
+	for (size_t i = 0; i < w->store_count; i++)
+		if (overlap(path, resolve(a, w->stores[i])))
+			return err_set(e, E_CONFLICT, "'%s' overlaps the backups in '%s'", path,
+				       w->stores[i]);
+	*out_path = path;
+	return check_apart(a, w, path, e);
+}
+
+int server_path_prepare(struct arena *a, const struct server_path_wish *w, const char *path,
+			struct err *e)
+{
+	const char *top = w->home;
+	if (node_mkdirs(path, 0755, e) != 0)
 		return e->code;
 	if (!can_rename(a, top, path)) {
 		const char *mount = find_mount(a, path);
@@ -169,7 +188,20 @@ int server_path_include(struct arena *a, const struct server_path_wish *w, struc
 				       "writable directory that is no subvolume",
 				       top, path);
 	}
-	if (put_link(a, top, link_of(a, w->home, TOPS, w->dir), e) != 0)
+	return put_link(a, top, link_of(a, w->home, TOPS, w->dir), e);
+}
+
+int server_path_include(struct arena *a, const struct server_path_wish *w, struct err *e)
+{
+	char *path;
+	struct stat st;
+	if (w->path[0] != '/' || stat(w->path, &st) != 0 || !S_ISDIR(st.st_mode))
+		return err_set(e, E_NOTFOUND,
+			       "this server has no directory '%s'; give an absolute path, and the "
+			       "server that has it",
+			       w->path);
+	if (server_path_resolve(a, w, &path, e) != 0 || server_path_check(a, path, e) != 0 ||
+	    server_path_prepare(a, w, path, e) != 0)
 		return e->code;
 	return put_link(a, path, link_of(a, w->home, PATHS, w->dir), e);
 }

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/master/storage/job/kept_images.h"
+
+#include "roles/master/storage/job/stored.h"
+#include "roles/master/storage/job/unpack.h"
+#include "roles/terminal/amounts.h"
+
+#define LOOK_US (200 * MSEC)
+#define STAGE_DIR                                                                                  \
+	VOLUME_DIR_NAMED "dcos+image" /* of no volume, so it is staged on the usual disk */
+
+int kept_images_ask_registry(struct volume_job *j, char *app, struct job_node node)
+{
+	const volume_Call call = { .verb = volume_Call_Verb_FIND_IMAGE,
+				   .text = app,
+				   .agent_id = node.agent_id };
+	for (volume_Answer answer; leader_call(j, &call, j->arena, &answer) == 0;
+	     master_client_pause(&j->client, LOOK_US))
+		if (!answer.app)
+			return 0;
+	return j->err.code;
+}
+
+static int save_image(const struct shelf *store, char *const *earlier, volume_Backup *b,
+		      volume_Volume *image)
+{
+	struct volume_job *j = store->job;
+	const volume_Ask pack = { .verb = volume_Ask_Verb_SAVE_IMAGE, .image = image->name };
+	struct stored_target t;
+	struct remote_copier archive;
+	image->file = arena_printf(j->arena, "image.%s" BACKUP_COPY_ENDING,
+				   select_id(j->arena, image->name, ""));
+	volume_Ask begin = { .path = shelf_path(store, b->id, image->file), .sweeps = true };
+	shelf_add_earlier(store, earlier, image->file, &begin);
+	if (remote_open(j, job_node_of(image), pack, &archive) != 0 ||
+	    stored_begin(j, store->node, begin, NULL, &t) != 0 ||
+	    stored_take_archive(&t, &archive) != 0)
+		return err_wrap(&j->err, "the image %s, which its registry has deleted",
+				image->name);
+	image->sha256 = t.done.sha256;
+	image->used_bytes = t.done.bytes;
+	b->bytes += t.done.bytes;
+	b->new_bytes += t.done.new_bytes;
+	leader_say(j, "Saved the image %s (%s), which its registry has deleted", image->name,
+		   amounts_bytes(j->arena, t.done.bytes));
+	return 0;
+}
+
+/* One row for each image, with all its users. */
+static struct volume_list join_users(struct arena *a, const volume_Answer *running)
+{
+	struct volume_list images = { 0 };
+	for (size_t i = 0; i < running->volumes_count; i++) {
+		const volume_Volume *one = &running->volumes[i];
+		volume_Volume *row = NULL;
+		volume_each(&images, known)
+			row = cstr_eq(known->name, one->name) ? known : row;
+		if (!row) {
+			(void)select_add(a, &images, one);
+			continue;
+		}
+		const size_t bytes = row->users_count * sizeof(char *);
+		char **users = arena_alloc(a, bytes + sizeof(char *));
+		row->users = memcpy(users, row->users, bytes);
+		row->users[row->users_count++] = one->users[0];
+	}
+	return images;
+}
+
+int kept_images_save(const struct shelf *store, char *const *earlier, volume_Backup *b)
+{
+	struct volume_job *j = store->job;
+	struct err first = { 0 };
+	volume_Answer running;
+	if (leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_RUNNING_IMAGES }, j->arena,
+			&running) != 0)
+		return j->err.code;
+	const struct volume_list images = join_users(j->arena, &running);
+	b->images = arena_array(j->arena, volume_Volume, images.count + 1);
+	volume_each(&images, image) {
+		if (kept_images_ask_registry(j, image->users[0], job_node_of(image)) != E_IO)
+			continue;
+		if (save_image(store, earlier, b, image) == 0)
+			b->images[b->images_count++] = *image;
+		else if (first.code == 0)
+			first = j->err;
+		leader_unlock(j); /* ends its copiers */
+	}
+	j->err = first;
+	return first.code;
+}
+
+static int load_image(const struct shelf *store, const volume_Backup *b, const volume_Volume *image)
+{
+	struct volume_job *j = store->job;
+	volume_Volume target = { .dir = STAGE_DIR };
+	const struct replacement r = { .volumes = { .rows = &target, .count = 1 },
+				       .to = store->node };
+	struct remote_copier stage;
+	if (unpack_saved(j, store, b, image, &r, 0, &stage) != 0)
+		return j->err.code;
+	char *source = remote_stage(&stage);
+	return remote_ask(j, r.to,
+			  (volume_Ask){ .verb = volume_Ask_Verb_LOAD_IMAGE,
+					.image = image->name,
+					.sources = &source,
+					.sources_count = 1 });
+}
+
+size_t kept_images_load(struct volume_job *j, const struct saved_backups *all)
+{
+	const volume_Backup *b = all->rows, *end = all->rows + all->count;
+	size_t failed = 0;
+	while (b < end && (b->base_only || !cstr_eq(b->cluster_id, j->cluster_id)))
+		b++;
+	for (size_t i = 0; b < end && i < b->images_count; i++) {
+		const char *name = b->images[i].name;
+		const bool has_failed = load_image(&all->shelf, b, &b->images[i]) != 0;
+		if (has_failed)
+			leader_say(j, "Not restored: the image %s: %s", name, j->err.text);
+		else
+			leader_say(j, "Restored the image %s, which its registry has deleted",
+				   name);
+		failed += has_failed;
+		leader_unlock(j); /* deletes the stage */
+	}
+	return failed;
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The projects' lists of data, as backups and restores use them. Each place is saved, or gets a reason.
+ *
+ * A job treats a path of a server as a volume with `server_path`, under the name that `dcos volume
+ * create --path` would give it. The leader has no record of that volume. So it always goes with its
+ * anchor, whose lock pauses and stops the services, and whose home is the path's node.
+ */
+#pragma once
+
+#include "roles/master/storage/job/shelf.h"
+
+int places_list(struct volume_job *j, volume_Places *out);
+job_fn places_skip;
+
+/* ---- backups ---- */
+
+/* The paths that the store can take. The other paths get a reason. */
+struct volume_list places_find_paths(const struct shelf *store, volume_Places list);
+/* These paths could not be saved, for the job's error. */
+void places_give_up(struct volume_job *j, volume_Places list, const struct volume_list *paths);
+/* Says what the saved volumes leave out, and notes that in the backup. */
+void places_note_left_out(struct volume_job *j, volume_Places list, const struct volume_list *saved,
+			  volume_Backup *b);
+/* Adds the paths that are not among the saved volumes, so that their last copies stay. */
+void places_add_unsaved(struct volume_job *j, volume_Places list, const struct volume_list *saved,
+			struct volume_list *out);
+/* Fails if the backup leaves out a place that the user has not skipped. */
+int places_complain(struct volume_job *j, const volume_Backup *b);
+
+/* ---- restores ---- */
+
+/* Whether a restore of the project may replace the saved path. If not, it warns. */
+bool places_may_replace(struct volume_job *j, const volume_Backup *b, const volume_Volume *path);
+/* Whether the backup has paths of the anchor, and all that its project writes to. */
+bool places_are_whole(const volume_Backup *b, const char *anchor,
+		      const struct volume_list *unreadable);
+/*
+ * The volumes of the backup that must return with `part`: the anchors of its paths. With `unreadable`,
+ * all that is lost returns, so these are also the lost anchors of its group, and their paths.
+ */
+struct volume_list places_companions(struct volume_job *j, const volume_Backup *b,
+				     const struct volume_list *part,
+				     const struct volume_list *unreadable);
+/* Warns that the saved volume replaces a path, if it does. */
+void places_announce(struct volume_job *j, const volume_Volume *saved);
+/* Sets r->to, if the part has a path whose server is still there and no other is asked for. */
+bool places_stay(struct volume_job *j, const struct volume_list *saved, struct replacement *r);
+/* Before the target's files are staged. Resolves its path. */
+int places_prepare(struct volume_job *j, struct job_node node, volume_Volume *target);

@@ -1,0 +1,139 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A backup has all of a project's data, or names what it lacks; a proof says what it has not read.
+# deep: many backups, restores and proofs
+# shellcheck disable=SC2016
+export DCOS_NODE=${CLOCK:-$PWD/build/musl/clock}
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/volumes.sh
+exec </dev/null
+
+e2e_cluster=1
+mkdir "$WORK/backups"
+mount -t tmpfs -o size=200m tmpfs "$WORK/backups"
+e2e_before_end() { umount -l "$WORK/backups"; }
+echo 0 >/run/clock-offset
+start_cluster --agents 1 --public-agents 0 >/dev/null
+push_box >/dev/null 2>&1
+dcos backup schedule --store "$WORK/backups" --passphrase-file "$WORK/pass" --cron '0 0 1 1 * 2150' >/dev/null 2>&1
+
+tell() { dcos "$@" 2>&1 | tee "$WORK/said"; }
+start_web() { # PROJECT MOUNTS
+	project "$1" <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: [$2]}}, volumes: {data: }}"
+	trap 'dcos compose down -v' EXIT
+	up
+}
+
+test_a_path_of_the_server_is_saved_proved_and_restored() {
+	mkdir "$WORK/photos"
+	start_web album "'data:/data', '$WORK/photos:/photos'"
+	inside web sh -c 'echo picture >/photos/one; echo first >/data/index'
+	dcos backup create
+	tell backup prove /album
+	said '^Proof of /album passed; the contents of .*the volume host\..* were not read'
+	inside web sh -c 'busybox mv /photos/one /photos/two; echo second >/data/index'
+	tell backup restore --yes /album
+	said "replaces the server's directory $WORK/photos"
+	[ "$(ls "$WORK/photos")" = one ]
+	[ "$(eventually 20 inside web cat /photos/one /data/index | xargs)" = 'picture first' ]
+	trashed=$(dcos volume list --json | jq -er '.[] | select(.state == "TRASH" and (.name | startswith("/album/host."))).name')
+	dcos volume restore --yes "$trashed"
+	[ "$(<"$(files_of "$trashed")/two")" = picture ]
+	dcos volume remove --yes "$trashed"
+}
+
+test_what_does_not_fit_is_named_until_it_is_skipped() {
+	mkdir "$WORK/films"
+	fallocate -l 300M "$WORK/films/long"
+	start_web cinema "'data:/data', '$WORK/films:/films'"
+	refused "leaves out $WORK/films of /cinema: its 300 MB do not fit" tell backup create
+	skip=$(grep -oP '`\Kdcos backup skip[^`]*' "$WORK/said")
+	dcos backup list | grep "$WORK/films"
+	eventually 10 has_problem backup-leaves-out
+	curl -fsS http://192.168.65.90/dcos/v1/compose/data/cinema | jq -e '.data | map(.backup) | sort == [false, true]'
+	refused "not judged: the copy has run without $WORK/films" dcos backup prove /cinema
+	eval "$skip"
+	eventually 10 not has_problem backup-leaves-out
+	dcos backup create | grep "Left out, as you have asked: $WORK/films"
+	dcos backup prove /cinema
+	eval "$skip --undo"
+	not dcos backup create
+	echo 'services: {web: {labels: {DCOS_NO_DATA: /films}}}' >compose.override.yaml
+	up
+	eventually 10 not has_problem backup-leaves-out
+	dcos backup create
+	refused 'keeps no data in /nowhere' dcos backup skip /cinema /nowhere
+	rm "$WORK/films/long"
+}
+
+test_a_single_file_is_named() {
+	touch "$WORK/app.db"
+	start_web ledger "'$WORK/app.db:/app.db'"
+	refused "leaves out $WORK/app.db of /ledger" dcos backup create
+}
+
+test_a_proof_names_unread_files_and_fails_when_they_vanish() {
+	start_web forms "'data:/data'"
+	inside web sh -c 'for name in 1 2 3 4 5; do cat /bin/busybox >/data/$name; done'
+	dcos backup create
+	tell backup prove /forms
+	said 'the contents of the volume data were not read \(files: 5, '
+	said '^Proof of /forms passed; the contents of the volume data were not read'
+	inside web busybox rm /data/1 /data/2 /data/3 /data/4
+	dcos backup create
+	refused 'failed: the volume data has lost most of its files' dcos backup prove /forms
+	dcos backup prove /forms --accept-loss
+}
+
+test_archives_of_a_project_directory_have_the_files_as_the_service_sees_them() {
+	project notes <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['./data:/data']}}"
+	trap 'dcos compose down -v' EXIT
+	mkdir -p "$WORK/old/files"
+	echo picture >"$WORK/old/photo"
+	echo page >"$WORK/old/files/page"
+	tar -cC "$WORK/old" . | dcos volume import /notes/local.data -
+	up
+	[ "$(inside web cat /data/photo /data/files/page | xargs)" = 'picture page' ]
+	mkdir "$WORK/exported"
+	dcos volume export /notes/local.data - | tar -xC "$WORK/exported"
+	diff -r "$WORK/old" "$WORK/exported"
+	dcos backup create
+	dcos backup restore --yes /notes/local.data --to /notes/data
+	diff -r "$WORK/old" "$(files_of /notes/data)"
+	dcos volume remove /notes/data
+}
+
+test_redis_is_asked_with_the_password_of_its_command_or_settings() {
+	redis() { inside "$1" redis-cli --no-auth-warning -a made-up "${@:2}"; }
+	has_order() { redis "$1" get order | grep -x tea; }
+	push_real redis
+	project jobs <<'END'
+x-redis: &redis {image: "master.mesos:5000/redis:1", volumes: [/data]}
+services:
+  word: {<<: *redis, command: "redis-server --dir /data --requirepass ${PASSWORD}"}
+  variable: {<<: *redis, environment: {WORD: made-up}, command: [sh, -c, 'exec redis-server --dir /data --requirepass "$$WORD"']}
+  file: {<<: *redis, command: redis-server /redis.conf, configs: [{source: settings, target: /redis.conf}]}
+configs:
+  settings: {content: "dir /data\nrequirepass made-up\n"}
+END
+	trap 'dcos compose down -v' EXIT
+	echo PASSWORD=made-up >.env
+	up
+	for service in word variable file; do eventually 10 redis $service set order tea; done
+	dcos backup create
+	dcos backup restore --yes /jobs
+	for service in word variable file; do eventually 20 has_order $service; done
+}
+
+test_a_new_volume_is_saved_within_minutes() {
+	minutes_later() {
+		echo $(($(</run/clock-offset) + 300)) >/run/next-offset
+		mv /run/next-offset /run/clock-offset
+		dcos backup list --json | jq -e 'any(.[].volumes[]?; .name == "/fresh/data")'
+	}
+	start_web fresh "'data:/data'"
+	eventually 30 minutes_later
+}
+
+run_tests
