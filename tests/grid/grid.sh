@@ -25,7 +25,7 @@ export OUTSIDE=203.0.113.1 # the observers' address, in this test's own network
 
 [ -n "${RUNS:-}" ] || echo "# seed ${SEED:-1}"
 RUNS=${RUNS:-$(python3 -B tests/grid/plan.py "${SEED:-1}" | grep -E "${ONLY:-.}")} || exit
-has_runs() { [[ $RUNS =~ :($1): ]]; }
+has_runs() { [[ $RUNS =~ [:-]($1): ]]; }
 
 app_root() { # DATA [CLIENT]
 	local root=$WORK/roots/$1

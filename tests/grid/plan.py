@@ -13,7 +13,9 @@ LOSSES = ("empty", "damaged")
 ROWS = {
     "service": ("plain", "login", "401", "404", "hostname", "polls", "slow", "worker"),
     "check": ("none", "real", "passes"),
-    "data": ("none", "files", "sqlite", "redis", "postgres", "mariadb", "protected"),
+    "data": tuple(
+        "none files sqlite redis locked-redis postgres deep-postgres mariadb protected".split()
+    ),
     "place": tuple("none volume named relative absolute layer late shared catalogue".split()),
     "source": ("image", "build", "shared-build", "dockerfile"),
     "path": tuple("none up env page push rollback trial auto undo restore proof".split()),
@@ -36,12 +38,17 @@ class Run(NamedTuple):
         return ":".join(self)
 
     @property
+    def engine(self) -> str:
+        """A locked Redis has a password, and a deep PostgreSQL has the layout of version 18."""
+        return self.data.split("-")[-1]
+
+    @property
     def has_database_server(self) -> bool:
         return self.data not in ("none", "files", "sqlite")
 
     @property
     def is_costly(self) -> bool:
-        return self.source != "image" or self.data in ("postgres", "mariadb", "protected")
+        return self.source != "image" or self.engine in ("postgres", "mariadb", "protected")
 
     @property
     def needs_backup(self) -> bool:

@@ -99,10 +99,10 @@ class Project:
         run = self.run
         self.must(
             f"dcos-node image build -t {shapes.REGISTRY}/{self.name}/app:{tag} -e PATH=/bin"
-            f" -e SERVICE={run.service} -e DATA={run.data} -e VERSION={version} -e FLAW={flaw}"
+            f" -e SERVICE={run.service} -e DATA={run.engine} -e VERSION={version} -e FLAW={flaw}"
             f" -e OBSERVERS={self.observers.url} -e LISTENS={'yes' * (run.path == 'none')}"
             f""" --cmd '["{shapes.MAIN}", "serve"]' --push --own-registry {MASTER}:5000"""
-            f" {WORK}/roots/{run.data}"
+            f" {WORK}/roots/{run.engine}"
         )
 
     def write(self, version: int, flaw: str) -> str:
@@ -137,7 +137,7 @@ class Project:
             self.must(f"{install} --options '{json.dumps(options)}'")
             secret = self.must(f"dcos security secrets get {name}/db-url")
             url = re.findall(r"postgresql://\S+", secret)[0]
-        if self.run.data in ("postgres", "protected") and self.run.source != "dockerfile":
+        if self.run.engine in ("postgres", "protected") and self.run.source != "dockerfile":
             self.must(f"compose env set DATABASE_URL={url}")
 
     def prepare_pushes(self) -> None:

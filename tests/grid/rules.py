@@ -14,6 +14,13 @@ VISIT_SECONDS = 3
 WATCH_SECONDS = 120  # of an outage
 HARM_SECONDS = 60  # twice the time in which a strict release returns
 PAGES = ("front", "other")
+PLACES = {  # as the product names them
+    "named": "-data",
+    "shared": "-data",
+    "relative": r"local\.data",
+    "absolute": "/srv/",
+    "catalogue": "/db",
+}
 
 
 @dataclass
@@ -125,7 +132,8 @@ def nothing_vanishes(r: Record) -> Iterator[str]:
         return
     if run.place == "layer" and (run.data == "files" or r.was_told(r"app\.db")):
         return
-    if (lost := r.lost_orders()) and not r.was_told("left out|leaves out|unsaved"):
+    is_excused = r.was_told(rf"(left out|leaves? out|unsaved).*({PLACES.get(run.place, '/data')})")
+    if (lost := r.lost_orders()) and not is_excused:
         yield f"{len(lost)} of {len(r.orders)} orders are gone, the first of {clock(r.orders[lost[0]])}"
 
 
@@ -136,7 +144,8 @@ def passed_is_true(r: Record) -> Iterator[str]:
         yield "the copy has passed, and the real service fails"
     # Nothing can count the orders in an app's own format, after the app has begun its files anew.
     has_new_files = r.run.data == "files" and (r.run.place == "layer" or r.run.trouble == "empty")
-    may_empty = r.run.data == "redis" or has_new_files
+    is_unread = r.run.place == "layer" or "were not read" in r.passed
+    may_empty = r.run.engine == "redis" or (has_new_files and is_unread)
     if r.lost_orders() and not may_empty and not re.search("(is|become) empty", r.passed):
         yield f"the copy has passed, and the real service lacks {len(r.lost_orders())} orders"
 

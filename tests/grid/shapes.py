@@ -14,6 +14,14 @@ POSTGRES = {
     "stop_signal": "SIGINT",
     "environment": {"POSTGRES_USER": "shop", "POSTGRES_PASSWORD": "secret"},
 }
+DEEP_POSTGRES = POSTGRES | {
+    "environment": POSTGRES["environment"] | {"PGDATA": "/var/lib/postgresql/18/docker"}
+}
+LOCKED_REDIS = {
+    "image": f"{REGISTRY}/redis:1",
+    "environment": {"WORD": "secret"},
+    "command": ["sh", "-c", 'exec redis-server --dir /data --requirepass "$$WORD"'],
+}
 MARIADB = {
     "image": f"{REGISTRY}/mariadb:1",
     "command": "--innodb-log-file-size=4M",
@@ -26,6 +34,8 @@ MARIADB = {
 }
 DATABASES = {  # each with the directory of its data
     "redis": ({"image": f"{REGISTRY}/redis:1"}, "/data"),
+    "locked-redis": (LOCKED_REDIS, "/data"),
+    "deep-postgres": (DEEP_POSTGRES, "/var/lib/postgresql"),
     "mariadb": (MARIADB, "/var/lib/mysql"),
     "postgres": (POSTGRES, os.environ["POSTGRES_MOUNT"]),
     "protected": (POSTGRES, os.environ["POSTGRES_MOUNT"]),

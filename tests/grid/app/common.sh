@@ -17,7 +17,8 @@ sql() {
 	esac
 }
 
-redis() { printf '%s\r\n' "$*" QUIT | timeout 5 nc db 6379 | tr -d '\r'; }
+# A server without a password answers AUTH with an error, which no caller looks at.
+redis() { printf '%s\r\n' 'AUTH secret' "$*" QUIT | timeout 5 nc db 6379 | tr -d '\r'; }
 
 # A table is a list of words that begins with "first". Adding to a missing table fails.
 table() { # VERB NAME [WORD]
