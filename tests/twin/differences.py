@@ -7,6 +7,7 @@ A row's subject is the first cell of its row in dist/docs/from-compose.md. Run t
 two tables. A row with a test explains what the twin sees; the twin's projects do not reach the others.
 """
 
+import os
 import re
 import sys
 from collections.abc import Callable
@@ -147,10 +148,14 @@ def restarts_for_files(d):
     )
 
 
-def has_other_replica(d):
-    """Docker removes the replica with the highest number, and the cluster the one that started last."""
+def has_other_container(d):
+    """
+    An instance whose server boots last starts on another. Of too many replicas, Docker removes the one
+    with the highest number, and the cluster the one that started last.
+    """
     is_own = d.observer == "program" and re.search(" /(own|tmp)/", d.subject)
-    return is_own and d.followed(rf".*scale {d.service}=")
+    may_have_moved = os.environ["LAYOUT"] == "three" and d.followed("reboot")
+    return is_own and (may_have_moved or d.followed(rf".*scale {d.service}="))
 
 
 def is_unavailable(d):
@@ -193,7 +198,7 @@ ROWS = [
     Row("`NET_RAW`",                             "safer: the machine's root could read other projects' traffic", lacks_raw_sockets),
     Row("an unhealthy instance",                 "safer: visitors go to the healthy ones", closes_port),
     Row("a site without an instance",            "no server has given a bad answer, so the status is 503", is_unavailable),
-    Row("a container's own files",               "they must not hold an instance on a node that has failed", has_other_replica),
+    Row("a container's own files",               "they must not hold an instance on a node that has failed", has_other_container),
     Row("`restart: no`",                         "safer: the loss of a database's server must not end its clients for good"),
     Row("a reboot",                              "the cluster reboots and drains nodes by itself, which must end or start no service"),
     Row("a stopped or killed service",           "it has no instance, so there is no status to show", forgets_status),

@@ -6,6 +6,7 @@
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
+#include "roles/compose/translate/choices.h"
 #include "roles/mesos/volume_names.h"
 
 static bool is_named(const struct project *p, const char *service)
@@ -25,6 +26,7 @@ static int find_own_volumes(struct project *p, struct dom *out, struct err *e)
 	yyjson_val *release, *name, *service, *volume;
 	size_t i, n, k, m, v, count;
 	bool is_known = p->services || takes_all_volumes(p);
+	choices_add_mounts(&p->compose, &p->to);
 	dom_each(p->services, own)
 		dom_each(is_named(p, own->key) ? members_own_volumes(&p->compose, &p->to, own)
 					       : NULL,

@@ -208,13 +208,23 @@ static const char *command_for(const struct replaced_service *s, const char *ver
 			    buf_cstr(&words));
 }
 
+/* A push of files that were written for development is refused in any project, as in 0.6.0. */
 static void lose_databases(const struct replaced_service *s, const struct dom *paths,
 			   const char *remedy)
 {
-	plan_take_with_service(s->plan, s->id, (struct plan_loss){ LOSS_DATA, s->name, remedy },
-			       "this release would discard the database %s of %s, which is in no "
-			       "volume, and leave it in the trash as %s" KEPT_TRASH_ENDING,
-			       plan_list_keys(s->plan, paths), s->name, s->id);
+	struct release_plan *p = s->plan;
+	const char *cause = arena_printf(&p->compose.arena,
+					 "this release would discard the database %s of %s, which is in "
+					 "no volume, and leave it in the trash as %s" KEPT_TRASH_ENDING,
+					 plan_list_keys(p, paths), s->name, s->id);
+	if (json_bool(p->in->order, "inherited.keepsNothing", false))
+		compose_warn(&p->compose, NULL, "%s", cause);
+	else if (remedy && json_at(p->in->order, "inherited.volumes") && losses_are_accepted(p) &&
+		 !plan_asks(p, "force") && !plan_asks(p, "acceptLosses"))
+		compose_fail(&p->compose, NULL, "%s; %s", cause, remedy);
+	else
+		plan_take_with_service(p, s->id, (struct plan_loss){ LOSS_DATA, s->name, remedy }, "%s",
+				       cause);
 }
 
 /* One command covers all databases, since the release that keeps one would discard the others. */

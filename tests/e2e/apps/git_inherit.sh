@@ -169,16 +169,22 @@ test_a_lone_Dockerfile_keeps_its_database_by_the_printed_commands() {
 	cd "$WORK/notes"
 	export COMPOSE_PROJECT_NAME=notes
 	touch storage/.keep
-	printf '%s\n' "FROM $BOX" 'WORKDIR /rails' 'COPY storage storage' 'STOPSIGNAL SIGKILL' 'CMD ["httpd", "-f"]' >Dockerfile
+	echo code >config.ru
+	printf '%s\n' "FROM $BOX" 'WORKDIR /rails' 'COPY . .' 'STOPSIGNAL SIGKILL' 'CMD ["httpd", "-f"]' >Dockerfile
 	connect
 	ship
 	inside web sh -c 'echo SQLite format 3 >/rails/storage/rows'
+	echo 'ENV V=2' >>Dockerfile
 	refused 'would discard the database /rails/storage/rows' ship
 	eval "$(grep -m1 -oP '`\Kdcos compose [^`]*written keep[^`]*' "$WORK/said")"
 	ship
 	inside web cat /rails/storage/rows | grep SQLite
 	inside web sh -c 'echo SQLite format 3 >/rails/beside'
+	echo 'ENV V=3' >>Dockerfile
 	refused 'would discard the database /rails/beside' ship
+	dcos compose remote --volume ''
+	ship
+	inside web cat /rails/storage/rows | grep SQLite
 }
 
 run_tests

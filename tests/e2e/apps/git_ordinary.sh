@@ -242,6 +242,7 @@ END
 	dcos compose -p diary-copy exec web sh -c 'echo $KEY $WORD $(cat /app/*)' | grep -x 'next word code'
 	dcos compose -p diary-copy down
 	dcos compose -p diary exec web sh -c 'busybox mkdir /app/db; echo SQLite format 3 >/app/db/rows'
+	echo newer >page
 	refused 'would discard the database' ship
 	eval "$(grep -m1 -oP '`\Kdcos compose [^`]*written keep[^`]*' "$WORK/said")"
 	ship

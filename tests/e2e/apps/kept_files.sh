@@ -122,12 +122,16 @@ test_a_database_is_a_loss_and_either_printed_command_ends_that() {
 	dcos compose run --rm web cat /app/storage/photo | grep photo
 	dcos compose written list | tee "$WORK/said"
 	said '^web +sqlite:/app/db.sqlite3 .*kept in a volume'
+	dcos compose clone diary diary-copy --with-data
+	dcos compose -p diary-copy exec -T web cat /app/db.sqlite3 | grep SQLite
+	dcos compose -p diary-copy down -v
 	refused "'uploads' cannot be kept" dcos compose written keep web uploads
 	refused "has no service 'wbe'" dcos compose written ignore wbe /app
 	dcos compose written reset beat /app/index.db
 	inside beat sh -c 'echo SQLite format 3 >/app/index.db'
 	V=4 refused 'would discard the database /app/index.db of beat' up
 	dcos compose down -v
+	dcos volume list --json | jq -e 'map(select(.name | startswith("/diary/")).state) | unique == ["TRASH"]'
 }
 
 test_a_shared_new_volume_takes_over_the_last_write() {

@@ -114,7 +114,7 @@ test_one_command_brings_the_burnt_server_back() {
 
 test_a_container_keeps_its_database_and_the_printed_command_gives_it_a_volume() {
 	local file='services: {web: {image: "python:3.13-slim", command: sleep 100000, stop_signal: SIGKILL}}'
-	sql() { dcos compose -p stray exec -T web python3 -c "import sqlite3; sqlite3.connect('/a.db', autocommit=True).execute('$1')"; }
+	sql() { dcos compose -p stray exec -T web python3 -c "import sqlite3; sqlite3.connect('/a.db', isolation_level=None).execute('$1')"; }
 	type_in sh -c "mkdir ../stray && echo '$file' >../stray/compose.yaml"
 	type_in env -C ../stray dcos compose up -d
 	sql 'CREATE TABLE t (n)'

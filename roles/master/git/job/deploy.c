@@ -259,6 +259,8 @@ static int complete(struct git_job *j, const struct git_task *t, yyjson_val *pro
 	    (!volumes || volumes->first)) /* an empty list lets pushes discard data */
 		dom_put(inherited, "volumes",
 			volumes ? dom_copy(volumes) : dom_new(&j->arena, DOM_LIST));
+	if (volumes && !volumes->first)
+		dom_put_bool(inherited, "keepsNothing", true);
 	if (!t->host)
 		dom_put_text(variables, "DCOS_INHERITED", dom_json_text(&j->arena, inherited));
 	return supply(j, t, production, command, stand_ins, e);
