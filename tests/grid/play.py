@@ -41,7 +41,8 @@ def back_up(projects: list[Project]) -> None:
     for project in projects:
         own = [line for line in said.splitlines() if project.name in line]
         project.record.said += "\n".join([*own, ""])
-        if not is_ok and not (own and all(line.startswith("Saved") for line in own)):
+        faults = [line for line in own if not line.startswith("Saved") and "app.db" not in line]
+        if not is_ok and (faults or not (own or "has all other data" in said)):
             project.record.failures.append(f"the backup fails: {said[-400:]}")
 
 

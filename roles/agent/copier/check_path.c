@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Looks at a path of the server for a backup or a restore. Its disk may hang, so the agent does not. */
 #include "roles/agent/copier/copier.h"
-#include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/server_path.h"
+#include "roles/runtime/host/dir_tree.h"
 
 int copier_check_path(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
@@ -19,11 +19,13 @@ int copier_check_path(struct copier_channel *c, const volume_Ask *work, struct e
 	if (server_path_resolve(&a, &wish, &found.path, e) != 0)
 		return e->code;
 	found.absent = access(found.path, F_OK) != 0;
+	if (work->last && readlink(work->path, &(char){ 0 }, 1) > 0) /* a container may have made it */
+		return err_set(e, E_DENIED, "'%s' is a symlink, which a restore does not follow", work->path);
 	if (work->last && server_path_check(&a, found.path, e) != 0)
 		return e->code;
 	if (work->prepares && server_path_prepare(&a, &wish, found.path, e) != 0)
 		return e->code;
 	if (!work->last && !found.absent)
-		found.bytes = pool_measure(found.path).bytes;
+		found.bytes = dir_tree_measure_across(found.path).bytes;
 	return channel_answer(c, &found, e);
 }

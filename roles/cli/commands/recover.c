@@ -277,7 +277,7 @@ static int return_if_stopped(struct recovery_run *r, const struct dom *project, 
 					 (int)MAX(str_rfind(id, '/'), (ssize_t)1), id.p);
 	if (dom_true(project, "lacks")) {
 		printf("%s stays stopped, as its data is of release %s. Once its volumes are back, "
-		       "run `dcos compose rollback %s %s %s`\n",
+		       "run `dcos compose rollback --with-variables %s %s %s`\n",
 		       id.p, to, name, group, to);
 		return 0;
 	}

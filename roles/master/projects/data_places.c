@@ -9,6 +9,7 @@
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/projects/guarding.h"
+#include "roles/master/projects/written.h"
 #include "roles/master/storage/storage.h"
 #include "roles/master/storage/summary.h"
 #include "roles/mesos/group_network.h"
@@ -102,12 +103,17 @@ volume_Places data_places_of_backups(struct master *m, const struct volume_list 
 	const struct dom *rows = describe_volumes(a, volumes);
 	volume_Places all = { 0 };
 	pb_size_t cap = 0;
-	for (const struct project_record **p = guarding_projects(m, a); *p; p++)
-		for (const struct data_entry *d = data_places_list(m, a, (*p)->id, rows); d;
-		     d = d->next) {
+	for (const struct project_record **p = guarding_projects(m, a); *p; p++) {
+		struct data_entry *list = (struct data_entry *)data_places_list(m, a, (*p)->id, rows);
+		struct dom *strays = dom_new(a, DOM_LIST);
+		written_list_databases(m, (*p)->id, strays);
+		dom_each(strays, name)
+			(void)data_list_add(a, &list, DATA_LAYER, name->text);
+		for (const struct data_entry *d = list; d; d = d->next) {
 			ARRAY_GROW_IN(a, all.places, all.places_count, cap, 16);
 			all.places[all.places_count++] = describe_place(a, (*p)->id, d);
 		}
+	}
 	return all;
 }
 

@@ -108,8 +108,10 @@ static int look_for_image(struct arena *a, const dcos_ImageJob *job, struct err 
 	dcos_ImageJob local = *job;
 	struct image image;
 	const char *digest;
-	if (job->refresh)
-		return tag_digest(a, job, &digest, e) == E_NOTFOUND ? err_wrap(e, "image '%s' is missing", job->image) : 0;
+	if (job->refresh) { /* Docker Hub denies access to a deleted repository */
+		const int rc = tag_digest(a, job, &digest, e);
+		return rc == E_NOTFOUND || rc == E_UNAUTHORIZED || rc == E_DENIED ? err_wrap(e, "image '%s' is missing", job->image) : 0;
+	}
 	local.pull = false;
 	if (image_prepare(a, &local, NULL, &image, &(struct err){ 0 }) == 0)
 		return 0;

@@ -38,9 +38,11 @@ test_a_path_of_the_server_is_saved_proved_and_restored() {
 	[ "$(ls "$WORK/photos")" = one ]
 	[ "$(eventually 20 inside web cat /photos/one /data/index | xargs)" = 'picture first' ]
 	trashed=$(dcos volume list --json | jq -er '.[] | select(.state == "TRASH" and (.name | startswith("/album/host."))).name')
-	dcos volume restore --yes "$trashed"
-	[ "$(<"$(files_of "$trashed")/two")" = picture ]
-	dcos volume remove --yes "$trashed"
+	dcos volume restore --yes "$trashed" 2>&1 | grep "the services keep the server's directory"
+	refused "the volume $trashed is to take its place" dcos backup create
+	up
+	inside web cat /photos/two | grep -x picture
+	dcos backup create
 }
 
 test_what_does_not_fit_is_named_until_it_is_skipped() {
@@ -71,6 +73,12 @@ test_a_single_file_is_named() {
 	touch "$WORK/app.db"
 	start_web ledger "'$WORK/app.db:/app.db'"
 	refused "leaves out $WORK/app.db of /ledger" dcos backup create
+}
+
+test_a_database_in_a_container_is_named() {
+	start_web stray "'data:/data'"
+	inside web sh -c 'sleep 2; echo SQLite format 3 >/bin/app.db'
+	eventually 30 refused 'leaves out web:/bin/app.db of /stray' dcos backup create
 }
 
 test_a_proof_names_unread_files_and_fails_when_they_vanish() {

@@ -62,6 +62,7 @@ const COMMANDS = [
 	['backup create',                   'Back up now',        () => operate({ type: 'BACKUP_CREATE' })],
 	['backup restore --yes *',          'Restore $1',         (volume) => operate({ type: 'BACKUP_RESTORE', volume })],
 	['backup schedule --resume',        'Resume backups',     () => operate({ type: 'BACKUP_SCHEDULE' })],
+	['backup skip * *',                 'Needs no backup',    (volume, place) => operate({ type: 'BACKUP_SKIP', volume, targets: [place] })],
 	['domain renew *',                  'Order again',        (name) => call('POST', `/dcos/v1/domains/${name}/renew`)],
 	['job run *',                       'Run now',            (id) => call('POST', `/service/metronome/v1/jobs/${id}/runs`)],
 	['master remove --yes *',           'End its control',    (name) => call('DELETE', `/dcos/v1/masters/${name}`)],

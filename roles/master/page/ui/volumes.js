@@ -33,7 +33,7 @@ import { keepWarnings } from './warnings.js';
  * @property {Replica[]} [replicas]
  */
 /** @typedef {{ kind: string, state: string, place?: string, behind_us?: number, why?: string, first?: boolean }} Replica */
-/** @typedef {{ id: string, unix_us: number, bytes: number, scheduled?: boolean, base_only?: boolean, volumes?: Volume[], lacking?: string[] }} Backup */
+/** @typedef {{ id: string, unix_us: number, bytes: number, scheduled?: boolean, base_only?: boolean, is_first?: boolean, volumes?: Volume[], lacking?: string[], left_out?: { project: string, name: string, skipped?: boolean }[] }} Backup */
 
 const PATH = '/dcos/v1/volumes';
 const LOOK_MS = 300;

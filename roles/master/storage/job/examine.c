@@ -78,6 +78,12 @@ static void say_finding(struct volume_job *j, const char *volume, const volume_F
 			   f->path, f->reason);
 }
 
+/* A proof judges damage itself, and a restore of all lost volumes replaces nothing better. */
+static bool may_refuse(const struct volume_job *j)
+{
+	return !j->is_proof && (j->operation->volume || j->operation->sources_count > 0);
+}
+
 static int refuse(struct volume_job *j, const char *volume, const volume_Finding *f)
 {
 	return err_set(&j->err, E_CORRUPT,
@@ -96,7 +102,7 @@ int examine_stage(struct volume_job *j, const volume_Volume *saved, struct job_n
 		leader_say(j, "%s is not searched for databases: %s", saved->name, j->err.text);
 	for (size_t i = 0; i < found.findings_count; i++) {
 		open_copy(j, saved, node, stage, &found.findings[i]);
-		if (found.findings[i].state == volume_Finding_State_DAMAGED && !j->is_proof)
+		if (found.findings[i].state == volume_Finding_State_DAMAGED && may_refuse(j))
 			return refuse(j, saved->name, &found.findings[i]);
 		if (found.findings[i].state != volume_Finding_State_RECOVERABLE)
 			say_finding(j, saved->name, &found.findings[i]);

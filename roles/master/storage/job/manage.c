@@ -2,6 +2,7 @@
 /* Creates and removes volumes, and brings them back from the trash. */
 #include "net/base/time.h"
 #include "roles/master/storage/job/job.h"
+#include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/unfinished.h"
 #include "roles/master/storage/job/watch.h"
 #include "roles/terminal/amounts.h"
@@ -316,6 +317,7 @@ static void finish_restore(struct volume_job *j, volume_Volume *copy, const stru
 			   amounts_age(j->arena, time_unix_us() - copy->removed_us));
 	else
 		leader_say(j, "Restored %s on %s from the copy %s", v->name, r->to.name, copy->id);
+	places_say_replaced(j, v);
 	replace_say_sequel(j, v);
 }
 

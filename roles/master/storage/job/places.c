@@ -4,8 +4,10 @@
 #include "net/base/shell.h"
 #include "roles/compose/release/data_list.h"
 #include "roles/master/storage/job/give_way.h"
+#include "roles/master/storage/job/restore.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/anchor_volume.h"
+#include "roles/mesos/proofs.h"
 #include "roles/terminal/amounts.h"
 
 #define SMALL_BYTES (32 * MIB) /* a first copy of this size needs no room to spare */
@@ -75,6 +77,12 @@ static const volume_Volume *find_path(const struct volume_list *l, const volume_
 static const volume_Volume *find_live(struct volume_job *j, const char *name)
 {
 	return select_matching(j->arena, &j->all, name, select_is_live).rows;
+}
+
+static bool is_included(struct volume_job *j, const volume_Place *p)
+{
+	const volume_Volume *v = find_live(j, p->volume);
+	return v && select_is_server_path(v);
 }
 
 /* A symlink may lead anywhere, so the real path counts too. */
@@ -155,8 +163,15 @@ static void consider(const struct shelf *store, volume_Place *p, struct volume_l
 	struct volume_job *j = store->job;
 	const volume_Volume *anchor = find_anchor(j, p);
 	if (p->kind != volume_Place_Kind_SERVER_PATH || p->skipped || find_path(paths, p) ||
-	    find_live(j, p->volume))
+	    is_included(j, p))
 		return;
+	if (find_live(j, p->volume)) {
+		p->reason = arena_printf(j->arena,
+					 "the volume %s is to take its place; run `dcos compose "
+					 "up`, or remove that volume",
+					 p->volume);
+		return;
+	}
 	if (!anchor) {
 		p->reason = arena_printf(j->arena,
 					 "%s is not bound to one server; `dcos volume create %s "
@@ -239,7 +254,7 @@ void places_add_unsaved(struct volume_job *j, volume_Places list, const struct v
 	place_each(list, p)
 	{
 		if (p->kind != volume_Place_Kind_SERVER_PATH || p->skipped || find_path(saved, p) ||
-		    find_live(j, p->volume))
+		    is_included(j, p))
 			continue;
 		const volume_Volume path = row_of(j->arena, p, &(volume_Volume){ 0 });
 		(void)select_add(j->arena, out, &path);
@@ -272,6 +287,49 @@ static bool replaces_path(struct volume_job *j, const volume_Volume *saved)
 	return saved->server_path && !j->operation->to && !find_live(j, saved->name);
 }
 
+static bool lacks_path(const volume_Backup *b, const char *anchor, const volume_Place *p)
+{
+	const struct volume_list saved = volumes_of(b);
+	return p->kind == volume_Place_Kind_SERVER_PATH && !p->skipped &&
+	       volume_is_in(anchor, p->project) && !find_path(&saved, p);
+}
+
+void places_say_lacking(struct volume_job *j, const struct saved_backups *all,
+			const volume_Backup *b, const char *anchor)
+{
+	const volume_Backup *end = all->rows + all->count;
+	for (const volume_Place *p = b->left_out; p < b->left_out + b->left_out_count; p++) {
+		if (!lacks_path(b, anchor, p))
+			continue;
+		leader_say(j, "The backup %s has left out %s: %s", b->id, p->name, p->reason);
+		const volume_Backup *older = b;
+		while (older < end && !restore_find_saved(j, older, p->volume))
+			older++;
+		if (older < end)
+			leader_say(j,
+				   "An older backup has it: `dcos backup restore %s --to %s --backup "
+				   "%s%s` makes a volume, which the next `dcos compose up` mounts",
+				   p->volume, p->volume, older->id,
+				   all->shelf.off_site ? " --store " STORE_OFF_SITE : "");
+	}
+}
+
+void places_say_replaced(struct volume_job *j, const volume_Volume *v)
+{
+	volume_Places list;
+	if (select_is_server_path(v) || places_list(j, &list) != 0)
+		return;
+	place_each(list, p)
+		if (cstr_eq(p->volume, v->name))
+			leader_warn(j,
+				    (volume_Warning){ .kind = "unmounted",
+						      .subject = v->name,
+						      .remedy = "run `dcos compose up`" },
+				    "these files are now a volume, and the services keep the "
+				    "server's directory %s until the next release of %s",
+				    p->name, p->project);
+}
+
 bool places_are_whole(const volume_Backup *b, const char *anchor,
 		      const struct volume_list *unreadable)
 {
@@ -280,9 +338,7 @@ bool places_are_whole(const volume_Backup *b, const char *anchor,
 	volume_each(&saved, v)
 		has_any |= cstr_eq(v->anchor, anchor);
 	for (size_t i = 0; i < b->left_out_count; i++)
-		if (b->left_out[i].kind == volume_Place_Kind_SERVER_PATH &&
-		    volume_is_in(anchor, b->left_out[i].project) &&
-		    !find_path(&saved, &b->left_out[i]))
+		if (lacks_path(b, anchor, &b->left_out[i]))
 			return false;
 	for (size_t i = 0; unreadable && i < unreadable->count; i++)
 		has_any &= !cstr_eq(unreadable->rows[i].anchor, anchor);

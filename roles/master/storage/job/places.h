@@ -10,6 +10,8 @@
 
 #include "roles/master/storage/job/shelf.h"
 
+struct saved_backups;
+
 int places_list(struct volume_job *j, volume_Places *out);
 job_fn places_skip;
 
@@ -32,7 +34,12 @@ int places_complain(struct volume_job *j, const volume_Backup *b);
 
 /* Whether a restore of the project may replace the saved path. If not, it warns. */
 bool places_may_replace(struct volume_job *j, const volume_Backup *b, const volume_Volume *path);
-/* Whether the backup has paths of the anchor, and all that its project writes to. */
+/* Names each path of the anchor that `b` has left out, and an older backup of it. */
+void places_say_lacking(struct volume_job *j, const struct saved_backups *all,
+			const volume_Backup *b, const char *anchor);
+/* Warns if the new volume has the name of a path that services still mount. */
+void places_say_replaced(struct volume_job *j, const volume_Volume *v);
+/* Whether the backup has paths of the anchor, and all that its project writes to and has not skipped. */
 bool places_are_whole(const volume_Backup *b, const char *anchor,
 		      const struct volume_list *unreadable);
 /*

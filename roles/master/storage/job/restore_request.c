@@ -79,12 +79,14 @@ static size_t restore_anchor(struct volume_job *j, const struct saved_backups *a
 		say_unreadable(j, all,
 			       all->unreadable->count > known ? &all->unreadable->rows[known] : v);
 	}
+	if (b)
+		places_say_lacking(j, all, b, v->name);
 	for (size_t i = 0; b && i < b->volumes_count; i++)
 		if (cstr_eq(b->volumes[i].anchor, v->name) &&
 		    !restore_is_unreadable(j, all, b->volumes[i].id))
 			buf_printf(&paths, " %s", b->volumes[i].name);
 	leader_say(j,
-		   "Not restored: %s stands for a hostPath, which no backup can bring back; copy "
+		   "Not restored: %s stands for a hostPath, which the last backup lacks; copy "
 		   "those files to a node, then run `dcos backup restore %s%s --node NODE%s`",
 		   v->name, v->name, buf_cstr(&paths),
 		   all->shelf.off_site ? " --store " STORE_OFF_SITE : "");

@@ -68,7 +68,7 @@ export default function Data({ project: { id } }) {
 	const volumes = state.value ?? [];
 	const actions =
 		volumes.length > 1 &&
-		html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(Restore, { volume: volumes[0], volumes })}>Restore all…<//>`;
+		html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(Restore, { volume: volumes[0], volumes, project: id })}>Restore all…<//>`;
 	return html`<${Section} title="Data" actions=${actions} note="Protection keeps a second copy on another server. A backup lets you return to an earlier state.">
 		<${Loaded} from=${state}>${cards}<//><//>
 		${

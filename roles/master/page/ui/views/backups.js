@@ -193,10 +193,13 @@ const BACKUP_COLUMNS = [
 	{ name: 'Made', kind: 'first', cell: (b) => when(b.unix_us / 1000) },
 	{
 		name: 'Contents',
-		cell: (b) =>
-			b.lacking?.length
-				? html`<${State} of=${['wait', `lacks ${b.lacking.map(shownName).join(', ')}`]} />`
-				: count(b.volumes?.length ?? 0, 'volume'),
+		cell(b) {
+			const places = (b.left_out ?? []).filter((p) => !p.skipped).map((p) => p.name);
+			const lacks = [...(b.lacking ?? []).map(shownName), ...places];
+			return lacks.length > 0
+				? html`<${State} of=${['wait', `lacks ${lacks.join(', ')}`]} />`
+				: count(b.volumes?.length ?? 0, 'volume');
+		},
 	},
 	{ name: 'Proof', hidden: true, cell: (b) => b.flaw && html`<${State} of=${['bad', b.flaw]} />` },
 	{ name: 'Size', cell: (b) => bytes(b.bytes) },

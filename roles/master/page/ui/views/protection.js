@@ -127,13 +127,13 @@ async function backupsOf(volumes) {
 	return all
 		.filter((b) => volumes.every(({ name }) => b.volumes?.some((v) => v.name === name)))
 		.map((b) => {
-			const remark = flawOf(b, own) ?? (b.base_only && 'automatic, for the log');
+			const remark = flawOf(b, own) ?? (b.base_only && !b.is_first && 'automatic, for the log');
 			return [b.id, when(b.unix_us / 1000) + (remark ? ` (${remark})` : '')];
 		});
 }
 
-/** One volume, or with `volumes` all those of a project. @param {{ volume: Volume, volumes?: Volume[], close: () => void }} props */
-export function Restore({ volume, volumes = [volume], close }) {
+/** One volume, or with `volumes` all those of a project, and its paths of the server. @param {{ volume: Volume, volumes?: Volume[], project?: string, close: () => void }} props */
+export function Restore({ volume, volumes = [volume], project, close }) {
 	const isAlone = volumes.length === 1;
 	const names = volumes.map((v) => shownName(v.name)).join(', ');
 	const hasLog = isAlone && volume.replicas?.some((copy) => copy.kind === 'LOG');
@@ -165,7 +165,7 @@ export function Restore({ volume, volumes = [volume], close }) {
 			: 'Its present files stay in the trash for 7 days.';
 	const operation = () => ({
 		type: 'BACKUP_RESTORE',
-		...(isAlone ? { volume: volume.id } : { sources: volumes.map((v) => v.id) }),
+		...(isAlone ? { volume: volume.id } : { sources: [project, ...volumes.map((v) => v.id)] }),
 		to: target || undefined,
 		...(backup === 'time' ? { at_us: Date.parse(at) * 1000 } : { backup: backup || undefined }),
 	});
