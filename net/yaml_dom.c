@@ -323,11 +323,32 @@ static void write_text(const char *text, struct buf *out)
 		buf_json_cstr(out, text);
 }
 
+/* Whether a block after `|` is read as exactly this text. */
+static bool suits_block(const char *text)
+{
+	for (const unsigned char *p = (const unsigned char *)text; *p; p++)
+		if (*p != '\n' && (*p < ' ' || *p > '~'))
+			return false;
+	return !strchr(" \n", text[0]) && str_ends(str_of(text), STR("\n")) &&
+	       !str_ends(str_of(text), STR("\n\n"));
+}
+
+static void write_lines(const char *text, int indent, struct buf *out)
+{
+	buf_putc(out, '|');
+	for (struct str rest = str_of(text); rest.len > 0;) {
+		const struct str line = str_cut(&rest, '\n');
+		buf_printf(out, "\n%*s" STR_FMT, line.len > 0 ? indent : 0, "", STR_ARG(line));
+	}
+}
+
 /* The first line is indented already. */
 static void write_block(const struct dom *t, int indent, bool with_tags, struct buf *out)
 {
 	if (!t->first) {
-		if (t->kind == DOM_TEXT)
+		if (t->kind == DOM_TEXT && with_tags && t->key && suits_block(t->text))
+			write_lines(t->text, indent, out);
+		else if (t->kind == DOM_TEXT)
 			write_text(t->text, out);
 		else
 			dom_write_json(t, out);

@@ -19,20 +19,26 @@ struct socket_search {
 	uint16_t port;                          /* 0: any */
 	bool (*fits)(const struct inet_diag_msg *m, uint16_t port);
 	bool found;
+	uint16_t first_port;                    /* of those that fit */
+	bool has_other_ports;
 };
 
 static void on_socket(void *arg, const struct nlmsghdr *h)
 {
 	struct socket_search *s = arg;
 	const struct inet_diag_msg *m = NLMSG_DATA(h);
-	s->found |= h->nlmsg_len >= NLMSG_LENGTH(sizeof(*m)) && s->fits(m, s->port);
+	if (h->nlmsg_len < NLMSG_LENGTH(sizeof(*m)) || !s->fits(m, s->port))
+		return;
+	s->first_port = s->found ? s->first_port : ntohs(m->id.idiag_sport);
+	s->has_other_ports |= s->first_port != ntohs(m->id.idiag_sport);
+	s->found = true;
 }
 
 static int look(void *arg, struct err *e)
 {
 	static const uint8_t families[] = { AF_INET, AF_INET6 };
 	struct socket_search *s = arg;
-	for (size_t i = 0; i < ARRAY_LEN(families) && !s->found; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(families) && !(s->found && s->port != 0); i++) {
 		NL_MSG(m, 256);
 		struct inet_diag_req_v2 *req = nl_begin(&m, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, sizeof(*req));
 		*req = (struct inet_diag_req_v2){ .sdiag_family = families[i], .sdiag_protocol = IPPROTO_TCP,
@@ -54,6 +60,22 @@ int sock_listens(const char *netns, uint16_t port, bool *out, struct err *e)
 	int rc = netns ? netns_run(netns, look, &s, e) : look(&s, e);
 	*out = s.found;
 	return rc;
+}
+
+static bool is_beyond_loopback(const struct inet_diag_msg *m, uint16_t port UNUSED)
+{
+	const uint32_t *ip = m->id.idiag_src;
+	const bool is_mapped = m->idiag_family == AF_INET6 && ip[2] == htonl(0xffff);
+	if (m->idiag_family == AF_INET || is_mapped)
+		return ntohl(ip[is_mapped ? 3 : 0]) >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET;
+	return memcmp(ip, &in6addr_loopback, sizeof(in6addr_loopback)) != 0;
+}
+
+uint16_t sock_only_listening_port(const char *netns)
+{
+	struct socket_search s = { .states = 1u << TCP_LISTEN, .fits = is_beyond_loopback };
+	struct err e;
+	return netns_run(netns, look, &s, &e) == 0 && !s.has_other_ports ? s.first_port : 0;
 }
 
 /* A socket that no process has open has no inode. Its FIN counts as one byte. */

@@ -10,6 +10,8 @@
  * namespace, or NULL for the current one. E_IO if the query fails.
  */
 int sock_listens(const char *netns, uint16_t port, bool *out, struct err *e);
+/* The port of all TCP sockets that listen beyond loopback; 0 if they have none or several. */
+uint16_t sock_only_listening_port(const char *netns);
 /*
  * Whether the kernel still has data of a closed TCP socket to deliver, to a peer that answers.
  * False if the query fails.

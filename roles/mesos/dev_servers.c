@@ -22,7 +22,7 @@ static const struct { const char *name, *words; } servers[] = {
 	{ "next dev",             "next" GAP "dev" },
 	{ "nuxt dev",             "(nuxt|nuxi)(\\.mjs)?" GAP "dev" },
 	{ "astro dev",            "astro(\\.js)?" GAP "dev" },
-	{ "Vite's server",        "vite(\\.js)?(" GAP "(dev|serve|preview|--host|--port|--open)|[ \t]*$)" },
+	{ "Vite's server",        "vite(\\.js)?(" GAP "(dev|serve|preview|--[a-z]+)|\\s*$)" },
 	{ "react-scripts start",  "(react-scripts|craco|react-app-rewired)" GAP "start" },
 	{ "ng serve",             "ng" GAP "serve" },
 	{ "vue-cli-service serve", "vue-cli-service(\\.js)?" GAP "serve" },

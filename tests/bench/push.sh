@@ -46,7 +46,9 @@ replace_buildah() ( # ARCHIVE
 e2e_cluster=1
 builder_image "$WORK/images"
 [ "${BUILDAH:-}" = debian ] || replace_buildah "$WORK/images/builder.tar"
-start_cluster --agents 1 --public-agents 0 --image-dir "$WORK/images" >/dev/null
+start_cluster --agents 1 --public-agents 0 --image-dir "$WORK/images" "${BUILDER_MIRROR_FLAGS[@]}" >/dev/null
+builder_mirror_start
+e2e_before_end() { kill "${builder_mirror_pids[@]}"; }
 curl -fsS -o "$GIT_SSL_CAINFO" http://192.168.65.90/ca/dcos-ca.crt
 agent=$(dcos node list --json | jq -r 'map(select(.type == "agent"))[0].hostname')
 start_engine
@@ -71,7 +73,25 @@ for way in push up; do
 	done
 done
 docker_compose down 2>/dev/null
+dcos compose down >&2
+
+# A static site: the cluster writes its recipe, and Docker gets the shortest Dockerfile on the same base.
+builder_mirror_publish caddy library/caddy:2-alpine
+docker load -qi "$E2E_TOP/build/deps/recipes/caddy.tar" >&2
+project pages <<<'services: {web: {build: ., image: site, ports: ["8000:80"]}}'
+printf '%s\n' 'FROM caddy:1' 'CMD ["caddy", "file-server", "--root", "/srv"]' 'COPY . /srv/' >Dockerfile
+printf '%s\n' compose.yaml Dockerfile | tee .gitignore >.dockerignore
+echo .git >>.dockerignore
+touch index.html
+git init -q -b main
+git remote add dcos "$(dcos compose remote --set 'web.ports=["8000:8080"]')"
+for _ in warm-up {1..7}; do
+	ms_until_live by_push env "$agent" >>"$WORK/ours-static"
+	ms_until_live by_docker at_engine 127.0.0.1 >>"$WORK/theirs-static"
+done
+docker_compose down 2>/dev/null
 stop_docker
-row() { figure "$1" "$(sed 1d "$WORK/ours-$2" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/theirs-$2" | median)" '1 time'; }
+row() { figure "$1" "$(sed 1d "$WORK/ours-$2" | median)" ms "Docker's build and start" "$(sed 1d "$WORK/theirs-$2" | median)" "${3:-1 time}"; }
 row 'a pushed one-line change is live' push
 row 'the same by up --build' up
+row 'a pushed change of a static site is live' static '0.5 times'

@@ -107,6 +107,8 @@ const struct upgrade_change cluster_changes[] = {
 const struct upgrade_change project_changes[] = {
 	{ 8, NULL,                 "`compose restart` keeps a container's files, so it stops the old instance first",
 	                           "Run `up --force-recreate` where a restart must start from the image" },
+	{ 8, is_from_git,          "A push fails if it changes only code whose Dockerfile no service builds; a project that builds nothing is exempt",
+	                           "Run `dcos compose remote --images published` where that is meant" },
 	{ 8, has_site,             "Beside a domain, the passwords and address lists of Traefik labels count, and `up` refuses an unknown middleware that may restrict",
 	                           "Give the label traefik.enable=false to a service whose Traefik labels are left over" },
 	{ 7, is_from_git,          "No commit switches between a lone Dockerfile and Compose files",

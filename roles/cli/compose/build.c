@@ -478,8 +478,11 @@ static int build_here(struct project *p, const struct dom *builder, const char *
 static int build_one(struct project *p, const struct dom *builder, const char **out, struct err *e)
 {
 	const char *chosen = p->cli->flags.builder;
+	/* Recipes have COPY --exclude, which many installed builders lack. */
+	const bool is_recipe =
+		strstr(dom_text(builder, "build.dockerfile_inline", ""), " --exclude=");
 	const bool on_cluster = chosen ? cstr_eq(chosen, DOCKERFILE_ON_CLUSTER)
-				       : !dockerfile_has_builder(builder->arena);
+				       : is_recipe || !dockerfile_has_builder(builder->arena);
 	(void)fprintf(stderr, "Building %s%s\n", builder->key, on_cluster ? " on the cluster" : "");
 	const int rc = on_cluster ? build_remote(p, builder, project_built_name(p, builder), out, e)
 				  : build_here(p, builder, out, e);

@@ -6,6 +6,7 @@
 #include "net/base/parse.h"
 #include "net/dom_json.h"
 #include "net/http/http.h"
+#include "roles/cli/compose/first_file.h"
 #include "roles/cli/compose/production.h"
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/progress.h"
@@ -14,12 +15,12 @@
 #define LOOK_EVERY_US (200 * MSEC)
 #define COMMIT_SHOWN  8
 
-/* -f names files of the repository, which need not be here. A lone Dockerfile's project is its folder. */
+/* -f names files of the repository, which need not be here. Without them, a project is its folder. */
 static int open_project(struct project *p, struct cli *c, struct err *e)
 {
 	AUTO_FREE char *cwd = getcwd(NULL, 0);
 	const int rc = project_open(p, c, NEEDS_NAME, 0, e);
-	if (rc != E_NOTFOUND || !cwd || access("Dockerfile", F_OK) != 0)
+	if (rc != E_NOTFOUND || !cwd || !first_file_is_possible())
 		return rc == E_NOTFOUND ? err_set(e, rc,
 						  "there is no compose.yaml or Dockerfile here; "
 						  "name the project with -p")
@@ -173,6 +174,7 @@ static struct dom *common_settings(struct project *p)
 	put_list(patch, "volumes", f->compose.mounts);
 	put_optional(patch, "dockerfile", f->git.dockerfile);
 	put_optional(patch, "context", f->git.context);
+	put_optional(patch, "images", f->git.images);
 	put_optional(patch, "target", f->git.target);
 	put_optional(patch, "preStart", f->git.pre_start);
 	put_list(patch, "buildArgs", f->build_args);
@@ -685,6 +687,7 @@ static int cmd_previews_list(struct cli *c, struct err *e)
 	VALUES("file", git.files, "Compose file, from the top of the repository (repeat)"), VALUES("f", git.files, NULL), \
 	STAND_IN, \
 	VALUES("set", env, "SERVICE.KEY=[VALUE]: change or remove a key (repeat)"), \
+	VALUE("images", git.images, "published: commits need not be built; built: they must"), \
 	VALUE("dockerfile", git.dockerfile, "deploy this Dockerfile, and no Compose file"), \
 	VALUE("context", git.context, "the directory of its build (at first the top)"), \
 	VALUE("target", git.target, "its stage (at first the last)"), \
@@ -742,7 +745,7 @@ const struct command git_commands[] = {
 	{ "compose production",       "",          0, 0, NULL,           NULL,                 "Read and change the Compose file that pushes deploy" },
 	{ "compose production apply", "",          0, 0, apply_flags,    cmd_production_apply, "Deploy the running commit with the present file" },
 	{ "compose production edit",  "",          0, 0, project_flags,  cmd_production_edit,  "Change the file in your editor" },
-	{ "compose production reset", "",          0, 0, project_flags,  cmd_production_reset, "Drop all edits, except those by flags of `remote`" },
+	{ "compose production reset", "",          0, 0, project_flags,  cmd_production_reset, "Drop the recipe and all edits, except by flags of `remote`" },
 	{ "compose production set",   "<file>",    1, 1, source_flags,   cmd_production_set,   "Replace the file; - reads standard input" },
 	{ "compose production show",  "",          0, 0, list_flags,     cmd_production_show,  "Print the file, and what it applies to" },
 	{ "compose remote",          "",           0, 0, remote_flags,   cmd_remote,          "Print the address to which `git push` deploys" },

@@ -27,6 +27,8 @@ static void write_sources(struct buf *out, yyjson_val *project)
 	write_list(out, "Domain", json_at(project, "domains"));
 	yyjson_obj_foreach(json_at(project, "standIns"), i, n, path, value)
 		buf_printf(out, "Stand-in %s\n", yyjson_get_str(path));
+	if (cstr_eq(json_str(project, "images", ""), "published"))
+		buf_puts(out, "Images are published, so a commit need not change what runs\n");
 	write_list(out, "Limited to the rights of", json_at(project, "production.editors"));
 }
 

@@ -13,7 +13,8 @@ int pushed_add_to_order(struct project *p, struct dom *order, struct err *e)
 		return 0;
 	if (json_parse_in(&p->facts, str_of(text), &inherited, e) != 0)
 		return err_wrap(e, "DCOS_INHERITED");
-	dom_put(order, "inherited", dom_json_read(&p->facts, inherited));
+	dom_put_text(dom_put(order, "inherited", dom_json_read(&p->facts, inherited)), "unbuilt",
+		     stand_ins_unbuilt_dockerfile(p));
 	return 0;
 }
 

@@ -89,6 +89,11 @@ static struct review review_of(struct project *p)
 	const struct cli_flags *f = &p->cli->flags;
 	return (struct review){
 		.compose = &p->compose,
+		.request = { .files = f->compose.files,
+			     .env_files = f->compose.env_files,
+			     .profiles = f->compose.profiles,
+			     .name = f->compose.project,
+			     .directory = f->compose.directory },
 		.disk = p->capture.disk, /* what it reads is no input of the release */
 		.arena = &p->facts,
 		.command = dom_text(p->stand_ins, "review", ""),
@@ -100,6 +105,7 @@ static struct review review_of(struct project *p)
 				    dom_find(p->compose.variables, "COMPOSE_FILE") ||
 				    dom_find(p->compose.variables, COMPOSE_PRODUCTION_VARIABLE),
 		.is_dockerfile = dom_true(p->stand_ins, "isDockerfile"),
+		.takes_published = dom_true(p->stand_ins, "publishedImages"),
 		.is_first = !has_run(p),
 		.is_strict = !f->force && json_bool(answer_json(&p->stored), "strict", false),
 	};
@@ -112,7 +118,18 @@ void stand_ins_review(struct project *p)
 	if (!dom_find(p->stand_ins, "review"))
 		return;
 	const struct review review = review_of(p);
-	review_repository(&review);
+	const struct dom *advice = review_repository(&review);
+	const char *path = dom_text(p->stand_ins, "adviceFile", NULL);
+	if (advice && path)
+		(void)file_replace(arena_printf(&p->facts, "%s.new", path), path, 0644,
+				   str_of(dom_json_text(&p->facts, advice)),
+				   &(struct err){ 0 }); /* the findings are reported all the same */
+}
+
+const char *stand_ins_unbuilt_dockerfile(struct project *p)
+{
+	const struct review review = review_of(p);
+	return review_unbuilt_dockerfile(&review, dom_find(p->stand_ins, "changedCode"));
 }
 
 void stand_ins_print_facts(struct project *p)

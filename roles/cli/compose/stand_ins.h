@@ -10,7 +10,10 @@
  *     obstacles   sentences about what the leader has found against the commit
  *     review      how commands name the project; absent for a preview
  *     isDockerfile   the production file is the only Compose file
- *     candidates  the paths of Compose files and Dockerfiles, until a push has succeeded
+ *     candidates  the paths of Compose files and Dockerfiles
+ *     changedCode paths that differ from the deployed commit
+ *     publishedImages  the user has said that commits need not be built
+ *     adviceFile  gets the result of review_repository
  *
  * Without that variable, these functions do nothing.
  */
@@ -22,6 +25,8 @@
 int stand_ins_place(struct project *p, struct err *e);
 /* Call after the load. Adds the obstacles, and the findings of compose/review. */
 void stand_ins_review(struct project *p);
+/* The Dockerfile whose code this commit changes though no service builds it, or NULL. */
+const char *stand_ins_unbuilt_dockerfile(struct project *p);
 /* Call after the images were found. Also describes the new services of a dry run on a terminal. */
 void stand_ins_print_facts(struct project *p);
 /* Warns of mounted files that the commit lacks, and returns the checkout to the commit. */

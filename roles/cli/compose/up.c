@@ -5,6 +5,8 @@
 #include "net/base/parse.h"
 #include "net/http/gzip.h"
 #include "roles/cli/compose/anonymous.h"
+#include "roles/cli/compose/first_file.h"
+#include "roles/cli/compose/image_ports.h"
 #include "roles/cli/compose/lineage.h"
 #include "roles/cli/compose/loaded.h"
 #include "roles/cli/compose/points.h"
@@ -123,7 +125,9 @@ int project_up(struct project *p, struct err *e)
 {
 	const struct cli_flags *f = &p->cli->flags;
 	const bool renews = f->compose.renew && !f->compose.from_docker;
-	struct dom *order = project_order(p);
+	struct dom *order = project_order(p), *exposed = image_ports_find(p);
+	if (exposed->first)
+		dom_put(dom_open(order, "source", DOM_MAP), "exposed", exposed);
 	if (read_scale(p, dom_open(order, "scale", DOM_MAP), e) != 0 ||
 	    project_find_images(p, e) != 0 || loaded_add_to_order(p, order, e) != 0 ||
 	    pushed_add_to_order(p, order, e) != 0 || points_add_to_up(p, order, e) != 0)
@@ -184,8 +188,10 @@ static int attach(struct project *p, struct err *e)
 
 int compose_cmd_up(struct cli *c, struct err *e)
 {
+	AUTO_ARENA struct arena drafts = ARENA_INIT;
 	AUTO_PROJECT struct project p = { 0 };
 	const struct cli_flags *f = &c->flags;
+	const char *draft = NULL;
 	if (f->compose.recreate && f->compose.no_recreate)
 		return err_set(e, E_USAGE, "give either --force-recreate or --no-recreate");
 	if (f->compose.renew && f->compose.no_recreate)
@@ -198,14 +204,16 @@ int compose_cmd_up(struct cli *c, struct err *e)
 	c->flags.compose.detach |= f->compose.stop;
 	if (!f->compose.from_docker)
 		goes_on_note("cancelled before anything was deployed");
-	if (project_open(&p, c, NEEDS_FILES, c->argc, e) != 0 ||
+	if (first_file_draft(&p, c, &drafts, &draft, e) != 0 ||
+	    project_open(&p, c, NEEDS_FILES, c->argc, e) != 0 ||
 	    read_scale(&p, dom_new(&p.facts, DOM_MAP), e) != 0)
 		return e->code;
 	struct dom *wanted = dom_copy(p.named);
 	if (!f->compose.no_deps)
 		compose_model_add_needed(&p.compose, wanted);
 	p.to.services = wanted->first ? wanted : NULL;
-	if (project_survey(&p, e) != 0 || prepare_and_up(&p, e) != 0)
+	if (project_survey(&p, e) != 0 || (draft && first_file_keep(&p, draft, e) != 0) ||
+	    prepare_and_up(&p, e) != 0)
 		return e->code;
 	return f->compose.detach || f->wait || f->dry_run || c->interrupted ? 0 : attach(&p, e);
 }

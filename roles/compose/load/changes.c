@@ -112,6 +112,8 @@ void compose_changes_apply(struct compose *c)
 		const bool is_entry = cstr_starts(key, "volumes.") || cstr_starts(key, "networks.");
 		if (!service && is_entry && value.len == 0)
 			compose_changes_remove(c->model, key);
+		else if (!service && !strchr(key, '.') && str_starts(value, STR("{")))
+			merge_value(c, key, NULL, value);
 		else if (!service)
 			compose_warn(c, NULL,
 				     "--set %.200s names no service of the files; drop the setting "

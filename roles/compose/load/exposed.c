@@ -5,12 +5,15 @@
 
 #include "net/base/text_file.h"
 
-#define STAGES_MAX 64 /* later ones replace the last */
+#define STAGES_MAX       64 /* later ones replace the last */
+#define INSTRUCTIONS_MAX 500
+#define WORDS_MAX        100
 
 struct exposed_stage {
 	struct str name;
 	struct exposed_port found;
 	struct exposed_program program;
+	uint64_t lineage; /* a bit for its own position, and for each stage on which it builds */
 	bool has_own_command;
 };
 
@@ -130,6 +133,7 @@ static struct exposed_stage begin_stage(const struct exposed_stage *earlier, siz
 		if (str_ieq(earlier[i].name, base)) {
 			stage.found = earlier[i].found;
 			stage.program = earlier[i].program;
+			stage.lineage = earlier[i].lineage;
 		}
 	stage.name = str_ieq(next_word(&words), STR("AS")) ? next_word(&words) : STR("");
 	stage.program.stage = stage.name;
@@ -147,8 +151,6 @@ static void note_program(struct exposed_stage *stage, struct str verb, struct st
 	} else if (str_ieq(verb, STR("ENTRYPOINT"))) {
 		program->entrypoint = str_trim(words);
 		program->command.len = stage->has_own_command ? program->command.len : 0;
-	} else if (str_ieq(verb, STR("VOLUME"))) {
-		program->volumes = str_trim(words);
 	} else if (str_ieq(verb, STR("EXPOSE"))) {
 		program->ports = str_trim(words);
 	}
@@ -168,6 +170,7 @@ static struct exposed_stage read_stage(struct str dockerfile, const char *target
 			const struct exposed_stage next = begin_stage(stages, at + 1, words);
 			at = MIN(at + 1, ARRAY_LEN(stages) - 1);
 			stages[at] = next;
+			stages[at].lineage |= UINT64_C(1) << at;
 			continue;
 		}
 		note_program(&stages[at], verb, words);
@@ -188,4 +191,34 @@ struct exposed_port exposed_read(struct str dockerfile, const char *target)
 struct exposed_program exposed_read_program(struct str dockerfile, const char *target)
 {
 	return read_stage(dockerfile, target).program;
+}
+
+static void add_instruction(struct dom *all, struct str verb, struct str words)
+{
+	struct dom *row = dom_open(all, NULL, DOM_LIST);
+	char *name = arena_str(all->arena, verb);
+	for (char *p = name; *p; p++)
+		*p = (char)toupper((unsigned char)*p);
+	dom_put_text(row, NULL, name);
+	for (struct str word; row->count < WORDS_MAX && (word = next_word(&words)).len > 0;)
+		if (word.len > 1 || !strchr("[,]", word.p[0])) /* of the form with JSON */
+			dom_put_text(row, NULL, arena_str(all->arena, word));
+}
+
+struct dom *exposed_read_instructions(struct arena *a, struct str dockerfile, const char *target)
+{
+	const uint64_t lineage = read_stage(dockerfile, target).lineage;
+	struct dom *all = dom_new(a, DOM_LIST);
+	size_t at = 0;
+	dockerfile = text_file_without_bom(dockerfile);
+	while (dockerfile.len > 0 && all->count < INSTRUCTIONS_MAX) {
+		struct str words = next_instruction(&dockerfile);
+		const struct str verb = next_word(&words);
+		if (str_ieq(verb, STR("FROM")))
+			at = MIN(at + 1, (size_t)STAGES_MAX - 1);
+		else if (verb.len > 0 && (lineage >> at & 1))
+			add_instruction(all, verb, words);
+		(void)next_documents(&dockerfile, words);
+	}
+	return all;
 }

@@ -2,7 +2,10 @@
 /* What a Dockerfile tells about its image: the port on which that serves HTTP, and its program. */
 #pragma once
 
-#include "net/base/str.h"
+#include "net/dom.h"
+
+#define EXPOSED_KEY   "x-exposed" /* of a service in the model: the only EXPOSE of its pulled image */
+#define EXPOSED_LABEL "DCOS_COMPOSE_EXPOSE" /* of an app: its site's port was taken from EXPOSE */
 
 struct exposed_port {
 	uint16_t
@@ -15,9 +18,11 @@ struct exposed_port {
 struct exposed_port exposed_read(struct str dockerfile, const char *target);
 /* Parts of the Dockerfile's text. Each is empty if the stages do not have it. */
 struct exposed_program {
-	struct str stage, base, entrypoint, command, volumes, ports;
+	struct str stage, base, entrypoint, command, ports;
 	bool copies; /* COPY or ADD, or a mount of RUN, can bring files in */
 };
 struct exposed_program exposed_read_program(struct str dockerfile, const char *target);
+/* The instructions of those stages, in order. Each is a list of its verb in capitals and its words. */
+struct dom *exposed_read_instructions(struct arena *a, struct str dockerfile, const char *target);
 /* Whether the text has the number 80, as in "--bind :80". */
 bool exposed_names_80(struct str text);

@@ -5,6 +5,7 @@
 
 #include "net/base/base64.h"
 #include "net/limits.h"
+#include "roles/compose/load/exposed.h"
 #include "roles/compose/load/load.h"
 
 #define FOLDER "/project"
@@ -225,6 +226,11 @@ int compose_source_load(struct compose *c, const struct compose_source *s, const
 	dom_each(names_at(c, s->json, "withoutBuild"), pulled) {
 		struct dom *service = dom_find(dom_find(c->model, "services"), pulled->text);
 		dom_remove(service, dom_find(service, "image") ? dom_find(service, "build") : NULL);
+	}
+	dom_each(dom_find(c->model, "services"), service) {
+		yyjson_val *port = yyjson_obj_get(json_at(s->json, "exposed"), service->key);
+		if (json_int(port, "", 0) > 0 && json_int(port, "", 0) <= UINT16_MAX)
+			dom_put_number(service, EXPOSED_KEY, json_num(port, "", 0));
 	}
 	return c->failed ? E_INVALID : 0;
 }

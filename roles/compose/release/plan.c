@@ -228,6 +228,7 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 	else if (yyjson_arr_size(p->changes) > 0 && !plan_asks(p, "restoreData"))
 		plan_warn_of_data(p);
 	written_check(p);
+	plan_check_shipped(p);
 	plan_warn_of_differences(p);
 	plan_check_losses(p);
 	plan_find_upgrades(p);

@@ -40,6 +40,7 @@ void plan_take_loaded(struct release_plan *p); /* amends `apps`, `services` and 
 
 /* pushed.c */
 bool plan_check_inherited_inputs(struct release_plan *p); /* false: there is nothing to check */
+void plan_check_shipped(struct release_plan *p);          /* after the changes are known */
 void plan_skip_inherited_steps(struct release_plan *p);
 void plan_inherit_domains(struct release_plan *p);
 void plan_check_inherited_domains(struct release_plan *p);

@@ -15,12 +15,14 @@
  *     editors    users whose rights must cover the release too
  *     repeated   whether the running commit is deployed again, perhaps with more rights
  *     volumes    the directories that a lone Dockerfile keeps, for cli/compose/pushed.c
+ *     unbuilt    a Dockerfile whose code the commit changes, and which no service builds
  *     lacking    path -> "file" or "directory": used by that release, and not in the commit
  */
 #include "net/dom_json.h"
 #include "roles/compose/load/changes.h"
 #include "roles/compose/release/losses.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/review/review.h"
 
 #define VARIABLES_SAID 5
 #define OR_FORCE       "; to deploy the commit as it is, use `git push -o force`"
@@ -150,6 +152,19 @@ bool plan_check_inherited_inputs(struct release_plan *p)
 	return true;
 }
 
+void plan_check_shipped(struct release_plan *p)
+{
+	const char *file = json_str(p->in->order, "inherited.unbuilt", NULL);
+	if (file && yyjson_arr_size(p->changes) == 0 && !p->removed->first &&
+	    !plan_asks(p, "force"))
+		compose_obstruct(
+			&p->compose, NULL,
+			"this commit changes code, but nothing that runs, because no service "
+			"builds %.100s. Give a service that build, or if you deploy only "
+			"published images, run `%s remote --images published`",
+			file, command_of(p));
+}
+
 /* ---- profiles ---- */
 
 static bool is_only_inherited(struct release_plan *p, const struct dom *service)
@@ -261,12 +276,14 @@ static bool is_served(struct release_plan *p, const char *domain)
 				     domain, domain + strcspn(domain, "/")));
 }
 
-/* The service that is most like a renamed site: it is new, and has a port. */
+/* The service that is most like a renamed site: it is new, and has a port. NULL: all are databases. */
 static const char *successor_of_site(struct release_plan *p)
 {
-	const char *found = "SERVICE";
+	const char *found = NULL;
 	int best = -1;
 	dom_each(dom_find(p->compose.model, "services"), service) {
+		if (review_is_store(service))
+			continue;
 		const int rank = 2 * !plan_app_of(p, service->key) +
 				 (dom_find(service, "ports") || dom_find(service, "expose"));
 		found = rank > best ? service->key : rank == best ? "SERVICE" : found;
@@ -301,11 +318,18 @@ void plan_check_inherited_domains(struct release_plan *p)
 		if (!host->key || !host->text || dom_find(c->inactive, host->text) ||
 		    (!stays && is_served(p, host->key)))
 			continue;
-		buf_printf(&flags, " --domain %s=%s", stays ? host->text : successor_of_site(p),
+		buf_printf(&flags, " --domain %s=%s",
+			   stays || !successor_of_site(p) ? host->text : successor_of_site(p),
 			   host->key);
 		orphan = stays ? orphan : host;
 	}
-	if (orphan)
+	if (orphan && !successor_of_site(p))
+		compose_obstruct(
+			c, NULL,
+			"%s leads to the service %s, and this commit has only databases; add "
+			"the application as %s, or drop the domain with --domain ''",
+			orphan->key, orphan->text, orphan->text);
+	else if (orphan)
 		compose_obstruct(c, NULL,
 				 "%s leads to the service %s, which this commit lacks. Move the "
 				 "domain with `%s remote%s`, or drop it with --domain ''",

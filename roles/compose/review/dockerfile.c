@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/compose/load/exposed.h"
 #include "roles/compose/review/review_int.h"
 
 /* clang-format off */
@@ -8,6 +7,14 @@ static const struct {
 } drivers[] = {
 	{ "config/database.yml",  "adapter: postgresql", "postgresql" },
 	{ "go.mod",               "/jackc/pgx",          "postgresql" },
+	{ "go.mod",               "/lib/pq",             "postgresql" },
+	{ "go.mod",               "/driver/postgres",    "postgresql" },
+	{ "go.mod",               "/go-sql-driver/mysql", "mysql" },
+	{ "package.json",         "\"mysql2\"",          "mysql" },
+	{ "package.json",         "\"mysql\"",           "mysql" },
+	{ "package.json",         "\"mongoose\"",        "mongodb" },
+	{ "requirements.txt",     "asyncpg",             "postgresql" },
+	{ "requirements.txt",     "mysqlclient",         "mysql" },
 	{ "mix.exs",              ":postgrex",           "postgresql" },
 	{ "package.json",         "\"pg\"",              "postgresql" },
 	{ "prisma/schema.prisma", "\"postgresql\"",      "postgresql" },
@@ -35,14 +42,15 @@ static const char *value_in(const struct review *r, const char *file, const char
 	return found.len > 0 ? arena_str(r->arena, found) : NULL;
 }
 
-static void advise(const struct review *r, const char *finding, const char *flag, const char *value)
+static bool names_database(const struct dom *web)
 {
-	AUTO_BUF struct buf flags = BUF_INIT;
-	if (value)
-		review_add_flag(r, &flags, flag, value);
-	if (flags.len > 0)
-		compose_warn(r->compose, NULL, "%s; run `%s remote%s`", finding, r->command,
-			     buf_cstr(&flags));
+	dom_each(dom_find(web, "environment"), variable)
+		if (review_text_mentions(variable->key,
+					 "database db mongo mongodb mysql postgres") &&
+		    review_text_mentions(variable->key, "url uri host") &&
+		    !review_mentions(variable, "localhost 127.0.0.1"))
+			return true;
+	return false;
 }
 
 static void check_database(const struct review *r)
@@ -51,57 +59,85 @@ static void check_database(const struct review *r)
 		const char *text = review_read(r, drivers[i].file);
 		if (!text || !strstr(text, drivers[i].text))
 			continue;
-		compose_warn(r->compose, NULL,
-			     "%s names a database, and web has no DATABASE_URL that leads to one; "
-			     "add %s as a service, as `dcos-node help git-production` shows",
-			     drivers[i].file, drivers[i].package);
+		review_find(r, NULL,
+			    "%s names a database, and web has no DATABASE_URL that leads to one; "
+			    "add %s as a service, as `dcos-node help git-production` shows",
+			    drivers[i].file, drivers[i].package);
 		return;
 	}
 }
 
-static const char *data_directory(const struct review *r, const char *dockerfile)
+static void check_data(const struct review *r, const struct review_image *image)
 {
-	const char *of_fly = value_in(r, "fly.toml", "destination");
-	const char *home = value_in(r, dockerfile, "WORKDIR");
-	if (of_fly || !home || home[0] != '/' || !review_read(r, "config/storage.yml"))
-		return of_fly;
-	return compose_path(r->compose, home, "storage"); /* of Rails */
+	struct dom *directories = dom_new(r->arena, DOM_LIST);
+	const bool has_home = !cstr_eq(image->workdir, "/") && !strchr(image->workdir, '$');
+	dom_put_text(directories, NULL, value_in(r, "fly.toml", "destination"));
+	if (has_home && !directories->first && review_read(r, "config/storage.yml")) /* of Rails */
+		dom_put_text(directories, NULL, "storage");
+	dom_each(has_home ? review_upload_directories(r, image->context) : NULL, name)
+		dom_put_text(directories, NULL, name->text);
+	if (!directories->first)
+		return;
+	struct dom *remedy = review_remedy(
+		review_find(
+			r, NULL,
+			"the repository names a directory for data, which each push would discard"),
+		"keep the directories for data in volumes");
+	dom_each(directories, directory)
+		review_edit(remedy, "--volume", "%s",
+			    compose_path(r->compose, image->workdir, directory->text));
+}
+
+static void check_step(const struct review *r)
+{
+	const char *step = value_in(r, "fly.toml", "release_command");
+	step = step ? step : value_in(r, "Procfile", "release");
+	if (!step)
+		return;
+	struct dom *finding =
+		review_find(r, NULL, "the repository names a command to run before each release");
+	review_edit(review_remedy(finding, "run that command before each new version"),
+		    "--pre-start", "%s", step);
+}
+
+static void check_port(const struct review *r, const struct dom *web,
+		       const struct review_image *image)
+{
+	const char *port = value_in(r, "fly.toml", "internal_port");
+	if (dom_find(r->compose->variables, "PORT") ||
+	    !cstr_eq(dom_text(dom_first(dom_find(web, "expose")), "", ""), "80") ||
+	    exposed_read(image->dockerfile, dom_text(web, "build.target", NULL)).port != 0)
+		return;
+	if (port && str_u64(str_of(port), &(uint64_t){ 0 }))
+		review_find(r, NULL, "fly.toml names the program's port; run `%s env set PORT=%s`",
+			    r->command, port);
+	else
+		review_find(
+			r, NULL,
+			"the Dockerfile has no EXPOSE with a number. If the program has a fixed "
+			"port other than 80, export that as PORT, and run `%s env set PORT`",
+			r->command);
 }
 
 void review_dockerfile(const struct review *r, const struct dom *web)
 {
-	struct compose *c = r->compose;
-	const char *file = compose_path(c, dom_text(web, "build.context", ""),
-					dom_text(web, "build.dockerfile", ""));
-	const char *step = value_in(r, "fly.toml", "release_command");
-	const char *port = value_in(r, "fly.toml", "internal_port");
-	const struct dom *url = dom_at(web, "environment.DATABASE_URL");
-	if (!dom_at(web, "x-dcos.packages") &&
-	    (!url || review_mentions(url, "localhost 127.0.0.1")))
+	const struct review_image image = review_image_of(r, web);
+	if (!image.builder)
+		return;
+	if (!dom_at(web, "x-dcos.packages") && !names_database(web))
 		check_database(r);
 	if (!dom_find(web, "volumes"))
-		advise(r,
-		       "the repository names a directory for data, which each push would discard",
-		       "--volume", data_directory(r, file));
+		check_data(r, &image);
 	if (!dom_find(web, "depends_on"))
-		advise(r, "the repository names a command to run before each release",
-		       "--pre-start", step ? step : value_in(r, "Procfile", "release"));
+		check_step(r);
 	if (value_in(r, "Procfile", "worker"))
-		compose_warn(
-			c, NULL,
+		review_find(
+			r, NULL,
 			"the worker of the Procfile does not run; the production file can add it");
-	if (dom_find(c->variables, "PORT") ||
-	    !cstr_eq(dom_text(dom_first(dom_find(web, "expose")), "", ""), "80") ||
-	    exposed_read(str_of(review_read(r, file)), dom_text(web, "build.target", NULL)).port !=
-		    0)
-		return;
-	if (port && str_u64(str_of(port), &(uint64_t){ 0 }))
-		compose_warn(c, NULL, "fly.toml names the program's port; run `%s env set PORT=%s`",
-			     r->command, port);
-	else
-		compose_warn(c, NULL,
-			     "the Dockerfile has no EXPOSE with a number. If the program has a "
-			     "fixed port other "
-			     "than 80, export that as PORT, and run `%s env set PORT`",
-			     r->command);
+	if (review_read(r, "artisan") && !dom_text(web, "environment.APP_KEY", "")[0])
+		review_find(r, NULL,
+			    "Laravel needs a key; run `%s env set APP_KEY=base64:$(openssl rand "
+			    "-base64 32)`",
+			    r->command);
+	check_port(r, web, &image);
 }

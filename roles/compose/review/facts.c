@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Only what the files say is printed, and no value of a variable. */
 #include "net/base/shell.h"
-#include "roles/compose/load/exposed.h"
 #include "roles/compose/load/variables.h"
 #include "roles/compose/review/review_int.h"
 #include "roles/compose/translate/translate.h"
@@ -12,10 +11,8 @@
 struct new_service {
 	const struct review *review;
 	const struct dom *service;
-	const struct dom *builder; /* the service that builds its image, or NULL */
-	const struct dom *app;     /* its translation; NULL if that has failed */
-	struct str dockerfile;
-	struct exposed_program program;
+	struct review_image image;
+	const struct dom *app; /* its translation; NULL if that has failed */
 	struct buf *out;
 };
 
@@ -23,25 +20,6 @@ static const char *shown_path(const struct review *r, const char *path)
 {
 	const char *relative = compose_relative(r->compose, r->compose->cwd, path);
 	return cstr_starts(relative, "..") ? path : relative;
-}
-
-static const char *dockerfile_of(const struct review *r, const struct dom *service)
-{
-	return compose_path(r->compose, dom_text(service, "build.context", "/"),
-			    dom_text(service, "build.dockerfile", "."));
-}
-
-static const struct dom *builder_of(struct compose *c, const struct dom *service)
-{
-	const struct dom *const all[] = { dom_find(c->model, "services"), c->inactive };
-	if (dom_find(service, "build"))
-		return service;
-	for (size_t i = 0; i < ARRAY_LEN(all); i++)
-		dom_each(all[i], other)
-			if (dom_find(other, "build") &&
-			    cstr_eq(compose_image_name(c, other), compose_image_name(c, service)))
-				return other;
-	return NULL;
 }
 
 static struct dom *new_list(const struct new_service *f)
@@ -76,17 +54,18 @@ static void write_row(struct buf *out, const char *label, const struct dom *item
 static void write_image(const struct new_service *f)
 {
 	struct dom *parts = new_list(f);
-	if (dom_at(f->builder, "build.dockerfile_inline"))
+	if (dom_at(f->image.builder, "build.dockerfile_inline"))
 		dom_put_text(parts, NULL, "built from dockerfile_inline");
-	else if (f->builder)
+	else if (f->image.builder)
 		ADD(parts, "built from %s",
-		    shown_path(f->review, dockerfile_of(f->review, f->builder)));
-	if (f->program.stage.len > 0)
-		ADD(parts, "stage " STR_FMT, STR_ARG(f->program.stage));
-	if (f->program.base.len > 0)
-		ADD(parts, "on " STR_FMT, STR_ARG(f->program.base));
+		    shown_path(f->review, review_dockerfile_path(f->review, f->image.builder)));
+	if (f->image.program.stage.len > 0)
+		ADD(parts, "stage " STR_FMT, STR_ARG(f->image.program.stage));
+	if (f->image.program.base.len > 0)
+		ADD(parts, "on " STR_FMT, STR_ARG(f->image.program.base));
 	write_row(f->out, "image", parts, dom_text(f->service, "image", ""));
-	if (f->builder == f->service && f->program.base.len > 0 && !f->program.copies)
+	if (f->image.builder == f->service && f->image.program.base.len > 0 &&
+	    !f->image.program.copies)
 		compose_warn(f->review->compose, f->service,
 			     "the Dockerfile of %s copies no file of this commit into its image",
 			     f->service->key);
@@ -154,16 +133,16 @@ static void write_command(const struct new_service *f)
 	AUTO_BUF struct buf line = BUF_INIT;
 	const struct dom *entrypoint = dom_find(f->service, "entrypoint");
 	const bool replaces = dom_is(entrypoint, DOM_LIST);
-	const bool has_base = !replaces && !str_eq_c(f->program.base, "scratch");
-	add_program(f, &line, entrypoint, f->program.entrypoint);
+	const bool has_base = !replaces && !str_eq_c(f->image.program.base, "scratch");
+	add_program(f, &line, entrypoint, f->image.program.entrypoint);
 	add_program(f, &line, dom_find(f->service, "command"),
-		    replaces ? STR("") : f->program.command);
+		    replaces ? STR("") : f->image.program.command);
 	buf_printf(f->out, LABEL "%s\n", "command",
-		   line.len > 0 ? buf_cstr(&line)
-		   : !has_base  ? "none"
-		   : f->builder ? "that of the base image"
-				: "that of the image");
-	if (line.len == 0 && (f->program.base.len > 0 || !has_base))
+		   line.len > 0       ? buf_cstr(&line)
+		   : !has_base        ? "none"
+		   : f->image.builder ? "that of the base image"
+				      : "that of the image");
+	if (line.len == 0 && (f->image.program.base.len > 0 || !has_base))
 		compose_warn(f->review->compose, f->service,
 			     "%s has no command%s add 'command:' to the service", f->service->key,
 			     has_base ? " of its own, and runs that of its base image. If that "
@@ -177,7 +156,8 @@ static void write_ports(const struct new_service *f)
 {
 	struct dom *ports = new_list(f), *sites = new_list(f);
 	const unsigned exposed =
-		exposed_read(f->dockerfile, dom_text(f->builder, "build.target", NULL)).port;
+		exposed_read(f->image.dockerfile, dom_text(f->image.builder, "build.target", NULL))
+			.port;
 	unsigned index = 0;
 	dom_each(dom_find(f->service, "ports"), port)
 		ADD(ports, "%s%s%s%s", dom_text(port, "published", ""),
@@ -187,8 +167,8 @@ static void write_ports(const struct new_service *f)
 		ADD(ports, "%s", port->text);
 	if (exposed != 0)
 		ADD(ports, "EXPOSE %u", exposed);
-	else if (f->program.ports.len > 0)
-		ADD(ports, "EXPOSE " STR_FMT, STR_ARG(f->program.ports));
+	else if (f->image.program.ports.len > 0)
+		ADD(ports, "EXPOSE " STR_FMT, STR_ARG(f->image.program.ports));
 	dom_each(dom_at(f->app, "container.portMappings"), mapping) {
 		const char *hosts = dom_text(
 			f->app, arena_printf(sites->arena, "labels.HAPROXY_%u_VHOST", index++),
@@ -230,8 +210,10 @@ static void write_mounts(const struct new_service *f)
 		ADD(mounts, "%s%s%s at %s", type, source[0] ? " " : "", source,
 		    dom_text(mount, "target", ""));
 	}
-	if (f->program.volumes.len > 0)
-		ADD(mounts, "VOLUME " STR_FMT, STR_ARG(f->program.volumes));
+	dom_each(f->image.instructions, instruction)
+		dom_each(cstr_eq(instruction->first->text, "VOLUME") ? instruction : NULL, word)
+			if (word != instruction->first)
+				ADD(mounts, "VOLUME %s", word->text);
 	write_row(f->out, "mounts", mounts,
 		  "none; each new version discards what is written outside of a VOLUME");
 }
@@ -304,11 +286,7 @@ static void write_service(const struct review *r, const struct compose_target *t
 				 .service = service,
 				 .out = out,
 				 .app = translate_one(&alone, *to, service),
-				 .builder = builder_of(r->compose, service) };
-	if (f.builder)
-		f.dockerfile = str_of(dom_text(f.builder, "build.dockerfile_inline",
-					       review_read(r, dockerfile_of(r, f.builder))));
-	f.program = exposed_read_program(f.dockerfile, dom_text(f.builder, "build.target", NULL));
+				 .image = review_image_of(r, service) };
 	buf_printf(out, "New service %s\n", service->key);
 	write_image(&f);
 	write_arguments(&f);
@@ -330,7 +308,7 @@ static void write_unused(const struct review *r, const struct dom *read, struct 
 		const char *path = compose_path(c, c->cwd, file->text);
 		bool is_used = dom_find(read, path) && !dom_find(r->stand_ins, file->text);
 		dom_each(dom_find(c->model, "services"), service)
-			is_used |= cstr_eq(dockerfile_of(r, service), path);
+			is_used |= cstr_eq(review_dockerfile_path(r, service), path);
 		dom_put_text(files, NULL, is_used ? NULL : file->text);
 	}
 	dom_each(c->inactive, service)
@@ -354,6 +332,6 @@ void review_write_facts(const struct review *r, const struct compose_target *to,
 		compose_warn(c, NULL,
 			     "nothing restarts %.300s after a crash; add 'restart: unless-stopped'",
 			     buf_cstr(&unrestarted));
-	if (r->candidates)
+	if (r->candidates && r->is_first)
 		write_unused(r, read, out);
 }

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "net/yaml_dom.h"
-#include "roles/compose/load/exposed.h"
+#include "net/dom_json.h"
+#include "roles/compose/recipe/recipe.h"
 #include "roles/compose/review/review_int.h"
 
-#define FIRST ". Do that first, because the other messages are about the present files"
+/* Images that stand beside an application, and are not built from its repository. */
+#define COMPANIONS                                                                                 \
+	"nginx caddy traefik haproxy httpd certbot adminer phpmyadmin pgadmin4 mailhog mailpit "   \
+	"grafana prometheus elasticsearch kibana zookeeper kafka keycloak ollama qdrant "          \
+	"watchtower "                                                                              \
+	"cloudflared busybox alpine localstack meilisearch clickhouse neo4j influxdb nats "        \
+	"pgvector"
 
-static struct dom *services_of(const struct review *r)
-{
-	return dom_find(r->compose->model, "services");
-}
+#define PROXIES "nginx caddy traefik haproxy httpd"
 
 /* ---- which files ---- */
 
@@ -26,61 +29,139 @@ static const char *find_compose_file(const struct review *r, const char *infix)
 	return NULL;
 }
 
-/* The number of the file's services if all have an image or a build, else 0. */
-static unsigned count_complete(const struct review *r, const char *file)
-{
-	const struct dom *documents = yaml_dom_read(r->arena, file, str_of(review_read(r, file)),
-						    &(unsigned){ 0 }, &(struct err){ 0 });
-	const struct dom *services = dom_find(dom_first(documents), "services");
-	dom_each(services, service)
-		if (!dom_find(service, "image") && !dom_find(service, "build"))
-			return 0;
-	return services ? services->count : 0;
-}
-
-static bool advise_production_files(const struct review *r)
+static void check_production_file(const struct review *r)
 {
 	static const char *const infixes[] = { ".prod", ".production", "-prod", ".deploy" };
 	const char *base = find_compose_file(r, ""), *own = NULL;
 	for (size_t i = 0; !own && i < ARRAY_LEN(infixes); i++)
 		own = find_compose_file(r, infixes[i]);
 	if (!own)
-		return false;
-	const unsigned in_base = base ? count_complete(r, base) : 0;
-	const bool is_whole = !base || (in_base > 0 && count_complete(r, own) >= in_base);
-	(r->is_strict ? compose_obstruct : compose_warn)(
-		r->compose, NULL,
-		"%s seems meant for production, and is not used; run `%s remote%s%s -f %s`" FIRST,
-		own, r->command, is_whole ? "" : " -f ", is_whole ? "" : base, own);
-	return true;
+		return;
+	struct dom *finding =
+		review_find(r, NULL, "%s seems meant for production, and is not used", own);
+	dom_put_bool(finding, "blocks", true);
+	dom_put_text(finding, "otherwise",
+		     "it fails, or lacks a service, a volume or the code of this commit. If it is "
+		     "right all the same, or not for production, choose the files with -f of "
+		     "`dcos compose remote`");
+	review_edit(review_remedy(finding, "deploy %s", own), "-f", "%s", own);
+	if (!base || r->is_dockerfile)
+		return;
+	struct dom *both = review_remedy(finding, "deploy %s on top of %s", own, base);
+	review_edit(both, "-f", "%s", base);
+	review_edit(both, "-f", "%s", own);
 }
 
-static bool has_dockerfile(const struct review *r)
+/* ---- code that nothing builds ---- */
+
+/* Whether the build or a mount of some service brings the file into the cluster. */
+static bool is_shipped(const struct review *r, const char *path)
 {
-	dom_each(r->candidates, file)
-		if (strstr(file->text, "Dockerfile"))
+	dom_each(review_services_of(r), service) {
+		if (review_is_within(path, dom_text(service, "build.context", "?")))
+			return true;
+		dom_each(dom_find(service, "volumes"), mount)
+			if (review_is_within(path, dom_text(mount, "source", "?")))
+				return true;
+	}
+	return false;
+}
+
+static bool builds_any(const struct review *r)
+{
+	dom_each(review_services_of(r), service)
+		if (review_image_of(r, service).builder)
 			return true;
 	return false;
 }
 
+/* Other Dockerfiles beside a built one are its variants. */
+static bool builds_in(const struct review *r, const char *directory)
+{
+	dom_each(review_services_of(r), service)
+		if (dom_at(service, "build.dockerfile") &&
+		    cstr_eq(compose_path(r->compose, review_dockerfile_path(r, service), ".."),
+			    directory))
+			return true;
+	return false;
+}
+
+/* Where nothing is built, any Dockerfile may be that of the whole repository. */
+const char *review_unbuilt_dockerfile(const struct review *r, const struct dom *changed)
+{
+	struct compose *c = r->compose;
+	const bool is_any = !builds_any(r);
+	dom_each(r->takes_published ? NULL : r->candidates, file) {
+		const char *directory = compose_path(c, compose_path(c, c->cwd, file->text), "..");
+		dom_each(strstr(file->text, "Dockerfile") && !builds_in(r, directory) ? changed : NULL, name) {
+			const char *path = compose_path(c, c->cwd, name->text);
+			if (!is_shipped(r, path) && (is_any || (review_is_within(path, directory) &&
+								!cstr_eq(name->text, "."))))
+				return file->text;
+		}
+	}
+	return NULL;
+}
+
+static bool is_companion(const struct dom *service)
+{
+	return review_is_store(service) || review_needs_docker(service) ||
+	       review_mentions(dom_find(service, "image"), COMPANIONS);
+}
+
+/* Offers a build to the services whose image can only be the repository's own. */
+static void offer_build(const struct review *r, struct dom *finding)
+{
+	const struct dom *own = NULL;
+	dom_each(review_services_of(r), service) {
+		if (is_companion(service))
+			continue;
+		if (own && !cstr_eq(dom_text(own, "image", ""), dom_text(service, "image", "")))
+			return;
+		own = own ? own : service;
+	}
+	if (own && review_read(r, "Dockerfile"))
+		review_edit(review_remedy(finding, "build the image of %s from the Dockerfile",
+					  own->key),
+			    "--set", "%s.build=%s", own->key,
+			    compose_relative(r->compose, r->compose->directory, r->compose->cwd));
+}
+
+/* The Compose file has only what a developer runs beside the application. */
+static void offer_service(const struct review *r, struct dom *finding, const struct dom *service)
+{
+	const char *name = dom_find(review_services_of(r), "web") ? "app" : "web";
+	review_edit(review_remedy(finding, "add the service %s, which builds this commit", name),
+		    "--set", "%s=%s", name, dom_json_text(r->arena, service));
+}
+
 static void check_code_is_built(const struct review *r)
 {
-	dom_each(services_of(r), service)
-		if (dom_find(service, "build"))
-			return;
-	if (review_read(r, "Dockerfile"))
-		compose_warn(r->compose, NULL,
-			     "no service builds the Dockerfile, so no image has the code of this "
-			     "commit. "
-			     "Give a service 'build: .' in the production file, or deploy the "
-			     "Dockerfile alone "
-			     "with `%s remote --dockerfile Dockerfile`",
-			     r->command);
-	else if (has_dockerfile(r))
-		compose_warn(
-			r->compose, NULL,
-			"no service builds one of the repository's Dockerfiles, so no image has "
-			"the code of this commit; give a service 'build:' in the production file");
+	struct compose *c = r->compose;
+	const struct recipe_request request = { r->disk, c->cwd, c->stored };
+	struct dom *top = dom_new(r->arena, DOM_LIST), *service = NULL;
+	if (builds_any(r) || r->takes_published)
+		return;
+	dom_put_text(top, NULL, ".");
+	const char *file = review_unbuilt_dockerfile(r, top);
+	bool has_application = false;
+	dom_each(review_services_of(r), one)
+		has_application |= !is_companion(one);
+	if (!has_application && !is_shipped(r, c->cwd) && cstr_eq(c->directory, c->cwd))
+		(void)recipe_describe_service(r->arena, &request, &service,
+					      &(struct err){ 0 }); /* then there is no remedy */
+	if (!file && (!service || !r->is_first))
+		return;
+	struct dom *finding = review_find(
+		r, NULL, "no service builds %s, so no image has the code of this commit",
+		file ? file : "the application");
+	dom_put_text(finding, "otherwise",
+		     "give a service 'build:' in the production file. If you deploy only published "
+		     "images, say so once with --images published of `dcos compose remote`");
+	if (has_application)
+		offer_build(r, finding);
+	else if (service)
+		offer_service(r, finding, service);
 }
 
 /* ---- variables ---- */
@@ -90,12 +171,12 @@ static void check_unset(const struct review *r)
 	AUTO_BUF struct buf names = BUF_INIT;
 	dom_each(r->compose->unset, name)
 		if (r->is_first || dom_true(name, ""))
-			review_add_flag(r, &names, "", name->key);
+			review_add_name(r, &names, name->key);
 	if (names.len > 0)
-		compose_warn(r->compose, NULL,
-			     "to store the variables that are not set, export them and run `%s env "
-			     "set%s`",
-			     r->command, buf_cstr(&names));
+		review_find(r, NULL,
+			    "to store the variables that are not set, export them and run `%s env "
+			    "set%s`",
+			    r->command, buf_cstr(&names));
 }
 
 static void check_secrets(const struct review *r)
@@ -107,28 +188,26 @@ static void check_secrets(const struct review *r)
 		if (variable->file && variable->text[0] &&
 		    !dom_find(r->stand_ins, compose_relative(c, c->cwd, variable->file)) &&
 		    review_mentions(dom_from(variable, DOM_TEXT, variable->key), "secret password"))
-			review_add_flag(r, &names, "", variable->key);
+			review_add_name(r, &names, variable->key);
 	if (names.len > 0)
-		compose_warn(c, NULL,
-			     "all readers of the repository know the secrets in its .env; export "
-			     "your own, and run `%s env set%s`",
-			     r->command, buf_cstr(&names));
+		review_find(r, NULL,
+			    "all readers of the repository know the secrets in its .env; export "
+			    "your own, and run `%s env set%s`",
+			    r->command, buf_cstr(&names));
 	if (template && !c->stored->first && !c->env_files->first && !c->is_obstructed)
-		compose_warn(c, NULL,
-			     "no variable is stored. Write production's .env after %s, and run `%s "
-			     "env set --env-file .env`",
-			     template, r->command);
+		review_find(r, NULL,
+			    "no variable is stored. Write production's .env after %s, and run `%s "
+			    "env set --env-file .env`",
+			    template, r->command);
 }
 
 /* ---- the domain ---- */
 
 static unsigned exposed_port_of(const struct review *r, const struct dom *service)
 {
-	const char *file = dom_text(service, "build.dockerfile", NULL);
-	if (!file)
-		return 0;
-	file = compose_path(r->compose, dom_text(service, "build.context", ""), file);
-	return exposed_read(str_of(review_read(r, file)), NULL).port;
+	return exposed_read(review_image_of(r, service).dockerfile,
+			    dom_text(service, "build.target", NULL))
+		.port;
 }
 
 /* Such a service is a worker or a dashboard of the other, and no proxy in front of it. */
@@ -143,10 +222,20 @@ static bool shares_code(const struct dom *a, const struct dom *b)
 static unsigned rank_as_site(const struct review *r, const struct dom *service)
 {
 	bool is_needed = false;
-	dom_each(services_of(r), other)
+	dom_each(review_services_of(r), other)
 		is_needed |= dom_find(dom_find(other, "depends_on"), service->key) &&
 			     !shares_code(other, service);
-	if (review_is_store(service))
+	if (review_is_store(service) || review_needs_docker(service))
+		return 0;
+	if (review_mentions(dom_find(service, "image"), COMPANIONS) &&
+	    !review_mentions(dom_find(service, "image"), PROXIES))
+		return 0;
+	const struct review_image image = review_image_of(r, service);
+	if (review_text_mentions(arena_str(r->arena, image.program.base), REVIEW_STORES))
+		return 0;
+	/* A pulled image that is no proxy is rather a tool, which a domain would open to all. */
+	if (!image.builder && builds_any(r) &&
+	    !review_mentions(dom_find(service, "image"), PROXIES))
 		return 0;
 	if (dom_find(service, "ports"))
 		return is_needed ? 2 : 3;
@@ -162,72 +251,67 @@ static bool is_public(const struct dom *service, const struct dom *site)
 		dom_find(dom_first(dom_find(site, "ports")), "host_ip"));
 }
 
-static void add_domain(const struct review *r, struct buf *flags, const struct dom *service,
-		       const char *host)
+static void add_domain(struct dom *remedy, const struct dom *service, const char *host)
 {
 	const char *port = dom_text(dom_first(dom_find(service, "ports")), "target", "");
 	dom_each(dom_find(service, "ports"), other)
 		port = cstr_eq(dom_text(other, "target", ""), "443") ? "443" : port;
 	if (cstr_eq(port, "443")) /* it has certificates of its own */
-		review_add_flag(r, flags, "--set",
-				arena_printf(r->arena, "%s.x-dcos.edge.TLS_PASSTHROUGH=true",
-					     service->key));
-	review_add_flag(
-		r, flags, "--domain",
-		arena_printf(r->arena, "%s=%s%s%s", service->key, host, port[0] ? ":" : "", port));
+		review_edit(remedy, "--set", "%s.x-dcos.edge.TLS_PASSTHROUGH=true", service->key);
+	review_edit(remedy, "--domain", "%s=%s%s%s", service->key, host, port[0] ? ":" : "", port);
 }
 
 /* --domain HOST is enough only if the project has a single port. */
-static void check_domain(const struct review *r, const struct dom *needless)
+static void check_domain(const struct review *r)
 {
-	AUTO_BUF struct buf flags = BUF_INIT;
 	const struct dom *site = NULL;
 	unsigned best = 0, ports = 0;
 	if (!r->domains || !r->domains[0] || strpbrk(r->domains, "=:/,\n"))
 		return;
-	dom_each(services_of(r), service) {
-		const unsigned rank =
-			dom_lists(needless, service->key) ? 0 : rank_as_site(r, service);
+	dom_each(review_services_of(r), service) {
+		const unsigned rank = rank_as_site(r, service);
 		dom_each(dom_find(service, "ports"), port)
 			ports += dom_find(port, "host_ip") || rank == 0 ? 2 : 1;
 		ports += dom_find(service, "expose") != NULL;
 		site = rank > best ? service : site;
 		best = MAX(best, rank);
 	}
-	dom_each(site ? NULL : services_of(r), service)
-		if (review_mentions(dom_find(service, "labels"), "host"))
-			compose_warn(r->compose, NULL,
-				     "Traefik's labels name the sites already; run `%s remote "
-				     "--domain ''`",
-				     r->command);
-	if (!site || ports == 1)
+	dom_each(site ? NULL : review_services_of(r), service)
+		if (review_mentions(dom_find(service, "labels"), "host")) {
+			struct dom *finding =
+				review_find(r, NULL, "Traefik's labels name the sites already");
+			review_edit(review_remedy(finding, "drop the domain"), "--domain", "%s",
+				    "");
+			return;
+		}
+	if (!site || ports == 1 || (ports == 0 && review_services_of(r)->count == 1))
 		return;
-	add_domain(r, &flags, site, r->domains);
-	dom_each(services_of(r), other)
-		if (other != site && is_public(other, site) && !dom_lists(needless, other->key))
-			add_domain(r, &flags, other,
+	struct dom *remedy = review_remedy(
+		review_find(r, NULL, "the domain names no service and port"),
+		"lead %s to %s, which seems to be the main site", r->domains, site->key);
+	add_domain(remedy, site, r->domains);
+	dom_each(review_services_of(r), other)
+		if (other != site && is_public(other, site) && rank_as_site(r, other) > 0)
+			add_domain(remedy, other,
 				   arena_printf(r->arena, "%s.%s", other->key, r->domains));
-	compose_warn(
-		r->compose, NULL,
-		"the domain names no service and port. If %s is the main site, run `%s remote%s`",
-		site->key, r->command, buf_cstr(&flags));
 }
 
-void review_repository(const struct review *r)
+/* Remedies are tried in this order, so those that change the most come first. */
+void review_collect(const struct review *r)
 {
-	const bool may_choose = r->is_first && !r->has_chosen_files;
-	if (may_choose && advise_production_files(r))
-		return;
+	if (r->is_first && !r->has_chosen_files)
+		check_production_file(r);
 	check_unset(r);
 	if (r->compose->failed)
 		return;
-	const struct dom *needless = r->is_dockerfile ? NULL : review_services(r);
+	const struct dom *services = review_services_of(r);
+	check_code_is_built(r);
+	review_services(r);
 	if (!r->is_first)
 		return;
-	if (r->is_dockerfile &&
-	    services_of(r)->count == 1u + (dom_find(services_of(r), "pre-start") != NULL))
-		review_dockerfile(r, dom_find(services_of(r), "web"));
-	check_code_is_built(r);
+	if (r->is_dockerfile && dom_find(services, "web") &&
+	    services->count == 1u + (dom_find(services, "pre-start") != NULL))
+		review_dockerfile(r, dom_find(services, "web"));
 	check_secrets(r);
-	check_domain(r, needless);
+	check_domain(r);
 }

@@ -1,33 +1,45 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reviews a pushed repository that was not written for the cluster. Each finding is a warning with
- * the command that settles it. Findings rest on conventions, so they never change the project.
+ * Reviews a pushed repository that was not written for the cluster. Findings rest on conventions, so
+ * they never change the project. A finding may have remedies, which are flags of `dcos compose remote`.
+ * Each is tried on a copy, and advised only if it ends the finding and loses nothing.
  *
- *     review.c      which files to deploy; variables and the domain
+ *     advice.c      tries the remedies, and makes one command of those that pass
+ *     review.c      which files to deploy; unbuilt code, variables and the domain
+ *     services.c    mounts, commands and names that work only on a developer's machine
+ *     dockerfile.c  what the service of a lone Dockerfile or recipe needs
  *     facts.c       what each new service will run
- *     services.c    mounts and names that work only on a developer's machine
- *     dockerfile.c  what the service of a lone Dockerfile needs
+ *     program.c     what a service's image has of the commit, and what it starts
  *     reading.c     their shared helpers
  */
 #pragma once
 
+#include "roles/compose/load/load.h"
 #include "roles/compose/translate/target.h"
 
 struct review {
-	struct compose *compose;  /* after compose_load, which may have failed */
-	struct compose_disk disk; /* the checkout, whose top is compose->cwd */
-	struct arena *arena;      /* for texts, and for what the disk reads */
-	const char *command;      /* "dcos compose -p shop" */
+	struct compose *compose;        /* after compose_load, which may have failed */
+	struct compose_request request; /* of that load */
+	struct compose_disk disk;       /* the checkout, whose top is compose->cwd */
+	struct arena *arena;            /* for texts, and for what the disk reads */
+	const char *command;            /* "dcos compose -p shop" */
 	const char *group;
 	const char *domains;          /* the lines of --domain, or NULL */
 	const struct dom *stand_ins;  /* its keys are the paths of files that are not committed */
 	const struct dom *candidates; /* the repository's Compose files and Dockerfiles, or NULL */
 	bool has_chosen_files, is_dockerfile;
-	bool is_first;  /* the project has never run; otherwise only mounted sources are reported */
-	bool is_strict; /* a first push of a set-up for development is refused */
+	bool takes_published; /* the user has said that commits need not be built */
+	bool is_first;        /* the project has never run; otherwise little is reported */
+	bool is_strict;       /* a first push of a set-up for development is refused */
+	struct dom *findings; /* set by advice.c */
 };
 
-void review_repository(const struct review *r);
+/* Notes the findings. Returns {effects, command, settings} of the remedies that have passed, or NULL. */
+struct dom *review_repository(const struct review *r);
+/* Whether its image is a well-known database, cache or queue. */
+bool review_is_store(const struct dom *service);
+/* A Dockerfile that no service builds, though some of the `changed` paths are its code; or NULL. */
+const char *review_unbuilt_dockerfile(const struct review *r, const struct dom *changed);
 /*
  * Describes the services that do not run yet, and warns of what they certainly lack.
  * `read` has the files that the load has read as keys.

@@ -1,21 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/review/review_int.h"
+#include "roles/mesos/dev_servers.h"
 
-#define STORES "postgres postgis mysql mariadb mongo redis valkey memcached rabbitmq minio"
-
-static void add_change(const struct review *r, struct buf *flags, const struct dom *service,
-		       const char *section, const char *key)
-{
-	review_add_flag(r, flags, "--set",
-			arena_printf(r->arena, "%s.%s%s=", service->key, section, key));
-}
-
-static void add_volume(const struct review *r, struct buf *flags, const struct dom *service,
-		       const char *target)
-{
-	review_add_flag(r, flags, "--set",
-			arena_printf(r->arena, "%s.volumes.%s=%s", service->key, target, target));
-}
+#define MADE_NAMES REVIEW_DATA_NAMES " log logs cache tmp static staticfiles" /* start empty */
 
 static bool has_mount(const struct dom *service, const char *key, const char *path)
 {
@@ -25,42 +12,246 @@ static bool has_mount(const struct dom *service, const char *key, const char *pa
 	return false;
 }
 
-static const char *context_of(const struct review *r, const struct dom *service)
+static bool has_port(const struct dom *service)
 {
-	return compose_path(r->compose, r->compose->directory,
-			    dom_text(service, "build.context", "."));
+	return dom_first(dom_find(service, "ports")) || dom_first(dom_find(service, "expose"));
 }
 
-static bool is_source(const struct review *r, const struct dom *service, const struct dom *mount)
+bool review_declares_port(const struct dom *service, unsigned port)
 {
-	return dom_find(service, "build") && cstr_eq(dom_text(mount, "type", ""), "bind") &&
-	       cstr_eq(compose_path(r->compose, "/", dom_text(mount, "source", "")),
-		       context_of(r, service));
+	dom_each(dom_find(service, "ports"), row)
+		if (strtoul(dom_text(row, "target", ""), NULL, 10) == port)
+			return true;
+	dom_each(dom_find(service, "expose"), row)
+		if (strtoul(row->text, NULL, 10) == port)
+			return true;
+	return !has_port(service);
 }
 
 bool review_is_store(const struct dom *service)
 {
-	return review_mentions(dom_find(service, "image"), STORES);
+	return review_mentions(dom_find(service, "image"), REVIEW_STORES) &&
+	       !review_mentions(dom_find(service, "image"), "express commander exporter");
 }
 
-static void check_source(const struct review *r, const struct dom *service)
-{
-	AUTO_BUF struct buf flags = BUF_INIT;
-	dom_each(dom_find(service, "volumes"), mount)
-		if (is_source(r, service, mount))
-			add_change(r, &flags, service, "volumes.", dom_text(mount, "target", ""));
-	if (flags.len > 0)
-		(r->is_first && r->is_strict ? compose_obstruct : compose_warn)(
-			r->compose, service,
-			"%s mounts its source, which hides the files that its image has there. To "
-			"remove the mount, run `%s remote%s`",
-			service->key, r->command, buf_cstr(&flags));
-}
-
-static bool needs_docker(const struct dom *service)
+bool review_needs_docker(const struct dom *service)
 {
 	return has_mount(service, "source", "/var/run/docker.sock") ||
 	       has_mount(service, "source", "/run/docker.sock");
+}
+
+/* ---- the program ---- */
+
+/* A worker's command is what makes it another program than its image's. */
+static bool may_reset_command(const struct review *r, const struct dom *service)
+{
+	const char *context = review_image_of(r, service).context;
+	if (!context || !review_has_command(service))
+		return false;
+	dom_each(has_port(service) ? NULL : review_services_of(r), other)
+		if (other != service && cstr_eq(review_image_of(r, other).context, context))
+			return false;
+	return true;
+}
+
+/* Under Docker, the mount has kept the uploads. A volume over installed packages would keep old ones. */
+static void add_unmount(const struct review *r, struct dom *remedy, const struct dom *service,
+			const char *target)
+{
+	review_edit(remedy, "--set", "%s.volumes.%s=", service->key, target);
+	dom_each(dom_find(service, "volumes"), mount) {
+		const char *path = dom_text(mount, "target", "");
+		if (cstr_eq(dom_text(mount, "type", ""), "volume") &&
+		    review_is_within(path, target) &&
+		    review_text_mentions(strrchr(path, '/'), "node_modules vendor venv next nuxt"))
+			review_edit(remedy, "--set", "%s.volumes.%s=", service->key, path);
+	}
+	dom_each(review_upload_directories(r, review_image_of(r, service).context), name) {
+		const char *path = compose_path(r->compose, target, name->text);
+		if (has_mount(service, "target", path))
+			continue;
+		/* As a relative path, it is one volume for all services that had the mount. */
+		review_edit(remedy, "--set", "%s.volumes.%s=./%s:%s", service->key, path,
+			    compose_relative(r->compose, r->compose->directory,
+					     compose_path(r->compose,
+							  review_image_of(r, service).context,
+							  name->text)),
+			    path);
+		dom_put_text(remedy, "effect",
+			     arena_printf(r->arena, "%s, and keep %s in a volume",
+					  dom_text(remedy, "effect", ""), path));
+	}
+}
+
+/* Once the service has run, the mount's volume may hold data. */
+static void check_source(const struct review *r, const struct dom *service, const char *target)
+{
+	const char *name = service->key;
+	struct dom *finding = review_find(
+		r, service,
+		"%s mounts its source at %s, which hides the files that its image has there", name,
+		target);
+	if (!review_has_program(r, service, target))
+		dom_put_text(finding, "otherwise",
+			     arena_printf(r->arena,
+					  "the program is only in that mount, which takes at most "
+					  "2 MB. Add the line `COPY . %s` to the Dockerfile",
+					  target));
+	if (!r->is_first)
+		return;
+	dom_put_bool(finding, "blocks", true);
+	add_unmount(r, review_remedy(finding, "remove the mount of %s at %s", name, target),
+		    service, target);
+	if (!may_reset_command(r, service))
+		return;
+	struct dom *remedy = review_remedy(
+		finding, "remove the mount of %s at %s, and run its image's command", name, target);
+	add_unmount(r, remedy, service, target);
+	review_edit(remedy, "--set", "%s.command=", name);
+}
+
+/* Beside a Dockerfile.dev, the plain one is for production, and often has another port. */
+static void offer_other_dockerfile(const struct review *r, struct dom *finding,
+				   const struct dom *service, bool resets)
+{
+	const char *name = service->key, *own = dom_text(service, "build.dockerfile", "Dockerfile");
+	const char *text = review_read(
+		r, compose_path(r->compose, dom_text(service, "build.context", "/"), "Dockerfile"));
+	if (!text || !review_text_mentions(own, "dev development local"))
+		return;
+	const struct exposed_port found = exposed_read(str_of(text), NULL);
+	const unsigned port = found.port != 0 ? found.port : found.may_be_80 ? 80 : 0;
+	struct dom *remedy = review_remedy(finding, "build %s from Dockerfile, not %s", name, own);
+	review_edit(remedy, "--set", "%s.build.dockerfile=Dockerfile", name);
+	if (dom_at(service, "build.target"))
+		review_edit(remedy, "--set", "%s.build.target=", name);
+	if (resets)
+		review_edit(remedy, "--set", "%s.command=", name);
+	if (port == 0 || review_declares_port(service, port) || !r->domains ||
+	    strchr(r->domains, ':'))
+		return;
+	review_edit(remedy, "--set", "%s.ports=", name);
+	review_edit(remedy, "--set", "%s.expose=[%u]", name, port);
+}
+
+static void check_server(const struct review *r, const struct dom *service)
+{
+	const char *name = service->key, *server = dev_server_in(review_program_text(r, service));
+	if (!server)
+		return;
+	struct dom *finding = review_find(r, service, "%s starts a server for development", name);
+	dom_put_text(finding, "otherwise",
+		     arena_printf(r->arena,
+				  "its command or a script of that has %s. Give the service a "
+				  "command for production in the production file",
+				  server));
+	const bool resets = may_reset_command(r, service);
+	if (resets)
+		review_edit(review_remedy(finding, "run the command of the image in %s, not %s",
+					  name, server),
+			    "--set", "%s.command=", name);
+	offer_other_dockerfile(r, finding, service, resets);
+	if (!dom_at(service, "build.target"))
+		return;
+	struct dom *remedy = review_remedy(finding, "run the Dockerfile's last stage in %s, not %s",
+					   name, server);
+	review_edit(remedy, "--set", "%s.build.target=", name);
+	if (resets)
+		review_edit(remedy, "--set", "%s.command=", name);
+}
+
+static void check_git(const struct review *r, const struct dom *service)
+{
+	dom_each(review_image_of(r, service).instructions, instruction)
+		if ((cstr_eq(instruction->first->text, "COPY") ||
+		     cstr_eq(instruction->first->text, "ADD")) &&
+		    !cstr_starts(dom_text(instruction->first->next, "", ""), "--from"))
+			for (const struct dom *word = instruction->first; word->next;
+			     word = word->next)
+				if (review_is_within(compose_path(r->compose, "/", word->text),
+						     "/.git") &&
+				    !strchr(word->text, '*'))
+					dom_put_bool(
+						review_find(
+							r, service,
+							"the Dockerfile of %s copies .git, which "
+							"the build of a push does not see; remove "
+							"that line",
+							service->key),
+						"fails", true);
+}
+
+/* ---- settings for development ---- */
+
+static void check_debug_variables(const struct review *r, const struct dom *service)
+{
+	dom_each(dom_find(service, "environment"), variable) {
+		const char *name = variable->key, *value = dom_text(variable, "", "");
+		const bool debugs =
+			(cstr_eq(name, "DEBUG") || str_ends(str_of(name), STR("_DEBUG"))) &&
+			strlen(value) <= strlen("true") &&
+			review_text_mentions(value, "1 true on yes");
+		const bool develops = str_ends(str_of(name), STR("_ENV")) &&
+				      review_text_mentions(value, "dev development local");
+		if ((cstr_eq(name, "DB_HOST") || cstr_eq(name, "DATABASE_HOST")) &&
+		    review_text_mentions(value, "localhost 127.0.0.1"))
+			review_find(
+				r, service,
+				"%s of %s is the container itself, where no database runs; store "
+				"the name of a database's service in that variable",
+				name, service->key);
+		if (debugs || develops)
+			review_find(
+				r, service,
+				"the variable %.80s puts %s into a mode for development, which can "
+				"show visitors its code and secrets; change that variable",
+				name, service->key);
+	}
+}
+
+/* The path of the settings that manage.py names, or NULL. */
+static const char *django_settings(const struct review *r, const struct dom *service)
+{
+	const char *context = review_image_of(r, service).context;
+	const char *text =
+		context ? review_read(r, compose_path(r->compose, context, "manage.py")) : NULL;
+	const char *at = text ? strstr(text, "DJANGO_SETTINGS_MODULE") : NULL;
+	if (!at || dom_at(service, "environment.DJANGO_SETTINGS_MODULE"))
+		return NULL;
+	at += strlen("DJANGO_SETTINGS_MODULE");
+	at += strspn(at, "\"', \r\n");
+	char *module = arena_str(r->arena, str_n(at, strcspn(at, "\"'")));
+	for (char *dot = module; (dot = strchr(dot, '.'));)
+		*dot = '/';
+	return compose_relative(r->compose, r->compose->cwd,
+				arena_printf(r->arena, "%s/%s.py", context, module));
+}
+
+static void check_django(const struct review *r, const struct dom *service)
+{
+	const char *path = django_settings(r, service), *text = path ? review_read(r, path) : NULL;
+	if (!text)
+		return;
+	if (strstr(text, "\nDEBUG = True"))
+		review_find(r, NULL,
+			    "%s has DEBUG = True, which shows visitors the code and the settings; "
+			    "take the value from a variable",
+			    path);
+	if (strstr(text, "\nALLOWED_HOSTS = []"))
+		review_find(
+			r, NULL,
+			"%s has no ALLOWED_HOSTS, so Django refuses all visitors; add the domain",
+			path);
+	if (!strstr(text, "backends.sqlite3") ||
+	    review_text_mentions(text, "postgresql mysql postgis DATABASE_URL dj_database_url"))
+		return;
+	dom_each(review_services_of(r), other)
+		if (review_mentions(dom_find(other, "image"), REVIEW_SQL_STORES))
+			review_find(
+				r, NULL,
+				"%s names only SQLite, so the data would not be in the service %s "
+				"or its volume; change DATABASES",
+				path, other->key);
 }
 
 static bool takes_variables(const struct compose *c, const struct dom *service)
@@ -78,42 +269,90 @@ static bool takes_variables(const struct compose *c, const struct dom *service)
 /* Under Docker, such a program finds .env in its image or in its mounted source. */
 static void check_dot_env(const struct review *r, const struct dom *service)
 {
-	AUTO_BUF struct buf flags = BUF_INIT;
 	struct compose *c = r->compose;
-	if (!dom_find(service, "build") || !cstr_eq(context_of(r, service), c->directory) ||
-	    !c->stored->first || takes_variables(c, service))
+	if (!dom_find(service, "build") ||
+	    !cstr_eq(review_image_of(r, service).context, c->directory) || !c->stored->first ||
+	    takes_variables(c, service))
 		return;
-	review_add_flag(r, &flags, "--set",
-			arena_printf(r->arena, "%s.env_file=.env", service->key));
-	compose_warn(c, service,
-		     "%s gets no stored variable, and its image has no .env. If its program reads "
-		     "that file, run `%s remote%s`",
-		     service->key, r->command, buf_cstr(&flags));
+	struct dom *finding = review_find(
+		r, service, "%s gets no stored variable, and its image has no .env", service->key);
+	review_edit(review_remedy(finding, "give %s the stored variables", service->key), "--set",
+		    "%s.env_file=.env", service->key);
 }
 
-/* A deploy token may mount no path of a server. */
-static void check_server_paths(const struct review *r, const struct dom *service)
+/* facts.c has the warning. Without a port, a service may be meant to end. */
+static void check_restart(const struct review *r)
 {
-	AUTO_BUF struct buf flags = BUF_INIT;
-	dom_each(dom_find(service, "volumes"), mount) {
-		const char *path = dom_text(mount, "source", ""),
-			   *target = dom_text(mount, "target", "");
-		unsigned users = 0;
-		if (path[0] != '/' || (dom_find(mount, "source")->marks & COMPOSE_LOCAL) ||
-		    cstr_starts(path, r->compose->cwd))
+	struct dom *remedy = NULL;
+	dom_each(review_services_of(r), service) {
+		if (dom_find(service, "restart") || dom_at(service, "deploy.restart_policy") ||
+		    dom_at(service, "x-dcos.schedule") ||
+		    !(has_port(service) || review_is_store(service)))
 			continue;
-		dom_each(dom_find(r->compose->model, "services"), other)
-			users += has_mount(other, "source", path);
-		if (cstr_eq(path, "/etc/localtime") || cstr_eq(path, "/etc/timezone"))
-			add_change(r, &flags, service, "volumes.", target);
-		else if (users == 1 && !dom_true(mount, "read_only"))
-			add_volume(r, &flags, service, target);
+		if (!remedy) {
+			struct dom *finding = review_find(r, NULL, "nothing restarts a server");
+			dom_put_bool(finding, "silent", true);
+			remedy = review_remedy(finding, "restart the servers after a crash");
+		}
+		review_edit(remedy, "--set", "%s.restart=unless-stopped", service->key);
 	}
-	if (flags.len > 0)
-		compose_warn(r->compose, service,
-			     "%s mounts paths of the server. If it needs no file that is there "
-			     "now, run `%s remote%s`",
-			     service->key, r->command, buf_cstr(&flags));
+}
+
+/* ---- mounts and names ---- */
+
+/* A deploy token may mount no path of a server. */
+static void check_server_path(const struct review *r, const struct dom *service,
+			      const struct dom *mount)
+{
+	const char *path = dom_text(mount, "source", ""), *target = dom_text(mount, "target", "");
+	const bool is_zone = cstr_eq(path, "/etc/localtime") || cstr_eq(path, "/etc/timezone");
+	unsigned users = 0;
+	dom_each(review_services_of(r), other)
+		users += has_mount(other, "source", path);
+	const bool is_file = strchr(strrchr(path, '/'), '.');
+	if (!is_zone && (users > 1 || is_file || dom_true(mount, "read_only")))
+		return;
+	struct dom *finding =
+		review_find(r, service, "%s mounts %s of the server", service->key, path);
+	struct dom *remedy =
+		is_zone ? review_remedy(finding, "remove that mount of %s from %s", path,
+					service->key)
+			: review_remedy(finding, "give %s a new volume in place of the server's %s",
+					service->key, path);
+	review_edit(remedy, "--set", "%s.volumes.%s=%s", service->key, target,
+		    is_zone ? "" : target);
+}
+
+/* The translation warns of a missing file, and of a directory that is only read. */
+static void check_lacking(const struct review *r, const struct dom *service,
+			  const struct dom *mount)
+{
+	struct compose *c = r->compose;
+	const char *path = dom_text(mount, "source", ""), *target = dom_text(mount, "target", "");
+	const char *shown = compose_relative(c, c->cwd, path);
+	if (review_is_store(service) || dom_true(mount, "read_only") ||
+	    review_text_mentions(shown, MADE_NAMES) || strchr(strrchr(path, '/'), '.') ||
+	    r->disk.list(r->disk.arg, &c->arena, path, &(struct compose_entry *){ NULL },
+			 &(struct err){ 0 }) != E_NOTFOUND)
+		return;
+	review_find(
+		r, mount,
+		"the commit lacks %s, so %s starts with an empty %s, which hides what its image "
+		"has there; if it needs files, commit them",
+		shown, service->key, target);
+}
+
+static void check_mount(const struct review *r, const struct dom *service, const struct dom *mount)
+{
+	const struct dom *source = dom_find(mount, "source");
+	if (!cstr_eq(dom_text(mount, "type", ""), "bind") || dom_text(source, "", "")[0] != '/')
+		return;
+	const bool is_local =
+		(source->marks & COMPOSE_LOCAL) || review_is_within(source->text, r->compose->cwd);
+	if (review_is_source(r, service, mount))
+		check_source(r, service, dom_text(mount, "target", ""));
+	else if (r->is_first)
+		(is_local ? check_lacking : check_server_path)(r, service, mount);
 }
 
 static void check_shared_names(const struct review *r, const char *section)
@@ -122,36 +361,49 @@ static void check_shared_names(const struct review *r, const char *section)
 	dom_each(dom_find(c->model, section), entry) {
 		const char *own =
 			arena_printf(r->arena, "%s_%s", dom_text(c->model, "name", ""), entry->key);
-		if (!dom_true(entry, "external") && !cstr_eq(dom_text(entry, "name", own), own))
-			compose_warn(c, entry,
-				     "the key 'name' puts %s outside of the project. Unless "
-				     "another project "
-				     "shares it, run `%s remote --set %s.%s.name=`",
-				     entry->key, r->command, section, entry->key);
+		if (dom_true(entry, "external") || cstr_eq(dom_text(entry, "name", own), own))
+			continue;
+		struct dom *finding = review_find(
+			r, entry, "the key 'name' puts %s outside of the project", entry->key);
+		review_edit(review_remedy(finding, "share %s with no other project", entry->key),
+			    "--set", "%s.%s.name=", section, entry->key);
 	}
 }
 
-struct dom *review_services(const struct review *r)
+/* A service with the repository's own code is never left out. */
+static void check_docker(const struct review *r, const struct dom *service)
 {
-	struct dom *needless = dom_new(r->arena, DOM_LIST);
-	dom_each(dom_find(r->compose->model, "services"), service) {
-		if (r->is_first && needs_docker(service)) {
-			compose_warn(r->compose, service,
-				     "%s needs a Docker daemon. To leave the service out, run `%s "
-				     "remote --set %s=`",
-				     service->key, r->command, service->key);
-			dom_put_text(needless, NULL, service->key);
+	struct dom *finding = review_find(r, service, "%s needs a Docker daemon", service->key);
+	if (review_image_of(r, service).builder)
+		return;
+	struct dom *remedy = review_remedy(finding, "leave out %s, which cannot run", service->key);
+	dom_put_text(remedy, "drops", arena_strdup(r->arena, service->key));
+	review_edit(remedy, "--set", "%s=", service->key);
+}
+
+void review_services(const struct review *r)
+{
+	dom_each(review_services_of(r), service) {
+		if (r->is_first && review_needs_docker(service)) {
+			check_docker(r, service);
 			continue;
 		}
-		check_source(r, service);
-		if (r->is_first) {
-			check_server_paths(r, service);
+		dom_each(dom_find(service, "volumes"), mount)
+			check_mount(r, service, mount);
+		if (dom_find(service, "build"))
+			check_git(r, service);
+		if (!r->is_first)
+			continue;
+		check_server(r, service);
+		if (!review_is_store(service))
+			check_debug_variables(r, service);
+		check_django(r, service);
+		if (!r->is_dockerfile)
 			check_dot_env(r, service);
-		}
 	}
-	if (r->is_first) {
-		check_shared_names(r, "volumes");
-		check_shared_names(r, "networks");
-	}
-	return needless;
+	if (!r->is_first)
+		return;
+	check_shared_names(r, "volumes");
+	check_shared_names(r, "networks");
+	check_restart(r);
 }

@@ -5,11 +5,11 @@
 #include "roles/compose/translate/probe_labels.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/discovery/edge_rules.h"
+#include "roles/mesos/reach_checks.h"
 
 #define HOST_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-*"
 #define SITES_MAX    64
 #define HTTPS_PORT   443
-#define EXPOSE_LABEL "DCOS_COMPOSE_EXPOSE" /* the port that was taken from the Dockerfile */
 
 /* HOST[:PORT][/PATH]. Names with the same port and path are one site. */
 static void add_domain(struct compose_service *s, struct dom *sites, const struct dom *at,
@@ -202,6 +202,8 @@ static struct exposed_port read_dockerfile(struct compose_service *s)
 	if (path && c->disk.read(c->disk.arg, &c->arena, path, &text, &(struct err){ 0 }) != 0)
 		return (struct exposed_port){ 0 }; /* a build reports that */
 	struct exposed_port found = exposed_read(text, dom_text(s->in, "build.target", NULL));
+	if (!dom_find(s->in, "build"))
+		found.port = (uint16_t)dom_number(s->in, EXPOSED_KEY, 0);
 	for (size_t i = 0; i < ARRAY_LEN(overriding); i++)
 		found.may_be_80 |= names_80(dom_at(s->in, overriding[i]));
 	return found;
@@ -213,15 +215,14 @@ static int64_t port_of_running_image(struct compose_service *s)
 	const struct dom *image = dom_find(s->to->images, compose_image_name(s->compose, s->in));
 	if (!image || !cstr_eq(image->text, json_str(s->running, "container.docker.image", "")))
 		return 0;
-	return strtol(json_str(s->running, "labels." EXPOSE_LABEL, ""), NULL, 10);
+	return strtol(json_str(s->running, "labels." EXPOSED_LABEL, ""), NULL, 10);
 }
 
 static int64_t follow_dockerfile(struct compose_service *s, const struct dom *site, int64_t port)
 {
-	dom_put_text(s->labels, EXPOSE_LABEL, arena_printf(site->arena, "%lld", (long long)port));
-	compose_inform(s->compose, site,
-		       "%s: its domain leads to port %lld, the EXPOSE of its Dockerfile", s->name,
-		       (long long)port);
+	dom_put_text(s->labels, EXPOSED_LABEL, arena_printf(site->arena, "%lld", (long long)port));
+	compose_inform(s->compose, site, "%s: its domain leads to port %lld, the EXPOSE of its %s",
+		       s->name, (long long)port, dom_find(s->in, "build") ? "Dockerfile" : "image");
 	return port;
 }
 
@@ -230,7 +231,7 @@ static int64_t undeclared_port(struct compose_service *s, const struct dom *site
 {
 	const struct exposed_port found = read_dockerfile(s);
 	const int64_t kept = port_of_running_image(s);
-	const bool has_followed = json_at(s->running, "labels." EXPOSE_LABEL);
+	const bool has_followed = json_at(s->running, "labels." EXPOSED_LABEL);
 	const bool follows =
 		has_followed || (!json_at(s->to->defaults, "port") && !found.may_be_80);
 	const char *example =
@@ -252,6 +253,10 @@ static int64_t undeclared_port(struct compose_service *s, const struct dom *site
 			     "%s declares no port, so its domain leads to 80; for another, add "
 			     "'expose: [%s]'",
 			     s->name, example);
+	/* A new label would restart a service that runs. */
+	if (!json_at(s->running, "labels.HAPROXY_0_VHOST") ||
+	    json_at(s->running, "labels." REACH_GUESS_LABEL))
+		dom_put_text(s->labels, REACH_GUESS_LABEL, "80");
 	return 80;
 }
 
@@ -428,6 +433,21 @@ static void add_probe(struct compose_service *s)
 	dom_put_text(s->labels, PROBE_TEXT_LABEL, text[0] ? text : NULL);
 }
 
+static void warn_of_overruled(struct compose_service *s, const char *flagged)
+{
+	dom_each(dom_at(s->in, "x-dcos.domain"), domain) {
+		bool is_kept = false;
+		for (struct str rest = str_of(flagged), one; parse_item(&rest, &one);)
+			is_kept |= str_eq_c(one, domain->text);
+		if (!is_kept)
+			compose_warn(
+				s->compose, domain,
+				"%s is not used, because --domain has given %s the name %.200s, "
+				"and wins over the file; `--domain %s=` lets the file decide",
+				domain->text, s->name, flagged, s->name);
+	}
+}
+
 void compose_translate_sites(struct compose_service *s)
 {
 	const char *flagged = domains_for(s, s->to->domains, true);
@@ -440,6 +460,8 @@ void compose_translate_sites(struct compose_service *s)
 		parse_item(&(struct str){ flagged, strlen(flagged) }, &(struct str){ 0 });
 	struct dom *sites = s->to->clone && !has_own ? sites_of_clone(s) : read_sites(s, flagged);
 
+	if (has_own && !s->to->clone)
+		warn_of_overruled(s, flagged);
 	s->site_hosts = dom_new(s->app->arena, DOM_MAP);
 	s->has_site = sites->first;
 	if (sites->count > SITES_MAX)

@@ -140,6 +140,11 @@ static void project_get(struct http_req *r)
 	hide_stand_ins(out);
 	dom_remove(out, is_writer ? NULL : dom_find(out, "set"));
 	dom_remove(out, dom_find(out, "production"));
+	dom_remove(out, dom_find(out, "recipe"));
+	const struct dom *advice = dom_at(p->record, "state.advice");
+	if (is_writer && advice && /* it was tried on the present settings */
+	    strcmp(dom_text(p->record, "wishes.production", ""), dom_text(advice, "time", "")) <= 0)
+		dom_put(out, "advice", copy_for(r, advice));
 	if (is_writer && str_eq(http_query(r, "embed"), STR("production")))
 		dom_put(out, "production", git_production_describe(p, &r->arena));
 	dom_put_text(out, "notApplied",

@@ -184,6 +184,7 @@ void git_lead(struct git *g, bool leads)
 	g->trouble.code = git_records_load(g, &g->trouble);
 	if (g->trouble.code != 0)
 		LOG(ERROR, "nothing can be deployed from git", "error=\"%s\"", g->trouble.text);
+	git_records_convert(g);
 	map_each(&g->projects, entry) {
 		struct git_project *p = entry->value;
 		p->due_us = now_of(g) + SETTLE_US;

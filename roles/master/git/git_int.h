@@ -55,6 +55,7 @@ void git_preview_tokens_drop(const struct git_project *p, bool only_ended);
 
 int git_records_load(struct git *g, struct err *e);
 /* Fails the writes in progress. No job may be left. */
+void git_records_convert(struct git *g); /* after the load */
 void git_records_unload(struct git *g);
 /* Makes a missing project, in memory only. E_TOOBIG. */
 int git_record_open(struct git *g, const char *id, struct git_project **out, struct err *e);

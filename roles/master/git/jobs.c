@@ -5,6 +5,7 @@
  *     read    answered with {record, url, directory, token, time, asks, pushes}
  *     peek    answered with {asks, wish}
  *     state   replaces the record's state; answered with {} once that is stored
+ *     recipe  replaces that setting, or removes it for null; answered likewise
  *     begin   names the row whose log follows
  *     log     a piece of that log
  *     end     {code, trouble, again}
@@ -128,6 +129,16 @@ static void on_state(struct git_worker *w, yyjson_val *state)
 	w->write = git_record_save(p, worker_on_stored, w);
 }
 
+static void on_recipe(struct git_worker *w, yyjson_val *text)
+{
+	struct git_project *p = w->order.project;
+	struct dom *settings = dom_open(p->record, "settings", DOM_MAP);
+	assert(!w->write);
+	dom_remove(settings, dom_find(settings, "recipe"));
+	dom_put_text(settings, "recipe", yyjson_get_str(text)); /* the save copies it */
+	w->write = git_record_save(p, worker_on_stored, w);
+}
+
 static void on_begin(struct git_worker *w, yyjson_val *row)
 {
 	free(w->row);
@@ -158,8 +169,9 @@ static void worker_on_data(struct stream *s)
 		const char *name;
 		void (*handle)(struct git_worker *w, yyjson_val *v);
 	} kinds[] = {
-		{ "read", on_read }, { "state", on_state }, { "begin", on_begin },
-		{ "log", on_log },   { "end", on_end },     { "peek", on_peek },
+		{ "read", on_read },     { "state", on_state }, { "begin", on_begin },
+		{ "log", on_log },       { "end", on_end },     { "peek", on_peek },
+		{ "recipe", on_recipe },
 	};
 	struct git_worker *w = stream_arg(s);
 	struct buf *in = stream_in(s);

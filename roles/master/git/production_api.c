@@ -32,11 +32,11 @@ struct dom *git_production_describe(const struct git_project *p, struct arena *a
 	const struct dom *settings = dom_find(p->record, "settings"), *last = last_source(p, a);
 	const struct dom *edited = dom_find(settings, "production"),
 			 *files = dom_find(settings, "files");
-	const bool is_named = edited || dom_first(files) || dom_find(settings, "dockerfile");
-	const bool is_whole =
-		is_named ? dom_true(edited, "whole") || dom_find(settings, "dockerfile")
-		: last   ? dom_true(last, "whole")
-			 : production_setting_of_dockerfile(settings) != NULL;
+	const bool is_lone = dom_find(settings, "dockerfile") || dom_find(settings, "recipe");
+	const bool is_named = edited || dom_first(files) || is_lone;
+	const bool is_whole = is_named ? dom_true(edited, "whole") || (!edited && is_lone)
+			      : last   ? dom_true(last, "whole")
+				       : production_setting_of_dockerfile(settings) != NULL;
 	const char *text = production_text(a, settings, is_whole);
 	struct dom *out = dom_new(a, DOM_MAP);
 	dom_put_text(out, "text", text);

@@ -3,13 +3,16 @@
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
 #include "net/tls/tls.h"
+#include "roles/compose/release/record.h"
 #include "roles/master/git/git_int.h"
 #include "roles/master/iam/delegate.h"
 #include "roles/master/kv/call.h"
 #include "roles/master/kv/table.h"
+#include "roles/master/projects/projects.h"
 
 #define RECORD_KEYS  "dcos/git"
 #define SECRET_BYTES 20
+#define RECORD_LEVEL 8
 
 struct git_write {
 	struct list link;
@@ -60,6 +63,7 @@ int git_record_open(struct git *g, const char *id, struct git_project **out, str
 		dom_put_text(p->record, "secret", arena_strdup(&p->arena, text));
 	}
 	dom_put_text(p->record, "id", p->id);
+	dom_put_number(p->record, "level", RECORD_LEVEL);
 	dom_remove(p->record, dom_find(p->record, "forgotten"));
 	*out = p;
 	return 0;
@@ -183,6 +187,25 @@ void git_record_delete(struct git_project *p)
 
 /* ---- all of them ---- */
 
+/* Before 0.7.0, a project that runs only published images did not have to say so. The next save stores the result. */
+static void convert(struct git_project *p)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (dom_find(p->record, "level"))
+		return;
+	dom_put_number(p->record, "level", RECORD_LEVEL);
+	const struct release *standing =
+		project_record_standing(projects_record(p->git->master->projects, p->id, &a));
+	const struct dom *services = standing ? standing->services : NULL;
+	const char *built = arena_printf(&a, ":5000%s/", p->id);
+	dom_each(services, service)
+		if (strstr(dom_text(service, "image", ""), built) &&
+		    !cstr_eq(dom_text(service, "image", ""), dom_text(service, "name", "")))
+			return;
+	if (dom_first(services))
+		dom_put_text(dom_open(p->record, "settings", DOM_MAP), "images", "published");
+}
+
 static bool load_one(void *arg, struct str key, struct str row)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -212,6 +235,12 @@ int git_records_load(struct git *g, struct err *e)
 	    store_read(g->master->store, &txn, e) != 0)
 		return e->code;
 	return kv_each(txn, &keyval_rows, STR(RECORD_KEYS "/"), load_one, g, e);
+}
+
+void git_records_convert(struct git *g)
+{
+	map_each(&g->projects, entry)
+		convert(entry->value);
 }
 
 void git_records_unload(struct git *g)

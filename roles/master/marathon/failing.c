@@ -13,6 +13,7 @@
 
 #define VAIN_ROUNDS 8                /* 14 s with the default backoff, so that a database can start */
 #define VAIN_US (2 * MINUTE)         /* or fewer rounds that take this long */
+#define ELSEWHERE_US (10 * SEC)      /* a proxy in the container may open port 80 after the program behind it */
 #define LOOPBACK_US (30 * SEC)       /* some programs listen there while they initialise */
 #define LEAK_US (30 * MINUTE)        /* a kill for memory counts this long */
 #define RELAPSES 3
@@ -110,6 +111,18 @@ static bool listens_on_loopback(const struct instance *i)
 	return false;
 }
 
+/* Whether the site's port was a guess, and the program serves at another. */
+static bool serves_elsewhere(const struct instance *i)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *definition = NULL;
+	for (size_t k = 0; k < i->check_count; k++)
+		if (!i->checks[k].healthy && str_ends(str_of(i->checks[k].cause), STR(REACH_OTHER_PORT)))
+			return json_parse_in(&a, str_of(i->app->spec->json), &definition, NULL) == 0 &&
+			       json_at(definition, "labels." REACH_GUESS_LABEL);
+	return false;
+}
+
 /* An instance that has not become ready within readySeconds, or NULL. */
 static const struct instance *find_overdue(const struct app *app)
 {
@@ -181,6 +194,8 @@ bool app_is_stuck(const struct app *app)
 		if (i->admission == ADMISSION_REFUSED && app->deployment && instance_current(i, app->spec))
 			return true;
 		if (instance_current(i, app->spec) && listens_on_loopback(i) && now - i->started_us > LOOPBACK_US)
+			return true;
+		if (instance_current(i, app->spec) && now - i->started_us > ELSEWHERE_US && serves_elsewhere(i))
 			return true;
 	}
 	bool pauses = app->to_launch > 0 && app->delay_until_us > loop_now_us(app->ma->loop);

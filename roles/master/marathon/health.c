@@ -5,6 +5,7 @@
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/model.h"
 #include "roles/mesos/causes.h"
+#include "roles/mesos/reach_checks.h"
 
 enum health health_of(const struct instance *i)
 {
@@ -30,7 +31,8 @@ void health_explain(struct causes *out, const struct instance *i)
 	AUTO_BUF struct buf output = BUF_INIT;
 	for (size_t k = 0; k < i->check_count; k++) {
 		const mesos_v1_CheckResult *c = &i->checks[k];
-		if (c->healthy)
+		const char *next = k + 1 < i->check_count && !c[1].healthy ? c[1].cause : NULL;
+		if (c->healthy || (!c->cause && next && strstr(next, REACH_ONLY_PORT)))      /* both await that port */
 			continue;
 		if (c->cause)
 			check_cause_say(&output, c->cause, i->app->spec);

@@ -235,6 +235,7 @@ static const struct image_verb {
 	{ "pull",    "NAME",      1, 1,        true,  NULL,        image_cmd_pull },
 	{ "push",    "NAME",      1, 1,        true,  NULL,        image_cmd_push },
 	{ "digest",  "NAME",      1, 1,        true,  NULL,        image_cmd_digest },
+	{ "ports",   "NAME",      1, 1,        true,  NULL,        image_cmd_ports },
 	{ "tags",    "NAME",      1, 1,        true,  NULL,        image_cmd_tags },
 	{ "build",   "DIRECTORY", 1, 1,        false, build_flags, image_cmd_build },
 	{ "save",    "NAME…",     1, SIZE_MAX, true,  save_flags,  image_cmd_save },
@@ -306,7 +307,7 @@ int image_main(int argc, char **argv)
 	int code, argi;
 	AUTO_FREE char *words = v ? xasprintf("%s %s", v->name, v->words)
 				  : xstrdup("pull|push|inspect|rm NAME | build DIRECTORY | save NAME…\n"
-					    "       | digest|tags NAME | load | tag NAME NEW | ls | prune");
+					    "       | digest|ports|tags NAME | load | tag NAME NEW | ls | prune");
 	(void)setlocale(LC_CTYPE, "C.UTF-8");    /* for file names in archives */
 	spell_out(v, argc, argv);
 	if (node_command_init(&n, "image", tables, &config, argc, argv, words,

@@ -33,6 +33,7 @@ int image_cmd_prepare(struct image_cmd *c, struct arena *a, bool may_pull, bool 
 
 /* The verbs. Each prints its result. */
 int image_cmd_tags(struct image_cmd *c, struct err *e);
+int image_cmd_ports(struct image_cmd *c, struct err *e);
 int image_cmd_digest(struct image_cmd *c, struct err *e);
 int image_cmd_pull(struct image_cmd *c, struct err *e);
 int image_cmd_push(struct image_cmd *c, struct err *e);

@@ -17,6 +17,8 @@
 #include "roles/runtime/image/tag_digest.h"
 #include "roles/runtime/image/tag_list.h"
 
+#define PORTS_SECONDS 8 /* `compose up` waits for `image ports`, and can do without it */
+
 static void show_progress(int64_t bytes, int64_t total)
 {
 	if (isatty(STDERR_FILENO))
@@ -156,6 +158,18 @@ int image_cmd_digest(struct image_cmd *c, struct err *e)
 	if (tag_digest(&c->arena, &job, &digest, e) != 0)
 		return err_wrap(e, "image '%s'", c->words[0]);
 	(void)puts(digest);
+	return 0;
+}
+
+int image_cmd_ports(struct image_cmd *c, struct err *e)
+{
+	dcos_ImageJob job = job_for(c, c->ref);
+	struct image_config config;
+	(void)alarm(PORTS_SECONDS);
+	if (tag_config(&c->arena, &job, &config, e) != 0)
+		return err_wrap(e, "image '%s'", c->words[0]);
+	for (size_t i = 0; i < config.ports.count; i++)
+		(void)puts(config.ports.rows[i]);
 	return 0;
 }
 

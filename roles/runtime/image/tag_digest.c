@@ -75,3 +75,56 @@ int tag_digest(struct arena *a, const dcos_ImageJob *job, const char **out, stru
 	loop_free(loop);
 	return e->code;
 }
+
+static int get_document(struct registry *r, const char *kind, const char *name, struct str *out,
+			struct err *e)
+{
+	struct manifest_get m = { .text = BUF_INIT };
+	m.get = (struct registry_get){
+		.registry = r,
+		.path = arena_printf(r->arena, "%s/%s", kind, name),
+		.accept = cstr_eq(kind, "manifests") ? MANIFEST_TYPES : NULL,
+		.bytes_max = LIMIT_IMAGE_JSON_BYTES,
+		.piece = on_piece,
+		.done = on_done,
+	};
+	registry_get_start(&m.get);
+	loop_run(r->loop);
+	*out = str_of(arena_strdup(r->arena, buf_cstr(&m.text)));
+	buf_fini(&m.text);
+	return m.get.err.code != 0 ? registry_failed(r, &m.get.err, e) : 0;
+}
+
+static int get_config(struct registry *r, struct image_config *out, struct err *e)
+{
+	struct arena *a = r->arena;
+	struct image_manifest manifest;
+	struct image_blob chosen = { .path = NULL };
+	struct str text;
+	if (get_document(r, "manifests", r->ref.version, &text, e) != 0 ||
+	    (image_parse_index(a, text, NULL, &chosen, &(struct err){ 0 }) == 0 &&
+	     get_document(r, "manifests", arena_printf(a, "sha256:%s", chosen.digest), &text, e) !=
+		     0) ||
+	    image_parse_manifest(a, text, &manifest, e) != 0 ||
+	    get_document(r, "blobs", arena_printf(a, "sha256:%s", manifest.config.digest), &text,
+			 e) != 0)
+		return e->code;
+	return image_parse_config(a, text, out, e);
+}
+
+int tag_config(struct arena *a, const dcos_ImageJob *job, struct image_config *out, struct err *e)
+{
+	struct registry_list list = { 0 };
+	if (registry_enter_network(a, job, e) != 0 || registry_open(a, job, &list, e) != 0 ||
+	    registry_be_nobody(e) != 0)
+		return e->code;
+	struct loop *loop = loop_new();
+	for (struct registry *r = list.rows; r < list.rows + list.count; r++) {
+		r->loop = loop;
+		*e = (struct err){ 0 };
+		if (get_config(r, out, e) == 0)
+			break;
+	}
+	loop_free(loop);
+	return e->code;
+}

@@ -5,6 +5,7 @@
 #include "net/base/arena.h"
 #include "net/base/err.h"
 #include "proto/jobs.pb.h"
+#include "roles/runtime/image/image.h"
 
 #define MANIFEST_TYPES                                                                             \
 	"application/vnd.oci.image.index.v1+json, "                                                \
@@ -14,3 +15,5 @@
 
 /* *out: "sha256:…". Blocks, and gives up root. */
 int tag_digest(struct arena *a, const dcos_ImageJob *job, const char **out, struct err *e);
+/* The settings of the image for this platform. Blocks likewise. */
+int tag_config(struct arena *a, const dcos_ImageJob *job, struct image_config *out, struct err *e);

@@ -14,6 +14,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "net/base/str.h"
@@ -25,6 +26,7 @@
 
 #define OUTPUT_BYTES 4096
 #define LOOPBACK "127.0.0.1"
+#define OTHER_PORT_US SEC
 
 struct probe {
 	struct loop *loop;
@@ -38,6 +40,7 @@ struct probe {
 	struct loop_defer failed;        /* reports a failure to start */
 	size_t ip;                       /* index of the current address */
 	bool moved;                      /* that address is gone, so only loopback is left */
+	uint16_t other_port;             /* the only one that listens; it is being asked for HTTP */
 	/* HTTP */
 	struct http_call *call;
 	/* TCP */
@@ -124,6 +127,18 @@ static bool listens_on(const struct probe *p, const char *ip)
 	return sock_addr_parse(&at, ip, (uint16_t)p->what->port, &e) == 0 && sock_listener_inode(network, &at, &inode, &e) == 0 && inode != 0;
 }
 
+/* In the node's network, other ports are not the container's. */
+static uint16_t find_other_port(const struct probe *p)
+{
+	AUTO_FREE char *network = xasprintf("/proc/%d/ns/net", (int)p->place->pid);
+	struct stat own, its;
+	if (p->what->type != mesos_v1_HealthCheck_Type_TCP || !p->place->cgroup || stat(network, &its) != 0 ||
+	    stat("/proc/self/ns/net", &own) != 0 || own.st_ino == its.st_ino)
+		return 0;
+	const uint16_t port = sock_only_listening_port(network);
+	return port != p->what->port ? port : 0;
+}
+
 /* After a refused connection: tries the next address, or finishes with a better cause. False: neither. */
 static bool after_refusal(struct probe *p)
 {
@@ -131,9 +146,11 @@ static bool after_refusal(struct probe *p)
 		finish_saying(p, "port %u " REACH_LOOPBACK_ONLY, p->what->port);
 		return true;
 	}
-	if (p->ip + 1 >= p->what->ips_count)
+	if (p->what->ips_count == 1)
+		p->other_port = find_other_port(p);
+	if (p->other_port == 0 && p->ip + 1 >= p->what->ips_count)
 		return false;
-	p->ip++;
+	p->ip += p->other_port == 0;
 	try_address(p);
 	return true;
 }
@@ -146,6 +163,11 @@ static void on_http_done(struct http_call *c, const struct http_answer *a, const
 {
 	struct probe *p = http_call_arg(c);
 	p->call = NULL;
+	if (p->other_port != 0) {
+		finish_saying(p, "port %u is closed; " REACH_ONLY_PORT "%u%s", p->what->port, p->other_port,
+			      e->code == 0 ? ", " REACH_OTHER_PORT : "");
+		return;
+	}
 	if (e->code != 0 && !a->sent && after_refusal(p))
 		return;
 	if (e->code != 0) {
@@ -164,6 +186,10 @@ static void try_http(struct probe *p, const struct sock_addr *to)
 	static const struct http_call_events events = { .body = on_http_body, .done = on_http_done };
 	struct http_call_spec spec = { .method = GET, .url = p->what->url, .addr = to, .headers = headers, .streaming = true,
 				       .timeout_us = DAY, .connect_timeout_us = DAY };    /* our own timer fires first */
+	if (p->other_port != 0) {
+		spec.url = "http://localhost/";
+		spec.timeout_us = spec.connect_timeout_us = OTHER_PORT_US;
+	}
 	p->call = http_call_start(p->loop, &spec, &events, p);
 }
 
@@ -222,10 +248,10 @@ static void try_address(struct probe *p)
 	if (rc == 0 && ip_of(p)[0] != '[' && is_gone(ip_of(p)))
 		p->moved = true;
 	if (rc == 0)
-		rc = sock_addr_parse(&to, ip_of(p), (uint16_t)p->what->port, &e);
+		rc = sock_addr_parse(&to, ip_of(p), p->other_port != 0 ? p->other_port : (uint16_t)p->what->port, &e);
 	if (rc != 0)
 		fail_later(p, e.text);
-	else if (p->what->type == mesos_v1_HealthCheck_Type_HTTP)
+	else if (p->what->type == mesos_v1_HealthCheck_Type_HTTP || p->other_port != 0)
 		try_http(p, &to);
 	else
 		try_tcp(p, &to);

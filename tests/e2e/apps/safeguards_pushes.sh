@@ -28,7 +28,7 @@ test_a_first_push_with_settings_for_development_is_refused() {
 	connect
 	refused 'seems meant for production' ship
 	not dcos marathon app show /notes/web
-	eval "$(said 'seems meant for production' | head -1 | cut -d'`' -f2)"
+	eval "$(said 'To make them' | cut -d'`' -f2)"
 	ship
 	inside web env | grep -x DEBUG=0
 }

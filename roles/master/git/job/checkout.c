@@ -163,6 +163,24 @@ const char *git_checkout_resolve(struct git_job *j, const char *path)
 	return arena_str(&j->arena, buf_view(&done));
 }
 
+static int checkout_read(void *job, struct arena *a, const char *path, struct str *out,
+			 struct err *e)
+{
+	AUTO_BUF struct buf content = { .max = LIMIT_YAML_BYTES };
+	const char *file = git_checkout_resolve(job, path);
+	AUTO_FD int fd = file ? open(file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
+	if (read_whole(fd, &content) != 0)
+		return err_set(e, fd >= 0 && errno == EFBIG ? E_TOOBIG : E_NOTFOUND,
+			       "cannot read '%s'", path);
+	*out = str_n(arena_str(a, buf_view(&content)), content.len);
+	return 0;
+}
+
+struct compose_disk git_checkout_disk(struct git_job *j)
+{
+	return (struct compose_disk){ .read = checkout_read, .arg = j };
+}
+
 struct dom *git_checkout_find(struct git_job *j, const char *const *patterns)
 {
 	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };

@@ -5,8 +5,9 @@
 #include "roles/master/git/job/job.h"
 #include "roles/master/marathon/definition/ids.h"
 
-#define COMMIT_SHOWN 8
-#define PREVIEW_WAIT "5m" /* other previews may be waiting for the turn */
+#define COMMIT_SHOWN   8
+#define CHANGES_LISTED 200
+#define PREVIEW_WAIT   "5m" /* other previews may be waiting for the turn */
 
 /* A preview's token covers only that preview, so a branch's files reach no other project. */
 static const char *token_for(const struct git_job *j, const char *project)
@@ -203,6 +204,27 @@ static struct dom *up_command(struct git_job *j, const struct git_task *t, yyjso
 	return words;
 }
 
+/* Some of the paths that differ from the deployed commit, apart from documents and Compose files. */
+static struct dom *changed_code(struct git_job *j, const struct git_task *t)
+{
+	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
+	struct dom *paths = dom_new(&j->arena, DOM_LIST);
+	const char *deployed = dom_text(git_agenda_row(j->record, j->id), "deployed", NULL);
+	if (!deployed || cstr_eq(deployed, t->commit))
+		return paths;
+	/* A shallow push lacks the deployed commit, so anything may have changed. */
+	if (git_run(j,
+		    GIT_WORDS("diff-tree", "-r", "--name-only", "-z", deployed, t->commit, "--",
+			      ":!*.md", ":!.*", ":!*compose*.y*ml", ":!LICENSE*"),
+		    &(struct git_io){ .out = &listing }, &(struct err){ 0 }) != 0)
+		dom_put_text(paths, NULL, ".");
+	for (struct str rest = buf_view(&listing); rest.len > 0 && paths->count < CHANGES_LISTED;)
+		dom_put_text(
+			paths, NULL,
+			git_wire_text(&j->arena, str_cut(&rest, '\0'), LIMIT_RELEASE_TEXT_BYTES));
+	return paths;
+}
+
 static int supply(struct git_job *j, const struct git_task *t, yyjson_val *production,
 		  const char *command, struct dom *stand_ins, struct err *e)
 {
@@ -214,11 +236,16 @@ static int supply(struct git_job *j, const struct git_task *t, yyjson_val *produ
 		dom_put_text(dom_open(stand_ins, "files", DOM_MAP), file->key, file->text);
 	if (t->host)
 		dom_put_text(stand_ins, "variables", preview_variables(j, t->host, production));
-	if (!t->host && !dom_find(git_agenda_row(j->record, j->id), "deployed"))
+	if (!t->host) {
 		dom_put(stand_ins, "candidates",
 			git_checkout_find(j,
 					  GIT_WORDS("*compose*.y*ml", "*Dockerfile*",
 						    "*/**/*compose*.y*ml", "*/**/*Dockerfile*")));
+		dom_put_text(stand_ins, "adviceFile", GIT_ADVICE);
+		dom_put_bool(stand_ins, "publishedImages",
+			     cstr_eq(dom_text(j->record, "settings.images", ""), "published"));
+		dom_put(stand_ins, "changedCode", changed_code(j, t));
+	}
 	return git_checkout_write(j, GIT_STAND_INS, dom_json_text(&j->arena, stand_ins), e);
 }
 
@@ -266,6 +293,26 @@ static int complete(struct git_job *j, const struct git_task *t, yyjson_val *pro
 	return supply(j, t, production, command, stand_ins, e);
 }
 
+/* Says the command for the client's advice (compose/review), and keeps its settings for the page. */
+static void take_advice(struct git_job *j, const struct git_task *t)
+{
+	const struct compose_disk disk = git_checkout_disk(j);
+	struct dom *state = dom_open(j->record, "state", DOM_MAP);
+	struct str text;
+	yyjson_val *json;
+	dom_remove(state, dom_find(state, "advice"));
+	if (disk.read(j, &j->arena, GIT_ADVICE, &text, &(struct err){ 0 }) != 0 ||
+	    text.len > LIMIT_GIT_LOG_BYTES || json_parse_in(&j->arena, text, &json, NULL) != 0)
+		return;
+	struct dom *advice = dom_put(state, "advice", dom_json_read(&j->arena, json));
+	dom_put_text(advice, "commit", t->commit);
+	git_agenda_put_time(advice, "time", j->read_unix_us);
+	git_leader_say(j, "These edits of the production file were tried, and lose nothing:");
+	dom_each(dom_find(advice, "effects"), effect)
+		git_leader_say(j, "  - %s", dom_text(effect, "", ""));
+	git_leader_say(j, "To make them, run `%s`", dom_text(advice, "command", ""));
+}
+
 /* row NULL: a dry run. */
 static int deploy(struct git_job *j, const struct git_task *t, const struct dom *row, struct err *e)
 {
@@ -286,8 +333,12 @@ static int deploy(struct git_job *j, const struct git_task *t, const struct dom 
 	dom_put_text(words, NULL, row ? NULL : "--dry-run");
 	if (complete(j, t, production, words, variables, e) != 0)
 		return e->code;
-	if (git_run_client(j, words, variables, token_for(j, t->project), t->host != NULL, e) != 0)
-		return e->code;
+	const int rc =
+		git_run_client(j, words, variables, token_for(j, t->project), t->host != NULL, e);
+	if (!t->host)
+		take_advice(j, t);
+	if (rc != 0)
+		return rc;
 	if (row && !t->host)
 		dom_put_text(dom_find(j->record, "state"), "domains",
 			     dom_text(j->record, "wishes.domains", NULL));

@@ -10,7 +10,7 @@
  *   push.c      answers `git push`
  *   check.c     compares a followed repository with what runs, and ends old previews
  *   deploy.c    deploys a commit, or removes a preview
- *   source.c    chooses between Dockerfile and Compose files, and supplies the production file
+ *   source.c    chooses among Compose files, Dockerfile and recipe, and supplies the production file
  *   inherit.c   what a push takes over from earlier releases
  *   checkout.c  the client's root directory
  *   cache.c     this master's copies of repositories, and the project's turn
@@ -27,6 +27,7 @@
 #define GIT_USER_ID   COMPOSE_CHECKOUT_UID
 #define GIT_TREE      "/src"                /* in the client's root directory */
 #define GIT_STAND_INS "/tmp/stand-ins.json" /* likewise */
+#define GIT_ADVICE    "/tmp/advice.json"    /* likewise; the client writes it */
 #define GIT_LAST_REF  "refs/dcos/last" /* deployed or not, so that the next transfer is small */
 
 struct git_job {
@@ -59,6 +60,8 @@ int git_leader_read_record(struct git_job *j, struct err *e);
 int git_leader_peek(struct git_job *j, yyjson_val **out, struct err *e);
 /* Returns once the record's state is durable. */
 int git_leader_save(struct git_job *j, struct err *e);
+/* Likewise for the setting `recipe`; NULL removes it. */
+int git_leader_save_recipe(struct git_job *j, const char *recipe, struct err *e);
 void git_leader_begin_log(struct git_job *j, const char *row);
 /* A line for the pusher, and for that log. */
 void git_leader_say(struct git_job *j, const char *fmt, ...) PRINTF(2, 3);
@@ -124,6 +127,8 @@ int git_checkout(struct git_job *j, const char *commit, struct dom *obstacles, s
  * the root directory, provided that the client does not run yet.
  */
 const char *git_checkout_resolve(struct git_job *j, const char *path);
+/* Reads the root directory as the client will, with the same proviso. It lists nothing. */
+struct compose_disk git_checkout_disk(struct git_job *j);
 /* Writes a new file, which must be outside of the tree. */
 int git_checkout_write(struct git_job *j, const char *path, const char *text, struct err *e);
 /* The tree's paths that match these globs, outside of hidden directories; only the first few. */

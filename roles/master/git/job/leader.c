@@ -80,6 +80,20 @@ int git_leader_save(struct git_job *j, struct err *e)
 	return read_answer(j, &answer, e);
 }
 
+int git_leader_save_recipe(struct git_job *j, const char *recipe, struct err *e)
+{
+	struct dom *settings = dom_open(j->record, "settings", DOM_MAP);
+	yyjson_val *answer;
+	assert(j->turn_fd >= 0);
+	if (cstr_eq(recipe, dom_text(settings, "recipe", NULL)) ||
+	    (!recipe && !dom_find(settings, "recipe")))
+		return 0;
+	dom_remove(settings, dom_find(settings, "recipe"));
+	const struct dom *stored = dom_put_text(settings, "recipe", recipe);
+	tell(j, "recipe", stored ? dom_json_text(&j->arena, stored) : "null");
+	return read_answer(j, &answer, e);
+}
+
 void git_leader_send_band(enum git_band band, struct str data)
 {
 	AUTO_BUF struct buf packets = BUF_INIT;

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The source of a push is either the repository's Compose files or its Dockerfile. The settings choose
- * it; else it is that of the last push; else the commit shows it. A whole production file stands in
+ * The source of a push is the repository's Compose files, its Dockerfile, or a recipe. The settings choose
+ * it; else it is that of the last push; else the commit shows it. Each push writes the recipe anew
+ * until one has run; from then on the stored text counts. A whole production file stands in
  * for compose.yaml, and an override lies outside of the tree, so no build sees either.
  */
-#include <fcntl.h>
-
-#include "net/base/read_whole.h"
 #include "net/base/shell.h"
 #include "roles/compose/load/changes.h"
 #include "roles/compose/load/exposed.h"
+#include "roles/compose/recipe/recipe.h"
 #include "roles/master/git/job/job.h"
 #include "roles/master/git/model/production.h"
 
@@ -56,16 +55,112 @@ static const char *command_of(const struct git_call *call)
 	return dom_text(call->inherited, "command", "");
 }
 
+/* ---- the recipe ---- */
+
+static int write_recipe(struct git_job *j, const struct git_estate *from, const char *directory,
+			const char **out, struct err *e)
+{
+	const struct recipe_request request = {
+		.disk = git_checkout_disk(j),
+		.top = arena_printf(&j->arena, GIT_TREE "/%s", directory),
+		.variables = dom_json_read(&j->arena, json_at(from->project, "variables.stored")),
+	};
+	return recipe_write(&j->arena, &request, out, e);
+}
+
+static const char *context_of(const struct git_job *j)
+{
+	return dom_text(j->record, "settings.context", ".");
+}
+
+static bool has_run_whole_file(const struct git_estate *from)
+{
+	yyjson_val *release;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(from->project, "releases"), i, n, release)
+		if (cstr_eq(json_str(release, "state", ""), "succeeded") &&
+		    yyjson_obj_size(json_at(release, "services")) > 0)
+			return from->had_dockerfile;
+	return false;
+}
+
+/* A stored recipe hides what the repository has declared since, so the push says that. */
+static int compare_recipe(struct git_job *j, const struct git_estate *from,
+			  const struct git_call *call, struct err *e)
+{
+	const bool is_edited = dom_at(j->record, "settings.production");
+	const char *file = find_compose_file(j, ""), *fresh = NULL;
+	if (!is_edited && (file || find_in_tree(j, "Dockerfile")))
+		git_leader_say(j,
+			       "Warning: %s is not used, because the project runs from its recipe; "
+			       "`%s remote %s %s` changes that",
+			       file ? file : "Dockerfile", command_of(call),
+			       file ? "-f" : "--dockerfile", file ? file : "Dockerfile");
+	const char *stored = dom_text(j->record, "settings.recipe", "");
+	const int rc = write_recipe(j, from, context_of(j), &fresh, &(struct err){ 0 });
+	const struct dom *edited =
+		production_build(&j->arena, dom_text(j->record, "settings.production.text", ""));
+	if (recipe_publishes_files(stored) && (rc != 0 || !recipe_publishes_files(fresh)) &&
+	    (!is_edited || recipe_publishes_files(dom_text(edited, "inline", ""))) && !from->forces)
+		return err_set(e, E_INVALID,
+			       "the commit is no longer a plain static site, and the stored recipe "
+			       "would publish its files; to get a new recipe, run `%s production "
+			       "reset`, or push with -o force",
+			       command_of(call));
+	if (from->is_preview || rc != 0 || cstr_eq(fresh, stored))
+		return 0;
+	git_leader_say(j,
+		       "Warning: the stored recipe is used, though this commit would get another:\n"
+		       "%s\nTo take that one, run `%s production %s`%s",
+		       recipe_indented(&j->arena, fresh), command_of(call),
+		       is_edited ? "edit" : "reset",
+		       is_edited ? ", and write $$ for each $" : ", and deploy again");
+	return is_edited ? git_leader_save_recipe(j, fresh, e) : 0; /* so it is said once */
+}
+
+/* The repository's only directory that has a recipe, or NULL. */
+static const char *find_application(struct git_job *j, const struct git_estate *from)
+{
+	const char *found = NULL, *recipe;
+	dom_each(git_checkout_find(j, GIT_WORDS("*/package.json", "*/requirements.txt",
+						"*/pyproject.toml", "*/index.php", "*/index.html")),
+		 file) {
+		const char *directory =
+			arena_str(&j->arena, str_n(file->text, strcspn(file->text, "/")));
+		if (cstr_eq(directory, found) ||
+		    write_recipe(j, from, directory, &recipe, &(struct err){ 0 }) != 0)
+			continue;
+		if (found)
+			return NULL;
+		found = directory;
+	}
+	return found;
+}
+
 /* ---- choosing ---- */
 
 /* Names cannot tell which of several files is for production, so the user chooses. */
-static int refuse_empty_top(struct git_job *j, const char *command, struct err *e)
+static int refuse_empty_top(struct git_job *j, const struct git_estate *from, const char *command,
+			    struct err *e)
 {
 	const struct dom *files = git_checkout_find(j, GIT_WORDS("**/*compose*.y*ml")),
 			 *dockerfiles = git_checkout_find(j, GIT_WORDS("**/*Dockerfile*"));
 	const struct dom *only = files->count == 1                          ? files->first
 				 : !files->first && dockerfiles->count == 1 ? dockerfiles->first
 									    : NULL;
+	const char *directory =
+		files->first || dockerfiles->first ? NULL : find_application(j, from);
+	if (directory)
+		return err_set(e, E_INVALID,
+			       "the application is not at the top of the commit; run `%s remote "
+			       "--context %s`",
+			       command, shell_quote(&j->arena, directory));
+	if (!files->first && !dockerfiles->first)
+		return err_set(
+			e, E_INVALID,
+			"the commit has no compose.yaml or Dockerfile, and no static site or "
+			"Node, Python or PHP application at its top; add a Dockerfile, or name "
+			"a directory with --context of `dcos compose remote`");
 	dom_each(files, file)
 		git_leader_say(j, "Compose file %s", file->text);
 	dom_each(dockerfiles, file)
@@ -122,20 +217,47 @@ static void note_added_file(struct git_job *j, const struct git_estate *from,
 	dom_put_text(call->inherited, "earlierFiles", arena_strdup(&j->arena, buf_cstr(&flags)));
 }
 
+/* *out is this push's recipe; a preview's is not stored. */
+static int choose_recipe(struct git_job *j, const struct git_estate *from,
+			 const struct git_call *call, const char **out, struct err *e)
+{
+	const bool has_other_source = continues_source(j, from) && !from->had_dockerfile;
+	struct err why = { 0 };
+	const int rc =
+		has_other_source ? E_NOTFOUND : write_recipe(j, from, context_of(j), out, &why);
+	const bool has_own_way = !dom_at(j->record, "settings.context") &&
+				 git_checkout_find(j, GIT_WORDS("**/*Dockerfile*"))->first;
+	if (rc == E_NOTFOUND || (rc != 0 && has_own_way))
+		return refuse_empty_top(j, from, command_of(call), e);
+	if (rc != 0)
+		return err_set(e, rc, "%s", why.text);
+	git_leader_say(
+		j, "The commit has no Dockerfile at its top, so web is built by this recipe:\n%s",
+		recipe_indented(&j->arena, *out));
+	return 0;
+}
+
+/* *recipe is the stored one, and becomes that of this push. */
 static int choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
-		  bool *out_whole, struct err *e)
+		  bool *out_whole, const char **recipe, struct err *e)
 {
 	const struct dom *edited = dom_at(j->record, "settings.production");
 	const char *file = find_compose_file(j, "");
 	*out_whole = dom_true(edited, "whole") || dom_at(j->record, "settings.dockerfile");
+	if (*recipe && (edited ? *out_whole : has_run_whole_file(from))) {
+		*out_whole = true;
+		return compare_recipe(j, from, call, e);
+	}
+	*recipe = NULL;
 	if (edited || *out_whole || values_of(call, "--file=")->first)
 		return 0;
-	if (!file && !find_in_tree(j, "Dockerfile"))
-		return refuse_empty_top(j, command_of(call), e);
 	*out_whole = !file;
-	if (!continues_source(j, from) || from->had_dockerfile == *out_whole)
-		return 0;
-	return settle_switch(j, call, file, out_whole, e);
+	int rc = 0;
+	if (!file && !find_in_tree(j, "Dockerfile"))
+		rc = choose_recipe(j, from, call, recipe, e);
+	else if (continues_source(j, from) && from->had_dockerfile != *out_whole)
+		rc = settle_switch(j, call, file, out_whole, e);
+	return rc != 0 || from->is_preview ? rc : git_leader_save_recipe(j, *recipe, e);
 }
 
 static void note_source(struct git_job *j, const struct git_call *call, bool is_whole)
@@ -152,34 +274,37 @@ static void note_source(struct git_job *j, const struct git_call *call, bool is_
 
 /* ---- the production file ---- */
 
-static int fill_in_port(struct git_job *j, const char **text, struct err *e)
+static int fill_in_port(struct git_job *j, const struct git_estate *from, const char **text,
+			struct err *e)
 {
-	AUTO_BUF struct buf dockerfile = { .max = LIMIT_YAML_BYTES }, filled = BUF_INIT;
+	AUTO_BUF struct buf filled = BUF_INIT;
 	if (!strstr(*text, PRODUCTION_EXPOSE))
 		return 0;
 	const struct dom *build = production_build(&j->arena, *text);
-	const char *path = dom_text(build, "dockerfile", "Dockerfile"),
-		   *file = find_in_tree(j, path);
-	AUTO_FD int fd = file ? open(file, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
-	if (fd < 0)
+	const struct compose_disk disk = git_checkout_disk(j);
+	const char *path = dom_text(build, "dockerfile", "Dockerfile");
+	struct str dockerfile = str_of(dom_text(build, "inline", NULL));
+	if (!dockerfile.p && disk.read(j, &j->arena, arena_printf(&j->arena, GIT_TREE "/%s", path),
+				       &dockerfile, &(struct err){ 0 }) == E_NOTFOUND)
 		return err_set(e, E_INVALID,
 			       "the commit has no %.200s; commit that file, or name another with "
 			       "--dockerfile of `dcos compose remote` or `follow`",
 			       path);
-	(void)read_whole(fd, &dockerfile); /* the build reports a file that cannot be read */
-	const unsigned exposed =
-		exposed_read(buf_view(&dockerfile), dom_text(build, "target", NULL)).port;
+	const unsigned exposed = exposed_read(dockerfile, dom_text(build, "target", NULL)).port;
 	const unsigned port = exposed != 0 ? exposed : USUAL_PORT;
 	for (const char *at; (at = strstr(*text, PRODUCTION_EXPOSE));
 	     *text = at + strlen(PRODUCTION_EXPOSE))
 		buf_printf(&filled, "%.*s%u", (int)(at - *text), *text, port);
 	*text = arena_printf(&j->arena, "%s%s", buf_cstr(&filled), *text);
-	if (!dom_at(j->record, "settings.production"))
-		git_leader_say(
-			j,
-			"The Dockerfile becomes the service web, on port %u unless the variable "
-			"PORT names another",
-			port);
+	if (dom_at(j->record, "settings.production") || dom_find(build, "inline"))
+		return 0;
+	if (!from->is_preview && json_at(from->project, "variables.stored.PORT"))
+		git_leader_say(j, "The Dockerfile becomes the service web, on the stored PORT");
+	else
+		git_leader_say(j,
+			       "The Dockerfile becomes the service web, on port %u unless the "
+			       "variable PORT names another",
+			       port);
 	return 0;
 }
 
@@ -236,18 +361,22 @@ static bool has_rival(struct git_job *j)
 int git_source_choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
 		      struct err *e)
 {
-	const struct dom *settings = dom_find(j->record, "settings");
+	struct dom *settings = dom_json_read(
+		&j->arena, dom_json_value(&j->arena, dom_find(j->record, "settings")));
 	const bool is_edited = dom_find(settings, "production");
+	const char *recipe = dom_text(settings, "recipe", NULL);
 	bool is_whole = false;
-	if (choose(j, from, call, &is_whole, e) != 0)
+	if (choose(j, from, call, &is_whole, &recipe, e) != 0)
 		return e->code;
+	dom_remove(settings, dom_find(settings, "recipe"));
+	dom_put_text(settings, "recipe", recipe);
 	if (!is_whole && !from->had_dockerfile && continues_source(j, from) &&
 	    !values_of(call, "--file=")->first)
 		note_added_file(j, from, call);
 	if (!from->is_preview)
 		note_source(j, call, is_whole);
 	const char *text = production_to_load(&j->arena, settings, is_whole, from->is_preview);
-	if (text && fill_in_port(j, &text, e) != 0)
+	if (text && fill_in_port(j, from, &text, e) != 0)
 		return e->code;
 	if (is_edited)
 		dom_put_text(call->variables, COMPOSE_PRODUCTION_VARIABLE,

@@ -9,6 +9,7 @@
  *                    domains, source (were set), remove.ID; onlyAccepts: `force` stands for --yes
  *     logs           the id of the project or a preview -> the end of its last output
  *     editors        the users who have changed the production file since an administrator saved it
+ *     level          the feature level of the release that has made or converted the record
  *     forgotten      the record goes with its last preview
  *     state          written by the job that has the project's turn, and by git_agenda_follow:
  *       deployments    the id of the project or a preview -> its row in dist/docs/git-api.md
@@ -16,6 +17,7 @@
  *       hosts          a preview's name -> when that was first used, within the last week
  *       waiting        branch -> why it has no preview yet
  *       source         {whole, files, profiles}: what the last push to production has used
+ *       advice         {commit, time, effects, command, settings}: the edits that its plan has tried
  *       force          {wish, commit}: that wish is for a commit that had to wait for its checks
  *       domains        the wish of that name that has been deployed
  *

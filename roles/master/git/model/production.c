@@ -6,6 +6,7 @@
 #include "roles/compose/load/canon.h"
 #include "roles/compose/load/override.h"
 #include "roles/compose/load/short_form.h"
+#include "roles/compose/recipe/recipe.h"
 #include "roles/compose/translate/target.h"
 
 #define PRE_START     "pre-start"
@@ -36,11 +37,15 @@ static void add_build(struct dom *build, const struct dom *settings)
 	const char *context = compose_path(&c, "/", dom_text(settings, "context", "."));
 	dom_put_text(build, "context",
 		     literal(build->arena, arena_printf(&c.arena, ".%s", context)));
-	dom_put_text(build, "dockerfile",
-		     literal(build->arena, compose_relative(&c, context, file)));
+	if (dom_find(settings, "recipe"))
+		recipe_put_build(build, dom_text(settings, "recipe", ""));
+	else
+		dom_put_text(build, "dockerfile",
+			     literal(build->arena, compose_relative(&c, context, file)));
 	dom_put_text(build, "target", dom_text(settings, "target", NULL));
 	dom_each(dom_find(settings, "buildArgs"), name)
-		dom_put_text(dom_open(build, "args", DOM_LIST), NULL, name->text);
+		if (!dom_lists(dom_find(build, "args"), name->text))
+			dom_put_text(dom_open(build, "args", DOM_LIST), NULL, name->text);
 }
 
 static void add_volume(struct dom *file, struct dom *service, const char *directory)
@@ -110,6 +115,8 @@ static struct dom *describe_dockerfile(struct arena *a, const struct dom *settin
 		start_after(services, dom_text(settings, "preStart", ""));
 	}
 	add_build(dom_open(web, "build", DOM_MAP), settings);
+	if (dom_find(settings, "recipe"))
+		dom_put_bool(web, "init", true);
 	dom_put_text(web, "restart", "unless-stopped");
 	dom_put_text(dom_open(web, "expose", DOM_LIST), NULL, chosen_port);
 	return file;
@@ -150,8 +157,8 @@ const char *production_text(struct arena *a, const struct dom *settings, bool is
 	AUTO_COMPOSE struct compose c;
 	compose_init(&c, &(struct compose_disk){ 0 }, "/");
 	struct dom *file = derive(&c, settings, is_whole), *services = dom_find(file, "services");
-	dom_each(is_whole ? services : NULL, service) /* --set adds no service */
-		if (!cstr_eq(service->key, "web") && !cstr_eq(service->key, PRE_START))
+	dom_each(is_whole ? services : NULL, service) /* of a --set that names no service */
+		if (!dom_find(service, "build") && !dom_find(service, "image"))
 			dom_remove(services, service);
 	return as_text(a, str_of(is_whole ? WHOLE_HEAD : OVERRIDE_HEAD), file);
 }
@@ -208,6 +215,7 @@ struct dom *production_build(struct arena *a, const char *text)
 						  dom_text(build, "dockerfile", "Dockerfile")) +
 					     1));
 	dom_put_text(found, "target", dom_text(build, "target", NULL));
+	dom_put_text(found, "inline", dom_text(build, "dockerfile_inline", NULL));
 	return found;
 }
 
@@ -315,6 +323,8 @@ static void edit(struct compose *c, struct dom *file, const struct dom *before,
 	override_merge(c, file, override_difference(new, old));
 	override_merge(c, file, override_difference(new, bare));
 	follow_pre_start(c, file, is_whole ? json_at(patch, "preStart") : NULL);
+	if (is_whole && json_str(patch, "dockerfile", NULL))
+		override_set(c, file, true, "web.build.dockerfile_inline", "");
 	/* The default name is in `bare` too. */
 	if (is_whole && json_str(patch, "dockerfile", NULL) &&
 	    dom_at(new, "services.web.build.dockerfile"))

@@ -16,7 +16,7 @@ const char *production_text(struct arena *a, const struct dom *settings, bool is
 /* What a push loads. Without an edit that lacks the changes of `set`, and is NULL unless it is whole. */
 const char *production_to_load(struct arena *a, const struct dom *settings, bool is_whole,
 			       bool is_preview);
-/* The first build of the file's services, as {dockerfile, target} from the top of the repository; or NULL. */
+/* The first build of the file's services, as {dockerfile, target, inline} from the top of the repository; or NULL. */
 struct dom *production_build(struct arena *a, const char *text);
 /* `settings` are `before` with the patch. Checks a new file, or edits the stored one. E_INVALID, E_CONFLICT. */
 int production_follow(struct dom *settings, const struct dom *before, yyjson_val *patch,

@@ -48,6 +48,7 @@ static bool is_forge(const char *text) { return forge_find(text); }
 static bool is_token(const char *text) { return is_of(text, LETTERS "_-.=+/~"); }
 static bool is_pem(const char *text) { return strstr(text, "-----BEGIN CERTIFICATE-----"); }
 static bool is_source(const char *text) { return cstr_eq(text, "branches") || cstr_eq(text, "pulls"); }
+static bool is_origin(const char *text) { return cstr_eq(text, "published") || cstr_eq(text, "built"); }
 static bool is_key(const char *text) { return is_line(text) && !strchr(text, '='); }
 static bool is_any(const char *text UNUSED) { return true; }
 static bool is_variable(const char *text) { return is_of(text, LETTERS "_.-"); }
@@ -93,6 +94,7 @@ static const struct git_setting of_project[] = {
 	{ "buildArgs",   TEXT_LIST, is_variable, .what = "a list of names of variables; store their values with `dcos compose env set`" },
 	{ "preStart",    ONE_TEXT,  is_line,     .what = "a command on one line" },
 	{ "databases",   TEXT_LIST, is_database, .what = "a list of [VARIABLE=]NAME, where NAME is a package in the project's group" },
+	{ "images",      ONE_TEXT,  is_origin,   .what = "published or built" },
 	{ "standIns",    VARIABLES, is_inside,   .what = "a map from paths below the top of the repository to a text or null" },
 	{ "set",         VARIABLES, is_key,      .what = "a map from keys such as web.command to a text or null" },
 	{ "production",  SECTION,   .members = of_production },
@@ -224,6 +226,14 @@ static int complete_previews(struct dom *previews, const struct dom *repository,
 	return 0;
 }
 
+/* Only a push writes the recipe (job/source.c). The next one writes it anew unless it has another source. */
+static bool ends_recipe(const struct dom *settings, yyjson_val *patch)
+{
+	return json_str(patch, "dockerfile", NULL) || json_at(patch, "files.0") ||
+	       yyjson_is_null(json_at(patch, "production")) ||
+	       (json_at(patch, "context") && !dom_find(settings, "production"));
+}
+
 int git_settings_merge(struct dom *settings, yyjson_val *patch, struct err *e)
 {
 	struct dom *before = dom_find(settings, "repository");
@@ -231,6 +241,8 @@ int git_settings_merge(struct dom *settings, yyjson_val *patch, struct err *e)
 	const bool had_files = dom_find(settings, "files") || dom_find(settings, "dockerfile"),
 		   had_profiles = dom_find(settings, "profiles");
 	const struct dom *earlier = dom_copy(settings);
+	if (ends_recipe(settings, patch))
+		dom_remove(settings, dom_find(settings, "recipe"));
 	if (merge(of_project, settings, patch, e) != 0 ||
 	    production_follow(settings, earlier, patch, e) != 0)
 		return e->code;

@@ -6,63 +6,107 @@
 #include "roles/compose/load/source.h"
 #include "tests/lib/test.h"
 
+#define CODE "FROM a\nCOPY . /a\nCMD serve"
+
 /* clang-format off */
 static const struct repository {
-	const char *services, *file, *text;
-	const char *advice, *changes; /* the latter settle the former */
+	const char *services; /* NULL: a lone Dockerfile */
+	const char *files[6]; /* paths and texts */
+	const char *note;     /* part of one */
+	const char *flags;    /* all that the command has; NULL: there is none */
 } repositories[] = {
-	{ "web: {build: ., command: npm run dev, volumes: ['.:/a', '/a/node_modules', '/a/media']}", "Dockerfile", "",
-	  "remote --set 'web.volumes./a='`", "web.volumes./a=" },
-	{ "db: {image: mysql, volumes: ['/srv/db:/db']}",     "README",            "", "'db.volumes./db=/db'", "db.volumes./db=/db" },
-	{ "a: {image: a, volumes: ['/run/docker.sock:/s']}, b: {build: ., depends_on: [a]}", "Dockerfile",     "", "--set a=`", "a=" },
-	{ "a: {image: a, volumes: ['/run/docker.sock:/s']}, b: {build: ., links: ['a:x']}", "Dockerfile",     "", "--set a=`", "a=" },
-	{ "web: {image: shop}, db: {image: postgres}",        "Dockerfile",        "", "no image has the code", "web.build=." },
-	{ "web: {build: ., hostname: '${HOST:-localhost}'}",  "Dockerfile",        "", "env set HOST`", NULL },
-	{ "db: {image: postgres}",                            "Dockerfile",        "", "--dockerfile Dockerfile`", NULL },
-	{ "db: {image: postgres}",                            "ci/a.Dockerfile",   "", "no image has the code", NULL },
-	{ "web: {image: '${A:?}', user: '${B:?}', build: .}", "Dockerfile",        "", "env set A B`", NULL },
-	{ "web: {build: .}",                                  ".env",              "SECRET_KEY=x\nTZ=UTC", "env set SECRET_KEY`", NULL },
-	{ "web: {build: .}",                                  "compose.prod.yml",  "services: {web: {init: true}}", "remote -f compose.yaml -f compose.prod.yml`", NULL },
-	{ "web: {build: .}",                                  "compose.prod.yml",  "services: {web: {build: .}}", "remote -f compose.prod.yml`", NULL },
-	{ NULL,                                               "Procfile",          "release: echo 'a'; b\n", "--pre-start 'echo '\\\\''a'\\\\''; b'`", NULL },
-	{ NULL,                                               "fly.toml",          " destination = \"/data\"", "--volume /data`", NULL },
-	{ NULL,                                               "mix.exs",           "{:postgrex}", "add postgresql as a service", NULL },
+	/* mounted source */
+	{ "web: {build: ., volumes: ['.:/a', '/a/node_modules', '/a/media']}", { "Dockerfile", CODE }, "mounts its source",
+	  "--set 'web.volumes./a=' --set 'web.volumes./a/node_modules='" },
+	{ "web: {build: ., volumes: ['.:/a']}", { "Dockerfile", CODE, ".gitignore", "*.log\r\n/uploads/\r\n" }, "mounts its source",
+	  "--set 'web.volumes./a=' --set 'web.volumes./a/uploads=./uploads:/a/uploads'" },
+	{ "web: {build: ., image: a, volumes: ['.:/a']}, job: {image: a, command: work, volumes: ['.:/a']}", { "Dockerfile", CODE }, "job mounts",
+	  "--set 'web.volumes./a=' --set 'job.volumes./a='" },
+	{ "web: {build: ., command: sh /code/run.sh, volumes: ['.:/code']}", { "Dockerfile", CODE }, "mounts its source",
+	  "--set 'web.volumes./code=' --set 'web.command='" },
+	{ "web: {build: ., volumes: ['.:/code']}", { "Dockerfile", "FROM a\nCOPY requirements.txt /code/\nCMD serve" }, "`COPY . /code`", NULL },
+	/* servers and settings for development */
+	{ "web: {build: ., command: npm run dev}", { "Dockerfile", CODE, "package.json", "{\"scripts\": {\"dev\": \"vite\"}}" }, "for development", "--set 'web.command='" },
+	{ "web: {build: {context: ., target: dev}}", { "Dockerfile", "FROM a AS dev\nCMD next dev\n" CODE }, "for development", "--set 'web.build.target='" },
+	{ "web: {build: {context: ., target: dev}, expose: [1], restart: always}", { "Dockerfile", "FROM a AS dev\nCMD next dev\n" CODE "\nEXPOSE 2" }, "next dev", NULL },
+	{ "web: {build: ., command: sh -c 'x migrate; flask run'}", { "Dockerfile", CODE }, "flask run", NULL },
+	{ "web: {build: .}", { "Dockerfile", "FROM a\nCOPY . /srv\nENTRYPOINT [\"/srv/begin.sh\"]", "begin.sh", "exec python manage.py runserver" }, "runserver", NULL },
+	{ "web: {build: ., environment: [APP_DEBUG=true]}", { "Dockerfile", CODE }, "APP_DEBUG", NULL },
+	{ "web: {build: .}", { "manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/b.py", "\nDEBUG = True" }, "a/b.py has DEBUG", NULL },
+	{ "web: {build: .}, db: {image: postgres, restart: always}", { "manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/b.py", "django.db.backends.sqlite3" }, "only SQLite", NULL },
+	/* other mounts */
+	{ "db: {image: mysql, restart: always, volumes: ['/srv/db:/db']}", { NULL }, "of the server", "--set 'db.volumes./db=/db'" },
+	{ "a: {image: a, volumes: ['/run/docker.sock:/s']}, b: {build: ., depends_on: [a]}", { "Dockerfile", "" }, "Docker daemon", "--set 'a='" },
+	{ "a: {image: a, volumes: ['/run/docker.sock:/s']}, b: {build: ., links: ['a:x']}", { "Dockerfile", "" }, "Docker daemon", "--set 'a='" },
+	{ "web: {build: ., volumes: ['./local/conf:/srv/conf']}", { "Dockerfile", CODE }, "lacks local/conf", NULL },
+	{ "web: {build: .}", { "Dockerfile", "FROM a\nCOPY .git /srv/.git" }, "copies .git", NULL },
+	/* unbuilt code */
+	{ "web: {image: shop}, db: {image: postgres}", { "Dockerfile", CODE }, "no image has the code", "--set 'web.build=.' --set 'db.restart=unless-stopped'" },
+	{ "a: {image: a}, b: {image: b}", { "Dockerfile", CODE }, "--images published", NULL },
+	{ "db: {image: postgres, restart: always}", { "ci/a.Dockerfile", "" }, "no image has the code", NULL },
+	{ "db: {image: postgres, restart: always}", { "Dockerfile", CODE "\nEXPOSE 81" }, "no image has the code",
+	  "--set 'web={\"build\":{\"context\":\".\"},\"env_file\":[{\"path\":\".env\",\"required\":false}],\"environment\":{\"PORT\":\"${PORT:-81}\"},"
+	  "\"expose\":[\"${PORT:-81}\"],\"restart\":\"unless-stopped\"}'" },
+	/* variables and files */
+	{ "web: {build: ., hostname: '${HOST:-localhost}'}", { NULL }, "env set HOST`", NULL },
+	{ "web: {image: '${A:?}', user: '${B:?}', build: .}", { NULL }, "env set A B`", NULL },
+	{ "web: {build: .}", { ".env", "SECRET_KEY=x\nTZ=UTC" }, "env set SECRET_KEY`", NULL },
+	{ "web: {build: .}", { "compose.prod.yml", "services: {web: {init: true}}" }, "seems meant", "-f compose.yaml -f compose.prod.yml" },
+	{ "web: {build: .}", { "compose.prod.yml", "services: {web: {build: ., expose: [1]}}" }, "seems meant", "-f compose.prod.yml --set 'web.restart=unless-stopped'" },
+	{ "web: {build: .}, job: {image: a}", { "compose.prod.yml", "services: {web: {build: .}}" }, "seems meant", "-f compose.yaml -f compose.prod.yml" },
+	{ NULL, { "Procfile", "release: echo 'a'; b\n" }, "before each release", "--pre-start 'echo '\\''a'\\''; b'" },
+	{ NULL, { "fly.toml", " destination = \"/data\"" }, "directory for data", "--volume /data" },
+	{ NULL, { "mix.exs", "{:postgrex}" }, "add postgresql as a service", NULL },
+	{ NULL, { "go.mod", "require github.com/lib/pq v1" }, "add postgresql as a service", NULL },
 };
 /* clang-format on */
 
-static const char *notes_about(struct arena *a, const struct repository *r, const char *changes)
+/* Returns the advice, and sets *out_notes. */
+static const struct dom *review_of(struct arena *a, const struct repository *r, const char *changes,
+				   const char **out_notes)
 {
 	AUTO_COMPOSE struct compose c;
 	struct compose_source source;
 	struct dom *sent = dom_new(a, DOM_MAP), *files = dom_open(sent, "files", DOM_MAP);
+	struct dom *candidates = dom_new(a, DOM_LIST);
 	dom_put_text(
 		files, "compose.yaml",
 		arena_printf(a, "services: {%s}", r->services ? r->services : "web: {build: .}"));
-	dom_put_text(files, r->file, r->text);
+	for (size_t i = 0; i < ARRAY_LEN(r->files) && r->files[i]; i += 2) {
+		dom_put_text(files, r->files[i], r->files[i + 1]);
+		dom_put_text(candidates, NULL, r->files[i]);
+	}
 	compose_source_open(&c, &source, dom_json_value(a, sent));
 	c.collects = true;
 	dom_put_text(c.variables, COMPOSE_CHANGES_VARIABLE, changes);
 	EQ_INT(compose_source_load(&c, &source, "shop"), 0);
-	struct dom *candidates = dom_new(a, DOM_LIST);
-	dom_put_text(candidates, NULL, r->file);
-	review_repository(&(struct review){ .compose = &c,
-					    .candidates = candidates,
-					    .disk = c.disk,
-					    .arena = a,
-					    .command = "dcos compose",
-					    .group = "/shop",
-					    .is_dockerfile = !r->services,
-					    .is_first = true });
-	return dom_json_text(a, c.notes);
+	const struct dom *advice =
+		review_repository(&(struct review){ .compose = &c,
+						    .request.name = "shop",
+						    .candidates = candidates,
+						    .disk = c.disk,
+						    .arena = a,
+						    .command = "dcos compose",
+						    .group = "/shop",
+						    .is_dockerfile = !r->services,
+						    .is_first = true });
+	*out_notes = dom_json_text(a, c.notes);
+	return advice;
 }
 
-TEST(compose_review, each_finding_has_its_command)
+TEST(compose_review, only_a_remedy_that_loses_nothing_is_in_the_command)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	for (size_t i = 0; i < ARRAY_LEN(repositories); i++) {
-		const char *notes = notes_about(&a, &repositories[i], NULL);
-		if (!strstr(notes, repositories[i].advice))
-			EQ_STR(notes, repositories[i].advice);
+	for (const struct repository *r = repositories; r < repositories + ARRAY_LEN(repositories);
+	     r++) {
+		const char *notes;
+		const struct dom *advice = review_of(&a, r, NULL, &notes);
+		if (!strstr(notes, r->note))
+			EQ_STR(notes, r->note);
+		EQ_STR(arena_printf(&a, "%s: %s", r->note, dom_text(advice, "command", "none")),
+		       arena_printf(&a, "%s: %s%s", r->note,
+				    r->flags ? "dcos compose remote " : "none",
+				    r->flags ? r->flags : ""));
 	}
 }
 
@@ -94,6 +138,7 @@ TEST(compose_review, facts_come_from_the_chosen_stage_and_show_no_value)
 		{ "build: .", "FROM node AS dev\nCMD a\nFROM dev\nENTRYPOINT b", "command    b\n" },
 		{ "build: .", "FROM scratch\nCOPY . .", "web has no command;" },
 		{ "build: .", "FROM node\nCMD a", "copies no file of this commit" },
+		{ "build: .", "FROM a\nVOLUME /x\nVOLUME [\"/y\"]", "VOLUME /x, VOLUME /y\n" },
 		{ "image: a", "", "nothing restarts web" },
 		{ "image: a, command: 'serve --key=$KEY'", "", "serve --key=${KEY}\n" },
 		{ "image: a, environment: [KEY, A=hush, B]", "", "variables  KEY\n    from files A\n    empty      B\n" },
@@ -111,10 +156,18 @@ TEST(compose_review, facts_come_from_the_chosen_stage_and_show_no_value)
 	}
 }
 
-TEST(compose_review, a_change_settles_its_finding)
+TEST(compose_review, the_advised_changes_leave_no_finding)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	for (size_t i = 0; i < ARRAY_LEN(repositories); i++)
-		if (repositories[i].changes)
-			EQ_STR(notes_about(&a, &repositories[i], repositories[i].changes), "[]");
+	for (const struct repository *r = repositories; r < repositories + ARRAY_LEN(repositories);
+	     r++) {
+		const char *notes, *lines = "";
+		const struct dom *settings = dom_find(review_of(&a, r, NULL, &notes), "settings");
+		if (!dom_find(settings, "set") || settings->count > 1)
+			continue;
+		dom_each(dom_find(settings, "set"), change)
+			lines = arena_printf(&a, "%s%s=%s\n", lines, change->key, change->text);
+		TRUE(!review_of(&a, r, lines, &notes));
+		EQ_STR(notes, "[]");
+	}
 }

@@ -21,6 +21,7 @@ import {
 } from '../parts.js';
 import { LastLines } from '../reasons.js';
 import { Rollback } from './deploy.js';
+import { Advice } from './advice.js';
 import { DeployCommit, GitNews } from './git.js';
 import { Uncommitted } from './source.js';
 import {
@@ -135,6 +136,7 @@ function Known({ project, tab, ...rest }) {
 		<${Page} title=${id.slice(1)} path=${PATH} note=${note} actions=${actions}>
 			<${Navigation} project=${project} shown=${shown} />
 			${pending ? html`<${Underway} project=${project} release=${pending} />` : html`<${GitNews} project=${project} recalls=${shown === TABS[0]} />`}
+			<${Advice} project=${project} />
 			${hasFailed(newest) && (shown === TABS[0] || shown.deploys) && html`<${Failure} project=${project} release=${newest} />`}
 			${(shown === TABS[0] || shown.deploys) && html`<${Uncommitted} project=${project} />`}
 			${content}

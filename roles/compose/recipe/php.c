@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/recipe/recipe_int.h"
+
+#define VERSIONS   "8.3 8.4 8.5 8.2 8.1 8.0 7.4"
+#define EXTENSIONS "mysqli opcache pdo_mysql pdo_pgsql zip" /* that programs use undeclared */
+#define BUILT_IN                                                                                   \
+	" ctype curl date dom fileinfo filter hash iconv json libxml mbstring mysqlnd openssl "    \
+	"pcre"                                                                                     \
+	" pdo pdo_sqlite phar posix random readline reflection session simplexml sodium spl "      \
+	"sqlite3"                                                                                  \
+	" tokenizer xml xmlreader xmlwriter zlib "
+#define EXTENSIONS_MAX 64
+
+/* `needs` is the member `require` of the application or of one of its packages. */
+static void note_needs(const struct recipe *r, yyjson_val *needs, struct dom *versions,
+		       struct dom *extensions)
+{
+	yyjson_val *name, *value;
+	size_t i, n;
+	dom_put_text(versions, NULL, json_str(needs, "php", NULL));
+	yyjson_obj_foreach(needs, i, n, name, value) {
+		const char *extension = recipe_find(r, yyjson_get_str(name), "^ext-([a-z0-9_]+)$");
+		if (extension && !strstr(BUILT_IN, arena_printf(r->arena, " %s ", extension)) &&
+		    extensions->count < EXTENSIONS_MAX)
+			dom_put_bool(extensions, extension, true);
+	}
+}
+
+static int note_platform(const struct recipe *r, yyjson_val *composer, struct dom *facts,
+			 struct err *e)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	struct dom *versions = dom_new(r->arena, DOM_LIST),
+		   *extensions = dom_new(r->arena, DOM_MAP);
+	yyjson_val *lock, *package;
+	size_t i, n;
+	if (recipe_read_json(r, "composer.lock", &lock, e) != 0)
+		return e->code;
+	for (struct str rest = STR(EXTENSIONS); rest.p;)
+		dom_put_bool(extensions, arena_str(r->arena, str_cut(&rest, ' ')), true);
+	note_needs(r, json_at(composer, "require"), versions, extensions);
+	yyjson_arr_foreach(json_at(lock, "packages"), i, n, package)
+		note_needs(r, json_at(package, "require"), versions, extensions);
+	dom_sort(extensions);
+	dom_each(extensions, extension)
+		buf_printf(&names, "%s%s", extension->key, extension->next ? " " : "");
+	dom_put_text(facts, "extensions", arena_strdup(r->arena, buf_cstr(&names)));
+	/* ">=5.6" was written before PHP 8, which has broken most such programs. */
+	const bool is_old = recipe_find(r, json_str(composer, "require.php", NULL), "^>=? *([57])");
+	dom_put_text(facts, "php",
+		     recipe_choose_version(r, is_old ? "7.4 " VERSIONS : VERSIONS, versions));
+	return 0;
+}
+
+/* The directory of index.php: "" for the top, and else with a slash at its end; or NULL. */
+static const char *root_of(const struct recipe *r)
+{
+	const char *declared = recipe_find(r, r->web, "heroku-php-\\w+ (?:.* )?(\\w[\\w/-]*?)/?$");
+	if (declared)
+		return arena_printf(r->arena, "%s/", declared);
+	for (struct str rest = STR("public/ web/ webroot/ public_html/ www/ htdocs/ "); rest.p;) {
+		const char *root = arena_str(r->arena, str_cut(&rest, ' '));
+		if (recipe_has(r, arena_printf(r->arena, "%sindex.php", root)))
+			return root;
+	}
+	return recipe_has(r, "index.html") ? "" : NULL;
+}
+
+int recipe_php(struct recipe *r, struct err *e)
+{
+	struct dom *facts = dom_new(r->arena, DOM_MAP);
+	const char *root = root_of(r);
+	const bool is_symfony = recipe_has(r, "symfony.lock"),
+		   is_laravel = recipe_has(r, "artisan");
+	yyjson_val *composer;
+	if (!root)
+		return recipe_refuse_start("PHP", "heroku-php-apache2 DIRECTORY_OF_INDEX_PHP/", e);
+	if (recipe_read_json(r, "composer.json", &composer, e) != 0 ||
+	    note_platform(r, composer, facts, e) != 0)
+		return e->code;
+	const char *manifest = recipe_read(r, "composer.json");
+	const bool needs_vendor = recipe_find(r, manifest, "\"(tightenco/ziggy|livewire/|filament/)");
+	if (strstr(manifest, "laravel/wayfinder"))
+		return err_set(e, E_INVALID,
+			       "Wayfinder needs PHP and Node in one step of the build, which no recipe "
+			       "has; add a Dockerfile");
+	dom_put_text(facts, "root", root);
+	/* Each Symfony project commits an .env with APP_ENV=dev, whose bundles are not installed. */
+	const char *apache = is_symfony ? "[\"env\", \"APP_ENV=prod\", \"apache2-foreground\"]"
+					: "[\"apache2-foreground\"]";
+	dom_put_text(facts, "composer", composer ? "" : NULL);
+	dom_put_text(facts, "hides_vendor", composer && !root[0] ? "" : NULL);
+	dom_put_text(facts, "has_router", composer && root[0] ? "" : NULL);
+	dom_put_text(facts, "environment", is_symfony ? "prod" : is_laravel ? "production" : NULL);
+	dom_put_text(facts, "needs_env_file", is_symfony ? "" : NULL);
+	dom_put_text(facts, "assets",
+		     cstr_eq(root, "public/") && recipe_node_add_assets(r, needs_vendor) ? "" : NULL);
+	dom_put_text(facts, "start",
+		     r->web && !strstr(r->web, "heroku-php-") ? recipe_command(r, r->web)
+							      : apache);
+	recipe_add(r, "php", facts);
+	return 0;
+}

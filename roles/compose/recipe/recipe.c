@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/load/exposed.h"
+#include "roles/compose/recipe/recipe_int.h"
+#include "roles/mesos/dev_servers.h"
+
+extern const unsigned char recipe_parts[];
+extern const size_t recipe_parts_len;
+
+/* ---- the parts ---- */
+
+static void add_line(struct recipe *r, const char *line, const struct dom *facts)
+{
+	AUTO_BUF struct buf filled = BUF_INIT;
+	for (const char *hole; (hole = strstr(line, "{{"));) {
+		const char sign = strchr("?!", hole[2]) ? hole[2] : '\0';
+		const char *name = hole + strlen("{{") + (sign != '\0'), *end = strstr(name, "}}");
+		const struct dom *fact =
+			dom_find(facts, arena_str(r->arena, str_n(name, (size_t)(end - name))));
+		if (!fact != (sign == '!'))
+			return;
+		buf_printf(&filled, "%.*s%s", (int)(hole - line), line, sign ? "" : fact->text);
+		line = end + strlen("}}");
+	}
+	buf_printf(&r->text, "%s%s\n", buf_cstr(&filled), line);
+}
+
+void recipe_add(struct recipe *r, const char *part, const struct dom *facts)
+{
+	const char *heading = arena_printf(r->arena, "[%s]", part);
+	struct str rest = str_n((const char *)recipe_parts, recipe_parts_len);
+	while (!str_eq_c(str_cut(&rest, '\n'), heading))
+		assert(rest.p);
+	for (struct str line; (line = str_cut(&rest, '\n')).len > 0;)
+		add_line(r, arena_str(r->arena, line), facts);
+}
+
+void recipe_put_build(struct dom *build, const char *recipe)
+{
+	AUTO_BUF struct buf literal = BUF_INIT;
+	for (const char *at = recipe; *at; at++)
+		buf_printf(&literal, "%s%c", *at == '$' ? "$" : "", *at);
+	for (struct str rest = str_of(recipe); rest.len > 0;) {
+		struct str name = str_cut(&rest, '\n');
+		if (str_eq_c(str_cut(&name, ' '), "ARG") && name.len > 0)
+			dom_put_text(dom_open(build, "args", DOM_LIST), NULL,
+				     arena_str(build->arena, name));
+	}
+	dom_put_text(build, "dockerfile_inline", arena_strdup(build->arena, buf_cstr(&literal)));
+}
+
+const char *recipe_indented(struct arena *a, const char *recipe)
+{
+	AUTO_BUF struct buf lines = BUF_INIT;
+	for (struct str rest = str_of(recipe); rest.len > 0;) {
+		const struct str line = str_cut(&rest, '\n');
+		buf_printf(&lines, "%s    " STR_FMT, lines.len > 0 ? "\n" : "", STR_ARG(line));
+	}
+	return arena_strdup(a, buf_cstr(&lines));
+}
+
+/* ---- the kinds ---- */
+
+/* The first of these space-separated files that the repository has, or NULL. */
+static const char *first_of(const struct recipe *r, const char *paths)
+{
+	for (struct str rest = str_of(paths); rest.p;) {
+		const char *path = arena_str(r->arena, str_cut(&rest, ' '));
+		if (recipe_has(r, path))
+			return path;
+	}
+	return NULL;
+}
+
+static int add_plain_site(struct recipe *r, const char *page, struct err *e)
+{
+	struct dom *facts = dom_new(r->arena, DOM_MAP);
+	const int len = (int)(strlen(page) - strlen("index.html"));
+	if (cstr_starts(recipe_read(r, page), "\n---\n"))
+		return err_set(e, E_INVALID,
+			       "%s is a template for a generator such as Jekyll; add a Dockerfile "
+			       "that builds the site",
+			       page);
+	dom_put_text(facts, "files", len > 0 ? arena_printf(r->arena, "%.*s", len, page) : ".");
+	dom_put_text(facts, "fallback", "");
+	recipe_add(r, "site", facts);
+	return 0;
+}
+
+/* A site would publish a program's source, so only a repository without any program is one. */
+static int choose(struct recipe *r, struct err *e)
+{
+	const char *page = first_of(r, "index.html public/index.html docs/index.html "
+				       "dist/index.html www/index.html site/index.html");
+	const bool has_python = first_of(r, "requirements.txt pyproject.toml Pipfile manage.py "
+					    "app.py main.py server.py wsgi.py");
+	const bool runs_node =
+		r->web ? recipe_find(r, r->web, "^(node|npm|npx|yarn|pnpm|bun)( |$)") != NULL
+		       : recipe_node_starts(r) && !recipe_python_serves(r);
+	if (first_of(r, "index.php public/index.php contact.php mail.php forms/contact.php") ||
+	    (recipe_has(r, "composer.json") && !runs_node))
+		return recipe_php(r, e);
+	if (first_of(r,
+		     "Gemfile pom.xml build.gradle build.gradle.kts go.mod Cargo.toml mix.exs") &&
+	    !runs_node && !recipe_python_serves(r))
+		return err_set(e, E_NOTFOUND, "there is no recipe for this language");
+	if (has_python && !(r->package && runs_node) && (r->web || recipe_python_serves(r)))
+		return recipe_python(r, e);
+	const int rc = r->package ? recipe_node(r, e) : E_NOTFOUND;
+	if (rc != E_NOTFOUND)
+		return rc;
+	if (has_python)
+		return recipe_python(r, e);
+	if (page && (recipe_find(r, recipe_read(r, "Procfile"), "^(web) ?:") ||
+		     first_of(r, "server.js api/index.js api/package.json backend/package.json "
+				 "server/package.json backend/requirements.txt")))
+		return err_set(e, E_INVALID,
+			       "the repository has a program beside %s, and a static site would publish "
+			       "its source; add a Dockerfile, or name one directory with --context of "
+			       "`dcos compose remote`",
+			       page);
+	if (page)
+		return add_plain_site(r, page, e);
+	return r->package ? recipe_refuse_start("Node", "node index.js", e)
+			  : err_set(e, E_NOTFOUND, "there is no index.html or known manifest");
+}
+
+int recipe_write(struct arena *a, const struct recipe_request *request, const char **out,
+		 struct err *e)
+{
+	struct recipe r = { .request = request, .arena = a, .text = BUF_INIT };
+	const char *web = recipe_find(&r, recipe_read(&r, "Procfile"), "^web ?:[ \t]*(.*\\S)");
+	r.web = dev_server_in(web) ? NULL : web;
+	if (r.web && (!str_is_text(str_of(r.web)) || str_ends(str_of(r.web), STR("\\"))))
+		return err_set(
+			e, E_INVALID,
+			"the command in Procfile is not one line of UTF-8; correct that file");
+	const int rc =
+		recipe_read_json(&r, "package.json", &r.package, e) != 0 ? e->code : choose(&r, e);
+	if (rc == 0)
+		*out = arena_strdup(a, buf_cstr(&r.text));
+	buf_fini(&r.text);
+	return rc;
+}
+
+int recipe_describe_service(struct arena *a, const struct recipe_request *request, struct dom **out,
+			    struct err *e)
+{
+	const struct recipe r = { .request = request, .arena = a };
+	const char *recipe = NULL;
+	if (!recipe_has(&r, "Dockerfile") && recipe_write(a, request, &recipe, e) != 0)
+		return e->code;
+	const unsigned exposed =
+		exposed_read(str_of(recipe ? recipe : recipe_read(&r, "Dockerfile")), NULL).port;
+	const char *port = arena_printf(a, "${PORT:-%u}", exposed != 0 ? exposed : 80);
+	struct dom *service = dom_new(a, DOM_MAP), *build = dom_open(service, "build", DOM_MAP);
+	struct dom *env_file = dom_open(dom_open(service, "env_file", DOM_LIST), NULL, DOM_MAP);
+	dom_put_text(build, "context", ".");
+	if (recipe) {
+		recipe_put_build(build, recipe);
+		dom_put_bool(service, "init", true);
+	}
+	dom_put_text(env_file, "path", ".env");
+	dom_put_bool(env_file, "required", false);
+	dom_put_text(dom_open(service, "environment", DOM_MAP), "PORT", port);
+	dom_put_text(dom_open(service, "expose", DOM_LIST), NULL, port);
+	dom_put_text(service, "restart", "unless-stopped");
+	*out = service;
+	return 0;
+}
+
+bool recipe_publishes_files(const char *recipe)
+{
+	return cstr_starts(recipe, "FROM caddy:");
+}
