@@ -21,6 +21,7 @@ heard() { [ "$(announced "$1" | cut -d' ' -f1,2 | sort | xargs)" = "$2" ]; }    
 
 test_releases_are_announced() {
 	push_box
+	dcos security enable strict --password secret-admin
 	eventually 20 curl -sSf $HOOKS/up
 	refused 'names no chat' dcos alert add --format telegram $HOOKS/bot1/sendMessage
 	dcos alert add --format telegram "$HOOKS/bot1/sendMessage?chat_id=-42"
@@ -29,15 +30,13 @@ test_releases_are_announced() {
 	project shop <<<"services: {web: {image: $BOX, init: true, restart: always, command: \"\${RUN:-sleep 1000}\"}}"
 	git init -q
 	git add .
-	git config user.name Developer
-	git config user.email developer@example.com
-	git commit -qm First
+	git -c user.name=Developer -c user.email=developer@example.com commit -qm First
 	up
 	dcos compose clone shop staging
 	RUN='cat /typo' not up
 	eventually 60 heard all 'release-deployed /shop/releases/1 release-failed /shop/releases/2'
 	eventually 30 heard usual 'release-failed /shop/releases/2'
-	announced usual | grep "release 2 of shop by Developer.*, commit $(git rev-parse --short=8 HEAD), has failed, and the services are as before: .*web"
+	announced usual | grep "release 2 of shop by admin, commit $(git rev-parse --short=8 HEAD), has failed, and the services are as before: .*web"
 	eventually 30 jq -se 'any(.chat_id == "-42" and (.text | contains("release 2 of shop")))' "$got/sendMessage?chat_id=-42"
 	dcos status --json | jq -e 'all(.code | startswith("release-") | not)'
 }
