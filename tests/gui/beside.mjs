@@ -180,6 +180,31 @@ with open(sys.argv[1], "r+b") as f:
 	},
 );
 
+task('a database in a container gets a volume by a button', 'projects/shop', async (hands) => {
+	execFileSync(
+		'dcos',
+		[
+			'compose',
+			'-p',
+			'shop',
+			'exec',
+			'-T',
+			'web',
+			'sh',
+			'-c',
+			'busybox mkdir /state; cat >/state/app.db',
+		],
+		{ input: fs.readFileSync(`${WORK}/app.db`) },
+	);
+	dcos('compose', '-p', 'shop', 'restart');
+	await hands.page.getByRole('button', { name: /^Keep in a volume…/ }).click({ timeout: 400000 });
+	await hands.press('Keep in a volume');
+	await hands.see('Update web');
+	await hands.confirm('Deploy');
+	await hands.released('shop');
+	assert.equal(inWeb('stat -c %s /state/app.db'), String(fs.statSync(`${WORK}/app.db`).size));
+});
+
 task('a receiver that fails its test is not added', 'alerts', async (hands) => {
 	await hands.press('New receiver…');
 	await hands.fill({ Address: 'http://192.168.65.1:9/hook', Group: 'shpo' });

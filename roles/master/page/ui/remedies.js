@@ -12,7 +12,7 @@ import { Ask, Tell, Snippet, Words, openDialog, refresh, toast } from './parts.j
 import { mayNotDo } from './access.js';
 import { agentId, operator } from './actions.js';
 import { operate } from './volumes.js';
-import { loadProject, mayNotChange, plainly } from './project/model.js';
+import { COMPOSE, loadProject, mayNotChange, plainly } from './project/model.js';
 import { shownName, withNames, withoutIds } from './names.js';
 
 /** @typedef {import('./problems.js').Listed} Listed */
@@ -55,6 +55,20 @@ async function onAgent(type, address) {
 	return node;
 }
 
+/** As `dcos compose written keep` or `ignore`. @type {(choice: string) => (...words: string[]) => Promise<void>} */
+const choose =
+	(choice) =>
+	async (name, group = '/', service = '', subject = '') => {
+		await call('POST', `${COMPOSE}/written`, {
+			name,
+			group,
+			service,
+			choices: { [subject]: choice },
+		});
+		if (choice === 'keep')
+			await (await import('./project/deploy.js')).review({ name, group, variables: {} });
+	};
+
 /** Each * is one word of the command, and an argument. @type {[string, string, (...words: string[]) => Promise<unknown>][]} */
 // prettier-ignore
 const COMMANDS = [
@@ -63,6 +77,8 @@ const COMMANDS = [
 	['backup restore --yes *',          'Restore $1',         (volume) => operate({ type: 'BACKUP_RESTORE', volume })],
 	['backup schedule --resume',        'Resume backups',     () => operate({ type: 'BACKUP_SCHEDULE' })],
 	['backup skip * *',                 'Needs no backup',    (volume, place) => operate({ type: 'BACKUP_SKIP', volume, targets: [place] })],
+	['compose -p *(?: --group *)? written keep * *',   'Keep in a volume', choose('keep')],
+	['compose -p *(?: --group *)? written ignore * *', 'Dismiss for good', choose('ignore')],
 	['domain renew *',                  'Order again',        (name) => call('POST', `/dcos/v1/domains/${name}/renew`)],
 	['job run *',                       'Run now',            (id) => call('POST', `/service/metronome/v1/jobs/${id}/runs`)],
 	['master remove --yes *',           'End its control',    (name) => call('DELETE', `/dcos/v1/masters/${name}`)],

@@ -12,7 +12,7 @@ import { COMPOSE, addressOf, loadRecord } from './model.js';
 import { beginStrict } from './strict.js';
 import { isProject, shownName } from '../names.js';
 
-/** @typedef {{ level: string, message: string, file?: string, line?: number }} Note */
+/** @typedef {{ level: string, message: string, file?: string, line?: number, always?: boolean }} Note */
 /** @typedef {{ key: string, field?: string, before?: unknown, after?: unknown }} Field */
 /** @typedef {{ id: string, service: string, change: keyof typeof VERBS, fields: Field[] }} Change */
 /** @typedef {{ refused: boolean, notes: Note[], changes: Change[], restarts: string[], pauses: string[], read: string[], listed: string[] }} Plan */
@@ -42,7 +42,7 @@ export async function dryRun(request) {
 
 /** Stores a release, and returns its project's id. @param {Record<string, unknown>} request */
 async function deploy(request) {
-	const { id, release } = await call('POST', RELEASES, { ...request, search: true });
+	const { id, release } = await call('POST', RELEASES, request);
 	if (release?.number === 1 && !release.ended && request.source) await beginStrict(request);
 	if (release && !release.ended) toast(`Release ${release.number} of ${id.slice(1)} has begun`);
 	refresh();
@@ -121,7 +121,7 @@ function Review({ id, plan, request, done, children, close }) {
 		!request.cloneOf &&
 		plan.changes.some((c) => c.change === 'update');
 	// A change of variables alone is no occasion for remarks on the files.
-	const notes = plan.notes.filter((n) => request.source || request.edit || !n.file);
+	const notes = plan.notes.filter((n) => request.source || request.edit || !n.file || n.always);
 	const orphans = request.removeOrphans ? plan.changes.filter((c) => c.change === 'remove') : [];
 	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
 	async function run(_force, wanted) {
