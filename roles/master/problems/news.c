@@ -34,8 +34,10 @@ int64_t news_last_us(const struct project_record *record)
 /* NULL if the release is no news. */
 static const char *outcome_of(const struct release *r)
 {
+	if (r->kind == RELEASE_ADOPTED)
+		return NULL;
 	if (r->state == RELEASE_SUCCEEDED)
-		return r->changed && r->kind != RELEASE_ADOPTED ? "is live" : NULL;
+		return r->changed ? "is live" : NULL;
 	return r->state == RELEASE_ROLLED_BACK ? "has failed, and the services are as before"
 	       : r->state == RELEASE_FAILED    ? "has failed"
 					       : NULL;
@@ -69,7 +71,7 @@ void news_add(struct problem_list *l, const struct project_record *record)
 								    : NEWS_RELEASE_FAILED];
 		p->object = arena_printf(a, "%s/releases/%lld", record->id, (long long)r->number);
 		p->key = problem_key(a, p->rule, p->object);
-		p->cause = describe(a, record, r);
+		p->cause = problems_line(l, describe(a, record, r));
 		p->remedy = arena_printf(a, "`%s releases` shows the history",
 					 project_record_command(a, record));
 		p->since_us = p->rule_since_us = p->listed_us = ended_us(r);

@@ -666,7 +666,7 @@ static void all_tokens_get(struct http_req *r)
 const struct route project_routes[] = {
 	/* method path                               handler          permission  body                 help */
 	{ GET,    "/dcos/v1/compose/data/{*id}",     data_get,        PERMISSION, 0,                   "Where it keeps data, and which copies can cover each place" },
-	{ POST,   "/dcos/v1/compose/env",            pasted_reply,    PERMISSION, 256 * KIB,           "The variables in the text of an env file. ?literal=" },
+	{ POST,   "/dcos/v1/compose/env",            pasted_reply,    PERMISSION, 256 * KIB,           "The variables in the text of an env file. ?literal= ?previews=" },
 	{ GET,    "/dcos/v1/compose/history/{*id}",  history_get,     PERMISSION, 0,                   "Its services' requests and resources. ?since= ?until= ?points=" },
 	{ GET,    "/dcos/v1/compose/projects",       projects_get,    PERMISSION, 0,                   "The stored projects, and the images of their releases. ?brief=" },
 	{ GET,    "/dcos/v1/compose/projects/{*id}", project_get,     PERMISSION, 0,                   "A project's releases. ?embed=variables" },

@@ -12,11 +12,19 @@ static int read_body(void *arg, struct arena *a UNUSED, const char *path UNUSED,
 	return 0;
 }
 
+/* These get their values with each preview (git/job/deploy.c). */
+static void keep_address(struct dom *known)
+{
+	dom_put_text(known, "DCOS_PREVIEW_HOST", "${DCOS_PREVIEW_HOST}");
+	dom_put_text(known, "DCOS_PREVIEW_URL", "${DCOS_PREVIEW_URL}");
+}
+
 static void read_as_env_file(struct compose *c, struct dom *into)
 {
+	const struct variables own = { into, NULL }, known = { c->variables, &own };
 	struct dom *file = dom_new(&c->arena, DOM_MAP);
 	dom_put_text(file, "path", "/.env");
-	env_file_read(c, file, &(struct variables){ into, NULL }, into);
+	env_file_read(c, file, &known, into);
 	env_file_drop_settings(into);
 }
 
@@ -39,6 +47,8 @@ void pasted_reply(struct http_req *r)
 	compose_init(&c, &(struct compose_disk){ .read = read_body, .arg = r }, "/");
 	struct dom *answer = dom_new(&c.arena, DOM_MAP);
 	struct dom *variables = dom_open(answer, "variables", DOM_MAP);
+	if (http_query_bool(r, "previews", false))
+		keep_address(c.variables);
 	if (http_query_bool(r, "literal", false))
 		read_literally(&c, r->body, variables);
 	else

@@ -4,5 +4,8 @@
 
 #include "net/http/http.h"
 
-/* The body is the text. With ?literal=true nothing is interpolated, as for --restic-env. */
+/*
+ * The body is the text. With ?literal=true nothing is interpolated, as for --restic-env. With
+ * ?previews=true the variables of a preview's address stay as they are.
+ */
 void pasted_reply(struct http_req *r);

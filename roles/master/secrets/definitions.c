@@ -19,6 +19,8 @@
 void definition_begin_sealing(struct secret_store *v)
 {
 	v->seals_definitions = true;
+	(void)store_use_feature(v->master->store, LEVEL, FEATURE,
+				&(struct err){ 0 }); /* for the next leader */
 }
 
 bool definition_has_sealing(const struct secret_store *v)

@@ -70,6 +70,8 @@ test_case 'the leader reads pasted env files as people save them' '
 	json ". == {variables: {A: \"1\", B: \"x#y 1\", C: \"\$A\", D: \"\"}, notes: []}"
 	expect 200 POST "/dcos/v1/compose/env?literal=true" "KEY=a\$b"
 	json ".variables.KEY == \"a\$b\""
+	expect 200 POST "/dcos/v1/compose/env?previews=true" "URL=\${DCOS_PREVIEW_URL}/a"
+	json ".variables.URL == \"\${DCOS_PREVIEW_URL}/a\""
 	expect 200 POST /dcos/v1/compose/env "$(printf "A=1\n\nB=\"open")"
 	json ".notes[0] | .level == \"error\" and .line == 3"
 '

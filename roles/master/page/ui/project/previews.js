@@ -71,7 +71,8 @@ export function Clone({ project, close }) {
 function Settings({ project: { id, git }, close }) {
 	const was = git?.previews;
 	const lines = Object.entries(was?.variables ?? {}).map(
-		([name, value]) => `${name}=${JSON.stringify(value).replaceAll('$', '\\$')}`,
+		([name, value]) =>
+			`${name}=${JSON.stringify(value).replace(/\$(?!\{DCOS_PREVIEW_(HOST|URL)\})/g, '\\$$')}`,
 	);
 	const [typed, bind] = useFields({
 		of: git?.repository?.hasToken ? 'pulls' : 'branches',
@@ -90,7 +91,10 @@ function Settings({ project: { id, git }, close }) {
 				days: Number(typed.days),
 				max: Number(typed.max),
 				inherit: wordsOf(typed.inherit),
-				variables: { ...Object.fromEntries(removed), ...(await readEnv(typed.env)) },
+				variables: {
+					...Object.fromEntries(removed),
+					...(await readEnv(typed.env, '?previews=true')),
+				},
 			},
 		});
 	return html`<${Ask} title="Previews" yes="Save" fields close=${close} run=${run}>
@@ -102,7 +106,7 @@ function Settings({ project: { id, git }, close }) {
 		<div class="pair"><${Field} label="Days after the last commit" type="number" min="1" required ...${bind('days')} />
 			<${Field} label="Previews at a time" type="number" min="1" required ...${bind('max')} /></div>
 		<${FileField} label="Variables of previews" height="3rem" ...${bind('env')} hint="Lines of NAME=VALUE." />
-		<${Field} label="Variables to take from production" ...${bind('inherit')} placeholder="None" hint="Whoever can push a branch can read them." /><//>`;
+		<${Field} label="Variables to take from production" ...${bind('inherit')} placeholder="None" hint="Whoever can push a branch can read them, and a preview can use them outside." /><//>`;
 }
 
 /** @type {(project: import('./model.js').Project) => import('./model.js').Column<Deployment>[]} */

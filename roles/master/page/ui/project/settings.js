@@ -3,7 +3,7 @@
 import { html, count } from '../lib.js';
 import { call, marathon } from '../api.js';
 import { go } from '../router.js';
-import { Section, Act, Ask, openDialog, toast } from '../parts.js';
+import { Section, Act, Ask, keep, openDialog, toast } from '../parts.js';
 import { mayNot } from '../access.js';
 import { Check, useFields } from '../form.js';
 import { addColleague } from '../views/colleague.js';
@@ -25,6 +25,10 @@ async function removeVolumes(id) {
 		await new Promise((wake) => setTimeout(wake, LOOK_MS));
 	for (const v of await list())
 		if (v.state === 'READY' && !v.users?.length) await operate({ type: 'REMOVE', volume: v.id });
+		else
+			keep(
+				`The volume ${v.name} is in use or cannot be reached, so it is kept. Remove it under Volumes.`,
+			);
 }
 
 /** As `dcos compose down`, with or without --purge, and for a clone with -v. @param {import('./model.js').DialogProps} props */

@@ -104,7 +104,7 @@ function Settings({ schedule, servers, another, close }) {
 			cron: typed.cron,
 			keep: Number(typed.keep),
 			passphrase: typed.passphrase || undefined,
-			restic: repository,
+			restic: repository === (schedule?.restic ?? '') ? undefined : repository,
 			restic_env: Object.entries(await readEnv(typed.credentials, '?literal=true')).map((pair) =>
 				pair.join('='),
 			),
