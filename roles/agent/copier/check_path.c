@@ -19,8 +19,10 @@ int copier_check_path(struct copier_channel *c, const volume_Ask *work, struct e
 	if (server_path_resolve(&a, &wish, &found.path, e) != 0)
 		return e->code;
 	found.absent = access(found.path, F_OK) != 0;
-	if (work->last && readlink(work->path, &(char){ 0 }, 1) > 0) /* a container may have made it */
-		return err_set(e, E_DENIED, "'%s' is a symlink, which a restore does not follow", work->path);
+	if (work->last &&
+	    readlink(work->path, &(char){ 0 }, 1) > 0) /* a container may have made it */
+		return err_set(e, E_DENIED, "'%s' is a symlink, which a restore does not follow",
+			       work->path);
 	if (work->last && server_path_check(&a, found.path, e) != 0)
 		return e->code;
 	if (work->prepares && server_path_prepare(&a, &wish, found.path, e) != 0)

@@ -104,7 +104,8 @@ volume_Places data_places_of_backups(struct master *m, const struct volume_list 
 	volume_Places all = { 0 };
 	pb_size_t cap = 0;
 	for (const struct project_record **p = guarding_projects(m, a); *p; p++) {
-		struct data_entry *list = (struct data_entry *)data_places_list(m, a, (*p)->id, rows);
+		struct data_entry *list =
+			(struct data_entry *)data_places_list(m, a, (*p)->id, rows);
 		struct dom *strays = dom_new(a, DOM_LIST);
 		written_list_databases(m, (*p)->id, strays);
 		dom_each(strays, name)

@@ -205,7 +205,8 @@ static int cut_stretch(struct log_store *s, size_t index, const volume_Volume *b
 		return j->err.code;
 	if (log.bytes == before)
 		return 0;
-	if (goes_on && b->base_only && !b->is_first && !b->off_site && shelf_delete(s->shelf, b->id) != 0)
+	if (goes_on && b->base_only && !b->is_first && !b->off_site &&
+	    shelf_delete(s->shelf, b->id) != 0)
 		return j->err.code;
 	return tell_of_cut(j, arena_printf(j->arena,
 					   "the saved WAL of %s from before %s was deleted (%s); "

@@ -306,11 +306,12 @@ void places_say_lacking(struct volume_job *j, const struct saved_backups *all,
 		while (older < end && !restore_find_saved(j, older, p->volume))
 			older++;
 		if (older < end)
-			leader_say(j,
-				   "An older backup has it: `dcos backup restore %s --to %s --backup "
-				   "%s%s` makes a volume, which the next `dcos compose up` mounts",
-				   p->volume, p->volume, older->id,
-				   all->shelf.off_site ? " --store " STORE_OFF_SITE : "");
+			leader_say(
+				j,
+				"An older backup has it: `dcos backup restore %s --to %s --backup "
+				"%s%s` makes a volume, which the next `dcos compose up` mounts",
+				p->volume, p->volume, older->id,
+				all->shelf.off_site ? " --store " STORE_OFF_SITE : "");
 	}
 }
 
@@ -319,15 +320,14 @@ void places_say_replaced(struct volume_job *j, const volume_Volume *v)
 	volume_Places list;
 	if (select_is_server_path(v) || places_list(j, &list) != 0)
 		return;
-	place_each(list, p)
-		if (cstr_eq(p->volume, v->name))
-			leader_warn(j,
-				    (volume_Warning){ .kind = "unmounted",
-						      .subject = v->name,
-						      .remedy = "run `dcos compose up`" },
-				    "these files are now a volume, and the services keep the "
-				    "server's directory %s until the next release of %s",
-				    p->name, p->project);
+	place_each(list, p) if (cstr_eq(p->volume, v->name))
+		leader_warn(j,
+			    (volume_Warning){ .kind = "unmounted",
+					      .subject = v->name,
+					      .remedy = "run `dcos compose up`" },
+			    "these files are now a volume, and the services keep the "
+			    "server's directory %s until the next release of %s",
+			    p->name, p->project);
 }
 
 bool places_are_whole(const volume_Backup *b, const char *anchor,

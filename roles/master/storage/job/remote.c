@@ -7,8 +7,8 @@
 #include "net/limits.h"
 #include "roles/master/storage/job/job.h"
 
-#define CLOSE_US SEC
-#define FLUSH_US (3 * MINUTE)
+#define CLOSE_US    SEC
+#define FLUSH_US    (3 * MINUTE)
 #define FLUSH_TRIES 15
 
 static int ask_node(struct volume_job *j, struct job_node node, volume_Ask *ask, struct arena *a,
