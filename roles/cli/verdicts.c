@@ -62,6 +62,15 @@ int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a
 	return err_set(e, E_CLOSED, "the command was interrupted");
 }
 
+static bool has_lasting_failure(const struct dom *rows)
+{
+	dom_each(rows, row)
+		if (cstr_eq(dom_text(row, "evidence", ""), "probe") ||
+		    cstr_eq(dom_text(row, "evidence", ""), "crashes"))
+			return true;
+	return false;
+}
+
 void verdicts_warn_after_restore(struct cli *c, const char *name)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -74,6 +83,10 @@ void verdicts_warn_after_restore(struct cli *c, const char *name)
 		if (!w.project[0] || verdicts_await(c, &w, &a, &rows, &ignored) != 0)
 			return;
 	}
+	w.mend_us = w.support_us = w.timeout_us = HANG_US; /* the site's database may still be recovering */
+	if (has_lasting_failure(rows) && verdicts_await(c, &w, &a, &rows, &ignored) != 0)
+		return;
+	c->exit_code |= has_lasting_failure(rows);
 	dom_each(rows, row) {
 		const bool may_start = dom_true(row, "pending") ||
 				       cstr_eq(dom_text(row, "evidence", ""), "missing");

@@ -23,6 +23,7 @@
 #include "roles/install/preflight.h"
 #include "roles/install/protect.h"
 #include "roles/install/purge.h"
+#include "roles/install/safeguards.h"
 #include "roles/install/settings.h"
 #include "roles/install/supervisor.h"
 #include "roles/install/take_over.h"
@@ -277,7 +278,8 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 	AUTO_TRIAL struct trial trial = { .arena = ARENA_INIT };
 	if (before == k && s->start && !s->join && !s->recover)
 		trial_begin(&trial);
-	int rc = check_input(s, before, k, e);
+	s->is_first = !again;
+	int rc = safeguards_base_check(s->safeguards, e) != 0 ? e->code : check_input(s, before, k, e);
 	if (rc == 0 && !again)
 		rc = forget_agent(s, k, e);
 	if (rc == 0 && !again)
@@ -306,6 +308,8 @@ static int install_here(struct settings *s, enum machine_kind k, struct err *e)
 		rc = protect_roles(e);
 	if (rc == 0 && !again)
 		rc = acme_settings_plan(s, k, e);
+	if (rc == 0 && !again)
+		rc = safeguards_plan(s, k, e);
 	if (rc == 0)
 		rc = close_plan(s, k, e);
 	if (rc == 0 && firewall)
@@ -504,7 +508,7 @@ static void print_done(const struct settings *s, enum machine_kind k, double sec
 	protect_print_network(s, k);
 	print_name_servers(s);
 	if (has_master(k) && !s->masters && !rehearsal_is_marked(STATE_DIR))
-		printf("  safeguards     dcos safeguards   (lists backups, alerts and other protections)\n");
+		safeguards_print(s);
 	printf("  status         dcos-node services\n  remove         dcos-node uninstall\n");
 	print_path();
 	if (s->all_roles && !rehearsal_is_marked(STATE_DIR))

@@ -71,6 +71,7 @@ const struct flag settings_once_flags[] = {    /* not saved */
 	{ "all-roles",  FLAG_BOOL,   AT(all_roles),  "false", 0, 0,   NULL, "run the services in the foreground, and not at boot" },
 	{ "firewall",   FLAG_BOOL,   AT(firewall),   "true",  0, 0,   NULL, "add rules to ufw or firewalld; --no-firewall prints them" },
 	{ "https",      FLAG_BOOL,   AT(https),      "true",  0, 0,   "DCOS_HTTPS", "--no-https: a new cluster's sites get no certificates" },
+	{ "safeguards", FLAG_STRING, AT(safeguards), "on",    0, 0,   "DCOS_SAFEGUARDS", "of a new cluster: on, releases (no timers) or off" },
 	{ "expires",    FLAG_DURATION, AT(expires_us), "0secs", 0, 366 * DAY, NULL, "with `token`: how long it is valid" },
 	{ "line",       FLAG_BOOL,   AT(as_line),    "false", 0, 0,   NULL, "with `token`: print the next machine's commands as one line" },
 	{ "preflight",  FLAG_BOOL,   AT(preflight),  "false", 0, 0,   NULL, "only check whether this machine can be installed" },

@@ -44,6 +44,8 @@ struct settings {
 	bool is_public;
 	int64_t expires_us;    /* of `install token`; 0: the default */
 	bool as_line;          /* of `install token` */
+	char *safeguards;      /* what a new cluster has without a command */
+	bool is_first;         /* this run has found nothing installed */
 	bool https;            /* a new cluster of servers orders certificates */
 	bool start;
 	bool all_roles;        /* see foreground.h */

@@ -54,6 +54,7 @@
 #include "roles/master/zookeeper/zoo_cfg.h"
 #include "roles/master/zookeeper/zookeeper.h"
 #include "roles/mesos/logged.h"
+#include "roles/mesos/safeguards_base.h"
 #include "roles/node/access/callers.h"
 #include "roles/node/access/exposure.h"
 #include "roles/node/by_hand.h"
@@ -127,6 +128,7 @@ static const struct flag master_flags[] = {
 	{ "overlay-encryption",       FLAG_STRING,   AT(overlay_encryption),      NULL,     0,   0,     "DCOS_OVERLAY_ENCRYPTION",         "on (WireGuard) or off (default: unchanged, initially off)" },
 	{ "compare-masters-every",    FLAG_DURATION, AT(compare_us),              "10mins",  SEC, DAY,   "DCOS_COMPARE_MASTERS_EVERY",      FLAG_UNDER("Masters") "how often masters compare their state" },
 	{ "security",                 FLAG_STRING,   AT(security),                "strict", 0,   0,     "DCOS_SECURITY",                   FLAG_UNDER("Security") "disabled: a new cluster requires no login" },
+	{ "safeguards",               FLAG_STRING,   AT(safeguards),              "on",     0,   0,     "DCOS_SAFEGUARDS",                 "of a new cluster: on, releases (no timers) or off" },
 	{ "credentials",              FLAG_STRING,   AT(credentials),             NULL,     0,   0,     "MESOS_CREDENTIALS",               "file of principals and secrets, as Mesos JSON or lines" },
 	{ "acls",                     FLAG_STRING,   AT(acls),                    NULL,     0,   0,     "MESOS_ACLS",                      "Mesos' access control lists: JSON, or a file" },
 	{ "rate-limits",              FLAG_STRING,   AT(rate_limits),             NULL,     0,   0,     "MESOS_RATE_LIMITS",               "calls per second by principal: RateLimits JSON, or a file" },
@@ -662,6 +664,8 @@ static void begin(struct master *m)
 	}
 	if (rc == 0 && !member)
 		rc = check_founds(m, &e);
+	if (rc == 0)
+		rc = safeguards_base_check(m->config.safeguards, &e);
 	if (rc == 0)
 		rc = first_admin_plan(m, !member, &e);
 	if (rc == 0)

@@ -50,7 +50,7 @@ struct master_config {
 	char *exhibitor_password;
 	char *tls_cert, *tls_key;
 	bool https_only;
-	char *security;
+	char *security, *safeguards;
 	char *acme_names, *acme_directory, *acme_contact, *acme_ca, *acme_dns_hook;
 	char *edge_dir, *adminrouter_ip, *allowed_networks;
 	bool tls_old_clients;

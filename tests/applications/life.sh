@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Takes the application APP through its life on installed servers. After each stage, a user logs in and reads back
 # all that was written, and no outage may have been silent. STAGES="NAME..." runs only these stages after the set-up.
-# SAFEGUARDS=yes runs `dcos safeguards on` after the installation. SERVERS_MEMORY_MB=1950 is what a server with 2 GB has.
+# SERVERS_MEMORY_MB=1950 is what a server with 2 GB has.
 #
 # An application is a folder with project/, in the shape that its makers publish, and user.sh:
 #
@@ -29,7 +29,7 @@ export E2E_NAME=application-$APP SERVERS_HAVE_LOOPS=1
 . tests/applications/stages.sh
 . "tests/applications/$APP/user.sh"
 exec </dev/null
-unset DCOS_STEADY
+unset DCOS_STEADY DCOS_SAFEGUARDS
 
 e2e_before_end() {
 	[ "$e2e_failed" = 0 ] || COMMAND_SECONDS=30 dcos compose logs --since 1h >"$WORK/services.log" 2>&1

@@ -69,7 +69,6 @@ stage_install() {
 	echo s1 >"$WORK/terminal"
 	site_points_to s1
 	follow_tutorial Install
-	switch_safeguards_on ../passphrase
 }
 
 stage_https() {

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# WordPress and the Django stack by HTTPS: behind the edge on s1 with the safeguards on, and under Docker
+# WordPress and the Django stack by HTTPS: behind the edge on s1 with the defaults, and under Docker
 # behind Caddy on s9.
 # Both servers pull the images during `up`. The stack's own Traefik is left out.
 # shellcheck disable=SC1090
@@ -8,7 +8,7 @@ export E2E_NAME=bench-applications
 . tests/twin/world.sh
 . tests/applications/mirror.sh
 . tests/applications/stages.sh
-unset DCOS_STEADY
+unset DCOS_STEADY DCOS_SAFEGUARDS
 e2e_before_end() { outside_end; }
 set -eo pipefail
 
@@ -19,7 +19,6 @@ prepare_servers() {
 	rent_trusting s1
 	install_servers
 	on s1 dcos domain enable --contact admin@example.com
-	on s1 dcos safeguards on --yes
 	rent_trusting s9
 	with_docker s9
 	on s9 install /dev/stdin /usr/local/bin/caddy <"$PEERS/caddy/usr/bin/caddy"

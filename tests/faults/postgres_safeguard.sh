@@ -76,7 +76,7 @@ test_a_project_s_user_returns_to_a_point_that_is_a_time() {
 	dcos security enable strict
 	dcos security org users create --password-file "$WORK/password" bob
 	dcos security org users grant bob /shop full
-	for right in dcos:host:port:5432 dcos:host:resources dcos:registry; do dcos security org users grant bob $right full; done
+	for right in dcos:host:port:5432 dcos:registry; do dcos security org users grant bob $right full; done
 	dcos compose save-data on
 	echo first >page
 	sed -i "s,'files:/files',&\, './page:/page:ro'," compose.override.yaml
@@ -86,8 +86,15 @@ test_a_project_s_user_returns_to_a_point_that_is_a_time() {
 	dcos backup schedule --keep 1
 	dcos backup create
 	dcos backup list | grep "$base"
-	dcos auth login --username bob --password-file "$WORK/password"
-	dcos compose rollback --with-data --yes
+	cp -r "$HOME/.dcos" "$WORK/bob"
+	as_bob() { DCOS_DIR=$WORK/bob dcos "$@"; }
+	as_bob auth login --username bob --password-file "$WORK/password"
+	tasks=$(dcos compose ps -q)
+	refused dcos:host:resources as_bob compose rollback --with-data --yes # he may not add such services
+	[ "$(dcos compose ps -q)" = "$tasks" ]
+	sql_is 'SELECT count(*) FROM orders' 2
+	dcos security org users grant bob dcos:host:resources full
+	as_bob compose rollback --with-data --yes
 	eventually 20 sql_is 'TABLE orders' 1
 }
 

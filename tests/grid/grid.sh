@@ -52,12 +52,11 @@ set_up() {
 	! has_runs protected || agents=2
 	mkdir "$WORK/images"
 	! has_runs 'build|shared-build|dockerfile' || builder_image "$WORK/images"
-	start_cluster --agents $agents --public-agents 1 --image-dir "$WORK/images" --upstream 127.0.0.1:5399 \
+	DCOS_SAFEGUARDS=on start_cluster --agents $agents --public-agents 1 --image-dir "$WORK/images" --upstream 127.0.0.1:5399 \
 		--role-flag agent.registry-mirror=http://127.0.0.1:5999 --role-flag master.acme-directory=https://127.0.0.1:14000/dir
 	dcos package install --yes --wait marathon-lb
 	curl -fsS -o "$GIT_SSL_CAINFO" http://192.168.65.90/ca/dcos-ca.crt
 	dcos backup schedule --store "a1:$WORK/backups" --passphrase-file "$WORK/passphrase" --cron '0 3 29 2 *'
-	dcos safeguards on --yes wal restore-points strict probe calm new-images rebalancing
 	make_images
 }
 

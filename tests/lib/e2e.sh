@@ -98,6 +98,7 @@ cd "$E2E_TOP" || exit 1
 export HOME=$WORK/home TMPDIR=$WORK/tmp PATH=$WORK/bin:$PATH
 export DCOS_STEADY=0                         # --wait does not watch programs beyond their deployment: a test that needs it gives --steady
 export DCOS_SECURITY=disabled                 # of masters that a test starts by itself; those on servers.sh's machines have the default
+export DCOS_SAFEGUARDS=${E2E_SAFEGUARDS:-off} # a test of the defaults unsets it before it starts its cluster
 export DCOS_HTTPS=false                      # no server orders certificates unless its test names an authority, and asks for them
 unset DCOS_NODE                              # it chose the executable; roles would read it as --node
 unset http_proxy https_proxy HTTP_PROXY HTTPS_PROXY no_proxy NO_PROXY
@@ -113,6 +114,8 @@ e2e_mounts() {
 	mount -t overlay -o lowerdir=/etc,upperdir=/run/etc/up,workdir=/run/etc/work overlay /etc &&
 	mount -t overlay -o lowerdir=/var/lib,upperdir=/run/lib/up,workdir=/run/lib/work overlay /var/lib &&
 	rm -f /etc/resolv.conf && echo 'nameserver 127.0.0.1' >/etc/resolv.conf || return 1
+	# A cluster with the safeguards makes its backups there.
+	[ ! -d /var/backups ] || { mkdir -p "$WORK/var-backups" && mount --bind "$WORK/var-backups" /var/backups; } || return 1
 	# buildah's overlays cannot lie on ours.
 	[ ! -d /etc/containers ] || printf '[storage]\ndriver = "vfs"\ngraphroot = "/run/built"\nrunroot = "/run/building"\n' >/etc/containers/storage.conf
 	# Mounted anew in this cgroup namespace, every hierarchy shows our own cgroup as its root.

@@ -31,7 +31,7 @@ replace_role() {
 		kill "-${4:-KILL}" "$old"
 		eventually 10 has_exited "$old"
 		eventually 10 not role_pid "$1" "$2"
-		exec nsenter "${enter[@]}" env -i "${environment[@]}" "$3" "${arguments[@]:1}"
+		exec nsenter "${enter[@]}" env -i "${environment[@]}" DCOS_SAFEGUARDS="${DCOS_SAFEGUARDS:-on}" "$3" "${arguments[@]:1}"
 	) >>"$WORK/$1-$2.log" 2>&1 &
 	echo $! >"$WORK/$1-$2.replacement"
 	eventually 10 role_is "$1" "$2" $! || { tail -n 3 "$WORK/$1-$2.log" && false; }

@@ -157,6 +157,7 @@ on() ( # NAME COMMAND...
 	done
 	# A shell forks in place of nsenter, which would stop for good when a shutdown stops the command.
 	exec nsenter --all --no-fork --target "$init" sh -c '"$@"; exit' - env -i -C /root HOME=/root LANG=C.UTF-8 DCOS_HTTPS="$DCOS_HTTPS" \
+		${DCOS_SAFEGUARDS:+"DCOS_SAFEGUARDS=$DCOS_SAFEGUARDS"} \
 		setpriv --bounding-set -sys_time,-sys_module,-sys_rawio,-syslog sh -lc 'exec "$@"' - "${@:2}"
 )
 

@@ -138,7 +138,7 @@ alert_comes() { # CODE SINCE
 
 # With the safeguards, a lost server makes one calm message, which tells trouble from an outage.
 loss_is_reported() { # trouble|outage SINCE
-	if [ -n "${SAFEGUARDS:-}" ]; then alert_comes "server-$1" "$2"; else alert_comes node-lost "$2"; fi
+	if [ "${DCOS_SAFEGUARDS:-on}" != off ]; then alert_comes "server-$1" "$2"; else alert_comes node-lost "$2"; fi
 }
 
 all_alerts_have_ended() {

@@ -15,7 +15,6 @@ step_install() {
 	echo s1 >"$WORK/terminal"
 	site_points_to s1
 	follow_tutorial Install
-	switch_safeguards_on passphrase
 	follow_tutorial 'Start the shop'
 	eventually 10 shop /
 	touch "$WORK/open"

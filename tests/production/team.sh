@@ -45,11 +45,6 @@ schedule_backups() {
 	type_in sync -f .
 }
 
-# With SAFEGUARDS=yes, a test runs with all that `dcos safeguards on` does without addresses.
-switch_safeguards_on() { # PASSPHRASE-FILE
-	[ -z "${SAFEGUARDS:-}" ] || dcos safeguards on --yes --passphrase-file "$1"
-}
-
 serves_the_site() { curl -sSf -m 5 --cacert "$WORK/authority.pem" --resolve "$SITE:443:$(public_ip "$1")" "https://$SITE/"; }
 
 add_server() { # SERVER

@@ -13,6 +13,7 @@
 . tests/production/tenant_step.sh
 . tests/production/mixed.sh
 . tests/production/promise_steps.sh
+unset DCOS_SAFEGUARDS
 
 routine=(release bad_releases drain crowd edge upgrade full_disks no_pulls power retire mistake tenant)
 steps="install reboot grow albums push ${routine[*]} database_dies calm all_lost"

@@ -19,7 +19,7 @@ export GIT_SSL_CAINFO=$WORK/ca.crt DCOS_BUILDER=cluster PYTHONPATH=tests/lib
 
 set_up() {
 	builder_image "$WORK/images"
-	start_cluster --masters 3 --agents 1 --public-agents 1 --image-dir "$WORK/images" --upstream 127.0.0.1:5399 \
+	DCOS_SAFEGUARDS=on start_cluster --masters 3 --agents 1 --public-agents 1 --image-dir "$WORK/images" --upstream 127.0.0.1:5399 \
 		--role-flag agent.registry-mirror=http://127.0.0.1:5999 --role-flag master.acme-directory=https://127.0.0.1:14000/dir
 	push_box
 	dcos package install --yes --wait marathon-lb

@@ -4,16 +4,15 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "net/base/base64.h"
 #include "net/base/file.h"
 #include "net/base/parse.h"
-#include "net/base/rnd.h"
 #include "net/base/text_file.h"
 #include "net/base/time.h"
 #include "roles/cli/commands/timeline.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
 #include "roles/mesos/backup_history.h"
+#include "roles/mesos/backup_passphrase.h"
 #include "roles/terminal/amounts.h"
 
 #define SECRETS_BYTES_MAX (16 * KIB)
@@ -545,22 +544,18 @@ static void print_schedule(yyjson_val *v)
 		printf("failed    %s\n", json_str(v, "status.error", ""));
 }
 
-/* Only for the first schedule: later, a mistyped name must not replace the passphrase. */
+/* Only for a user's first schedule: later, a mistyped name must not replace the passphrase. */
 static int make_passphrase(struct cli *c, const char *file, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_BUF struct buf line = BUF_INIT;
-	char secret[18];
 	if (!file || cstr_eq(file, "-") || lstat(file, &(struct stat){ 0 }) == 0 || errno != ENOENT)
 		return 0;
 	if (client_get(c, "/dcos/v1/backups", &a, e) != 0)
 		return e->code;
-	if (json_at(answer_json(&a), "schedule"))
+	if (json_at(answer_json(&a), "schedule") &&
+	    !json_bool(answer_json(&a), "schedule.by_default", false))
 		return 0;
-	rnd_bytes(secret, sizeof(secret));
-	base64url_write(&line, str_n(secret, sizeof(secret)));
-	buf_puts(&line, "\n");
-	if (file_write(file, 0600, buf_view(&line), e) != 0)
+	if (backup_passphrase_make(file, e) != 0)
 		return e->code;
 	(void)fprintf(stderr, "Wrote a new passphrase to '%s'. Keep a copy outside the cluster.\n",
 		      file);

@@ -91,14 +91,24 @@ static enum colour colour_of(const char *state)
 	return cstr_eq(state, "on") ? COLOUR_GREEN : COLOUR_YELLOW;
 }
 
-static void print_list(const struct guard_order *o)
+/* A safeguard that costs more, and that a bare `safeguards on` leaves alone. */
+static bool is_extra(const struct dom *row)
+{
+	return has(row, "kind", "choice") ||
+	       (has(row, "kind", "default") && dom_true(row, "needsCommand"));
+}
+
+/* `names` NULL: all. */
+static void print_list(const struct guard_order *o, const struct dom *names)
 {
 	struct table *t = table_new("<SAFEGUARD|<STATE|<PROTECTION|<COST");
 	table_colour(t, 1, colour_of);
 	dom_each(rows_of(o), row)
-		table_add(t, (const char *[]){
-				     dom_text(row, "name", ""), dom_text(row, "state", ""),
-				     dom_text(row, "title", ""), dom_text(row, "cost", "") });
+		if (!names || dom_lists(names, dom_text(row, "name", "")))
+			table_add(t, (const char *[]){ dom_text(row, "name", ""),
+						       dom_text(row, "state", ""),
+						       dom_text(row, "title", ""),
+						       dom_text(row, "cost", "") });
 	table_print(t);
 	table_free(t);
 }
@@ -113,7 +123,7 @@ static void print_notes(const struct guard_order *o, const struct dom *row)
 static void print_gaps(const struct guard_order *o, bool of_choices, const char *heading)
 {
 	dom_each(rows_of(o), row) {
-		if (has(row, "state", "on") || has(row, "kind", "choice") != of_choices)
+		if (has(row, "state", "on") || is_extra(row) != of_choices)
 			continue;
 		if (heading)
 			printf("\n%s\n", MOVE(heading));
@@ -123,25 +133,20 @@ static void print_gaps(const struct guard_order *o, bool of_choices, const char 
 	}
 }
 
-static void print_outcome(const struct guard_order *o)
-{
-	if (o->cli->flags.json) {
-		print_json(dom_json_value(o->arena, o->list));
-		return;
-	}
-	print_list(o);
-	print_gaps(o, false, "Still unprotected:");
-	print_gaps(o, true, "Your choice:");
-}
-
 int safeguards_cmd_list(struct cli *c, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct guard_order o = { .cli = c, .arena = &a };
 	if (survey(&o, e) != 0)
 		return e->code;
-	print_outcome(&o);
-	if (!c->flags.json && !dom_true(o.list, "isChosen"))
+	if (c->flags.json) {
+		print_json(dom_json_value(&a, o.list));
+		return 0;
+	}
+	print_list(&o, NULL);
+	print_gaps(&o, false, "Still unprotected:");
+	print_gaps(&o, true, "Your choice:");
+	if (!dom_true(o.list, "isChosen"))
 		puts("\n`dcos safeguards on` shows a plan, and switches all but the choices on.");
 	return 0;
 }
@@ -152,7 +157,9 @@ void safeguards_print_pointer(struct cli *c)
 	struct guard_order o = { .cli = c, .arena = &a };
 	if (!names_are_ids() && exchange(&o, NULL, &(struct err){ 0 }) == 0 &&
 	    !dom_true(o.list, "isChosen"))
-		puts("The safeguards are off; `dcos safeguards` lists them.\n");
+		printf("%s; `dcos safeguards` lists them.\n\n",
+		       has(o.list, "base", "releases") ? "Backups and the other timers are off"
+						       : "The safeguards are off");
 }
 
 /* ---- choosing ---- */
@@ -171,7 +178,27 @@ static void choose(struct guard_order *o, const char *name, bool is_wanted)
 		dom_put_text(o->chosen, NULL, name);
 }
 
-/* Without names, all that the verb can switch. */
+/* What the verb switches if the command has no names. */
+static bool is_meant(const struct dom *row, bool is_on)
+{
+	if (!is_on)
+		return has(row, "kind", "default");
+	return !is_extra(row) && !dom_true(row, "isDefault");
+}
+
+/* Backups that have not begun can be kept from beginning. */
+static const char *own_command(const struct guard_order *o, const struct dom *row, bool is_on)
+{
+	if (is_on || has(row, "kind", "default"))
+		return has(row, "kind", "choice") ? dom_text(row, "command", "") : NULL;
+	if (has(row, "name", "backups"))
+		return has(row, "state", "off") && dom_find(o->list, "proposedStore")
+			       ? NULL
+			       : "dcos backup schedule --pause";
+	return has(row, "name", "proofs") ? "dcos backup prove --weekly off"
+					  : "dcos-node help safeguards";
+}
+
 static int choose_named(struct guard_order *o, bool is_on, struct err *e)
 {
 	const struct cli *c = o->cli;
@@ -180,20 +207,16 @@ static int choose_named(struct guard_order *o, bool is_on, struct err *e)
 		return e->code;
 	dom_each(rows_of(o), row)
 		if (c->argc == 0)
-			choose(o, dom_text(row, "name", ""),
-			       has(row, "kind", "default") ||
-				       (is_on && has(row, "kind", "setting")));
+			choose(o, dom_text(row, "name", ""), is_meant(row, is_on));
 	for (int i = 0; i < c->argc; i++) {
 		const struct dom *row = row_named(o, c->args[i]);
 		if (!row)
 			return err_set(e, E_USAGE,
 				       "there is no safeguard '%s'; `dcos safeguards` lists them",
 				       c->args[i]);
-		if (has(row, "kind", "choice") || (!is_on && has(row, "kind", "setting")))
-			return err_set(e, E_USAGE, "%s has a command of its own; %s `%s`",
-				       c->args[i], is_on ? "run" : "see",
-				       is_on ? dom_text(row, "command", "")
-					     : "dcos-node help safeguards");
+		if (own_command(o, row, is_on))
+			return err_set(e, E_USAGE, "%s has a command of its own; run `%s`",
+				       c->args[i], own_command(o, row, is_on));
 		choose(o, c->args[i], true);
 	}
 	return 0;
@@ -293,7 +316,7 @@ static void choose_backups(struct guard_order *o)
 	const char *proposed = dom_text(o->list, "proposedStore", NULL);
 	const bool are_needed = is_chosen(o, "backups") || is_chosen(o, "off-site") ||
 				is_chosen(o, "proofs") || is_chosen(o, "wal");
-	choose(o, "backups", f->backup_store || (proposed && are_needed));
+	choose(o, "backups", f->backup_store || f->passphrase_file || (proposed && are_needed));
 	choose(o, "proofs", is_chosen(o, "proofs") && !has(row_named(o, "proofs"), "state", "on"));
 	if (!proposed || !is_chosen(o, "backups"))
 		return;
@@ -312,7 +335,7 @@ static void print_plan(const struct guard_order *o)
 		if (!is_chosen(o, name))
 			continue;
 		print_beside(name, dom_text(row, "plan", ""));
-		if (cstr_eq(name, "backups"))
+		if (cstr_eq(name, "backups") && f->backup_store)
 			print_beside("",
 				     arena_printf(o->arena, "The store is %s.", f->backup_store));
 		if (cstr_eq(name, "backups") && f->passphrase_file)
@@ -323,8 +346,7 @@ static void print_plan(const struct guard_order *o)
 						      o->recovery_file));
 		print_notes(o, row);
 	}
-	puts("No service restarts now.\n"
-	     "`dcos-node upgrade --revert` to a version without safeguards will be refused.");
+	puts("No service restarts now.");
 	(void)fflush(stdout);
 }
 
@@ -404,7 +426,8 @@ static int store_default(struct guard_order *o, bool is_on, struct err *e)
 {
 	struct dom *change = dom_new(o->arena, DOM_MAP);
 	dom_each(rows_of(o), row)
-		if (has(row, "kind", "default") && is_chosen(o, dom_text(row, "name", "")))
+		if ((has(row, "kind", "default") || !is_on) &&
+		    is_chosen(o, dom_text(row, "name", "")))
 			dom_put_bool(dom_open(change, "on", DOM_MAP), dom_text(row, "name", ""),
 				     is_on);
 	return exchange(o, change->first ? change : NULL, e);
@@ -424,8 +447,9 @@ static int await_databases(struct guard_order *o, struct err *e)
 			return e->code;
 	}
 	goes_on_clear();
-	puts("");
-	print_outcome(o);
+	if (o->cli->argc > 0)
+		print_list(o, o->chosen);
+	print_gaps(o, false, "Still unprotected:");
 	return 0;
 }
 
@@ -487,6 +511,11 @@ int safeguards_cmd_on(struct cli *c, struct err *e)
 	choose_recovery_file(&o);
 	if (survey(&o, e) != 0)
 		return e->code;
+	if (!o.chosen->first) {
+		puts("There is nothing to switch on.");
+		print_gaps(&o, false, "Still unprotected:");
+		return 0;
+	}
 	print_plan(&o);
 	if (f->dry_run)
 		return 0;
@@ -512,13 +541,12 @@ int safeguards_cmd_off(struct cli *c, struct err *e)
 		return switch_project(&o, false, e);
 	if (choose_named(&o, false, e) != 0)
 		return e->code;
-	puts("Projects return to the switches that they had. Backups, receivers and saved WALs "
-	     "stay.");
+	puts("Projects keep their own switches. Scheduled backups, receivers and saved WALs stay.");
 	if (cli_volumes_confirm(c, e, "Switch %s off?",
 				c->argc == 1 ? c->args[0] : "these safeguards") != 0 ||
 	    store_default(&o, false, e) != 0)
 		return e->code;
-	print_list(&o);
+	print_list(&o, c->argc > 0 ? o.chosen : NULL);
 	return 0;
 }
 

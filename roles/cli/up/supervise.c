@@ -80,12 +80,15 @@ static void on_changed(struct process *process)
 
 static void proc_init(struct cluster_supervisor *s, struct proc *p, const struct plan_node *node, const struct plan_proc *plan)
 {
-	static char *const without_login[] = { "DCOS_SECURITY=disabled", NULL };      /* no flag, which 0.6.0 would refuse */
+	const char *safeguards = getenv("DCOS_SAFEGUARDS");
+	char **env = arena_array(&s->arena, char *, 3);      /* no flags, which 0.6.0 would refuse */
+	env[0] = "DCOS_SECURITY=disabled";
+	env[1] = arena_printf(&s->arena, "DCOS_SAFEGUARDS=%s", safeguards ? safeguards : "releases");
 	*p = (struct proc){ .s = s, .node = node, .plan = plan, .process = { .loop = s->loop, .changed = on_changed } };
 	struct process_spec *spec = &p->process.spec;
 	*spec = (struct process_spec){
 		.node = node->name, .name = plan->role, .argv = (char *const *)plan->argv, .dir = node->dir, .netns = node->netns,
-		.env = without_login,
+		.env = env,
 	};
 	isolate_cgroup_files(&s->arena, s->plan, node, spec->cgroup_procs, ARRAY_LEN(spec->cgroup_procs));
 }

@@ -40,15 +40,9 @@ bool data_list_is_within(const char *path, const char *directory);  /* or is it 
 /* NULL if the list has no such entry. */
 const struct data_entry *data_list_find(const struct data_entry *list, const char *name);
 
-/* A volume with a name may be large, so a point copies it only with all data. */
-static inline bool data_is_in_each_point(enum data_place place)
-{
-	return place == DATA_OWN_VOLUME || place == DATA_PACKAGE;
-}
-
 static inline bool data_is_in_points(enum data_place place)
 {
-	return data_is_in_each_point(place) || place == DATA_NAMED_VOLUME;
+	return place == DATA_OWN_VOLUME || place == DATA_PACKAGE || place == DATA_NAMED_VOLUME;
 }
 
 static inline bool data_is_in_clones(enum data_place place)

@@ -56,17 +56,25 @@ static bool runs_database(const struct release_plan *p)
 	return false;
 }
 
+bool migrations_have_new_code(const struct release_plan *p)
+{
+	dom_each(p->apps, app)
+		if (plan_touches(p, dom_text(app, "id", ""), IMAGE) ||
+		    plan_touches(p, dom_text(app, "id", ""), "files"))
+			return true;
+	return false;
+}
+
 bool migrations_are_possible(const struct release_plan *p)
 {
 	dom_each(p->apps, app) {
 		const char *id = dom_text(app, "id", "");
-		const bool runs_step = dom_true(app, "runOnce") &&
-				       (plan_touches(p, id, "") || plan_asks(p, "recreate") ||
-					!members_is_done(compose_find_app(&p->to, id)));
-		if (runs_step || plan_touches(p, id, IMAGE) || plan_touches(p, id, "files"))
+		if (dom_true(app, "runOnce") &&
+		    (plan_touches(p, id, "") || plan_asks(p, "recreate") ||
+		     !members_is_done(compose_find_app(&p->to, id))))
 			return true;
 	}
-	return false;
+	return migrations_have_new_code(p);
 }
 
 bool migrations_need_watch(const struct release_plan *p)
@@ -93,8 +101,7 @@ bool migrations_have_priority(const struct release_input *in)
 /* The cluster's safeguards give a project restore points, and take no site down for them. */
 static bool is_only_guarded(const struct release_input *in)
 {
-	return !json_bool(in->record, "guarded.saveData", true) &&
-	       !json_bool(in->order, "stopFirst", false) && !json_at(in->order, "saveData");
+	return points_are_by_default(in) && !json_bool(in->order, "stopFirst", false);
 }
 
 static void stop_first(struct dom *app)

@@ -10,7 +10,9 @@ enum database_kind { DATABASE_NONE, DATABASE_POSTGRES, DATABASE_MYSQL };
 enum database_kind migrations_database_of(const struct dom *app);
 /* Whether the usual images of those databases keep their files at this path of a container. */
 bool migrations_is_data_directory(const char *path);
-/* Whether the plan runs other code: new images, mounted files, or one-time steps. */
+/* Whether the plan changes an image or a mounted file. */
+bool migrations_have_new_code(const struct release_plan *p);
+/* Whether it does that, or runs a one-time step. */
 bool migrations_are_possible(const struct release_plan *p);
 /* Whether the schemas are worth comparing if the plan fails. */
 bool migrations_need_watch(const struct release_plan *p);

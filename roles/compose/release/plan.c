@@ -169,6 +169,9 @@ const char *release_plan_path(struct release_plan *p, const char *query)
 	dom_each(dom_json_read(a, json_at(p->in->order, "inherited.editors")), editor)
 		query = arena_printf(a, "%s&alsoFor=%s", query,
 				     compose_survey_quote(a, editor->text));
+	if (plan_asks(p, "restoreData") &&
+	    strstr(query, "dryRun")) /* it removes the services first */
+		query = arena_printf(a, "%s&thenCreate=other", query);
 	if (json_at(p->in->record, "defaults.reach") && !json_at(p->to.defaults, "reach"))
 		query = arena_printf(a, "%s&usualReach=true", query);
 	return arena_printf(a, COMPOSE_MARATHON "/v2/groups?partialUpdate=true&managedBy=%s%s%s",

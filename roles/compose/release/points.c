@@ -5,6 +5,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/add_step.h"
 #include "roles/compose/release/data_list.h"
+#include "roles/compose/release/losses.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/mesos/anchor_volume.h"
@@ -78,7 +79,7 @@ size_t points_list_logged(const struct project_record *record, const char *volum
 {
 	const struct release *failed = migrations_unresolved(record);
 	const struct release *needed = failed ? migrations_saved_by(record, failed) : NULL;
-	int64_t last_us = 0, previous_us = 0, needed_us = 0;
+	int64_t last_us = 0, previous_us = 0, code_us = 0, needed_us = 0;
 	size_t count = 0;
 	release_each(record, release) {
 		if (!dom_lists(dom_find(release->point, "logged"), volume) ||
@@ -86,9 +87,12 @@ size_t points_list_logged(const struct project_record *record, const char *volum
 			continue;
 		previous_us = last_us;
 		last_us = time_of(release->point);
+		code_us = dom_true(release->point, "minor") ? code_us : last_us;
 		needed_us = release == needed ? last_us : needed_us;
 	}
-	const int64_t all_us[POINTS_LOGGED_MAX] = { last_us, previous_us, needed_us };
+	const int64_t all_us[POINTS_LOGGED_MAX] = { last_us, previous_us,
+						    code_us < previous_us ? code_us : 0,
+						    needed_us };
 	for (size_t i = 0; i < ARRAY_LEN(all_us); i++)
 		if (all_us[i] != 0)
 			out_us[count++] = all_us[i];
@@ -245,19 +249,14 @@ static void warn_of_left_out(struct release_plan *p, const struct dom *point)
 {
 	struct dom *places = dom_new(&p->compose.arena, DOM_LIST);
 	const struct dom *saved = all_volumes(places->arena, point);
-	bool has_named = false;
 	for (const struct data_entry *d = list_data(p); d; d = d->next) {
-		if (dom_lists(saved, d->name))
-			continue;
-		dom_put_text(places, NULL, d->name);
-		has_named |= d->place == DATA_NAMED_VOLUME;
+		if (!dom_lists(saved, d->name) &&
+		    (d->place != DATA_NAMED_VOLUME || compose_has_volume(&p->to, d->name)))
+			dom_put_text(places, NULL, d->name);
 	}
 	if (places->first)
-		compose_warn(&p->compose, NULL, "the restore point leaves out %s%s",
-			     list_names(p, places),
-			     has_named && !p->restored_point
-				     ? "; `up --all-data` also saves volumes that have a name"
-				     : "");
+		compose_warn(&p->compose, NULL, "the restore point leaves out %s",
+			     list_names(p, places));
 }
 
 /* ---- saving ---- */
@@ -288,13 +287,6 @@ static bool follows_trial(const struct release_plan *p)
 	       !dom_true(p->to.clone, "trial");
 }
 
-static bool is_saved(const struct release_plan *p, const struct data_entry *entry, bool copies)
-{
-	const bool takes_all = !copies || follows_trial(p) || plan_asks(p, "allData") ||
-			       plan_asks(p, "onlyImages");
-	return entry && (takes_all ? data_is_in_points : data_is_in_each_point)(entry->place);
-}
-
 /* A database whose WAL is saved is copied only if this very release has asked for that. */
 static struct dom *new_point(struct release_plan *p, bool copies, bool is_asked)
 {
@@ -305,16 +297,20 @@ static struct dom *new_point(struct release_plan *p, bool copies, bool is_asked)
 		return point;
 	const struct data_entry *data = list_data(p);
 	dom_put_bool(point, "automatic", !copies);
+	if (!is_asked && !migrations_have_new_code(p))
+		dom_put_bool(point, "minor", true);
 	dom_put_text(point, "converts", p->upgrades ? p->upgrades->first->key : NULL);
 	yyjson_arr_foreach(p->to.volumes, i, n, v) {
 		const char *name = json_str(v, "name", "");
 		const struct data_entry *entry = data_list_find(data, name);
-		if (!is_saved(p, entry, copies) || !is_live(v) || foreign_user(p, v))
+		if (!entry || !data_is_in_points(entry->place) || !is_live(v) || foreign_user(p, v))
 			continue;
 		if (!copies && !follows_trial(p) && !saved_log(v) && !json_at(v, "subvolume"))
 			continue;
 		struct dom *own = dom_open(point, "volumes", DOM_LIST);
-		dom_put_text(entry->place == DATA_OWN_VOLUME ? own
+		const bool is_own = entry->place == DATA_OWN_VOLUME ||
+(entry->place == DATA_NAMED_VOLUME && points_are_by_default(p->in));
+		dom_put_text(is_own ? own
 							     : dom_open(point, "others", DOM_LIST),
 			     NULL, name);
 		dom_put(dom_open(point, "users", DOM_MAP), name,
@@ -325,16 +321,34 @@ static struct dom *new_point(struct release_plan *p, bool copies, bool is_asked)
 	return dom_find(point, "volumes") ? point : NULL;
 }
 
+/* A new variable or command may start a migration too. */
+static bool restarts_service(const struct release_plan *p)
+{
+	yyjson_val *change;
+	size_t i, n;
+	yyjson_arr_foreach(p->changes, i, n, change)
+		if (cstr_eq(json_str(change, "change", ""), "update") &&
+		    !release_plan_only_scales(change))
+			return true;
+	return plan_asks(p, "recreate");
+}
+
 static void choose_saved(struct release_plan *p)
 {
 	const bool is_asked = plan_asks(p, "saveData") || p->upgrades;
 	const bool copies = is_asked || points_are_asked_for(p->in);
+	const bool brings_code = migrations_are_possible(p);
+	const char *misfit = json_str(p->in->record, "misfit", NULL);
 	if (!p->in->point || plan_asks(p, "withData") ||
-	    (!is_asked && !migrations_are_possible(p) &&
-	     !(follows_trial(p) && yyjson_arr_size(p->changes) > 0)))
+	    !(is_asked || brings_code || (copies && restarts_service(p)) ||
+	      (follows_trial(p) && yyjson_arr_size(p->changes) > 0)))
 		return;
 	p->point = new_point(p, copies, is_asked);
-	if (copies || follows_trial(p))
+	if (misfit && !json_at(p->in->order, "saveData") && !copies && !follows_trial(p))
+		compose_warn(&p->compose, NULL, "the volumes are not copied to a restore point: %s",
+			     misfit);
+	if (is_asked || follows_trial(p) ||
+	    (copies && brings_code && json_at(p->in->standing.result, "apps.0")))
 		warn_of_left_out(p, p->point);
 }
 
@@ -347,11 +361,12 @@ static bool has_copies(struct release_plan *p, const struct dom *point)
 }
 
 /* The good point of the newest release that has copies, or NULL. */
-static const struct dom *point_to_keep(struct release_plan *p)
+static const struct dom *point_to_keep(struct release_plan *p, bool before_code)
 {
 	const struct dom *kept = NULL;
 	dom_each(p->in->points, point)
 		if (has_copies(p, point) && has_all_copies(p, point) &&
+		    !(before_code && dom_true(point, "minor")) &&
 		    (!kept || number_at(point, "of") != number_at(kept, "of")))
 			kept = point;
 	return kept;
@@ -361,10 +376,11 @@ static const struct dom *point_to_keep(struct release_plan *p)
 static const char *points_to_keep(struct release_plan *p)
 {
 	AUTO_BUF struct buf ids = BUF_INIT;
-	const struct dom *newest = point_to_keep(p);
+	const struct dom *newest = point_to_keep(p, false);
+	const struct dom *of_code = point_to_keep(p, true);
 	dom_each(p->in->points, point)
 		if (has_all_copies(p, point) &&
-		    (point == newest || dom_true(point, "isNeeded") ||
+		    (point == newest || point == of_code || dom_true(point, "isNeeded") ||
 		     (dom_true(p->point, "automatic") && !dom_true(point, "automatic"))))
 			buf_printf(&ids, "%s%s", ids.len > 0 ? "," : "", dom_text(point, "id", ""));
 	return ids.len > 0 ? arena_str(&p->compose.arena, buf_view(&ids)) : NULL;
@@ -373,6 +389,8 @@ static const char *points_to_keep(struct release_plan *p)
 /* An `up` would deploy neither the variables nor the edit of a release that has failed. */
 static const char *advice_without_copy(const struct release_plan *p)
 {
+	if (json_at(p->in->order, "inherited") && points_are_by_default(p->in))
+		return "Nothing was deployed; to go on without a copy, push with -o yes";
 	if (json_at(p->in->order, "inherited"))
 		return "Nothing was deployed; after `dcos compose save-data off`, a push deploys "
 		       "without a copy, as `up --no-save-data` does";
@@ -399,7 +417,9 @@ struct plan_step *plan_save_point(struct release_plan *p)
 	dom_put(step->body, "sources", sources);
 	dom_put_text(step->body, "kept_point", points_to_keep(p));
 	dom_put_bool(step->body, "no_pause", dom_true(p->point, "automatic") && !follows_trial(p));
-	step->is_optional = dom_true(p->point, "automatic");
+	step->is_optional =
+		dom_true(p->point, "automatic") ||
+		(points_are_by_default(p->in) && !p->upgrades && losses_are_accepted(p));
 	step->advice = advice_without_copy(p);
 	return step;
 }

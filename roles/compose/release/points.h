@@ -4,16 +4,17 @@
  *
  *     id        of its copies in the trash (roles/master/storage/job/point.h)
  *     volumes   their names
- *     others    those of packages, and of volumes that are named outside of the project. Only
- *               `rollback --all-data` returns them
+ *     others    those of packages and, in a point that a user has asked for, of volumes that are named
+ *               outside of the project. Only `rollback --all-data` returns them
  *     users     volume -> the apps that use it
  *     automatic nobody has asked for it, so it has only volumes that need no pause
+ *     minor     the release brings no new code, so the last point before new code stays beside it
  *     logged    those volumes of which nothing was copied: databases whose saved WAL reaches `time`
  *     converts  the volume whose PostgreSQL the release upgrades, if any
  *     time      no write from before this time is missing
  *     of        the last good release at that time, whose code fits the data
  *
- * An automatic point whose snapshots have failed keeps only its logged volumes, and has `error`.
+ * If a release goes on although the copies have failed, its point keeps only its logged volumes, and has `error`.
  *
  * After a failed release, several points are of the same release. The first is the good one, as
  * the failed release may have migrated the data in the others.
@@ -27,10 +28,17 @@
 	"release %lld is replacing data, and the project would stay down without it; wait until "  \
 	"`%s releases` shows its end"
 
-/* By a flag, or by the project's setting. */
+/* The cluster's safeguards ask for the point, and nobody else does. */
+static inline bool points_are_by_default(const struct release_input *in)
+{
+	return json_bool(in->record, "pointsByDefault", false) && !json_at(in->order, "saveData");
+}
+
+/* By a flag, by the project's setting, or by default. */
 static inline bool points_are_asked_for(const struct release_input *in)
 {
-	return json_bool(in->order, "saveData", json_bool(in->record, "saveData", false));
+	return json_bool(in->order, "saveData", json_bool(in->record, "saveData", false)) ||
+	       points_are_by_default(in);
 }
 
 /* The flag of `rollback` that returns everything in the point. */
@@ -43,10 +51,10 @@ static inline const char *points_flag(const struct dom *point)
  * The point before a failed migration gets `isNeeded`, and one without its database `lacks`. */
 void points_read(struct arena *a, const struct project_record *record, const struct release *own,
 		 const char *unused_id, struct release_input *in);
-#define POINTS_LOGGED_MAX 3
+#define POINTS_LOGGED_MAX 4
 /*
- * The times that the volume's saved WAL must reach: of the last two points, and of the one before a
- * failed migration. Like a copy, a point counts for a week. Returns how many there are.
+ * The times that the volume's saved WAL must reach: of the last two points, of the last one before new
+ * code, and of the one before a failed migration. Like a copy, a point counts for a week. Returns how many there are.
  */
 size_t points_list_logged(const struct project_record *record, const char *volume, int64_t unix_us,
 			  int64_t out_us[POINTS_LOGGED_MAX]);

@@ -129,7 +129,8 @@ bool project_record_can_restore(const struct release *release)
 
 static bool is_good(const struct release *release)
 {
-	return release->state == RELEASE_SUCCEEDED && project_record_can_restore(release);
+	return release->state == RELEASE_SUCCEEDED && !release->has_crashed &&
+	       project_record_can_restore(release);
 }
 
 static bool has_changed(const struct release *release)

@@ -62,6 +62,7 @@ struct release {
 	struct dom *guarded;   /* the apps whose new instances must answer the probe; likewise */
 	struct dom *warnings;  /* about its sites */
 	bool is_blameless;  /* it has failed because of a registry or a server, not of its code */
+	bool has_crashed;   /* in a loop, after its success; a plain rollback passes it over */
 	bool replaces_data; /* it has removed services for that, so only its end brings them back */
 	struct dom *rollout; /* the saved state of rollout.h */
 	struct dom *unknown; /* members that a later version has stored */
@@ -72,6 +73,11 @@ struct release {
 	const char *began;   /* if that was beside earlier releases */
 	struct dom *beside;  /* [{number, apps}] of those, until they and this one have ended */
 	int64_t waits_for;   /* the release with which its plan conflicts; not stored */
+};
+
+/* The safeguards that hold for a project. They are not stored: see master/projects/guarding.h. */
+struct project_guards {
+	bool is_strict, is_probed, saves_points, saves_wal, notices_images;
 };
 
 struct project_record {
@@ -87,16 +93,15 @@ struct project_record {
 	 *     defaults    values for what its files leave out (kept_defaults.h)
 	 *     began       for a leader of 0.6.0: roles/master/projects/older.h
 	 *     clone       {of, domain, domains, sealed, overridden} (translate/clone.c)
-	 *     strict      a release that takes somebody's work away is refused (losses.c)
-	 *     saveData    a release that may migrate data copies the volumes first (points.h)
-	 *     guarded     which of these switches the safeguards gave: roles/master/projects/guarding.h
-	 *     probe       and answers: roles/master/projects/judging.h
+	 *     strict      and saveData, probe, guarded, wal: roles/master/projects/guarding.h
+	 *     answers     roles/master/projects/judging.h
 	 *     updates     and trialToken: roles/master/projects/updates.h
 	 *     bornSeconds when the record was made, since 1970; the project's history begins then
 	 *     finished    the apps that had finished when a user last stopped or removed them
 	 *     pulledAt    image name -> the time of its last `pull`, for `pull_policy: daily`
 	 */
 	struct dom *settings;
+	struct project_guards guards;
 };
 
 /* Functions that only read take a NULL record as one without releases. */

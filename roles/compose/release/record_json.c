@@ -36,6 +36,7 @@ static const struct release_field {
 	{ "interrupted",   AS_TEXT,     AT(interrupted),     RELEASE_AS_SHOWN },
 	{ "warnings",      AS_DOCUMENT, AT(warnings),        RELEASE_AS_SHOWN },
 	{ "blameless",     AS_SWITCH,   AT(is_blameless),    RELEASE_AS_SHOWN },
+	{ "crashed",       AS_SWITCH,   AT(has_crashed),     RELEASE_AS_SHOWN },
 	{ "replacesData",  AS_SWITCH,   AT(replaces_data),   RELEASE_AS_SHOWN },
 	{ "schemas",       AS_DOCUMENT, AT(schemas),         RELEASE_AS_STORED },
 	{ "answering",     AS_DOCUMENT, AT(answering),       RELEASE_AS_STORED },

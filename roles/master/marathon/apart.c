@@ -21,8 +21,13 @@ bool apart_is_stateless_site(const struct spec *s)
 bool apart_is_rebalanced(const struct app *app)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	return apart_is_stateless_site(app->spec) &&
-	       safeguards_hold_now(app->ma->master, GUARD_REBALANCING, path_parent(&a, app->id));
+	if (!apart_is_stateless_site(app->spec))
+		return false;
+	const struct safeguard_choices c = safeguards_read(app->ma->master, &a);
+	const char *set = app->spec->managed_by ? app->spec->managed_by : "";
+	/* Marathon has never moved a task, so its own apps move only after a command. */
+	return safeguards_hold(&c, GUARD_REBALANCING, path_parent(&a, app->id)) &&
+	       (cstr_starts(set, "compose:") || safeguards_are_named(&c, GUARD_REBALANCING, true));
 }
 
 static bool runs_on(const struct app *app, const char *agent_id)

@@ -114,6 +114,9 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(BACKUP_STORE_GONE, "backup-store-gone",  CLUSTER, "store",    WARNING,  0,        "run `dcos backup schedule --store NODE:DIRECTORY`, then `dcos backup create`") \
 	X(BACKUP_OVERDUE,    "backup-overdue",     CLUSTER, "schedule", WARNING,  15 * MINUTE, "see `dcos backup schedule` and `dcos node log --leader`") \
 	X(BACKUP_PAUSED,     "backup-paused",      CLUSTER, "schedule", WARNING,  0,        "once all volumes are restored, run `dcos backup schedule --resume`") \
+	X(SAFEGUARD_OFF,     "safeguard-off",      CLUSTER, "choice",   NOTICE,   0,        "`dcos safeguards` has the command that ends that") \
+	X(SAFEGUARDS_WAIT,   "safeguards-waiting", CLUSTER, "timers",   NOTICE,   0,        "`dcos safeguards on` begins them now and gives you the backups' passphrase; `dcos safeguards off NAME` keeps one off") \
+	X(POINT_UNFIT,       "point-unfit",        APP,     "point",    NOTICE,   0,        "give that server more disk, or move the volumes: `dcos-node help updates`") \
 	X(BACKUP_NONE,       "backup-none",        CLUSTER, "schedule", NOTICE,   0,        "see `dcos-node help backups`") \
 	X(BACKUP_UNPRUNED,   "backup-unpruned",    CLUSTER, "pruning",  NOTICE,   0,        "that is right for an append-only repository; for any other, run `restic check` on it") \
 	X(LOG_CUT,           "log-cut",            CLUSTER, "room",     NOTICE,   0,        "`dcos backup list` has the times that remain; to keep more, give the store more room") \

@@ -34,8 +34,6 @@
 
 #define PERMISSION PROJECTS_PERMISSION
 
-static const char *const switches[] = { "strict", "maintenance" };
-
 static const struct access_door *door_of(const struct http_req *r)
 {
 	return iam_door(((const struct projects *)r->arg)->master->iam, IAM_ADMINROUTER);
@@ -219,14 +217,14 @@ static void project_get(struct http_req *r)
 		return;
 	if (!record)
 		record = project_record_new(&r->arena, id, NULL);
-	record = guarding_preview(((struct projects *)r->arg)->master, &r->arena, record);
+	guarding_resolve(((struct projects *)r->arg)->master, record);
 	jw_obj(&w, NULL);
 	jw_str(&w, "id", id);
 	jw_str(&w, "name", record->name);
 	jw_int(&w, "current", project_record_number(project_record_standing(record)));
 	jw_int(&w, "rollbackTarget", project_record_number(project_record_rollback_target(record)));
-	for (size_t i = 0; i < ARRAY_LEN(switches); i++)
-		jw_bool(&w, switches[i], dom_true(record->settings, switches[i]));
+	jw_bool(&w, "strict", record->guards.is_strict);
+	jw_bool(&w, "maintenance", dom_true(record->settings, "maintenance"));
 	jw_int(&w, "began", PROJECT_BEGAN);
 	if (dom_find(record->settings, "defaults"))
 		write_json(&w, "defaults",
@@ -234,9 +232,9 @@ static void project_get(struct http_req *r)
 	if (dom_find(record->settings, "choices"))
 		write_json(&w, "choices",
 			   dom_json_value(&r->arena, dom_find(record->settings, "choices")));
-	if (dom_true(record->settings, "saveData"))
+	if (record->guards.saves_points)
 		jw_bool(&w, "saveData", true);
-	jw_bool(&w, "probe", dom_true(record->settings, "probe"));
+	jw_bool(&w, "probe", record->guards.is_probed);
 	expiry_write(((struct projects *)r->arg)->master, r->uid, &w);
 	write_json(&w, "pulled", dom_json_value(&r->arena, record->pulled));
 	write_json(&w, "pulledAt",
@@ -531,15 +529,10 @@ static void settings_post(struct http_req *r)
 	    !open_slot(r, id,
 		       json_bool(body, "strict", false) ? json_str(body, "name", NULL) : NULL, &s))
 		return;
-	const bool saves = json_bool(body, "saveData", dom_true(s->record->settings, "saveData"));
-	for (size_t i = 0; i < ARRAY_LEN(switches); i++)
-		if (json_at(body, switches[i]))
-			dom_put_bool(s->record->settings, switches[i],
-				     json_bool(body, switches[i], false));
-	dom_put_bool(s->record->settings, "saveData", saves);
-	if (json_at(body, "probe"))
-		dom_put_bool(s->record->settings, "probe", json_bool(body, "probe", false));
-	guarding_note_choices(s->record, body);
+	if (json_at(body, "maintenance"))
+		dom_put_bool(s->record->settings, "maintenance",
+			     json_bool(body, "maintenance", false));
+	guarding_note_choices(ps->master, s->record, body);
 	if (json_bool(body, "acceptAnswers", false))
 		judging_accept(ps, id);
 	if (json_bool(body, "maintenance", false))

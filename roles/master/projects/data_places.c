@@ -148,7 +148,7 @@ void data_places_reply(struct master *m, struct http_req *r, const char *project
 		jw_bool(&w, "backup", !left_out);
 		jw_str(&w, "whyNoBackup", left_out);
 		jw_bool(&w, "trial", data_is_in_clones(list->place));
-		jw_bool(&w, "restorePoint", data_is_in_each_point(list->place));
+		jw_bool(&w, "restorePoint", data_is_in_points(list->place));
 		jw_bool(&w, "allData", data_is_in_points(list->place));
 		jw_end(&w);
 	}

@@ -159,7 +159,7 @@ static yyjson_val *facts_of(struct release_driver *d, const struct project_recor
 	struct dom *facts = dom_json_read(a, dom_json_value(a, record ? record->settings : NULL));
 	const char *original = json_str(yyjson_doc_get_root(d->body), "cloneOf",
 					dom_text(facts, "clone.of", NULL));
-	dom_put_bool(facts, "strict", dom_true(facts, "strict"));
+	guarding_tell_plan(d->projects->master, d->in.group, record, facts);
 	if (original)
 		dom_put_text(facts, "originalHosts",
 			     original_hosts_of(d->projects->master, original, a));
@@ -465,14 +465,32 @@ static void driver_on_collations(void *arg, const struct dom *result)
 	conclude(d);
 }
 
+/* Returns false while it waits. A rollout that has succeeded may still fail here. */
+static bool judge_outcome(struct release_driver *d)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct rollout *r = d->rollout;
+	const struct judging_result j =
+		judging_after(d->slot, d->release, d->in.order, &a, &d->judged_us);
+	free(d->progress);
+	d->progress = j.awaits ? xstrdup(j.awaits) : NULL;
+	if (j.failure) {
+		r->outcome = RELEASE_FAILED;
+		r->reason = r->reason_with_ids = arena_strdup(&d->arena, j.failure);
+	}
+	return j.is_done;
+}
+
 static void conclude(struct release_driver *d)
 {
+	if (d->rollout->outcome == RELEASE_SUCCEEDED && !judge_outcome(d)) {
+		await_probes(d);
+		return;
+	}
 	bool has_succeeded = d->rollout->outcome == RELEASE_SUCCEEDED;
 	if (!has_succeeded && dom_first(d->release->schemas) &&
 	    !dom_true(d->slot->record->settings, "clone.trial"))
 		ask_databases(d, "schemas", driver_on_schemas);
-	else if (has_succeeded && !judging_after(d->slot, d->release, &d->judged_us))
-		await_probes(d);
 	else if (has_succeeded && d->checks_collations)
 		ask_databases(d, "collations", driver_on_collations);
 	else if (!search_digests(d, d->release, has_succeeded ? DIGESTS_AFTER : DIGESTS_OF_RUNNING))
@@ -533,8 +551,7 @@ static void record_plan(struct release_driver *d)
 	sealing_begin(d->projects->master, plan);
 	if (plan->to.clone)
 		dom_put(s->record->settings, "clone", copy_to(s, plan->to.clone));
-	(void)guarding_apply(d->projects->master,
-			     safeguards_read(d->projects->master, &s->arena, NULL), s->record);
+	guarding_resolve(d->projects->master, s->record);
 	if (dom_true(plan->to.clone, "trial"))
 		dom_put_text(s->record->settings, "trialToken", keep(s, token_of(d)));
 	if (d->in.kind != RELEASE_FILES)

@@ -10,88 +10,67 @@
 /* A database may still be setting itself up, so the looks after a release go on for a while. */
 static const int64_t look_after_s[] = { 30, 240, 1800, 24 * 3600LL };
 
-static bool needs_copy(const volume_Volume *v, const char *project)
+/* ---- what holds ---- */
+
+enum project_choice { CHOSE_NOTHING, CHOSE_OFF, CHOSE_ON };
+
+static enum project_choice choice_of(const struct project_record *record, enum safeguard_id id)
 {
-	return summary_is_of_project(v, project) && !v->subvolume;
+	const char *name = safeguards[id].setting;
+	const struct dom *value = dom_find(record->settings, name);
+	const struct dom *own = dom_find(dom_find(record->settings, "guarded"), name);
+	if (dom_true(value, ""))
+		return !own || dom_true(own, "") ? CHOSE_ON : CHOSE_NOTHING;
+	/* 0.6.0 stored "saveData": false with any other switch. */
+	return value && (own || id != GUARD_POINTS) ? CHOSE_OFF : CHOSE_NOTHING;
 }
 
-const char *guarding_misfit(const struct master *m, const struct project_record *record)
+bool guarding_holds(const struct safeguard_choices *c, const struct project_record *record,
+		    enum safeguard_id id)
+{
+	if (choice_of(record, id) != CHOSE_NOTHING)
+		return choice_of(record, id) == CHOSE_ON;
+	return !dom_find(record->settings, "clone") && safeguards_hold(c, id, record->id);
+}
+
+void guarding_resolve(const struct master *m, struct project_record *record)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const struct volume_list all = summary_volumes(m, &a);
-	volume_each(&all, v) {
-		const struct agent_volumes *node = volume_index_report(m->volumes, v->agent_id);
-		int64_t bytes = 0;
-		if (!needs_copy(v, record->id) || !node || node->report.hangs)
-			continue;
-		volume_each(&all, other)
-			if (needs_copy(other, record->id) && cstr_eq(other->agent_id, v->agent_id))
-				bytes += 2 * other->used_bytes;
-		if (bytes > node->report.free_bytes)
-			return arena_printf(record->arena,
-					    "a copy needs up to %s, and %s has %s free",
-					    amounts_bytes(&a, bytes), v->node,
-					    amounts_bytes(&a, node->report.free_bytes));
-	}
-	return NULL;
+	const struct safeguard_choices c = safeguards_read(m, &a);
+	record->guards = (struct project_guards){
+		.is_strict = guarding_holds(&c, record, GUARD_STRICT),
+		.is_probed = guarding_holds(&c, record, GUARD_PROBE),
+		.saves_points = guarding_holds(&c, record, GUARD_POINTS),
+		.saves_wal = guarding_holds(&c, record, GUARD_WAL),
+		.notices_images = guarding_holds(&c, record, GUARD_IMAGES),
+	};
 }
 
-static bool apply_one(const struct master *m, const struct dom *defaults,
-		      struct project_record *record, enum safeguard_id id)
+static bool has_declined(const struct project_record *record, enum safeguard_id id)
 {
-	struct dom *settings = record->settings;
-	const char *name = safeguards[id].setting;
-	const struct dom *before = dom_find(dom_find(settings, "guarded"), name);
-	const bool holds =
-		!dom_find(settings, "clone") && safeguards_hold(defaults, id, record->id);
-	if (holds == (before != NULL) ||
-	    (holds && id == GUARD_POINTS && guarding_misfit(m, record)))
-		return false;
-	struct dom *guarded = dom_open(settings, "guarded", DOM_MAP);
-	if (holds) {
-		dom_put_bool(guarded, name, dom_true(settings, name));
-		dom_put_bool(settings, name, true);
-	} else {
-		dom_put_bool(settings, name, dom_true(settings, name) && dom_true(guarded, name));
-		dom_remove(guarded, before);
-	}
-	return true;
+	return choice_of(record, id) == CHOSE_OFF;
 }
 
-bool guarding_apply(const struct master *m, const struct dom *defaults,
-		    struct project_record *record)
+/* The choice of points also stops sites for their migrations, so the end of an `off` is no such choice. */
+void guarding_note_choices(const struct master *m, struct project_record *record,
+			   yyjson_val *switches)
 {
-	bool has_changed = false;
-	for (enum safeguard_id id = 0; id < GUARD_COUNT; id++)
-		if (safeguards[id].setting)
-			has_changed |= apply_one(m, defaults, record, id);
-	return has_changed;
-}
-
-struct project_record *guarding_preview(const struct master *m, struct arena *a,
-					struct project_record *record)
-{
-	if (record->last > 0)
-		return record;
-	struct project_record *copy = arena_alloc(a, sizeof(*copy));
-	*copy = *record;
-	copy->arena = a;
-	copy->settings = dom_json_read(a, dom_json_value(a, record->settings));
-	(void)guarding_apply(m, safeguards_read(m, a, NULL), copy);
-	return copy;
-}
-
-void guarding_note_choices(struct project_record *record, yyjson_val *switches)
-{
-	struct dom *guarded = dom_find(record->settings, "guarded");
+	const bool returns_to_default = has_declined(record, GUARD_POINTS) &&
+					json_bool(switches, "saveData", false) &&
+					safeguards_hold_now(m, GUARD_POINTS, record->id);
 	for (enum safeguard_id id = 0; id < GUARD_COUNT; id++) {
 		const char *name = safeguards[id].setting;
-		if (name && dom_find(guarded, name) && json_at(switches, name))
-			dom_put_bool(guarded, name, json_bool(switches, name, false));
+		if (!name || !json_at(switches, name))
+			continue;
+		dom_put_bool(record->settings, name, json_bool(switches, name, false));
+		dom_put_bool(dom_open(record->settings, "guarded", DOM_MAP), name,
+			     json_bool(switches, name, false));
 	}
+	if (returns_to_default)
+		dom_remove(record->settings, dom_find(record->settings, "saveData"));
 }
 
-int guarding_apply_all(struct master *m, const struct dom *defaults, struct err *e)
+int guarding_renew_all(struct master *m, bool looks_again, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct dom *ids = dom_new(&a, DOM_LIST);
@@ -101,12 +80,128 @@ int guarding_apply_all(struct master *m, const struct dom *defaults, struct err 
 		struct project_slot *s;
 		if (slot_open(m->projects, id->text, NULL, &s, &(struct err){ 0 }) != 0)
 			continue; /* it is being removed, or was stored under other keys */
-		struct dom *wal = dom_find(s->record->settings, "wal");
+		struct dom *wal = looks_again ? dom_find(s->record->settings, "wal") : NULL;
 		dom_remove(wal, dom_find(wal, "release"));
-		if (guarding_apply(m, defaults, s->record) || wal)
+		if (wal)
 			slot_save(s);
 	}
 	return 0;
+}
+
+/* ---- restore points ---- */
+
+/* A snapshot and a time in the saved WAL take no room. */
+static bool needs_copy(const volume_Volume *v, const char *project)
+{
+	return summary_is_of_project(v, project) && !v->subvolume && !select_is_database(v);
+}
+
+/* The way back needs room for a second copy. */
+static const char *find_misfit(const struct master *m, struct arena *a,
+			       const struct volume_list *all, const char *id)
+{
+	volume_each(all, v) {
+		const struct agent_volumes *node =
+			needs_copy(v, id) ? volume_index_report(m->volumes, v->agent_id) : NULL;
+		int64_t bytes = 0;
+		if (!node || node->report.hangs)
+			continue;
+		volume_each(all, other)
+			if (needs_copy(other, id) && cstr_eq(other->agent_id, v->agent_id))
+				bytes += 2 * other->used_bytes;
+		if (bytes > node->report.free_bytes)
+			return arena_printf(a, "a copy needs up to %s, and %s has %s free",
+					    amounts_bytes(a, bytes), v->node,
+					    amounts_bytes(a, node->report.free_bytes));
+	}
+	return NULL;
+}
+
+/* Nearly always, all volumes of each node would fit together, and the list is not needed. */
+static bool is_room_short(const struct master *m)
+{
+	map_each(&m->volumes->reports, row) {
+		const volume_Report *report = &((const struct agent_volumes *)row->value)->report;
+		int64_t bytes = 0;
+		for (size_t i = 0; i < report->copies_count; i++)
+			bytes += report->copies[i].trash ? 0 : 2 * report->copies[i].used_bytes;
+		if (bytes > report->free_bytes)
+			return true;
+	}
+	return false;
+}
+
+const char *guarding_misfit(const struct master *m, struct arena *a, const char *id)
+{
+	AUTO_ARENA struct arena scratch = ARENA_INIT;
+	if (!m->storage || !is_room_short(m))
+		return NULL;
+	const struct volume_list all = summary_volumes(m, &scratch);
+	return find_misfit(m, a, &all, id);
+}
+
+void guarding_tell_plan(const struct master *m, const char *id, const struct project_record *record,
+			struct dom *facts)
+{
+	struct project_record *now = project_record_new(facts->arena, id, NULL);
+	now->settings = facts;
+	guarding_resolve(m, now);
+	const bool is_by_default =
+		record && now->guards.saves_points && choice_of(now, GUARD_POINTS) == CHOSE_NOTHING;
+	const char *misfit = is_by_default ? guarding_misfit(m, facts->arena, id) : NULL;
+	dom_put_bool(facts, "strict", now->guards.is_strict);
+	dom_put_bool(facts, "saveData", choice_of(now, GUARD_POINTS) == CHOSE_ON);
+	dom_put_bool(facts, "pointsByDefault", is_by_default && !misfit);
+	dom_put_text(facts, "misfit", misfit);
+}
+
+/* ---- notices ---- */
+
+bool guarding_has_declined_any(const struct project_record *record)
+{
+	for (enum safeguard_id id = 0; id < GUARD_COUNT; id++)
+		if (has_declined(record, id))
+			return true;
+	return false;
+}
+
+void guarding_add_notice(const struct master *m, struct problem_list *l,
+			 const struct project_record *record)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf names = BUF_INIT, commands = BUF_INIT;
+	const struct safeguard_choices c = safeguards_read(m, &a);
+	for (enum safeguard_id id = 0; id < GUARD_COUNT; id++) {
+		if (!has_declined(record, id) || !safeguards_hold(&c, id, record->id))
+			continue;
+		buf_printf(&commands, "%s`%s %s`", names.len > 0 ? " and " : "",
+			   project_record_command(&a, record), safeguards[id].words);
+		buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", safeguards[id].name);
+	}
+	if (names.len > 0 && !dom_find(record->settings, "clone"))
+		problems_add(l, PROBLEM_SAFEGUARD_OFF, record->id,
+			     "the project has switched off: %s", buf_cstr(&names))
+			->remedy =
+			arena_printf(&l->arena, "to end that, run %s", buf_cstr(&commands));
+}
+
+void guarding_find_problems(struct master *m, struct problem_list *l)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (!m->projects || !m->storage || !is_room_short(m))
+		return;
+	const struct volume_list all = summary_volumes(m, &a);
+	struct dom *ids = dom_new(&a, DOM_LIST);
+	(void)stored_list(m->projects, false, ids, &(struct err){ 0 }); /* else there are none */
+	dom_each(ids, id) {
+		const char *misfit = find_misfit(m, &a, &all, id->text);
+		const struct project_record *record =
+			misfit ? projects_record(m->projects, id->text, &a) : NULL;
+		if (record && record->guards.saves_points &&
+		    choice_of(record, GUARD_POINTS) == CHOSE_NOTHING)
+			problems_add(l, PROBLEM_POINT_UNFIT, id->text,
+				     "its releases save no restore point: %s", misfit);
+	}
 }
 
 const struct project_record **guarding_projects(struct master *m, struct arena *a)
@@ -135,14 +230,14 @@ static int64_t standing_number(const struct project_record *record)
 
 bool guarding_wal_is_pending(const struct project_record *record)
 {
-	return dom_true(record->settings, "savesWal") &&
+	return record->guards.saves_wal &&
 	       (int64_t)dom_number(record->settings, "wal.release", -1) != standing_number(record);
 }
 
 int64_t guarding_wal_due_s(const struct project_record *record)
 {
 	const size_t looks = (size_t)dom_number(record->settings, "wal.looks", 0);
-	if (!dom_true(record->settings, "savesWal") || project_record_first_pending(record))
+	if (!record->guards.saves_wal || project_record_first_pending(record))
 		return INT64_MAX;
 	if (guarding_wal_is_pending(record))
 		return 0;

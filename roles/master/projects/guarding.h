@@ -1,32 +1,43 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Gives projects the switches that the cluster's safeguards stand for (safeguards/table.h). The
- * settings of a record have:
+ * Which safeguards hold for a project (safeguards/table.h): its own choice, or else the cluster's.
+ * A clone has only its own choices. The settings of a record have:
  *
- *     guarded   switch -> the project's own value. A switch is given once, so a later
- *               `dcos compose strict off` lasts, and the end of a safeguard puts that value back
+ *     strict, probe, saveData   the project's choices
+ *     guarded   switch -> the choice, again. 0.6.0 also stored the values that it had derived, and
+ *               only this tells them from choices
  *     wal       {release, checked, looks, error, done, left}: the last look for PostgreSQL
  */
 #pragma once
 
 #include "roles/compose/release/record.h"
+#include "roles/master/problems/problems.h"
 #include "roles/master/safeguards/defaults.h"
 
-/* Makes the record agree with the default. Returns whether it has changed. */
-bool guarding_apply(const struct master *m, const struct dom *defaults,
-		    struct project_record *record);
-/* The same for all projects, which also look for their databases again. */
-int guarding_apply_all(struct master *m, const struct dom *defaults, struct err *e);
-/* A project gets its switches with its first release. Until then, returns a copy that has them. */
-struct project_record *guarding_preview(const struct master *m, struct arena *a,
-					struct project_record *record);
-/* The user has set these switches, so they are the project's own from now on. */
-void guarding_note_choices(struct project_record *record, yyjson_val *switches);
-/* Why restore points do not fit the project, in the record's arena; or NULL. */
-const char *guarding_misfit(const struct master *m, const struct project_record *record);
+bool guarding_holds(const struct safeguard_choices *c, const struct project_record *record,
+		    enum safeguard_id id);
+/* Sets record->guards. */
+void guarding_resolve(const struct master *m, struct project_record *record);
+/* After a change of the cluster's choices. `looks_again`: also for databases. */
+int guarding_renew_all(struct master *m, bool looks_again, struct err *e);
+/* Stores the switches that the request has as the project's choices. */
+void guarding_note_choices(const struct master *m, struct project_record *record,
+			   yyjson_val *switches);
+/* Replaces the choices among the facts of a plan by what holds. `record` is NULL before the first. */
+void guarding_tell_plan(const struct master *m, const char *id, const struct project_record *record,
+			struct dom *facts);
+/* Why restore points do not fit the project; or NULL. */
+const char *guarding_misfit(const struct master *m, struct arena *a, const char *id);
 
 /* The records of the projects that have services and are no clones. The list ends with NULL. */
 const struct project_record **guarding_projects(struct master *m, struct arena *a);
+
+bool guarding_has_declined_any(const struct project_record *record);
+/* Adds a notice if the project has switched off what the cluster has on. */
+void guarding_add_notice(const struct master *m, struct problem_list *l,
+			 const struct project_record *record);
+/* Adds a notice for each project whose restore points do not fit. */
+void guarding_find_problems(struct master *m, struct problem_list *l);
 
 /* When the job `wal` should look for unprotected databases, in Unix seconds; or INT64_MAX. */
 int64_t guarding_wal_due_s(const struct project_record *record);

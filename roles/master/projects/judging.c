@@ -2,6 +2,7 @@
 #include "roles/master/projects/judging.h"
 
 #include "net/base/time.h"
+#include "net/dom_json.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/model.h"
@@ -12,6 +13,15 @@
 #define WAIT_US        (5 * SEC)
 #define HANG_US        (4 * SEC)
 #define STRICT_WAIT_US (20 * SEC)
+
+/* After a strict release, a site that fails gets this long, as its database may still be starting. */
+#define MEND_US   (30 * SEC)
+#define SILENT_US (2 * MINUTE) /* the same if it gives no answer, or has never worked */
+#define LAST_US   (STARTING_US + MINUTE)
+#define STEADY_US (10 * SEC) /* of a service that a failed release has left */
+
+#define LOOP_CRASHES 3 /* in a row, the last of them within LOOP_US */
+#define LOOP_US      (2 * MINUTE)
 
 #define UPDATE_OF_COPY 2 /* the number of that release in a trial */
 
@@ -83,7 +93,7 @@ void judging_note(struct projects *ps, const char *id, const struct project_reco
 	struct watched_project *p = verdicts_project(ps->verdicts, id);
 	const struct release *standing = project_record_standing(record);
 	const struct dom *settings = record ? record->settings : NULL;
-	p->is_regular = dom_true(settings, "probe");
+	p->is_regular = record && record->guards.is_probed;
 	p->is_quiet = dom_find(settings, "clone") || dom_true(settings, "maintenance");
 	p->is_deploying = project_record_first_pending(record);
 	if (!dom_true(settings, "clone.trial") || cstr_starts(id, PROOFS_GROUP "/"))
@@ -177,14 +187,39 @@ static void note_before(struct project_slot *slot, struct release *release, cons
 					 row->key, verdict_say(&a, &f, v)));
 }
 
+static bool crashes_in_loop(const struct app *app)
+{
+	return app && app->spec && !app->spec->run_once && app->failure.times >= LOOP_CRASHES &&
+	       loop_unix_us(app->ma->loop) - app->failure.unix_us < LOOP_US &&
+	       (app_fails(app) || app_relapses(app)) && !failure_is_full_disk(&app->failure);
+}
+
+/*
+ * Marks the last release that has changed something, and the idle ones after it, if a service that it
+ * has replaced keeps crashing. An older crash says nothing against them.
+ */
+static void note_crashes(struct project_slot *slot, const struct release *next)
+{
+	struct release *origin = project_record_standing_before(slot->record, next->number);
+	bool has_crashed = false;
+	while (origin && !origin->changed && !dom_first(origin->replaced))
+		origin = project_record_standing_before(slot->record, origin->number);
+	dom_each(origin ? origin->replaced : NULL, id)
+		has_crashed |= crashes_in_loop(app_find(slot->projects->master->marathon, id->text));
+	for (struct release *r = origin; has_crashed && r != next; r = r->next)
+		r->has_crashed = r->state == RELEASE_SUCCEEDED;
+}
+
 bool judging_before(struct project_slot *slot, struct release *release, yyjson_val *order,
 		    int64_t *since_us)
 {
 	const bool is_urgent =
 		release->kind == RELEASE_ROLLBACK || json_bool(order, "force", false);
-	const bool is_strict = dom_true(slot->record->settings, "strict") && !is_urgent;
+	const bool is_strict = slot->record->guards.is_strict && !is_urgent;
 	if (release->answering || !dom_first(release->replaced))
 		return true;
+	if (*since_us == 0 && !release->rollout)
+		note_crashes(slot, release);
 	const int64_t waited_us = ask_once(slot, release, since_us);
 	dom_each(is_urgent ? NULL : release->services, row) {
 		const struct watched_service *s = watch_of(slot->projects, row);
@@ -291,13 +326,11 @@ void judging_warn_of_interruption(struct project_slot *slot, struct release *rel
 	add_warning(slot, release, text);
 }
 
-bool judging_after(struct project_slot *slot, struct release *release, int64_t *since_us)
+/* Returns false while it waits for answers. */
+static bool warn_of_sites(struct project_slot *slot, struct release *release, int64_t waited_us)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	if (!dom_first(release->replaced))
-		return true;
-	const bool may_wait = ask_once(slot, release, since_us) < WAIT_US;
-	dom_each(may_wait ? release->services : NULL, row) {
+	dom_each(waited_us < WAIT_US ? release->services : NULL, row) {
 		struct watched_service *s = expected_to_work(slot, release, row);
 		if (!s)
 			continue;
@@ -310,8 +343,132 @@ bool judging_after(struct project_slot *slot, struct release *release, int64_t *
 	dom_each(release->services, row)
 		if (expected_to_work(slot, release, row))
 			warn_if_worse(slot, release, row->key, watch_of(slot->projects, row));
-	*since_us = 0;
 	return true;
+}
+
+/* ---- the evidence for a strict release ---- */
+
+/* Whether this release keeps a version of the service that only a failed release has run. */
+static bool is_unproven(const struct project_slot *slot, const struct release *release,
+			const struct dom *named, const struct dom *row)
+{
+	const char *id = dom_text(row, "app", "");
+	const struct app *app = app_find(slot->projects->master->marathon, id);
+	bool has_failed = false;
+	for (const struct release *r = slot->record->oldest; r != release; r = r->next)
+		if (r->state == RELEASE_SUCCEEDED)
+			has_failed &= r->is_partial && !dom_lists(r->replaced, id);
+		else if (r->parts[PART_RESULT] && !project_record_is_pending(r))
+			has_failed |= dom_lists(r->replaced, id);
+	return has_failed && !dom_lists(release->replaced, id) && app && app->spec &&
+	       !app->spec->run_once && (!named->first || dom_lists(named, row->key));
+}
+
+/* The cause of earlier crashes may have been mended, so only those from now on count. */
+static struct verdict_facts facts_of_unproven(struct watched_service *s, struct arena *a,
+					      int64_t waited_us)
+{
+	const struct master *m = s->project->all->master;
+	struct verdict_facts f = watched_service_facts(s, a);
+	const bool has_crashed =
+		loop_unix_us(m->node.loop) - app_find(m->marathon, s->app)->failure.unix_us <
+		waited_us;
+	f.instances = (struct app_condition){ .wanted = f.instances.wanted,
+					      .ready = has_crashed ? 0 : f.instances.ready,
+					      .fails = has_crashed,
+					      .deploying = !has_crashed && waited_us < SILENT_US };
+	f.watched_us = STEADY_US;
+	return f;
+}
+
+/* The probe has nothing to compare such a site with. A release that has succeeded with it accepts it. */
+static bool has_never_worked(const struct project_slot *slot, const struct release *release,
+			     const char *name, struct service_verdict v)
+{
+	release_each(slot->record, earlier)
+		if (earlier->state == RELEASE_SUCCEEDED && dom_find(earlier->services, name))
+			return false;
+	return v.evidence == EVIDENCE_INCOMPARABLE && v.site->answer.status >= 500 &&
+	       release->kind != RELEASE_ROLLBACK;
+}
+
+static int64_t patience_with(struct service_verdict v)
+{
+	if (v.is_pending)
+		return LAST_US;
+	if (!v.site)
+		return 0;
+	return verdict_grade(v.site) == GRADE_WRONG ? MEND_US : SILENT_US;
+}
+
+static const char *say_failure(struct arena *a, const struct project_slot *slot,
+			       const struct release *release, const char *name,
+			       const struct verdict_facts *f)
+{
+	const char *command = project_record_command(a, slot->record);
+	const struct service_verdict v = verdict_of(f);
+	const char *way = "";
+	if (v.site && v.site->answer.status / 100 == 4)
+		way = arena_printf(a, ". If that answer is meant, run `%s probe accept`", command);
+	else if (v.evidence == EVIDENCE_INCOMPARABLE)
+		way = ". Remove the cause and deploy again, or add --force if that answer is meant";
+	else if (release->kind != RELEASE_ROLLBACK && project_record_previous(slot->record))
+		way = arena_printf(a, ". Deploy a correction, or run `%s rollback`", command);
+	return arena_printf(a, "%s fails after this %s: %s; see `%s logs %s`%s", name,
+			    release->kind == RELEASE_ROLLBACK ? "rollback" : "release",
+			    verdict_say(a, f, v), command, name, way);
+}
+
+/* A later release may be the correction, so it is not kept waiting for long. */
+static struct judging_result weigh_evidence(struct project_slot *slot, struct release *release,
+					    const struct dom *named, int64_t waited_us)
+{
+	struct arena *a = named->arena;
+	struct judging_result j = { .is_done = true };
+	const bool is_in_way =
+		release->next && release->next->state == RELEASE_WAITING && waited_us > MEND_US;
+	dom_each(release->services, row) {
+		struct watched_service *s = watch_of(slot->projects, row);
+		const bool is_old = s && is_unproven(slot, release, named, row);
+		const bool is_new = s && dom_lists(release->replaced, s->app);
+		if (!is_old && !is_new && !expected_to_work(slot, release, row))
+			continue;
+		const struct verdict_facts f =
+			is_old ? facts_of_unproven(s, a, waited_us) : facts_of_sites(s, a);
+		const struct service_verdict v = verdict_of(&f);
+		if (!v.is_pending && v.state != SERVICE_FAILING && !has_never_worked(slot, release, row->key, v)) {
+			j.is_done &= !watched_service_is_asking(s) || waited_us > (s->usual[0] != 0 ? STRICT_WAIT_US : 0);
+			continue;
+		}
+		if (is_in_way || waited_us >= patience_with(v))
+			return (struct judging_result){
+				true, NULL, say_failure(a, slot, release, row->key, &f)
+			};
+		watched_service_ask(s, SEC);
+		j.is_done = false;
+		j.awaits = arena_printf(a, "checking %s: %s", row->key, verdict_say(a, &f, v));
+	}
+	return j;
+}
+
+struct judging_result judging_after(struct project_slot *slot, struct release *release,
+				    yyjson_val *order, struct arena *a, int64_t *since_us)
+{
+	const struct dom *named = dom_json_read(a, json_at(order, "services"));
+	const bool is_strict = slot->record->guards.is_strict && !json_bool(order, "force", false);
+	bool has_work = dom_first(release->replaced);
+	dom_each(is_strict ? release->services : NULL, row)
+		has_work |= is_unproven(slot, release, named, row);
+	if (!has_work)
+		return (struct judging_result){ .is_done = true };
+	const int64_t waited_us = ask_once(slot, release, since_us);
+	const struct judging_result j =
+		is_strict ? weigh_evidence(slot, release, named, waited_us)
+			  : (struct judging_result){ .is_done = warn_of_sites(slot, release,
+									      waited_us) };
+	if (j.is_done)
+		*since_us = 0;
+	return j;
 }
 
 const char *judging_progress(const struct projects *ps, const struct release *release,

@@ -19,14 +19,21 @@ void judging_find_problems(struct master *m, struct problem_list *l);
 void judging_write_verdict(struct master *m, const char *app, struct jw *w);
 
 /*
- * These ask the sites that a release replaces, before its first step and after its success. Each
- * returns false until it has the answers; call it again after JUDGING_LOOK_US. *since_us is 0 at
- * first, and again at the end. Both may add to the release's warnings.
+ * These ask the sites that a release replaces, before its first step and after its last. Until one
+ * is done, call it again after JUDGING_LOOK_US. *since_us is 0 at first, and again at the end. Both
+ * may add to the release's warnings.
  */
 #define JUDGING_LOOK_US (10 * MSEC)
 bool judging_before(struct project_slot *s, struct release *release, yyjson_val *order,
 		    int64_t *since_us);
-bool judging_after(struct project_slot *s, struct release *release, int64_t *since_us);
+
+struct judging_result {
+	bool is_done;
+	const char *awaits;  /* what a strict release still waits for, or NULL */
+	const char *failure; /* why a strict release is no success, or NULL */
+};
+struct judging_result judging_after(struct project_slot *s, struct release *release,
+				    yyjson_val *order, struct arena *a, int64_t *since_us);
 /* For which answer a strict release waits, or NULL. */
 const char *judging_progress(const struct projects *ps, const struct release *release,
 			     struct arena *a);

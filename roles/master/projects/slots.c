@@ -6,6 +6,7 @@
  */
 #include "net/base/array.h"
 #include "net/base/log.h"
+#include "roles/master/projects/guarding.h"
 #include "roles/master/projects/older.h"
 #include "roles/master/projects/projects_int.h"
 
@@ -28,9 +29,12 @@ int slot_read(struct projects *ps, const char *id, struct arena *a, struct proje
 	      struct err *e)
 {
 	const struct project_slot *s = map_find_c(&ps->slots, id);
-	if (!s)
-		return stored_read_record(ps, id, a, out, e);
-	*out = s->record;
+	if (s)
+		*out = s->record;
+	else if (stored_read_record(ps, id, a, out, e) != 0)
+		return e->code;
+	if (*out)
+		guarding_resolve(ps->master, *out);
 	return 0;
 }
 
@@ -66,6 +70,7 @@ int slot_open(struct projects *ps, const char *id, const char *name, struct proj
 		dom_put_number(s->record->settings, "bornSeconds", (double)born_sec);
 		dom_put_number(s->record->settings, "began", PROJECT_BEGAN);
 	}
+	guarding_resolve(ps->master, s->record);
 	*out = s;
 	return 0;
 }
@@ -239,6 +244,7 @@ void slot_save(struct project_slot *s)
 	struct dom *unused = dom_new(&s->arena, DOM_MAP);
 	struct err e = { 0 };
 	int rc = E_TOOBIG;
+	guarding_resolve(s->projects->master, s->record);
 	for (size_t kept = LIMIT_RELEASES; rc == E_TOOBIG && kept > 0; kept /= 2) {
 		dom_each(project_record_trim(s->record, kept, LIMIT_RELEASES_BYTES), part)
 			dom_put(unused, part->key, part);

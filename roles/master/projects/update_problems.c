@@ -20,8 +20,7 @@ static const char *failed_check(const struct project_record *record)
 /* Automatic updates have reports of their own. */
 static bool notices_images(const struct project_record *record)
 {
-	return dom_true(record->settings, "noticesImages") &&
-	       !dom_at(record->settings, "updates.cron");
+	return record->guards.notices_images && !dom_at(record->settings, "updates.cron");
 }
 
 bool update_problems_exist(const struct project_record *record, int64_t now_s)

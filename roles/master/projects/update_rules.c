@@ -34,8 +34,7 @@ struct update_step update_rules_next(const struct project_record *record)
 	const struct dom *state = state_of(record);
 	const int64_t window_s = int_at(state, "window"), checked_s = int_at(state, "checked");
 	const int64_t check_s = checked_s + (dom_find(state, "error") ? RECHECK_S : DAY_S);
-	const bool only_notices =
-		dom_true(record->settings, "noticesImages") && project_record_standing(record);
+	const bool only_notices = record->guards.notices_images && project_record_standing(record);
 	if ((!dom_find(state, "cron") && !only_notices) || project_record_first_pending(record))
 		return (struct update_step){ UPDATE_NOTHING, INT64_MAX };
 	if (dom_find(state, "run") && !dom_true(state, "run.ended"))

@@ -15,7 +15,7 @@
  *
  *     daily: CHECK        in the window: CHECK --> OPEN --> (trial, release) --> CONCLUDE
  *
- * With the setting `noticesImages`, the daily check also runs while automatic updates are off.
+ * With the safeguard `new-images`, the daily check also runs while automatic updates are off.
  */
 #pragma once
 

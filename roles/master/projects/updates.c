@@ -14,6 +14,7 @@
 #include "roles/master/projects/update_problems.h"
 #include "roles/master/projects/update_rules.h"
 #include "roles/master/quorum/own_client.h"
+#include "roles/master/storage/summary.h"
 #include "roles/node/access/access.h"
 
 #define LOOK_EVERY_US (10 * SEC)
@@ -334,11 +335,14 @@ static bool is_due(const struct update_watch *w)
 	       count_jobs(u, w->next.action == UPDATE_CHECK ? JOB_CHECK : JOB_WINDOW) == 0;
 }
 
+/* The WAL goes to the store of the backups. */
 static bool wal_is_due(const struct update_watch *w)
 {
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct project_updates *u = w->updates;
 	return w->wal_s <= unix_s(u) && loop_now_us(loop_of(u)) >= u->settled_us &&
-	       !u->projects->master->node.rehearsal && count_jobs(u, JOB_WAL) == 0;
+	       !u->projects->master->node.rehearsal && count_jobs(u, JOB_WAL) == 0 &&
+	       summary_backups(u->projects->master, &a).schedule;
 }
 
 static void take_turn(struct update_watch *w)
@@ -414,8 +418,8 @@ void updates_note(struct project_updates *u, const char *id, const struct projec
 	w->news_us = news_last_us(record);
 	w->wal_s = guarding_wal_due_s(record);
 	w->compare_us = migrations_uncompared(record) ? loop_now_us(loop_of(u)) + LOOK_EVERY_US : 0;
-	w->has_problems =
-		update_problems_exist(record, unix_s(u)) || release_claims_have_stopped(record);
+	w->has_problems = update_problems_exist(record, unix_s(u)) ||
+			  guarding_has_declined_any(record) || release_claims_have_stopped(record);
 	if (!is_doing(w, JOB_WINDOW) && w->next.action != UPDATE_OPEN)
 		end_claim(w);
 	if (!dom_true(record->settings, "clone.trial")) {
@@ -483,6 +487,7 @@ void updates_find_problems(struct master *m, struct problem_list *l)
 {
 	if (!m->projects)
 		return;
+	guarding_find_problems(m, l);
 	map_each(&m->projects->updates->watches, entry) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		const struct update_watch *w = entry->value;
@@ -494,6 +499,8 @@ void updates_find_problems(struct master *m, struct problem_list *l)
 			continue;
 		(void)apps_within(m->marathon, &a, w->id, &app_count);
 		release_claims_add_problem(m, record, l);
+		if (app_count > 0)
+			guarding_add_notice(m, l, record);
 		if (w->is_left)
 			update_problems_add_left_copy(l, record);
 		else if (app_count > 0)

@@ -1,19 +1,38 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The cluster's one stored default: {"on": {SAFEGUARD: true}, "except": {PROJECT: true}}. A cluster
- * that has never run `dcos safeguards on` has none, and then no safeguard holds.
+ * Which safeguards hold in this cluster. Two keys decide:
+ *
+ *     SAFEGUARDS_KEY        {on, off, except}: maps of the safeguards and projects that commands have named
+ *     SAFEGUARDS_BASE_KEY   {base, timers}: what holds without a command. The first leader stores its
+ *                           flag --safeguards there. `timers` is when those begin in Unix seconds, or 0
+ *                           once they run (status/safeguard_timers.h)
  */
 #pragma once
 
 #include "net/dom.h"
 #include "roles/master/master.h"
 #include "roles/master/safeguards/table.h"
+#include "roles/mesos/safeguards_base.h"
 
-#define SAFEGUARDS_KEY "dcos/projects/safeguards"
+#define SAFEGUARDS_KEY      "dcos/projects/safeguards"
+#define SAFEGUARDS_BASE_KEY "dcos/projects/safeguards-base"
 
-/* Reads the default into the arena; an empty map if there is none. out_revision may be NULL. */
-struct dom *safeguards_read(const struct master *m, struct arena *a, uint64_t *out_revision);
-/* Whether the default has the safeguard on, and `project` has not opted out. project may be NULL. */
-bool safeguards_hold(const struct dom *defaults, enum safeguard_id id, const char *project);
+#define SAFEGUARDS_TIMERS_UNDATED (-1)
+
+#define SAFEGUARDS_STORE_DIRECTORY "/var/backups/dcos" /* of backups, without a command */
+
+struct safeguard_choices {
+	struct dom *named; /* the value of SAFEGUARDS_KEY; an empty map if there is none */
+	uint64_t revision; /* of that key */
+	const char *base;
+	bool is_base_stored;
+	int64_t timers_s;
+};
+
+struct safeguard_choices safeguards_read(const struct master *m, struct arena *a);
+/* Whether a command has switched it on, or off. */
+bool safeguards_are_named(const struct safeguard_choices *c, enum safeguard_id id, bool is_on);
+/* Whether it is on in the cluster, and `project` has not opted out. project may be NULL. */
+bool safeguards_hold(const struct safeguard_choices *c, enum safeguard_id id, const char *project);
 /* Both steps at once. */
 bool safeguards_hold_now(const struct master *m, enum safeguard_id id, const char *project);

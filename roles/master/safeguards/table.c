@@ -6,7 +6,7 @@
 /* clang-format off */
 const struct safeguard safeguards[GUARD_COUNT] = {
 	[GUARD_BACKUPS] = {
-		.name = "backups", .kind = GUARD_IS_SETTING,
+		.name = "backups", .kind = GUARD_IS_SETTING, .start = GUARD_WITH_TIMERS,
 		.title = "A daily backup of all data and settings",
 		.cost = "disk; a brief pause",
 		.plan = "Services with volumes pause briefly: now, and each day at 03:00 UTC.",
@@ -19,36 +19,38 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 		.command = "dcos safeguards on off-site --restic REPOSITORY",
 	},
 	[GUARD_PROOFS] = {
-		.name = "proofs", .kind = GUARD_IS_SETTING,
+		.name = "proofs", .kind = GUARD_IS_SETTING, .start = GUARD_WITH_TIMERS,
 		.title = "Each week, projects are tried on their backup",
 		.cost = "memory for one copy",
 		.plan = "Once a week, a sealed copy of each project runs for a few minutes.",
 	},
 	[GUARD_WAL] = {
-		.name = "wal", .kind = GUARD_IS_DEFAULT, .setting = "savesWal",
+		.name = "wal", .kind = GUARD_IS_DEFAULT, .start = GUARD_WITH_TIMERS,
 		.title = "PostgreSQL can return to any second",
 		.cost = "disk for the WAL",
 		.plan = "Each PostgreSQL gets replication slots and a base backup, without a restart.",
 	},
 	[GUARD_POINTS] = {
-		.name = "restore-points", .kind = GUARD_IS_DEFAULT, .setting = "saveData", .words = "save-data on",
+		.name = "restore-points", .kind = GUARD_IS_DEFAULT, .start = GUARD_AT_ONCE,
+		.setting = "saveData", .words = "save-data on",
 		.title = "An update can be undone with its data",
 		.cost = "disk; a brief pause",
 		.plan = "Before each update, services pause briefly while their volumes are copied. "
-			"An update whose copy does not fit is refused, unless it has --no-save-data. "
-			"A change of variables alone gets no copy. "
+			"An update whose copy fails is refused, unless it has --yes or --no-save-data. "
 			"PostgreSQL ends idle transactions that block a migration.",
 	},
 	[GUARD_STRICT] = {
-		.name = "strict", .kind = GUARD_IS_DEFAULT, .setting = "strict", .words = "strict on",
+		.name = "strict", .kind = GUARD_IS_DEFAULT, .start = GUARD_AT_ONCE,
+		.setting = "strict", .words = "strict on",
 		.title = "A broken version fails its release",
 		.cost = "slower releases",
 		.plan = "A version whose site only fails is rolled back, unless it is a pulled image "
 			"that may have changed its volume. A script or push that would "
-			"undo somebody's work is refused, unless it has --yes or -o yes.",
+			"take away data, a key, a site or somebody's work is refused, unless it has --yes or -o yes.",
 	},
 	[GUARD_PROBE] = {
-		.name = "probe", .kind = GUARD_IS_DEFAULT, .setting = "probe", .words = "probe on",
+		.name = "probe", .kind = GUARD_IS_DEFAULT, .start = GUARD_WITH_TIMERS,
+		.setting = "probe", .words = "probe on",
 		.title = "A failing site is noticed without visitors",
 		.cost = "a request a minute",
 		.plan = "Each instance of a site gets one request a minute.",
@@ -68,20 +70,20 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 		.command = "dcos safeguards on heartbeat --heartbeat URL",
 	},
 	[GUARD_CALM] = {
-		.name = "calm", .kind = GUARD_IS_DEFAULT,
+		.name = "calm", .kind = GUARD_IS_DEFAULT, .start = GUARD_AT_ONCE,
 		.title = "Only what needs a person now is critical",
 		.cost = "alerts wait a minute",
 		.plan = "Every receiver gets a lost server's problems as one message, and a critical "
 			"problem only when it has lasted for a minute.",
 	},
 	[GUARD_IMAGES] = {
-		.name = "new-images", .kind = GUARD_IS_DEFAULT, .setting = "noticesImages",
+		.name = "new-images", .kind = GUARD_IS_DEFAULT,
 		.title = "You hear when the tag of an image has moved",
 		.cost = "a daily look-up",
 		.plan = "The registries are asked once a day. Nothing is deployed.",
 	},
 	[GUARD_REBALANCING] = {
-		.name = "rebalancing", .kind = GUARD_IS_DEFAULT,
+		.name = "rebalancing", .kind = GUARD_IS_DEFAULT, .start = GUARD_WITH_TIMERS,
 		.title = "Sites stay spread over the servers",
 		.cost = "instances move",
 		.plan = "A site without volumes whose instances share one server is spread, without a "

@@ -25,14 +25,18 @@ enum safeguard_id {
 };
 
 enum safeguard_kind {
-	GUARD_IS_DEFAULT, /* a part of the cluster's stored default (defaults.h) */
+	GUARD_IS_DEFAULT, /* `dcos safeguards on` and `off` store a choice (defaults.h) */
 	GUARD_IS_SETTING, /* of backups or alerts; `dcos safeguards on` uses their commands */
 	GUARD_IS_CHOICE,  /* only its own command switches it on */
 };
 
+/* When it holds without a command. */
+enum safeguard_start { GUARD_ON_REQUEST, GUARD_AT_ONCE, GUARD_WITH_TIMERS };
+
 struct safeguard {
 	const char *name; /* what commands take and programs see; it never changes */
 	enum safeguard_kind kind;
+	enum safeguard_start start;
 	const char *setting; /* the switch in a project's record, or NULL */
 	const char *words;   /* after `dcos compose`, they turn that switch on; or NULL */
 	const char *title, *cost;

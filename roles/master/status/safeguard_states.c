@@ -13,14 +13,12 @@
 #include "roles/master/storage/summary.h"
 #include "roles/mesos/proofs.h"
 
-#define STORE_DIRECTORY "/var/backups/dcos"
-
 struct guard_survey {
 	struct master *master;
 	struct arena *arena;
 	struct alerts *alerts;
 	const char *uid;
-	const struct dom *defaults;
+	struct safeguard_choices choices;
 	const struct project_record **projects;
 	const struct dom *volumes_json;
 	struct volume_list volumes;
@@ -207,25 +205,26 @@ static void judge_wal(const struct guard_survey *s, const struct project_record 
 static void judge_project(const struct guard_survey *s, const struct project_record *p,
 			  struct guard_tally *t)
 {
-	const char *setting = safeguards[t->id].setting;
-	const bool holds = safeguards_hold(s->defaults, t->id, p->id);
-	const bool is_on = setting ? dom_true(p->settings, setting) : holds;
-	const char *misfit = t->id == GUARD_POINTS && !is_on ? guarding_misfit(s->master, p) : NULL;
+	const bool holds = safeguards_hold(&s->choices, t->id, p->id);
+	const bool is_on = guarding_holds(&s->choices, p, t->id);
+	const char *misfit =
+		is_on && t->id == GUARD_POINTS ? guarding_misfit(s->master, s->arena, p->id) : NULL;
 	if (is_on && t->id == GUARD_WAL) {
 		judge_wal(s, p, t);
 	} else if (is_on && t->id == GUARD_IMAGES && dom_at(p->settings, "updates.error")) {
 		lacks(t, "%s: %s", p->id, dom_text(p->settings, "updates.error", ""));
 		t->command = of_project(s, p, "auto-update check");
-	} else if (is_on && t->id == GUARD_POINTS) {
-		count(t, true);
-		name_left_out(s, p, data_is_in_each_point, t);
 	} else if (misfit) {
 		lacks(t, "%s: %s", p->id, misfit);
+		t->command = "dcos-node help updates";
+	} else if (is_on && t->id == GUARD_POINTS) {
+		count(t, true);
+		name_left_out(s, p, data_is_in_points, t);
 	} else if (!is_on && holds) {
 		lacks(t, "%s has it off", p->id);
 		if (safeguards[t->id].words)
 			t->command = of_project(s, p, safeguards[t->id].words);
-	} else if (!is_on && safeguards_hold(s->defaults, t->id, NULL)) {
+	} else if (!is_on && safeguards_hold(&s->choices, t->id, NULL)) {
 		lacks(t, "%s has opted out", p->id);
 		t->command = arena_printf(s->arena, "dcos safeguards on --project %s", p->id);
 	} else {
@@ -235,7 +234,7 @@ static void judge_project(const struct guard_survey *s, const struct project_rec
 
 static void find_for_projects(const struct guard_survey *s, struct guard_tally *t)
 {
-	const bool holds = safeguards_hold(s->defaults, t->id, NULL);
+	const bool holds = safeguards_hold(&s->choices, t->id, NULL);
 	for (const struct project_record **p = s->projects; *p; p++)
 		judge_project(s, *p, t);
 	if (!holds && t->on > 0)
@@ -297,7 +296,7 @@ static void find_receivers(const struct guard_survey *s, struct guard_tally *t)
 static void find_calm(const struct guard_survey *s, struct guard_tally *t)
 {
 	const struct alert_coverage c = alerts_coverage(s->alerts, false);
-	const bool holds = safeguards_hold(s->defaults, GUARD_CALM, NULL);
+	const bool holds = safeguards_hold(&s->choices, GUARD_CALM, NULL);
 	t->on = holds ? 1 : c.calm;
 	t->off = holds ? 0 : c.count - c.calm;
 }
@@ -364,8 +363,9 @@ static void write_row(struct jw *w, const struct guard_survey *s, enum safeguard
 	jw_str(w, "kind", kinds[g->kind]);
 	jw_str(w, "title", g->title);
 	jw_str(w, "state", state_of(&t));
+	jw_bool(w, "needsCommand", g->start == GUARD_ON_REQUEST);
 	if (g->kind == GUARD_IS_DEFAULT)
-		jw_bool(w, "isDefault", safeguards_hold(s->defaults, id, NULL));
+		jw_bool(w, "isDefault", safeguards_hold(&s->choices, id, NULL));
 	jw_raw(w, "notes", str_of(dom_json_text(s->arena, t.notes)));
 	jw_str(w, "missing", missing_for(s, id));
 	jw_str(w, "cost", g->cost);
@@ -394,16 +394,17 @@ void safeguard_states_write(struct master *m, struct alerts *al, struct http_req
 				  .alerts = al,
 				  .uid = r->uid,
 				  .volumes_json = data_places_volumes(m, r),
-				  .defaults = safeguards_read(m, &a, NULL),
+				  .choices = safeguards_read(m, &a),
 				  .projects = guarding_projects(m, &a),
 				  .volumes = summary_volumes(m, &a),
 				  .backups = summary_backups(m, &a) };
 	struct jw w = jw_start(out);
 	mesos_each_standing(m->mesos, count_server, &s);
 	const struct str wanted = http_query(r, "store");
-	const char *proposed = !s.backups.schedule && s.first_server
-				       ? arena_printf(&a, "%s:" STORE_DIRECTORY, s.first_server)
-				       : NULL;
+	const char *proposed =
+		!s.backups.schedule && s.first_server
+			? arena_printf(&a, "%s:" SAFEGUARDS_STORE_DIRECTORY, s.first_server)
+			: NULL;
 	s.store = s.backups.schedule ? s.backups.schedule->store : proposed;
 	if (wanted.len > 0)
 		s.store = arena_str(&a, wanted);
@@ -413,10 +414,12 @@ void safeguard_states_write(struct master *m, struct alerts *al, struct http_req
 		write_row(&w, &s, id);
 	jw_end(&w);
 	jw_arr(&w, "except");
-	dom_each(dom_find(s.defaults, "except"), project)
+	dom_each(dom_find(s.choices.named, "except"), project)
 		jw_str(&w, NULL, project->key);
 	jw_end(&w);
-	jw_bool(&w, "isChosen", s.defaults->first);
+	jw_str(&w, "base", s.choices.base);
+	jw_bool(&w, "isChosen",
+		s.choices.named->first || cstr_eq(s.choices.base, SAFEGUARDS_BASE_ON));
 	if (proposed)
 		jw_str(&w, "proposedStore", proposed);
 	jw_end(&w);

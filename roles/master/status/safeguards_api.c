@@ -36,7 +36,8 @@ static void get_safeguards(struct http_req *r)
 static int check_name(const char *member, const char *name, struct err *e)
 {
 	const enum safeguard_id id = safeguard_named(name);
-	if (cstr_eq(member, "on") && (id == GUARD_COUNT || safeguards[id].kind != GUARD_IS_DEFAULT))
+	if (cstr_eq(member, "on") && id != GUARD_BACKUPS &&
+	    (id == GUARD_COUNT || safeguards[id].kind != GUARD_IS_DEFAULT))
 		return err_set(
 			e, E_INVALID,
 			"'%.40s' is no part of the cluster's default; `dcos safeguards` lists "
@@ -48,8 +49,15 @@ static int check_name(const char *member, const char *name, struct err *e)
 	return 0;
 }
 
-/* The request has the shape of the default, and false removes a member. */
-static int merge(struct dom *defaults, const struct dom *request, struct err *e)
+static void put_member(struct dom *named, const char *map, const char *key, bool is_member)
+{
+	struct dom *stored = dom_open(named, map, DOM_MAP);
+	dom_remove(stored, dom_find(stored, key));
+	if (is_member)
+		dom_put_bool(stored, key, true);
+}
+
+static int merge(struct dom *named, const struct dom *request, struct err *e)
 {
 	static const char shape[] =
 		"send {\"on\": {SAFEGUARD: true or false}, \"except\": {PROJECT: true or false}}";
@@ -60,16 +68,15 @@ static int merge(struct dom *defaults, const struct dom *request, struct err *e)
 		    (!cstr_eq(member->key, "on") && !cstr_eq(member->key, "except")))
 			return err_set(e, E_INVALID, "'%.40s' is unknown or no object; %s",
 				       member->key, shape);
-		struct dom *stored = dom_open(defaults, member->key, DOM_MAP);
 		dom_each(member, one) {
 			if (!dom_is(one, DOM_BOOL))
 				return err_set(e, E_INVALID, "'%.40s' is no switch; %s", one->key,
 					       shape);
 			if (check_name(member->key, one->key, e) != 0)
 				return e->code;
-			dom_remove(stored, dom_find(stored, one->key));
-			if (dom_true(one, ""))
-				dom_put_bool(stored, one->key, true);
+			put_member(named, member->key, one->key, dom_true(one, ""));
+			if (cstr_eq(member->key, "on"))
+				put_member(named, "off", one->key, !dom_true(one, ""));
 		}
 	}
 	return 0;
@@ -77,7 +84,6 @@ static int merge(struct dom *defaults, const struct dom *request, struct err *e)
 
 static void post_safeguards(struct http_req *r);
 
-/* A project that misses this, because the leader dies, catches up at its next release. */
 static void api_on_stored(struct call *c, const keyval_Answer *a, const struct err *failure)
 {
 	struct http_req *r = call_request(c);
@@ -89,7 +95,7 @@ static void api_on_stored(struct call *c, const keyval_Answer *a, const struct e
 		post_safeguards(r); /* another request was first, so merge with its result */
 		return;
 	}
-	if (e.code != 0 || guarding_apply_all(m, safeguards_read(m, &r->arena, NULL), &e) != 0)
+	if (e.code != 0 || guarding_renew_all(m, true, &e) != 0)
 		http_reply_err(r, &e);
 	else
 		reply_list(r);
@@ -100,20 +106,19 @@ static void post_safeguards(struct http_req *r)
 	struct master *m = ((const struct safeguards_api *)r->arg)->master;
 	struct err e = { 0 };
 	yyjson_val *request = NULL;
-	uint64_t revision;
 	if (!at_leader(m, r, post_safeguards))
 		return;
-	struct dom *defaults = safeguards_read(m, &r->arena, &revision);
+	const struct safeguard_choices choices = safeguards_read(m, &r->arena);
 	if (json_parse_in(&r->arena, r->body, &request, &e) != 0 ||
-	    merge(defaults, dom_json_read(&r->arena, request), &e) != 0) {
+	    merge(choices.named, dom_json_read(&r->arena, request), &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}
 	struct call *c = call_new_for(m->keyval, r, api_on_stored);
 	keyval_Op *put = call_add_op(c, keyval_OpKind_PUT, SAFEGUARDS_KEY,
-				     str_of(dom_json_text(&r->arena, defaults)));
+				     str_of(dom_json_text(&r->arena, choices.named)));
 	put->has_if_revision = true;
-	put->if_revision = revision;
+	put->if_revision = choices.revision;
 	call_start(c);
 }
 

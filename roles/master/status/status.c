@@ -21,6 +21,7 @@
 #include "roles/master/status/no_majority.h"
 #include "roles/master/status/node_names.h"
 #include "roles/master/status/reported.h"
+#include "roles/master/status/safeguard_timers.h"
 #include "roles/master/status/safeguards_api.h"
 #include "roles/master/storage/proofs.h"
 #include "roles/master/visitors/visitors.h"
@@ -41,6 +42,7 @@ struct cluster_status {
 	struct spare_nodes spare_nodes;
 	struct rebalancer rebalancer;
 	struct safeguards_api safeguards;
+	struct safeguard_timers timers;
 	struct visitors visitors;
 	struct no_majority no_majority;
 	int64_t looked_us, cost_us; /* of the last look */
@@ -85,6 +87,7 @@ static void look(struct cluster_status *s)
 	marathon_advise_on_reports(s->master, &s->problems);
 	spare_nodes_find_problems(&s->spare_nodes, &s->problems);
 	alerts_find_problems(s->alerts, &s->problems);
+	safeguard_timers_find_problems(s->master, &s->problems);
 	visitors_find_problems(&s->visitors, &s->problems);
 	problems_settle(&s->problems, &previous);
 	problems_fini(&previous);
@@ -107,6 +110,7 @@ static void status_on_time(struct loop_timer *t)
 {
 	struct cluster_status *s = container_of(t, struct cluster_status, timer);
 	spare_nodes_step(&s->spare_nodes, s->master);
+	safeguard_timers_step(&s->timers, s->master);
 	look(s);
 	alerts_step(s->alerts, &s->problems);
 	rebalancer_step(&s->rebalancer, s->master, &s->problems);
@@ -286,6 +290,7 @@ void status_lead(struct cluster_status *s, bool leads)
 	loop_timer_stop(&s->timer);
 	spare_nodes_fini(&s->spare_nodes);
 	rebalancer_fini(&s->rebalancer);
+	s->timers = (struct safeguard_timers){ 0 };
 	alerts_stop(s->alerts);
 	visitors_stop(&s->visitors);
 	s->led_us = loop_now_us(s->master->node.loop);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds what puts data at risk. */
 #include "roles/master/mesos/volumes.h"
+#include "roles/master/quorum/recovery.h"
+#include "roles/master/storage/default_backups.h"
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/shortages.h"
 #include "roles/master/storage/storage_int.h"
@@ -308,7 +310,23 @@ static void check_beside(struct problem_list *l, const struct volume_list *all)
 			     buf_cstr(&names), count > 1 ? "volumes'" : "volume's");
 }
 
-static void check_backups(struct problem_list *l, const volume_Overview *o,
+static void check_left_out(struct storage *s, struct problem_list *l,
+			   const volume_Schedule *schedule, const struct volume_list *all)
+{
+	volume_each(all, v)
+		if (default_backups_leave_out(s->master, v)) {
+			problems_add(l, PROBLEM_BACKUP_NONE, "backups",
+				     "the nightly backup leaves out the volumes of plain Marathon "
+				     "apps, such as %s",
+				     v->name)
+				->remedy = arena_printf(
+				&l->arena, "to include them, run `dcos backup schedule --store %s`",
+				remedy_word(&l->arena, schedule->store));
+			return;
+		}
+}
+
+static void check_backups(struct storage *s, struct problem_list *l, const volume_Overview *o,
 			  const struct volume_list *all)
 {
 	const volume_Volume *live = NULL;
@@ -340,6 +358,8 @@ static void check_backups(struct problem_list *l, const volume_Overview *o,
 		problems_add(l, PROBLEM_BACKUP_NONE, "backups",
 			     "none is scheduled, and volumes such as %s are on one disk only",
 			     live->name);
+	else if (o->schedule && o->schedule->by_default)
+		check_left_out(s, l, o->schedule, all);
 	check_beside(l, all);
 }
 
@@ -401,7 +421,11 @@ static void check_store(struct storage *s, struct problem_list *l, const volume_
 		return;
 	const char *old = arena_str(a, str_cut(&dir, ':')), *id;
 	struct problem *p = NULL;
-	if (schedule->paused) {
+	if (schedule->paused && schedule->by_default &&
+	    schedule->recovered_us == quorum_recovered_us(s->master->quorum)) {
+		problems_add(l, PROBLEM_SAFEGUARD_OFF, "backups", "they are paused by your choice")
+			->remedy = "`dcos backup schedule --resume` ends that";
+	} else if (schedule->paused) {
 		p = problems_add(l, PROBLEM_BACKUP_PAUSED, "backups", "the schedule is paused");
 		if (mesos_volumes_find_agent(s->master->mesos, old, &id, &(struct err){ 0 }) == 0)
 			return; /* the usual remedy, --resume, works */
@@ -454,7 +478,7 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 		check_trash(s, l, row->key, &agent->report);
 	}
 	if (!m->node.rehearsal) { /* it makes no backups */
-		check_backups(l, &backups, &all);
+		check_backups(s, l, &backups, &all);
 		coverage_find_problems(s, backups.status, &all, l);
 		own_saves_find_problems(&s->own_saves, l);
 		check_new_store(s, l, &backups);

@@ -7,6 +7,7 @@
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/recovery.h"
 #include "roles/master/storage/storage_int.h"
+#include "roles/master/storage/default_backups.h"
 #include "roles/master/storage/failed_disk.h"
 #include "roles/runtime/image/names.h"
 
@@ -18,8 +19,8 @@
 
 static void start_due_backup(struct storage *s)
 {
-	static const volume_Operation backup = { .type = volume_Operation_Type_BACKUP_CREATE,
-						 .scheduled = true };
+	volume_Operation backup = { .type = volume_Operation_Type_BACKUP_CREATE,
+				    .scheduled = true };
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct loop *l = s->master->node.loop;
 	struct storage_op *op;
@@ -29,6 +30,8 @@ static void start_due_backup(struct storage *s)
 	if (due_us == 0 || due_us > loop_unix_us(l) || loop_now_us(l) < s->backup_after_us)
 		return;
 	s->backup_after_us = loop_now_us(l) + AGENTS_BACK_US;
+	if (inventory_schedule(s, &a)->by_default)
+		default_backups_list_left_out(s, &a, &backup);
 	/* It stays due until a job has ended. */
 	(void)storage_op_start(s, &backup, NULL, &op, &(struct err){ 0 });
 }
@@ -115,6 +118,7 @@ static void storage_on_tick(struct loop_timer *t)
 	bounds_enforce(s);
 	strays_end(s);
 	kept_files_retire(s->master->marathon);
+	default_backups_begin(s);
 	start_due_backup(s);
 	follow_proofs(s);
 	own_saves_tick(s);
@@ -148,6 +152,8 @@ void storage_serve_report(struct rpc_peer *p, struct rpc_req *req, struct str pa
 		marathon_volumes_adopt(m->marathon, agent_id,
 				       map_find_c(&m->volumes->reports, agent_id));
 		storage_wake_soon(m->storage);
+		if (map_count(&m->volumes->reports) == 1) /* `install` waits for it */
+			default_backups_begin(m->storage);
 	}
 	space_settle(m->storage, agent_id);
 }

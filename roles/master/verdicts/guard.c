@@ -16,28 +16,9 @@ static struct watched_instance *find_predecessor(const struct watched_service *s
 	return NULL;
 }
 
-/*
- * `strict` has always let a version through that answers below 500. So a new refusal, such as 404,
- * counts as the usual answer here, unless the project names a page or has the regular probe.
- */
-static struct verdict_facts facts_of(const struct watched_instance *w, struct arena *a)
+static struct service_verdict verdict_on(const struct watched_instance *w)
 {
-	struct verdict_facts f = watched_instance_facts(w);
-	struct site_facts *sites = arena_array(a, struct site_facts, f.site_count + 1);
-	for (size_t k = 0; k < f.site_count; k++) {
-		const bool is_exacting = w->service->project->is_regular ||
-					 f.sites[k].site->is_named || f.sites[k].site->is_tried;
-		sites[k] = f.sites[k];
-		if (!is_exacting && sites[k].answer.status / 100 == 4)
-			sites[k].usual = sites[k].answer.status;
-	}
-	f.sites = sites;
-	return f;
-}
-
-static struct service_verdict verdict_on(const struct watched_instance *w, struct arena *a)
-{
-	const struct verdict_facts f = facts_of(w, a);
+	const struct verdict_facts f = watched_instance_facts(w);
 	return verdict_of(&f);
 }
 
@@ -51,21 +32,23 @@ static void judge_failing(struct instance *i, struct watched_instance *w,
 		w->failed_us = watched_now_us(w->service);
 	if (old && (old->probe || old->round_us < w->failed_us))
 		watched_instance_ask(old);
-	else if (old && verdict_on(old, &a).is_pending)
+	else if (old && verdict_on(old).is_pending)
 		return;
-	else if (old && verdict_on(old, &a).state == SERVICE_FAILING)
+	else if (old && verdict_on(old).state == SERVICE_FAILING)
 		admission_grant(i);
 	else
-		admission_refuse(i,
-				 arena_printf(&a, "GET %s answered %s", sites_path(site->site->url),
-					      verdict_say_answer(&a, site)));
+		admission_refuse(i, arena_printf(&a, "GET %s answered %s%s",
+						 sites_path(site->site->url),
+						 verdict_say_answer(&a, site),
+						 site->answer.status / 100 == 4
+							 ? "; if that is meant, deploy with --force"
+							 : ""));
 }
 
 static void judge(struct watched_service *s, struct instance *i)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct watched_instance *w = map_find_c(&s->instances, i->task_id);
-	const struct service_verdict v = w ? verdict_on(w, &a) : (struct service_verdict){ 0 };
+	const struct service_verdict v = w ? verdict_on(w) : (struct service_verdict){ 0 };
 	if (w && v.state == SERVICE_FAILING)
 		judge_failing(i, w, v.site);
 	else if (!v.is_pending)
@@ -92,10 +75,10 @@ void guard_step(struct watched_service *s)
 static bool judge_front(struct watched_instance *w, struct deployment *d)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const struct verdict_facts f = facts_of(w, &a);
+	const struct verdict_facts f = watched_instance_facts(w);
 	if (w->round_us < d->complete_us) {
 		for (size_t k = 0; k < w->sites.count; k++) {
-			w->facts[k].asked_us = 0;
+			w->facts[k].asked_us = w->facts[k].checked_us = 0;
 			w->facts[k].starts_by_us = d->complete_us + STARTING_US;
 		}
 		watched_instance_ask(w);
@@ -171,7 +154,7 @@ const char *guard_say_wait(const struct watched_service *s, struct arena *a)
 		const struct watched_instance *w = map_find_c(&s->instances, i->task_id);
 		if (!w || !instance_ready(i) ||
 		    !(admission_is_due(i) ||
-		      (s->is_front && s->project->held && verdict_on(w, a).is_pending)))
+		      (s->is_front && s->project->held && verdict_on(w).is_pending)))
 			continue;
 		const struct verdict_facts f = watched_instance_facts(w);
 		return verdict_say(a, &f, verdict_of(&f));

@@ -3,7 +3,8 @@
 
 #define CONFIRM_US   (10 * SEC) /* from the first bad probe's start to the deciding one's */
 #define SILENT_US    (20 * SEC) /* longer than one probe waits */
-#define UNPACKING_US MINUTE     /* servers of applications answer 404 until those are loaded */
+#define CHECKED_US   MINUTE /* for 502 to 504 after a health check, which may ask only the proxy */
+#define UNPACKING_US MINUTE /* servers of applications answer 404 until those are loaded */
 
 #define EVIDENCE_ROW(name, word, state, passes) { word, SERVICE_##state, passes },
 static const struct {
@@ -87,13 +88,16 @@ static enum service_evidence judge_site(const struct verdict_facts *f, const str
 		return is_stale ? EVIDENCE_UNASKED : EVIDENCE_ANSWERS;
 	if (grade == GRADE_INCOMPARABLE)
 		return EVIDENCE_INCOMPARABLE;
-	if (s->asked_us < s->starts_by_us)
+	const bool is_up = f->has_own_check && s->answer.status != 0 && s->checked_us != 0 &&
+			   s->asked_us - s->checked_us > CHECKED_US;
+	if (s->asked_us < s->starts_by_us && !is_up)
 		return EVIDENCE_STARTING;
 	if (grade == GRADE_SILENT && s->usual == 0 && s->site->is_tried)
 		return EVIDENCE_INCOMPARABLE;
 	const bool may_unpack =
 		(s->site->is_tried || !s->site->is_named) && s->answer.status == 404;
-	return s->began_us - s->since_us < (may_unpack ? UNPACKING_US : CONFIRM_US)
+	return s->began_us - MAX(s->since_us, s->checked_us) <
+			       (may_unpack ? UNPACKING_US : CONFIRM_US)
 		       ? EVIDENCE_DOUBTFUL
 		       : EVIDENCE_PROBE;
 }

@@ -26,6 +26,7 @@ struct site_facts {
 	int64_t asked_us;     /* when that probe ended; 0: there was none */
 	int64_t since_us;     /* since when the answers have had this grade */
 	int64_t starts_by_us; /* the instance's deadline; 0 once the site has answered */
+	int64_t checked_us; /* when its health check first passed, or now if it has not; 0: unknown */
 };
 
 enum site_grade {

@@ -167,6 +167,7 @@ static struct watched_instance *instance_watch(struct watched_service *s, const 
 	for (size_t k = 0; k < w->sites.count; k++)
 		w->facts[k] = (struct site_facts){
 			.site = &w->sites.rows[k],
+			.checked_us = w->started_us,
 			.starts_by_us = w->started_us + MAX(spec->ready_us, STARTING_US),
 		};
 	(void)map_put_c(&s->instances, i->task_id, w);
@@ -193,8 +194,14 @@ static struct watched_instance *instance_open(struct watched_service *s, const s
 	if (!w && i->port_count > 0)
 		w = instance_current(i, i->app->spec) ? instance_watch(s, i, i->app->spec)
 						      : instance_watch_old(s, i);
-	for (size_t k = 0; w && k < w->sites.count; k++)
+	if (!w)
+		return NULL;
+	w->was_ready |= instance_ready(i);
+	for (size_t k = 0; k < w->sites.count; k++) {
 		w->facts[k].usual = s->usual[k];
+		if (!w->was_ready)
+			w->facts[k].checked_us = watched_now_us(s);
+	}
 	return w;
 }
 

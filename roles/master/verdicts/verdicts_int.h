@@ -19,7 +19,7 @@ struct watched_instance {
 	int64_t started_us, probe_us;
 	int64_t round_us, rested_us; /* the last round's beginning and end; 0: none */
 	int64_t failed_us;           /* when the guard first found it failing; 0: never */
-	bool is_seen;
+	bool was_ready, is_seen;
 };
 
 /* ---- service.c ---- */

@@ -152,9 +152,9 @@ networks: {back: {name: back}}
 END
 	V=1 up
 	V=2 up --save-data
-	said 'leaves out /crm-rows; `up --all-data`'
+	not said 'leaves out'
 	curl -fsS http://192.168.65.90/dcos/v1/compose/data/crm |
-		jq -e '.data | map([.name, .restorePoint, .allData]) == [["/crm/conf", true, true], ["/crm-rows", false, true]]'
+		jq -e '.data | map([.name, .restorePoint, .allData]) == [["/crm/conf", true, true], ["/crm-rows", true, true]]'
 	dcos volume list --json | jq -e '.[] | select(.name == "/crm-rows" and .state == "READY").projects == ["/crm"]'
 
 	inside web sh -c 'echo old >/rows/row'

@@ -41,7 +41,7 @@ test_a_key_of_the_shell_does_not_vanish() {
 }
 
 test_another_application_does_not_get_the_data_of_the_first() {
-	site() { echo "{services: {web: {image: '$BOX', stop_signal: SIGKILL, expose: [80], volumes: [${2:-}], x-dcos: {domain: [$1]}}}, volumes: {data: }}" >compose.yaml; }
+	site() { echo "{services: {web: {image: '$BOX', command: httpd -f, stop_signal: SIGKILL, expose: [80], volumes: [${2:-}], x-dcos: {domain: [$1]}}}, volumes: {data: }}" >compose.yaml; }
 	project docker </dev/null
 	site first.test
 	up

@@ -60,11 +60,11 @@ test_a_strict_site_must_answer_as_well_as_its_predecessor() {
 	dcos compose strict on
 	STATUS=500 refused 'GET / answered 500' up
 	eventually 10 answers blog 200
-	dcos compose env set STATUS=404
+	dcos compose env set STATUS=401
 	up
 	said 'Nothing to change'
 	dcos compose env set --force STATUS=500
-	STATUS=501 up
+	STATUS=501 refused 'fails after this release' up
 	said 'cannot be compared'
 	eventually 10 answers blog 501
 }

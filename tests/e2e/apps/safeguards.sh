@@ -46,7 +46,7 @@ test_the_plan_proposes_a_store_and_a_passphrase() {
 	said " $HOME/dcos-passphrase"
 }
 
-test_a_cluster_that_never_ran_it_has_none() {
+test_a_cluster_that_was_started_without_them_has_none() {
 	notes notes
 	dcos compose strict on
 	guard
@@ -72,7 +72,7 @@ test_the_plan_changes_nothing() {
 }
 
 test_bad_requests_are_refused() {
-	for body in '[]' '{"off": {}}' '{"on": {"backups": true}}' '{"on": {"calm": 1}}' '{"except": {"shop": true}}'; do
+	for body in '[]' '{"off": {}}' '{"on": {"proofs": true}}' '{"on": {"calm": 1}}' '{"except": {"shop": true}}'; do
 		expect 422 POST /dcos/v1/safeguards "$body"
 	done
 }
@@ -82,10 +82,10 @@ test_what_fails_its_test_is_not_kept_and_the_rest_holds() {
 	not switch_on --yes --alert $hooks/chat --restic /dev/null/repository
 	said 'Removed receiver alerts again'
 	said 'Going on without a copy off site'
-	are off alerts off-site heartbeat
-	are on backups proofs wal restore-points strict probe calm new-images rebalancing
+	are off alerts off-site heartbeat new-images
+	are on backups proofs wal restore-points strict probe calm rebalancing
 	has_switches notes '[true, true, true]'
-	not grep -i safeguards <(script -qec 'dcos status' /dev/null)
+	not grep 'safeguards are off' <(script -qec 'dcos status' /dev/null)
 }
 
 test_it_takes_the_addresses_later() {
@@ -174,6 +174,7 @@ test_a_clone_gets_none() {
 }
 
 test_a_moved_tag_is_told_once() {
+	guard on --yes new-images
 	echo new >"$WORK/box/new"
 	dcos-node image build -t "$BOX" --cmd '["sleep", "100000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"
 	cd "$WORK/notes"

@@ -87,8 +87,9 @@ test_a_new_refusal_is_an_outage_until_it_is_accepted() {
 	site closed
 	dcos compose strict on
 	dcos compose probe on
-	STATUS=403 refused 'GET / answered 403' up
+	STATUS=403 refused 'GET / answered 403.*deploy with --force' up
 	dcos compose probe off
+	dcos compose strict off
 	STATUS=403 up
 	said 'web answers GET / with 403.*answered 200 before'
 	eventually 20 problem_of closed | grep 'answers 403'

@@ -43,15 +43,16 @@ test_no_visitor_sees_a_broken_strict_release() {
 	eventually 10 answers blog /cgi-bin/page 401
 }
 
-test_a_release_is_not_blamed_if_the_old_version_fails_too() {
+test_a_release_is_not_rolled_back_if_the_old_version_fails_too() {
 	local task
 	site both
 	dcos compose strict on
 	STATUS=503 up &
 	eventually 10 progress_is 'may be starting'
 	for task in $(dcos marathon task list /both/web --quiet); do dcos task exec "$task" sh -c 'echo 500 >/tmp/status'; done
-	wait $!
-	said 'answers GET / with 500'
+	not wait $!
+	said 'fails after this release: both.test/ answers 500'
+	not said 'rolled back'
 }
 
 test_a_site_with_a_volume_stays_open_and_a_rollback_does_not_wait() {

@@ -259,6 +259,14 @@ static bool refuses_with_list(const struct access_door *door, const struct chang
 	return true;
 }
 
+/* What a user needs to add a definition again after removing it, which is more than to change it. */
+static bool permits_anew(const struct access_door *door, struct http_req *r, const struct spec *s)
+{
+	const struct confine_request request = { door, r, s->id, NULL, false };
+	return host_use_is_free(door, r) || (host_use_permits(door, r, s, NULL) && confine_permits_anew(&request, s, s->id) &&
+					     host_use_permits_ports(door, r, s, NULL));
+}
+
 static bool permits_host_use(const struct access_door *door, const struct change *c)
 {
 	if (host_use_is_free(door, c->req))
@@ -274,24 +282,26 @@ static bool permits_host_use(const struct access_door *door, const struct change
 			return false;
 		if (after && !host_use_permits_ports(door, c->req, after, before ? before->spec : NULL))
 			return false;
+		if (after && http_query(c->req, "thenCreate").p && !permits_anew(door, c->req, after))
+			return false;
 	}
 	return true;
 }
 
-/* ?thenCreate=same or other: whoever removes an app means to add it again, and must be allowed to. */
+/*
+ * ?thenCreate=same or other: whoever removes an app means to add it again, and must be allowed to. A change
+ * of the app with that parameter asks the same about the other definition.
+ */
 static bool permits_return(const struct access_door *door, const struct change *c, const struct spec *s)
 {
 	const struct str how = http_query(c->req, "thenCreate");
-	const struct confine_request request = { door, c->req, s->id, NULL, false };
 	if (how.p && !permits(c, s->id, MAY_CREATE))
 		return false;
 	if (!str_eq_c(how, "same"))
 		return true;
 	if (reads_metrics(s) && !access_permits(door, c->req, METRICS, MAY_FULL))
 		return false;
-	return host_use_is_free(door, c->req) ||
-	       (host_use_permits(door, c->req, s, NULL) && confine_permits(&request, s, s->id) &&
-		host_use_permits_ports(door, c->req, s, NULL));
+	return permits_anew(door, c->req, s);
 }
 
 static bool permits_change(const struct access_door *door, const struct change *c)

@@ -48,6 +48,7 @@ static unsigned reach_of(yyjson_val *run)
 struct confinement {
 	unsigned reach;
 	bool limited, exempt; /* by HOST_LIMITS_LABEL; neither: it has none */
+	bool takes_any_memory;
 };
 
 static struct confinement confinement_of(const struct spec *s)
@@ -59,7 +60,9 @@ static struct confinement confinement_of(const struct spec *s)
 	yyjson_val *app = yyjson_doc_get_root(doc);
 	const char *label = json_str(app, LIMITS_PATH, NULL);
 	const bool exempt = cstr_eq(label, "false");
-	return (struct confinement){ reach_of(app), label && !exempt, exempt };
+	return (struct confinement){ reach_of(app), label && !exempt, exempt,
+				     cstr_eq(json_str(app, "resourceLimits.mem", ""),
+					     "unlimited") };
 }
 
 const char *confine_fault(yyjson_val *run)
@@ -325,6 +328,15 @@ static bool permits_ways_out(const struct confine_request *c, const struct spec 
 	return permits_edge_labels(c, s, shown_id);
 }
 
+static bool permits_burst(const struct confine_request *c, const struct spec *s,
+			  const char *shown_id)
+{
+	return spec_burst_milli(s) == 0 ||
+	       permits(c, PERMISSION_HOST_RESOURCES, shown_id,
+		       "has [resourceLimits.mem|mem_limit], but no tenant's quota",
+		       "raise mem instead, or ask for `dcos security tenant create GROUP`");
+}
+
 bool confine_permits(const struct confine_request *c, const struct spec *s, const char *shown_id)
 {
 	const struct confinement has = confinement_of(s), had = confinement_of(c->before);
@@ -337,10 +349,7 @@ bool confine_permits(const struct confine_request *c, const struct spec *s, cons
 		    !permits_ways_out(c, s, has.reach & ~had.reach & ~(unsigned)REACH_PUBLISHED,
 				      shown_id))
 			return false;
-		return !has.limited || spec_burst_milli(s) == 0 ||
-		       permits(c, PERMISSION_HOST_RESOURCES, shown_id,
-			       "has [resourceLimits.mem|mem_limit], but no tenant's quota",
-			       "raise mem instead, or ask for `dcos security tenant create GROUP`");
+		return !has.limited || permits_burst(c, s, shown_id);
 	}
 	if (s->gpus_milli > (c->before ? c->before->gpus_milli : 0) &&
 	    !permits(c, PERMISSION_HOST ":gpus", shown_id, "asks for GPUs", "no quota counts them"))
@@ -350,4 +359,16 @@ bool confine_permits(const struct confine_request *c, const struct spec *s, cons
 		     "its group and the edge reach it without one"))
 		return false;
 	return permits_ways_out(c, s, has.reach & ~had.reach, shown_id);
+}
+
+bool confine_permits_anew(const struct confine_request *c, const struct spec *s,
+			  const char *shown_id)
+{
+	assert(!c->before);
+	return confine_permits(c, s, shown_id) &&
+	       (!confinement_of(s).takes_any_memory ||
+		permits(c, PERMISSION_HOST_RESOURCES, shown_id,
+			"would be added again without [resourceLimits.mem|mem_limit]",
+			"no quota counts such memory")) &&
+	       (tenant_of(c->door, c->path).len > 0 || permits_burst(c, s, shown_id));
 }

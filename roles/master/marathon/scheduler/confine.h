@@ -26,5 +26,8 @@ void confine_definition(const struct confine_request *c, yyjson_mut_doc *doc, yy
 			yyjson_mut_val *run);
 /* Whether the sender may give s its networks and memory limit. False: the request is answered. */
 bool confine_permits(const struct confine_request *c, const struct spec *s, const char *shown_id);
+/* The same for a definition that the sender removes and adds again, which then gets limits. */
+bool confine_permits_anew(const struct confine_request *c, const struct spec *s,
+			  const char *shown_id);
 /* How the networks of a stored definition lead out of its tenant, or NULL. */
 const char *confine_fault(yyjson_val *run);

@@ -45,6 +45,9 @@ bool saving_is_wanted(const struct saving *s, const volume_Volume *v)
 	if (cstr_starts(v->name, PROOFS_GROUP "/") ||
 	    (saving_is_first(s) && !is_of_its_projects(s, v)))
 		return false;
+	for (size_t i = 0; i < s->job->operation->spared_count; i++)
+		if (cstr_eq(v->id, s->job->operation->spared[i]))
+			return false;
 	return select_is_live(v) && !v->standby_of &&
 	       (!saving_is_base_only(s) || cstr_eq(v->id, s->job->operation->volume));
 }

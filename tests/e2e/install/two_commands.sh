@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A new user types what README says under "Run" into a terminal of a bare server: three commands, then one that undoes
-# a bad migration, and one that brings the burnt server back. Each case needs those before it.
+# A new user types what README says under "Run" into a terminal of a bare server: two commands, then one that undoes
+# a bad migration, one that takes the addresses, and one that brings the burnt server back. Each case needs those before it.
 # deep: it boots two machines
 # shellcheck disable=SC2016
 needs_static=1
@@ -11,7 +11,7 @@ export SERVERS_MEMORY_MB=1950 # the 2 GB that the tutorial asks for
 . tests/production/outside.sh
 . tests/production/team.sh
 exec </dev/null
-unset DCOS_STEADY
+unset DCOS_STEADY DCOS_SAFEGUARDS
 e2e_before_end() { outside_end; }
 DCOS_HTTPS=true # as for users
 REPOSITORY=/srv/off-site # stands in for a bucket: the test carries it to the next server
@@ -36,7 +36,7 @@ has_orders() { [ "$(shop /orders | sort -n | xargs)" = "$*" ]; }
 is_off_site() { dcos volume show --json /shop/data | jq -e "any(.[].replicas[]?; .kind == \"OFF_SITE\" and .as_of_us > $1)"; }
 install_restic() { tar -chC / usr/bin/restic | on "$1" tar -xC /; }
 all_but_the_choices_are_on() {
-	dcos safeguards --json | jq '.safeguards[] | select(.kind != "choice" and .state != "on")' >"$WORK/gaps"
+	dcos safeguards --json | jq '.safeguards[] | select((.needsCommand | not) and .state != "on")' >"$WORK/gaps"
 	not grep . "$WORK/gaps"
 }
 
@@ -46,7 +46,7 @@ begin_on() { # SERVER
 	site_points_to "$1"
 }
 
-test_the_first_command_installs_and_points_to_the_second() {
+test_the_first_command_installs_and_says_what_is_on() {
 	start_internet
 	start_mirror
 	cp "$WORK/pebble.pem" "$WORK/cert.pem"
@@ -55,26 +55,11 @@ test_the_first_command_installs_and_points_to_the_second() {
 	begin_on s1
 	on s1 grep -E '^MemTotal: +1996800 kB' /proc/meminfo
 	types 'dcos-node install server'
-	said 'dcos safeguards'
+	said 'on: checked releases, .* passphrase is in /root/dcos-passphrase; .* No backup or alert leaves this server yet'
+	all_but_the_choices_are_on
 }
 
-test_the_plan_names_the_programs_that_the_server_lacks() {
-	not on s1 sh -c 'command -v restic'
-	not types 'dcos safeguards' $REPOSITORY '' '' '' no
-	said "Missing on $(private_ip s1): the program restic, .* Install the package restic there"
-	dcos safeguards --json | jq -e 'all(.safeguards[]; .state != "on")'
-}
-
-test_the_second_command_switches_everything_on() {
-	install_restic s1
-	types 'dcos safeguards' $REPOSITORY '' "http://$INTERNET:8900/chat" "http://$INTERNET:8900/ping" yes
-	not said 'the program restic'
-	not said 'Still unprotected'
-	grep 'somebody has tested' "$WORK/chat"
-	on s1 cat recovery >"$WORK/recovery"
-}
-
-test_the_third_command_gives_a_safe_site() {
+test_the_second_command_gives_a_safe_site() {
 	type_in sed -i /x-dcos/d compose.yaml
 	type_in tee .env <<<PGPASSWORD=made-up
 	types 'dcos compose up'
@@ -94,6 +79,22 @@ test_one_command_undoes_a_bad_migration() {
 	order 2
 	eventually 60 all_but_the_choices_are_on
 	eventually 30 dcos status
+}
+
+test_the_plan_names_the_programs_that_the_server_lacks() {
+	not on s1 sh -c 'command -v restic'
+	not types 'dcos safeguards' $REPOSITORY '' '' '' no
+	said "Missing on $(private_ip s1): the program restic, .* Install the package restic there"
+	dcos backup schedule --json | jq -e '.schedule.restic == null'
+}
+
+test_one_command_takes_the_three_addresses() {
+	install_restic s1
+	types 'dcos safeguards' $REPOSITORY '' "http://$INTERNET:8900/chat" "http://$INTERNET:8900/ping" yes
+	not said 'the program restic'
+	not said 'Still unprotected'
+	grep 'somebody has tested' "$WORK/chat"
+	on s1 cat recovery >"$WORK/recovery"
 }
 
 test_one_command_brings_the_burnt_server_back() {
@@ -136,17 +137,14 @@ points_do_not_fit() {
 		any(.notes[]; test("^/big: a copy needs up to 2.* GB, and .* free$"))'
 }
 
-test_a_point_that_does_not_fit_is_refused_or_shown_as_off() {
+test_a_point_that_does_not_fit_is_named_and_releases_go_on() {
 	up_big 1
 	dcos compose -p big exec -T app python3 -c \
 		'import os; os.posix_fallocate(os.open("/files/big", os.O_CREAT | os.O_WRONLY), 0, 11 << 30)'
-	refused 'up --no-save-data' up_big 2
-	up_big 2 --no-save-data
-	dcos safeguards off restore-points --yes
-	eventually 20 points_do_not_fit
-	dcos safeguards on restore-points --yes | tee "$WORK/said"
-	said 'restore-points partly .* Still unprotected: .* \(/big: a copy needs'
-	up_big 3
+	eventually 60 points_do_not_fit
+	up_big 2 2>&1 | grep 'the volumes are not copied to a restore point: a copy needs'
+	dcos status | grep point-unfit
+	refused 'up --no-save-data' up_big 3 --save-data
 	dcos compose -p big down 2>&1 | tee "$WORK/said"
 	said 'Stopping /big/app'
 	not said 'has to'
