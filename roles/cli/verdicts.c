@@ -83,7 +83,8 @@ void verdicts_warn_after_restore(struct cli *c, const char *name)
 		if (!w.project[0] || verdicts_await(c, &w, &a, &rows, &ignored) != 0)
 			return;
 	}
-	w.mend_us = w.support_us = w.timeout_us = HANG_US; /* the site's database may still be recovering */
+	w.mend_us = w.support_us = w.timeout_us =
+		HANG_US; /* the site's database may still be recovering */
 	if (has_lasting_failure(rows) && verdicts_await(c, &w, &a, &rows, &ignored) != 0)
 		return;
 	c->exit_code |= has_lasting_failure(rows);

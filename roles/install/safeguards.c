@@ -24,7 +24,8 @@ int safeguards_plan(const struct settings *s, enum machine_kind k, struct err *e
 		line = xasprintf("safeguards = %s\n", s->safeguards);
 		return file_write_text(STATE_DIR "/master.conf", 0644, line, e);
 	}
-	if (!has_agent(k) || s->masters || s->restore || access(STATE_DIR "/identity/cert.pem", F_OK) == 0)
+	if (!has_agent(k) || s->masters || s->restore ||
+	    access(STATE_DIR "/identity/cert.pem", F_OK) == 0)
 		return 0;
 	if (backup_passphrase_open(ROOTS_PASSPHRASE, &passphrase, e) != 0)
 		return e->code;
@@ -61,6 +62,7 @@ void safeguards_print(const struct settings *s)
 	       "PostgreSQL's WAL, weekly proofs\n"
 	       "                 The backups' passphrase is in " ROOTS_PASSPHRASE
 	       "; keep a copy elsewhere.\n"
-	       "                 No backup or alert leaves this server yet: `dcos safeguards on` asks where "
+	       "                 No backup or alert leaves this server yet: `dcos safeguards on` "
+	       "asks where "
 	       "to.\n");
 }

@@ -55,6 +55,11 @@ make_blog() {
 }
 plan_of_build() { blog -f compose.yaml -f built.yaml up --dry-run 2>&1; }
 
+timers_wait() {
+	{ dcos status --json || true; } | jq -r '.[] | select(.code == "safeguards-waiting").cause' |
+		grep "begin at 20.*Z: backups, proofs, wal, probe, rebalancing"
+}
+
 test_the_release_runs_a_project_with_the_old_defaults() {
 	servers_start
 	make_release
@@ -95,6 +100,8 @@ test_the_upgrade_and_a_revert_restart_no_task() {
 	before=$(tasks)
 	on s1 dcos-node upgrade ./dcos-node
 	on s1 dcos-node upgrade --dry-run | grep 'changes no behaviour'
+	eventually 20 timers_wait
+	blog strict | grep 'is strict'
 	on s1 dcos-node upgrade --revert
 	blog up --dry-run | tee "$WORK/said"
 	not grep -e DEFAULTS -e reach "$WORK/said"
@@ -163,6 +170,18 @@ test_a_reset_deploys_the_usual_value() {
 	server_reboot s1
 	eventually 30 blog defaults list | grep 'no defaults'
 	eventually 20 problems_are ''
+}
+
+test_the_timers_begin_when_their_day_has_passed() {
+	is_scheduled() { dcos backup schedule --json | jq -e .schedule.by_default; }
+	timers_wait
+	not is_scheduled
+	curl -sSk --fail-with-body -X PUT -H "Authorization: token=$(dcos config show core.dcos_acs_token)" \
+		-d '{"base": "on", "timers": 1}' "https://$(public_ip s1)/kv/v1/keys/dcos/projects/safeguards-base"
+	eventually 30 is_scheduled
+	not timers_wait
+	dcos backup create
+	blog probe | grep 'is probed'
 }
 
 run_tests

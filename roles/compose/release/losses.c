@@ -70,7 +70,7 @@ bool losses_are_accepted(const struct release_plan *p)
 	return !is_strict(p) || plan_asks(p, "force") || plan_asks(p, "acceptLosses");
 }
 
-static const char *say_consent(const struct release_plan *p)
+const char *losses_say_consent(const struct release_plan *p)
 {
 	if (json_bool(p->in->order, "inherited.followed", false))
 		return "run `dcos compose follow --yes`";
@@ -86,7 +86,7 @@ void losses_decide(struct release_plan *p)
 		compose_fail(&p->compose, NULL,
 			     "the project is strict, and this release would take away what the "
 			     "warnings name; to go on, %s",
-			     say_consent(p));
+			     losses_say_consent(p));
 	if (is_strict(p) && plan_asks(p, "force") && p->in->last_good > 0)
 		compose_warn(
 			&p->compose, NULL,

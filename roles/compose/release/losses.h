@@ -30,5 +30,7 @@ void plan_take_with_service(struct release_plan *p, const char *app, struct plan
 			    const char *fmt, ...) PRINTF(4, 5);
 /* Whether the release goes on despite its losses. A rollback always does. */
 bool losses_are_accepted(const struct release_plan *p);
+/* How this release's user gives consent, such as "add --yes". */
+const char *losses_say_consent(const struct release_plan *p);
 /* Call after the last check. */
 void losses_decide(struct release_plan *p);

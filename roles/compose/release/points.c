@@ -308,11 +308,10 @@ static struct dom *new_point(struct release_plan *p, bool copies, bool is_asked)
 		if (!copies && !follows_trial(p) && !saved_log(v) && !json_at(v, "subvolume"))
 			continue;
 		struct dom *own = dom_open(point, "volumes", DOM_LIST);
-		const bool is_own = entry->place == DATA_OWN_VOLUME ||
-(entry->place == DATA_NAMED_VOLUME && points_are_by_default(p->in));
-		dom_put_text(is_own ? own
-							     : dom_open(point, "others", DOM_LIST),
-			     NULL, name);
+		const bool is_own =
+			entry->place == DATA_OWN_VOLUME ||
+			(entry->place == DATA_NAMED_VOLUME && points_are_by_default(p->in));
+		dom_put_text(is_own ? own : dom_open(point, "others", DOM_LIST), NULL, name);
 		dom_put(dom_open(point, "users", DOM_MAP), name,
 			dom_json_read(point->arena, json_at(v, "users")));
 		if (!is_asked && log_reaches_now(v))

@@ -9,6 +9,7 @@
 
 #include "net/dom_json.h"
 #include "roles/compose/release/internal_ports.h"
+#include "roles/compose/release/losses.h"
 #include "roles/compose/release/members.h"
 #include "roles/compose/release/old_outcome.h"
 #include "roles/compose/release/points.h"
@@ -452,13 +453,17 @@ static int fail_step(struct rollout *r, const char *cause)
 	return enter(r, STEP);
 }
 
-/* The release may repair what has kept the check from running, so it goes on with a warning. */
+/* Unknown is no success. But the release may repair what has kept the check from running. */
 static int skip_check(struct rollout *r, const char *cause)
 {
-	dom_put_text(dom_open(r->state, "warnings", DOM_LIST), NULL,
-		     arena_printf(&r->arena,
-				  "the new image was not checked against the database in %s: %s",
-				  dom_text(r->steps->body, "volume", ""), cause));
+	const char *text = arena_printf(
+		&r->arena, "the new image was not checked against the database in %s: %s",
+		dom_text(r->steps->body, "volume", ""), cause);
+	if (!losses_are_accepted(r->plan))
+		return end(r, RELEASE_FAILED,
+			   arena_printf(&r->latest, "%s. Nothing was stopped; to go on, %s", text,
+					losses_say_consent(r->plan)));
+	dom_put_text(dom_open(r->state, "warnings", DOM_LIST), NULL, text);
 	r->steps = r->steps->next;
 	return enter(r, STEP);
 }

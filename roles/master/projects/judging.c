@@ -205,7 +205,8 @@ static void note_crashes(struct project_slot *slot, const struct release *next)
 	while (origin && !origin->changed && !dom_first(origin->replaced))
 		origin = project_record_standing_before(slot->record, origin->number);
 	dom_each(origin ? origin->replaced : NULL, id)
-		has_crashed |= crashes_in_loop(app_find(slot->projects->master->marathon, id->text));
+		has_crashed |=
+			crashes_in_loop(app_find(slot->projects->master->marathon, id->text));
 	for (struct release *r = origin; has_crashed && r != next; r = r->next)
 		r->has_crashed = r->state == RELEASE_SUCCEEDED;
 }
@@ -436,8 +437,10 @@ static struct judging_result weigh_evidence(struct project_slot *slot, struct re
 		const struct verdict_facts f =
 			is_old ? facts_of_unproven(s, a, waited_us) : facts_of_sites(s, a);
 		const struct service_verdict v = verdict_of(&f);
-		if (!v.is_pending && v.state != SERVICE_FAILING && !has_never_worked(slot, release, row->key, v)) {
-			j.is_done &= !watched_service_is_asking(s) || waited_us > (s->usual[0] != 0 ? STRICT_WAIT_US : 0);
+		if (!v.is_pending && v.state != SERVICE_FAILING &&
+		    !has_never_worked(slot, release, row->key, v)) {
+			j.is_done &= !watched_service_is_asking(s) ||
+				     waited_us > (s->usual[0] != 0 ? STRICT_WAIT_US : 0);
 			continue;
 		}
 		if (is_in_way || waited_us >= patience_with(v))
