@@ -198,6 +198,15 @@ static struct kept_layer *older(struct kept_layer *best, struct kept_layer *l)
 	return best && best->about.since_us <= l->about.since_us ? best : l;
 }
 
+/* A replica that still runs may be in the middle of a write. */
+static struct kept_layer *calmer(const struct agent *a, struct kept_layer *best,
+				 struct kept_layer *l)
+{
+	if (!best || is_spare(a, best) == is_spare(a, l))
+		return older(best, l);
+	return is_spare(a, l) ? l : best;
+}
+
 static int inherit(struct container *c, struct kept_layer *l, struct err *e)
 {
 	struct agent *a = c->agent;
@@ -225,7 +234,7 @@ int kept_layers_equip(struct container *c, struct err *e)
 		    l->about.app_since_us != about.app_since_us)
 			continue;
 		if (!l->about.generation || !cstr_eq(l->about.generation, about.generation))
-			predecessor = older(predecessor, l);
+			predecessor = calmer(a, predecessor, l);
 		else if (is_spare(a, l) && has_same_image(&l->about, &about))
 			own = older(own, l);
 	}

@@ -145,6 +145,7 @@ void release_plan_define(struct release_plan *p, yyjson_val *compared)
 		plan_define_restored(p);
 		plan_keep_variables(p);
 		plan_keep_domains(p);
+		written_keep_mounts(p);
 		break;
 	case RELEASE_ADOPTED:
 		break;

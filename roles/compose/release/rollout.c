@@ -270,12 +270,15 @@ static int in_dry_run(struct rollout *r)
 	return is_ok(r) ? enter(r, WRITTEN) : refuse(r);
 }
 
-/* Without an answer the files still go to the trash, and only their names are missing. */
+/* Without an answer the files still go to the trash. A leader of 0.6.0 does not know the request. */
 static int in_written(struct rollout *r)
 {
 	const char *path = r->has_answer ? NULL : written_ask(r->plan, r->dry_run);
 	if (path)
 		return ask(r, "GET", path);
+	if (r->has_answer && !is_ok(r) && r->status != 404)
+		compose_warn(&r->plan->compose, NULL,
+			     "the containers were not searched for a database: %s", complaint(r));
 	r->plan->written = r->has_answer && is_ok(r) ? r->answer : NULL;
 	return enter(r, SITES);
 }

@@ -21,7 +21,7 @@ struct replaced_service {
 	yyjson_val *running;
 	const struct dom *wanted;            /* NULL: it is removed */
 	struct dom *directories, *databases; /* path -> volume.Written, of all its instances */
-	bool has_layer;                      /* so its agent can take files over */
+	yyjson_val *layer;                   /* one whose agent can take files over; or NULL */
 };
 
 /* ---- which services ---- */
@@ -76,7 +76,51 @@ bool written_awaits_volume(struct release_plan *p, const struct dom *app)
 	return false;
 }
 
+static bool is_kept(const struct release_plan *p, const char *service, const char *target)
+{
+	yyjson_val *choices = yyjson_obj_get(p->to.choices, service), *subject, *choice;
+	size_t i, n;
+	yyjson_obj_foreach(choices, i, n, subject, choice) {
+		AUTO_FREE char *path = choices_target_of(yyjson_get_str(subject));
+		if (yyjson_equals_str(choice, CHOICE_KEEP) && cstr_eq(path, target))
+			return true;
+	}
+	return false;
+}
+
+static bool mounts_at(const struct dom *app, const char *target)
+{
+	dom_each(dom_at(app, "container.volumes"), row)
+		if (cstr_eq(dom_text(row, "containerPath", ""), target))
+			return true;
+	return false;
+}
+
+/* The strategy comes along, as a service with a volume stops first. */
+void written_keep_mounts(struct release_plan *p)
+{
+	struct arena *a = &p->compose.arena;
+	dom_each(p->apps, app) {
+		yyjson_val *running = plan_app_of(p, plan_service_in(app));
+		dom_each(dom_json_read(a, json_at(running, "container.volumes")), row) {
+			const char *target = dom_text(row, "containerPath", "");
+			if (!is_kept(p, plan_service_in(app), target) || mounts_at(app, target))
+				continue;
+			dom_put(dom_open(dom_open(app, "container", DOM_MAP), "volumes", DOM_LIST),
+				NULL, dom_copy(row));
+			if (json_at(running, "upgradeStrategy"))
+				dom_put(app, "upgradeStrategy",
+					dom_json_read(a, json_at(running, "upgradeStrategy")));
+		}
+	}
+}
+
 /* ---- new volumes ---- */
+
+static bool is_below(const char *path, const char *directory)
+{
+	return cstr_starts(path, directory) && strchr("/", path[strlen(directory)]);
+}
 
 /* The innermost mount of the new definition that has the path, if the running service lacks it. */
 static const struct dom *new_mount_at(const struct replaced_service *s, const char *path)
@@ -86,7 +130,7 @@ static const struct dom *new_mount_at(const struct replaced_service *s, const ch
 		const char *target = dom_text(row, "containerPath", "");
 		if (cstr_starts(target, path) && cstr_eq(target + strlen(path), KEPT_SQLITE_ENDING))
 			return is_new_mount(s->running, row) ? row : NULL;
-		if (cstr_starts(path, target) && strchr("/", path[strlen(target)]) &&
+		if (is_below(path, target) &&
 		    strlen(target) > strlen(dom_text(found, "containerPath", "")))
 			found = row;
 	}
@@ -121,10 +165,44 @@ static yyjson_val *find_volume(const struct release_plan *p, const char *name)
 	return NULL;
 }
 
-/*
- * Why a new mount takes nothing over, or NULL if it does. A volume that has files and no user is
- * usually left from a release that has failed after its takeover.
- */
+/* Usually a release has failed after its takeover, and the old version has written since. */
+static bool is_left_over(const struct replaced_service *s, const struct dom *mount)
+{
+	yyjson_val *volume = find_volume(s->plan, dom_text(mount, "external.name", ""));
+	return volume && !json_bool(volume, "empty", false) && !json_at(volume, "users.0");
+}
+
+/* Whether the app has files for the volume too, or would place it on another server. */
+static bool competes(const struct replaced_service *s, const char *id, const char *target)
+{
+	yyjson_val *layer, *directory;
+	size_t i, n, k, count;
+	yyjson_arr_foreach(json_at(s->plan->written, "layers"), i, n, layer) {
+		const bool is_near = cstr_eq(json_str(layer, "agent_id", ""),
+					     json_str(s->layer, "agent_id", ""));
+		if (!cstr_eq(json_str(layer, "app", ""), id))
+			continue;
+		yyjson_arr_foreach(json_at(layer, "directories"), k, count, directory)
+			if (!is_near || is_below(json_str(directory, "path", ""), target) ||
+			    is_below(target, json_str(directory, "path", "")))
+				return true;
+	}
+	return false;
+}
+
+/* The first service to write to a new volume decides what it has. A database takes no such risk. */
+static const char *find_rival(const struct replaced_service *s, const char *name)
+{
+	dom_each(s->plan->apps, app)
+		dom_each(app != s->wanted ? dom_at(app, "container.volumes") : NULL, row)
+			if (cstr_eq(dom_text(row, "external.name", ""), name) &&
+			    (s->databases->first || competes(s, dom_text(app, "id", ""),
+							     dom_text(row, "containerPath", ""))))
+				return plan_service_in(app);
+	return NULL;
+}
+
+/* Why a new mount takes nothing over, or NULL if it does. */
 static const char *find_obstacle(const struct replaced_service *s, const struct dom *mount)
 {
 	struct arena *a = &s->plan->compose.arena;
@@ -135,7 +213,7 @@ static const char *find_obstacle(const struct replaced_service *s, const struct 
 	    !cstr_eq(dom_text(mount, "mode", ""), "RW"))
 		return arena_printf(
 			a, "only a writable named volume at %s would take the files over", target);
-	if (!s->has_layer)
+	if (!s->layer)
 		return "its server cannot take the files over now";
 	if (brings_files(s->wanted, target))
 		return arena_printf(
@@ -143,15 +221,28 @@ static const char *find_obstacle(const struct replaced_service *s, const struct 
 			"the mount at %s takes nothing over, as the project's directory "
 			"has files of its own",
 			target);
-	if (!volume || json_bool(volume, "empty", false))
-		return NULL;
-	return json_at(volume, "users.0")
-		       ? arena_printf(a, "the volume %s has files, so it takes nothing over", name)
-		       : arena_printf(
-				 a,
-				 "the volume %s has files, so it takes nothing over; for a new "
-				 "volume that does, run `dcos volume remove %s`",
-				 name, name);
+	if (is_left_over(s, mount))
+		return arena_printf(
+			a,
+			"the volume %s has files, so it takes nothing over; see them with "
+			"`dcos volume export %s`, and if they are the outdated ones, run "
+			"`dcos volume remove %s`",
+			name, name, name);
+	if (volume && !json_bool(volume, "empty", false))
+		return arena_printf(a, "the volume %s has files, so it takes nothing over", name);
+	if (!cstr_eq(json_str(volume, "agent_id", json_str(s->layer, "agent_id", "")),
+		     json_str(s->layer, "agent_id", "")))
+		return arena_printf(a,
+				    "the empty volume %s is on another server; for a new one that "
+				    "takes the files over, run `dcos volume remove %s`",
+				    name, name);
+	const char *rival = find_rival(s, name);
+	return rival ? arena_printf(
+			       a,
+			       "%s could fill the new volume %s first; for one release, mount it "
+			       "only in the service whose files it is to get",
+			       rival, name)
+		     : NULL;
 }
 
 static void announce_takeover(const struct replaced_service *s, const struct dom *mount)
@@ -213,18 +304,19 @@ static void lose_databases(const struct replaced_service *s, const struct dom *p
 			   const char *remedy)
 {
 	struct release_plan *p = s->plan;
-	const char *cause = arena_printf(&p->compose.arena,
-					 "this release would discard the database %s of %s, which is in "
-					 "no volume, and leave it in the trash as %s" KEPT_TRASH_ENDING,
-					 plan_list_keys(p, paths), s->name, s->id);
+	const char *cause =
+		arena_printf(&p->compose.arena,
+			     "this release would discard the database %s of %s, which is in "
+			     "no volume, and leave it in the trash as %s" KEPT_TRASH_ENDING,
+			     plan_list_keys(p, paths), s->name, s->id);
 	if (json_bool(p->in->order, "inherited.keepsNothing", false))
 		compose_warn(&p->compose, NULL, "%s", cause);
 	else if (remedy && json_at(p->in->order, "inherited.volumes") && losses_are_accepted(p) &&
 		 !plan_asks(p, "force") && !plan_asks(p, "acceptLosses"))
 		compose_fail(&p->compose, NULL, "%s; %s", cause, remedy);
 	else
-		plan_take_with_service(p, s->id, (struct plan_loss){ LOSS_DATA, s->name, remedy }, "%s",
-				       cause);
+		plan_take_with_service(p, s->id, (struct plan_loss){ LOSS_DATA, s->name, remedy },
+				       "%s", cause);
 }
 
 /* One command covers all databases, since the release that keeps one would discard the others. */
@@ -248,6 +340,9 @@ static void check_databases(const struct replaced_service *s)
 				     database->key, s->name, s->name, shell_quote(a, subject));
 		else if (obstacle)
 			lose_databases(s, alone, obstacle);
+		else if (dom_true(database, "is_repeated"))
+			lose_databases(s, alone,
+				       "each replica has its own, and the volume gets only one");
 		else
 			announce_takeover(s, mount);
 	}
@@ -268,18 +363,26 @@ static void check_directories(const struct replaced_service *s)
 	struct dom *piles = dom_new(&c->arena, DOM_MAP);
 	AUTO_BUF struct buf names = BUF_INIT;
 	size_t count = 0;
+	double copied = 0;
 	dom_each(s->directories, directory) {
 		const struct dom *mount = new_mount_at(s, directory->key);
 		const char *obstacle = mount ? find_obstacle(s, mount) : NULL;
 		const long long files = (long long)dom_number(directory, "files", 0);
 		if (mount && !obstacle) {
 			announce_takeover(s, mount);
+			copied += dom_number(directory, "bytes", 0);
 			continue;
 		}
-		if (obstacle && !s->databases->first)
+		const bool is_pile =
+			dom_true(directory, "piles_up") && !dom_true(directory, "has_code");
+		if (obstacle && !s->databases->first && (is_pile || is_left_over(s, mount)))
+			plan_take_away(s->plan, (struct plan_loss){ LOSS_DATA, s->name, obstacle },
+				       "%s would start without its files in %s", s->name,
+				       directory->key);
+		else if (obstacle && !s->databases->first)
 			compose_warn(c, NULL, "%s starts without its files in %s: %s", s->name,
 				     directory->key, obstacle);
-		if (dom_true(directory, "piles_up") && !dom_true(directory, "has_code") && !mount)
+		if (is_pile && !mount)
 			dom_put_bool(piles, directory->key, true);
 		if (count++ < DIRECTORIES_SAID || dom_true(directory, "piles_up"))
 			buf_printf(&names, "%s%.120s (%lld %s, %s)", count > 1 ? ", " : "",
@@ -288,6 +391,13 @@ static void check_directories(const struct replaced_service *s)
 						 MAX((int64_t)dom_number(directory, "bytes", 0),
 						     (int64_t)KIB)));
 	}
+	if (copied > json_num(s->layer, "free_bytes", copied))
+		compose_fail(
+			c, NULL,
+			"the new volume of %s needs %s for a copy of its files, and its server "
+			"has %s free; make room there first",
+			s->name, amounts_bytes(&c->arena, (int64_t)copied),
+			amounts_bytes(&c->arena, json_int(s->layer, "free_bytes", 0)));
 	if (count > 0)
 		compose_announce(c,
 				 "%s: what its container has written goes to the trash as "
@@ -302,10 +412,28 @@ static void gather(const struct replaced_service *s, yyjson_val *rows, struct do
 {
 	dom_each(dom_json_read(into->arena, rows), row) {
 		const char *path = dom_text(row, "path", "");
-		if (!dom_find(into, path) && !data_list_excludes(s->wanted, path) &&
-		    !choices_ignore(s->plan->to.choices, s->name, path))
+		if (dom_find(into, path))
+			dom_put_bool(dom_find(into, path), "is_repeated", true);
+		else if (!data_list_excludes(s->wanted, path) &&
+			 !choices_ignore(s->plan->to.choices, s->name, path))
 			dom_put(into, path, row);
 	}
+}
+
+static void point_to_trash(const struct replaced_service *s)
+{
+	struct compose *c = &s->plan->compose;
+	const char *name = arena_printf(&c->arena, "%s" KEPT_TRASH_ENDING, s->id);
+	yyjson_val *row;
+	size_t i, n;
+	bool found = false;
+	yyjson_arr_foreach(s->plan->to.volumes, i, n, row)
+		found |= cstr_eq(json_str(row, "name", ""), name);
+	if (found && s->wanted)
+		compose_announce(c,
+				 "%s: what its earlier containers have written does not return; "
+				 "`dcos volume list` shows it in the trash as %s",
+				 s->name, name);
 }
 
 static void check_service(struct release_plan *p, yyjson_val *app)
@@ -324,7 +452,8 @@ static void check_service(struct release_plan *p, yyjson_val *app)
 	yyjson_arr_foreach(json_at(p->written, "layers"), i, n, layer) {
 		if (!cstr_eq(json_str(layer, "app", ""), id))
 			continue;
-		s.has_layer = true;
+		if (!json_bool(layer, "outdated", false))
+			s.layer = layer;
 		if (json_bool(layer, "partial", false))
 			unseen = "its container has written too many files";
 		gather(&s, json_at(layer, "directories"), s.directories);
@@ -333,16 +462,36 @@ static void check_service(struct release_plan *p, yyjson_val *app)
 	if (unseen)
 		compose_warn(&p->compose, NULL, "%s was not searched for a database: %s", s.name,
 			     unseen);
-	if (p->in->kind != RELEASE_ROLLBACK)
+	if (p->in->kind == RELEASE_ROLLBACK)
+		point_to_trash(&s);
+	else
 		check_image_volume(&s);
 	check_databases(&s);
 	check_directories(&s);
+}
+
+/* After `down` there is no container from which a new volume could take over. */
+static void check_returning(struct release_plan *p, const struct dom *app)
+{
+	const char *old =
+		arena_printf(&p->compose.arena, "%s" COMPOSE_IMAGE_VOLUME, dom_text(app, "id", ""));
+	dom_each(find_volume(p, old) ? dom_at(app, "container.volumes") : NULL, row) {
+		const char *name = dom_text(row, "external.name", NULL);
+		if (name && !find_volume(p, name))
+			compose_warn(&p->compose, NULL,
+				     "%s is new and starts empty; what %s has written to the "
+				     "VOLUMEs of its image stays in %s",
+				     name, plan_service_in(app), old);
+	}
 }
 
 void written_check(struct release_plan *p)
 {
 	yyjson_val *app;
 	size_t i, n;
+	dom_each(p->to.clone ? NULL : p->apps, wanted)
+		if (!plan_app_of(p, plan_service_in(wanted)))
+			check_returning(p, wanted);
 	yyjson_arr_foreach(p->to.clone ? NULL : p->to.apps, i, n, app)
 		if (is_replaced(p, p->changes, app))
 			check_service(p, app);

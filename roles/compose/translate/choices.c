@@ -63,12 +63,17 @@ const char *choices_subject_of(struct arena *a, const char *path, const char *ho
 	return holder ? holder : arena_printf(a, CHOICE_SQLITE "%s", path);
 }
 
+char *choices_target_of(const char *subject)
+{
+	const char *path = path_of(subject);
+	return xasprintf("%s%s", path, path != subject ? KEPT_SQLITE_ENDING : "");
+}
+
 static void add_mount(struct compose *c, const struct compose_target *to, struct dom *service,
 		      const char *subject)
 {
 	const char *path = path_of(subject);
-	const char *target =
-		arena_printf(&c->arena, "%s%s", path, path != subject ? KEPT_SQLITE_ENDING : "");
+	AUTO_FREE char *target = choices_target_of(subject);
 	dom_each(dom_find(service, "volumes"), mount)
 		if (cstr_eq(compose_path(c, "/", dom_text(mount, "target", "")), target))
 			return;
@@ -77,7 +82,7 @@ static void add_mount(struct compose *c, const struct compose_target *to, struct
 	struct dom *mount = dom_open(dom_open(service, "volumes", DOM_LIST), NULL, DOM_MAP);
 	dom_put_text(mount, "type", "volume");
 	dom_put_text(mount, "source", key);
-	dom_put_text(mount, "target", target);
+	dom_put_text(mount, "target", arena_strdup(&c->arena, target));
 	dom_put_text(dom_open(dom_open(c->model, "volumes", DOM_MAP), key, DOM_MAP), "name",
 		     arena_printf(&c->arena, "%s_%s", dom_text(c->model, "name", ""), key));
 }

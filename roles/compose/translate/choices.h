@@ -22,5 +22,7 @@ int choices_check(const char *subject, const char *choice, struct err *e);
 bool choices_ignore(yyjson_val *choices, const char *service, const char *subject);
 /* What to keep for a database, which is a volume.Written. */
 const char *choices_subject_of(struct arena *a, const char *path, const char *holder);
+/* Where the volume of a kept subject is mounted (heap). */
+char *choices_target_of(const char *subject);
 /* Gives the model's services a volume for each kept path at which they mount nothing. */
 void choices_add_mounts(struct compose *c, const struct compose_target *to);

@@ -9,6 +9,7 @@
 #include "roles/master/marathon/kept_files.h"
 #include "roles/master/mesos/explain.h"
 #include "roles/master/mesos/volumes.h"
+#include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/volume_names.h"
 
 #define ANSWER_US (5 * SEC) /* a server that hangs must not hold up the repair */
@@ -49,24 +50,44 @@ static void survey_stop(struct http_req *r)
 	}
 }
 
+static struct dom *add_layer(struct project_survey *s, const char *agent_id,
+			     const volume_Layer *layer)
+{
+	const struct agent_volumes *has = volume_index_report(s->master->volumes, agent_id);
+	struct arena *a = &s->req->arena;
+	AUTO_BUF struct buf text = BUF_INIT;
+	yyjson_val *json = NULL;
+	(void)pb_json_write(&text, &volume_Layer_json, layer); /* far below the buffer's limit */
+	if (json_parse_in(a, buf_view(&text), &json, NULL) != 0)
+		return dom_new(a, DOM_MAP);
+	struct dom *row = dom_put(dom_find(s->answer, "layers"), NULL, dom_json_read(a, json));
+	dom_put_text(row, "agent_id", arena_strdup(a, agent_id));
+	if (has && has->report.total_bytes > 0)
+		dom_put_number(row, "free_bytes", (double)has->report.free_bytes);
+	return row;
+}
+
+/* The last report stands in for a missing answer. */
+static void survey_on_reported(void *survey, const char *agent_id, const volume_Layer *layer)
+{
+	struct project_survey *s = survey;
+	if (!dom_find(dom_find(s->answer, "unseen"), layer->app))
+		return;
+	dom_each(dom_find(s->answer, "layers"), row)
+		if (cstr_eq(dom_text(row, "agent_id", ""), agent_id) && !dom_true(row, "outdated"))
+			return;
+	dom_put_bool(add_layer(s, agent_id, layer), "outdated", true);
+}
+
 static void survey_on_deadline(struct loop_timer *t)
 {
 	struct project_survey *s = container_of(t, struct project_survey, deadline);
 	AUTO_BUF struct buf out = BUF_INIT;
 	survey_stop(s->req);
 	s->req->gone = NULL;
+	kept_files_each(s->master->marathon, survey_on_reported, s);
 	dom_write_json(s->answer, &out);
 	http_reply_json(s->req, 200, &out);
-}
-
-static void add_layer(struct project_survey *s, const volume_Layer *layer)
-{
-	struct arena *a = &s->req->arena;
-	AUTO_BUF struct buf text = BUF_INIT;
-	yyjson_val *json;
-	(void)pb_json_write(&text, &volume_Layer_json, layer); /* far below the buffer's limit */
-	if (json_parse_in(a, buf_view(&text), &json, NULL) == 0)
-		dom_put(dom_find(s->answer, "layers"), NULL, dom_json_read(a, json));
 }
 
 static void call_on_answer(struct rpc_call *call, struct str reply, const struct err *e)
@@ -84,7 +105,7 @@ static void call_on_answer(struct rpc_call *call, struct str reply, const struct
 	for (size_t i = 0; i < report.layers_count; i++)
 		if (report.layers[i].app &&
 		    !kept_files_are_left(s->master->marathon, c->agent_id, &report.layers[i]))
-			add_layer(s, &report.layers[i]);
+			(void)add_layer(s, c->agent_id, &report.layers[i]);
 	if (list_empty(&s->calls))
 		loop_timer_start(s->req->loop, &s->deadline, 0, survey_on_deadline);
 }
@@ -114,9 +135,14 @@ static struct survey_call *call_for(struct project_survey *s, const char *agent_
 static void add_question(struct project_survey *s, const char *agent_id, const char *app_id)
 {
 	struct arena *a = &s->req->arena;
-	if (!is_asked_for(s, app_id) || !mesos_volumes_peer(s->master->mesos, agent_id) ||
-	    mesos_agent_is_silent(s->master->mesos, agent_id))
+	if (!is_asked_for(s, app_id))
 		return;
+	if (!mesos_volumes_peer(s->master->mesos, agent_id) ||
+	    mesos_agent_is_silent(s->master->mesos, agent_id)) {
+		dom_put_text(dom_find(s->answer, "unseen"), arena_strdup(a, app_id),
+			     "its server does not answer");
+		return;
+	}
 	struct survey_call *c = call_for(s, agent_id);
 	for (size_t i = 0; i < c->ask.apps_count; i++)
 		if (cstr_eq(c->ask.apps[i], app_id))

@@ -133,6 +133,8 @@ static int fill(struct fill_sources from, int volume_fd, struct err *e)
 		rc = copy_source(from.heritage_fd, from.sqlite, volume_fd, e);
 	if (rc == 0 && inherits && syncfs(volume_fd) != 0)       /* the program takes them for durable */
 		rc = err_sys(e, "sync the volume");
+	if (rc != 0 && is_new)                                   /* half a copy may have filled the disk */
+		(void)copy_clear(volume_fd, &(struct err){ 0 });
 	if (rc == 0 && marked && fremovexattr(volume_fd, MARK) != 0)
 		rc = err_sys(e, "mark a volume as filled");
 	return rc;

@@ -57,6 +57,9 @@ volumes: {rows: }' >compose.override.yaml
 	V=2 up
 	said '^web: what its container has written goes to the trash as /notes/web.discarded: /uploads \(1 file, 1 KB'
 	not inside web test -e /uploads
+	eventually 20 in_trash /notes/web.discarded
+	dcos compose rollback >"$WORK/said" 2>&1
+	said 'web: what its earlier containers have written does not return'
 	from_trash web /uploads/one | grep -x picture
 }
 
@@ -119,6 +122,9 @@ test_a_database_is_a_loss_and_either_printed_command_ends_that() {
 	[ "$(inside web cat /app/db.sqlite3 /app/storage/photo /app/main | xargs)" = 'SQLite format 3 photo code' ]
 	inside web sh -c 'cat $(busybox readlink /app/db.sqlite3)-wal' | grep -x order
 	[ "$(inside web stat -L -c %u /app/db.sqlite3)" = 7 ]
+	dcos compose rollback 1
+	inside web cat /app/db.sqlite3 /app/storage/photo
+	V=3 up
 	dcos compose run --rm web cat /app/storage/photo | grep photo
 	dcos compose written list | tee "$WORK/said"
 	said '^web +sqlite:/app/db.sqlite3 .*kept in a volume'
@@ -149,6 +155,25 @@ END
 	V=1 up
 	said '^web: the new volume /album/files takes over what is in /app/storage'
 	[ "$(inside worker cat /app/storage/one /app/storage/last /app/storage/.keep | xargs)" = 'picture last seed' ]
+	dcos compose down -v
+}
+
+test_a_doubtful_takeover_is_a_loss() {
+	project ledger <<<"services: {web: {$(box)}, worker: {$(box)}}"
+	V=1 up
+	dcos compose strict on
+	inside web sh -c 'echo SQLite format 3 >/app/storage/rows'
+	echo '{services: {web: {volumes: ["files:/app/storage"]}, worker: {volumes: ["files:/app/storage"]}}, volumes: {files: }}' >compose.override.yaml
+	V=1 refused 'worker could fill the new volume /ledger/files first' up
+	inside web sh -c 'busybox mv /app/storage/rows /tmp; echo old >/app/storage/photo'
+	echo '{services: {web: {command: sh -c "exit 1", volumes: ["files:/app/storage"]}}, volumes: {files: }}' >compose.override.yaml
+	V=1 not up
+	eventually 30 inside web sh -c 'echo new >/app/storage/photo'
+	sed -i 's/command: sh -c "exit 1", //' compose.override.yaml
+	V=1 refused 'web would start without its files in /app/storage' up
+	dcos volume remove --yes /ledger/files
+	V=1 up
+	inside web cat /app/storage/photo | grep -x new
 	dcos compose down -v
 }
 
