@@ -79,11 +79,13 @@ int recipe_php(struct recipe *r, struct err *e)
 	    note_platform(r, composer, facts, e) != 0)
 		return e->code;
 	const char *manifest = recipe_read(r, "composer.json");
-	const bool needs_vendor = recipe_find(r, manifest, "\"(tightenco/ziggy|livewire/|filament/)");
+	const bool needs_vendor =
+		recipe_find(r, manifest, "\"(tightenco/ziggy|livewire/|filament/)");
 	if (strstr(manifest, "laravel/wayfinder"))
-		return err_set(e, E_INVALID,
-			       "Wayfinder needs PHP and Node in one step of the build, which no recipe "
-			       "has; add a Dockerfile");
+		return err_set(
+			e, E_INVALID,
+			"Wayfinder needs PHP and Node in one step of the build, which no recipe "
+			"has; add a Dockerfile");
 	dom_put_text(facts, "root", root);
 	/* Each Symfony project commits an .env with APP_ENV=dev, whose bundles are not installed. */
 	const char *apache = is_symfony ? "[\"env\", \"APP_ENV=prod\", \"apache2-foreground\"]"
@@ -94,10 +96,10 @@ int recipe_php(struct recipe *r, struct err *e)
 	dom_put_text(facts, "environment", is_symfony ? "prod" : is_laravel ? "production" : NULL);
 	dom_put_text(facts, "needs_env_file", is_symfony ? "" : NULL);
 	dom_put_text(facts, "assets",
-		     cstr_eq(root, "public/") && recipe_node_add_assets(r, needs_vendor) ? "" : NULL);
+		     cstr_eq(root, "public/") && recipe_node_add_assets(r, needs_vendor) ? ""
+											 : NULL);
 	dom_put_text(facts, "start",
-		     r->web && !strstr(r->web, "heroku-php-") ? recipe_command(r, r->web)
-							      : apache);
+		     r->web && !strstr(r->web, "heroku-php-") ? recipe_command(r, r->web) : apache);
 	recipe_add(r, "php", facts);
 	return 0;
 }

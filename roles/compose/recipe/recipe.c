@@ -113,11 +113,12 @@ static int choose(struct recipe *r, struct err *e)
 	if (page && (recipe_find(r, recipe_read(r, "Procfile"), "^(web) ?:") ||
 		     first_of(r, "server.js api/index.js api/package.json backend/package.json "
 				 "server/package.json backend/requirements.txt")))
-		return err_set(e, E_INVALID,
-			       "the repository has a program beside %s, and a static site would publish "
-			       "its source; add a Dockerfile, or name one directory with --context of "
-			       "`dcos compose remote`",
-			       page);
+		return err_set(
+			e, E_INVALID,
+			"the repository has a program beside %s, and a static site would publish "
+			"its source; add a Dockerfile, or name one directory with --context of "
+			"`dcos compose remote`",
+			page);
 	if (page)
 		return add_plain_site(r, page, e);
 	return r->package ? recipe_refuse_start("Node", "node index.js", e)

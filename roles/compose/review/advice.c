@@ -168,9 +168,8 @@ static bool loses_mount(const struct review *before, const struct dom *service,
 			continue;
 		if (review_is_source(before, service, mount)
 			    ? !review_has_program(after, successor, target)
-		    : review_is_store(service)
-			    ? !dom_first(dom_find(successor, "volumes"))
-			    : holds_data(mount))
+		    : review_is_store(service) ? !dom_first(dom_find(successor, "volumes"))
+					       : holds_data(mount))
 			return true;
 	}
 	return false;

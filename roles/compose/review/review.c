@@ -93,7 +93,9 @@ const char *review_unbuilt_dockerfile(const struct review *r, const struct dom *
 	const bool is_any = !builds_any(r);
 	dom_each(r->takes_published ? NULL : r->candidates, file) {
 		const char *directory = compose_path(c, compose_path(c, c->cwd, file->text), "..");
-		dom_each(strstr(file->text, "Dockerfile") && !builds_in(r, directory) ? changed : NULL, name) {
+		dom_each(strstr(file->text, "Dockerfile") && !builds_in(r, directory) ? changed
+										      : NULL,
+			 name) {
 			const char *path = compose_path(c, c->cwd, name->text);
 			if (!is_shipped(r, path) && (is_any || (review_is_within(path, directory) &&
 								!cstr_eq(name->text, "."))))

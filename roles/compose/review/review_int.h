@@ -15,7 +15,8 @@
 #include "roles/compose/load/exposed.h"
 #include "roles/compose/review/review.h"
 
-#define REVIEW_DATA_NAMES "data db database uploads upload media mediafiles attachments storage backups"
+#define REVIEW_DATA_NAMES                                                                          \
+	"data db database uploads upload media mediafiles attachments storage backups"
 #define REVIEW_SQL_STORES "postgres postgis pgvector mysql mariadb"
 #define REVIEW_STORES     REVIEW_SQL_STORES " mongo redis valkey memcached rabbitmq minio"
 

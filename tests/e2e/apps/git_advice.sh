@@ -106,13 +106,15 @@ test_a_pulled_images_only_port_is_its_sites() {
 
 test_a_guessed_port_fails_early_and_a_declared_one_waits() {
 	project guess <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL, command: httpd -f -p 2368, x-dcos: guess.example.com}}"
-	refused 'does not come up.*listens only on port 2368, and answers HTTP' up
+	refused 'does not come up' up
+	said 'has failed.*listens only on port 2368, and answers HTTP'
 	sed -i 's/x-dcos/expose: [2368], &/' compose.yaml
 	up
 	site_port 2368
 	dcos compose down
 	sed -i 's/expose: .2368./expose: [80]/' compose.yaml
-	refused 'did not finish in time.*listens only on port 2368' dcos compose up --wait --wait-timeout 16s
+	refused 'did not finish in time' up --wait-timeout 16s
+	said 'listens only on port 2368'
 	dcos compose down
 }
 
