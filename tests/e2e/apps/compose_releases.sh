@@ -233,8 +233,8 @@ services:
   db:
     image: $BOX
     init: true
-    command: sh -c 'sleep 3; echo db >>/log/starts; touch /up; sleep 1000'
-    healthcheck: {test: test -e /up, interval: 1s, retries: 30}
+    command: sh -c 'sleep 3; echo db >>/log/starts; touch /dev/shm/up; sleep 1000'
+    healthcheck: {test: test -e /dev/shm/up, interval: 1s, retries: 30}
     volumes: [log:/log]
   web:
     image: $BOX
