@@ -89,7 +89,8 @@ step_all_lost() {
 	local host cut
 	back_up_to "$(<"$WORK/terminal")"
 	rent s5
-	type_in tar -c passphrase -C "${STORE%/*}" "${STORE##*/}" | on s5 tar -x
+	# The database's saved WAL grows meanwhile, for which tar exits with 1.
+	{ type_in tar -c passphrase -C "${STORE%/*}" "${STORE##*/}" || [ $? = 1 ]; } | on s5 tar -x
 	eventually 30 heartbeats_since 0
 	for host in $(servers); do server_cut "$host"; done
 	cut=$EPOCHREALTIME
