@@ -4,6 +4,17 @@
  * fdatasync per batch), applied in one LMDB transaction together with its index, and then answered.
  * Subsystems register their commands and tables before store_start. Everything runs on the loop's
  * thread.
+ *
+ *   queue --> window (in memory) --> Raft library --> the log (a worker), frames to other members
+ *                                                 `-> commit index --> state machine --> answers
+ *
+ * The number of a command (enum Op of proto/records.proto) is never reused. Only the log and its
+ * checkpoints make changes durable; see snap.c. A failed sync stops the store, because the disk's
+ * contents are unknown then.
+ *
+ * Members are identified by id and key, never by address. A member fetches the state again if its
+ * checksums differ from the majority's (sums.c), or if its own disk or its leader's has gone back
+ * in time (raft_receive.c).
  */
 #pragma once
 

@@ -7,6 +7,10 @@
  * Tables are dcos.ViewTable, and values are messages of proto/cluster.proto. The view's version is
  * (term, seq), and a bounded change log makes deltas resumable. inotify wakes readers in other
  * processes.
+ *
+ * A master that follows subscribes to the leader's whole view, and serves it to its own nodes
+ * (view_sync.c). A new leader publishes the last known tasks first, and nodes delete nothing until
+ * its recovery has ended. view_applied.c finds out when a change is in effect on every node.
  */
 #pragma once
 

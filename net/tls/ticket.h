@@ -2,6 +2,8 @@
 /*
  * TLS 1.3 session tickets: the peer's identity, encrypted with a key that all servers with the same
  * secret derive. A ticket that fails authentication is not parsed.
+ *
+ * A node that reconnects with a ticket costs a master a tenth of a handshake.
  */
 #pragma once
 

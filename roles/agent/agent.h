@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The agent's state: one struct agent per process, which owns everything else. */
+/*
+ * The agent's state: one struct agent per process, which owns everything else.
+ *
+ * The agent has containers, tasks and executors (containers.h, tasks.h, executors.h). A command
+ * task has a container of its own, a framework's executor has one for all its tasks, and a
+ * container that was launched through the operator API has neither. Images, URIs and networks are
+ * prepared by processes of their own, which end with the agent.
+ */
 #pragma once
 
 #include "net/base/list.h"

@@ -7,6 +7,9 @@
  *   10.236.0.0/14   apps (group_tasks.h)
  *
  * Nodes whose number does not fit use the addresses of earlier releases (overlay.h).
+ *
+ * The first leader of a new cluster stores the range. Visitors that come through the proxy get an
+ * address of the tunnel's public range, so an app never takes a visitor for a sibling.
  */
 #pragma once
 

@@ -5,8 +5,7 @@
  * statistics and contacts the ACME CA. Each worker subscribes to lb separately, so lb waits for all
  * of them to apply a change.
  *
- * Workers are processes because Mbed TLS is built without locks, and musl's malloc has one lock for
- * all threads.
+ * Workers are processes because musl's malloc has one lock for all threads.
  */
 #pragma once
 

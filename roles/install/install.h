@@ -9,6 +9,9 @@
  *   /var/lib/dcos/ROLE.env                                             operator's settings, kept by upgrades
  *   /etc/mesosphere/roles/{master,slave,slave_public,edge}             the parts of this machine
  *   /etc/systemd/system/dcos-*.service, dcos.target.wants/             one unit per role (services.c, machine.c)
+ *
+ * The parts of a machine are master, agent and edge. A server has all three, and its roles share
+ * the master's identity and view.
  */
 #pragma once
 

@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Derives a container's privileges and its view of the host from the task and the host's settings. */
+/*
+ * Derives a container's privileges and its view of the host from the task and the host's settings.
+ *
+ * This folder runs containers with the kernel's namespaces and cgroups, for the agent and, without
+ * an agent, for `dcos-node container`. image/ unpacks each layer once, named by the digest of its
+ * contents. network/ records a network before it creates it, so that a later process can undo it.
+ * supervisor/ stays beside each container, writes its logs and runs its checks.
+ */
 #pragma once
 
 #include "proto/container.pb.h"

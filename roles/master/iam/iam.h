@@ -2,6 +2,11 @@
 /*
  * Users, groups, permissions and logins: DC/OS' /acs/api/v1 on every master's Admin Router. The
  * data is replicated (table.h), and nodes receive the access policy through the view.
+ *
+ * One record of a password serves SCRAM-SHA-256, where the password stays with the client, and the
+ * plain login of DC/OS' clients. A new password invalidates the user's tokens. On a master's
+ * machine, root finds a token in /run/dcos/login (keys.c). When an agent is marked gone, its node's
+ * key is revoked (nodes.c).
  */
 #pragma once
 

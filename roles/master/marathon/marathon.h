@@ -2,6 +2,18 @@
 /*
  * The built-in Marathon: apps, deployments and instances. It is an ordinary framework (mesos.h)
  * that keeps its state in the replicated store.
+ *
+ * definition/ parses apps and pods, scheduler/ decides what to launch where and what to kill, and
+ * api/ serves HTTP. The first two are pure. Marathon is one framework in several roles. Files and
+ * sealed values (secrets/sealed.h) are part of a definition, so versions and rollbacks cover them.
+ *
+ * Drains and volume moves kill nothing themselves. They mark an instance as leaving, which makes it
+ * an old instance as in an update, or as evicted, which stops it at once. Mesos' plain DRAIN_AGENT
+ * waits a limited time for replacements, and our own calls wait without limit. Moves, and updates
+ * that lower an app's capacity, have the image pulled beforehand (pull_ahead.h).
+ *
+ * An update is judged against what ran before (roles/mesos/update_labels.h), so a check that was
+ * failing already does not block it.
  */
 #pragma once
 

@@ -3,6 +3,27 @@
  * The Mesos master: agents, frameworks, offers, tasks. There is one scheduler interface: the
  * built-in Marathon subscribes with a sink and makes the same calls as a framework on
  * /api/v1/scheduler.
+ *
+ * The master offers the agents' free resources to schedulers, which it calls frameworks, and each
+ * answers with the tasks to launch. model/ and allocator/ are pure; turn.c carries their actions
+ * out.
+ *
+ * A turn of the leader stays under 100 ms at any size (tests/e2e/masters/limits_cluster.sh). So a
+ * turn takes a few hundred status updates and one batch of offers. A worker renders the large
+ * documents (api/documents.h), and a fork writes other long answers (net/http/aside.h).
+ *
+ * A new leader starts warm: nodes are connected to it already (roles/node/masters/standby.h) and
+ * register with a digest of their tasks, which it has decoded before (task_cache.h). Both only save
+ * time.
+ *
+ * An update fails no request only if every node routes to the new task before the old one stops:
+ *
+ *   supervisor's check --> status --> view row (opening, healthy, draining) --> dns, lb, edge
+ *   Marathon <-- visible <-- master <-- "in effect", one answer from each node <---'
+ *
+ * A task without checks is `opening` until its agent sees its ports listen. A kill waits for one
+ * round of answers, at most a second, and for edges that still run requests (busy.h). A draining
+ * row survives a change of leader.
  */
 #pragma once
 

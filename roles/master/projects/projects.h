@@ -3,6 +3,18 @@
  * Compose projects and their releases: /dcos/v1/compose/… (dist/docs/compose-api.md). The leader
  * plans each release, stores it, and drives its rollout (roles/compose/release/) with the login of
  * the user who made it. So a release needs no client, and can do nothing that its user may not.
+ *
+ * Marathon's apps remain the truth of what runs. A release records their definitions, and the next
+ * plan shows what differs. A project's digests are applied at launch (marathon/data_image.h), so
+ * adopting a project changes no definition.
+ *
+ * The leader reads a deployment's outcome without a token (marathon/outcomes.h), so neither an
+ * election nor a revoked login hides it. Before a release removes services to replace data, dry
+ * runs check the user's rights. From then on the leader vouches for that user
+ * (roles/node/access/vouch.h).
+ *
+ * A record says whether its project is a clone, so every later translation keeps it apart from its
+ * original (roles/compose/translate/clone.c).
  */
 #pragma once
 

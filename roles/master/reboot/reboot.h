@@ -2,6 +2,9 @@
 /*
  * Reboots nodes one at a time: drain, reboot, reactivate. The plan is replicated and the leader
  * carries it out, so it survives the reboot of every master, even of the only one.
+ *
+ * The leader stores each phase before it acts, and asks a machine to end one particular boot, so
+ * any leader can repeat a step.
  */
 #pragma once
 

@@ -3,6 +3,8 @@
  * The secret store: serves DC/OS' /secrets/v1 on every master's Admin Router and supplies secrets
  * to tasks. Values are stored encrypted (secret.h), so state, backups and other APIs do not reveal
  * them.
+ *
+ * The leader puts the values into a launch as it is sent.
  */
 #pragma once
 

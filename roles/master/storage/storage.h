@@ -6,6 +6,24 @@
  * small calls back to it. A job's locks, its holds on apps and its copiers end with its connection,
  * and one replicated command decides which copy of a volume counts. So whichever process dies, the
  * apps start again on a whole copy, and nothing needs to be resumed.
+ *
+ * When the server of a protected volume stops working, this happens after so many seconds:
+ *
+ *   2      its kernel is silent: the node is suspect                   SILENT_US, agents_lost.c
+ *   3      it has the standby: commits stop waiting for that           FAILOVER_SILENT_US
+ *   3.5    its kernel is silent: it is lost, a standby is promoted     LOST_US, agents_lost.c
+ *   6-9    its disk refuses writes: the node is lost                   REFUSED_BEATS, disk_pulse.c
+ *   6-11   the primary ignores its keeper: the standby probes it       PROBE_AFTER_US, pg_stall.c
+ *   10-20  a supply has run out, and probes fail: a switchover         FAILOVER_STARVED_US
+ *   15     its edge is blocked, as by a hung disk: the web ports close STALL_LOOKS, edge/stall.c
+ *   15-20  its agent hangs: the agent is disconnected                  SILENT_BEATS, net/rpc.c
+ *   20     no lease arrives: the writers of files are killed           VOLUME_LEASE_US
+ *   25     no lease was granted: the copy of the files takes over      COPY_OUTWAIT_US
+ *   25-40  the primary has completed no write: the standby is          FAILOVER_STALLED_US
+ *          promoted, and the primary is killed but not awaited
+ *   30-33  its disk hangs, but not its agent: the node is lost         HUNG_BEATS, disk_pulse.c
+ *   300    it has the standby, or the second copy: another node        FAILOVER_REBUILD_US,
+ *          gets a new one                                              COPY_AWAY_US
  */
 #pragma once
 

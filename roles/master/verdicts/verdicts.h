@@ -8,6 +8,10 @@
  *   guard.c      admits or rejects the new instances of a strict release
  *   service.c    one service: when its instances are probed, and its facts
  *   tour.c       the links of a front page, in a trial
+ *
+ * The facts are Marathon's instances, the edges' reports of their visitors, and a probe that the
+ * leader sends to each instance. The guard of a strict release works through marathon/admission.h,
+ * so it is no part of any definition.
  */
 #pragma once
 

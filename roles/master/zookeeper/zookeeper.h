@@ -3,6 +3,8 @@
  * The ZooKeeper protocol (3.4 to 3.8) on every master, backed by the replicated state. Third-party
  * clients connect to port 2181 as they would to an ensemble. Each member answers reads itself and
  * forwards changes to the leader. A zxid is a log index.
+ *
+ * A changing request is one replicated command. Exhibitor's API changes the same tree.
  */
 #pragma once
 

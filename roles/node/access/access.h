@@ -3,6 +3,11 @@
  * Access control for route tables: a token identifies the client, and the policy decides on the
  * route's permission. Each process has one `struct access`. Its policy comes from the replicated
  * state on masters and from the view elsewhere.
+ *
+ * Agents thus decide by themselves, also while no master answers. Each route's row names a
+ * permission (permissions.h). A request that passes several route tables, as from Admin Router to
+ * Marathon, is decided in each. The rows of RPC methods name permissions too, with fixed grants for
+ * masters, nodes, local processes and strangers (callers.h).
  */
 #pragma once
 

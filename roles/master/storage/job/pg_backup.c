@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A base backup is a volume's archive in an ordinary backup, and can be restored by itself. Its entry
+ * A base backup is a volume's copy in an ordinary backup, and can be restored by itself. Its entry
  * in backup.json names the history that continues it. The log is kept from the oldest scheduled
  * backup on, or for its own number of days if the repository keeps daily and older backups.
  * pg_room.c deletes more.

@@ -19,6 +19,17 @@
  *
  * The store holds the log as DIRECTORY/log-CLUSTER/HISTORY/{head, segments, N.history}. A history is
  * a stretch without a gap. It goes on through failovers, and ends with a restore.
+ *
+ * A restore to a point in time adds the log to a base backup, and cuts it after the last wanted
+ * commit. Before anything is stopped, the service's image recovers that staged copy
+ * (roles/agent/copier/postgres_check.c). A copy that fails replaces nothing.
+ *
+ *   leader --> master-job KEEP_STANDBY --psql in both containers--> primary ==TLS==> standby
+ *          `-> master-job KEEP_LOG --pg_wal, by copiers--> store --restic--> off site
+ *
+ * The keepers change the volume's record (proto/protect.proto) by compare-and-swap, and report how
+ * far behind each copy is. The standby is a named volume with an app of its own
+ * (marathon/standby.h). The user's app is always the primary, so a name never leads to a standby.
  */
 #pragma once
 

@@ -7,6 +7,13 @@
  *   copy_keeper.c     gathers facts for copy_rules.h, and takes its steps
  *   copy_restarts.c   the steps that stop the volumes' users
  *   copy_link.c       the copiers on both nodes, and their rounds
+ *
+ *   btrfs send --> copier --> leader --> copier --> btrfs receive --chroot
+ *   leader --lease--> agent --file--> supervisor, which kills its task when the lease ends
+ *
+ * A group has the volumes that share services. It lies in a btrfs in a preallocated file
+ * (roles/agent/copier/pool.h); without btrfs, the copier updates two trees in turn. The copy is no
+ * volume, and no task can mount it.
  */
 #pragma once
 
