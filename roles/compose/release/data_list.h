@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where a project keeps data. Pure. */
+/*
+ * Where a project keeps data. Pure.
+ *
+ * Backups, trials, proofs and restore points name the entries that they leave out. A path of the
+ * server is copied as a named volume whose files stay at that path
+ * (roles/agent/copier/server_path.h).
+ */
 #pragma once
 
 #include "net/dom.h"
