@@ -3,10 +3,10 @@
  * The recovery file, and whether a restored cluster still waits for `dcos backup recover`.
  *
  * The state off site can be newer than the volumes, since it is also saved after each release
- * (own_saves.h). So the recovery stops a project that has no saved WAL and has got other images or
- * variables since its backup, and rolls it back once its volumes are there. The head of a WAL has
- * the revision of its project's record, so a restore knows whether the rows have gone beyond the
- * saved state.
+ * (own_saves.h). So the recovery stops a project that has no saved WAL and runs another release
+ * than at its backup, and rolls it back once its volumes are there. The head of a WAL has the
+ * revision of its project's record, so a restore knows whether the rows have gone beyond the saved
+ * state.
  */
 #pragma once
 
