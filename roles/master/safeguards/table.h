@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The protections that `dcos safeguards` and the page list, one row each. */
+/*
+ * The protections that `dcos safeguards` and the page list, one row each.
+ *
+ * The list that users see is derived from the settings at each request. After a release, a job of
+ * the leader looks for PostgreSQL in the project's volumes, and starts to save its WAL.
+ */
 #pragma once
 
 #include "net/base/base.h"
