@@ -66,9 +66,11 @@ void safeguard_timers_step(struct safeguard_timers *t, struct master *m)
 	const struct safeguard_choices c = safeguards_read(m, &a);
 	const bool has_timers = cstr_eq(c.base, SAFEGUARDS_BASE_ON);
 	if (c.is_base_stored && (!has_timers || c.timers_s == 0)) {
-		t->is_done = guarding_renew_all(m, false, &(struct err){ 0 }) == 0;
+		t->is_done =
+			!t->has_waited || guarding_renew_all(m, false, &(struct err){ 0 }) == 0;
 		return;
 	}
+	t->has_waited = has_timers;
 	const int64_t timers_s = !has_timers || cluster_id_level(id) >= FEATURE_LEVEL
 					 ? 0
 					 : date_timers(m, c.timers_s);

@@ -10,6 +10,7 @@
 
 /* Zeroed when a master begins to lead. */
 struct safeguard_timers {
+	bool has_waited; /* so the projects have been noted without the timers */
 	bool is_done;
 };
 
