@@ -317,7 +317,7 @@ void places_say_lacking(struct volume_job *j, const struct saved_backups *all,
 
 void places_say_replaced(struct volume_job *j, const volume_Volume *v)
 {
-	volume_Places list;
+	volume_Places list = { 0 };
 	if (select_is_server_path(v) || places_list(j, &list) != 0)
 		return;
 	place_each(list, p) if (cstr_eq(p->volume, v->name))
