@@ -4,12 +4,15 @@
 Fails unless each gets status 200 and keeps receiving.
 """
 
+import contextlib
 import itertools
+import queue
 import resource
 import socket
 import ssl
 import struct
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -18,6 +21,8 @@ DATA, HEADERS, RESET, SETTINGS, GOAWAY, WINDOW = 0, 1, 3, 4, 7, 8
 STATUS_200 = 0x88
 STREAMS = range(1, 12, 2)
 PIECE = 16384
+READERS = 32
+REST_SECONDS = 25
 TCPI_BYTES_RECEIVED = struct.Struct("128xQ")
 addresses = itertools.cycle(sys.argv[2:])
 contexts = {name: ssl.create_default_context(cafile=sys.argv[1]) for name in ("h2", "http/1.1")}
@@ -78,6 +83,8 @@ def browse():
 resource.setrlimit(resource.RLIMIT_NOFILE, (4096, 4096))
 crowd = [browse() for _ in range(300)] + [download() for _ in range(3000)]
 read_at = {}
+waiting = queue.SimpleQueue()  # those who are in, by the time of their last read
+gathered = threading.Event()
 
 
 def read(visitor):
@@ -93,12 +100,28 @@ def read(visitor):
     read_at[visitor] = time.monotonic()
 
 
-with ThreadPoolExecutor(8) as arriving, ThreadPoolExecutor(32) as reading:
-    # Those who are in go on reading while others arrive: an edge drops a client after 75 s without.
-    for first in range(0, len(crowd), 300):
-        due = [visitor for visitor, at in read_at.items() if time.monotonic() - at > 15]
-        list(reading.map(read, due))
-        list(arriving.map(read, crowd[first : first + 300]))
+def arrive(visitor):
+    read(visitor)
+    waiting.put(visitor)
+
+
+def keep_reading():
+    """An edge drops a client after 75 s without a read, so no read waits for a slow arrival."""
+    while not gathered.is_set():
+        with contextlib.suppress(queue.Empty):
+            visitor = waiting.get(timeout=1)
+            gathered.wait(read_at[visitor] + REST_SECONDS - time.monotonic())
+            arrive(visitor)
+
+
+with ThreadPoolExecutor(8) as arriving, ThreadPoolExecutor(READERS) as reading:
+    readers = [reading.submit(keep_reading) for _ in range(READERS)]
+    try:
+        list(arriving.map(arrive, crowd))
+    finally:
+        gathered.set()
+    for reader in readers:
+        reader.result()
     for _ in range(4):
         time.sleep(1)
-        list(reading.map(read, crowd))
+        list(reading.map(read, sorted(crowd, key=read_at.get)))
