@@ -22,13 +22,17 @@ enum pb_json_kind {
 	PB_JSON_MESSAGE,
 };
 
+/* Every process relocates some 1,600 of these, and so has its own copy. */
 struct pb_json_field {
 	const char *key;                           /* with quotes and colon: "name": */
-	size_t key_len;
-	enum pb_json_kind kind;
-	const struct pb_json_type *message;        /* of PB_JSON_MESSAGE */
-	const char *(*enum_name)(unsigned value);  /* of PB_JSON_ENUM; "unknown" for a number without a member */
-	unsigned enum_min, enum_max;
+	union {
+		const struct pb_json_type *message;        /* of PB_JSON_MESSAGE */
+		const char *(*enum_name)(unsigned value);  /* of PB_JSON_ENUM; "unknown" for a number without a member */
+	};
+	uint32_t enum_max;
+	uint16_t enum_min;
+	uint8_t key_len;
+	enum pb_json_kind kind : 8;
 };
 
 struct pb_json_type {

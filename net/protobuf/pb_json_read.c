@@ -345,7 +345,7 @@ static int read_field(struct json_reader *r, const struct json_place *at, const 
 {
 	if (!pb_json_repeated(it))
 		return read_singular(r, at, f, it, in, depth);
-	if (f->message && f->message->map_entry)
+	if (f->kind == PB_JSON_MESSAGE && f->message->map_entry)
 		return read_map(r, at, f->message, it, in, depth);
 	return read_list(r, at, f, it, in, depth);
 }

@@ -159,7 +159,7 @@ static bool write_field(struct buf *out, const struct pb_json_type *type, const 
 	}
 	if (!pb_json_repeated(it))
 		return write_value(out, f, value_at(it, f, 0), it->data_size, depth);
-	return f->message && f->message->map_entry ? write_map(out, f, it, depth) : write_list(out, f, it, depth);
+	return f->kind == PB_JSON_MESSAGE && f->message->map_entry ? write_map(out, f, it, depth) : write_list(out, f, it, depth);
 }
 
 static bool write_message(struct buf *out, const struct pb_json_type *type, const void *msg, int depth)

@@ -60,7 +60,7 @@ test_case 'its executor is small' '
 	pid=$(pgrep -f "dcos-node executor.*$(run_of mine)")
 	kb=$(awk "/^Private_Dirty|^Private_Clean/ { sum += \$2 } END { print sum }" "/proc/$pid/smaps_rollup")
 	echo "$kb KB"
-	[ "$kb" -le 780 ]                    # 520 of them are relocated tables
+	[ "$kb" -le 740 ]                    # 490 of them are relocated tables
 '
 
 test_case 'no path leads out of a sandbox' '

@@ -8,7 +8,7 @@
 
 #define STARTS     "\"scripts\": {\"start\": \"node a\"}"
 #define FLASK      "app.py", "app = Flask(__name__)", "requirements.txt", "flask"
-#define PHP(range) "index.php", "", "composer.json", "{\"require\": {\"php\": \"" range "\"}}"
+#define PHP(range) "index.php", "", "composer.json", ("{\"require\": {\"php\": \"" range "\"}}")
 
 /* clang-format off */
 static const struct {

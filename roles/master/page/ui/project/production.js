@@ -75,7 +75,7 @@ function StandIn({ project, close }) {
 
 /** @param {{ project: Project, file: File }} props */
 function Editor({ project, file }) {
-	/** @type {[Edits, (all: Edits) => void]} */
+	/** @type {[Edits, (all: Edits) => void, unknown]} */
 	const [edits, setEdits] = useUnsent(`production ${project.id}`);
 	const done = () => setEdits({});
 	/** @type {(name: keyof Edits, stored: string) => object} */
