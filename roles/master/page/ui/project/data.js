@@ -23,7 +23,7 @@ const KINDS = {
 	'other-app': 'The volume of something else in its group',
 	'server-path': 'A path of the server',
 	external: 'A network share',
-	container: 'A database in the container, which each restart deletes',
+	container: 'A database in the container, which a release would discard',
 };
 
 /** @param {boolean} isCovered */
@@ -62,7 +62,7 @@ export default function Data({ project: { id } }) {
 	/** @param {import('../volumes.js').Volume[]} all */
 	const cards = (all) =>
 		all.length === 0
-			? html`<${Empty} icon="shield" title="No stored data">The project has no volumes. Files outside of a volume end with their container.<//>`
+			? html`<${Empty} icon="shield" title="No stored data">The project has no volumes. Files outside of a volume are in no backup, and a release moves them to the trash.<//>`
 			: html`${all.map((v) => html`<${VolumeCard} key=${v.id} volume=${v} />`)}<${BackupLine} offersNow />`;
 	const state = useVolumes(id);
 	const volumes = state.value ?? [];
