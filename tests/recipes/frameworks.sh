@@ -198,7 +198,7 @@ test_Slim_and_Symfony() {
 		class Site extends Symfony\Component\HttpKernel\Kernel {
 			use Symfony\Bundle\FrameworkBundle\Kernel\MicroKernelTrait;
 			function registerBundles(): iterable { yield new Symfony\Bundle\FrameworkBundle\FrameworkBundle; }
-			function configureContainer($c) { $c->loadFromExtension('framework', ['secret' => 'made-up']); }
+			function configureContainer($c) { $c->extension('framework', ['secret' => 'made-up']); }
 			function configureRoutes(Symfony\Component\Routing\Loader\Configurator\RoutingConfigurator $r) { $r->add('front', '/')->controller([$this, 'front']); }
 			function front() { return new Response('Symfony ' . $this->environment); }
 		}
