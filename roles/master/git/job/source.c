@@ -227,7 +227,8 @@ static int choose_recipe(struct git_job *j, const struct git_estate *from,
 		has_other_source ? E_NOTFOUND : write_recipe(j, from, context_of(j), out, &why);
 	const bool has_own_way = !dom_at(j->record, "settings.context") &&
 				 git_checkout_find(j, GIT_WORDS("**/*Dockerfile*"))->first;
-	if (rc == E_NOTFOUND || (rc != 0 && has_own_way))
+	/* Beside a Dockerfile in a directory, an index.html is rather a document than the product. */
+	if (rc == E_NOTFOUND || (has_own_way && (rc != 0 || recipe_publishes_files(*out))))
 		return refuse_empty_top(j, from, command_of(call), e);
 	if (rc != 0)
 		return err_set(e, rc, "%s", why.text);
