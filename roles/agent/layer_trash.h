@@ -5,6 +5,8 @@
  */
 #pragma once
 
+#include <sys/types.h>
+
 #include "proto/volume.pb.h"
 
 #define LAYER_TRASH_PER_APP 5

@@ -176,7 +176,7 @@ test_the_timers_begin_when_their_day_has_passed() {
 	is_scheduled() { dcos backup schedule --json | jq -e .schedule.by_default; }
 	timers_wait
 	not is_scheduled
-	curl -sSk --fail-with-body -X PUT -H "Authorization: token=$(dcos config show core.dcos_acs_token)" \
+	curl -sSk --fail-with-body -X PUT -H "Authorization: token=$(on s1 sh -c 'cat /run/dcos/login/*')" \
 		-d '{"base": "on", "timers": 1}' "https://$(public_ip s1)/kv/v1/keys/dcos/projects/safeguards-base"
 	eventually 30 is_scheduled
 	not timers_wait

@@ -124,7 +124,7 @@ test_a_container_keeps_its_database_and_the_printed_command_gives_it_a_volume() 
 	eval "$(grep -m1 -oP '`\Kdcos compose [^`]*written keep[^`]*' "$WORK/said")"
 	type_in env -C ../stray dcos compose up -d --force-recreate
 	sql 'INSERT INTO t VALUES (1)'
-	dcos compose -p stray down -v
+	type_in env -C ../stray dcos compose down -v
 }
 
 up_big() { # TAG [FLAG...]
