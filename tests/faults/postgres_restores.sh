@@ -138,7 +138,7 @@ test_a_changed_byte_of_a_backup_replaces_nothing() {
 	mapfile -t ids < <(bases)
 	started=$(sql 'SELECT pg_postmaster_start_time()')
 	rot "$WORK/backups/${ids[0]}"/shop-rows.*.copy
-	refused 'is damaged in its file.*; use another backup' restore --backup "${ids[0]}"
+	refused '; use another backup' restore --backup "${ids[0]}" | grep 'is damaged in its file'
 	sql_is 'SELECT pg_postmaster_start_time()' "$started"
 }
 
