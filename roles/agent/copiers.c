@@ -13,7 +13,7 @@
 #include "roles/agent/disk_pulse.h"
 #include "roles/agent/pools.h"
 #include "roles/agent/sealed_spec.h"
-#include "roles/mesos/databases.h"
+#include "roles/data/databases.h"
 #include "roles/runtime/container/freezer.h"
 #include "store/features.h"
 

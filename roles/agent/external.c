@@ -15,7 +15,7 @@
 #include "net/http/http.h"
 #include "net/json.h"
 #include "roles/agent/host/job.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 #include "roles/node/rehearsal.h"
 #include "roles/roles.h"
 

@@ -2,10 +2,10 @@
 #include "roles/agent/from_image.h"
 
 #include "net/limits.h"
+#include "roles/data/volume_names.h"
 #include "roles/mesos/second_check.h"
 #include "roles/mesos/task.h"
 #include "roles/mesos/update_labels.h"
-#include "roles/mesos/volume_names.h"
 
 #define DOCKER_DEFAULT_US (30 * SEC) /* of a check's interval and timeout */
 #define DOCKER_RETRIES    3

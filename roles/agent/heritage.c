@@ -8,7 +8,7 @@
 #include "roles/agent/operations.h"
 #include "roles/agent/sandbox.h"
 #include "roles/agent/volume_files.h"
-#include "roles/mesos/kept_files.h"
+#include "roles/data/kept_files.h"
 #include "roles/runtime/container/merge.h"
 #include "roles/runtime/container/paths.h"
 

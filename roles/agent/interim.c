@@ -14,7 +14,7 @@
 #include "roles/agent/sandbox.h"
 #include "roles/agent/tasks.h"
 #include "roles/agent/tenancy.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 #include "roles/runtime/network/attach.h"
 #include "roles/runtime/network/pool.h"
 

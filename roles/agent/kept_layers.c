@@ -12,7 +12,7 @@
 #include "roles/compose/release/data_list.h"
 #include "roles/compose/translate/target.h"
 #include "roles/compose/translate/trial_label.h"
-#include "roles/mesos/kept_files.h"
+#include "roles/data/kept_files.h"
 #include "roles/mesos/update_labels.h"
 #include "roles/node/access/permissions.h"
 #include "roles/runtime/command.h"

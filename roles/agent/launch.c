@@ -20,8 +20,9 @@
 #include "roles/agent/from_image.h"
 #include "roles/agent/pulls.h"
 #include "roles/agent/secret_words.h"
+#include "roles/data/proofs.h"
+#include "roles/data/volume_names.h"
 #include "roles/mesos/build_task.h"
-#include "roles/mesos/proofs.h"
 #include "roles/mesos/task_cause.h"
 #include "roles/runtime/command.h"
 #include "roles/runtime/container/paths.h"
@@ -46,7 +47,6 @@
 #include "roles/mesos/stopping.h"
 #include "roles/mesos/resources.h"
 #include "roles/mesos/secrets.h"
-#include "roles/mesos/volume_names.h"
 #include "roles/node/identity/node_token.h"
 
 #define IMAGE_PROGRESS_US (2 * SEC)

@@ -7,7 +7,7 @@
 
 #include "net/base/time.h"
 #include "roles/compose/release/data_list.h"
-#include "roles/mesos/databases.h"
+#include "roles/data/databases.h"
 #include "roles/runtime/container/paths.h"
 
 #define WAL_SUFFIX "-wal"

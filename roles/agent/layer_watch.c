@@ -10,7 +10,7 @@
 #include "roles/agent/process_scan.h"
 #include "roles/agent/sandbox.h"
 #include "roles/agent/volume_report.h"
-#include "roles/mesos/kept_files.h"
+#include "roles/data/kept_files.h"
 
 #define TICK_US     (5 * SEC)
 #define REST_US     (20 * SEC)

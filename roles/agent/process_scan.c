@@ -8,7 +8,7 @@
 #include <sys/vfs.h>
 
 #include "net/base/read_whole.h"
-#include "roles/mesos/databases.h"
+#include "roles/data/databases.h"
 #include "roles/mesos/dev_servers.h"
 #include "roles/runtime/container/paths.h"
 

@@ -8,7 +8,7 @@
 
 struct process_findings {
 	const char *development_server; /* its static name, or NULL */
-	bool has_database;              /* a server of roles/mesos/databases.h */
+	bool has_database;              /* a server of roles/data/databases.h */
 	bool has_had_clients;           /* also true if that cannot be told */
 };
 

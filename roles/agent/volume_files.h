@@ -3,7 +3,7 @@
  * The directories of all volumes on this agent, and their trash. The work directory and each PATH
  * disk have a directory "volumes", so that a volume changes its place by a rename:
  *
- *   cluster/ named/ roles/    volumes, see roles/mesos/volume_names.h
+ *   cluster/ named/ roles/    volumes, see roles/data/volume_names.h
  *   trash/ID/data, about      a removed or replaced volume, and its volume.Copy
  *            copy, ready      or a restore point as a stored copy; its files, just before a rollback
  *   incoming/SESSION          a copier's stage
@@ -15,7 +15,7 @@
 
 #include "proto/volume.pb.h"
 #include "roles/agent/agent.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 /* A view of the agent's disks for one task; it lives as long as its arena. */
 struct volume_files {

@@ -10,7 +10,7 @@
 #include "roles/agent/operations.h"
 #include "roles/agent/supply_watch.h"
 #include "roles/agent/volume_leases.h"
-#include "roles/mesos/programs.h"
+#include "roles/data/programs.h"
 
 #define SOON_US     (2 * SEC)
 #define USUAL_US    (30 * SEC)

@@ -5,7 +5,7 @@
 
 #include "net/base/time.h"
 #include "roles/cli/names.h"
-#include "roles/mesos/anchor_volume.h"
+#include "roles/data/anchor_volume.h"
 #include "roles/terminal/amounts.h"
 
 #define UNPROTECTED_SHOWN 5

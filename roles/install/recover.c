@@ -8,11 +8,11 @@
 
 #include "net/base/time.h"
 #include "net/json.h"
+#include "roles/data/recovery_file.h"
 #include "roles/discovery/edge_aside.h"
 #include "roles/install/install.h"
 #include "roles/install/settings.h"
 #include "roles/install/take_over.h"
-#include "roles/mesos/recovery_file.h"
 #include "roles/node/rehearsal.h"
 #include "store/features.h"
 

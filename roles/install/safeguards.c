@@ -5,7 +5,7 @@
 
 #include "net/base/time.h"
 #include "net/json.h"
-#include "roles/mesos/backup_passphrase.h"
+#include "roles/data/backup_passphrase.h"
 
 /* The master cannot read a home directory, and `uninstall --purge` deletes its own copy. */
 #define ROOTS_PASSPHRASE   "/root/dcos-passphrase"

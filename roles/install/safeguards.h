@@ -2,8 +2,8 @@
 /* The installer's part of the safeguards. The leader switches them on (roles/master/safeguards/). */
 #pragma once
 
+#include "roles/data/safeguards_base.h"
 #include "roles/install/settings.h"
-#include "roles/mesos/safeguards_base.h"
 
 /* Before a master's first start: gives it --safeguards, and a passphrase that root can find. */
 int safeguards_plan(const struct settings *s, enum machine_kind k, struct err *e);

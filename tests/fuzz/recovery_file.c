@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A recovery file, as a user may have edited it. */
-#include "roles/mesos/recovery_file.h"
+#include "roles/data/recovery_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

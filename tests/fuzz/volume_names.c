@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any text as the name or directory of a volume: what is accepted converts without loss. */
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

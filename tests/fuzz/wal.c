@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as PostgreSQL's log, control file and history: a scan ends, and within the input. */
-#include "roles/mesos/wal.h"
+#include "roles/data/wal.h"
 
 /* Gives each page a valid magic and address, which a fuzzer would rarely find. */
 static bool read_page(void *arg, uint64_t lsn, uint8_t out[WAL_PAGE_BYTES])

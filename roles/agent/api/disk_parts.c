@@ -7,7 +7,7 @@
 #include "net/json.h"
 #include "roles/agent/agent.h"
 #include "roles/agent/copier/pool.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 #include "roles/node/log_marks.h"
 #include "roles/node/machine/versions.h"
 #include "roles/runtime/host/dir_tree.h"

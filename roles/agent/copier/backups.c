@@ -13,9 +13,9 @@
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/pool.h"
+#include "roles/data/volume_names.h"
 #include "roles/trees/room.h"
 #include "roles/agent/copier/stored.h"
-#include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"
 #include "roles/runtime/host/dir_tree.h"
 

@@ -13,9 +13,9 @@
 #include <sys/syscall.h>
 
 #include "net/base/file.h"
+#include "roles/data/volume_names.h"
 #include "roles/trees/room.h"
 #include "roles/agent/copier/tool.h"
-#include "roles/mesos/volume_names.h"
 
 #define STEP_BYTES        (64 * MIB)
 #define UNALLOCATED_BYTES (256 * MIB) /* for a further chunk of metadata */

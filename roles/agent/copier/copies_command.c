@@ -6,9 +6,9 @@
 
 #include "net/base/file.h"
 #include "net/base/time.h"
+#include "roles/data/volume_names.h"
 #include "roles/trees/block_read.h"
 #include "roles/agent/copier/pool.h"
-#include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
 #include "roles/terminal/amounts.h"

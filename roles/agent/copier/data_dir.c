@@ -9,7 +9,7 @@
 
 #include "net/base/file.h"
 #include "net/limits.h"
-#include "roles/mesos/postgres.h"
+#include "roles/data/postgres.h"
 #include "roles/runtime/container/paths.h"
 #include "roles/runtime/host/dir_tree.h"
 

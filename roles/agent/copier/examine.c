@@ -5,11 +5,11 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/agent/copier/inside.h"
+#include "roles/data/databases.h"
+#include "roles/data/volume_names.h"
 #include "roles/trees/room.h"
 #include "roles/agent/copier/sqlite.h"
 #include "roles/trees/walk.h"
-#include "roles/mesos/databases.h"
-#include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"
 #include "roles/runtime/host/dir_tree.h"
 

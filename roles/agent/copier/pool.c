@@ -13,7 +13,7 @@
 #include "net/base/file.h"
 #include "net/base/rnd.h"
 #include "roles/agent/copier/btrfs.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 #include "roles/node/node.h"
 
 #define BACKUP "backup"

@@ -12,8 +12,8 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/stored.h"
 #include "roles/agent/copier/data_dir.h"
-#include "roles/mesos/postgres.h"
-#include "roles/mesos/postgres_login.h"
+#include "roles/data/postgres.h"
+#include "roles/data/postgres_login.h"
 
 #define PID_FILE_BYTES 4096
 #define SILENT_US      HOUR /* jobs have less patience, where they need to */

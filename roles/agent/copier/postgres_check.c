@@ -15,7 +15,7 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/agent/copier/postgres.h"
-#include "roles/mesos/postgres.h"
+#include "roles/data/postgres.h"
 #include "roles/node/node.h"
 
 #define SILENT_US     DAY /* a recovery prints nothing, and can be cancelled */

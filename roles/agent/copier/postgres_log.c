@@ -5,8 +5,8 @@
 
 #include "roles/agent/copier/postgres.h"
 #include "roles/agent/copier/data_dir.h"
-#include "roles/mesos/postgres.h"
-#include "roles/mesos/wal.h"
+#include "roles/data/postgres.h"
+#include "roles/data/wal.h"
 
 #define SMALL_FILE_BYTES MIB
 

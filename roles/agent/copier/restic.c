@@ -18,9 +18,9 @@
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/tool.h"
-#include "roles/mesos/postgres.h"
-#include "roles/mesos/restic_words.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/postgres.h"
+#include "roles/data/restic_words.h"
+#include "roles/data/volume_names.h"
 
 #define WORDS(...) ((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", NULL })
 /* Without a cache, each upload of a log would fetch the index and snapshot of every earlier one. */

@@ -9,7 +9,7 @@
 
 #include "net/base/file.h"
 #include "roles/agent/copier/pool.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 #include "roles/node/node.h"
 
 #define PATHS "paths"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/copier/snapshot_rules.h"
 
-#include "roles/mesos/snapshot_room.h"
+#include "roles/data/snapshot_room.h"
 
 /* Each step is a multiple of the one before. All pools so keep snapshots of the same times. */
 static const struct {

@@ -14,9 +14,9 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/snapshot_rules.h"
+#include "roles/data/volume_names.h"
 #include "roles/trees/tar.h"
 #include "roles/mesos/disk_space.h"
-#include "roles/mesos/volume_names.h"
 
 #define DROPPED_PART 4 /* of the snapshots, in each round that finds them too large */
 

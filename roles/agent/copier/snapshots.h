@@ -13,7 +13,7 @@
 #include "net/base/arena.h"
 #include "net/base/err.h"
 #include "roles/agent/copier/snapshot_rules.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 /* Among the stages, so that version 0.4.0, which cannot thin them, deletes them when it starts. */
 #define SNAPSHOTS_OF_TREES VOLUME_DIR_INCOMING "earlier"

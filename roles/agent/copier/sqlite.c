@@ -16,8 +16,8 @@
 #include "net/base/spawn.h"
 #include "net/limits.h"
 #include "roles/agent/copier/data_dir.h"
+#include "roles/data/databases.h"
 #include "roles/trees/room.h"
-#include "roles/mesos/databases.h"
 #include "roles/runtime/host/dir_tree.h"
 
 #define NOBODY        65534

@@ -18,12 +18,12 @@
 #include "net/base/file.h"
 #include "net/base/time.h"
 #include "net/limits.h"
+#include "roles/data/volume_names.h"
 #include "roles/trees/block_read.h"
 #include "roles/trees/block_save.h"
 #include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/staging.h"
 #include "roles/agent/copier/tree_snapshots.h"
-#include "roles/mesos/volume_names.h"
 #include "roles/node/node.h"
 
 bool stored_is_copy(const char *path)

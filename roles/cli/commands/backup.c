@@ -11,8 +11,8 @@
 #include "roles/cli/commands/timeline.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
-#include "roles/mesos/backup_history.h"
-#include "roles/mesos/backup_passphrase.h"
+#include "roles/data/backup_history.h"
+#include "roles/data/backup_passphrase.h"
 #include "roles/terminal/amounts.h"
 
 #define SECRETS_BYTES_MAX (16 * KIB)

@@ -8,7 +8,7 @@
 #include "roles/cli/marathon.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 static int run_label(struct cli *c, const char *label, struct err *e)
 {

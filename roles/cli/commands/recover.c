@@ -18,9 +18,9 @@
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/data_list.h"
 #include "roles/compose/release/trial_rules.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/proofs.h"
-#include "roles/mesos/recovery_file.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/proofs.h"
+#include "roles/data/recovery_file.h"
 
 #define PROJECTS_PATH "/dcos/v1/compose/projects"
 #define APPS_PATH     "/service/marathon/v2/apps"

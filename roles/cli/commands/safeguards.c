@@ -8,7 +8,7 @@
 #include "net/dom_json.h"
 #include "roles/cli/names.h"
 #include "roles/cli/volumes.h"
-#include "roles/mesos/recovery_file.h"
+#include "roles/data/recovery_file.h"
 #include "roles/terminal/goes_on.h"
 
 #define SAFEGUARDS_PATH "/dcos/v1/safeguards"

@@ -11,7 +11,7 @@
 #include "roles/compose/release/data_list.h"
 #include "roles/compose/release/record.h"
 #include "roles/compose/release/trial_rules.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 #define LOG_LAG_US (10 * SEC) /* by which the listed end of an idle WAL may be early */
 

@@ -9,8 +9,8 @@
 #include "net/base/time.h"
 #include "roles/cli/protect.h"
 #include "roles/cli/volumes.h"
-#include "roles/mesos/recovery_file.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/recovery_file.h"
+#include "roles/data/volume_names.h"
 #include "roles/terminal/amounts.h"
 
 #define STATE_COLUMN 3

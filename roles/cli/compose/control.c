@@ -7,7 +7,7 @@
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/translate/choices.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 static bool is_named(const struct project *p, const char *service)
 {

@@ -15,7 +15,7 @@
 #include "roles/cli/compose/prepare.h"
 #include "roles/cli/image_build.h"
 #include "roles/cli/volumes.h"
-#include "roles/mesos/anchor_volume.h"
+#include "roles/data/anchor_volume.h"
 
 struct docker_container {
 	yyjson_val *facts; /* of `docker inspect` */

@@ -9,7 +9,7 @@
 #include "roles/cli/image_build.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/load/model.h"
-#include "roles/mesos/anchor_volume.h"
+#include "roles/data/anchor_volume.h"
 #include "roles/node/machine/versions.h"
 
 static bool is_wanted(const struct project *p, const struct dom *service)

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "roles/mesos/proofs.h"
+#include "roles/data/proofs.h"
 
 #define CALL_PATH "/kv/v1/call"
 #define RENEW_US  (10 * SEC)

@@ -2,7 +2,7 @@
 #include "roles/cli/compose/protect.h"
 
 #include "roles/cli/compose/project_int.h"
-#include "roles/mesos/anchor_volume.h"
+#include "roles/data/anchor_volume.h"
 
 static bool is_used_by_selected(const struct project *p, yyjson_val *volume)
 {

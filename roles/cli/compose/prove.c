@@ -8,9 +8,9 @@
 #include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/trial_rules.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/proofs.h"
-#include "roles/mesos/recovery_file.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/proofs.h"
+#include "roles/data/recovery_file.h"
 
 #define KEYS_PATH  "/kv/v1/keys/"
 #define STEADY_US  (5 * SEC)

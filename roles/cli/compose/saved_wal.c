@@ -2,7 +2,7 @@
 #include "roles/cli/compose/saved_wal.h"
 
 #include "roles/cli/volumes.h"
-#include "roles/mesos/anchor_volume.h"
+#include "roles/data/anchor_volume.h"
 
 static bool is_candidate(const struct project *p, yyjson_val *v)
 {

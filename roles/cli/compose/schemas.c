@@ -5,7 +5,7 @@
 #include "net/tls/tls.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/compose/release/migrations.h"
-#include "roles/mesos/postgres_login.h"
+#include "roles/data/postgres_login.h"
 
 /* clang-format off */
 /* Each script gets its query as $0. */

@@ -8,7 +8,7 @@
 #include "roles/cli/verdicts.h"
 #include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
-#include "roles/mesos/postgres_login.h"
+#include "roles/data/postgres_login.h"
 #include "roles/terminal/amounts.h"
 
 #define ORIGINAL_US (20 * SEC)

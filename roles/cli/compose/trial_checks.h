@@ -4,7 +4,7 @@
 
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/trial.h"
-#include "roles/mesos/databases.h"
+#include "roles/data/databases.h"
 
 /* Whether the original's servers have memory for its services once more, if the user may see that. */
 bool trial_check_memory(struct project_trial *t);

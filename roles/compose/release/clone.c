@@ -2,8 +2,8 @@
 /* The part of a plan that makes a project a clone, and brings the original's data. */
 #include "net/dom_json.h"
 #include "roles/compose/release/plan_int.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/volume_names.h"
 #include "roles/node/access/host_needs.h"
 
 /* A project that is down still has its volumes. */

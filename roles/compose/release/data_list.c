@@ -3,8 +3,8 @@
 
 #include "net/base/parse.h"
 #include "roles/compose/translate/package_names.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/volume_names.h"
 
 static bool is_within(const char *path, struct str directory)
 {

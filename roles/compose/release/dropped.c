@@ -7,7 +7,7 @@
 #include "roles/compose/release/losses.h"
 #include "roles/compose/release/lost_keys.h"
 #include "roles/compose/release/plan_int.h"
-#include "roles/mesos/anchor_volume.h"
+#include "roles/data/anchor_volume.h"
 
 #define OR_FORCE   "; to deploy the commit as it is, use `git push -o force`"
 #define IN_COMMAND "its command"

@@ -6,7 +6,7 @@
  */
 #include "net/dom_json.h"
 #include "roles/compose/release/plan_int.h"
-#include "roles/mesos/anchor_volume.h"
+#include "roles/data/anchor_volume.h"
 
 #define IMAGE_FIELD "container.docker.image"
 

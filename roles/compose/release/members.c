@@ -2,7 +2,7 @@
 #include "roles/compose/release/members.h"
 
 #include "roles/compose/translate/package_names.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 static bool is_inside(const char *group, yyjson_val *app)
 {

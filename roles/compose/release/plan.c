@@ -8,8 +8,8 @@
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/wording.h"
 #include "roles/compose/release/written.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/volume_names.h"
 
 #define KEYS_SAID 10
 

@@ -8,9 +8,9 @@
 #include "roles/compose/release/losses.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
-#include "roles/mesos/anchor_volume.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/volume_names.h"
 #include "roles/mesos/group_network.h"
-#include "roles/mesos/volume_names.h"
 
 #define RETRY_US HOUR /* between points that are further apart, the user must choose */
 

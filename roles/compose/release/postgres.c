@@ -14,7 +14,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/add_step.h"
 #include "roles/compose/release/plan_int.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 #define IMAGE        "container.docker.image"
 #define OLDEST_MAJOR 10

@@ -8,8 +8,8 @@
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/translate/choices.h"
-#include "roles/mesos/kept_files.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/kept_files.h"
+#include "roles/data/volume_names.h"
 #include "roles/terminal/amounts.h"
 
 #define DIRECTORIES_SAID 3

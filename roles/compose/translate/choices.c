@@ -2,7 +2,7 @@
 #include "roles/compose/translate/choices.h"
 
 #include "net/dom_json.h"
-#include "roles/mesos/kept_files.h"
+#include "roles/data/kept_files.h"
 
 #define PATH_BYTES_MAX 500
 

@@ -13,9 +13,9 @@
 #include "net/base/parse.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/compose/translate/trial_label.h"
+#include "roles/data/volume_names.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/view_labels.h"
-#include "roles/mesos/volume_names.h"
 
 /* ---- host names ---- */
 

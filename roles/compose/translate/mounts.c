@@ -10,8 +10,8 @@
 #include "net/base/parse.h"
 #include "net/base/shell.h"
 #include "roles/compose/translate/service_int.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/volume_names.h"
 
 #define ANCHOR      "project.node" ANCHOR_VOLUME_ENDING
 #define OPTIONS_MAX 100

@@ -6,7 +6,7 @@
 #include "roles/compose/translate/package_names.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/compose/translate/translate.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 /* Docker reserves nothing. These are small enough for dozens of services on a small server. */
 #define CPUS_DEFAULT  (COMPOSE_CPUS_DEFAULT_MILLI / 1000.0)

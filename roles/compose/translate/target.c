@@ -4,8 +4,8 @@
 #include <ctype.h>
 
 #include "net/tls/tls.h"
+#include "roles/data/volume_names.h"
 #include "roles/mesos/group_network.h"
-#include "roles/mesos/volume_names.h"
 
 #define SLUG_BYTES 60
 

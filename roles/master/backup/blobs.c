@@ -7,9 +7,9 @@
 #include <sys/sendfile.h>
 
 #include "net/base/file.h"
+#include "roles/data/volume_names.h"
 #include "roles/trees/block_read.h"
 #include "roles/trees/room.h"
-#include "roles/mesos/volume_names.h"
 #include "roles/runtime/image/names.h"
 
 #define RANGE_BYTES (4 * MIB)

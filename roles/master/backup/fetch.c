@@ -7,8 +7,8 @@
 #include "net/base/read_whole.h"
 #include "net/base/spawn.h"
 #include "net/json.h"
-#include "roles/mesos/restic_words.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/restic_words.h"
+#include "roles/data/volume_names.h"
 
 #define WORDS(...)                                                                                 \
 	((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", "--no-lock", NULL })

@@ -2,7 +2,7 @@
 /* Fetches the cluster's state from the repository of a recovery file, with restic. Only reads. */
 #pragma once
 
-#include "roles/mesos/recovery_file.h"
+#include "roles/data/recovery_file.h"
 
 /* A backup, or the state that was saved after a release. */
 struct fetch_state {

@@ -12,13 +12,13 @@
 #include <stdio.h>
 
 #include "net/base/file.h"
+#include "roles/data/volume_names.h"
 #include "roles/master/backup/blobs.h"
 #include "roles/master/backup/cmd.h"
 #include "roles/master/backup/fetch.h"
 #include "roles/master/iam/table.h"
 #include "roles/master/mesos/from_backup.h"
 #include "roles/master/quorum/quorum.h"
-#include "roles/mesos/volume_names.h"
 #include "roles/node/rehearsal.h"
 #include "roles/roles.h"
 #include "store/disk.h"

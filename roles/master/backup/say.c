@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Terminal I/O for backup and restore: passphrase prompt, progress and file summary. */
+#include "roles/data/volume_names.h"
 #include "roles/master/backup/cmd.h"
-#include "roles/mesos/volume_names.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -8,8 +8,8 @@
 
 #include "net/base/base64.h"
 #include "net/limits.h"
+#include "roles/data/volume_names.h"
 #include "roles/master/cosmos/render.h"
-#include "roles/mesos/volume_names.h"
 
 #define GZIP_WINDOW (MAX_WBITS + 16)
 #define DEFINITION_TYPE "application/vnd.dcos.universe.package+json;charset=utf-8;version=v4"

@@ -3,9 +3,9 @@
 
 #include "net/tls/tls.h"
 #include "roles/compose/translate/target.h"
+#include "roles/data/anchor_volume.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/anchor_volume.h"
 
 #define UNUSED_KEPT 64 /* for each first digit of the hash */
 

@@ -8,6 +8,7 @@
 
 #include "net/base/log.h"
 #include "net/base/time.h"
+#include "roles/data/volume_names.h"
 #include "roles/master/marathon/admission.h"
 #include "roles/master/marathon/apart.h"
 #include "roles/master/marathon/avoid.h"
@@ -29,7 +30,6 @@
 #include "roles/master/marathon/scheduler/order.h"
 #include "roles/master/marathon/versions.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/volume_names.h"
 
 #define KILL_RETRY_US (30 * SEC)      /* --kill_retry_timeout */
 #define ACTIONS_AT_ONCE 100           /* a larger deployment lets other clients in between steps */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/mesos/volumes.h"
 
+#include "roles/data/volume_names.h"
 #include "roles/master/mesos/mesos_int.h"
 #include "roles/master/mesos/model/agents.h"
 #include "roles/master/mesos/model/operations.h"
-#include "roles/mesos/volume_names.h"
 
 static bool is_connected(const struct agent *a)
 {

@@ -4,10 +4,10 @@
 #include "net/base/time.h"
 #include "net/dom_json.h"
 #include "roles/compose/release/migrations.h"
+#include "roles/data/proofs.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/verdicts/verdicts.h"
-#include "roles/mesos/proofs.h"
 
 /* A warning is not worth a long wait for a site that hangs. */
 #define WAIT_US        (5 * SEC)

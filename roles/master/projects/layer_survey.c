@@ -6,11 +6,11 @@
 #include "net/dom_json.h"
 #include "net/protobuf/pb_json_volume.h"
 #include "net/protobuf/pb_util.h"
+#include "roles/data/volume_names.h"
 #include "roles/master/marathon/kept_files.h"
 #include "roles/master/mesos/explain.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/volume_names.h"
 
 #define ANSWER_US (5 * SEC) /* a server that hangs must not hold up the repair */
 

@@ -10,9 +10,9 @@
 #pragma once
 
 #include "net/dom.h"
+#include "roles/data/safeguards_base.h"
 #include "roles/master/master.h"
 #include "roles/master/safeguards/table.h"
-#include "roles/mesos/safeguards_base.h"
 
 #define SAFEGUARDS_KEY      "dcos/projects/safeguards"
 #define SAFEGUARDS_BASE_KEY "dcos/projects/safeguards-base"

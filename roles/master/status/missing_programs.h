@@ -3,8 +3,8 @@
 #pragma once
 
 #include "net/http/http.h"
+#include "roles/data/programs.h"
 #include "roles/master/master.h"
-#include "roles/mesos/programs.h"
 
 /*
  * Asks each connected agent for a new report, since a program may have been installed a moment ago.

@@ -3,6 +3,7 @@
 
 #include "net/base/format.h"
 #include "net/dom_json.h"
+#include "roles/data/proofs.h"
 #include "roles/master/iam/table.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/mesos/maintenance.h"
@@ -11,7 +12,6 @@
 #include "roles/master/projects/guarding.h"
 #include "roles/master/status/missing_programs.h"
 #include "roles/master/storage/summary.h"
-#include "roles/mesos/proofs.h"
 
 struct guard_survey {
 	struct master *master;

@@ -5,11 +5,11 @@
  */
 #include "net/http/unknown.h"
 #include "net/protobuf/pb_json_volume.h"
+#include "roles/data/recovery_file.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/storage/recovery.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/recovery_file.h"
 
 #define SUPERUSER "dcos:superuser"
 

@@ -2,6 +2,7 @@
 /* Serves the calls of jobs (volume.Call), one function for each verb. */
 #include "net/base/array.h"
 #include "net/base/log.h"
+#include "roles/data/databases.h"
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/marathon/failing.h"
 #include "roles/master/marathon/pull_ahead.h"
@@ -11,7 +12,6 @@
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/databases.h"
 #include "roles/mesos/logged.h"
 #include "store/cluster_id.h"
 #include "store/features.h"

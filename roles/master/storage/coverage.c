@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Compares the projects' lists of data with what the backups hold. job/places.c is the job's part. */
+#include "roles/data/proofs.h"
 #include "roles/master/marathon/data_image.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/proofs.h"
 #include "roles/node/own_registry.h"
 
 /* A volume gets its first backup at the second look, by when its service has set itself up. */

@@ -3,11 +3,11 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "roles/data/backup_passphrase.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/safeguards/defaults.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/backup_passphrase.h"
 
 static bool is_covered(const struct master *m, const char *user)
 {

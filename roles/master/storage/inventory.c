@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The list of volumes: what the records say, compared with what the agents have. */
+#include "roles/data/recovery_file.h"
 #include "roles/master/marathon/reservations.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
@@ -7,7 +8,6 @@
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/recovery_file.h"
 
 #define CLOCK_SKEW_US (5 * MINUTE) /* between two leaders */
 

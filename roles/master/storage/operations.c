@@ -10,12 +10,12 @@
 
 #include "net/base/log.h"
 #include "proto/cluster.pb.h"
+#include "roles/data/backup_history.h"
+#include "roles/data/recovery_file.h"
 #include "roles/master/marathon/volumes.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/backup_history.h"
-#include "roles/mesos/recovery_file.h"
 #include "roles/node/rehearsal.h"
 #include "store/features.h"
 

@@ -7,6 +7,8 @@
 #include "net/base/log.h"
 #include "net/dom_json.h"
 #include "net/protobuf/pb_util.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/proofs.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/api/clones.h"
 #include "roles/master/marathon/groups.h"
@@ -14,8 +16,6 @@
 #include "roles/master/master.h"
 #include "roles/master/quorum/own_client.h"
 #include "roles/master/storage/job/select.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/proofs.h"
 
 #define PROOFS_EVERY_US (7 * DAY)
 #define UNPROVED_US     (3 * PROOFS_EVERY_US)

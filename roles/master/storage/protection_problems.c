@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the copies of protected volumes that are behind, by their keepers' reports. */
+#include "roles/data/postgres.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/postgres.h"
 #include "roles/terminal/amounts.h"
 
 /* clang-format off */

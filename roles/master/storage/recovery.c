@@ -3,12 +3,12 @@
 
 #include "net/protobuf/pb_util.h"
 #include "net/tls/seal.h"
+#include "roles/data/recovery_file.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/recovery_file.h"
 
 static volume_Schedule read_schedule(struct storage *s, struct arena *a)
 {

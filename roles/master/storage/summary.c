@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/summary.h"
 
+#include "roles/data/anchor_volume.h"
 #include "roles/master/storage/storage_int.h"
-#include "roles/mesos/anchor_volume.h"
 
 struct volume_list summary_volumes(const struct master *m, struct arena *a)
 {

@@ -15,8 +15,8 @@
 #pragma once
 
 #include "proto/volume.pb.h"
+#include "roles/data/volume_names.h"
 #include "roles/master/master.h"
-#include "roles/mesos/volume_names.h"
 
 #define VOLUME_KEYS           "dcos/volumes/"
 #define VOLUME_KEY_SCHEDULE   VOLUME_KEYS "backup-schedule"

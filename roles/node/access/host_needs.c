@@ -6,13 +6,13 @@
 #include <sys/resource.h>
 
 #include "net/sock.h"
+#include "roles/data/volume_names.h"
 #include "roles/mesos/capability.h"
 #include "roles/mesos/docker_run.h"
 #include "roles/mesos/published.h"
 #include "roles/mesos/sdk.h"
 #include "roles/mesos/secrets.h"
 #include "roles/mesos/view_labels.h"
-#include "roles/mesos/volume_names.h"
 #include "roles/node/access/permissions.h"
 
 #define USER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"

@@ -18,7 +18,7 @@
 
 #include "net/base/str.h"
 #include "net/limits.h"
-#include "roles/mesos/kept_files.h"
+#include "roles/data/kept_files.h"
 #include "roles/runtime/container/copy.h"
 #include "roles/runtime/container/mountfd.h"
 #include "roles/runtime/container/paths.h"

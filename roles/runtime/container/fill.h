@@ -16,5 +16,5 @@
  * root, with nothing mounted at the target yet.
  */
 int fill_volume(int source_fd, int users_fd, int root_fd, const dcos_ContainerMount *m, struct err *e);
-/* If the mount stands for a SQLite file (roles/mesos/kept_files.h), puts a link in that file's place. */
+/* If the mount stands for a SQLite file (roles/data/kept_files.h), puts a link in that file's place. */
 int fill_link(int root_fd, const char *writable, const dcos_ContainerMount *m, struct err *e);

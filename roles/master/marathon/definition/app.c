@@ -8,10 +8,10 @@
 #include <ctype.h>
 
 #include "net/limits.h"
+#include "roles/data/volume_names.h"
 #include "roles/master/marathon/definition/files.h"
 #include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/definition/schema_rows.h"
-#include "roles/mesos/volume_names.h"
 
 #define DEFAULT_NETWORK "dcos"       /* DC/OS sets MARATHON_DEFAULT_NETWORK_NAME to its overlay */
 

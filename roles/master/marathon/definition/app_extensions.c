@@ -4,11 +4,11 @@
 
 #include "net/base/map.h"
 #include "net/limits.h"
+#include "roles/data/volume_names.h"
 #include "roles/discovery/cluster_ports.h"
 #include "roles/master/marathon/definition/app.h"
 #include "roles/master/marathon/definition/files.h"
 #include "roles/master/marathon/definition/spec.h"
-#include "roles/mesos/volume_names.h"
 
 static bool is_named_volume(yyjson_val *row)
 {

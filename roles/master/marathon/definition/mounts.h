@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/json.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 /* "true": each agent may have its own contents in the app's Docker volumes. */
 #define MOUNTS_CACHE_LABEL "DCOS_VOLUMES_ARE_CACHES"

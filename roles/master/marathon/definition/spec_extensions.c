@@ -4,11 +4,11 @@
 #include "roles/compose/release/data_list.h"
 #include "roles/compose/translate/target.h"
 #include "roles/compose/translate/trial_label.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/volume_names.h"
 #include "roles/master/marathon/definition/spec.h"
-#include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/group_network.h"
 #include "roles/mesos/secrets.h"
-#include "roles/mesos/volume_names.h"
 
 #define ONCE_RETRIES 3 /* without maxRetries: its deployment has to end */
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/marathon/scheduler/task_extensions.h"
 
+#include "roles/data/anchor_volume.h"
 #include "roles/master/marathon/definition/files.h"
-#include "roles/mesos/anchor_volume.h"
 #include "roles/mesos/secrets.h"
 
 void task_extend_volume(struct arena *a, yyjson_val *row, mesos_v1_Volume *v)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `protect`, `unprotect`, `takeover` and `move` of a group with a second copy. */
 #include "net/base/time.h"
+#include "roles/data/snapshot_room.h"
 #include "roles/master/storage/job/second_copy.h"
-#include "roles/mesos/snapshot_room.h"
 #include "roles/terminal/amounts.h"
 
 #define STUCK_US     (2 * MINUTE) /* the age of a failing copy that is not expected to catch up */

@@ -3,8 +3,8 @@
 #include <errno.h>
 
 #include "net/base/time.h"
+#include "roles/data/anchor_volume.h"
 #include "roles/master/storage/job/second_copy.h"
-#include "roles/mesos/anchor_volume.h"
 
 #define LOOK_US      (10 * SEC)
 #define FAILURES_MAX 5 /* then the snapshot is sent whole */

@@ -12,7 +12,7 @@
  */
 #pragma once
 
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 #define COPY_OUTWAIT_US (VOLUME_LEASE_US + 5 * SEC) /* for slow clocks, and for the kill */
 #define COPY_RECENT_US  (10 * MINUTE)

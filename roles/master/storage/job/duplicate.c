@@ -5,8 +5,8 @@
  * without a pause. A new volume is made on the node of its source.
  */
 #include "roles/compose/translate/target.h"
+#include "roles/data/anchor_volume.h"
 #include "roles/master/storage/job/postgres.h"
-#include "roles/mesos/anchor_volume.h"
 
 struct duplication {
 	struct volume_list sources;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/job/examine.h"
 
+#include "roles/data/databases.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/service_image.h"
-#include "roles/mesos/databases.h"
 
 static int examine(struct volume_job *j, struct job_node node, char *source, volume_Piece *out)
 {

@@ -4,10 +4,10 @@
 #include "net/base/array.h"
 #include "net/base/time.h"
 #include "net/json.h"
+#include "roles/data/proofs.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/disk_space.h"
-#include "roles/mesos/proofs.h"
 #include "roles/terminal/amounts.h"
 
 #define UNLIMITED_BYTES (INT64_MAX / 2) /* more room than any disk has */

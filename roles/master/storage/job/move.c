@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Moves volumes to another node, and empties a node of its data. */
 #include "net/base/time.h"
+#include "roles/data/anchor_volume.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/second_copy.h"
-#include "roles/mesos/anchor_volume.h"
 #include "roles/runtime/image/names.h"
 #include "roles/terminal/amounts.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The copy of a store's backups in a restic repository: filling it, and reading from it. */
+#include "roles/data/proofs.h"
+#include "roles/data/recovery_file.h"
 #include "roles/master/storage/job/shelf.h"
 #include "net/protobuf/pb_json_volume.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/proofs.h"
-#include "roles/mesos/recovery_file.h"
 
 static const char *repository_of(const struct shelf *s, const volume_Operation *secrets)
 {

@@ -7,9 +7,9 @@
  */
 #include "net/base/time.h"
 #include "net/limits.h"
+#include "roles/data/backup_history.h"
+#include "roles/data/wal.h"
 #include "roles/master/storage/job/postgres.h"
-#include "roles/mesos/backup_history.h"
-#include "roles/mesos/wal.h"
 
 #define HEAD_BYTES_MAX 256
 #define CATCH_UP_US    (15 * SEC) /* for the log to reach a time that has only just passed */

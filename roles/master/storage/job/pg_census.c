@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A proof compares the restored tables with this. A backup without it is still a good backup. */
 #include "net/protobuf/pb_json_volume.h"
+#include "roles/data/proofs.h"
 #include "roles/master/storage/job/postgres.h"
-#include "roles/mesos/proofs.h"
 
 #define DATABASES_MAX 16
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/format.h"
 #include "net/base/time.h"
+#include "roles/data/wal.h"
 #include "roles/master/storage/job/postgres.h"
-#include "roles/mesos/wal.h"
 
 #define OLDEST_VERSION 130000
 #define SCRIPT_BYTES   4096

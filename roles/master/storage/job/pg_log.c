@@ -12,9 +12,9 @@
 #include "net/base/rnd.h"
 #include "net/base/time.h"
 #include "net/limits.h"
+#include "roles/data/wal.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/wal.h"
 #include "store/kv.h"
 
 #define ROUND_US     SEC

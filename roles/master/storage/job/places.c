@@ -3,11 +3,11 @@
 
 #include "net/base/shell.h"
 #include "roles/compose/release/data_list.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/proofs.h"
 #include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/restore.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/proofs.h"
 #include "roles/terminal/amounts.h"
 
 #define SMALL_BYTES (32 * MIB) /* a first copy of this size needs no room to spare */

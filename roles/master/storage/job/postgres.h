@@ -34,11 +34,11 @@
 #pragma once
 
 #include "net/json.h"
+#include "roles/data/postgres.h"
+#include "roles/data/wal.h"
 #include "roles/master/storage/job/failover.h"
 #include "roles/master/storage/job/shelf.h"
 #include "roles/master/storage/job/watch.h"
-#include "roles/mesos/postgres.h"
-#include "roles/mesos/wal.h"
 
 /* ---- pg_console.c ---- */
 /* All zeros: closed. It outlasts the arenas of a keeper's rounds. */

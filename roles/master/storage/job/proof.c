@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checks of `dcos backup prove` that need the nodes. E_CORRUPT fails a proof. */
+#include "roles/data/recovery_file.h"
 #include "roles/master/storage/job/kept_images.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/saved.h"
-#include "roles/mesos/recovery_file.h"
 
 /* Each copy is made on the node of its volume. */
 static int check_room(struct volume_job *j, const struct volume_list *volumes)

@@ -6,10 +6,10 @@
 #include <inttypes.h>
 
 #include "net/base/time.h"
+#include "roles/data/snapshot_room.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/second_copy.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/snapshot_room.h"
 #include "roles/terminal/amounts.h"
 
 #define LOOK_US    (200 * MSEC)

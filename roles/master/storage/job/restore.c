@@ -3,6 +3,9 @@
 
 #include "net/base/array.h"
 #include "net/base/time.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/proofs.h"
+#include "roles/data/snapshot_room.h"
 #include "roles/master/storage/job/examine.h"
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/places.h"
@@ -10,11 +13,8 @@
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/unpack.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/anchor_volume.h"
 #include "roles/terminal/amounts.h"
 #include "roles/master/problems/remedy.h"
-#include "roles/mesos/proofs.h"
-#include "roles/mesos/snapshot_room.h"
 
 #define DATABASE_START_US (30 * SEC)
 

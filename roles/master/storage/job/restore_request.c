@@ -2,13 +2,13 @@
 /* Finds the volumes that a restore means: those that it names, a project's, or all that are lost. */
 #include "net/base/array.h"
 #include "net/base/time.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/proofs.h"
 #include "roles/master/problems/remedy.h"
 #include "roles/master/storage/job/kept_images.h"
 #include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/restore.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/proofs.h"
 
 /* ---- all that is lost ---- */
 

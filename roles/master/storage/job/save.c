@@ -7,6 +7,8 @@
 #include "net/base/array.h"
 #include "net/base/time.h"
 #include "net/protobuf/pb_json_volume.h"
+#include "roles/data/anchor_volume.h"
+#include "roles/data/proofs.h"
 #include "roles/master/backup/blobs.h"
 #include "roles/master/backup/take.h"
 #include "roles/master/storage/job/give_way.h"
@@ -17,8 +19,6 @@
 #include "roles/master/storage/job/store_rules.h"
 #include "roles/master/storage/job/stored.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/anchor_volume.h"
-#include "roles/mesos/proofs.h"
 #include "roles/terminal/amounts.h"
 
 #define RELISTS_MAX   10

@@ -2,11 +2,11 @@
 #include "roles/master/storage/job/saving.h"
 
 #include "net/base/array.h"
+#include "roles/data/proofs.h"
 #include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/store_rules.h"
-#include "roles/mesos/proofs.h"
 
 bool saving_is_base_only(const struct saving *s)
 {

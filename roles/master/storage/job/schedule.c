@@ -2,13 +2,13 @@
 /* The schedule of backups. Its secrets are sealed with a key that only masters have. */
 #include "net/base/time.h"
 #include "net/tls/seal.h"
+#include "roles/data/backup_history.h"
+#include "roles/data/proofs.h"
+#include "roles/data/recovery_file.h"
 #include "roles/master/metronome/cron.h"
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/shelf.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/backup_history.h"
-#include "roles/mesos/proofs.h"
-#include "roles/mesos/recovery_file.h"
 
 #define DEFAULT_CRON "0 3 * * *"
 #define DEFAULT_KEEP 7

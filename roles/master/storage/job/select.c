@@ -6,7 +6,7 @@
 #include "net/base/array.h"
 #include "net/base/buf.h"
 #include "net/base/map.h"
-#include "roles/mesos/anchor_volume.h"
+#include "roles/data/anchor_volume.h"
 
 #define TOGETHER_US MINUTE /* the volumes of one instance reach the trash within this time */
 

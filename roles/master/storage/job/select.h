@@ -3,7 +3,7 @@
 #pragma once
 
 #include "proto/volume.pb.h"
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 /* In an arena. Copies of a volume share its strings. */
 struct volume_list {

@@ -3,8 +3,8 @@
 
 #include "net/base/array.h"
 #include "net/protobuf/pb_json_volume.h"
+#include "roles/data/proofs.h"
 #include "roles/master/volume_index/volume_index.h"
-#include "roles/mesos/proofs.h"
 
 #define EARLIER_MAX 100 /* base backups of single databases may lie between two whole backups */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 #include "tests/lib/test.h"
 
 TEST(volume_projects, a_volume_belongs_to_its_users_and_then_to_its_group)

@@ -2,7 +2,7 @@
 #include "roles/compose/release/data_list.h"
 
 #include "net/dom_json.h"
-#include "roles/mesos/databases.h"
+#include "roles/data/databases.h"
 #include "tests/lib/test.h"
 
 static const struct dom *parse(struct arena *a, const char *quoted)

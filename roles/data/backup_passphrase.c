@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/backup_passphrase.h"
+#include "roles/data/backup_passphrase.h"
 
 #include <unistd.h>
 

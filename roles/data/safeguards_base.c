@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/safeguards_base.h"
+#include "roles/data/safeguards_base.h"
 
 #include "net/base/str.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/databases.h"
+#include "roles/data/databases.h"
 
-#include "roles/mesos/postgres_login.h"
+#include "roles/data/postgres_login.h"
 
 #define FEW_ROWS     100
 #define FEW_MARKS    4

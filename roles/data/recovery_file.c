@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/recovery_file.h"
+#include "roles/data/recovery_file.h"
 
 #include <sys/stat.h>
 

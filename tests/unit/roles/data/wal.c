@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/wal.h"
+#include "roles/data/wal.h"
 
 #include "net/base/rnd.h"
-#include "roles/mesos/postgres.h"
+#include "roles/data/postgres.h"
 #include "store/kv.h"
 #include "tests/lib/test.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/wal.h"
+#include "roles/data/wal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/recovery_file.h"
+#include "roles/data/recovery_file.h"
 
-#include "roles/mesos/restic_words.h"
+#include "roles/data/restic_words.h"
 #include "tests/lib/test.h"
 
 #define NEEDED "DCOS_CLUSTER_ID=c\nDCOS_BACKUP_PASSPHRASE=p\nRESTIC_REPOSITORY=r\n"

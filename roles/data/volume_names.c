@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/volume_names.h"
+#include "roles/data/volume_names.h"
 
 #include "net/limits.h"
 #include "roles/mesos/docker_volume.h"

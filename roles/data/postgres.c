@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/postgres.h"
+#include "roles/data/postgres.h"
 
 static bool ties(struct str line)
 {

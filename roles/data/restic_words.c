@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/mesos/restic_words.h"
+#include "roles/data/restic_words.h"
 
 #include "net/base/str.h"
 
