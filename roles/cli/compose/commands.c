@@ -12,7 +12,7 @@
 #include "roles/cli/compose/protect.h"
 #include "roles/cli/compose/settings.h"
 #include "roles/cli/compose/written.h"
-#include "roles/cli/compose/trial.h"
+#include "roles/cli/compose/job/trial.h"
 
 static int cmd_up(struct cli *c, struct err *e)
 {

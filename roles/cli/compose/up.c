@@ -13,7 +13,7 @@
 #include "roles/cli/compose/prepare.h"
 #include "roles/cli/compose/pushed.h"
 #include "roles/cli/compose/stand_ins.h"
-#include "roles/cli/compose/try_update.h"
+#include "roles/cli/compose/job/try_update.h"
 #include "roles/cli/progress.h"
 #include "roles/compose/load/model.h"
 #include "roles/terminal/goes_on.h"

@@ -231,7 +231,7 @@ static struct dom *find_makers(struct release_plan *p, const struct database_log
 	return makers;
 }
 
-/* The account to keep, as cli/compose/database_logins.h reports it; NULL if that is unknown. */
+/* The account to keep, as cli/compose/job/database_logins.h reports it; NULL if that is unknown. */
 static const char *answer_for(const struct release_plan *p, const char *login)
 {
 	return yyjson_get_str(yyjson_obj_get(json_at(p->in->order, "databaseLogins"), login));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Work on a project that the leader leaves to its own client, with a user's login.
- * roles/cli/compose/leader_jobs.c has the verbs, with their input and results.
+ * roles/cli/compose/job/main.c has the verbs, with their input and results.
  */
 #pragma once
 

@@ -2,7 +2,7 @@
 /* The steps of a trial or proof that look at the data. They return as those of trial.h do. */
 #pragma once
 
-#include "roles/cli/compose/trial.h"
+#include "roles/cli/compose/job/trial.h"
 #include "roles/compose/release/data_list.h"
 
 #define TRIAL_DATA_ADVICE                                                                          \

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "roles/cli/compose/instances.h"
-#include "roles/cli/compose/trial.h"
+#include "roles/cli/compose/job/trial.h"
 #include "roles/data/databases.h"
 
 /* Whether the original's servers have memory for its services once more, if the user may see that. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/try_update.h"
+#include "roles/cli/compose/job/try_update.h"
 
 #include <stdio.h>
 
 #include "net/dom_json.h"
-#include "roles/cli/compose/trial_checks.h"
-#include "roles/cli/compose/trial_data.h"
+#include "roles/cli/compose/job/trial_checks.h"
+#include "roles/cli/compose/job/trial_data.h"
 #include "roles/compose/release/trial_rules.h"
 #include "roles/terminal/amounts.h"
 

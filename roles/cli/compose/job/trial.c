@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/trial.h"
+#include "roles/cli/compose/job/trial.h"
 
 #include <signal.h>
 #include <stdarg.h>

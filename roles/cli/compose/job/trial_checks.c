@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/trial_checks.h"
+#include "roles/cli/compose/job/trial_checks.h"
 
 #include "net/dom_json.h"
 #include "roles/cli/compose/deployed.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/database_logins.h"
+#include "roles/cli/compose/job/database_logins.h"
 
 #include <sys/mman.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/trial_data.h"
+#include "roles/cli/compose/job/trial_data.h"
 
 #include "net/dom_json.h"
 #include "roles/cli/compose/instances.h"
-#include "roles/cli/compose/trial_checks.h"
+#include "roles/cli/compose/job/trial_checks.h"
 #include "roles/cli/compose/written.h"
 #include "roles/cli/volumes.h"
 #include "roles/terminal/amounts.h"

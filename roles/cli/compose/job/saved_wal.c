@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/saved_wal.h"
+#include "roles/cli/compose/job/saved_wal.h"
 
 #include "roles/cli/volumes.h"
 #include "roles/data/anchor_volume.h"

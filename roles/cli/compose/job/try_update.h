@@ -2,7 +2,7 @@
 /* `dcos compose up --try`: the trial of an update. `order` is the request for its release. */
 #pragma once
 
-#include "roles/cli/compose/trial.h"
+#include "roles/cli/compose/job/trial.h"
 
 bool try_update_is_wanted(const struct project *p, const struct dom *order);
 /* Prints the report. Fails unless the update has passed; `order` then names the tried digests. */

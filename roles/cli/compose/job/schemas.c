@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/schemas.h"
+#include "roles/cli/compose/job/schemas.h"
 
 #include "net/dom_json.h"
 #include "net/tls/tls.h"
