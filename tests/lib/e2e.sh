@@ -98,7 +98,8 @@ cd "$E2E_TOP" || exit 1
 export HOME=$WORK/home TMPDIR=$WORK/tmp PATH=$WORK/bin:$PATH
 export DCOS_STEADY=0                         # --wait does not watch programs beyond their deployment: a test that needs it gives --steady
 export DCOS_SECURITY=disabled                 # of masters that a test starts by itself; those on servers.sh's machines have the default
-export DCOS_SAFEGUARDS=${E2E_SAFEGUARDS:-off} # a test of the defaults unsets it before it starts its cluster
+# A test of the defaults unsets this before it starts its cluster. Scripts from outside of the repository have the defaults.
+case $(realpath "$0") in "$(realpath "$E2E_TOP")"/*) export DCOS_SAFEGUARDS=${E2E_SAFEGUARDS:-off} ;; *) unset DCOS_SAFEGUARDS ;; esac
 export DCOS_HTTPS=false                      # no server orders certificates unless its test names an authority, and asks for them
 unset DCOS_NODE                              # it chose the executable; roles would read it as --node
 unset http_proxy https_proxy HTTP_PROXY HTTPS_PROXY no_proxy NO_PROXY
