@@ -54,6 +54,9 @@ $(APP_IMAGES): $(D)/servers/%/index.json: | $(D)/.packages-test
 ##@ Test
 test-applications: all $(APP_IMAGES) $(D)/servers/root $(D)/servers/postgres/index.json ## real programs through their life on servers; APPS=wordpress STAGES="restore reboot"
 	$(Q)for app in $(APPS); do APP=$$app E2E_SECONDS=$${E2E_SECONDS:-2400} tests/run tests/applications/life.sh || exit; done
+test-releases: export STAGES = releases
+test-releases: export SERVERS_MEMORY_MB = 1950
+test-releases: test-applications                ## ten ordinary releases of each application from a script, on a server with 2 GB
 test-deep: test-applications
-.PHONY: test-applications
+.PHONY: test-applications test-releases
 bench bench-applications: $(APP_IMAGES) $(D)/servers/postgres/index.json

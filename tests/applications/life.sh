@@ -27,6 +27,7 @@ export E2E_NAME=application-$APP SERVERS_HAVE_LOOPS=1
 . tests/production/team.sh
 . tests/applications/mirror.sh
 . tests/applications/stages.sh
+. tests/applications/releases.sh
 . "tests/applications/$APP/user.sh"
 exec </dev/null
 unset DCOS_STEADY DCOS_SAFEGUARDS
