@@ -73,6 +73,8 @@ const struct upgrade_change cluster_changes[] = {
 	                 "`dcos safeguards off NAME` keeps one off, and `dcos safeguards on` begins them at once" },
 	{ 8, NULL,       "Alerts are calm: a critical problem must last for a minute, and a lost server makes one message",
 	                 "`dcos safeguards off calm` ends that" },
+	{ 8, NULL,       "A restore at an old master's address is refused while another master of that cluster runs",
+	                 "Run `dcos-node services stop` on the other masters first" },
 	{ 8, is_open,    "Compose services no longer reach Admin Router in a cluster without logins",
 	                 "Give `x-dcos: {reach: [outside, cluster]}` to a service that needs it" },
 	{ 8, has_logins, "The right to read an app, pod or job no longer shows its variables and files",

@@ -19,6 +19,8 @@
 #include "roles/master/iam/table.h"
 #include "roles/master/mesos/from_backup.h"
 #include "roles/master/quorum/quorum.h"
+#include "roles/master/quorum/recovery.h"
+#include "roles/node/masters/master_client.h"
 #include "roles/node/rehearsal.h"
 #include "roles/roles.h"
 #include "store/disk.h"
@@ -99,20 +101,43 @@ static int find_keys(const struct restore_config *c, const struct backup_file *f
 	return rc;
 }
 
+struct state_edit {
+	const char *ip;
+	bool has_keys;
+	struct quorum_fellows fellows;
+};
+
 /* IAM's keys are encrypted with the cluster's old keys. The leader recreates them if they are missing. */
-static int edit_state(struct kv_txn *txn, void *has_keys, struct err *e)
+static int edit_state(struct kv_txn *txn, void *arg, struct err *e)
 {
-	if (!*(const bool *)has_keys && (kv_clear(txn, &iam_keys, e) != 0 || kv_clear(txn, &iam_authority, e) != 0))
+	struct state_edit *s = arg;
+	if (!s->has_keys && (kv_clear(txn, &iam_keys, e) != 0 || kv_clear(txn, &iam_authority, e) != 0))
 		return e->code;
-	return from_backup_mark_agents(txn, e);
+	return quorum_read_fellows(txn, s->ip, &s->fellows, e) != 0 ? e->code : from_backup_mark_agents(txn, e);
+}
+
+/* Masters that still run would find the restored one at its old address, and give up their newer state. */
+static int check_fellows(struct node *n, const struct quorum_fellows *fellows, struct err *e)
+{
+	struct master_client client = { .node = n, .reply = BUF_INIT };
+	size_t at = 0;
+	n->loop = n->loop ? n->loop : loop_new();
+	while (at < fellows->count && master_call_at(&client, &fellows->rows[at], dcos_Method_WHO_LEADS, STR(""), &(struct err){ 0 }) != 0)
+		at++;
+	master_client_fini(&client);
+	if (at == fellows->count)
+		return 0;
+	return err_set(e, E_CONFLICT, "the master %s of this cluster still runs, and this restore would replace its newer state. "
+		       "To keep that state, run `dcos-node install token master` there, or `dcos-node install --recover` if it has no "
+		       "majority. To go back to the backup, first run `dcos-node services stop` on all other masters", client.host);
 }
 
 /* Build the contents of the state directory in <state dir>/restore.partial. */
 static int build(struct node *n, struct backup_file *f, const backup_Keys *keys, struct err *e)
 {
-	static const struct kv_table *const edited[] = { &iam_keys, &iam_authority, &registry_agents, NULL };
-	bool has_keys = keys != NULL;
-	const struct store_edit edit = { edited, edit_state, &has_keys };
+	const struct kv_table *const edited[] = { &iam_keys, &iam_authority, &registry_agents, book_tables[0], book_tables[1], book_tables[2], NULL };
+	struct state_edit state = { .ip = n->ip, .has_keys = keys != NULL };
+	const struct store_edit edit = { edited, edit_state, &state };
 	AUTO_FREE char *dir = node_path(n, "master");
 	struct dump_source from = backup_file_dump(f);
 	struct dump_head head;
@@ -121,6 +146,8 @@ static int build(struct node *n, struct backup_file *f, const backup_Keys *keys,
 		return rc;
 	identity_founded(n);             /* the state exists; do not create a cluster */
 	rc = store_restore(dir, &from, n->identity.fingerprint, &edit, &head, e);
+	if (rc == 0 && keys && !n->rehearsal)
+		rc = check_fellows(n, &state.fellows, e);
 	if (rc == 0 && n->rehearsal)
 		rc = rehearsal_mark(n->config->state_dir, e);
 	AUTO_FREE char *blobs = node_path(n, "registry/blobs");

@@ -172,6 +172,7 @@ test_case 'a master whose disk went back in time fetches the state again' '
 test_case 'a restored backup neither contacts the running masters nor tells its nodes of them' '
 	echo secret >"$WORK/passphrase"
 	dcos-node backup --state-dir "$WORK/m1" --passphrase-file "$WORK/passphrase" "$WORK/saved"
+	refused "of this cluster still runs" dcos-node restore --state-dir "$WORK/drill" --ip 10.9.0.1 --passphrase-file "$WORK/passphrase" "$WORK/saved"
 	dcos-node restore --state-dir "$WORK/drill" --ip 10.9.0.4 --node drill --passphrase-file "$WORK/passphrase" "$WORK/saved"
 	ip netns exec m4 nft "table ip watch { chain out { type filter hook output priority 0; ip daddr != { 10.9.0.4, 10.9.0.100, 127.0.0.0/8 } tcp flags syn counter; }; }"
 	DIR=$WORK/drill NAME=drill start m4
