@@ -8,6 +8,7 @@
 #include "net/base/read_whole.h"
 #include "roles/agent/heritage.h"
 #include "roles/agent/sandbox.h"
+#include "roles/agent/volume_files.h"
 #include "roles/agent/volume_report.h"
 #include "roles/compose/release/data_list.h"
 #include "roles/compose/translate/target.h"
@@ -65,10 +66,19 @@ static struct kept_layer *add_layer(struct agent *a, const char *id, volume_Laye
 	return l;
 }
 
+void kept_layers_give_up(struct agent *a, const char *id)
+{
+	struct kept_layer *l = kept_layers_find(a, id);
+	if (!l)
+		return;
+	l->about.generation = NULL;
+	kept_layers_report_within(a, REPORT_US);
+}
+
 static char *about_path(const struct agent *a, const char *id)
 {
 	AUTO_FREE char *writable = sandbox_writable(a, id);
-	return xasprintf("%s/about", writable);
+	return xasprintf("%s/" LAYER_ABOUT, writable);
 }
 
 void kept_layers_forget(struct agent *a, const char *id)
@@ -113,6 +123,14 @@ void kept_layers_list(const struct agent *a, struct arena *arena, volume_Report 
 	qsort(out->layers, out->layers_count, sizeof(*out->layers), by_app);
 }
 
+static bool read_about(struct arena *arena, const char *path, volume_Layer *out)
+{
+	AUTO_BUF struct buf bytes = { .max = MIB };
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+	return read_whole(fd, &bytes) == 0 &&
+	       pb_read(arena, volume_Layer_fields, buf_view(&bytes), out, NULL) == 0 && out->app;
+}
+
 /* ---- new layers ---- */
 
 static const char *discovery_label(const struct container *c, const char *key)
@@ -131,6 +149,7 @@ static volume_Layer about_of(struct arena *a, const struct container *c, struct 
 		.image_count = (pb_size_t)image.count,
 		.mounts = arena_array(a, char *, info->volumes_count + 1u),
 		.no_data = (char *)container_label(c, DATA_LIST_LABEL),
+		.of_trial = container_label(c, COMPOSE_TRIAL_LABEL) != NULL,
 	};
 	const char *app_since = discovery_label(c, TASK_LABEL_APP_SINCE);
 	(void)str_i64(str_of(app_since ? app_since : ""), &about.app_since_us); /* else 0 */
@@ -218,6 +237,25 @@ static int inherit(struct container *c, struct kept_layer *l, struct err *e)
 	return 0;
 }
 
+/* After a rollback. The layer exists first, so that a crash leaves the files in it or in the trash. */
+static int create_or_resume(struct container *c, volume_Layer about, struct err *e)
+{
+	struct agent *a = c->agent;
+	struct arena *arena = &c->spec_arena;
+	AUTO_ARENA struct arena scratch = ARENA_INIT;
+	const struct volume_files files = { .agent = a, .arena = &scratch };
+	const char *name = arena_printf(arena, "%s" KEPT_TRASH_ENDING, about.app);
+	const char *slot = volume_files_find_layer(&files, name, about.generation);
+	volume_Layer old;
+	if (!slot || !read_about(arena, arena_printf(arena, "%s/" LAYER_IN_TRASH, slot), &old) ||
+	    old.app_since_us != about.app_since_us || !has_same_image(&old, &about))
+		return create_layer(a, c->id, &about, e);
+	AUTO_FREE char *writable = sandbox_writable(a, c->id);
+	if (create_layer(a, c->id, &old, e) != 0)
+		return e->code;
+	return volume_files_return_layer(&files, slot, writable, e);
+}
+
 int kept_layers_equip(struct container *c, struct err *e)
 {
 	struct agent *a = c->agent;
@@ -241,7 +279,7 @@ int kept_layers_equip(struct container *c, struct err *e)
 	s->forgets = false;
 	if (predecessor)
 		heritage_offer(c, &predecessor->about);
-	return own ? inherit(c, own, e) : create_layer(a, c->id, &about, e);
+	return own ? inherit(c, own, e) : create_or_resume(c, about, e);
 }
 
 void kept_layers_note_status(const struct container *c, const mesos_v1_TaskStatus *s)
@@ -255,15 +293,6 @@ void kept_layers_note_status(const struct container *c, const mesos_v1_TaskStatu
 
 /* ---- recovery ---- */
 
-static bool read_about(struct agent *a, struct arena *arena, const char *id, volume_Layer *out)
-{
-	AUTO_FREE char *path = about_path(a, id);
-	AUTO_BUF struct buf bytes = { .max = MIB };
-	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-	return read_whole(fd, &bytes) == 0 &&
-	       pb_read(arena, volume_Layer_fields, buf_view(&bytes), out, NULL) == 0 && out->app;
-}
-
 /* The leader of 0.6.0 has marked no task, and a power cut may have come before the sync. */
 static bool adopt(struct arena *arena, const struct container *c)
 {
@@ -272,7 +301,6 @@ static bool adopt(struct arena *arena, const struct container *c)
 	const char *name = c && !c->session ? command_image(c->info, &(bool){ false }) : NULL;
 	if (!name || !container_label(c, COMPOSE_SERVICE_LABEL) ||
 	    container_label(c, COMPOSE_RUN_LABEL) || container_label(c, COMPOSE_SCHEDULE_LABEL) ||
-	    container_label(c, COMPOSE_TRIAL_LABEL) ||
 	    data_list_label_excludes(container_label(c, DATA_LIST_LABEL), "/"))
 		return false;
 	if (image_ref_normalize(arena, str_of(name), &ref, &(struct err){ 0 }) == 0)
@@ -284,10 +312,11 @@ static bool adopt(struct arena *arena, const struct container *c)
 bool kept_layers_recover(struct agent *a, const char *id)
 {
 	AUTO_ARENA struct arena arena = ARENA_INIT;
+	AUTO_FREE char *path = about_path(a, id);
 	volume_Layer about;
 	if (!a->layers)
 		return false;
-	if (read_about(a, &arena, id, &about))
+	if (read_about(&arena, path, &about))
 		(void)add_layer(a, id, about);
 	else if (!adopt(&arena, container_find(a, id)))
 		return false;

@@ -3,7 +3,8 @@
  * The writable layers of Compose services, which outlast their containers as under Docker.
  *
  *   a container starts ──> in use ──it ends──> spare ──RETIRE, from the leader──> trash
- *                            ^──────────────────'  a container of the same generation and image
+ *                            ^──────────────────'──────────────────────────────────'
+ *                   a container of the same generation and image; from the trash, only after a rollback
  *
  * A layer is the directory of sandbox_writable, with a volume.Layer in its file "about". The next
  * container gets it by one rename, so a crash leaves it whole under either name. The agent only
@@ -22,6 +23,7 @@ struct kept_layer {
 	int64_t rested_us;     /* the loop time of the next look */
 	bool has_had_clients;  /* its present container */
 	bool is_retiring;
+	bool is_replaced; /* by a new definition, so a rollback may come for it */
 };
 
 struct kept_layers {
@@ -39,7 +41,9 @@ bool kept_layers_recover(struct agent *a, const char *id);
 /* Gives a service's container a spare layer or a new one. Call last, with the complete spec. */
 int kept_layers_equip(struct container *c, struct err *e);
 void kept_layers_note_status(const struct container *c, const mesos_v1_TaskStatus *s);
-/* The layer is to end with its container, as any other task's does. */
+/* No container is to inherit the layer, so the leader sends it to the trash. */
+void kept_layers_give_up(struct agent *a, const char *id);
+/* Its directory is the caller's to delete. */
 void kept_layers_forget(struct agent *a, const char *id);
 
 /* The layer as the leader gets it, in the arena. */

@@ -15,6 +15,7 @@
 #define DEPTH_MAX  64
 #define CLOCK_US   SEC /* file systems round their times */
 #define PILE_FILES 3
+#define BLOCK_BYTES 512 /* of st_blocks */
 
 /* Patterns for whole paths, in which * matches slashes too. */
 /* clang-format off */
@@ -27,6 +28,8 @@ static const char *const transient[] = {
 	"*/tmp/*", "*/temp/*", "*/cache/*", "*/log/*", "*/logs/*", "*.log", "*.log.*", "*/sessions/*",
 	"*/storage/framework/*", "*/node_modules/*", "*/.ipython/*", NULL,
 };
+/* Not any *.log, since some databases name their files so. */
+static const char *const logs[] = { "/var/log/*", "*/log/*.log", "*/logs/*.log", NULL };
 /* Each directory in these is a row of its own, even where the image leaves them empty. */
 static const char *const standard[] = {
 	"/etc", "/home", "/media", "/mnt", "/opt", "/root", "/srv", "/usr", "/usr/local", "/var",
@@ -214,4 +217,37 @@ void layer_scan(struct arena *a, struct layer_scan how, volume_Layer *layer)
 	layer->partial = false;
 	walk(&w, how.upper_fd, "", NULL, 0);
 	layer->partial |= time_now_us() >= w.until_us;
+}
+
+/* ---- waste ---- */
+
+static int64_t sweep(struct layer_sweep how, int parent_fd, const char *directory, bool is_waste,
+		     int depth)
+{
+	const char *name = depth > 0 ? strrchr(directory, '/') + 1 : "";
+	DIR *d = depth < DEPTH_MAX ? open_directory(parent_fd, name) : NULL;
+	int64_t bytes = 0;
+	struct stat st;
+	for (const struct dirent *de; d && (de = readdir(d));) {
+		AUTO_FREE char *path = xasprintf("%s/%s", directory, de->d_name);
+		if (cstr_eq(de->d_name, ".") || cstr_eq(de->d_name, "..") ||
+		    fstatat(dirfd(d), de->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+			continue;
+		const bool goes = is_waste || matches(scratch, path) ||
+				  data_list_label_excludes(how.no_data, path);
+		if (S_ISDIR(st.st_mode))
+			bytes += sweep(how, dirfd(d), path, goes, depth + 1);
+		else if (S_ISREG(st.st_mode) && st.st_size > 0 && (goes || matches(logs, path)) &&
+			 (!how.deletes || unlinkat(dirfd(d), de->d_name, 0) == 0))
+			bytes += st.st_blocks * BLOCK_BYTES;
+	}
+	if (d)
+		(void)closedir(d);
+	return bytes;
+}
+
+int64_t layer_scan_waste(const char *upper, struct layer_sweep how)
+{
+	AUTO_FD int fd = open(upper, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	return sweep(how, fd, "", false, 0);
 }

@@ -24,3 +24,11 @@ struct layer_scan {
  * the arena. A directory without files of the image is one row with all below it.
  */
 void layer_scan(struct arena *a, struct layer_scan how, volume_Layer *layer);
+
+struct layer_sweep {
+	const char *no_data; /* the label DCOS_NO_DATA, or NULL */
+	bool deletes;
+};
+
+/* Returns the bytes of the files that do not count, and of logs: what may go when the disk is full. */
+int64_t layer_scan_waste(const char *upper, struct layer_sweep how);

@@ -102,9 +102,9 @@ static void retire(struct layer_look *k, struct kept_layer *l)
 	const char *name = arena_printf(arena, "%s" KEPT_TRASH_ENDING, k->layer.app);
 	struct err e = { 0 };
 	l->is_retiring = false;
-	if ((k->layer.directories_count > 0 || k->layer.partial) &&
-	    volume_files_trash_layer(&files, name, arena_printf(arena, "%s/upper", writable), &e) !=
-		    0) {
+	if ((k->layer.directories_count > 0 || k->layer.partial) && !k->layer.of_trial &&
+	    volume_files_trash_layer(&files, name, l->is_replaced ? l->about.generation : NULL,
+				     writable, &e) != 0) {
 		LOG(WARN, "a container's files stay out of the trash", "app=%s error=\"%s\"",
 		    k->layer.app, e.text);
 		return;
@@ -240,6 +240,7 @@ int layer_watch_retire(struct agent *a, const volume_Ask *ask, struct err *e)
 	if (!l || !a->layer_watch || l->is_retiring || (c && c->phase != CONTAINER_ENDED))
 		return 0;
 	l->is_retiring = true;
+	l->is_replaced = ask->tag != NULL;
 	look_start(a->layer_watch, l, NULL, true);
 	return 0;
 }

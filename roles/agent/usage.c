@@ -75,7 +75,7 @@ static void enforce(struct container *c)
 		return;
 	LOG(WARN, "task exceeds its disk quota", "task=%s bytes=%lld limit=%lld", c->task_id, (long long)c->disk_bytes, (long long)limit);
 	if (tenant_limits_hold(c)) /* its layer counts, so a successor would be killed too */
-		kept_layers_forget(c->agent, c->id);
+		kept_layers_give_up(c->agent, c->id);
 	container_kill_for_disk(c, c->disk_bytes, limit);
 }
 

@@ -300,18 +300,50 @@ int volume_files_trash_even_empty(const struct volume_files *f, const char *dir,
 	return give_up(f, dir, true, e);
 }
 
-int volume_files_trash_layer(const struct volume_files *f, const char *name, const char *path,
-			     struct err *e)
+int volume_files_trash_layer(const struct volume_files *f, const char *name, const char *generation,
+			     const char *layer, struct err *e)
 {
-	const volume_Copy copy = { .dir = volume_dir_of_name(f->arena, name), .of_layer = true };
-	char *slot;
+	const volume_Copy copy = { .dir = volume_dir_of_name(f->arena, name),
+				   .of_layer = true,
+				   .generation = (char *)generation };
+	char *upper = join(f, layer, "upper"), *slot;
 	if (node_mkdirs(top_of(f, copy.dir), 0755, e) != 0 || make_slot(f, copy, &slot, e) != 0)
 		return e->code;
-	if (move_durably(f, path, join(f, slot, "data"), e) == 0)
-		return 0;
-	if (access(path, F_OK) == 0)
-		gc_now(f->agent->gc, slot);
-	return e->code;
+	if (move_durably(f, upper, join(f, slot, "data"), e) != 0) {
+		if (access(upper, F_OK) == 0)
+			gc_now(f->agent->gc, slot);
+		return e->code;
+	}
+	/* Without it, the files only stay in the trash. */
+	(void)rename(join(f, layer, LAYER_ABOUT), join(f, slot, LAYER_IN_TRASH));
+	return 0;
+}
+
+char *volume_files_find_layer(const struct volume_files *f, const char *name,
+			      const char *generation)
+{
+	volume_Report found = { 0 };
+	struct copy_list l = { f, &found, 0 };
+	const char *dir = volume_dir_of_name(f->arena, name);
+	const char *top = volume_files_top(f->agent, f->arena, NULL);
+	for (char **slot = entries_of(f, top, VOLUME_DIR_TRASH, SIZE_MAX); *slot; slot++)
+		if (access(join(f, join(f, top, *slot), LAYER_IN_TRASH), F_OK) == 0)
+			add_trash(&l, join(f, top, *slot));
+	for (size_t i = 0; i < found.copies_count; i++)
+		if (cstr_eq(found.copies[i].dir, dir) &&
+		    cstr_eq(found.copies[i].generation, generation))
+			return arena_printf(f->arena, "%s/" VOLUME_DIR_TRASH "%s", top,
+					    found.copies[i].trash);
+	return NULL;
+}
+
+int volume_files_return_layer(const struct volume_files *f, const char *slot, const char *layer,
+			      struct err *e)
+{
+	if (move_durably(f, join(f, slot, "data"), join(f, layer, "upper"), e) != 0)
+		return e->code;
+	gc_now(f->agent->gc, slot);
+	return 0;
 }
 
 /* Returns false if the files are still in their place, as on a full disk. */

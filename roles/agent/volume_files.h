@@ -6,6 +6,7 @@
  *   cluster/ named/ roles/    volumes, see roles/data/volume_names.h
  *   trash/ID/data, about      a removed or replaced volume, and its volume.Copy
  *            copy, ready      or a restore point as a stored copy; its files, just before a rollback
+ *            layer            with a container's files: their volume.Layer
  *   incoming/SESSION          a copier's stage
  *   pools/ copies/            of protected volumes, see copier/pool.h and copier/copy_dir.h
  *   paths/ tops/              links for volumes that are a path of the server, see server_path.h
@@ -16,6 +17,9 @@
 #include "proto/volume.pb.h"
 #include "roles/agent/agent.h"
 #include "roles/data/volume_names.h"
+
+#define LAYER_ABOUT    "about" /* a volume.Layer, in the layer's directory */
+#define LAYER_IN_TRASH "layer" /* the same file, beside the layer's files in the trash */
 
 /* A view of the agent's disks for one task; it lives as long as its arena. */
 struct volume_files {
@@ -45,9 +49,16 @@ int volume_files_create(const struct volume_files *f, const char *dir, struct er
 /* An empty or missing directory leaves nothing in the trash. A path of the server keeps its files. */
 int volume_files_trash(const struct volume_files *f, const char *dir, struct err *e);
 int volume_files_trash_even_empty(const struct volume_files *f, const char *dir, struct err *e);
-/* Moves a container's files at `path` to the trash, as the named volume `name`. */
-int volume_files_trash_layer(const struct volume_files *f, const char *name, const char *path,
-			     struct err *e);
+/*
+ * Moves the files of `layer`, a directory of kept_layers.h, to the trash, as the named volume `name`.
+ * With a generation, volume_files_find_layer returns their directory there; else NULL.
+ */
+int volume_files_trash_layer(const struct volume_files *f, const char *name, const char *generation,
+			     const char *layer, struct err *e);
+char *volume_files_find_layer(const struct volume_files *f, const char *name,
+			      const char *generation);
+int volume_files_return_layer(const struct volume_files *f, const char *slot, const char *layer,
+			      struct err *e);
 /*
  * Puts each source in the place of its dir, whose files go to the trash. All old ones go first: after
  * a crash some may be missing, but no task finds a mix of old and new.

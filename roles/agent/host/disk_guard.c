@@ -7,6 +7,7 @@
 #include "net/base/log.h"
 #include "roles/agent/containers.h"
 #include "roles/agent/kept_layers.h"
+#include "roles/agent/layer_scan.h"
 #include "roles/agent/sandbox.h"
 #include "roles/agent/usage.h"
 #include "roles/runtime/host/dir_tree.h"
@@ -17,6 +18,8 @@
 
 struct disk_user {
 	const char *container_id, *sandbox, *root;
+	bool keeps_files; /* they count as little as a volume's, apart from the waste */
+	const char *no_data;
 	int64_t bytes, allowed_bytes;
 };
 
@@ -32,13 +35,6 @@ struct disk_guard {
 
 static void guard_on_look(struct loop_timer *t);
 
-static void guard_measure(struct work *w)
-{
-	struct disk_guard *g = container_of(w, struct disk_guard, work);
-	for (struct disk_user *u = g->users; u < g->users + g->count; u++)
-		u->bytes = dir_tree_bytes(u->sandbox) + dir_tree_bytes(u->root);
-}
-
 /* NULL if no task is worth a kill: something else fills the disk. */
 static const struct disk_user *find_worst(const struct disk_guard *g)
 {
@@ -53,6 +49,23 @@ static const struct disk_user *find_worst(const struct disk_guard *g)
 	return worst;
 }
 
+static int64_t waste_of(const struct disk_user *u, bool deletes)
+{
+	return layer_scan_waste(u->root, (struct layer_sweep){ u->no_data, deletes });
+}
+
+/* A kill does not free a kept layer, so its waste is deleted first. */
+static void guard_measure(struct work *w)
+{
+	struct disk_guard *g = container_of(w, struct disk_guard, work);
+	for (struct disk_user *u = g->users; u < g->users + g->count; u++)
+		u->bytes = dir_tree_bytes(u->sandbox) +
+			   (u->keeps_files ? waste_of(u, false) : dir_tree_bytes(u->root));
+	const struct disk_user *worst = find_worst(g);
+	if (worst && worst->keeps_files)
+		(void)waste_of(worst, true);
+}
+
 static void guard_on_measured(struct work *w)
 {
 	struct disk_guard *g = container_of(w, struct disk_guard, work);
@@ -61,7 +74,8 @@ static void guard_on_measured(struct work *w)
 	if (c) {
 		LOG(WARN, "task fills the master's disk", "task=%s bytes=%lld", c->task_id,
 		    (long long)worst->bytes);
-		kept_layers_forget(g->agent, c->id); /* or the kill would free nothing */
+		if (!worst->keeps_files) /* a trial's layer is to end with its container */
+			kept_layers_forget(g->agent, c->id);
 		container_kill_for_disk(c, worst->bytes, worst->allowed_bytes);
 	}
 	arena_fini(&g->arena);
@@ -78,12 +92,15 @@ static void list_users(struct disk_guard *g)
 	map_each(&g->agent->by_container, row) {
 		const struct container *c = row->value;
 		AUTO_FREE char *writable = sandbox_writable(g->agent, c->id);
+		const struct kept_layer *layer = kept_layers_find(g->agent, c->id);
 		if (!c->peer || c->terminal || c->session)
 			continue;
 		g->users[g->count++] = (struct disk_user){
 			.container_id = arena_strdup(&g->arena, c->id),
 			.sandbox = arena_strdup(&g->arena, c->sandbox),
 			.root = arena_printf(&g->arena, "%s/upper", writable),
+			.keeps_files = layer && !layer->about.of_trial,
+			.no_data = arena_strdup(&g->arena, layer ? layer->about.no_data : NULL),
 			.allowed_bytes = MAX(usage_disk_limit(c), (int64_t)MIB),
 		};
 	}

@@ -173,6 +173,8 @@ const char *release_plan_path(struct release_plan *p, const char *query)
 	if (plan_asks(p, "restoreData") &&
 	    strstr(query, "dryRun")) /* it removes the services first */
 		query = arena_printf(a, "%s&thenCreate=other", query);
+	if (p->in->kind == RELEASE_ROLLBACK && !strstr(query, "dryRun"))
+		query = arena_printf(a, "%s&resumeFiles=true", query);
 	if (json_at(p->in->record, "defaults.reach") && !json_at(p->to.defaults, "reach"))
 		query = arena_printf(a, "%s&usualReach=true", query);
 	return arena_printf(a, COMPOSE_MARATHON "/v2/groups?partialUpdate=true&managedBy=%s%s%s",

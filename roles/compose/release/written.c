@@ -429,10 +429,15 @@ static void point_to_trash(const struct replaced_service *s)
 	bool found = false;
 	yyjson_arr_foreach(s->plan->to.volumes, i, n, row)
 		found |= cstr_eq(json_str(row, "name", ""), name);
-	if (found && s->wanted)
+	if (found && s->wanted && plan_asks(s->plan, "restoreData"))
 		compose_announce(c,
 				 "%s: what its earlier containers have written does not return; "
 				 "`dcos volume list` shows it in the trash as %s",
+				 s->name, name);
+	else if (found && s->wanted)
+		compose_announce(c,
+				 "%s: what it has written with this very definition returns from "
+				 "the trash; other entries of %s stay there",
 				 s->name, name);
 }
 

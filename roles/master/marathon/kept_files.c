@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/marathon/kept_files.h"
 
+#include "roles/data/kept_files.h"
 #include "roles/master/marathon/avoid.h"
+#include "roles/master/marathon/definition/app.h"
 #include "roles/master/marathon/records.h"
 #include "roles/master/mesos/explain.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/volume_index/volume_index.h"
+
+#define RESUMED_VERSIONS_MAX 20 /* each is read in this turn */
 
 /* One app's layers on one agent. */
 struct layer_range {
@@ -58,16 +62,16 @@ static bool is_new(const struct marathon *ma, const struct spec *s, size_t mount
 
 /* ---- stopping first ---- */
 
-/* A restart that is being rolled back has a later version. */
+/* Restarts lie between a generation's first version and its last, and after a rollback others too. */
 static bool is_of_generation(const struct app *app, const char *version)
 {
 	const struct spec *s = app->spec;
 	struct spec *other = NULL;
-	if (strcmp(version, s->last_config_change_at) <= 0)
+	if (cstr_eq(version, s->last_config_change_at) || strcmp(version, s->generation) <= 0)
 		return strcmp(version, s->generation) >= 0;
-	(void)records_version(app->ma, app->id, version, &other,
-			      &(struct err){ 0 }); /* else none */
-	const bool same = other && cstr_eq(other->generation, s->generation);
+	if (records_version(app->ma, app->id, version, &other, &(struct err){ 0 }) != 0)
+		return strcmp(version, s->last_config_change_at) < 0; /* too old to be kept */
+	const bool same = cstr_eq(other->generation, s->generation);
 	spec_free(other);
 	return same;
 }
@@ -119,10 +123,56 @@ static bool has_spare(const struct app *app, const struct spec *s, const char *a
 	return spare > 0;
 }
 
+static bool has_in_trash(const struct spec *s, const volume_Report *r)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (cstr_eq(s->generation, s->last_config_change_at)) /* it is new */
+		return false;
+	const char *dir = volume_dir_of_name(&a, arena_printf(&a, "%s" KEPT_TRASH_ENDING, s->id));
+	for (size_t i = 0; i < r->copies_count; i++)
+		if (cstr_eq(r->copies[i].generation, s->generation) && cstr_eq(r->copies[i].dir, dir))
+			return true;
+	return false;
+}
+
+static bool is_within(const char *path, const char *directory)
+{
+	return cstr_starts(path, directory) && strchr("/", path[strlen(directory)]);
+}
+
+/* A directory without code is one row with all below it. */
+static bool has_files_at(const volume_Layer *l, const char *target)
+{
+	bool has = false;
+	for (size_t i = 0; i < l->directories_count; i++)
+		has |= is_within(l->directories[i].path, target) ||
+		       (!l->directories[i].has_code && is_within(target, l->directories[i].path));
+	for (size_t i = 0; i < l->databases_count; i++)
+		has |= cstr_starts(target, l->databases[i].path) &&
+		       cstr_eq(target + strlen(l->databases[i].path), KEPT_SQLITE_ENDING);
+	return has;
+}
+
 static bool mounts(const struct app *app, const char *name)
 {
 	for (size_t i = 0; app && app->spec && i < app->spec->mounts.count; i++)
 		if (cstr_eq(app->spec->mounts.rows[i].name, name))
+			return true;
+	return false;
+}
+
+static bool feeds(struct marathon *ma, const volume_Layer *l, const char *name)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct app *app = app_find(ma, l->app);
+	yyjson_val *definition = NULL, *row;
+	size_t i, n;
+	if (l->directories_count == 0 || !mounts(app, name) ||
+	    json_parse_in(&a, str_of(app->spec->json), &definition, NULL) != 0)
+		return false;
+	yyjson_arr_foreach(json_at(definition, "container.volumes"), i, n, row)
+		if (cstr_eq(json_str(row, "external.name", ""), name) &&
+		    has_files_at(l, json_str(row, "containerPath", "")))
 			return true;
 	return false;
 }
@@ -132,8 +182,7 @@ static bool feeds_new_volume(struct marathon *ma, const struct spec *s, const vo
 {
 	for (size_t i = 0; i < s->mounts.count; i++)
 		for (size_t k = 0; k < r->layers_count && is_new(ma, s, i); k++)
-			if (r->layers[k].directories_count > 0 &&
-			    mounts(app_find(ma, r->layers[k].app), s->mounts.rows[i].name))
+			if (feeds(ma, &r->layers[k], s->mounts.rows[i].name))
 				return true;
 	return false;
 }
@@ -162,9 +211,40 @@ void kept_files_find_agents(const struct app *app, const struct spec *s, struct 
 		const volume_Report *r = report_of(ma, row->key);
 		if (r &&
 		    (has_spare(app, s, row->key, layers_of(r, app->id)) ||
-		     feeds_new_volume(ma, s, r)) &&
+		     has_in_trash(s, r)) &&
 		    is_fit(app, row->key, r))
 			(void)map_put_c(out, row->key, out);
+	}
+}
+
+const char *kept_files_feeder(const struct app *app, const struct spec *s)
+{
+	struct marathon *ma = app->ma;
+	if (!s->keeps_files || !ma->master->volumes || s->mounts.count == 0)
+		return NULL;
+	map_each(&ma->master->volumes->reports, row) {
+		const volume_Report *r = report_of(ma, row->key);
+		if (r && feeds_new_volume(ma, s, r) && is_fit(app, row->key, r))
+			return row->key;
+	}
+	return NULL;
+}
+
+void kept_files_resume(struct marathon *ma, yyjson_mut_doc *doc, yyjson_mut_val *definition,
+		       struct spec *s)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	char **versions = NULL;
+	size_t count = 0;
+	bool is_found = !s->keeps_files;
+	(void)records_versions(ma, &a, s->id, &versions, &count, &(struct err){ 0 }); /* else none */
+	for (size_t i = 0; !is_found && i < MIN(count, (size_t)RESUMED_VERSIONS_MAX); i++) {
+		struct spec *old = NULL;
+		is_found = records_version(ma, s->id, versions[i], &old, &(struct err){ 0 }) == 0 &&
+			   !app_config_differs(definition, spec_definition(doc, old));
+		if (is_found)
+			s->generation = arena_strdup(&s->arena, old->generation);
+		spec_free(old);
 	}
 }
 
@@ -217,15 +297,21 @@ static void visit(struct marathon *ma, bool left,
 	}
 }
 
-static void retire(void *index, const char *agent_id, const volume_Layer *layer)
+static void retire(void *marathon, const char *agent_id, const volume_Layer *layer)
 {
-	volume_index_tell(index, agent_id,
-			  &(volume_Ask){ .verb = volume_Ask_Verb_RETIRE, .session = layer->id });
+	struct marathon *ma = marathon;
+	const struct app *app = app_find(ma, layer->app);
+	const bool is_replaced =
+		app && app->spec && !cstr_eq(layer->generation, app->spec->generation);
+	volume_index_tell(ma->master->volumes, agent_id,
+			  &(volume_Ask){ .verb = volume_Ask_Verb_RETIRE,
+					 .session = layer->id,
+					 .tag = is_replaced ? layer->generation : NULL });
 }
 
 void kept_files_retire(struct marathon *ma)
 {
-	visit(ma, true, retire, ma->master->volumes);
+	visit(ma, true, retire, ma);
 }
 
 void kept_files_each(struct marathon *ma,

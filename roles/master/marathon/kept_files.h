@@ -14,6 +14,11 @@
 bool kept_files_need_stop(const struct app *app);
 /* Adds to the set the ids of the agents that have files for the next instance of `s`. */
 void kept_files_find_agents(const struct app *app, const struct spec *s, struct map *out);
+/* The agent whose files a new volume of `s` is to take over, so that it starts nowhere else; or NULL. */
+const char *kept_files_feeder(const struct app *app, const struct spec *s);
+/* For a rollback: `s` continues the last generation with its definition, and so gets those files back. */
+void kept_files_resume(struct marathon *ma, yyjson_mut_doc *doc, yyjson_mut_val *definition,
+		       struct spec *s);
 /* Whether no instance will come for the layer on this agent. */
 bool kept_files_are_left(struct marathon *ma, const char *agent_id, const volume_Layer *layer);
 /* Sends all such layers to the trash. */

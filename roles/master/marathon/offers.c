@@ -413,6 +413,8 @@ static void serve(struct launch *l, struct spot *spots, struct seeker *k)
 	if (wants && !k->spread)
 		prepare(l, k);
 	k->company = wants ? company_agent(l->ma, k->spec) : NULL;
+	if (wants && !k->company)
+		k->company = kept_files_feeder(k->app, k->spec);
 	if (wants && place_near_files(l, spots, k)) {
 		k->served++;
 		if (l->most_cpus != INT64_MAX)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Surveys agents for an app (survey.h), with the same rules that match offers (match.c). */
 #include "net/json.h"
+#include "roles/master/marathon/kept_files.h"
 #include "roles/master/marathon/kept_room.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/records.h"
@@ -21,6 +22,7 @@ struct survey_walk {
 	struct tally *placed;
 	struct map with_volumes, with_old;     /* sets of agent ids */
 	struct kept_room kept;
+	const char *feeder;                    /* see kept_files.h */
 	survey_fn *each;
 	void *arg;
 };
@@ -183,6 +185,8 @@ static bool survey_agent(void *arg, const mesos_v1_AgentInfo *info, const struct
 		why |= 1u << REJECT_RESERVATION;
 	if (info->id && !volume_index_admits(s->app->ma->master->volumes, &s->app->spec->mounts, info->id->value))
 		why |= 1u << REJECT_RESERVATION;
+	if (info->id && walk->feeder && !cstr_eq(walk->feeder, info->id->value))
+		why |= 1u << REJECT_RESERVATION;
 	if (info->id && mesos_agent_trouble(s->app->ma->master->mesos, info->id->value, &a, &host))
 		why |= 1u << REJECT_MAINTENANCE;
 	struct agent_standing agent;
@@ -234,6 +238,7 @@ struct survey survey_each(const struct app *app, survey_fn *each, void *arg)
 	struct survey_walk walk = {
 		.result = &s, .placed = tally_new(app->spec, (struct placed){ app->instances, app->instance_count }),
 		.with_volumes.borrows = true, .with_old.borrows = true, .each = each, .arg = arg,
+		.feeder = kept_files_feeder(app, app->spec),
 	};
 	if (s.bound)
 		reservations_free_agents(app, &walk.with_volumes);

@@ -47,7 +47,7 @@ test_files_outlast_a_restart_a_stop_a_crash_and_a_kill() {
 	not in_trash /notes/web.discarded
 }
 
-test_a_failed_release_leaves_them_and_a_good_one_names_them() {
+test_a_failed_release_leaves_them_a_good_one_names_them_and_a_rollback_returns_them() {
 	cd "$WORK/notes"
 	echo 'services: {web: {command: sh -c "exit 1", volumes: ["rows:/rows"]}}
 volumes: {rows: }' >compose.override.yaml
@@ -58,9 +58,13 @@ volumes: {rows: }' >compose.override.yaml
 	said '^web: what its container has written goes to the trash as /notes/web.discarded: /uploads \(1 file, 1 KB'
 	not inside web test -e /uploads
 	eventually 20 in_trash /notes/web.discarded
+	inside web sh -c 'echo newer >/app/later'
 	dcos compose rollback >"$WORK/said" 2>&1
-	said 'web: what its earlier containers have written does not return'
-	from_trash web /uploads/one | grep -x picture
+	said 'web: what it has written with this very definition returns'
+	dcos compose restart
+	inside web cat /uploads/one | grep -x picture
+	not inside web test -e /app/later
+	from_trash web /app/later | grep -x newer
 }
 
 test_recreate_starts_anew_and_scratch_files_leave_nothing() {
@@ -176,6 +180,27 @@ test_a_doubtful_takeover_is_a_loss() {
 	inside web cat /app/storage/photo | grep -x new
 	dcos compose down -v
 }
+
+# The other agent has room, but the volume would start empty there.
+test_a_takeover_waits_for_room_beside_the_files() {
+	local host memory
+	project tight <<<"services: {web: {$(box)}}"
+	V=1 up
+	inside web sh -c 'echo picture >/app/storage/one'
+	host=$(tasks | jq -r '.[0].host')
+	memory=$(curl -fsS http://192.168.65.90/mesos/slaves |
+		jq ".slaves[] | select(.hostname == \"$host\") | .resources.mem - .used_resources.mem - 200 | floor")
+	dcos marathon app add --wait <<<"{\"id\": \"/hog\", \"cmd\": \"exec sleep 100000\", \"cpus\": 0.01, \"mem\": $memory,
+		\"constraints\": [[\"hostname\", \"IS\", \"$host\"]]}"
+	echo '{services: {web: {mem_reservation: 600m, volumes: ["files:/app/storage"]}}, volumes: {files: }}' >compose.override.yaml
+	V=1 up &
+	eventually 20 waits_for_memory
+	dcos marathon app remove --wait /hog
+	wait $!
+	inside web cat /app/storage/one | grep -x picture
+	dcos compose down -v
+}
+waits_for_memory() { dcos marathon app show /tight/web | jq -r '.waitingFor' | grep -i mem; }
 
 has_notice() { dcos status --json | jq -e --arg code "$1" --arg app "$2" 'any(.code == $code and .object == $app)'; }
 

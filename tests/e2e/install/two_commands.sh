@@ -150,4 +150,18 @@ test_a_point_that_does_not_fit_is_named_and_releases_go_on() {
 	not said 'has to'
 }
 
+# The upload fills most of the disk, and the log takes it below a tenth free.
+test_a_full_disk_takes_a_log_and_leaves_the_files_of_its_container() {
+	local file='services: {web: {image: "python:3.13-slim", command: sleep 100000, stop_signal: SIGKILL, restart: always}}'
+	in_web() { dcos compose -p full exec -T web "$@"; }
+	allocate() { in_web python3 -c "import os; os.posix_fallocate(os.open('$1', os.O_CREAT | os.O_WRONLY), 0, $2 << 20)"; } # FILE MB
+	was_killed() { dcos marathon app show /full/web | jq -e '.lastTaskFailure.message | test("(?i)disk")'; }
+	dcos compose -p full -f - up -d <<<"$file"
+	in_web mkdir -p /app/uploads /app/logs
+	allocate /app/uploads/film $(($(on s2 df -m --output=avail /var/lib/dcos | tail -n 1) - 2600))
+	allocate /app/logs/web.log 1000 || : # the session may end with its container
+	eventually 30 in_web sh -c 'test -s /app/uploads/film && ! test -e /app/logs/web.log'
+	eventually 10 was_killed
+}
+
 run_tests

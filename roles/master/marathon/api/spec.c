@@ -12,6 +12,7 @@
 #include "roles/master/marathon/change.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/created_networks.h"
+#include "roles/master/marathon/kept_files.h"
 #include "roles/master/marathon/scheduler/confine.h"
 #include "roles/master/marathon/scheduler/host_use.h"
 #include "roles/mesos/hidden.h"
@@ -155,6 +156,8 @@ struct spec *api_next_version(struct change *c, yyjson_mut_doc *doc, yyjson_mut_
 		http_reply_err(c->req, &e);
 	else if (new_config)
 		s->checks_reach = true;          /* scaling, restarts and rollbacks keep what was stored */
+	if (s && new_config && before && c->req && http_query_bool(c->req, "resumeFiles", false))
+		kept_files_resume(c->ma, doc, app, s);
 	return s;
 }
 

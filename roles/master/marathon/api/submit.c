@@ -44,7 +44,8 @@ static bool read_grace(struct change *c)
 static void warn_of_parameters(struct change *c)
 {
 	static const char *const known[] = { "dialect", "dryRun", "embed", "force", "gracePeriodSeconds", "host",
-					     "allMissing", "alsoFor", "managedBy", "partialUpdate", "prune", "scale", "thenCreate", "wipe", NULL };
+					     "allMissing", "alsoFor", "managedBy", "partialUpdate", "prune", "resumeFiles", "scale",
+					     "thenCreate", "usualReach", "wipe", NULL };
 	struct err e = { 0 };
 	if (unknown_parameter(c->req->query, known, &e) != 0)
 		change_warn(c, &(struct faults){ .warnings = { e.text }, .warning_count = 1 });

@@ -3,7 +3,6 @@
 #include "net/base/array.h"
 #include "roles/compose/release/data_list.h"
 #include "roles/compose/translate/target.h"
-#include "roles/compose/translate/trial_label.h"
 #include "roles/data/anchor_volume.h"
 #include "roles/data/volume_names.h"
 #include "roles/master/marathon/definition/spec.h"
@@ -153,7 +152,7 @@ static bool has_extensions(const struct spec *s, yyjson_val *app)
 static bool keeps_files(const struct spec *s, yyjson_val *labels)
 {
 	return s->is_service && s->image && !json_at(labels, COMPOSE_RUN_LABEL) &&
-	       !json_at(labels, COMPOSE_SCHEDULE_LABEL) && !json_at(labels, COMPOSE_TRIAL_LABEL) &&
+	       !json_at(labels, COMPOSE_SCHEDULE_LABEL) &&
 	       !data_list_label_excludes(json_str(labels, DATA_LIST_LABEL, NULL), "/");
 }
 

@@ -117,3 +117,21 @@ TEST(process_scan, a_health_check_is_no_client)
 	EQ_INT(has_clients("3 1 0 1"), true);
 	EQ_INT(process_scan_has_clients(STR("")), true);
 }
+
+TEST(layer_scan, a_full_disk_takes_only_logs_and_temporary_files)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *upper = arena_printf(&a, "%s/upper", test_dir());
+	struct layer_sweep how = { .no_data = "/app/thumbnails" };
+	put("/image/app/main.py", "code");
+	put("/upper/app/db/000003.log", "rows");
+	put("/upper/app/uploads/one", "picture");
+	EQ_INT(layer_scan_waste(upper, how), 0);
+	put("/upper/app/logs/web.log", "a line");
+	put("/upper/app/thumbnails/a/one", "no data");
+	put("/upper/tmp/a/b", "temporary");
+	how.deletes = true;
+	(void)layer_scan_waste(upper, how);
+	EQ_INT(access(arena_printf(&a, "%s/tmp/a/b", upper), F_OK), -1);
+	EQ_STR(scan(&a, 0, (volume_Layer){ 0 }), "/app/uploads 1 7\n/app/db 1 4\n");
+}
