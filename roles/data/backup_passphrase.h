@@ -6,6 +6,8 @@
 
 /* In a master's state directory, for the backups that begin without a command. */
 #define BACKUP_PASSPHRASE_FILE "backup-passphrase"
+/* After that name: an empty file, which says that `install` has given its user a copy. */
+#define BACKUP_PASSPHRASE_TOLD ".told"
 
 /* Writes a random passphrase that only the file's owner can read. */
 int backup_passphrase_make(const char *path, struct err *e);

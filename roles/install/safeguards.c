@@ -13,6 +13,11 @@
 #define SCHEDULE_US        (15 * SEC)
 #define LOOK_US            (200 * MSEC)
 
+#define ARE_ON \
+	"on: checked releases, restore points, nightly backups, PostgreSQL's WAL, weekly proofs\n"
+#define NOTHING_LEAVES \
+	"                 No backup or alert leaves this server yet: `dcos safeguards on` asks where to.\n"
+
 int safeguards_plan(const struct settings *s, enum machine_kind k, struct err *e)
 {
 	AUTO_FREE char *passphrase = NULL, *line = NULL;
@@ -30,7 +35,9 @@ int safeguards_plan(const struct settings *s, enum machine_kind k, struct err *e
 	if (backup_passphrase_open(ROOTS_PASSPHRASE, &passphrase, e) != 0)
 		return e->code;
 	line = xasprintf("%s\n", passphrase);
-	return file_write_text(MASTERS_PASSPHRASE, 0600, line, e);
+	if (file_write_text(MASTERS_PASSPHRASE, 0600, line, e) != 0)
+		return e->code;
+	return file_write_text(MASTERS_PASSPHRASE BACKUP_PASSPHRASE_TOLD, 0600, "", e);
 }
 
 /* The schedule of backups, or NULL. */
@@ -53,16 +60,19 @@ void safeguards_print(const struct settings *s)
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const bool is_new = s->start && s->is_first && access(MASTERS_PASSPHRASE, F_OK) == 0;
 	yyjson_val *schedule = is_new ? await_schedule(&a, SCHEDULE_US) : NULL;
+	if (s->is_first && !s->restore && access(MASTERS_PASSPHRASE, F_OK) != 0 &&
+	    cstr_eq(s->safeguards, SAFEGUARDS_BASE_ON)) {
+		printf("  safeguards     " ARE_ON
+		       "                 The backups begin with the first volume; `dcos status` then "
+		       "says where their passphrase is.\n" NOTHING_LEAVES);
+		return;
+	}
 	if (!json_bool(schedule, "by_default", false)) {
 		printf("  safeguards     dcos safeguards   (lists backups, alerts and other "
 		       "protections)\n");
 		return;
 	}
-	printf("  safeguards     on: checked releases, restore points, nightly backups, "
-	       "PostgreSQL's WAL, weekly proofs\n"
+	printf("  safeguards     " ARE_ON
 	       "                 The backups' passphrase is in " ROOTS_PASSPHRASE
-	       "; keep a copy elsewhere.\n"
-	       "                 No backup or alert leaves this server yet: `dcos safeguards on` "
-	       "asks where "
-	       "to.\n");
+	       "; keep a copy elsewhere.\n" NOTHING_LEAVES);
 }

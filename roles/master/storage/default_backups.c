@@ -76,6 +76,8 @@ void default_backups_begin(struct storage *s)
 	volume_Operation set = { .type = volume_Operation_Type_BACKUP_SCHEDULE,
 				 .store = arena_printf(&a, "%s:" SAFEGUARDS_STORE_DIRECTORY, node),
 				 .by_default = true };
+	if (access(arena_printf(&a, "%s" BACKUP_PASSPHRASE_TOLD, path), F_OK) != 0)
+		set.passphrase_place = arena_printf(&a, "%s on %s", path, m->node.ip);
 	if (backup_passphrase_open(path, &passphrase, &e) == 0) {
 		set.passphrase = passphrase;
 		(void)storage_op_start(s, &set, NULL, &op, &e);

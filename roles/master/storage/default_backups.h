@@ -2,7 +2,7 @@
 /*
  * The schedule of backups that a cluster gets without a command. It covers the cluster's state, the
  * volumes of Compose projects and those of packages. A backup pauses a volume's users, so it leaves
- * plain Marathon apps alone until somebody names its store or its passphrase.
+ * plain Marathon apps alone until somebody names its store.
  */
 #pragma once
 

@@ -360,6 +360,10 @@ static void check_backups(struct storage *s, struct problem_list *l, const volum
 			     live->name);
 	else if (o->schedule && o->schedule->by_default)
 		check_left_out(s, l, o->schedule, all);
+	if (o->schedule && o->schedule->passphrase_place && !o->schedule->restic)
+		problems_add(l, PROBLEM_BACKUP_PASSPHRASE, "backups",
+			     "their passphrase is only in %s, and a recovery needs it",
+			     o->schedule->passphrase_place);
 	check_beside(l, all);
 }
 

@@ -29,6 +29,11 @@ END
 	eventually 30 are_on '["backups","proofs","wal","restore-points","strict","probe","calm","rebalancing"]'
 	dcos backup create
 	[ "$(stat -c %a "$WORK/state/m1/backup-passphrase")" = 600 ]
+	dcos status | tee "$WORK/said"
+	said "their passphrase is only in $WORK/state/m1/backup-passphrase on 192.168.65.90"
+	eval "$(said 'dcos backup schedule --passphrase-file' | cut -d'`' -f2)"
+	[ -s ~/dcos-passphrase ]
+	not has_problem backup-passphrase
 	dcos safeguards on --yes | tee "$WORK/said"
 	said 'nothing to switch on'
 	[ "$(said '^  [a-z]' | awk '{print $1}' | xargs)" = 'off-site alerts heartbeat' ]

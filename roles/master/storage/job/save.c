@@ -597,9 +597,13 @@ static int record(const struct saving *s, struct err *outcome)
 		status.tried_us = time_unix_us();
 	if (s->shelf.scheduled && s->shelf.node.agent_id && !saving_is_partial(s))
 		status.tried_agent_id = s->shelf.node.agent_id;
-	/* A base backup says nothing about the failure of a whole backup. */
-	const bool is_of_base = !status.error || cstr_eq(status.error, status.base_error);
+	/* A base backup says nothing about the failure of a whole backup, or of another database's. */
+	char *subject = j->operation->volume;
+	const bool is_of_base =
+		!status.error || (cstr_eq(status.error, status.base_error) &&
+				  (!status.base_subject || cstr_eq(status.base_subject, subject)));
 	if (s->shelf.scheduled && saving_is_partial(s) && is_of_base) {
+		status.base_subject = subject;
 		status.error = status.base_error = outcome->code != 0 ? outcome->text : NULL;
 	} else if (s->shelf.scheduled && !saving_is_partial(s)) {
 		status.error = outcome->code != 0 ? outcome->text : NULL;

@@ -203,7 +203,9 @@ int schedule_set(struct volume_job *j)
 		return j->err.code;
 	if (o->by_default && s->store) /* a user was first */
 		return 0;
-	s->by_default = o->by_default || (s->by_default && !o->store && !o->passphrase);
+	s->by_default = o->by_default || (s->by_default && !o->store);
+	if (o->passphrase)
+		s->passphrase_place = o->by_default ? o->passphrase_place : NULL;
 	const bool ends_recovery = o->force && s->recovered_us != j->recovered_us;
 	const volume_Schedule former = { .store = ends_recovery && s->restic ? STORE_OFF_SITE
 									     : s->store };

@@ -1,0 +1,50 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A way back that does not work is no success: a restore that leaves the site failing, and an undo that may not end.
+# deep: two backups and two restores, for rare failures
+# shellcheck disable=SC2016
+needs_static=1
+. tests/lib/e2e.sh
+. tests/lib/compose.sh
+. tests/lib/probed_site.sh
+exec </dev/null
+export DCOS_SAFEGUARDS=on
+
+e2e_cluster=1
+start_edge_cluster >/dev/null 2>&1
+
+test_a_restore_that_leaves_the_site_failing_exits_with_1() {
+	site blog /state
+	script page 'printf "Status: $(cat /state/status || echo 200) Said\r\n\r\n"'
+	up
+	inside web sh -c 'echo 500 >/state/status'
+	eventually 30 dcos backup create
+	inside web sh -c 'echo 200 >/state/status'
+	refused 'web does not work after the restore' dcos backup restore --yes /blog
+	inside web sh -c 'echo 200 >/state/status'
+	eventually 30 dcos backup create
+	dcos backup restore --yes /blog
+}
+
+# Only an administrator may mount a path of the server, so the colleague could remove the service, but not add it again.
+test_an_undo_stops_nothing_that_its_user_may_not_start_again() {
+	local task
+	mkdir "$WORK/shared"
+	project notes <<END
+services:
+  web: {image: '$BOX', stop_signal: SIGKILL, environment: [WORD], volumes: ['data:/data', '$WORK/shared:/shared:ro']}
+volumes: {data: }
+END
+	dcos volume create /notes/project.node.host-path --node 192.168.65.111
+	WORD=one up
+	WORD=two up
+	task=$(dcos marathon task list /notes/web --quiet)
+	dcos security enable permissive
+	dcos security org users create --password secret-colleague colleague
+	dcos security org users grant colleague /notes full
+	dcos auth login --username colleague --password secret-colleague
+	refused 'mounts a path of the server' dcos compose -p notes rollback --with-data --yes
+	[ "$(dcos marathon task list /notes/web --quiet)" = "$task" ]
+}
+
+run_tests
