@@ -3,8 +3,10 @@
  * The writable layers of Compose services, which outlast their containers as under Docker.
  *
  *   a container starts ──> in use ──it ends──> spare ──RETIRE, from the leader──> trash
- *                            ^──────────────────'──────────────────────────────────'
- *                   a container of the same generation and image; from the trash, only after a rollback
+ *                            ^──────────────────'
+ *
+ * A container of the same generation and image takes a spare layer, or after a rollback one from the
+ * trash.
  *
  * A layer is the directory of sandbox_writable, with a volume.Layer in its file "about". The next
  * container gets it by one rename, so a crash leaves it whole under either name. The agent only

@@ -10,11 +10,11 @@
 #include "roles/data/databases.h"
 #include "roles/runtime/container/paths.h"
 
-#define WAL_SUFFIX "-wal"
-#define WAL_MAGIC  "\x37\x7f\x06"
-#define DEPTH_MAX  64
-#define CLOCK_US   SEC /* file systems round their times */
-#define PILE_FILES 3
+#define WAL_SUFFIX  "-wal"
+#define WAL_MAGIC   "\x37\x7f\x06"
+#define DEPTH_MAX   64
+#define CLOCK_US    SEC /* file systems round their times */
+#define PILE_FILES  3
 #define BLOCK_BYTES 512 /* of st_blocks */
 
 /* Patterns for whole paths, in which * matches slashes too. */

@@ -13,11 +13,6 @@
 #define SCHEDULE_US        (15 * SEC)
 #define LOOK_US            (200 * MSEC)
 
-#define ARE_ON \
-	"on: checked releases, restore points, nightly backups, PostgreSQL's WAL, weekly proofs\n"
-#define NOTHING_LEAVES \
-	"                 No backup or alert leaves this server yet: `dcos safeguards on` asks where to.\n"
-
 int safeguards_plan(const struct settings *s, enum machine_kind k, struct err *e)
 {
 	AUTO_FREE char *passphrase = NULL, *line = NULL;
@@ -55,24 +50,29 @@ static yyjson_val *await_schedule(struct arena *a, int64_t patience_us)
 	}
 }
 
+static void print_three_lines(const char *of_passphrase)
+{
+	puts("  safeguards     on: checked releases, restore points, nightly backups, "
+	     "PostgreSQL's WAL, weekly proofs");
+	printf("%17s%s\n", "", of_passphrase);
+	printf("%17s%s\n", "",
+	       "No backup or alert leaves this server yet: `dcos safeguards on` asks where to.");
+}
+
 void safeguards_print(const struct settings *s)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const bool is_new = s->start && s->is_first && access(MASTERS_PASSPHRASE, F_OK) == 0;
-	yyjson_val *schedule = is_new ? await_schedule(&a, SCHEDULE_US) : NULL;
-	if (s->is_first && !s->restore && access(MASTERS_PASSPHRASE, F_OK) != 0 &&
-	    cstr_eq(s->safeguards, SAFEGUARDS_BASE_ON)) {
-		printf("  safeguards     " ARE_ON
-		       "                 The backups begin with the first volume; `dcos status` then "
-		       "says where their passphrase is.\n" NOTHING_LEAVES);
-		return;
-	}
-	if (!json_bool(schedule, "by_default", false)) {
+	const bool has_passphrase = access(MASTERS_PASSPHRASE, F_OK) == 0;
+	yyjson_val *schedule =
+		s->start && s->is_first && has_passphrase ? await_schedule(&a, SCHEDULE_US) : NULL;
+	if (json_bool(schedule, "by_default", false))
+		print_three_lines("The backups' passphrase is in " ROOTS_PASSPHRASE
+				  "; keep a copy elsewhere.");
+	else if (s->is_first && !s->restore && !has_passphrase &&
+		 cstr_eq(s->safeguards, SAFEGUARDS_BASE_ON))
+		print_three_lines("The backups begin with the first volume; `dcos status` then "
+				  "says where their passphrase is.");
+	else
 		printf("  safeguards     dcos safeguards   (lists backups, alerts and other "
 		       "protections)\n");
-		return;
-	}
-	printf("  safeguards     " ARE_ON
-	       "                 The backups' passphrase is in " ROOTS_PASSPHRASE
-	       "; keep a copy elsewhere.\n" NOTHING_LEAVES);
 }

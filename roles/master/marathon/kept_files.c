@@ -130,7 +130,8 @@ static bool has_in_trash(const struct spec *s, const volume_Report *r)
 		return false;
 	const char *dir = volume_dir_of_name(&a, arena_printf(&a, "%s" KEPT_TRASH_ENDING, s->id));
 	for (size_t i = 0; i < r->copies_count; i++)
-		if (cstr_eq(r->copies[i].generation, s->generation) && cstr_eq(r->copies[i].dir, dir))
+		if (cstr_eq(r->copies[i].generation, s->generation) &&
+		    cstr_eq(r->copies[i].dir, dir))
 			return true;
 	return false;
 }
@@ -210,8 +211,7 @@ void kept_files_find_agents(const struct app *app, const struct spec *s, struct 
 	map_each(&ma->master->volumes->reports, row) {
 		const volume_Report *r = report_of(ma, row->key);
 		if (r &&
-		    (has_spare(app, s, row->key, layers_of(r, app->id)) ||
-		     has_in_trash(s, r)) &&
+		    (has_spare(app, s, row->key, layers_of(r, app->id)) || has_in_trash(s, r)) &&
 		    is_fit(app, row->key, r))
 			(void)map_put_c(out, row->key, out);
 	}
@@ -237,7 +237,8 @@ void kept_files_resume(struct marathon *ma, yyjson_mut_doc *doc, yyjson_mut_val 
 	char **versions = NULL;
 	size_t count = 0;
 	bool is_found = !s->keeps_files;
-	(void)records_versions(ma, &a, s->id, &versions, &count, &(struct err){ 0 }); /* else none */
+	(void)records_versions(ma, &a, s->id, &versions, &count,
+			       &(struct err){ 0 }); /* else none */
 	for (size_t i = 0; !is_found && i < MIN(count, (size_t)RESUMED_VERSIONS_MAX); i++) {
 		struct spec *old = NULL;
 		is_found = records_version(ma, s->id, versions[i], &old, &(struct err){ 0 }) == 0 &&
