@@ -84,6 +84,7 @@ struct tls_conn {
 	struct tls_peer *resumed;        /* owned; from the offered ticket; read only through tls_resumed() */
 	size_t write_len;                /* a partial write must be retried with this length; 0: none */
 	bool read_fin, socket_failed;    /* after a reset, recv returns 0 too */
+	bool lacks_root;                 /* its chain, in the order in which it was sent */
 	struct buf ahead;                /* of tls_read_ahead; holds no memory when empty */
 	struct record_stubs stubs;
 	mbedtls_ssl_context ssl;
@@ -373,6 +374,24 @@ static int tls_on_verify(void *arg, mbedtls_x509_crt *crt, int depth UNUSED, uin
 	return 0;
 }
 
+/*
+ * Mbed TLS seeks each issuer only behind its certificate, but servers send any order, and other
+ * clients accept that. The leaf comes last here, and leads to all others, so it takes the verdict.
+ */
+static int tls_on_verify_server(void *arg, mbedtls_x509_crt *crt, int depth, uint32_t *flags)
+{
+	struct tls_ctx *t = arg;
+	struct tls_conn *c = t->shaking;
+	if (!c)
+		return 0;
+	c->lacks_root |= (*flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0;
+	*flags &= ~(uint32_t)MBEDTLS_X509_BADCERT_NOT_TRUSTED;
+	if (depth == 0 && c->lacks_root &&
+	    !chain_is_trusted_in_any_order(crt, &t->ca, mbedtls_ssl_get_hostname(&c->ssl)))
+		*flags |= MBEDTLS_X509_BADCERT_NOT_TRUSTED;
+	return 0;
+}
+
 static int tls_on_verify_any_name(void *arg UNUSED, mbedtls_x509_crt *crt UNUSED, int depth UNUSED, uint32_t *flags)
 {
 	*flags &= ~(uint32_t)MBEDTLS_X509_BADCERT_CN_MISMATCH;
@@ -464,6 +483,8 @@ static int tls_ctx_fill(struct tls_ctx *t, const struct tls_config *c, struct er
 		if (rc != 0)
 			return tls_err(e, E_CORRUPT, rc, "read the CA certificate");
 		mbedtls_ssl_conf_ca_chain(&t->conf, &t->ca, NULL);
+		if (!c->server)
+			mbedtls_ssl_conf_verify(&t->conf, tls_on_verify_server, t);
 	}
 	return c->cert_pem ? tls_load_own(t, c, e) : 0;
 }
@@ -880,6 +901,9 @@ enum tls_io tls_handshake(struct tls_conn *c, struct err *e)
 	c->ctx->shaking = NULL;
 	if (rc != 0) {
 		enum tls_io io = tls_result(c, rc, e);
+		if (rc == MBEDTLS_ERR_SSL_BAD_INPUT_DATA && !c->ctx->server)
+			(void)err_set(e, E_TOOBIG, "the peer's certificates have more than the 16 KB that a handshake may take; "
+				      "give it a certificate with fewer names");
 		if (io == TLS_FAILED && e->code != E_CLOSED && c->ctx->kept)
 			c->ctx->kept->len = 0;       /* retry without the ticket, in case it was the cause */
 		return io;

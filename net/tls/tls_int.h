@@ -22,3 +22,6 @@ int tls_certs_parse_own(struct mbedtls_x509_crt *into, const char *pem);
  * Verification calls this, and reports a violation as MBEDTLS_X509_BADCERT_OTHER.
  */
 bool tls_constraints_allow(const struct mbedtls_x509_crt *ca, const struct mbedtls_x509_crt *crt, const char *host);
+/* Whether the chain that begins at `leaf` is valid for `host`, once its issuers are put in order. */
+bool chain_is_trusted_in_any_order(const struct mbedtls_x509_crt *leaf,
+				   struct mbedtls_x509_crt *roots, const char *host);

@@ -8,12 +8,14 @@ certify() {                                  # NAME [FLAG…]
 		-keyout "$WORK/$1.key" -out "$WORK/$1.pem" "${@:2}" 2>"$WORK/openssl"
 }
 certify top -addext "nameConstraints=critical,excluded;IP:127.0.0.2/255.255.255.255"
-certify middle -CA "$WORK/top.pem" -CAkey "$WORK/top.key" -addext "nameConstraints=critical,permitted;IP:127.0.0.0/255.255.255.252"
+certify upper -CA "$WORK/top.pem" -CAkey "$WORK/top.key"
+certify stranger
+certify middle -CA "$WORK/upper.pem" -CAkey "$WORK/upper.key" -addext "nameConstraints=critical,permitted;IP:127.0.0.0/255.255.255.252"
 
 # Prints what `dcos` says to a server with a certificate for ADDRESS, and the requests that arrive.
 visit() {                                    # ADDRESS VERSION FLAG…
-	certify own -CA "$WORK/middle.pem" -CAkey "$WORK/middle.key" -addext "subjectAltName=IP:$1"
-	cat "$WORK/middle.pem" >>"$WORK/own.pem"
+	certify own -CA "$WORK/middle.pem" -CAkey "$WORK/middle.key" -addext "subjectAltName=IP:$1${NAMES:-}"
+	for issuer in ${ISSUERS:-middle upper}; do cat "$WORK/$issuer.pem"; done >>"$WORK/own.pem"
 	python3 - "$WORK" "$@" <<-'PY'
 		import http.server, os, ssl, subprocess, sys, threading
 		work, address, version, *flags = sys.argv[1:]
@@ -38,5 +40,18 @@ for version in TLSv1_2 TLSv1_3; do
 		done
 		visit 127.0.0.4 $version --insecure >"$WORK/said" 2>&1
 		grep "GET /" "$WORK/said"
+	'
+	test_case "$version: issuers may come in any order, and their constraints still hold" '
+		ISSUERS="stranger upper middle"
+		visit 127.0.0.1 $version --ca-certs "$WORK/top.pem" 2>&1 | grep "GET /"
+		for case in "127.0.0.2 top" "127.0.0.1 stranger"; do
+			visit ${case% *} $version --ca-certs "$WORK/${case#* }.pem" >"$WORK/said" 2>&1
+			grep "is not accepted" "$WORK/said"
+			not grep "GET /" "$WORK/said"
+		done
+	'
+	test_case "$version: a certificate that is too large is called so" '
+		NAMES=$(printf ",DNS:host-%s.example.test" $(seq 1000))
+		visit 127.0.0.1 $version --ca-certs "$WORK/top.pem" 2>&1 | grep "more than the 16 KB"
 	'
 done
