@@ -180,8 +180,8 @@ static char *dump_command(const struct container *c)
 	return NULL;
 }
 
-/* NULL unless the container runs a database that keeps writes in memory. */
-static const char *flush_script(const struct container *c)
+/* A server of that kind of database in the container, or 0. */
+static pid_t find_server(const struct container *c, enum engine_id kind)
 {
 	AUTO_FREE char *cgroup = container_cgroup(c->agent, c->id);
 	AUTO_FREE pid_t *pids = NULL;
@@ -191,12 +191,40 @@ static const char *flush_script(const struct container *c)
 		AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
 		char line[32];
 		const ssize_t n = fd < 0 ? 0 : read(fd, line, sizeof(line));
-		const struct database_engine *engine =
-			n > 1 ? databases_by_command(str_n(line, (size_t)n - 1)) : NULL;
-		if (engine && engine->flush)
-			return engine->flush;
+		if (n > 1 &&
+		    databases_by_command(str_n(line, (size_t)n - 1)) == &database_engines[kind])
+			return pids[i];
 	}
+	return 0;
+}
+
+/* NULL unless the container runs a database that keeps writes in memory. */
+static const char *flush_script(const struct container *c)
+{
+	for (enum engine_id kind = 0; kind < ENGINE_COUNT; kind++)
+		if (database_engines[kind].flush && find_server(c, kind) != 0)
+			return database_engines[kind].flush;
 	return NULL;
+}
+
+/* For data_dir_open. The task that the ask names comes first. */
+static void find_postgres(const struct volume_files *f, volume_Ask *ask)
+{
+	const struct map *all = &f->agent->by_container;
+	int32_t *pids = ask->postgres_pids = arena_array(f->arena, int32_t, map_count(all) + 1);
+	ask->postgres_pids_count = 0;
+	map_each(all, row) {
+		const struct container *c = row->value;
+		if (c->terminal || ask->sources_count != 1 ||
+		    !volume_is_used_by(ask->sources[0], c->info))
+			continue;
+		const pid_t pid = find_server(c, ENGINE_POSTGRES);
+		if (pid == 0)
+			continue;
+		const size_t last = ask->postgres_pids_count++;
+		pids[last] = pids[0];
+		pids[cstr_eq(c->task_id, ask->task) ? 0 : last] = pid;
+	}
 }
 
 /* Only the supervisor has the command with its secrets, but one of 0.6.0 has not kept it. */
@@ -391,6 +419,7 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 		return e->code;
 	if (ask->verb == volume_Ask_Verb_MIRROR)
 		copiers_end_mirrors(a, ask);
+	find_postgres(f, ask);
 	struct copier_child *k = xcalloc(1, sizeof(*k));
 	*k = (struct copier_child){ .agent = a, .arena = ARENA_INIT };
 	k->work = PB_DUP(&k->arena, volume_Ask, ask, e);

@@ -33,7 +33,7 @@ static int check_paths(const volume_Ask *ask, struct err *e)
 	for (size_t i = 0; i < ask->server_paths_count; i++) {
 		const volume_ServerPath *p = &ask->server_paths[i];
 		if (!volume_dir_is_valid(p->dir) || !cstr_starts(p->dir, VOLUME_DIR_NAMED) ||
-		    !p->path || p->path[0] != '/')
+		    !p->path || p->path[0] != '/' || !p->mounted_as || p->mounted_as[0] != '/')
 			return err_set(e, E_INVALID, "a path of the server must be absolute");
 	}
 	return 0;
@@ -51,20 +51,34 @@ static int check_unused(const struct agent *a, char *const *dirs, size_t count, 
 	return 0;
 }
 
+/* The container's mount of the path, or of a part of it; or NULL. */
+static const char *find_mount(const struct container *c, const volume_ServerPath *p)
+{
+	const mesos_v1_ContainerInfo *info = c->terminal ? NULL : c->info->container;
+	for (size_t i = 0; info && i < info->volumes_count; i++) {
+		const char *source = info->volumes[i].host_path;
+		if (source && (volumes_leads_to(source, p->path, &(struct str){ 0 }) ||
+			       volumes_leads_to(source, p->mounted_as, &(struct str){ 0 })))
+			return source;
+	}
+	return NULL;
+}
+
 /* A container would go on writing to the former files, in the trash. */
 static int check_unmounted(const struct agent *a, const volume_Ask *ask, struct err *e)
 {
-	map_each(&a->by_container, row) {
-		const struct container *c = row->value;
-		const mesos_v1_ContainerInfo *info = c->terminal ? NULL : c->info->container;
-		for (size_t i = 0; info && i < info->volumes_count; i++)
-			for (size_t k = 0; k < ask->server_paths_count; k++)
-				if (info->volumes[i].host_path &&
-				    volumes_leads_to(info->volumes[i].host_path,
-						     ask->server_paths[k].path, &(struct str){ 0 }))
-					return err_set(e, E_CONFLICT,
-						       "task %s mounts '%s' too; stop it first",
-						       c->task_id, info->volumes[i].host_path);
+	const bool is_ahead = ask->verb == volume_Ask_Verb_CHECK_PATH;
+	for (size_t i = 0; i < ask->server_paths_count; i++) {
+		const volume_ServerPath *p = &ask->server_paths[i];
+		map_each(&a->by_container, row) {
+			const struct container *c = row->value;
+			const char *source = find_mount(c, p);
+			if (source && !(is_ahead && p->anchor_dir &&
+					volume_is_used_by(p->anchor_dir, c->info)))
+				return err_set(e, E_DENIED,
+					       "task %s mounts '%s' too; stop it first", c->task_id,
+					       source);
+		}
 	}
 	return 0;
 }
@@ -256,6 +270,8 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 		return layer_watch_retire(a, &ask, e);
 	if (ask.verb == volume_Ask_Verb_LOADED)
 		return pulls_serve_loaded(a, &ask, req, e);
+	if (ask.verb == volume_Ask_Verb_CHECK_PATH && ask.last && check_unmounted(a, &ask, e) != 0)
+		return e->code;
 	struct volume_files f = volume_report_files(a, &arena);
 	f.ask = &ask;
 	if ((ask.verb >= volume_Ask_Verb_SEND && ask.verb < volume_Ask_Verb_SWAP) ||

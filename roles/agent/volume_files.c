@@ -15,11 +15,13 @@
 #include "net/base/log.h"
 #include "net/base/read_whole.h"
 #include "roles/agent/copier/copy_dir.h"
+#include "roles/agent/copier/data_dir.h"
 #include "roles/agent/copier/snapshots.h"
 #include "roles/agent/gc.h"
 #include "roles/agent/copier/server_path.h"
 
 #define OWN_RECORDS_MAX 1000 /* one for each mount of a ./directory */
+#define MARK_BYTES_MAX  (16 * MIB)
 
 /* ---- paths ---- */
 
@@ -83,14 +85,21 @@ static char *join(const struct volume_files *f, const char *dir, const char *nam
 	return arena_printf(f->arena, "%s/%s", dir, name);
 }
 
+/* NULL unless the job means a path of the server that is no volume. */
+static char *path_of_job(const struct volume_files *f, const char *source)
+{
+	for (size_t i = 0; f->ask && i < f->ask->server_paths_count; i++)
+		if (cstr_eq(f->ask->server_paths[i].dir, source))
+			return f->ask->server_paths[i].path;
+	return NULL;
+}
+
 static struct server_path linked(const struct volume_files *f, const char *source)
 {
 	const char *home = volume_files_top(f->agent, f->arena, NULL);
-	for (size_t i = 0; f->ask && i < f->ask->server_paths_count; i++)
-		if (cstr_eq(f->ask->server_paths[i].dir, source))
-			return (struct server_path){ f->ask->server_paths[i].path,
-						     server_path_top(f->arena, home, source) };
-	return server_path_find(f->arena, home, source);
+	char *path = path_of_job(f, source);
+	return path ? (struct server_path){ path, server_path_top(f->arena, home, source) }
+		    : server_path_find(f->arena, home, source);
 }
 
 char *volume_files_top_of(const struct volume_files *f, const char *source)
@@ -249,6 +258,7 @@ static volume_Copy describe_in_point(const struct volume_files *f, const char *d
 {
 	volume_Copy copy = describe(f, dir);
 	copy.point = point;
+	copy.real_path = path_of_job(f, dir);
 	return copy;
 }
 
@@ -442,6 +452,33 @@ static bool is_wrapped(const struct volume_files *f, const char *stage)
 	return true;
 }
 
+/* Removes the mark of an export from the stage, and returns its ledgers. */
+static dcos_FileTree take_ledgers(const struct volume_files *f, const char *stage)
+{
+	AUTO_BUF struct buf text = { .max = MARK_BYTES_MAX };
+	AUTO_FD int dir = open(stage, O_RDONLY | O_DIRECTORY | O_CLOEXEC), fd = -1;
+	dcos_FileTree ledgers;
+	if (data_dir_file(dir, VOLUME_UNWRAPPED, O_RDONLY, &fd, &(struct err){ 0 }) != 0 ||
+	    read_whole(fd, &text) != 0 ||
+	    pb_read(f->arena, dcos_FileTree_fields, buf_view(&text), &ledgers, NULL) != 0 ||
+	    ledgers.entries_count > OWN_RECORDS_MAX)
+		ledgers = (dcos_FileTree){ 0 };
+	(void)unlinkat(dir, VOLUME_UNWRAPPED, 0); /* most archives have none */
+	return ledgers;
+}
+
+static int put_ledgers(const struct volume_files *f, const char *stage,
+		       const dcos_FileTree *ledgers, struct err *e)
+{
+	for (size_t i = 0; i < ledgers->entries_count; i++) {
+		const dcos_FileEntry *one = &ledgers->entries[i];
+		if (one->path && cstr_starts(one->path, VOLUME_LEDGER) && !strchr(one->path, '/') &&
+		    file_write(join(f, stage, one->path), 0600, pb_bytes_view(one->data), e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
 int volume_files_arrange(const struct volume_files *f, const volume_Ask *ask, struct err *e)
 {
 	if (ask->sources_count != 1 || !cstr_starts(ask->sources[0], VOLUME_DIR_INCOMING))
@@ -451,13 +488,15 @@ int volume_files_arrange(const struct volume_files *f, const volume_Ask *ask, st
 	const char *aside = arena_printf(f->arena, "%s.aside", stage);
 	const bool wraps = ask->verb == volume_Ask_Verb_WRAP;
 	const bool is_done = wraps == (!ask->force && is_wrapped(f, stage));
-	(void)unlink(join(f, stage, VOLUME_UNWRAPPED));
+	const dcos_FileTree ledgers = take_ledgers(f, stage);
 	if (is_done)
 		return 0;
 	if (move_durably(f, stage, aside, e) != 0)
 		return e->code;
 	if (wraps)
-		return move_durably(f, aside, join(f, stage, VOLUME_SEEDED_DIR), e);
+		return move_durably(f, aside, join(f, stage, VOLUME_SEEDED_DIR), e) != 0
+			       ? e->code
+			       : put_ledgers(f, stage, &ledgers, e);
 	return move_durably(f, join(f, aside, VOLUME_SEEDED_DIR), stage, e) != 0
 		       ? e->code
 		       : delete_soon(f, source, e);

@@ -65,12 +65,34 @@ static const char count_mysql[] =
 	"  { echo \"$said\" >&2; exit 1; }\n"
 	COUNT_BY_SQL;
 
-/*
- * The official image has mongosh from version 6 on, and mongo before. Their output differs, so the
- * counts have a mark. A member of a replica set may be no primary in a copy.
- */
-static const char count_mongo[] =
+/* The official image has mongosh from version 6 on, and mongo before. */
+#define FIND_MONGO_SHELL \
 	"shell=$(command -v mongosh || command -v mongo) || { echo 'the image has no mongosh' >&2; exit 1; }\n"
+
+/*
+ * A script for either shell. Their output differs, so the counts have a mark. A member of a replica set
+ * may be no primary in a copy.
+ */
+#define COUNT_DOCUMENTS(check) \
+	"  db.getMongo().setReadPref(\"secondaryPreferred\");\n" \
+	"  const all = db.adminCommand({listDatabases: 1, nameOnly: true});\n" \
+	"  if (!all.ok) throw new Error(all.errmsg);\n" \
+	"  for (const {name} of all.databases) {\n" \
+	"    if ([\"admin\", \"config\", \"local\"].includes(name)) continue;\n" \
+	"    const one = db.getSiblingDB(name);\n" \
+	"    let filled = 0, rows = 0;\n" \
+	"    for (const c of one.getCollectionInfos()) {\n" \
+	"      if (c.type == \"view\" || c.name.startsWith(\"system.\")) continue;\n" \
+	check \
+	"      const count = one.getCollection(c.name).countDocuments({}, {limit: " DATABASE_ROWS_COUNTED "});\n" \
+	"      filled += count > 0;\n" \
+	"      rows += count;\n" \
+	"    }\n" \
+	"    print(\"counted \" + filled + \" \" + rows + \" \" + name);\n" \
+	"  }"
+
+static const char count_mongo[] =
+	FIND_MONGO_SHELL
 	"value() { if [ -n \"$2\" ]; then cat \"$2\"; else printf %s \"$1\"; fi; }\n"
 	"user=$(value \"${MONGO_INITDB_ROOT_USERNAME:-${MONGODB_INITDB_ROOT_USERNAME:-${MONGODB_ROOT_USER:-root}}}\" \"$MONGO_INITDB_ROOT_USERNAME_FILE\")\n"
 	"password=$(value \"${MONGO_INITDB_ROOT_PASSWORD:-${MONGODB_INITDB_ROOT_PASSWORD:-$MONGODB_ROOT_PASSWORD}}\" \"$MONGO_INITDB_ROOT_PASSWORD_FILE\")\n"
@@ -78,22 +100,7 @@ static const char count_mongo[] =
 	"for word in $(tr '\\0=' '  ' </proc/1/cmdline); do [ \"$last\" != --port ] || port=$word; last=$word; done\n"
 	"set -- --quiet --norc --port \"$port\"\n"
 	"[ -z \"$password\" ] || set -- \"$@\" --authenticationDatabase admin --username \"$user\" \"--password=$password\"\n"
-	"until said=$(HOME=/tmp \"$shell\" \"$@\" --eval '\n"
-	"  db.getMongo().setReadPref(\"secondaryPreferred\");\n"
-	"  const all = db.adminCommand({listDatabases: 1, nameOnly: true});\n"
-	"  if (!all.ok) throw new Error(all.errmsg);\n"
-	"  for (const {name} of all.databases) {\n"
-	"    if ([\"admin\", \"config\", \"local\"].includes(name)) continue;\n"
-	"    const one = db.getSiblingDB(name);\n"
-	"    let filled = 0, rows = 0;\n"
-	"    for (const c of one.getCollectionInfos()) {\n"
-	"      if (c.type == \"view\" || c.name.startsWith(\"system.\")) continue;\n"
-	"      const count = one.getCollection(c.name).countDocuments({}, {limit: " DATABASE_ROWS_COUNTED "});\n"
-	"      filled += count > 0;\n"
-	"      rows += count;\n"
-	"    }\n"
-	"    print(\"counted \" + filled + \" \" + rows + \" \" + name);\n"
-	"  }' 2>&1); do\n"
+	"until said=$(HOME=/tmp \"$shell\" \"$@\" --eval '\n" COUNT_DOCUMENTS("") "' 2>&1); do\n"
 	"  case $said in *ECONNREFUSED* | *'Connection refused'*) [ $((n += 1)) -lt 120 ] && sleep 1 && continue ;; esac\n"
 	"  echo \"$said\" >&2; exit 1\n"
 	"done\n"
@@ -202,13 +209,29 @@ static const char open_redis[] =
 	"  [ \"$word\" != keys ] || echo \"1 $keys $name\"\n"
 	"done\n";
 
+/* From version 4.4 on, the log has a JSON object on each line, of which only the end tells anything. */
+static const char open_mongo[] =
+	"command -v mongod >/dev/null || { echo 'the image has no mongod' >&2; exit 1; }\n"
+	FIND_MONGO_SHELL
+	GIVE_UP("*'Wrong mongod version'* | *featureCompatibilityVersion* | *'requires a'*'version'* | *ncryption* | *directoryPerDB* | *directoryForIndexes*",
+		"*checksum* | *[Cc]orrupt* | *'illegal file format'* | *'not valid:'* | *'read error'* | *'missing'*'.wt'*")
+	"end() { sed -E 's/^.{0,90}\"msg\":.*\"(msg|message|error)\":\"//' raw >log; give_up; }\n"
+	"cp -RP \"$1\" files || exit\n"
+	"mongod --dbpath files --bind_ip \"$PWD/mongo.sock\" --nounixsocket --wiredTigerCacheSizeGB 0.25 >>raw 2>&1 &\n"
+	"until grep -qi 'waiting for connections' raw; do kill -0 $! 2>/dev/null || end; sleep 0.2; done\n"
+	"HOME=$PWD \"$shell\" --quiet --norc \"mongodb://$(echo \"$PWD\" | sed 's,/,%2F,g')%2Fmongo.sock\" --eval '\n"
+	COUNT_DOCUMENTS("      const found = one.runCommand({validate: c.name});\n"
+			"      if (found.ok && !found.valid) throw new Error(name + \".\" + c.name + \" is not valid: \" + found.errors[0]);\n")
+	"' >said 2>&1 || { cat said >>raw; end; }\n"
+	"sed -n 's/^counted //p' said\n";
+
 const struct database_engine database_engines[ENGINE_COUNT] = {
 	[ENGINE_POSTGRES] = { "PostgreSQL",       { "postgres", "postmaster" },        NULL,        count_postgres, NULL,       { "/global/pg_control" } },
 	[ENGINE_MYSQL]    = { "MySQL or MariaDB", { "mysqld", "mariadbd" },            NULL,        count_mysql,    open_mysql, { "/ibdata1" } },
 	[ENGINE_SQLITE]   = { "SQLite",           { NULL },                            NULL,        NULL,           NULL,       { NULL } },
 	[ENGINE_REDIS]    = { "Redis or Valkey",  { "redis-server", "valkey-server" }, flush_redis, NULL,           open_redis,
 			      { "/dump.rdb", ".aof.manifest", "/appendonly.aof" } },
-	[ENGINE_MONGO]    = { "MongoDB",          { "mongod" },                        NULL,        count_mongo,    NULL,       { "/WiredTiger.turtle" } },
+	[ENGINE_MONGO]    = { "MongoDB",          { "mongod" },                        NULL,        count_mongo,    open_mongo, { "/WiredTiger.turtle" } },
 };
 /* clang-format on */
 

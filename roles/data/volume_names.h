@@ -26,8 +26,13 @@
 /* The volume of a ./directory has the services' files below this, and its own records beside it. */
 #define VOLUME_SEEDED_DIR "files"
 #define VOLUME_OWN_PREFIX ".dcos-" /* of those records */
-/* An export has this empty file if its only other entry is called VOLUME_SEEDED_DIR. */
-#define VOLUME_UNWRAPPED  ".dcos_unwrapped"
+#define VOLUME_LEDGER                                                                              \
+	VOLUME_OWN_PREFIX "files-" /* and a hash; see roles/runtime/container/merge.h */
+/*
+ * A file of an export: a dcos.FileTree with the ledgers that list shipped files. Without those, it is
+ * there only if the only other entry is called VOLUME_SEEDED_DIR.
+ */
+#define VOLUME_UNWRAPPED ".dcos_unwrapped"
 
 #define VOLUME_DIR_NAMED    "cluster/"
 #define VOLUME_DIR_DOCKER   "named/"

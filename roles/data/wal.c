@@ -143,6 +143,7 @@ bool wal_control_parse(struct str file, struct wal_control *out)
 	if (file.len < WAL_CONTROL_BYTES)
 		return false;
 	*out = (struct wal_control){ .system = little_endian(file.p, 0, 8),
+				     .written_unix_s = (int64_t)little_endian(file.p, 24, 8),
 				     .checkpoint_lsn = little_endian(file.p, 32, 8),
 				     .timeline = (uint32_t)little_endian(file.p, 48, 4) };
 	return out->system != 0 && out->checkpoint_lsn != 0 && out->timeline != 0;

@@ -44,6 +44,7 @@ bool wal_history_next(struct wal_history h, size_t *offset, struct wal_history *
 
 struct wal_control {
 	uint64_t system, checkpoint_lsn;
+	int64_t written_unix_s;
 	uint32_t timeline;
 };
 bool wal_control_parse(struct str file, struct wal_control *out);

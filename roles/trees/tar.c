@@ -454,7 +454,38 @@ struct tar_unwrapping {
 	struct tar_wrapper *wrapper;
 	struct tar_stream *out;
 	bool has_namesake, has_more; /* at the new top */
+	struct buf mark_text;
 };
+
+static int unwrap_on_dropped(void *arg, const char *name, struct str bytes, struct err *e UNUSED)
+{
+	struct tar_unwrapping *u = arg;
+	u->wrapper->note(name, bytes, &u->mark_text);
+	return 0;
+}
+
+static int note_dropped(struct tar_unwrapping *u, struct tar_stream *in,
+			struct archive_entry *entry, struct err *e)
+{
+	struct tar_members to = { unwrap_on_dropped, u, { .max = MEMBER_BYTES_MAX } };
+	const char *path = archive_entry_pathname(entry);
+	const bool is_at_top = !strchr(path + (cstr_starts(path, "./") ? 2 : 0), '/');
+	const int rc = is_at_top ? members_on_entry(in, entry, &to, e) : 0;
+	buf_fini(&to.bytes);
+	return rc;
+}
+
+static int write_mark(struct tar_unwrapping *u, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const volume_Record r = { .path = arena_printf(&a, "./%s", u->wrapper->mark),
+				  .mode = S_IFREG | 0644,
+				  .size = (int64_t)u->mark_text.len,
+				  .data = pb_bytes_put(&a, buf_view(&u->mark_text)) };
+	return tar_writer_entry(u->out, &r, &(struct tar_range){ 0, r.size }, 1, e) != 0
+		       ? e->code
+		       : tar_writer_data(u->out, &r, e);
+}
 
 /* The path in the new archive, in the arena; NULL if it is left out. */
 static const char *unwrapped_path(struct arena *a, struct tar_wrapper *w, const char *path)
@@ -478,7 +509,7 @@ static int unwrap_on_entry(struct tar_stream *in, struct archive_entry *entry, v
 	const char *path = unwrapped_path(&a, u->wrapper, archive_entry_pathname(entry));
 	const char *link = archive_entry_hardlink(entry);
 	if (!path)
-		return 0;
+		return note_dropped(u, in, entry, e);
 	struct str below = str_of(path + strlen("./"));
 	const struct str top = str_cut(&below, '/');
 	u->has_namesake |= str_eq_c(top, u->wrapper->dir);
@@ -497,12 +528,12 @@ static int unwrap_on_entry(struct tar_stream *in, struct archive_entry *entry, v
 int tar_unwrap(struct tar_wrapper *w, tar_read_fn *read, tar_write_fn *write, void *arg,
 	       struct err *e)
 {
-	AUTO_FREE char *mark = xasprintf("./%s", w->mark);
-	struct tar_unwrapping u = { .wrapper = w, .out = tar_writer_new(write, arg) };
+	struct tar_unwrapping u = { .wrapper = w,
+				    .out = tar_writer_new(write, arg),
+				    .mark_text = BUF_INIT };
 	int rc = read_archive(read, arg, unwrap_on_entry, &u, e);
-	if (rc == 0 && u.has_namesake && !u.has_more)
-		rc = tar_writer_entry(u.out,
-				      &(volume_Record){ .path = mark, .mode = S_IFREG | 0644 },
-				      NULL, 0, e);
+	if (rc == 0 && (u.mark_text.len > 0 || (u.has_namesake && !u.has_more)))
+		rc = write_mark(&u, e);
+	buf_fini(&u.mark_text);
 	return tar_writer_end(u.out, rc, e);
 }

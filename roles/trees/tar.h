@@ -38,8 +38,10 @@ struct tar_wrapper {
 	const char *dir;     /* a directory at the top, whose contents become the top */
 	const char *dropped; /* how the names begin that are left out beside it */
 	const char *others;  /* the directory that gets whatever else is beside it */
-	const char *mark; /* an empty file, added if `dir` holds only a directory of its own name */
-	bool has_others;  /* set by the function */
+	/* A file that is added if it has a text, or if `dir` holds only a directory of its own name: */
+	const char *mark;
+	void (*note)(const char *name, struct str dropped_file, struct buf *mark_text);
+	bool has_others; /* set by the function */
 };
 /* Copies an archive of tar_pack, without the directory around its files. */
 int tar_unwrap(struct tar_wrapper *w, tar_read_fn *read, tar_write_fn *write, void *arg,

@@ -33,10 +33,10 @@ test_a_restore_warns_of_the_base_backup_of_a_new_volume() {
 	dcos volume remove --yes /shop/trial
 }
 
-test_a_second_service_on_the_volume_is_named_as_the_obstacle() {
+test_a_second_writer_on_the_volume_is_named_as_the_obstacle() {
 	advises() { dcos status | grep 'leave the volume to one instance' || [ "${PIPESTATUS[1]}" = 0 ]; }
 	in_shop
-	dcos compose -f compose.yaml -f - up -d <<<"{services: {reader: {image: '$POSTGRES_IMAGE', entrypoint: [sleep, '1000'], stop_signal: SIGKILL, volumes: ['rows:/r:ro']}}}"
+	dcos compose -f compose.yaml -f - up -d <<<"{services: {archive: {image: '$POSTGRES_IMAGE', entrypoint: [sleep, '1000'], stop_signal: SIGKILL, volumes: ['rows:/r']}}}"
 	eventually 60 advises
 	dcos compose -f compose.yaml up -d --remove-orphans
 	eventually 60 copy_is LOG FOLLOWING

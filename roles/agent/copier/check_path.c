@@ -7,22 +7,26 @@
 int copier_check_path(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
+	const volume_ServerPath *named = work->server_paths;
 	if (work->server_paths_count != 1)
 		return err_set(e, E_MALFORMED, "one path must be named");
 	const struct server_path_wish wish = { .home = work->top,
 					       .state_dir = work->state_dir,
-					       .dir = work->server_paths->dir,
-					       .path = work->path,
+					       .dir = named->dir,
+					       .path = named->mounted_as,
 					       .stores = work->copies,
 					       .store_count = work->copies_count };
 	volume_Piece found = { 0 };
 	if (server_path_resolve(&a, &wish, &found.path, e) != 0)
 		return e->code;
 	found.absent = access(found.path, F_OK) != 0;
-	if (work->last &&
-	    readlink(work->path, &(char){ 0 }, 1) > 0) /* a container may have made it */
-		return err_set(e, E_DENIED, "'%s' is a symlink, which a restore does not follow",
-			       work->path);
+	/* A container that may write a directory above the path can make it lead anywhere. */
+	if (work->last && !cstr_eq(found.path, named->path) &&
+	    !cstr_eq(found.path, named->mounted_as))
+		return err_set(e, E_DENIED,
+			       "'%s' now leads to '%s', which is not the directory that was saved; "
+			       "remove that symlink",
+			       named->mounted_as, found.path);
 	if (work->last && server_path_check(&a, found.path, e) != 0)
 		return e->code;
 	if (work->prepares && server_path_prepare(&a, &wish, found.path, e) != 0)

@@ -3,13 +3,16 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <fnmatch.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
 #include "net/base/file.h"
 #include "net/limits.h"
 #include "roles/data/postgres.h"
+#include "roles/data/wal.h"
 #include "roles/runtime/container/paths.h"
 #include "roles/runtime/host/dir_tree.h"
 
@@ -17,6 +20,7 @@
 #define SEARCH_ENTRIES 512  /* of each of them */
 #define USER_DEPTH     2
 #define CONF_BYTES_MAX MIB
+#define CONTROL_FILE   "global/pg_control"
 
 /* ---- files ---- */
 
@@ -134,11 +138,43 @@ void data_dir_list(int root, const char *path, size_t most, struct buf *out)
 
 /* ---- the data directory ---- */
 
+/* When a server has last used a data directory. A copy has the same pg_control in a newer file. */
+struct data_dir_use {
+	int64_t control_s; /* the time that pg_control states */
+	bool has_run;      /* a base backup has not, until it has been recovered */
+	time_t file_s;
+};
+
 struct data_dir_search {
 	int volume;
 	char *path; /* owned; NULL: none yet */
-	time_t used_s;
+	struct data_dir_use use;
 };
+
+static bool is_later(struct data_dir_use a, struct data_dir_use b)
+{
+	if (a.control_s != b.control_s)
+		return a.control_s > b.control_s;
+	return a.has_run != b.has_run ? a.has_run : a.file_s > b.file_s;
+}
+
+/* False if it is no data directory. */
+static bool read_use(int volume, const char *path, struct data_dir_use *out)
+{
+	AUTO_FD int dir = open_dir(volume, path), fd = -1;
+	char bytes[WAL_CONTROL_BYTES] = { 0 };
+	struct wal_control control = { 0 };
+	struct stat st;
+	if (dir < 0 || data_dir_file(dir, CONTROL_FILE, O_RDONLY, &fd, &(struct err){ 0 }) != 0 ||
+	    fstat(fd, &st) != 0)
+		return false;
+	if (read(fd, bytes, sizeof(bytes)) > 0) /* a damaged one is found too */
+		(void)wal_control_parse(str_n(bytes, sizeof(bytes)), &control);
+	*out = (struct data_dir_use){ .control_s = control.written_unix_s,
+				      .has_run = faccessat(dir, "backup_label", F_OK, 0) != 0,
+				      .file_s = st.st_mtime };
+	return true;
+}
 
 static size_t list_subdirs(int root, const char *path, struct buf *out)
 {
@@ -160,17 +196,16 @@ static size_t list_subdirs(int root, const char *path, struct buf *out)
  */
 static size_t search(struct data_dir_search *s, const char *path, size_t dirs, int depth)
 {
-	AUTO_FREE char *control = xasprintf("%s/global/pg_control", path);
-	AUTO_FD int fd = paths_open_plain(s->volume, control, O_PATH);
 	AUTO_BUF struct buf names = BUF_INIT;
-	struct stat st;
+	struct data_dir_use use;
 	size_t taken = 1;
-	if (fd >= 0 && fstat(fd, &st) == 0 && (!s->path || st.st_mtime > s->used_s)) {
+	const bool is_found = read_use(s->volume, path, &use);
+	if (is_found && (!s->path || is_later(use, s->use))) {
 		free(s->path);
 		s->path = xstrdup(path);
-		s->used_s = st.st_mtime;
+		s->use = use;
 	}
-	if (fd >= 0 || dirs == 1 || depth == LIMIT_VOLUME_DEPTH)
+	if (is_found || dirs == 1 || depth == LIMIT_VOLUME_DEPTH)
 		return taken;
 	size_t left = list_subdirs(s->volume, path, &names);
 	for (struct str rest = buf_view(&names); left > 0 && taken < dirs; left--) {
@@ -181,11 +216,50 @@ static size_t search(struct data_dir_search *s, const char *path, size_t dirs, i
 	return taken;
 }
 
-int data_dir_open(const char *volume, char **out_path, int *out_fd, struct err *e)
+/* On the heap; "" if it is unknown. */
+static char *path_of(int fd)
 {
-	AUTO_FD int root = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	AUTO_FREE char *link = xasprintf("/proc/self/fd/%d", fd);
+	AUTO_FREE char *path = xcalloc(1, PATH_MAX);
+	return xstrdup(readlink(link, path, PATH_MAX - 1) > 0 ? path : "");
+}
+
+/*
+ * A server works in its PGDATA. The directory's handle leads from the container's mounts to ours.
+ * Returns false if that tells nothing, and leaves s->path alone if the directory is elsewhere.
+ */
+static bool ask_server(struct data_dir_search *s, int pid)
+{
+	AUTO_FREE char *cwd = xasprintf("/proc/%d/cwd", pid);
+	AUTO_FREE struct file_handle *handle = xcalloc(1, sizeof(*handle) + MAX_HANDLE_SZ);
+	AUTO_FD int theirs = open(cwd, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	struct stat st, volume;
+	int mount;
+	if (theirs < 0 || !read_use(theirs, ".", &s->use) || fstat(theirs, &st) != 0 ||
+	    fstat(s->volume, &volume) != 0)
+		return false;
+	if (st.st_dev != volume.st_dev)
+		return true;
+	handle->handle_bytes = MAX_HANDLE_SZ;
+	AUTO_FD int ours = name_to_handle_at(theirs, "", handle, &mount, AT_EMPTY_PATH) == 0
+				   ? open_by_handle_at(s->volume, handle, O_PATH | O_CLOEXEC)
+				   : -1;
+	if (ours < 0)
+		return false;
+	AUTO_FREE char *path = path_of(ours), *top = path_of(s->volume);
+	if (top[0] && cstr_starts(path, top) && strchr("/", path[strlen(top)]))
+		s->path = xasprintf(".%s", path + strlen(top));
+	return true;
+}
+
+int data_dir_open(const volume_Ask *work, char **out_path, int *out_fd, struct err *e)
+{
+	AUTO_FD int root = open(work->paths[0], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct data_dir_search s = { .volume = root };
-	if (root >= 0)
+	size_t elsewhere = 0;
+	for (size_t i = 0; !s.path && i < work->postgres_pids_count; i++)
+		elsewhere += ask_server(&s, work->postgres_pids[i]);
+	if (root >= 0 && !s.path && (elsewhere == 0 || elsewhere < work->postgres_pids_count))
 		(void)search(&s, ".", SEARCH_DIRS, 0);
 	AUTO_FREE char *path = s.path;
 	const int fd = path ? open_dir(root, path) : -1;
@@ -271,7 +345,7 @@ int data_dir_detach(const char *volume, struct err *e)
 {
 	AUTO_FREE char *path = NULL;
 	AUTO_FD int dir = -1;
-	if (data_dir_open(volume, &path, &dir, e) != 0)
+	if (data_dir_open(&(volume_Ask){ .paths = (char **)&volume }, &path, &dir, e) != 0)
 		return 0;
 	const bool was_standby = faccessat(dir, POSTGRES_STANDBY_HBA, F_OK, 0) == 0;
 	if (was_standby && data_dir_remove(dir, "standby.signal", e) != 0)

@@ -7,13 +7,15 @@
 
 #include "net/base/buf.h"
 #include "net/base/err.h"
+#include "proto/volume.pb.h"
 
 /*
- * Finds the data directory at most two levels below `volume`. Of several, as after a major upgrade,
- * it takes the one that was used last. *out_path is on the heap, and "." for the volume itself. The
- * caller owns *out_fd. E_NOTFOUND.
+ * Finds the data directory in work->paths[0]. That is the PGDATA of a server that runs there. Other
+ * files are searched, and of several directories, as after a major upgrade or with a user's base
+ * backup, the one that a server has used last counts. *out_path is on the heap, and "." for the volume
+ * itself. The caller owns *out_fd. E_NOTFOUND.
  */
-int data_dir_open(const char *volume, char **out_path, int *out_fd, struct err *e);
+int data_dir_open(const volume_Ask *work, char **out_path, int *out_fd, struct err *e);
 /*
  * Appends a line for each small file that is not the server's own, and "PATH/" for a directory.
  * Returns the kinds of omission below, or 0.

@@ -46,7 +46,7 @@ static bool is_recoverable(const struct examination *x, const char *marker)
 	AUTO_BUF struct buf segments = BUF_INIT, tablespaces = BUF_INIT;
 	AUTO_FREE char *path = NULL;
 	AUTO_FD int dir = -1;
-	if (data_dir_open(x->work->paths[0], &path, &dir, &(struct err){ 0 }) != 0 ||
+	if (data_dir_open(x->work, &path, &dir, &(struct err){ 0 }) != 0 ||
 	    !cstr_eq(marker, arena_printf(x->arena, "%s%s", path,
 					  database_engines[ENGINE_POSTGRES].markers[0])))
 		return false;

@@ -205,7 +205,7 @@ static int serve_database(struct copier_channel *c, const volume_Ask *work,
 	AUTO_FREE char *path = NULL, *owner = NULL;
 	AUTO_FD int dir = -1;
 	struct stat st;
-	if (data_dir_open(work->paths[0], &path, &dir, e) != 0 ||
+	if (data_dir_open(work, &path, &dir, e) != 0 ||
 	    (psql && postgres_console_start(psql, work, dir, e) != 0))
 		return e->code;
 	if (fstat(dir, &st) != 0)

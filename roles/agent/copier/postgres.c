@@ -123,8 +123,7 @@ int copier_unblock(struct copier_channel *c, const volume_Ask *work, struct err 
 	AUTO_FREE char *path = NULL;
 	AUTO_FD int dir = -1;
 	char *lines[LINE_COUNT];
-	if (data_dir_open(work->paths[0], &path, &dir, e) != 0 ||
-	    read_pid_file(&a, dir, lines, e) != 0)
+	if (data_dir_open(work, &path, &dir, e) != 0 || read_pid_file(&a, dir, lines, e) != 0)
 		return e->code;
 	const char *const words[] = { "/bin/sh", "-c", "echo; read -r _; kill -HUP \"$0\"",
 				      lines[LINE_PID], NULL };
@@ -173,7 +172,7 @@ int copier_base(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	AUTO_INSIDE struct inside_program program = { 0 };
 	AUTO_FREE char *path = NULL;
 	AUTO_FD int dir = -1;
-	if (data_dir_open(work->paths[0], &path, &dir, e) != 0 ||
+	if (data_dir_open(work, &path, &dir, e) != 0 ||
 	    start_program(&program, work, dir, words, e) != 0 || channel_confirm(c, e) != 0)
 		return e->code;
 	const struct tar_graft graft = { .path = path,

@@ -188,7 +188,7 @@ int copier_recover(struct copier_channel *c, const volume_Ask *work, struct err 
 	AUTO_FREE char *path = NULL;
 	AUTO_FD int dir = -1;
 	yyjson_val *facts = NULL;
-	if (data_dir_open(work->paths[0], &path, &dir, e) != 0)
+	if (data_dir_open(work, &path, &dir, e) != 0)
 		return e->code;
 	struct staged_database d = { .arena = &a, .work = work, .dir = dir };
 	if (describe_container(&d, path, e) != 0 || node_mkdirs(work->stage, 0700, e) != 0 ||

@@ -514,7 +514,7 @@ int copier_upgrade(struct copier_channel *c, const volume_Ask *work, struct err 
 	AUTO_FREE char *path = NULL;
 	AUTO_FD int dir = -1;
 	const bool tries = work->verb == volume_Ask_Verb_TRY_IMAGE;
-	if (data_dir_open(work->paths[0], &path, &dir, e) != 0)
+	if (data_dir_open(work, &path, &dir, e) != 0)
 		return e->code;
 	struct major_upgrade v = { .arena = &a, .work = work, .dir = dir, .old_path = path + 1 };
 	if (ask_versions(&v, e) != 0)

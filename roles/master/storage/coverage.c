@@ -38,7 +38,10 @@ static const struct instance *find_current(const struct app *app)
 	return NULL;
 }
 
-/* Each backup has the cluster's own registry, and a name without a digest means today's image. */
+/*
+ * Each backup has the cluster's own registry, and a name without a digest means today's image. A
+ * project also needs the images of its finished and stopped services.
+ */
 int coverage_list_images(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
 {
 	struct marathon *ma = op->storage->master->marathon;
@@ -47,15 +50,16 @@ int coverage_list_images(struct storage_op *op, volume_Answer *out, struct err *
 	map_each(&ma->apps, row) {
 		struct app *app = row->value;
 		const struct instance *i = find_current(app);
-		const char *name = i ? data_image_of(ma, a, app->spec) : "";
+		const bool is_of_project = app->spec && app->spec->image && app->spec->managed_by;
+		const char *name = i || is_of_project ? data_image_of(ma, a, app->spec) : "";
 		if (!strchr(name, '@') ||
 		    registry_is_own(arena_str(a, str_n(name, strcspn(name, "/")))) ||
 		    cstr_starts(app->id, PROOFS_GROUP "/"))
 			continue;
 		(void)select_add(a, &images,
 				 &(volume_Volume){ .name = (char *)name,
-						   .agent_id = i->agent_id,
-						   .node = i->host,
+						   .agent_id = i ? i->agent_id : NULL,
+						   .node = i ? i->host : NULL,
 						   .users = &app->id,
 						   .users_count = 1 });
 	}

@@ -141,6 +141,7 @@ static void add_copy(struct volume_census *c, const char *agent_id, const volume
 	}
 	volume_Volume *v = add(c, name, agent_id, copy->dir, copy);
 	v->stored = copy->stored;
+	v->real_path = copy->real_path;
 	v->id = copy->trash ? copy->trash : select_id(a, agent_id, copy->dir);
 	v->kind = copy->foreign ? volume_Volume_Kind_FRAMEWORK : v->kind;
 	if (copy->trash)

@@ -38,10 +38,57 @@ test_a_path_of_the_server_is_saved_proved_and_restored() {
 	[ "$(ls "$WORK/photos")" = one ]
 	[ "$(eventually 20 inside web cat /photos/one /data/index | xargs)" = 'picture first' ]
 	trashed=$(dcos volume list --json | jq -er '.[] | select(.state == "TRASH" and (.name | startswith("/album/host."))).name')
-	dcos volume restore --yes "$trashed" 2>&1 | grep "the services keep the server's directory"
-	refused "the volume $trashed is to take its place" dcos backup create
+	dcos volume restore --yes "$trashed" | grep "Restored $WORK/photos"
+	[ "$(ls "$WORK/photos")" = two ]
+	eventually 20 inside web cat /photos/two
+	dcos backup create | grep "Saved the path $WORK/photos"
+}
+
+test_a_restore_follows_only_the_symlinks_that_its_backup_has_seen() {
+	mkdir -p "$WORK"/{disk/uploads,other/uploads}
+	ln -s disk "$WORK/site"
+	echo theirs >"$WORK/other/uploads/key"
+	start_web linked "'data:/data', '$WORK/site/uploads:/uploads'"
+	inside web sh -c 'echo picture >/uploads/one'
+	dcos backup create
+	task=$(dcos compose ps -q)
+	ln -sfn other "$WORK/site"
+	refused "now leads to '$WORK/other/uploads'" tell backup restore --yes /linked
+	refused "now leads to '$WORK/other/uploads'" dcos backup restore --yes "$(grep -oP 'restore \K/linked/host\S*' "$WORK/said")"
+	[ "$(ls "$WORK/other/uploads")" = key ]
+	[ "$(dcos compose ps -q)" = "$task" ]
+	ln -sfn disk "$WORK/site"
+	rm "$WORK/disk/uploads/one"
+	tell backup restore --yes /linked
+	said "replaces the server's directory $WORK/site/uploads, which led to $WORK/disk/uploads"
+	[ -L "$WORK/site" ]
+	eventually 20 inside web cat /uploads/one
+}
+
+test_a_restore_stops_nothing_while_another_project_mounts_the_path() {
+	mkdir "$WORK/music"
+	start_web radio "'data:/data', '$WORK/music:/music'"
+	dcos backup create
+	dcos compose -p player -f - up -d <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['$WORK/music:/music:ro']}}}"
+	task=$(dcos compose ps -q)
+	refused "mounts '$WORK/music' too" dcos backup restore --yes /radio
+	[ "$(dcos compose ps -q)" = "$task" ]
+	dcos compose -p player down -v
+}
+
+test_a_restore_that_cannot_replace_a_path_fails_and_its_remedy_works() {
+	mount --mkdir -t tmpfs tmpfs "$WORK/mounted"
+	start_web archive "'data:/data', '$WORK/mounted:/files'"
+	trap 'dcos compose down -v; umount -l "$WORK/mounted"' EXIT
+	inside web sh -c 'echo first | busybox tee /files/letter /data/index'
+	dcos backup create
+	inside web busybox rm /files/letter /data/index
+	refused "all other data is restored, but not $WORK/mounted" tell backup restore --yes /archive
+	eventually 20 inside web cat /data/index
+	eval "$(grep -m1 -oP '`\Kdcos backup restore[^`]*' "$WORK/said") --yes"
+	refused 'is to take its place' dcos backup create
 	up
-	inside web cat /photos/two | grep -x picture
+	inside web cat /files/letter
 	dcos backup create
 }
 
@@ -52,6 +99,8 @@ test_what_does_not_fit_is_named_until_it_is_skipped() {
 	refused "leaves out $WORK/films of /cinema: its 300 MB do not fit" tell backup create
 	skip=$(grep -oP '`\Kdcos backup skip[^`]*' "$WORK/said")
 	dcos backup list | grep "$WORK/films"
+	dcos backup restore --yes /cinema/data | grep "from the backup $(grep -m1 -oP 'Backup \K2\w+' "$WORK/said")"
+	eventually 20 inside web test -e /films/long
 	eventually 10 has_problem backup-leaves-out
 	curl -fsS http://192.168.65.90/dcos/v1/compose/data/cinema | jq -e '.data | map(.backup) | sort == [false, true]'
 	refused "not judged: the copy has run without $WORK/films" dcos backup prove /cinema
@@ -112,6 +161,33 @@ test_archives_of_a_project_directory_have_the_files_as_the_service_sees_them() {
 	dcos volume remove /notes/data
 }
 
+test_an_import_remembers_which_files_were_shipped() {
+	project pages <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['./site:/site']}}}"
+	trap 'dcos compose down -v' EXIT
+	mkdir site
+	echo first | tee site/index site/installer
+	up
+	inside web busybox rm /site/installer
+	dcos volume export /pages/local.site "$WORK/site.tar"
+	dcos volume import --yes /pages/local.site "$WORK/site.tar"
+	echo second >site/index
+	up
+	[ "$(inside web sh -c 'busybox ls -A /site; cat /site/index' | xargs)" = 'index second' ]
+	dcos volume import /pages/plain "$WORK/site.tar"
+	[ "$(ls -A "$(files_of /pages/plain)")" = index ]
+	dcos volume remove /pages/plain
+}
+
+test_an_archive_of_0_6_imports_without_its_directory_files() {
+	project letters <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['./data:/data']}}}"
+	trap 'dcos compose down -v' EXIT
+	mkdir -p "$WORK/wrapped/files"
+	echo text | tee "$WORK"/wrapped/{files/letter,.dcos-files-0123456789abcdef}
+	tar -cC "$WORK/wrapped" . | dcos volume import /letters/local.data -
+	up
+	[ "$(inside web busybox ls -A /data)" = letter ]
+}
+
 test_redis_is_asked_with_the_password_of_its_command_or_settings() {
 	redis() { inside "$1" redis-cli --no-auth-warning -a made-up "${@:2}"; }
 	has_order() { redis "$1" get order | grep -x tea; }
@@ -132,6 +208,10 @@ END
 	dcos backup create
 	dcos backup restore --yes /jobs
 	for service in word variable file; do eventually 20 has_order $service; done
+	redis word set order coffee
+	redis word config set requirepass changed
+	refused 'its database has writes only in memory' dcos backup create
+	dcos volume list --json | jq -e 'map(select(.backup_fault and .state == "READY").name) | length == 1 and all(startswith("/jobs/word"))'
 }
 
 test_a_new_volume_is_saved_within_minutes() {

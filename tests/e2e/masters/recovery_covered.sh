@@ -35,7 +35,17 @@ test_a_registry_deletes_a_running_image_and_a_password_changes() {
 	eventually 10 curl -sSf "http://$OUTSIDE/v2/"
 	push_box
 	digest=$(publish login first)
-	project login <<<"{services: {web: {image: '$OUTSIDE/login:1', stop_signal: SIGKILL, volumes: ['users:/users']}}, volumes: {users: }}"
+	step=$(publish migrate first)
+	project login <<-END
+		services:
+		  migrate: {image: "$OUTSIDE/migrate:1", command: env}
+		  web:
+		    image: $OUTSIDE/login:1
+		    stop_signal: SIGKILL
+		    volumes: ["users:/users"]
+		    depends_on: {migrate: {condition: service_completed_successfully}}
+		volumes: {users: }
+	END
 	up
 	inside web sh -c 'echo anna >/users/list'
 	mkdir "$WORK/photos"
@@ -46,7 +56,10 @@ test_a_registry_deletes_a_running_image_and_a_password_changes() {
 	dcos backup schedule --store "$WORK/backups" --passphrase-file "$WORK/pass" --restic "$WORK/off-site" --cron '0 0 1 1 * 2150'
 	dcos backup recovery-file "$WORK/recovery"
 	replace_image login "$digest"
-	eventually 10 dcos backup create | grep "Saved the image $OUTSIDE/login"
+	replace_image migrate "$step"
+	eventually 10 dcos backup create | tee "$WORK/said"
+	said "Saved the image $OUTSIDE/login"
+	said "Saved the image $OUTSIDE/migrate"
 	dcos backup prove /login
 	dcos compose env set WORD=new
 	eventually 50 has_state_after "$(date -u +%Y%m%dT%H%M%SZ)"
@@ -63,6 +76,21 @@ test_the_recovery_returns_all_of_it() {
 	said 'The data of /album is of release 2, .* The newer release 3 exists'
 	[ "$(in_web login 'echo $EDITION; cat /users/list' | xargs)" = 'first anna' ]
 	[ "$(in_web album 'echo $WORD; cat /photos/one' | xargs)" = 'old picture' ]
+	dcos compose -p login run -T migrate | grep -x EDITION=first
+}
+
+test_an_image_that_is_gone_everywhere_names_the_way_to_its_tag() {
+	digest=$(publish report first)
+	project report <<<"{services: {web: {image: '$OUTSIDE/report:1', stop_signal: SIGKILL}}}"
+	up
+	dcos compose stop
+	replace_image report "$digest"
+	eventually 10 dcos-node image rm --store-dir "$WORK/state/a1/slave/store" "$OUTSIDE/report@$digest"
+	eventually 20 dcos backup create 2>&1 | tee "$WORK/said"
+	said "neither its registry nor a node has the image $OUTSIDE/report"
+	refused 'dcos compose up -d --pull always' up --wait-timeout 20s
+	eval "$(grep -m1 -oP '`\Kdcos compose up -d --pull[^`]*' "$WORK/said")"
+	[ "$(in_web report 'echo $EDITION')" = second ]
 }
 
 run_tests

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Exports a volume to the client as a tar archive, and imports one. */
 #include "net/limits.h"
+#include "proto/container.pb.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/trees/tar.h"
 
@@ -48,6 +49,20 @@ static int export_on_write(void *arg, struct str bytes, struct err *e)
 	return 0;
 }
 
+/* A ledger with one entry has only the directory. Messages that follow each other read as one. */
+static void export_on_record(const char *name, struct str bytes, struct buf *mark_text)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	dcos_FileEntry file = { .path = (char *)name, .data = pb_bytes_put(&a, bytes) };
+	dcos_FileTree ledger;
+	if (cstr_starts(name, VOLUME_LEDGER) &&
+	    pb_read(&a, dcos_FileTree_fields, bytes, &ledger, NULL) == 0 &&
+	    ledger.entries_count > 1)
+		(void)pb_write(dcos_FileTree_fields,
+			       &(dcos_FileTree){ .entries = &file, .entries_count = 1 }, mark_text,
+			       NULL); /* it fails only without memory */
+}
+
 /* The copier may still fail after the archive's last entry, so the end waits for its word. */
 static int send_unwrapped(struct volume_job *j, const volume_Volume *v,
 			  struct remote_copier *archive)
@@ -56,7 +71,8 @@ static int send_unwrapped(struct volume_job *j, const volume_Volume *v,
 	struct tar_wrapper wrapper = { .dir = VOLUME_SEEDED_DIR,
 				       .dropped = VOLUME_OWN_PREFIX,
 				       .others = UNSEEN_DIR,
-				       .mark = VOLUME_UNWRAPPED };
+				       .mark = VOLUME_UNWRAPPED,
+				       .note = export_on_record };
 	int rc = tar_unwrap(&wrapper, export_on_read, export_on_write, &x, &j->err);
 	for (struct str padding; rc == 0 && !x.has_ended;)
 		rc = export_on_read(&x, &padding, &j->err);

@@ -21,29 +21,65 @@ int kept_images_ask_registry(struct volume_job *j, char *app, struct job_node no
 	return j->err.code;
 }
 
+/* An image that does not run is sought on all nodes. E_NOTFOUND: none has it. */
+static int open_image(struct volume_job *j, const volume_Volume *image, struct remote_copier *out)
+{
+	const volume_Ask pack = { .verb = volume_Ask_Verb_SAVE_IMAGE, .image = image->name };
+	if (image->agent_id)
+		return remote_open(j, job_node_of(image), pack, out);
+	for (struct job_node node = { 0 }; leader_next_node(j, &node) == 0;)
+		if (remote_open(j, node, pack, out) == 0)
+			return 0;
+	return j->err.code;
+}
+
 static int save_image(const struct shelf *store, char *const *earlier, volume_Backup *b,
-		      volume_Volume *image)
+		      volume_Volume *image, struct remote_copier *archive)
 {
 	struct volume_job *j = store->job;
-	const volume_Ask pack = { .verb = volume_Ask_Verb_SAVE_IMAGE, .image = image->name };
 	struct stored_target t;
-	struct remote_copier archive;
 	image->file = arena_printf(j->arena, "image.%s" BACKUP_COPY_ENDING,
 				   select_id(j->arena, image->name, ""));
 	volume_Ask begin = { .path = shelf_path(store, b->id, image->file), .sweeps = true };
 	shelf_add_earlier(store, earlier, image->file, &begin);
-	if (remote_open(j, job_node_of(image), pack, &archive) != 0 ||
-	    stored_begin(j, store->node, begin, NULL, &t) != 0 ||
-	    stored_take_archive(&t, &archive) != 0)
-		return err_wrap(&j->err, "the image %s, which its registry has deleted",
-				image->name);
+	if (stored_begin(j, store->node, begin, NULL, &t) != 0 ||
+	    stored_take_archive(&t, archive) != 0)
+		return j->err.code;
 	image->sha256 = t.done.sha256;
 	image->used_bytes = t.done.bytes;
 	b->bytes += t.done.bytes;
 	b->new_bytes += t.done.new_bytes;
 	leader_say(j, "Saved the image %s (%s), which its registry has deleted", image->name,
 		   amounts_bytes(j->arena, t.done.bytes));
+	b->images[b->images_count++] = *image;
 	return 0;
+}
+
+/* No later backup could have an image that is gone everywhere, so this one is not to blame. */
+static int keep_if_deleted(const struct shelf *store, char *const *earlier, volume_Backup *b,
+			   volume_Volume *image)
+{
+	struct volume_job *j = store->job;
+	struct remote_copier archive;
+	if (kept_images_ask_registry(j, image->users[0],
+				     image->agent_id ? job_node_of(image) : store->node) != E_IO)
+		return 0;
+	int rc = open_image(j, image, &archive);
+	if (rc == E_NOTFOUND && !image->agent_id) {
+		const volume_Warning w = { .kind = "image-gone",
+					   .subject = image->users[0],
+					   .remedy =
+						   "`dcos compose up -d --pull always` takes what "
+						   "its tag means today" };
+		leader_warn(j, w, "neither its registry nor a node has the image %s of %s",
+			    image->name, image->users[0]);
+		return 0;
+	}
+	if (rc == 0)
+		rc = save_image(store, earlier, b, image, &archive);
+	return rc != 0 ? err_wrap(&j->err, "the image %s, which its registry has deleted",
+				  image->name)
+		       : 0;
 }
 
 /* One row for each image, with all its users. */
@@ -63,6 +99,10 @@ static struct volume_list join_users(struct arena *a, const volume_Answer *runni
 		char **users = arena_alloc(a, bytes + sizeof(char *));
 		row->users = memcpy(users, row->users, bytes);
 		row->users[row->users_count++] = one->users[0];
+		if (!row->agent_id) {
+			row->agent_id = one->agent_id;
+			row->node = one->node;
+		}
 	}
 	return images;
 }
@@ -78,11 +118,7 @@ int kept_images_save(const struct shelf *store, char *const *earlier, volume_Bac
 	const struct volume_list images = join_users(j->arena, &running);
 	b->images = arena_array(j->arena, volume_Volume, images.count + 1);
 	volume_each(&images, image) {
-		if (kept_images_ask_registry(j, image->users[0], job_node_of(image)) != E_IO)
-			continue;
-		if (save_image(store, earlier, b, image) == 0)
-			b->images[b->images_count++] = *image;
-		else if (first.code == 0)
+		if (keep_if_deleted(store, earlier, b, image) != 0 && first.code == 0)
 			first = j->err;
 		leader_unlock(j); /* ends its copiers */
 	}

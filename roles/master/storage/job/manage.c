@@ -299,10 +299,12 @@ static int restore_fill(struct volume_job *j, struct replacement *r)
 			    !copy->point && !r->volumes.rows[i].own_disk &&
 			    !replace_must_arrange(copy, &r->volumes.rows[i]);
 		r->sources[i] = select_source(j->arena, copy);
-		if (!near &&
+		if (!near && !r->volumes.rows[i].server_path &&
 		    (manage_send_copy(j, copy, r, i) != 0 || replace_arrange(j, copy, r, i) != 0))
 			return j->err.code;
 	}
+	for (size_t i = copies->count; i < r->volumes.count; i++) /* an anchor keeps its files */
+		r->sources[i] = r->volumes.rows[i].dir;
 	return 0;
 }
 
@@ -313,7 +315,8 @@ static void finish_restore(struct volume_job *j, volume_Volume *copy, const stru
 	if (cstr_eq(r->sources[index], copy->dir) && !cstr_eq(v->dir, copy->dir))
 		(void)replace_discard(j, copy); /* only its reservation is left */
 	if (select_is_trash(copy))
-		leader_say(j, "Restored %s on %s as it was %s ago", v->name, r->to.name,
+		leader_say(j, "Restored %s on %s as it was %s ago",
+			   v->server_path ? v->server_path : v->name, r->to.name,
 			   amounts_age(j->arena, time_unix_us() - copy->removed_us));
 	else
 		leader_say(j, "Restored %s on %s from the copy %s", v->name, r->to.name, copy->id);
@@ -332,7 +335,7 @@ int manage_restore(struct volume_job *j)
 	if ((j->operation->node || r.volumes.rows->state == volume_Volume_State_READY) &&
 	    replace_choose(j, &r) != 0)
 		return j->err.code;
-	if (replace_run(j, &r) != 0)
+	if (places_take_back(j, copies.rows, &r) != 0 || replace_run(j, &r) != 0)
 		return j->err.code;
 	for (size_t i = 0; i < copies.count; i++)
 		finish_restore(j, &copies.rows[i], &r, i);

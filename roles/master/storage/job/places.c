@@ -155,10 +155,12 @@ static int check_source(const struct shelf *store, volume_Volume *v)
 	if (check_path(j, job_node_of(v), v, ask, &found) != 0)
 		return j->err.code = j->err.code == E_NOTFOUND ? E_IO : j->err.code;
 	v->used_bytes = found.bytes;
+	v->real_path = found.path;
 	return found.absent ? E_NOTFOUND : check_fit(store, v);
 }
 
-static void consider(const struct shelf *store, volume_Place *p, struct volume_list *paths)
+static void consider(const struct shelf *store, bool is_plain, volume_Place *p,
+		     struct volume_list *paths)
 {
 	struct volume_job *j = store->job;
 	const volume_Volume *anchor = find_anchor(j, p);
@@ -179,6 +181,10 @@ static void consider(const struct shelf *store, volume_Place *p, struct volume_l
 					 p->app, p->volume, shell_quote(j->arena, p->name));
 		return;
 	}
+	if (is_plain) { /* 0.6.0 would take the path for a removed volume */
+		p->reason = "a node still runs 0.6.0; finish the upgrade";
+		return;
+	}
 	volume_Volume v = row_of(j->arena, p, anchor);
 	const int rc = check_source(store, &v);
 	if (rc == 0)
@@ -192,12 +198,19 @@ static int by_name(const void *a, const void *b)
 	return strcmp(((const volume_Place *)a)->name, ((const volume_Place *)b)->name);
 }
 
-struct volume_list places_find_paths(const struct shelf *store, volume_Places list)
+bool places_have_paths(volume_Places list)
+{
+	place_each(list,
+		   p) if (p->kind == volume_Place_Kind_SERVER_PATH && !p->skipped) return true;
+	return false;
+}
+
+struct volume_list places_find_paths(const struct shelf *store, volume_Places list, bool is_plain)
 {
 	struct volume_list paths = { 0 };
 	if (list.places_count > 1) /* so that a path comes before those within it */
 		qsort(list.places, list.places_count, sizeof(*list.places), by_name);
-	place_each(list, p) consider(store, p, &paths);
+	place_each(list, p) consider(store, is_plain, p, &paths);
 	return paths;
 }
 
@@ -318,7 +331,7 @@ void places_say_lacking(struct volume_job *j, const struct saved_backups *all,
 void places_say_replaced(struct volume_job *j, const volume_Volume *v)
 {
 	volume_Places list = { 0 };
-	if (select_is_server_path(v) || places_list(j, &list) != 0)
+	if (v->server_path || select_is_server_path(v) || places_list(j, &list) != 0)
 		return;
 	place_each(list, p) if (cstr_eq(p->volume, v->name))
 		leader_warn(j,
@@ -360,7 +373,7 @@ static int check_replaceable(struct volume_job *j, const volume_Backup *b,
 	if (places_list(j, &list) != 0)
 		return j->err.code;
 	if (anchor && anchor->users_count > 0 && !is_mounted(list, path))
-		return err_set(&j->err, E_CONFLICT, "the project no longer keeps data there");
+		return err_set(&j->err, E_NOTFOUND, "the project no longer keeps data there");
 	if (anchor && anchor->state == volume_Volume_State_READY)
 		return check_path(j, job_node_of(anchor), path, (volume_Ask){ .last = true },
 				  &found);
@@ -378,15 +391,26 @@ static char *advise_volume(struct arena *a, const volume_Volume *path)
 			    path->name, path->name);
 }
 
-bool places_may_replace(struct volume_job *j, const volume_Backup *b, const volume_Volume *path)
+static int refuse_path(struct volume_job *j, const volume_Volume *path)
 {
-	if (!replaces_path(j, path) || check_replaceable(j, b, path) == 0)
-		return true;
+	return err_set(&j->err, j->err.code, "%s; or %s", arena_strdup(j->arena, j->err.text),
+		       advise_volume(j->arena, path));
+}
+
+int places_judge(struct volume_job *j, const volume_Backup *b, const volume_Volume *path,
+		 enum places_verdict *out)
+{
+	const int rc = replaces_path(j, path) ? check_replaceable(j, b, path) : 0;
+	if (rc == E_DENIED) /* the user can remove this cause */
+		return refuse_path(j, path);
+	*out = rc == 0 ? PLACES_REPLACE : rc == E_NOTFOUND ? PLACES_UNUSED : PLACES_LEAVE_OUT;
+	if (rc == 0)
+		return 0;
 	const volume_Warning w = { .kind = "left-out",
 				   .subject = path->server_path,
 				   .remedy = advise_volume(j->arena, path) };
 	leader_warn(j, w, "this restore leaves out %s: %s", path->server_path, j->err.text);
-	return false;
+	return 0;
 }
 
 static bool is_needed(struct volume_job *j, const volume_Backup *b, const struct volume_list *part,
@@ -423,13 +447,15 @@ struct volume_list places_companions(struct volume_job *j, const volume_Backup *
 
 void places_announce(struct volume_job *j, const volume_Volume *saved)
 {
-	if (replaces_path(j, saved))
-		leader_warn(
-			j,
-			(volume_Warning){ .kind = "replaces-path", .subject = saved->server_path },
-			"this restore replaces the server's directory %s. Its present files go "
-			"to the trash, as %s",
-			saved->server_path, saved->name);
+	if (!replaces_path(j, saved))
+		return;
+	const char *link = saved->real_path && !cstr_eq(saved->real_path, saved->server_path)
+				   ? arena_printf(j->arena, ", which led to %s", saved->real_path)
+				   : "";
+	leader_warn(j, (volume_Warning){ .kind = "replaces-path", .subject = saved->server_path },
+		    "this restore replaces the server's directory %s%s. Its present files go to "
+		    "the trash, as %s",
+		    saved->server_path, link, saved->name);
 }
 
 bool places_stay(struct volume_job *j, const struct volume_list *saved, struct replacement *r)
@@ -448,12 +474,49 @@ int places_prepare(struct volume_job *j, struct job_node node, volume_Volume *ta
 	volume_Piece found;
 	if (!target->server_path)
 		return 0;
-	if (check_path(j, node, target, (volume_Ask){ .last = true }, &found) != 0 ||
-	    check_path(j, node, target, (volume_Ask){ .last = true, .prepares = true }, &found) !=
-		    0)
-		return err_set(&j->err, j->err.code, "%s; or %s",
-			       arena_strdup(j->arena, j->err.text),
-			       advise_volume(j->arena, target));
-	target->server_path = found.path;
+	if (check_path(j, node, target, (volume_Ask){ .last = true, .prepares = true }, &found) !=
+	    0)
+		return refuse_path(j, target);
+	target->real_path = found.path;
+	return 0;
+}
+
+/* ---- the trash ---- */
+
+/* NULL unless the copy has been a path, and its project still mounts that on the same node. */
+static const volume_Place *find_former(struct volume_job *j, volume_Places list,
+				       const volume_Volume *copy)
+{
+	place_each(list, p)
+	{
+		const volume_Volume *anchor =
+			cstr_eq(p->volume, copy->name) ? find_anchor(j, p) : NULL;
+		if (anchor && cstr_eq(anchor->agent_id, copy->agent_id))
+			return p;
+	}
+	return NULL;
+}
+
+int places_take_back(struct volume_job *j, const volume_Volume *copy, struct replacement *r)
+{
+	volume_Volume *target = r->volumes.rows;
+	volume_Places list;
+	volume_Piece found;
+	if (!copy->real_path || j->operation->to || j->operation->node || find_live(j, copy->name))
+		return 0;
+	if (places_list(j, &list) != 0)
+		return j->err.code;
+	const volume_Place *p = find_former(j, list, copy);
+	if (!p)
+		return 0;
+	const volume_Volume *anchor = find_anchor(j, p);
+	target->server_path = p->name;
+	target->anchor = anchor->name;
+	if (check_path(j, r->to, target, (volume_Ask){ .last = true, .prepares = true }, &found) !=
+	    0)
+		return j->err.code;
+	target->real_path = found.path;
+	places_announce(j, target);
+	(void)select_add(j->arena, &r->volumes, anchor);
 	return 0;
 }

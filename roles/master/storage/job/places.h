@@ -17,8 +17,9 @@ job_fn places_skip;
 
 /* ---- backups ---- */
 
-/* The paths that the store can take. The other paths get a reason. */
-struct volume_list places_find_paths(const struct shelf *store, volume_Places list);
+bool places_have_paths(volume_Places list); /* that are not skipped */
+/* The paths that the store can take, and a backup in the format of 0.6.0 never. The others get a reason. */
+struct volume_list places_find_paths(const struct shelf *store, volume_Places list, bool is_plain);
 /* These paths could not be saved, for the job's error. */
 void places_give_up(struct volume_job *j, volume_Places list, const struct volume_list *paths);
 /* Says what the saved volumes leave out, and notes that in the backup. */
@@ -32,8 +33,15 @@ int places_complain(struct volume_job *j, const volume_Backup *b);
 
 /* ---- restores ---- */
 
-/* Whether a restore of the project may replace the saved path. If not, it warns. */
-bool places_may_replace(struct volume_job *j, const volume_Backup *b, const volume_Volume *path);
+enum places_verdict {
+	PLACES_REPLACE,
+	PLACES_UNUSED, /* no service mounts the path any more */
+	PLACES_LEAVE_OUT,
+};
+
+/* What a project's restore does with the saved path. It warns unless that is replaced. */
+int places_judge(struct volume_job *j, const volume_Backup *b, const volume_Volume *path,
+		 enum places_verdict *out);
 /* Names each path of the anchor that `b` has left out, and an older backup of it. */
 void places_say_lacking(struct volume_job *j, const struct saved_backups *all,
 			const volume_Backup *b, const char *anchor);
@@ -53,5 +61,7 @@ struct volume_list places_companions(struct volume_job *j, const volume_Backup *
 void places_announce(struct volume_job *j, const volume_Volume *saved);
 /* Sets r->to, if the part has a path whose server is still there and no other is asked for. */
 bool places_stay(struct volume_job *j, const struct volume_list *saved, struct replacement *r);
-/* Before the target's files are staged. Resolves its path. */
+/* Before the target's files are staged. Its path must lead where it did, or have no symlink. */
 int places_prepare(struct volume_job *j, struct job_node node, volume_Volume *target);
+/* If the copy in the trash has been a path, `r` puts it there again, and gets the anchor as well. */
+int places_take_back(struct volume_job *j, const volume_Volume *copy, struct replacement *r);

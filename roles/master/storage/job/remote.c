@@ -90,7 +90,10 @@ void remote_name_path(struct volume_job *j, volume_Ask *ask, const volume_Volume
 	ask->server_paths = arena_resize(j->arena, ask->server_paths, bytes,
 					 bytes + sizeof(*ask->server_paths));
 	ask->server_paths[ask->server_paths_count++] =
-		(volume_ServerPath){ .dir = v->dir, .path = v->server_path };
+		(volume_ServerPath){ .dir = v->dir,
+				     .path = v->real_path ? v->real_path : v->server_path,
+				     .mounted_as = v->server_path,
+				     .anchor_dir = volume_dir_of_name(j->arena, v->anchor) };
 }
 
 void remote_flush(struct volume_job *j, const struct volume_list *volumes)

@@ -53,13 +53,15 @@ int replace_arrange(struct volume_job *j, const volume_Volume *from, const struc
 		    size_t index)
 {
 	const volume_Volume *to = &r->volumes.rows[index];
-	const volume_Ask arrange = { .verb = to->is_wrapped ? volume_Ask_Verb_WRAP
-							    : volume_Ask_Verb_UNWRAP,
-				     .sources = &r->sources[index],
-				     .sources_count = 1,
-				     .force = from && !select_is_named_for_directory(from) };
-	const bool must = from ? replace_must_arrange(from, to) : to->is_wrapped;
-	return must ? remote_ask(j, r->to, arrange) : 0;
+	const volume_Ask arrange = {
+		.verb = to->is_wrapped ? volume_Ask_Verb_WRAP : volume_Ask_Verb_UNWRAP,
+		.sources = &r->sources[index],
+		.sources_count = 1,
+		.force = from ? !select_is_named_for_directory(from) : !to->is_wrapped
+	};
+	const int rc = !from || replace_must_arrange(from, to) ? remote_ask(j, r->to, arrange) : 0;
+	/* An import into any other volume only drops VOLUME_UNWRAPPED, which an agent of 0.6.0 leaves. */
+	return rc == E_UNSUPPORTED && !from && !to->is_wrapped ? 0 : rc;
 }
 
 void replace_say_sequel(struct volume_job *j, const volume_Volume *v)

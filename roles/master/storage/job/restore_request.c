@@ -180,6 +180,7 @@ static int check_named(struct volume_job *j, const char *word)
 struct restore_names {
 	char **words;
 	size_t count, cap;
+	const char *left_out; /* a path that its project uses */
 };
 
 static void add_word(struct arena *a, struct restore_names *n, char *word)
@@ -244,7 +245,11 @@ static int expand_word(struct volume_job *j, const struct saved_backups *all, ch
 			return j->err.code;
 		const volume_Backup *b =
 			v->server_path ? restore_find_common(j, all, &own, 1) : NULL;
-		if (b && !places_may_replace(j, b, v))
+		enum places_verdict verdict = PLACES_REPLACE;
+		if (b && places_judge(j, b, v, &verdict) != 0)
+			return j->err.code;
+		out->left_out = verdict == PLACES_LEAVE_OUT ? v->server_path : out->left_out;
+		if (verdict != PLACES_REPLACE)
 			continue;
 		/* Files must not go back without their database, whose log then refuses the time. */
 		if (has_snapshot || (v->history && all->snapshots) ||
@@ -253,6 +258,8 @@ static int expand_word(struct volume_job *j, const struct saved_backups *all, ch
 		else
 			leader_say(j, "%s stays as it is: it has no such backup", v->name);
 	}
+	if (out->count == before && out->left_out)
+		return err_set(&j->err, E_CONFLICT, "nothing else of %s is left to restore", word);
 	if (out->count == before)
 		add_word(j->arena, out, word);
 	return 0;
@@ -336,5 +343,13 @@ int saved_restore(struct volume_job *j)
 		if (!restore_has_log(j, &all, names.words[i]) &&
 		    check_named(j, names.words[i]) != 0)
 			return j->err.code;
-	return count > 0 ? restore_words(j, &all, names.words, names.count) : restore_lost(j, &all);
+	if (count == 0)
+		return restore_lost(j, &all);
+	if (restore_words(j, &all, names.words, names.count) != 0)
+		return j->err.code;
+	return names.left_out && !o->dry_run
+		       ? err_set(&j->err, E_IO,
+				 "all other data is restored, but not %s; see the warning",
+				 names.left_out)
+		       : 0;
 }

@@ -87,14 +87,14 @@ static void add_bytes(volume_Backup *b, const struct stored_target *t)
 	b->new_bytes += t->done.new_bytes;
 }
 
-/* An upgrade can be reverted until the first whole backup, whatever the cluster saves by itself. */
+/* An upgrade can be reverted until the first backup that is whole or has a path of a server. */
 static bool stays_plain(const struct saving *s)
 {
 	const volume_Operation *o = s->job->operation;
 	volume_Backup last;
 	return (o->type == volume_Operation_Type_SAVE_RELEASES || saving_is_partial(s)) &&
-	       s->shelf.previous && shelf_read(&s->shelf, s->shelf.previous, &last) == 0 &&
-	       !last.images_sha256;
+	       !places_have_paths(s->places) && s->shelf.previous &&
+	       shelf_read(&s->shelf, s->shelf.previous, &last) == 0 && !last.images_sha256;
 }
 
 /* Into `to`, which is the store or its shelf of releases. The images of both are one series. */
@@ -502,7 +502,7 @@ static int write_backup(struct saving *s)
 	char *sum;
 	if (save_state(s, &s->shelf) != 0 || leader_list(j) != 0)
 		return j->err.code;
-	s->paths = places_find_paths(&s->shelf, s->places);
+	s->paths = places_find_paths(&s->shelf, s->places, s->is_plain);
 	leader_say(j, "Saved the cluster's state, keys and images (%s)",
 		   amounts_bytes(j->arena, b->bytes));
 	save_volumes(s);

@@ -333,7 +333,9 @@ static int target_of(struct arena *a, const struct volume_list *l, const volume_
 				.kind = copy->kind,
 				.dir = copy->dir,
 				.size_mb = copy->size_mb,
-				.server_path = copy->server_path };
+				.server_path = copy->server_path,
+				.real_path = copy->real_path,
+				.anchor = copy->anchor };
 	/* The old reservation may still be on its way out. */
 	if (copy->kind == volume_Volume_Kind_APP)
 		out->dir = arena_printf(a, "%.*s%s", (int)(select_key(copy) - copy->dir), copy->dir,

@@ -145,6 +145,10 @@ TEST(compose, faults_are_named_with_their_line)
 {
 	refused(SERVICE("prots: [80]"),
 		"did you mean 'ports'?','level':'error','file':'compose.yaml','line':2");
+	refused(SERVICE("pre_start: [{command: migrate}]"), "service_completed_successfully");
+	refused(SERVICE("pull_refresh_after: 12h"), "as in every_12h");
+	refused(SERVICE("build: {context: ., no_cache_filter: [deps]}"), "builds every stage anew");
+	refused(SERVICE("") "jobs: {tidy: {image: i}}", "x-dcos.schedule");
 	refused("services:\n\ta: {}", "indent with spaces");
 	refused(SERVICE("image: j"), "in line 2 already");
 	refused(SERVICE("user: '${U:?who}'"), "U is required: who");
