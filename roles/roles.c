@@ -67,6 +67,7 @@ const struct role roles[] = {
 	{ "agent-copier",  { NULL },                                     agent_copier_main,  "copy the files of volumes and backups (started by the agent)", true },
 	{ "master-job",    { NULL },                                     master_job_main,    "move, restore or back up volumes (started by the master)", true },
 	{ "master-git",    { NULL },                                     master_git_main,    "deploy a pushed or followed commit (started by the master)", true },
+	{ "master-project", { NULL },                                    master_project_main, "run a trial, a proof or other work on a project (started by the master)", true },
 	{ "agent-prune",   { NULL },                                     agent_prune_main,   "remove images that are not used (started by the agent)", true },
 	{ "agent-secrets", { NULL },                                     agent_secrets_main, "write changed secrets into containers (started by the agent)", true },
 	{ "agent-cleanup", { NULL },                                     agent_cleanup_main, "end what a dead agent left running", true },

@@ -27,6 +27,7 @@ int agent_unmount_main(int argc, char **argv); /* roles/agent/external.c, starte
 int agent_copier_main(int argc, char **argv); /* roles/agent/copier, started by the agent */
 int master_job_main(int argc, char **argv);  /* roles/master/storage/job, started by the master */
 int master_git_main(int argc, char **argv);
+int master_project_main(int argc, char **argv);
 int agent_prune_main(int argc, char **argv); /* roles/agent: removes images from its store, started by the agent */
 int agent_secrets_main(int argc, char **argv); /* roles/agent: writes changed secrets into containers, started by the agent */
 int registry_main(int argc, char **argv);    /* roles/registry: the cluster's own registry of images */

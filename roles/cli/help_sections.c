@@ -8,7 +8,7 @@
 const struct help_section help_command_sections[] = {
 	/* of        title                     names */
 	{ "",        "Every day",              "compose status log explain", false },
-	{ "",        "Keep data and sites safe", "safeguards backup volume alert", false },
+	{ "",        "Keep data and sites safe", "safeguards backup volume operation alert", false },
 	{ "",        "Servers and users",      "node domain image metrics security diagnostics", false },
 	{ "",        "Your own computer",      "cluster auth config completion wrapper", false },
 	{ "",        "DC/OS",                  "marathon job package task service apply network quota plugin signal", false },

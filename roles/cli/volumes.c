@@ -222,14 +222,15 @@ static void note_operation(const volume_Operation *o, const char *id)
 		goes_on_note("the %s continues; cancel it with `dcos volume cancel %s`", name, id);
 }
 
-static int follow(struct cli *c, const volume_Operation *o, int fd, struct answer *a, struct err *e)
+static int follow(struct cli *c, const volume_Operation *o, int fd, bool is_quiet, struct answer *a,
+		  struct err *e)
 {
 	AUTO_FREE char *path =
 		client_path(VOLUMES_PATH "/operations", json_str(answer_json(a), "id", ""), "");
 	FILE *to = fd == STDOUT_FILENO || c->flags.json ? stderr : stdout;
 	/* The restore itself will say the same as its dry run. */
 	const bool prints =
-		!c->flags.quiet && !(o->dry_run && o->type == volume_Operation_Type_BACKUP_RESTORE);
+		!is_quiet && !(o->dry_run && o->type == volume_Operation_Type_BACKUP_RESTORE);
 	size_t printed = 0;
 	__attribute__((cleanup(lifeline_close))) struct lifeline lifeline = { 0 };
 	note_operation(o, json_str(answer_json(a), "id", ""));
@@ -276,8 +277,8 @@ static void write_operation(struct buf *out, const volume_Operation *o)
 	buf_putc(out, '}');
 }
 
-int cli_volumes_run(struct cli *c, const volume_Operation *o, int fd, struct answer *out,
-		    struct err *e)
+static int run(struct cli *c, const volume_Operation *o, int fd, bool is_quiet, struct answer *out,
+	       struct err *e)
 {
 	AUTO_BUF struct buf body = BUF_INIT;
 	AUTO_ANSWER struct answer own = { 0 };
@@ -287,10 +288,22 @@ int cli_volumes_run(struct cli *c, const volume_Operation *o, int fd, struct ans
 	c->speaks_of_volumes = true;
 	int rc = client_call(c, POST, VOLUMES_PATH "/operations", buf_cstr(&body), NULL, a, e);
 	if (rc == 0)
-		rc = follow(c, o, fd, a, e);
+		rc = follow(c, o, fd, is_quiet, a, e);
 	c->speaks_of_volumes = false;
 	goes_on_clear();
 	return rc;
+}
+
+int cli_volumes_run(struct cli *c, const volume_Operation *o, int fd, struct answer *out,
+		    struct err *e)
+{
+	return run(c, o, fd, c->flags.quiet, out, e);
+}
+
+int cli_volumes_run_quietly(struct cli *c, const volume_Operation *o, struct answer *out,
+			    struct err *e)
+{
+	return run(c, o, -1, true, out, e);
 }
 
 int cli_volumes_cancel(struct cli *c, const char *id, struct err *e)

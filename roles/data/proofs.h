@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What `dcos backup prove` and the masters share. Only administrators can change these keys. */
+/* What proofs and the masters share. Only administrators can change these keys. */
 #pragma once
 
 /* When the week began, in Unix seconds. Without this key, weekly proofs are off. */
@@ -7,7 +7,6 @@
 #define PROOFS_KEY_CURSOR   "dcos/proofs/cursor" /* the last project of this week's proofs so far */
 #define PROOFS_KEY_PROJECTS "dcos/proofs/projects" /* and its id: {verdict, reason, backup, time} */
 #define PROOFS_KEY_PASSED   "dcos/proofs/passed"   /* and a project's id: {backup, contents} */
-#define PROOFS_KEY_TURN     "dcos/proofs/turn"     /* exists while a proof runs */
 #define PROOFS_KEY_DAMAGE   "dcos/proofs/damage"   /* why a recovery from off site would fail */
 /* And a project's id: its last pass or else when it became due, in Unix seconds; or PROOFS_OFF. */
 #define PROOFS_KEY_SINCE    "dcos/proofs/since"

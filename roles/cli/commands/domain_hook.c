@@ -149,12 +149,17 @@ int domain_hook_list(struct cli *c, struct err *e)
 	return 0;
 }
 
-int domain_hook_resume(struct cli *c, struct err *e)
+int domain_hook_confirm(struct cli *c, const char *name, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *path = client_path(HOOKS, c->args[0], "/resume");
+	AUTO_FREE char *path = client_path(HOOKS, name, "/resume");
 	const int rc = client_call(c, POST, path, NULL, NULL, &a, e);
-	return rc != 0 ? rc : await_call(c, c->args[0], e);
+	return rc != 0 ? rc : await_call(c, name, e);
+}
+
+int domain_hook_resume(struct cli *c, struct err *e)
+{
+	return domain_hook_confirm(c, c->args[0], e);
 }
 
 int domain_hook_remove(struct cli *c, struct err *e)

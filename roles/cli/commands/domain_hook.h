@@ -9,3 +9,5 @@ int domain_hook_add(struct cli *c, struct err *e);
 int domain_hook_list(struct cli *c, struct err *e);
 int domain_hook_remove(struct cli *c, struct err *e);
 int domain_hook_resume(struct cli *c, struct err *e);
+/* `resume`, for a recovery. */
+int domain_hook_confirm(struct cli *c, const char *name, struct err *e);

@@ -7,12 +7,10 @@
 #include "roles/cli/compose/files.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/json_report.h"
-#include "roles/cli/compose/leader_jobs.h"
 #include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/protect.h"
 #include "roles/cli/compose/settings.h"
 #include "roles/cli/compose/written.h"
-#include "roles/cli/compose/job/trial.h"
 
 static int cmd_up(struct cli *c, struct err *e)
 {
@@ -300,8 +298,6 @@ const struct command compose_commands[] = {
 	{ "compose unprotect", SERVICES, unprotect_flags, compose_cmd_unprotect, "Remove the second copies, and stop saving the logs" },
 	{ "compose up",      SERVICES, up_flags,      cmd_up,              "Deploy what has changed; roll back if it fails" },
 	{ "compose version", "", 0, 0, version_flags, compose_cmd_version, "Print the release of Docker Compose that is followed" },
-	{ "__hold",    "<copy> <pid>", 2, 2, NULL,    trial_cmd_hold,      "Renew the lease of a trial's copy" },
-	{ "__project", "<verb> <group> <name>", 3, 3, NULL, leader_jobs_cmd,     "Do a job for the leading master" },
 	CMD_END,
 };
 /* clang-format on */

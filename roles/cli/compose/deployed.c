@@ -2,6 +2,7 @@
 #include "roles/cli/compose/deployed.h"
 
 #include "net/dom_json.h"
+#include "roles/compose/load/model.h"
 #include "roles/compose/load/source.h"
 #include "roles/compose/load/source_files.h"
 
@@ -31,7 +32,7 @@ static int load(struct project *p, yyjson_val *answer, struct err *e)
 	(void)compose_source_load(c, source, p->name); /* it leaves notes */
 	p->services = dom_find(c->model, "services");
 	p->last_note = NULL;
-	return project_report(p, e);
+	return c->failed ? project_report(p, e) : 0;
 }
 
 /* `-e NAME` means this shell, and not that of the last `up`. */
@@ -90,11 +91,9 @@ static void pin_image(struct project *p, yyjson_val *release, struct dom *servic
 	dom_remove(service, dom_find(service, "pull_policy"));
 }
 
-int deployed_open(struct project *p, struct cli *c, struct err *e)
+int deployed_load_service(struct project *p, const char *service, struct err *e)
 {
 	yyjson_val *answer = NULL;
-	if (project_open_stored(p, c, false, e) != 0)
-		return e->code;
 	if (json_int(answer_json(&p->stored), "current", 0) > 0 &&
 	    fetch(p, COMPOSE_API "/releases", p->to.group, "?embed=source&whole=true", &answer,
 		  e) != 0)
@@ -104,11 +103,18 @@ int deployed_open(struct project *p, struct cli *c, struct err *e)
 			       "there is no compose.yaml here, and the cluster has no files of %s; "
 			       "see `dcos compose ls`, or name a file with -f",
 			       p->name);
-	dom_put_text(p->named, NULL, c->args[0]);
+	dom_put_text(p->named, NULL, service);
 	if (load(p, answer, e) != 0)
 		return e->code;
+	pin_image(p, json_at(answer, "release"), dom_find(p->services, service));
+	return 0;
+}
+
+int deployed_open(struct project *p, struct cli *c, struct err *e)
+{
+	if (project_open_stored(p, c, false, e) != 0 || deployed_load_service(p, c->args[0], e) != 0)
+		return e->code;
 	add_passed_variables(p);
-	pin_image(p, json_at(answer, "release"), dom_find(p->services, c->args[0]));
 	c->flags.compose.no_build = true; /* a release does not keep the contexts of builds */
 	return 0;
 }
@@ -130,13 +136,19 @@ int deployed_load_order(struct project *p, const struct dom *order, struct err *
 			       "the cluster has no files of %s; " COMPOSE_NEEDS_DIRECTORY, p->name);
 	dom_each(dom_find(order, "variables"), variable)
 		dom_put_text(dom_open(variables, "stored", DOM_MAP), variable->key, variable->text);
+	if (dom_find(order, "source") && dom_find(order, "environment"))
+		dom_remove(variables, dom_find(variables, "shell"));
 	dom_each(dom_find(order, "environment"), variable)
 		dom_put_text(dom_open(variables, "shell", DOM_MAP), variable->key, variable->text);
 	dom_each(dom_at(next, "release.services"), service)
 		dom_put_text(images, dom_text(service, "name", ""),
 			     dom_text(service, "image", NULL));
 	p->to.images = images;
-	p->to.services =
-		dom_first(dom_find(order, "services")) ? dom_find(order, "services") : NULL;
-	return load(p, dom_json_value(&p->facts, next), e);
+	if (load(p, dom_json_value(&p->facts, next), e) != 0)
+		return e->code;
+	struct dom *wanted = dom_json_read(&p->facts, dom_json_value(&p->facts, dom_find(order, "services")));
+	if (wanted->first && !dom_true(order, "noDeps"))
+		compose_model_add_needed(&p->compose, wanted);
+	p->to.services = wanted->first ? wanted : NULL;
+	return 0;
 }

@@ -9,5 +9,7 @@
  * gets the released image. Such a project is not for project_up.
  */
 int deployed_open(struct project *p, struct cli *c, struct err *e);
+/* The same for a project that is open already. */
+int deployed_load_service(struct project *p, const char *service, struct err *e);
 /* Loads into an opened project the files that this request for a release would give it. */
 int deployed_load_order(struct project *p, const struct dom *order, struct err *e);

@@ -167,30 +167,31 @@ static void take_full_names(struct cli *c, struct arena *a, int named)
 	}
 }
 
-int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
-		 struct err *e)
+static void init(struct project *p, struct cli *c)
+{
+	p->cli = c;
+	arena_init(&p->facts, ARENA_MAX_DEFAULT);
+	arena_init(&p->sentence, ARENA_MAX_DEFAULT);
+	p->names = dom_new(&p->facts, DOM_MAP);
+	p->prints_ids = names_are_ids();
+	p->outer = c->reword ? c->reword_arg : NULL;
+	c->reword = project_reword;
+	c->reword_arg = p;
+	p->without_build = dom_new(&p->facts, DOM_LIST);
+	p->named = dom_new(&p->facts, DOM_LIST);
+}
+
+static int open_by_flags(struct project *p, enum project_needs needs, struct err *e)
 {
 	AUTO_FREE char *cwd = getcwd(NULL, 0);
-	const struct cli_flags *f = &c->flags;
+	const struct cli_flags *f = &p->cli->flags;
 	int rc = 0;
 	if (!cwd)
 		return err_sys(e, "find the current directory");
 	if (f->grace && !str_u64(str_of(f->grace), &(uint64_t){ 0 }))
 		return err_set(e, E_USAGE, "--timeout takes a number of seconds, not '%s'",
 			       f->grace);
-	p->cli = c;
-	arena_init(&p->facts, ARENA_MAX_DEFAULT);
-	arena_init(&p->sentence, ARENA_MAX_DEFAULT);
-	p->names = dom_new(&p->facts, DOM_MAP);
-	p->prints_ids = names_are_ids();
-	c->reword = project_reword;
-	c->reword_arg = p;
-	p->without_build = dom_new(&p->facts, DOM_LIST);
-	p->named = dom_new(&p->facts, DOM_LIST);
-	if (needs < NEEDS_FILES && !f->compose.files && !f->compose.volumes)
-		take_full_names(c, &p->facts, named);
-	for (int i = 0; i < named; i++)
-		dom_put_text(p->named, NULL, c->args[i]);
+	p->grace = f->grace;
 	begin(p, cwd);
 	if (stand_ins_place(p, e) != 0)
 		return e->code;
@@ -209,12 +210,42 @@ int project_open(struct project *p, struct cli *c, enum project_needs needs, int
 	return 0;
 }
 
+int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
+		 struct err *e)
+{
+	init(p, c);
+	if (needs < NEEDS_FILES && !c->flags.compose.files && !c->flags.compose.volumes)
+		take_full_names(c, &p->facts, named);
+	for (int i = 0; i < named; i++)
+		dom_put_text(p->named, NULL, c->args[i]);
+	return open_by_flags(p, needs, e);
+}
+
+int project_open_service(struct project *p, struct cli *c, const char *service, struct err *e)
+{
+	init(p, c);
+	dom_put_text(p->named, NULL, service);
+	return open_by_flags(p, NEEDS_FILES, e);
+}
+
+int project_open_at(struct project *p, struct cli *c, const char *parent, const char *name,
+		    struct err *e)
+{
+	init(p, c);
+	begin(p, "/");
+	p->name = arena_strdup(&p->facts, name);
+	p->to.group = arena_strdup(&p->facts, compose_id(&p->compose, parent ? parent : "/", name));
+	return project_ask_stored(p, false, e);
+}
+
 void project_close(struct project *p)
 {
 	answer_fini(&p->apps);
 	answer_fini(&p->stored);
-	if (p->cli)
-		p->cli->reword = NULL;
+	if (p->cli) {
+		p->cli->reword = p->outer ? project_reword : NULL;
+		p->cli->reword_arg = p->outer;
+	}
 	arena_fini(&p->sentence);
 	map_fini(&p->files);
 	compose_fini(&p->compose);
@@ -336,6 +367,12 @@ bool project_selects(const struct project *p, yyjson_val *app)
 	return service && (!p->named->first || dom_lists(p->named, service));
 }
 
+bool project_means(const struct project *p, yyjson_val *app)
+{
+	return project_selects(p, app) &&
+	       (!p->services || dom_find(p->services, project_service_of(p, app)));
+}
+
 bool project_is_one_off(yyjson_val *app)
 {
 	return members_is_one_off(app);
@@ -356,7 +393,7 @@ yyjson_val *project_app(struct project *p, const char *service)
 
 const char *project_stopping(struct project *p, const char *path)
 {
-	const char *seconds = p->cli->flags.grace;
+	const char *seconds = p->grace;
 	return seconds ? arena_printf(&p->compose.arena, "%s%cgracePeriodSeconds=%s", path,
 				      strchr(path, '?') ? '&' : '?', seconds)
 		       : path;

@@ -31,6 +31,8 @@ struct project {
 	bool prints_ids;             /* "/shop/web" and Marathon's fields, for scripts */
 	struct arena sentence;       /* the last of cli_reword */
 	const struct dom *last_note; /* that has been printed */
+	const char *grace;           /* the seconds that a task gets to stop; NULL: its own */
+	struct project *outer;       /* that was open before this one, and rewords again after it */
 };
 
 /* project.c */
@@ -41,6 +43,11 @@ enum project_needs { NEEDS_NAME, NEEDS_FILES_IF_ANY, NEEDS_FILES, NEEDS_FILES_AL
  */
 int project_open(struct project *p, struct cli *c, enum project_needs needs, int named,
 		 struct err *e);
+/* The same with all files, and this one service named. */
+int project_open_service(struct project *p, struct cli *c, const char *service, struct err *e);
+/* Opens the cluster's project `name` in the group `parent`, whatever the flags and the directory. */
+int project_open_at(struct project *p, struct cli *c, const char *parent, const char *name,
+		    struct err *e);
 void project_close(struct project *p);
 #define AUTO_PROJECT __attribute__((cleanup(project_close)))
 /* Sets p->stored and p->is_stored, unless that has been done. */
@@ -67,6 +74,8 @@ void project_print_infos(const struct project *p, const char *service);
 const char *project_service_of(const struct project *p, yyjson_val *app);
 /* Whether it is of this project, and is named or no service is. */
 bool project_selects(const struct project *p, yyjson_val *app);
+/* The same, but with files a command is only about the services that they enable. */
+bool project_means(const struct project *p, yyjson_val *app);
 bool project_is_one_off(yyjson_val *app);
 bool project_is_orphan(const struct project *p, yyjson_val *app);
 yyjson_val *project_app(struct project *p, const char *service);
@@ -75,9 +84,6 @@ const char *project_json(const struct dom *t);
 const char *project_stopping(struct project *p, const char *path);
 /* Takes from the list of app ids those that no other one of them depends on. */
 struct dom *project_take_dependants(struct project *p, struct dom *ids);
-
-/* tokens.c */
-void project_print_purged_tokens(struct project *p);
 
 /* release.c */
 /* The beginning of a command for this project, from any directory. */
@@ -88,6 +94,13 @@ const char *project_advice(struct project *p, const char *text);
 struct dom *project_order(struct project *p);
 /* Adds the flags that all releases have, makes the release, and waits for its outcome. */
 int project_release(struct project *p, struct dom *order, bool only_checks, struct err *e);
+
+/* The same for a complete order, without questions. wait_us 0: for ever. */
+int project_release_as_is(struct project *p, const struct dom *order, int64_t wait_us,
+			  struct err *e);
+/* Shows the plan and the outcome of the release that the leader has stored for this order. */
+int project_follow_release(struct project *p, const struct dom *order, int64_t number,
+			   struct err *e);
 
 /* releases.c: both add to a map of variables */
 int project_read_env_files(struct project *p, struct dom *variables, struct err *e);

@@ -31,6 +31,7 @@ struct release_watch {
 	bool only_checks;            /* nothing is shown but refusals */
 	yyjson_val *plan;            /* that has been shown; in the project's `facts` */
 	const struct dom *variables; /* that a new release stores or removes; or NULL */
+	int64_t wait_us;             /* 0: for ever */
 	int64_t start_us, end_us;
 	struct progress progress;
 };
@@ -333,7 +334,7 @@ static void begin_wait(struct release_watch *w)
 {
 	struct cli *c = w->project->cli;
 	w->start_us = loop_now_us(c->loop);
-	w->end_us = cli_wait_end_us(c);
+	w->end_us = w->wait_us > 0 ? w->start_us + w->wait_us : INT64_MAX;
 	client_begin_wait(c, w->end_us);
 }
 
@@ -547,7 +548,7 @@ struct dom *project_order(struct project *p)
 int project_release(struct project *p, struct dom *order, bool only_checks, struct err *e)
 {
 	struct cli *c = p->cli;
-	struct release_watch w = { .project = p, .order = order, .only_checks = only_checks };
+	struct release_watch w = { .project = p, .order = order, .only_checks = only_checks, .wait_us = c->flags.wait_us };
 	const char *expires = json_str(answer_json(&p->stored), "tokenExpires", NULL);
 	if (expires)
 		compose_warn(&p->compose, NULL,
@@ -564,4 +565,25 @@ int project_release(struct project *p, struct dom *order, bool only_checks, stru
 	int rc = p->is_stored ? release_on_master(&w, e) : release_here(&w, e);
 	progress_fini(&w.progress);
 	return only_checks && !c->interrupted ? rc : cli_wait_result(c, rc);
+}
+
+int project_release_as_is(struct project *p, const struct dom *order, int64_t wait_us,
+			  struct err *e)
+{
+	struct release_watch w = { .project = p, .order = order, .wait_us = wait_us };
+	progress_init(&w.progress);
+	const int rc = release_on_master(&w, e);
+	progress_fini(&w.progress);
+	return rc;
+}
+
+int project_follow_release(struct project *p, const struct dom *order, int64_t number,
+			   struct err *e)
+{
+	struct release_watch w = { .project = p, .order = order, .wait_us = p->cli->flags.wait_us };
+	note_way_back(p, order, number);
+	progress_init(&w.progress);
+	const int rc = follow(&w, number, e);
+	progress_fini(&w.progress);
+	return cli_wait_result(p->cli, rc);
 }

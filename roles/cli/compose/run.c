@@ -162,10 +162,12 @@ static int find_images(struct project *p, bool has_files, struct err *e)
 	return rc;
 }
 
-static int create(struct project *p, bool has_files, const char *id, struct err *e)
+static int create(struct project *p, enum run_source source, const char *id, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	if (project_survey(p, e) != 0 || start_dependencies(p, has_files, e) != 0)
+	const bool has_files = source == RUN_FROM_FILES;
+	if (project_survey(p, e) != 0 ||
+	    (source != RUN_ALONE && start_dependencies(p, has_files, e) != 0))
 		return e->code;
 	if (p->cli->interrupted)
 		return err_set(e, E_CLOSED, "the command was not started");
@@ -187,12 +189,12 @@ static int create(struct project *p, bool has_files, const char *id, struct err 
 }
 
 /* Standard output is the command's alone. */
-static int create_quietly(struct project *p, bool has_files, const char *id, struct err *e)
+static int create_quietly(struct project *p, enum run_source source, const char *id, struct err *e)
 {
 	AUTO_FD int output = dup(STDOUT_FILENO);
 	if (output < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
 		return err_sys(e, "redirect the output");
-	int rc = create(p, has_files, id, e);
+	int rc = create(p, source, id, e);
 	(void)fflush(stdout);
 	return dup2(output, STDOUT_FILENO) < 0 ? err_sys(e, "restore the output") : rc;
 }
@@ -240,8 +242,9 @@ static int open_project(struct project *p, struct cli *c, bool *out_has_files, s
 	return deployed_open(p, c, e);
 }
 
-int project_run(struct project *p, bool has_files, struct err *e)
+int project_run(struct project *p, enum run_source source, struct err *e)
 {
+	const char *service = p->named->first->text;
 	struct cli *c = p->cli;
 	AUTO_ANSWER struct answer removal = { 0 };
 	struct err left = { 0 };
@@ -249,8 +252,8 @@ int project_run(struct project *p, bool has_files, struct err *e)
 	c->flags.tty = wants_terminal(c);
 	rnd_uuid4(uuid);
 	AUTO_FREE char *id =
-		xasprintf("%s-run-%.8s", compose_id(&p->compose, p->to.group, c->args[0]), uuid);
-	if (create_quietly(p, has_files, id, e) != 0)
+		xasprintf("%s-run-%.8s", compose_id(&p->compose, p->to.group, service), uuid);
+	if (create_quietly(p, source, id, e) != 0)
 		return cli_wait_result(c, e->code);
 	if (c->flags.compose.detach) {
 		puts(id);
@@ -263,7 +266,7 @@ int project_run(struct project *p, bool has_files, struct err *e)
 		(void)fprintf(stderr,
 			      "Warning: %s; `dcos compose rm %s` removes the container once it has "
 			      "ended\n",
-			      left.text, c->args[0]);
+			      left.text, service);
 	return rc;
 }
 
@@ -273,5 +276,5 @@ int compose_cmd_run(struct cli *c, struct err *e)
 	bool has_files;
 	if (open_project(&p, c, &has_files, e) != 0)
 		return e->code;
-	return project_run(&p, has_files, e);
+	return project_run(&p, has_files ? RUN_FROM_FILES : RUN_FROM_RELEASE, e);
 }

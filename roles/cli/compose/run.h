@@ -4,5 +4,11 @@
 
 #include "roles/cli/compose/project_int.h"
 
-/* Runs the service that the command's first argument names. Its status becomes cli.exit_code. */
-int project_run(struct project *p, bool has_files, struct err *e);
+/* Where the service comes from, which decides about missing dependencies. */
+enum run_source {
+	RUN_FROM_FILES,   /* they are deployed first */
+	RUN_FROM_RELEASE, /* they are an error */
+	RUN_ALONE,        /* of a release too, but they do not matter */
+};
+/* Runs the project's one named service. Its status becomes cli.exit_code. */
+int project_run(struct project *p, enum run_source source, struct err *e);

@@ -78,7 +78,7 @@ int compose_cmd_kill(struct cli *c, struct err *e)
 	}
 	if (!any)
 		(void)fputs("No container to kill\n", stderr);
-	c->flags.grace = signo == SIGKILL ? "0" : NULL;
+	p.grace = signo == SIGKILL ? "0" : NULL;
 	return project_stop(&p, stopped, e);
 }
 

@@ -105,13 +105,3 @@ int compose_cmd_token_revoke(struct cli *c, struct err *e)
 	printf("Revoked the token %s of %s\n", c->args[0], p.name);
 	return 0;
 }
-
-void project_print_purged_tokens(struct project *p)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	yyjson_val *token;
-	size_t i, n;
-	(void)call_tokens(p, GET, "", NULL, &a, &(struct err){ 0 }); /* a token may not list them */
-	yyjson_arr_foreach(json_at(answer_json(&a), "tokens"), i, n, token)
-		printf("- the deploy token %s\n", json_str(token, "name", ""));
-}

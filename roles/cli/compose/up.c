@@ -13,7 +13,7 @@
 #include "roles/cli/compose/prepare.h"
 #include "roles/cli/compose/pushed.h"
 #include "roles/cli/compose/stand_ins.h"
-#include "roles/cli/compose/job/try_update.h"
+#include "roles/cli/compose/try.h"
 #include "roles/cli/progress.h"
 #include "roles/compose/load/model.h"
 #include "roles/terminal/goes_on.h"
@@ -124,6 +124,7 @@ static int renew(struct project *p, struct dom *order, struct err *e)
 int project_up(struct project *p, struct err *e)
 {
 	const struct cli_flags *f = &p->cli->flags;
+	AUTO_PROJECT struct project test = { 0 };
 	const bool renews = f->compose.renew && !f->compose.from_docker;
 	struct dom *order = project_order(p), *exposed = image_ports_find(p);
 	if (exposed->first)
@@ -133,7 +134,8 @@ int project_up(struct project *p, struct err *e)
 	    pushed_add_to_order(p, order, e) != 0 || points_add_to_up(p, order, e) != 0)
 		return e->code;
 	lineage_compare(p, project_commit(p), order);
-	if (project_report(p, e) != 0)
+	const bool tries = try_is_wanted(p, order) && !p->compose.is_obstructed;
+	if (project_report(p, e) != 0 || (tries && try_read_test(p, &test, e) != 0))
 		return e->code;
 	put_source(p, dom_open(order, "source", DOM_MAP));
 	lineage_add_uncommitted(p, order);
@@ -161,10 +163,8 @@ int project_up(struct project *p, struct err *e)
 	if (project_build_images(p, e) != 0)
 		return e->code;
 	dom_put(order, "images", dom_copy(p->to.images));
-	if (try_update_is_wanted(p, order) && try_update(p, order, e) != 0)
-		return p->cli->interrupted ? cli_wait_result(p->cli, e->code) : e->code;
-	if (f->compose.stop)
-		return 0;
+	if (tries)
+		return try_and_release(p, &test, order, e);
 	if (renews && renew(p, order, e) != 0)
 		return e->code;
 	return project_release(p, order, false, e);

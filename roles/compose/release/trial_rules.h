@@ -11,9 +11,6 @@
 #define VERDICT_NOT_JUDGED "not judged"
 #define VERDICT_DEPLOYED   "deployed" /* of an automatic update */
 
-#define TRIAL_LEASE_US                                                                             \
-	(2 * MINUTE) /* the leader removes a copy whose client is silent for longer */
-
 /*
  * Adds NAME -> IMAGE@DIGEST to `pins` for the services of a release; `only` lists some, or is NULL.
  * Returns NULL, or a name that does not stand for exactly one digest.

@@ -143,6 +143,7 @@ void claims_write_one(struct master *m, struct http_req *r, struct jw *w, const 
 	jw_str(w, "state", states[c->state]);
 	jw_time(w, "since", loop_unix_us(l) - (loop_now_us(l) - c->since_us));
 	jw_str(w, "operation", c->is_job ? c->work : NULL);
+	jw_str(w, "projectOperation", c->is_operation ? c->work : NULL);
 	jw_str(w, "user", c->user);
 	jw_str(w, "waitsFor", waits_for);
 	jw_str(w, "cancel", c->has_stopped_services ? NULL : c->cancel);

@@ -10,6 +10,7 @@ enum claim_rule {
 	BRIEFLY, /* the same, for CLAIM_PATIENCE_US at most */
 	BOUNDED, /* wait, until either claim is CLAIM_PATIENCE_US old */
 	CANCEL,  /* run; a person's work cancels a timer's */
+	REPLACE, /* wait, unless a person's work can cancel a timer's */
 };
 
 /* A move runs beside a release, because that release may wait for the very move. */
@@ -24,7 +25,7 @@ static const struct {
 	[CLAIM_DEPLOYS]  = { "deploys",  { BRIEFLY, RUN,     RUN,     YIELD, WAIT,    CANCEL } },
 	[CLAIM_MOVES]    = { "moves",    { WAIT,    WAIT,    RUN,     WAIT,  WAIT,    CANCEL } },
 	[CLAIM_REPLACES] = { "replaces", { YIELD,   YIELD,   BRIEFLY, YIELD, WAIT,    CANCEL } },
-	[CLAIM_TRIES]    = { "tries",    { RUN,     RUN,     WAIT,    WAIT,  WAIT,    WAIT } },
+	[CLAIM_TRIES]    = { "tries",    { RUN,     RUN,     WAIT,    WAIT,  WAIT,    REPLACE } },
 	[CLAIM_HALTS]    = { "halts",    { RUN,     RUN,     CANCEL,  RUN,   RUN,     CANCEL } },
 	[CLAIM_REBOOTS]  = { "reboots",  { BOUNDED, BOUNDED, RUN,     WAIT,  WAIT,    RUN } },
 };
@@ -41,7 +42,7 @@ enum claim_answer claim_decide(const struct claim *other, const struct claim *wa
 		return CLAIM_RUN;
 
 	const enum claim_rule rule = table[wanted->kind].beside[other->kind];
-	if (rule == CANCEL && other->is_automatic && !wanted->is_automatic)
+	if ((rule == CANCEL || rule == REPLACE) && other->is_automatic && !wanted->is_automatic)
 		return CLAIM_CANCEL_OTHER;
 	if (wanted->kind == CLAIM_HALTS && other->family == CLAIM_OF_RELEASES &&
 	    other->state == CLAIM_WAITING)
@@ -50,7 +51,7 @@ enum claim_answer claim_decide(const struct claim *other, const struct claim *wa
 		rule == YIELD || (rule == BRIEFLY && now_us - wanted->since_us < CLAIM_PATIENCE_US);
 	const bool is_late = now_us - MIN(other->since_us, wanted->since_us) >= CLAIM_PATIENCE_US;
 	const bool waits =
-		rule == WAIT || (yields && !wanted->is_urgent) || (rule == BOUNDED && !is_late);
+		rule == WAIT || rule == REPLACE || (yields && !wanted->is_urgent) || (rule == BOUNDED && !is_late);
 	return waits && other->state == CLAIM_HELD ? CLAIM_WAIT : CLAIM_RUN;
 }
 

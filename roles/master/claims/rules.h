@@ -15,7 +15,7 @@ enum claim_kind {
 	CLAIM_DEPLOYS,  /* a release */
 	CLAIM_MOVES,    /* volumes to another node */
 	CLAIM_REPLACES, /* a restore, import, undo or conversion */
-	CLAIM_TRIES,    /* an update, on a copy */
+	CLAIM_TRIES,    /* an update or a backup, on a copy */
 	/* Nobody holds these two. */
 	CLAIM_HALTS,   /* `stop`, `down` or maintenance */
 	CLAIM_REBOOTS, /* or upgrades a node */
@@ -54,6 +54,7 @@ struct claim {
 	const struct claim_events *events;
 	void *owner;
 	bool is_job;     /* on volumes; `work` is its id */
+	bool is_operation; /* of projects/project_ops.h; likewise */
 	int64_t release; /* its number, in the family of releases */
 
 	/* board.c */

@@ -3,7 +3,9 @@
  * The routes of projects. Whoever may read a project's group sees its releases. Variables, and the
  * files and plans that may quote variables, are only for those who may also update the group.
  */
+#include "net/base/array.h"
 #include "net/base/time.h"
+#include "net/http/unknown.h"
 #include "net/json_request.h"
 #include "roles/compose/release/derive.h"
 #include "roles/compose/release/order.h"
@@ -87,12 +89,16 @@ static const char *id_in_path(struct http_req *r)
 	return path_resolve(&r->arena, "/", arena_str(&r->arena, r->params[0]));
 }
 
-static const char *id_in_body(struct http_req *r, yyjson_val *body)
+static const char *id_of(struct http_req *r, const char *group, const char *name)
 {
 	AUTO_COMPOSE struct compose c;
 	compose_init(&c, &(struct compose_disk){ 0 }, "/");
-	return arena_strdup(&r->arena, compose_id(&c, json_str(body, "group", "/"),
-						  json_str(body, "name", "")));
+	return arena_strdup(&r->arena, compose_id(&c, group ? group : "/", name ? name : ""));
+}
+
+static const char *id_in_body(struct http_req *r, yyjson_val *body)
+{
+	return id_of(r, json_str(body, "group", NULL), json_str(body, "name", NULL));
 }
 
 static void write_json(struct jw *w, const char *key, yyjson_val *v)
@@ -573,23 +579,6 @@ static void updates_post(struct http_req *r)
 		updates_change(s, r, yyjson_doc_get_root(body));
 }
 
-static void trials_post(struct http_req *r)
-{
-	AUTO_JSON yyjson_doc *body = NULL;
-	struct project_slot *s;
-	if (open_named(r, trials_post, &body, &s))
-		updates_try(s, r, yyjson_doc_get_root(body));
-}
-
-static void trial_put(struct http_req *r)
-{
-	const char *id = id_in_path(r);
-	if (!serves(r, trial_put) || !admits(r, id, MAY_UPDATE, trial_put))
-		return;
-	updates_renew_lease(((struct projects *)r->arg)->updates, id);
-	http_reply(r, 200, "application/json", STR("{}"));
-}
-
 static void loaded_get(struct http_req *r)
 {
 	const char *id = id_in_path(r);
@@ -655,6 +644,167 @@ static void all_tokens_get(struct http_req *r)
 		tokens_serve(r->arg, r, NULL);
 }
 
+/* ---- operations ---- */
+
+#define MEMBER_NAME(message, storage, rule, type, name, tag) #name,
+#define MEMBERS(message) ((const char *const[]){ message##_FIELDLIST(MEMBER_NAME, _) NULL })
+
+/* With a mistyped "services" or "dry_run", all services would be removed. */
+static int read_operation(struct http_req *r, project_Operation *out, struct err *e)
+{
+	yyjson_val *body;
+	if (json_parse_in(&r->arena, r->body, &body, e) != 0 ||
+	    unknown_parameter(r->query, (const char *[]){ NULL }, e) != 0 ||
+	    unknown_member(body, MEMBERS(project_Operation), e) != 0 ||
+	    unknown_member(json_at(body, "trial"), MEMBERS(project_Trial), e) != 0 ||
+	    unknown_member(json_at(body, "proof"), MEMBERS(project_Proof), e) != 0 ||
+	    unknown_member(json_at(body, "down"), MEMBERS(project_Down), e) != 0 ||
+	    unknown_member(json_at(body, "recovery"), MEMBERS(project_Recovery), e) != 0 ||
+	    pb_json_read(&r->arena, &project_Operation_json, body, out, e) != 0)
+		return e->code;
+	if (out->type < project_Operation_Type_TRIAL || out->type > project_Operation_Type_RECOVERY)
+		return err_set(e, E_INVALID,
+			       "the operation has no valid type; write TRIAL, PROOF, DOWN or RECOVERY");
+	if (out->dry_run && out->type != project_Operation_Type_DOWN &&
+	    out->type != project_Operation_Type_RECOVERY)
+		return err_set(e, E_INVALID, "a trial or proof has no dry run; remove 'dry_run'");
+	return 0;
+}
+
+static struct str progress_text(struct http_req *r, const struct project_op *op, size_t from)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	const project_Progress progress = project_ops_progress(op, from, &r->arena);
+	(void)pb_json_write(&out, &project_Progress_json, &progress); /* far below the limit */
+	return str_of(arena_str(&r->arena, buf_view(&out)));
+}
+
+static void begin_trial(struct http_req *r, struct project_op_order order,
+			void (*handler)(struct http_req *r))
+{
+	const project_Trial *asked = order.wanted.trial;
+	struct project_slot *s;
+	struct project_op *op;
+	struct err e = { 0 };
+	order.wanted.trial = &(project_Trial){ .deploy = asked && asked->deploy,
+					       .wait_us = asked ? asked->wait_us : 0 };
+	order.uid = r->uid;
+	order.token = projects_token_in(r);
+	if (!admits(r, order.project, MAY_UPDATE, handler) || !open_slot(r, order.project, NULL, &s))
+		return;
+	if (updates_try(s, order, &op, &e) != 0)
+		http_reply_err(r, &e);
+	else
+		slot_reply(s, r, 202, progress_text(r, op, 0));
+}
+
+static void trials_post(struct http_req *r)
+{
+	AUTO_JSON yyjson_doc *body = NULL;
+	struct err e = { 0 };
+	if (!serves(r, trials_post))
+		return;
+	if (json_parse_request(r->body, &body, &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	const struct project_op_order order = {
+		.wanted = { .type = project_Operation_Type_TRIAL,
+			    .input = arena_str(&r->arena, r->body),
+			    .trial = &(project_Trial){ .deploy = http_query_bool(r, "deploy", false) } },
+		.project = id_in_body(r, yyjson_doc_get_root(body)),
+	};
+	begin_trial(r, order, trials_post);
+}
+
+static void operations_post(struct http_req *r);
+
+/* A purge ends the project's deploy tokens, so such a login could not learn the outcome. */
+static bool admits_down(struct http_req *r, const struct project_op_order *order)
+{
+	if (!admits(r, order->project, MAY_DELETE, operations_post))
+		return false;
+	if (!order->wanted.down || !order->wanted.down->purge ||
+	    !policy_is_delegate(access_policy(door_of(r)->access), r->uid))
+		return true;
+	http_reply_message(r, 403,
+			   "a deploy token cannot follow a purge; use `dcos compose down --purge`");
+	return false;
+}
+
+static void operations_post(struct http_req *r)
+{
+	struct project_op_order order = { .uid = r->uid, .token = projects_token_in(r) };
+	const project_Operation *o = &order.wanted;
+	struct project_op *op;
+	struct err e = { 0 };
+	if (!serves(r, operations_post))
+		return;
+	if (read_operation(r, &order.wanted, &e) != 0) {
+		http_reply_err(r, &e);
+		return;
+	}
+	if (o->type == project_Operation_Type_TRIAL || o->type == project_Operation_Type_DOWN)
+		order.project = id_of(r, o->group, o->name);
+	if (o->type == project_Operation_Type_TRIAL) {
+		begin_trial(r, order, operations_post);
+		return;
+	}
+	if (order.project ? !admits_down(r, &order)
+			  : !access_permits(door_of(r), r, SUPERUSER_RID, MAY_FULL))
+		return;
+	if (project_ops_start(((struct projects *)r->arg)->operations, &order, &op, &e) != 0)
+		http_reply_err(r, &e);
+	else
+		http_reply(r, 202, "application/json", progress_text(r, op, 0));
+}
+
+/* Its lines may quote the project's data. */
+static bool may_follow(struct http_req *r, const project_Progress *p)
+{
+	return cstr_eq(p->user, r->uid) ||
+	       (p->project ? access_sees(door_of(r), r, rid_of(r, p->project), MAY_UPDATE)
+			   : access_sees(door_of(r), r, SUPERUSER_RID, MAY_FULL));
+}
+
+static void operations_get(struct http_req *r)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	project_Operations list = { 0 };
+	size_t cap = 0;
+	if (!serves(r, operations_get))
+		return;
+	project_ops_each(((struct projects *)r->arg)->operations, op) {
+		const project_Progress p = project_ops_progress(op, SIZE_MAX, &r->arena);
+		ARRAY_GROW_IN(&r->arena, list.operations, list.operations_count, cap, 8);
+		if (may_follow(r, &p))
+			list.operations[list.operations_count++] = p;
+	}
+	(void)pb_json_write(&out, &project_Operations_json, &list); /* far below the limit */
+	http_reply_json(r, 200, &out);
+}
+
+static void operation_call(struct http_req *r)
+{
+	uint64_t from = 0;
+	if (!serves(r, operation_call))
+		return;
+	(void)str_u64(http_query(r, "from"), &from); /* without it, all lines */
+	project_ops_each(((struct projects *)r->arg)->operations, op) {
+		const project_Progress p = project_ops_progress(op, 0, &r->arena);
+		if (!str_eq_c(r->params[0], p.id) || !may_follow(r, &p))
+			continue;
+		if (r->method == DELETE)
+			project_ops_cancel(op);
+		http_reply(r, 200, "application/json", progress_text(r, op, from));
+		return;
+	}
+	http_reply_message(r, 404,
+			   "the leading master does not know this operation. An operation is "
+			   "interrupted when the leader changes; repeat its command");
+}
+
+#define OPERATIONS PROJECT_OPERATIONS_PATH
 /* clang-format off */
 const struct route project_routes[] = {
 	/* method path                               handler          permission  body                 help */
@@ -665,6 +815,10 @@ const struct route project_routes[] = {
 	{ GET,    "/dcos/v1/compose/projects/{*id}", project_get,     PERMISSION, 0,                   "A project's releases. ?embed=variables" },
 	{ DELETE, "/dcos/v1/compose/projects/{*id}", project_delete,  PERMISSION, 0,                   "Forget its releases, variables and tokens; its services stay" },
 	{ GET,    "/dcos/v1/compose/loaded/{*id}",   loaded_get,      PERMISSION, 0,                   "The images that users have put on nodes under a project's names" },
+	{ GET,    OPERATIONS,                        operations_get,  PERMISSION, 0,                   "The trials, proofs, removals and recoveries of the last day" },
+	{ POST,   OPERATIONS,                        operations_post, PERMISSION, LIMIT_RELEASE_BYTES, "Begin one: a project.Operation" },
+	{ GET,    OPERATIONS "/{id}",                operation_call,  PERMISSION, 0,                   "Its lines and its result. ?from=" },
+	{ DELETE, OPERATIONS "/{id}",                operation_call,  PERMISSION, 0,                   "Cancel it" },
 	{ POST,   "/dcos/v1/compose/pulls",          pulls_post,      PERMISSION, MIB,                 "Leave digests for the next release" },
 	{ POST,   "/dcos/v1/compose/releases",       release_post,    PERMISSION, LIMIT_RELEASE_BYTES, "Plan a release, and deploy it in its turn. ?dryRun= ?unlessIdle=" },
 	{ GET,    "/dcos/v1/compose/releases/{*id}", release_get,     PERMISSION, 0,                   "One release and its progress. ?number= ?embed=plan|source" },
@@ -675,7 +829,6 @@ const struct route project_routes[] = {
 	{ POST,   "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 64 * KIB,            "Make one: {name, expiresSeconds, allow}" },
 	{ DELETE, "/dcos/v1/compose/tokens/{*id}",   tokens_call,     PERMISSION, 0,                   "Revoke one. ?name=" },
 	{ POST,   "/dcos/v1/compose/trials",         trials_post,     PERMISSION, LIMIT_RELEASE_BYTES, "Try a release on a copy of the data. ?deploy=" },
-	{ PUT,    "/dcos/v1/compose/trials/{*id}",   trial_put,       PERMISSION, 0,                   "Keep a trial's copy for two more minutes" },
 	{ POST,   "/dcos/v1/compose/updates",        updates_post,    PERMISSION, 16 * KIB,            "Ask the registries, or set automatic updates: {name, group, action}" },
 	{ GET,    "/dcos/v1/compose/updates/{*id}",  updates_get,     PERMISSION, 0,                   "Its new images, automatic updates and last trial" },
 	{ GET,    "/dcos/v1/compose/verdicts/{*id}", verdicts_get,    PERMISSION, 0,                   "Whether its services work. ?probe= ?steadySeconds=" },

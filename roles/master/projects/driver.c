@@ -368,13 +368,13 @@ static bool search_digests(struct release_driver *d, struct release *release,
 	return d->digests;
 }
 
-static void driver_on_schemas(void *arg, const struct dom *result);
+static project_job_done driver_on_schemas;
 
-static void ask_databases(struct release_driver *d, const char *verb,
-			  void (*done)(void *arg, const struct dom *result))
+static void ask_databases(struct release_driver *d, project_Operation_Type type,
+			  project_job_done *done)
 {
 	const struct project_job_order order = { .record = d->slot->record,
-						 .verb = verb,
+						 .wanted.type = type,
 						 .token = token_of(d),
 						 .timeout_us = SCHEMAS_US,
 						 .done = done,
@@ -410,7 +410,7 @@ static void prepare(struct release_driver *d)
 	slot_save(d->slot);
 	if (!d->release->schemas && !d->rollout->is_blocked &&
 	    migrations_need_watch(d->rollout->plan))
-		ask_databases(d, "schemas", driver_on_schemas);
+		ask_databases(d, project_Operation_Type_SCHEMAS, driver_on_schemas);
 	else
 		think(d);
 }
@@ -456,12 +456,12 @@ static void add_warnings(struct release_driver *d, const struct dom *warnings)
 
 static void conclude(struct release_driver *d);
 
-static void driver_on_collations(void *arg, const struct dom *result)
+static void driver_on_collations(void *arg, const project_Result *result UNUSED, const struct dom *found)
 {
 	struct release_driver *d = arg;
 	d->schema_job = NULL;
 	d->checks_collations = false;
-	add_warnings(d, dom_find(result, "warnings"));
+	add_warnings(d, dom_find(found, "warnings"));
 	conclude(d);
 }
 
@@ -490,9 +490,9 @@ static void conclude(struct release_driver *d)
 	bool has_succeeded = d->rollout->outcome == RELEASE_SUCCEEDED;
 	if (!has_succeeded && dom_first(d->release->schemas) &&
 	    !dom_true(d->slot->record->settings, "clone.trial"))
-		ask_databases(d, "schemas", driver_on_schemas);
+		ask_databases(d, project_Operation_Type_SCHEMAS, driver_on_schemas);
 	else if (has_succeeded && d->checks_collations)
-		ask_databases(d, "collations", driver_on_collations);
+		ask_databases(d, project_Operation_Type_COLLATIONS, driver_on_collations);
 	else if (!search_digests(d, d->release, has_succeeded ? DIGESTS_AFTER : DIGESTS_OF_RUNNING))
 		finish(d);
 }
@@ -506,10 +506,10 @@ static void driver_on_probed(struct loop_timer *t)
 		prepare(d);
 }
 
-static void driver_on_schemas(void *arg, const struct dom *result)
+static void driver_on_schemas(void *arg, const project_Result *result UNUSED, const struct dom *found)
 {
 	struct release_driver *d = arg;
-	const struct dom *schemas = dom_find(result, "schemas");
+	const struct dom *schemas = dom_find(found, "schemas");
 	d->schema_job = NULL;
 	if (d->need == ROLLOUT_ENDED) {
 		dom_each(d->release->schemas, service)
@@ -764,11 +764,11 @@ static void observe(struct release_driver *d)
 	think(d);
 }
 
-static void driver_on_unblocked(void *arg, const struct dom *result)
+static void driver_on_unblocked(void *arg, const project_Result *result UNUSED, const struct dom *found)
 {
 	struct release_driver *d = arg;
 	d->schema_job = NULL;
-	dom_each(dom_find(result, "unblocked"), service)
+	dom_each(dom_find(found, "unblocked"), service)
 		LOG(INFO, "ended an idle transaction that blocked a migration",
 		    "project=%s service=%s", d->in.group, service->text);
 }
@@ -778,7 +778,7 @@ static void unblock_migration(struct release_driver *d)
 {
 	if (d->release->rollout && dom_first(d->release->schemas) &&
 	    migrations_have_priority(&d->in) && d->now_us - d->asked_us > SCHEMAS_US)
-		ask_databases(d, "unblock", driver_on_unblocked);
+		ask_databases(d, project_Operation_Type_UNBLOCK, driver_on_unblocked);
 }
 
 static void driver_on_rested(struct loop_timer *t)

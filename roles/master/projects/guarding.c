@@ -254,7 +254,6 @@ void guarding_note_wal(struct project_record *record, const struct dom *result, 
 	struct dom *wal =
 		dom_put(record->settings, "wal",
 			dom_json_read(record->arena, dom_json_value(result->arena, result)));
-	dom_remove(wal, dom_find(wal, "log"));
 	if (done && !dom_find(wal, "done"))
 		dom_put(wal, "done", dom_copy(done));
 	dom_put_number(wal, "release", (double)standing_number(record));

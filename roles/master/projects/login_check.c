@@ -24,12 +24,12 @@ static void check_on_gone(struct http_req *r)
 }
 
 /* A job that has failed knows no login, and must not hold up the rollback. */
-static void check_on_done(void *arg, const struct dom *result)
+static void check_on_done(void *arg, const project_Result *result UNUSED, const struct dom *found)
 {
 	const struct login_check *c = arg;
 	struct dom *logins = dom_open(c->order, "databaseLogins", DOM_MAP);
 	running_count--;
-	dom_each(dom_find(result, "logins"), login)
+	dom_each(dom_find(found, "logins"), login)
 		dom_put_text(logins, login->key, login->text);
 	c->req->gone = NULL;
 	c->req->body = str_of(dom_json_text(&c->req->arena, c->order));
@@ -57,9 +57,9 @@ bool login_check_defers(const struct release_request *request, const struct proj
 	struct login_check *c = arena_new(&r->arena, struct login_check);
 	const struct project_job_order order = {
 		.record = record,
-		.verb = "logins",
+		.wanted.type = project_Operation_Type_LOGINS,
 		.token = token.p ? arena_str(&r->arena, token) : NULL,
-		.input = arena_printf(&r->arena, "{\"restores\":%lld}",
+		.wanted.input = arena_printf(&r->arena, "{\"restores\":%lld}",
 				      (long long)request->restores),
 		.timeout_us = CHECK_US,
 		.done = check_on_done,

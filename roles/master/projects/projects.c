@@ -8,6 +8,7 @@
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/maintenance.h"
 #include "roles/master/projects/older.h"
+#include "roles/master/projects/project_ops.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/release_claims.h"
 #include "roles/master/projects/updates.h"
@@ -126,6 +127,7 @@ struct projects *projects_new(struct master *m)
 		m->marathon->on_halt = projects_on_halt;
 		m->marathon->reaches_all = defaults_reach_all;
 	}
+	ps->operations = project_ops_new(m);
 	ps->updates = updates_new(ps);
 	ps->verdicts = judging_new(m);
 	if (identity_derive(&m->node, IDENTITY_CLUSTER, "projects", ps->key, &ps->trouble) != 0)
@@ -138,6 +140,7 @@ void projects_lead(struct projects *ps, bool leads)
 	struct err why;
 	if (!ps)
 		return;
+	project_ops_lead(ps->operations, leads);
 	if (leads) {
 		older_projects_convert(ps);
 		maintenance_publish_all(ps);
@@ -162,6 +165,7 @@ void projects_free(struct projects *ps)
 		return;
 	projects_lead(ps, false);
 	updates_free(ps->updates);
+	project_ops_free(ps->operations);
 	verdicts_free(ps->verdicts);
 	map_fini(&ps->slots);
 	explicit_bzero(ps->key, sizeof(ps->key));

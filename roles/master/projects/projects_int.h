@@ -10,10 +10,11 @@
  *   admission.c  adds a request to the record
  *   driver_send.c  the requests of a rollout
  *   driver_work.c  what a driver does on a worker
- *   updates.c    automatic updates, trials for the page, and abandoned copies
+ *   updates.c    automatic updates, the reports of trials, and abandoned copies
+ *   project_ops.c  trials, proofs, `down` and recoveries
  *   release_claims.c  what a release holds, and waits for
  *   judging.c    has the services judged, around releases and between them
- *   job.c        runs the leader's own client
+ *   job.c        runs blocking work in a process of its own
  *   digests.c    asks agents what the names of images stand for
  *   overlaps.c   corrects releases that ran beside a failed one
  *   maintenance.c  closes a project's sites
@@ -28,6 +29,7 @@
 #include "roles/compose/release/rollout.h"
 #include "roles/master/kv/call.h"
 #include "roles/master/projects/projects.h"
+#include "roles/node/access/access.h"
 
 #define PROJECTS_PERMISSION "dcos:adminrouter:service:marathon"
 #define PROJECTS_EDIT_IS_STALE                                                                     \
@@ -43,6 +45,7 @@ struct projects {
 	struct map slots;    /* project id -> struct project_slot; owned */
 	struct list drivers; /* struct release_driver; owned */
 	struct loop_timer resume;
+	struct project_ops *operations;
 	struct project_updates *updates;
 	struct verdicts *verdicts;
 	/* Called for a slot that is stored and has a pending release. */
@@ -59,6 +62,12 @@ struct projects {
 	} on_purge[2]; /* for builds and git */
 	size_t on_purge_count;
 };
+
+/* The login of a request, in its arena; NULL in an open cluster. */
+static inline const char *projects_token_in(struct http_req *r)
+{
+	return r->uid ? arena_str(&r->arena, access_token(r, &(bool){ false })) : NULL;
+}
 
 /* ---- stored.c ---- */
 

@@ -2,12 +2,15 @@
 #include "roles/master/projects/updates.h"
 
 #include "net/base/log.h"
+#include "net/json_request.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/order.h"
+#include "roles/data/proofs.h"
+#include "roles/master/marathon/definition/ids.h"
 #include "roles/master/marathon/groups.h"
 #include "roles/master/problems/news.h"
 #include "roles/master/projects/guarding.h"
-#include "roles/master/projects/job.h"
+#include "roles/master/projects/project_ops.h"
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/release_claims.h"
@@ -15,16 +18,15 @@
 #include "roles/master/projects/update_rules.h"
 #include "roles/master/quorum/own_client.h"
 #include "roles/master/storage/summary.h"
-#include "roles/node/access/access.h"
 
 #define LOOK_EVERY_US (10 * SEC)
 #define SETTLE_US     (20 * SEC) /* for agents to find a new leader */
 #define SHORT_JOB_US  (10 * MINUTE)
-#define TRIAL_US      (4 * HOUR)
-#define JOBS_MAX      8
-#define TRIAL_WORK    "trial"
+#define WAL_JOB_US    (4 * HOUR)
+#define FOREIGN_US    (6 * HOUR) /* for a trial's copy that a client has made itself */
+#define CHECKS_MAX    8
 
-enum update_job { JOB_CHECK, JOB_WINDOW, JOB_TRIAL, JOB_DISCARD, JOB_SCHEMAS, JOB_WAL };
+enum update_job_kind { JOB_CHECK, JOB_SCHEMAS, JOB_WAL, JOB_KINDS };
 
 /* What the leader remembers of a record, so that it reads only those with work or problems. */
 struct update_watch {
@@ -35,15 +37,10 @@ struct update_watch {
 	int64_t news_us;      /* see news_last_us */
 	int64_t wal_s;        /* see guarding_wal_due_s */
 	int64_t compare_us;   /* when the services of a cancelled release have settled; or 0 */
-	int64_t lease_end_us; /* 0 unless the project is a trial's copy */
-	char *original;       /* of that copy; heap */
+	int64_t discard_us;   /* 0 unless the project is the copy of a trial or proof */
+	char *claimed;        /* by the operation that has made that copy; heap */
 	bool is_left;         /* the copy's removal has failed */
-	struct project_job *job;
-	enum update_job kind;
-	struct { /* the trial that follows the check of memory */
-		const char *verb;
-		char *token, *input; /* heap */
-	} trial;
+	struct project_job *jobs[JOB_KINDS];
 };
 
 struct project_updates {
@@ -68,227 +65,202 @@ static struct dom *state_in(struct project_slot *s)
 	return dom_open(s->record->settings, "updates", DOM_MAP);
 }
 
-static bool is_doing(const struct update_watch *w, enum update_job kind)
+static struct project_op *window_of(const struct project_updates *u, const char *id)
 {
-	return w && w->job && w->kind == kind;
+	return project_ops_find(u->projects->operations, id, project_Operation_Type_TRIAL, true);
 }
 
-/* ---- the claim of a trial ---- */
-
-static struct claim_board *board_of(const struct update_watch *w)
+static struct project_op *trial_of(const struct project_updates *u, const char *id)
 {
-	return w->updates->projects->master->claims;
+	return project_ops_find(u->projects->operations, id, project_Operation_Type_TRIAL, false);
 }
 
-static void end_claim(struct update_watch *w)
+static struct project_op *removal_of(const struct update_watch *w)
 {
-	board_end(board_of(w), board_find(board_of(w), w->id, TRIAL_WORK));
+	return project_ops_find(w->updates->projects->operations, w->id,
+			       project_Operation_Type_DISCARD, false);
+}
+
+/* ---- operations ---- */
+
+static int start_operation(struct project_updates *u, const struct project_record *record,
+			   struct project_op_order order, struct project_op **out, struct err *e)
+{
+	order.project = record->id;
+	order.wanted.name = (char *)record->name;
+	order.wanted.group = (char *)path_parent(record->arena, record->id);
+	return project_ops_start(u->projects->operations, &order, out, e);
+}
+
+static void note_verdict(struct dom *run, const struct project_op *op)
+{
+	struct arena *a = run->arena;
+	const project_Result *r = project_ops_progress(op, 0, a).result;
+	const char *reason = r->error ? r->error : r->reason;
+	if (!r->error && cstr_eq(r->verdict, VERDICT_FAILED))
+		reason = arena_printf(a, "on the copy, %s", reason);
+	dom_put_text(run, "verdict", r->error ? VERDICT_NOT_JUDGED : arena_strdup(a, r->verdict));
+	dom_remove(run, dom_find(run, "reason"));
+	dom_put_text(run, "reason", arena_strdup(a, reason));
+	dom_put_text(run, "log", project_ops_log(op, a));
+}
+
+/* NULL if the operation's project is gone. */
+static struct project_slot *slot_of(struct project_updates *u, const struct project_op *op)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct project_slot *s = NULL;
+	(void)slot_open(u->projects, project_ops_progress(op, 0, &a).project, NULL, &s,
+			&(struct err){ 0 });
+	return s;
+}
+
+static void updates_on_tried(void *arg, const struct project_op *op,
+			     const struct claim *gave_way UNUSED)
+{
+	struct project_slot *s = slot_of(arg, op);
+	if (!s)
+		return;
+	note_verdict(dom_open(state_in(s), "trial", DOM_MAP), op);
+	slot_save(s);
 }
 
 /* A run without a verdict is repeated, once the other work has ended. */
-static void watch_on_cancelled(const struct claim *c, const struct claim *by)
+static void updates_on_window(void *arg, const struct project_op *op, const struct claim *gave_way)
 {
-	struct update_watch *w = c->owner;
-	struct project_slot *s;
-	end_claim(w);
-	if (!is_doing(w, JOB_WINDOW))
-		return;
-	LOG(INFO, "an automatic update gives way", "project=%s to=\"%s\"", w->id, by->title);
-	project_job_cancel(MOVE(w->job));
-	if (slot_open(w->updates->projects, w->id, NULL, &s, &(struct err){ 0 }) != 0 ||
-	    by->kind != CLAIM_HALTS)
+	struct project_slot *s = slot_of(arg, op);
+	if (!s || (gave_way && gave_way->kind != CLAIM_HALTS))
 		return;
 	struct dom *run = dom_open(state_in(s), "run", DOM_MAP);
-	dom_put_text(run, "verdict", VERDICT_NOT_JUDGED);
-	dom_put_text(run, "reason",
-		     arena_printf(&s->arena, "the automatic update gave way to %s", by->title));
+	note_verdict(run, op);
+	if (gave_way)
+		dom_put_text(run, "reason",
+			     arena_printf(&s->arena, "the automatic update gave way to %s",
+					  gave_way->title));
 	slot_save(s);
 }
 
-static bool claim_window(struct update_watch *w)
-{
-	static const struct claim_events events = { .cancelled = watch_on_cancelled };
-	const struct claim c = { .project = w->id,
-				 .work = TRIAL_WORK,
-				 .kind = CLAIM_TRIES,
-				 .is_automatic = true,
-				 .title = "an automatic update",
-				 .events = &events,
-				 .owner = w };
-	return !board_ask(board_of(w), &c, loop_now_us(loop_of(w->updates)));
-}
-
-/* A person's trial or proof claims the original for as long as its command keeps the copy. */
-static void claim_original(struct update_watch *copy)
-{
-	const struct claim c = {
-		.project = copy->original, .work = copy->id, .kind = CLAIM_TRIES, .title = "a trial"
-	};
-	if (!is_doing(map_find_c(&copy->updates->watches, copy->original), JOB_WINDOW))
-		board_put(board_of(copy), &c, CLAIM_HELD, loop_now_us(loop_of(copy->updates)));
-}
-
-static void leave_original(struct update_watch *copy)
-{
-	board_end(board_of(copy), board_find(board_of(copy), copy->original, copy->id));
-}
-
-/* ---- jobs ---- */
-
-static void note_verdict(struct dom *run, const struct dom *result)
-{
-	const char *reason = dom_text(result, "error", dom_text(result, "reason", NULL));
-	const char *verdict =
-		dom_find(result, "error") ? VERDICT_NOT_JUDGED : dom_text(result, "verdict", "");
-	dom_put_text(run, "verdict", arena_strdup(run->arena, verdict));
-	dom_put_text(run, "reason", arena_strdup(run->arena, reason));
-	dom_put_text(run, "log", arena_strdup(run->arena, dom_text(result, "log", "")));
-}
-
-static void note_schemas(struct update_watch *w, struct project_record *record,
-			 const struct dom *result)
-{
-	struct release *cancelled = migrations_uncompared(record);
-	w->compare_us = 0;
-	if (cancelled)
-		judging_note_migration(w->updates->projects, cancelled,
-				       dom_find(result, "schemas"));
-}
-
-static void watch_on_result(void *arg, const struct dom *result)
-{
-	struct update_watch *w = arg;
-	struct project_slot *s;
-	w->job = NULL;
-	end_claim(w);
-	if (dom_find(result, "error"))
-		LOG(WARN, "a job of a project has failed", "project=%s error=\"%s\"", w->id,
-		    dom_text(result, "error", ""));
-	if (w->kind == JOB_DISCARD) {
-		leave_original(w);
-		w->is_left = dom_find(result, "error");
-		w->lease_end_us = loop_now_us(loop_of(w->updates)) + SHORT_JOB_US;
-		return;
-	}
-	if (slot_open(w->updates->projects, w->id, NULL, &s, &(struct err){ 0 }) != 0)
-		return;
-	if (w->kind == JOB_SCHEMAS)
-		note_schemas(w, s->record, result);
-	else if (w->kind == JOB_WAL)
-		guarding_note_wal(s->record, result, unix_s(w->updates));
-	else if (w->kind == JOB_CHECK)
-		update_rules_note_check(s->record, result, unix_s(w->updates));
-	else
-		note_verdict(dom_open(state_in(s), w->kind == JOB_TRIAL ? "trial" : "run", DOM_MAP),
-			     result);
-	slot_save(s);
-}
-
-static void start_job(struct update_watch *w, enum update_job kind, struct project_job_order order)
-{
-	assert(!w->job);
-	order.timeout_us = kind == JOB_WINDOW || kind == JOB_TRIAL || kind == JOB_WAL
-				   ? TRIAL_US
-				   : SHORT_JOB_US;
-	order.done = order.done ? order.done : watch_on_result;
-	order.arg = w;
-	w->kind = kind;
-	w->job = project_job_start(w->updates->projects->master, &order);
-}
-
-static void forget_trial(struct update_watch *w)
-{
-	free(MOVE(w->trial.token));
-	free(MOVE(w->trial.input));
-}
-
-static void watch_on_memory(void *arg, const struct dom *result)
+static void watch_on_discarded(void *arg, const struct project_op *op,
+			       const struct claim *gave_way UNUSED)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct update_watch *w = arg;
-	const struct project_job_order order = { .record = projects_record(w->updates->projects,
-									   w->id, &a),
-						 .verb = w->trial.verb,
-						 .token = w->trial.token,
-						 .input = w->trial.input };
-	w->job = NULL;
-	if (dom_find(result, "error") || !order.record)
-		watch_on_result(w, result);
-	else
-		start_job(w, w->kind, order);
-	forget_trial(w);
-}
-
-/* A deploy token cannot see the servers' memory, so root looks first. */
-static void start_trial(struct update_watch *w, enum update_job kind,
-			struct project_job_order order)
-{
-	AUTO_FREE char *token = own_client_root_token(w->updates->projects->master);
-	forget_trial(w);
-	w->trial.verb = order.verb;
-	w->trial.token = order.token ? xstrdup(order.token) : NULL;
-	w->trial.input = xstrdup(order.input);
-	start_job(w, kind,
-		  (struct project_job_order){ .record = order.record,
-					      .verb = "memory",
-					      .token = token,
-					      .done = watch_on_memory });
-}
-
-static void start_check(struct update_watch *w, const struct project_record *record,
-			const char *token)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	yyjson_val *variables = NULL;
-	(void)stored_read_json(
-		w->updates->projects, record, project_record_standing(record), PART_VARIABLES, &a,
-		&variables,
-		&(struct err){ 0 }); /* a registry then says that the login is missing */
-	const char *logins = dom_json_text(&a, dom_json_read(&a, json_at(variables, "logins")));
-	start_job(w, JOB_CHECK,
-		  (struct project_job_order){
-			  .record = record, .verb = "check", .token = token, .input = logins });
+	((struct update_watch *)arg)->is_left = project_ops_progress(op, 0, &a).result->error;
 }
 
 static void discard_copy(struct update_watch *w)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct project_job_order order = { .record =
-						   projects_record(w->updates->projects, w->id, &a),
-					   .verb = "discard" };
-	if (!order.record)
+	const struct project_record *record = projects_record(w->updates->projects, w->id, &a);
+	w->discard_us = loop_now_us(loop_of(w->updates)) + SHORT_JOB_US; /* if this fails */
+	if (!record)
 		return;
-	order.token = dom_text(order.record->settings, "trialToken", NULL);
-	start_job(w, JOB_DISCARD, order);
+	const struct project_op_order order = { .wanted.type = project_Operation_Type_DISCARD,
+						.claimed = w->claimed,
+						.token = dom_text(record->settings, "trialToken", NULL),
+						.done = watch_on_discarded,
+						.arg = w };
+	(void)start_operation(w->updates, record, order, &(struct project_op *){ NULL },
+			      &(struct err){ 0 });
 }
 
-/* The release's login has gone with its request. The job only reads. */
-static void compare_schemas(struct update_watch *w)
+/* ---- jobs ---- */
+
+/* Returns the slot that takes what the job has found, or NULL. */
+static struct project_slot *end_job(struct update_watch *w, enum update_job_kind kind,
+				    const project_Result *result)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_FREE char *token = own_client_root_token(w->updates->projects->master);
-	const struct project_job_order order = { .record = projects_record(w->updates->projects,
-									   w->id, &a),
-						 .verb = "schemas",
-						 .token = token };
-	if (order.record)
-		start_job(w, JOB_SCHEMAS, order);
+	struct project_slot *s = NULL;
+	w->jobs[kind] = NULL;
+	if (result->error)
+		LOG(WARN, "a job of a project has failed", "project=%s error=\"%s\"", w->id,
+		    result->error);
+	(void)slot_open(w->updates->projects, w->id, NULL, &s, &(struct err){ 0 });
+	return s;
 }
 
-static void look_for_databases(struct update_watch *w)
+static void watch_on_check(void *arg, const project_Result *result, const struct dom *found)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_FREE char *token = own_client_root_token(w->updates->projects->master);
-	struct project_job_order order = { .record =
-						   projects_record(w->updates->projects, w->id, &a),
-					   .verb = "wal",
-					   .token = token };
-	w->wal_s = INT64_MAX; /* until the record has the result */
-	if (!order.record)
+	struct update_watch *w = arg;
+	struct project_slot *s = end_job(w, JOB_CHECK, result);
+	if (!s)
 		return;
-	order.input = dom_json_text(&a, dom_find(order.record->settings, "wal"));
-	start_job(w, JOB_WAL, order);
+	update_rules_note_check(s->record, found, unix_s(w->updates));
+	slot_save(s);
 }
+
+static void watch_on_schemas(void *arg, const project_Result *result, const struct dom *found)
+{
+	struct update_watch *w = arg;
+	struct project_slot *s = end_job(w, JOB_SCHEMAS, result);
+	w->compare_us = 0;
+	if (!s || !migrations_uncompared(s->record))
+		return;
+	judging_note_migration(w->updates->projects, migrations_uncompared(s->record),
+			       dom_find(found, "schemas"));
+	slot_save(s);
+}
+
+static void watch_on_wal(void *arg, const project_Result *result, const struct dom *found)
+{
+	struct update_watch *w = arg;
+	struct project_slot *s = end_job(w, JOB_WAL, result);
+	if (!s)
+		return;
+	guarding_note_wal(s->record, found, unix_s(w->updates));
+	slot_save(s);
+}
+
+/* What the job needs of the record: the logins for registries, or the databases that it knows. */
+static const char *input_of(struct update_watch *w, enum update_job_kind kind,
+			    const struct project_record *record, struct arena *a)
+{
+	yyjson_val *variables = NULL;
+	if (kind != JOB_CHECK)
+		return kind == JOB_WAL ? dom_json_text(a, dom_find(record->settings, "wal")) : NULL;
+	/* After a failure, a registry says that the login is missing. */
+	(void)stored_read_json(w->updates->projects, record, project_record_standing(record),
+			       PART_VARIABLES, a, &variables, &(struct err){ 0 });
+	return dom_json_text(a, dom_json_read(a, json_at(variables, "logins")));
+}
+
+/* With token NULL, the job has root's login. */
+static void start_job(struct update_watch *w, enum update_job_kind kind, const char *token)
+{
+	static const struct project_job_order orders[JOB_KINDS] = {
+		[JOB_CHECK] = { .wanted.type = project_Operation_Type_CHECK,
+				.timeout_us = SHORT_JOB_US,
+				.done = watch_on_check },
+		[JOB_SCHEMAS] = { .wanted.type = project_Operation_Type_SCHEMAS,
+				  .timeout_us = SHORT_JOB_US,
+				  .done = watch_on_schemas },
+		[JOB_WAL] = { .wanted.type = project_Operation_Type_WAL,
+			      .timeout_us = WAL_JOB_US,
+			      .done = watch_on_wal },
+	};
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct master *m = w->updates->projects->master;
+	struct project_job_order order = orders[kind];
+	order.record = projects_record(w->updates->projects, w->id, &a);
+	if (w->jobs[kind] || !order.record)
+		return;
+	AUTO_FREE char *root = own_client_root_token(m);
+	order.token = token ? token : root;
+	order.wanted.input = (char *)input_of(w, kind, order.record, &a);
+	order.arg = w;
+	w->jobs[kind] = project_job_start(m, &order);
+	if (kind == JOB_WAL)
+		w->wal_s = INT64_MAX; /* until the record has the result */
+}
+
+static size_t count_jobs(struct project_updates *u, enum update_job_kind kind)
+{
+	size_t count = 0;
+	map_each(&u->watches, entry)
+		count += ((struct update_watch *)entry->value)->jobs[kind] != NULL;
+	return count;
+}
+
+/* ---- timers ---- */
 
 static void take_step(struct update_watch *w)
 {
@@ -296,43 +268,47 @@ static void take_step(struct update_watch *w)
 	struct project_slot *s;
 	if (slot_open(w->updates->projects, w->id, NULL, &s, &(struct err){ 0 }) != 0)
 		return;
-	struct project_job_order order = { .record = s->record,
-					   .verb = "update",
-					   .token = dom_text(state_in(s), "token", NULL) };
+	struct project_op_order order = {
+		.wanted = { .type = project_Operation_Type_TRIAL,
+			    .trial = &(project_Trial){ .deploy = true, .automatic = true } },
+		.token = dom_text(state_in(s), "token", NULL),
+		.done = updates_on_window,
+		.arg = w->updates,
+	};
 	w->next = update_rules_next(s->record);
 	if (w->next.due_s > now_s)
 		return;
 	if (w->next.action == UPDATE_CHECK) {
-		AUTO_FREE char *root = own_client_root_token(w->updates->projects->master);
-		start_check(w, s->record, order.token ? order.token : root); /* it only reads */
+		start_job(w, JOB_CHECK, order.token);
 		return;
 	}
 	if (w->next.action == UPDATE_CONCLUDE)
 		update_rules_conclude(s->record, now_s);
 	else
-		order.input = dom_json_text(&s->arena, update_rules_open(s->record, now_s));
+		order.wanted.input =
+			(char *)dom_json_text(&s->arena, update_rules_open(s->record, now_s));
 	slot_save(s);
-	if (order.input)
-		start_trial(w, JOB_WINDOW, order);
+	if (order.wanted.input) /* a run without a verdict is repeated */
+		(void)start_operation(w->updates, s->record, order, &(struct project_op *){ NULL },
+				      &(struct err){ 0 });
 }
 
-static size_t count_jobs(struct project_updates *u, enum update_job kind)
+static bool may_act(const struct project_updates *u)
 {
-	size_t count = 0;
-	map_each(&u->watches, entry)
-		count += is_doing(entry->value, kind);
-	return count;
+	return loop_now_us(loop_of(u)) >= u->settled_us && !u->projects->master->node.rehearsal;
 }
 
 /* Projects take turns, for the sake of the servers' memory and the registries' limits. */
 static bool is_due(const struct update_watch *w)
 {
 	struct project_updates *u = w->updates;
-	if (w->next.due_s > unix_s(u) || loop_now_us(loop_of(u)) < u->settled_us ||
-	    u->projects->master->node.rehearsal)
+	const struct claim wanted = { .project = w->id, .kind = CLAIM_TRIES, .is_automatic = true };
+	if (w->next.due_s > unix_s(u) || !may_act(u) || w->jobs[JOB_CHECK] || window_of(u, w->id))
 		return false;
-	return w->next.action == UPDATE_CONCLUDE ||
-	       count_jobs(u, w->next.action == UPDATE_CHECK ? JOB_CHECK : JOB_WINDOW) == 0;
+	if (w->next.action != UPDATE_OPEN)
+		return w->next.action == UPDATE_CONCLUDE || count_jobs(u, JOB_CHECK) == 0;
+	return !window_of(u, NULL) &&
+	       !board_obstacle(u->projects->master->claims, &wanted, loop_now_us(loop_of(u)));
 }
 
 /* The WAL goes to the store of the backups. */
@@ -340,41 +316,33 @@ static bool wal_is_due(const struct update_watch *w)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct project_updates *u = w->updates;
-	return w->wal_s <= unix_s(u) && loop_now_us(loop_of(u)) >= u->settled_us &&
-	       !u->projects->master->node.rehearsal && count_jobs(u, JOB_WAL) == 0 &&
+	return w->wal_s <= unix_s(u) && may_act(u) && count_jobs(u, JOB_WAL) == 0 &&
 	       summary_backups(u->projects->master, &a).schedule;
-}
-
-static void take_turn(struct update_watch *w)
-{
-	if (w->next.action == UPDATE_OPEN && !claim_window(w))
-		return;
-	take_step(w);
-	if (!is_doing(w, JOB_WINDOW))
-		end_claim(w);
 }
 
 static bool awaits_time(const struct update_watch *w)
 {
-	return w->lease_end_us != 0 || w->compare_us != 0 || w->wal_s != INT64_MAX ||
+	return w->discard_us != 0 || w->compare_us != 0 || w->wal_s != INT64_MAX ||
 	       w->next.action != UPDATE_NOTHING;
 }
 
 static void updates_on_look(struct loop_timer *t)
 {
 	struct project_updates *u = container_of(t, struct project_updates, look);
+	const int64_t now_us = loop_now_us(loop_of(u));
 	bool any_awaits = false;
 	map_each(&u->watches, entry) {
 		struct update_watch *w = entry->value;
 		any_awaits |= awaits_time(w);
-		if (!w->job && w->lease_end_us != 0 && w->lease_end_us <= loop_now_us(loop_of(u)))
+		if (w->discard_us != 0 && w->discard_us <= now_us && !removal_of(w) &&
+		    !project_ops_try_on(u->projects->operations, w->claimed))
 			discard_copy(w);
-		else if (!w->job && w->compare_us != 0 && w->compare_us <= loop_now_us(loop_of(u)))
-			compare_schemas(w);
-		else if (!w->job && wal_is_due(w))
-			look_for_databases(w);
-		else if (!w->job && is_due(w))
-			take_turn(w);
+		if (w->compare_us != 0 && w->compare_us <= now_us)
+			start_job(w, JOB_SCHEMAS, NULL); /* the release's login has gone with it */
+		if (wal_is_due(w))
+			start_job(w, JOB_WAL, NULL);
+		if (is_due(w))
+			take_step(w);
 	}
 	if (any_awaits)
 		loop_timer_start(loop_of(u), t, LOOK_EVERY_US, updates_on_look);
@@ -398,13 +366,30 @@ static struct update_watch *watch_open(struct project_updates *u, const char *id
 static void watch_free(struct update_watch *w)
 {
 	(void)map_remove_c(&w->updates->watches, w->id);
-	project_job_cancel(w->job);
-	end_claim(w);
-	forget_trial(w);
-	leave_original(w);
-	free(w->original);
+	for (size_t i = 0; i < ARRAY_LEN(w->jobs); i++)
+		project_job_cancel(w->jobs[i]);
+	project_ops_drop(removal_of(w));
+	project_ops_drop(window_of(w->updates, w->id));
+	while (trial_of(w->updates, w->id))
+		project_ops_drop(trial_of(w->updates, w->id));
+	free(w->claimed);
 	free(w->id);
 	free(w);
+}
+
+/* A copy goes when its operation has ended. One that a new leader finds has lost that operation. */
+static void note_copy(struct update_watch *w, const struct project_record *record)
+{
+	struct projects *ps = w->updates->projects;
+	free(w->claimed);
+	w->claimed = xstrdup(path_within(w->id, PROOFS_GROUP)
+				     ? PROJECT_OPS_PROOFS
+				     : dom_text(record->settings, "clone.of", ""));
+	w->discard_us = loop_now_us(loop_of(w->updates));
+	if (!map_find_c(&ps->slots, w->id))
+		w->discard_us += 2 * SETTLE_US;
+	else if (!project_ops_try_on(ps->operations, w->claimed))
+		w->discard_us += FOREIGN_US;
 }
 
 void updates_note(struct project_updates *u, const char *id, const struct project_record *record)
@@ -420,30 +405,12 @@ void updates_note(struct project_updates *u, const char *id, const struct projec
 	w->compare_us = migrations_uncompared(record) ? loop_now_us(loop_of(u)) + LOOK_EVERY_US : 0;
 	w->has_problems = update_problems_exist(record, unix_s(u)) ||
 			  guarding_has_declined_any(record) || release_claims_have_stopped(record);
-	if (!is_doing(w, JOB_WINDOW) && w->next.action != UPDATE_OPEN)
-		end_claim(w);
-	if (!dom_true(record->settings, "clone.trial")) {
-		w->lease_end_us = 0;
-		leave_original(w);
-	} else if (w->lease_end_us == 0) {
-		w->lease_end_us = loop_now_us(loop_of(u)) + TRIAL_LEASE_US;
-		free(w->original);
-		w->original = xstrdup(dom_text(record->settings, "clone.of", ""));
-		if (map_find_c(&u->projects->slots,
-			       id)) /* else its command may have died long ago */
-			claim_original(w);
-	}
+	if (!dom_true(record->settings, "clone.trial"))
+		w->discard_us = 0;
+	else if (w->discard_us == 0)
+		note_copy(w, record);
 	if (awaits_time(w))
 		loop_timer_start(loop_of(u), &u->look, 0, updates_on_look);
-}
-
-void updates_renew_lease(struct project_updates *u, const char *id)
-{
-	struct update_watch *w = map_find_c(&u->watches, id);
-	if (!w || w->lease_end_us == 0)
-		return;
-	w->lease_end_us = loop_now_us(loop_of(u)) + TRIAL_LEASE_US;
-	claim_original(w);
 }
 
 struct project_updates *updates_new(struct projects *ps)
@@ -538,38 +505,23 @@ void updates_reply(struct project_updates *u, struct http_req *r,
 	const int64_t window_s = (int64_t)dom_number(shown, "window", 0);
 	dom_remove(shown, dom_find(shown, "token"));
 	dom_put(shown, "images", update_rules_images(a, record, unix_s(u)));
+	const struct project_op *window = window_of(u, record->id), *tried = trial_of(u, record->id);
 	dom_put_bool(shown, "busy",
-		     (w && w->job) || (window_s > 0 && window_s <= unix_s(u)) ||
+		     window || tried || (w && w->jobs[JOB_CHECK]) ||
+			     (window_s > 0 && window_s <= unix_s(u)) ||
 			     update_rules_next(record).due_s <= unix_s(u));
-	if (run && is_doing(w, JOB_WINDOW))
-		dom_put_text(run, "log", project_job_log(w->job, a));
-	if (trial && is_doing(w, JOB_TRIAL)) {
-		dom_put_text(trial, "log", project_job_log(w->job, a));
+	if (run && window)
+		dom_put_text(run, "log", project_ops_log(window, a));
+	if (trial && tried) { /* the verdict may be that of a trial for which this one has waited */
+		dom_remove(trial, dom_find(trial, "verdict"));
+		dom_remove(trial, dom_find(trial, "reason"));
+		dom_put_text(trial, "log", project_ops_log(tried, a));
 	} else if (trial && !dom_find(trial, "verdict")) {
 		dom_put_text(trial, "verdict", VERDICT_NOT_JUDGED);
 		dom_put_text(trial, "reason",
-			     "the trial was stopped, or the leading master has changed");
+			     "it was interrupted, as the leading master has changed; try again");
 	}
 	http_reply(r, 200, "application/json", str_of(dom_json_text(a, shown)));
-}
-
-static const char *token_in(struct http_req *r)
-{
-	bool by_cookie;
-	return r->uid ? arena_str(&r->arena, access_token(r, &by_cookie)) : NULL;
-}
-
-static int check_idle(const struct update_watch *w, struct err *e)
-{
-	if (w->job)
-		return err_set(e, E_CONFLICT,
-			       "a check or a trial of %s is running; wait for its end", w->id);
-	if (count_jobs(w->updates, JOB_CHECK) + count_jobs(w->updates, JOB_TRIAL) >= JOBS_MAX)
-		return err_set(
-			e, E_CONFLICT,
-			"%d checks and trials of other projects are running; try again later",
-			JOBS_MAX);
-	return 0;
 }
 
 static int change(struct project_slot *s, struct http_req *r, yyjson_val *body, struct err *e)
@@ -580,12 +532,11 @@ static int change(struct project_slot *s, struct http_req *r, yyjson_val *body, 
 	if (cstr_eq(action, "on"))
 		return update_rules_turn_on(s->record, body, unix_s(w->updates), e);
 	if (cstr_eq(action, "off")) {
-		if (is_doing(w, JOB_WINDOW))
-			project_job_cancel(MOVE(w->job));
+		project_ops_drop(window_of(w->updates, w->id));
 		update_rules_turn_off(s->record);
 	} else if (cstr_eq(action, "stop")) {
-		if (is_doing(w, JOB_TRIAL))
-			project_job_cancel(MOVE(w->job));
+		if (trial_of(w->updates, w->id))
+			project_ops_cancel(trial_of(w->updates, w->id));
 	} else if (cstr_eq(action, "now")) {
 		if (!dom_find(state, "cron"))
 			return err_set(e, E_CONFLICT,
@@ -596,10 +547,13 @@ static int change(struct project_slot *s, struct http_req *r, yyjson_val *body, 
 	} else if (!cstr_eq(action, "check")) {
 		return err_set(e, E_INVALID, "'%s' is no action; write on, off, now or check",
 			       action);
-	} else if (check_idle(w, e) == 0) {
-		start_check(w, s->record, dom_text(state, "token", token_in(r)));
+	} else if (count_jobs(w->updates, JOB_CHECK) >= CHECKS_MAX) {
+		return err_set(e, E_CONFLICT, "%d checks of images are running; try again later",
+			       CHECKS_MAX);
+	} else {
+		start_job(w, JOB_CHECK, dom_text(state, "token", projects_token_in(r)));
 	}
-	return e->code;
+	return 0;
 }
 
 void updates_change(struct project_slot *s, struct http_req *r, yyjson_val *body)
@@ -613,27 +567,24 @@ void updates_change(struct project_slot *s, struct http_req *r, yyjson_val *body
 	slot_reply(s, r, 200, STR("{}"));
 }
 
-void updates_try(struct project_slot *s, struct http_req *r, yyjson_val *body)
+int updates_try(struct project_slot *s, struct project_op_order order, struct project_op **out,
+		struct err *e)
 {
-	struct update_watch *w = watch_open(s->projects->updates, s->id);
+	AUTO_JSON yyjson_doc *doc = NULL;
+	struct project_updates *u = s->projects->updates;
 	enum release_kind kind;
-	struct err e = { 0 };
-	if (release_order_check(body, &kind, &e) == 0 &&
-	    (kind != RELEASE_FILES || json_at(body, "cloneOf")))
-		(void)err_set(&e, E_INVALID,
-			      "a trial is of the project's own files; send 'source' or 'edit'");
-	if (e.code != 0 || check_idle(w, &e) != 0) {
-		http_reply_err(r, &e);
-		return;
-	}
-	AUTO_FREE char *input = str_dup(r->body);
-	const char *verb = http_query_bool(r, "deploy", false) ? "update" : "try";
+	if (json_parse_request(str_of(order.wanted.input), &doc, e) != 0 ||
+	    release_order_check(yyjson_doc_get_root(doc), &kind, e) != 0)
+		return e->code;
+	if (kind != RELEASE_FILES || json_at(yyjson_doc_get_root(doc), "cloneOf"))
+		return err_set(e, E_INVALID,
+			       "a trial is of the project's own files; send 'source' or 'edit'");
+	order.done = updates_on_tried;
+	order.arg = u;
+	if (start_operation(u, s->record, order, out, e) != 0)
+		return e->code;
 	dom_put_number(dom_put(state_in(s), "trial", dom_new(&s->arena, DOM_MAP)), "time",
-		       (double)unix_s(w->updates));
+		       (double)unix_s(u));
 	slot_save(s);
-	start_trial(
-		w, JOB_TRIAL,
-		(struct project_job_order){
-			.record = s->record, .verb = verb, .token = token_in(r), .input = input });
-	slot_reply(s, r, 202, STR("{}"));
+	return 0;
 }

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The leader's jobs between releases: automatic updates (update_rules.h), checks and trials for the
- * page, the schemas after a cancelled release,
- * and the removal of a trial's copy whose client has died. That removal has the client's own
- * login, which the copy's record keeps as `trialToken`. A project has one job at a time.
+ * The leader's work between releases: automatic updates (update_rules.h), checks of images, the
+ * reports of trials, the schemas after a cancelled release, and the removal of a copy that a trial
+ * or proof has left. That removal has the operation's login, which the copy's record keeps as `trialToken`.
  */
 #pragma once
 
 #include "roles/compose/release/record.h"
 #include "roles/master/master.h"
 #include "roles/master/problems/problems.h"
+#include "roles/master/projects/project_ops.h"
 
 struct project_slot;
 struct project_updates;
@@ -20,7 +20,6 @@ void updates_load(struct project_updates *u); /* on the leader; may be repeated 
 void updates_stop(struct project_updates *u);
 /* The project's record has been stored, or with NULL removed. */
 void updates_note(struct project_updates *u, const char *id, const struct project_record *record);
-void updates_renew_lease(struct project_updates *u, const char *id);
 void updates_find_problems(struct master *m, struct problem_list *l);
 void updates_find_news(struct master *m, struct problem_list *l); /* problems/news.h */
 
@@ -28,4 +27,7 @@ void updates_find_news(struct master *m, struct problem_list *l); /* problems/ne
 void updates_reply(struct project_updates *u, struct http_req *r,
 		   const struct project_record *record);
 void updates_change(struct project_slot *s, struct http_req *r, yyjson_val *body);
-void updates_try(struct project_slot *s, struct http_req *r, yyjson_val *body);
+
+/* Starts a person's trial, whose report the project's record then keeps. Saves the slot. */
+int updates_try(struct project_slot *s, struct project_op_order order, struct project_op **out,
+		struct err *e);

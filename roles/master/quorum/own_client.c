@@ -24,7 +24,6 @@ int own_client_start(struct master *m, const char *token, struct child_spec spec
 	char *envp[] = {
 		arena_printf(&a, "DCOS_URL=http://%s:%u", m->node.ip, m->config.adminrouter_port),
 		arena_printf(&a, "DCOS_ACS_TOKEN=%s", token ? token : ""),
-		"DCOS_COMPOSE_NAMES=services",
 		"DCOS_DIR=" NOWHERE,
 		"HOME=" NOWHERE,
 		NULL,

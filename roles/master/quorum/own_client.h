@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs the command `dcos` as a child of a master, against that master's Admin Router. */
+/* Runs a client as a child of a master, against that master's Admin Router. */
 #pragma once
 
 #include "net/loop/loop.h"

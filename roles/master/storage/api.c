@@ -97,19 +97,6 @@ static void get_backups(struct http_req *r)
 	reply(r, 200, &volume_Overview_json, &overview);
 }
 
-static void post_proof(struct http_req *r)
-{
-	struct storage *s = r->arg;
-	struct err e = { 0 };
-	if (!at_leader(s->master, r, post_proof))
-		return;
-	if (proofs_start_now(&s->proofs, s->master,
-			     arena_printf(&r->arena, "/%.*s", STR_ARG(r->params[0])), &e) != 0)
-		http_reply_err(r, &e);
-	else
-		http_reply(r, 202, "application/json", STR("{}"));
-}
-
 /* Checks every volume that the word may mean. If it is denied, r is answered. */
 static bool permits_word(struct http_req *r, const char *word, enum may may)
 {
@@ -346,7 +333,6 @@ static void post_data(struct http_req *r)
 const struct route storage_routes[] = {
 	/* method path                     handler         permission body                      help */
 	{ GET,    "/dcos/v1/backups",      get_backups,    SUPERUSER, 0,                        "The schedule of backups and its last outcome" },
-	{ POST,   "/dcos/v1/backups/proofs/{*id}", post_proof, SUPERUSER, 0,                    "Begin to prove the newest backup of a project" },
 	{ GET,    RECOVERY_PATH,           recovery_get_progress, SUPERUSER, 0,                 "Whether a restored cluster waits for `dcos backup recover`" },
 	{ GET,    RECOVERY_FILE_PATH,      recovery_get_file, SUPERUSER, 0,                     "The one file that brings the cluster back from off site" },
 	{ GET,    "/dcos/v1/volumes",      get_volumes,    "login",   0,                        "Volumes, their other copies and the trash. ?volume=" },

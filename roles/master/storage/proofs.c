@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/storage/proofs.h"
 
-#include <assert.h>
-#include <signal.h>
-
-#include "net/base/log.h"
 #include "net/dom_json.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/data/anchor_volume.h"
@@ -14,15 +10,15 @@
 #include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/project_facts.h"
 #include "roles/master/master.h"
-#include "roles/master/quorum/own_client.h"
 #include "roles/master/storage/job/select.h"
+#include "roles/master/storage/storage_int.h"
 
 #define PROOFS_EVERY_US (7 * DAY)
 #define UNPROVED_US     (3 * PROOFS_EVERY_US)
 #define BATCH_US        HOUR       /* from one batch of projects to the next */
-#define RETRY_US        (6 * HOUR) /* of a command that has not come to its end */
+#define RETRY_US        (6 * HOUR) /* of a batch that has not come to its end */
 
-/* ---- the weekly command ---- */
+/* ---- the week ---- */
 
 /* NULL if the key is missing. */
 static const char *read_key(struct master *m, struct arena *a, const char *key)
@@ -52,59 +48,17 @@ static bool has_more_batches(struct master *m)
 	return read_key(m, &a, PROOFS_KEY_WEEKLY) && read_key(m, &a, PROOFS_KEY_CURSOR);
 }
 
-static void proofs_on_exit(struct child *c, int wait_status)
-{
-	container_of(c, struct weekly_proofs, command)->running = false;
-	LOG(INFO, "the proofs of backups have ended", "wait_status=%d", wait_status);
-}
-
-/* The command has the login of root on this master; an open cluster needs none. */
-static int start_command(struct weekly_proofs *w, struct master *m, const char *what, struct err *e)
-{
-	AUTO_FREE char *token = own_client_root_token(m);
-	char *argv[] = { "dcos", "backup", "prove", (char *)what, NULL };
-	struct child_spec spec = CHILD_SPEC_INIT;
-	spec.argv = argv;
-	spec.stdout_fd = STDERR_FILENO; /* the report, without what the services have printed */
-	return own_client_start(m, token, spec, &w->command, proofs_on_exit, e);
-}
-
-void proofs_start_due(struct weekly_proofs *w, struct master *m)
-{
-	const int64_t now_us = loop_now_us(m->node.loop);
-	struct err e = { 0 };
-	const bool goes_on = has_more_batches(m);
-	const bool rests =
-		w->begun_us != 0 && now_us - w->begun_us < (goes_on ? BATCH_US : RETRY_US);
-	if (w->running || rests || m->node.rehearsal || !(goes_on || is_due(m)))
-		return;
-	w->begun_us = now_us;
-	w->running = start_command(w, m, "--next", &e) == 0;
-	if (!w->running)
-		LOG(WARN, "cannot start the weekly proofs of backups", "error=\"%s\"", e.text);
-}
-
-int proofs_start_now(struct weekly_proofs *w, struct master *m, const char *project, struct err *e)
+/* A backup that is due or has just begun goes first. */
+bool proofs_are_due(struct master *m, int64_t begun_us)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	assert(project[0] == '/');
-	if (!read_key(m, &a, arena_printf(&a, PROJECT_RECORD_KEYS "%s", project)))
-		return err_set(e, E_NOTFOUND, "there is no project %s; see `dcos compose ls`",
-			       project);
-	if (w->running || read_key(m, &a, PROOFS_KEY_TURN))
-		return err_set(e, E_CONFLICT,
-			       "another proof is running; try again when it has ended");
-	w->running = start_command(w, m, project, e) == 0;
-	return w->running ? 0 : e->code;
-}
-
-void proofs_stop(struct weekly_proofs *w)
-{
-	if (w->running) {
-		(void)kill(w->command.pid, SIGTERM);
-		child_forget(&w->command);
-	}
-	*w = (struct weekly_proofs){ 0 };
+	struct storage *s = m->storage;
+	const int64_t now_us = loop_now_us(m->node.loop);
+	const bool goes_on = has_more_batches(m);
+	const bool rests = begun_us != 0 && now_us - begun_us < (goes_on ? BATCH_US : RETRY_US);
+	return !rests && !m->node.rehearsal && (goes_on || is_due(m)) && s->index.loaded &&
+	       now_us >= s->backup_after_us &&
+	       inventory_backups(s, &a).next_us > loop_unix_us(m->node.loop);
 }
 
 /* ---- keys about projects ---- */

@@ -25,8 +25,6 @@ static void start_due_backup(struct storage *s)
 	struct loop *l = s->master->node.loop;
 	struct storage_op *op;
 	int64_t due_us = inventory_backups(s, &a).next_us;
-	if (due_us > loop_unix_us(l) && loop_now_us(l) >= s->backup_after_us)
-		proofs_start_due(&s->proofs, s->master);
 	if (due_us == 0 || due_us > loop_unix_us(l) || loop_now_us(l) < s->backup_after_us)
 		return;
 	s->backup_after_us = loop_now_us(l) + AGENTS_BACK_US;
@@ -185,7 +183,6 @@ void storage_lead(struct storage *s, bool leads)
 	map_fini(&s->used);
 	map_fini(&s->unsaved);
 	fence_clear(s);
-	proofs_stop(&s->proofs);
 	s->own_saves = (struct own_saves){ 0 };
 	free(MOVE(s->images_error));
 	if (leads)

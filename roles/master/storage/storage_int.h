@@ -55,7 +55,6 @@ struct storage {
 	char *images_error;      /* of the last check, owned; NULL: none */
 	struct map cut_off;      /* agent id -> struct fence_report, owned */
 	struct node_tokens tokens;
-	struct weekly_proofs proofs;
 	struct own_saves own_saves;
 	struct map unsaved;      /* the ids of the volumes that had no backup at the last look, */
 	int64_t unsaved_unix_us; /* and its time */

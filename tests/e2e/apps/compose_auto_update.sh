@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Automatic updates. The image's variable STEP is what its program does to the data at its start.
-# deep: it waits for a window and for a lease
+# deep: it waits for a window
 # shellcheck disable=SC2016
 . tests/lib/e2e.sh
 . tests/lib/app_fields.sh
@@ -26,18 +26,6 @@ problem() { { dcos status --json || true; } | jq -e ".[] | select(.code == \"$1\
 run_remedy() { sh -c "$(problem "$1" | jq -r '.remedies[0].steps[0].run')"; }
 rows_are() { [ "$(inside -p shop web cat /data/rows | xargs)" = "$1" ]; }
 has_app() { dcos marathon app show "$1" >/dev/null; }
-
-test_two_trials_begin_and_the_client_of_one_is_killed() {
-	for name in slow killed; do
-		project $name <<<'{services: {step: {image: $BOX, command: sleep $S, volumes: [data:/data]},
-  web: {image: $BOX, init: true, depends_on: {step: {condition: service_completed_successfully}}}}, volumes: {data: {}}}'
-		S=0 up
-		S=3000 bash -c 'exec dcos compose up -d --try' >report 2>&1 &
-		echo $! >pid
-		eventually 20 grep 'Updating the copy' report
-	done
-	kill -9 $!
-}
 
 test_a_new_image_waits() {
 	project shop <<'END'
@@ -94,15 +82,6 @@ test_a_digest_that_fails_its_trial_is_reported_and_not_tried_again() {
 	eventually 10 not problem update-failed
 	auto now
 	said 'moved +rejected'
-}
-
-test_the_leader_removes_only_the_copy_without_a_client() {
-	is_gone() { dcos compose -p killed --group /killed-trial releases --json | jq -e 'length == 0'; }
-	eventually 40 is_gone
-	dcos volume list --json | jq -e 'all(.name != "/killed-trial/killed/data")'
-	has_app /slow-trial/slow/step
-	kill "$(<"$WORK/slow/pid")"
-	eventually 20 grep interrupted "$WORK/slow/report"
 }
 
 test_a_change_by_hand_is_not_overwritten() {

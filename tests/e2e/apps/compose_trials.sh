@@ -42,9 +42,9 @@ in_shop() {
 schema_is() { [ "$(inside web cat /data/schema)" = "$1" ]; }
 copy_runs() { dcos marathon app list --json | jq -e 'any(.id == "/shop-trial/shop/web")'; }
 nothing_is_left() {
-	dcos marathon app list --json | jq -e 'all(.id | startswith("/shop/"))'
-	dcos volume list --json | jq -e 'map(select(.point | not).name) == ["/shop/data"]'
-	dcos compose -p shop --group /shop-trial releases --json | jq -e 'length == 0'
+	dcos marathon app list --json | jq -e 'all(.id | startswith("/shop/"))' &&
+		dcos volume list --json | jq -e 'map(select(.point | not).name) == ["/shop/data"]' &&
+		dcos compose -p shop --group /shop-trial releases --json | jq -e 'length == 0'
 }
 
 test_a_migration_that_fails_on_the_real_data_changes_nothing() {
@@ -84,18 +84,46 @@ test_a_site_that_gets_worse_fails() {
 	STEP='busybox rm /data/index.html' refused 'Trial failed, so shop is unchanged: shop.test/ answers 404' up --try
 }
 
-test_a_killed_command_is_cleared_up_and_an_interrupted_one_clears_up() {
+last_trial() { dcos operation list --json | jq -er "map(select(.type == \"TRIAL\"))[-1] | $1"; }
+test_a_trial_outlasts_its_command_and_the_next_one_waits_for_it() {
 	in_shop
 	STEP='sleep 1000' bash -c 'exec dcos compose up -d --try' &
 	eventually 20 copy_runs
 	kill -9 $!
+	dcos operation follow "$(last_trial .id)" >"$WORK/followed" 2>&1 &
+	follower=$!
+	eventually 30 grep 'Updating the copy' "$WORK/followed"
 	STEP='sleep 1000' bash -c 'exec dcos compose up -d --try' >"$WORK/said" 2>&1 &
+	eventually 30 said 'Waiting for a trial of /shop'
+	grep -oP '`\K[^`]+(?=` cancels)' "$WORK/said" | sh -e
+	not wait $follower
+	grep 'Trial not judged.*interrupted' "$WORK/followed"
 	eventually 30 said 'Updating the copy'
 	kill $!
 	not wait $!
-	said 'copy of an earlier trial'
 	said 'Trial not judged.*interrupted'
 	nothing_is_left
+}
+
+test_the_leader_removes_the_copy_of_a_trial_whose_process_has_died() {
+	in_shop
+	STEP='sleep 1000' up --try &
+	eventually 20 copy_runs
+	pgrep -P "$(pid_of m1 master)" -f master-project | xargs kill -9
+	not wait $!
+	said 'has died'
+	eventually 40 nothing_is_left
+}
+
+test_a_stop_cancels_a_trial_that_would_start_the_service_again() {
+	in_shop
+	STEP='sleep 1000' up --try &
+	eventually 20 copy_runs
+	dcos compose stop web
+	not wait $!
+	said 'gives way to the stop of /shop/web'
+	nothing_is_left
+	dcos compose start web
 }
 
 test_a_push_is_tried_with_the_test() {

@@ -66,7 +66,7 @@ test_a_backup_from_off_site_passes_with_its_own_release() {
 	up -f compose.yaml -f added.yaml
 	prove /shop &
 	eventually 30 copy_gives_way
-	refused 'Waiting for another proof' dcos backup prove /blog
+	refused 'Waiting for a proof' dcos backup prove /blog
 	wait $!
 	said 'release 1 of /shop.*from off site'
 	said 'db/shop is readable \(tables with rows: 1\)'

@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/leader_jobs.h"
-
+/* `dcos-node master-project FD` reads a project.Operation from standard input, and writes its project.Result to FD. */
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/resource.h>
 
 #include "net/base/file.h"
+#include "net/base/log.h"
+#include "net/base/read_whole.h"
 #include "net/dom_json.h"
 #include "net/limits.h"
 #include "net/linux/leave_root.h"
 #include "roles/cli/compose/job/database_logins.h"
-#include "roles/cli/compose/deployed.h"
-#include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/job/saved_wal.h"
 #include "roles/cli/compose/job/schemas.h"
 #include "roles/cli/compose/job/trial_checks.h"
-#include "roles/cli/compose/job/trial_data.h"
-#include "roles/cli/compose/job/try_update.h"
-#include "roles/compose/release/trial_rules.h"
+#include "roles/cli/compose/outdated.h"
+#include "roles/roles.h"
 
-#define STEADY_US    (5 * SEC)  /* longer than for `up`, as nobody watches */
-#define OUTPUT_BYTES (16 * MIB) /* what containers print is kept in the leader's memory */
+#define OUTPUT_BYTES (16 * MIB) /* of a program in a container, which is kept in memory */
+
+/* ---- the small jobs: `input` -> `found` ---- */
 
 /* -> {schemas} */
 static int job_schemas(struct project *p, struct dom *input UNUSED, struct dom *result,
@@ -66,8 +66,6 @@ static int job_discard(struct project *p, struct dom *input UNUSED, struct dom *
 	return trial_discard(p, e);
 }
 
-/* ---- trials ---- */
-
 static int job_memory(struct project *p, struct dom *input UNUSED, struct dom *result UNUSED,
 		      struct err *e)
 {
@@ -77,170 +75,127 @@ static int job_memory(struct project *p, struct dom *input UNUSED, struct dom *r
 	return trial_check_memory(&t) ? 0 : err_set(e, E_NOSPACE, "%s", t.reason);
 }
 
-/* An update of images keeps the commit and the numbers of instances. */
-static int complete_update(struct project *p, struct dom *order, struct err *e)
-{
-	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "releases")), release)
-		if (dom_true(release, "current"))
-			dom_put_text(order, "commit", dom_text(release, "commit", NULL));
-	dom_put_number(order, "basedOn", json_num(answer_json(&p->stored), "current", 0));
-	dom_put_bool(order, "noDeps", true);
-	dom_each(dom_find(order, "services"), service) {
-		yyjson_val *app = project_app(p, service->text);
-		if (members_is_scheduled(app) || json_bool(app, "everyNode", false))
-			continue;
-		if (json_int(app, "instances", 0) == 0)
-			return err_set(e, E_CONFLICT,
-				       "%s is stopped, so its image cannot be tried; start it",
-				       service->text);
-		dom_put_number(dom_open(order, "scale", DOM_MAP), service->text,
-			       json_num(app, "instances", 0));
-	}
-	return 0;
-}
-
-/* Nobody reviews an update of images, so the stored files must describe what runs. */
-static int check_only_images_change(struct project *p, const struct dom *order, struct err *e)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	struct dom *idle = dom_copy(order);
-	dom_remove(idle, dom_find(idle, "images"));
-	if (client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(idle), NULL,
-			&a, e) != 0)
-		return e->code;
-	yyjson_val *change = json_at(answer_json(&a), "plan.changes.0");
-	if (change)
-		return err_set(e, E_CONFLICT,
-			       "the update would also change '%s' of %s, which differs from the "
-			       "stored files; " COMPOSE_NEEDS_DIRECTORY,
-			       json_str(change, "fields.0.key", ""),
-			       json_str(change, "service", ""));
-	return 0;
-}
-
-static bool outlasts_update(enum data_place place)
-{
-	return place != DATA_LAYER;
-}
-
-/* Nobody watches an automatic update, so it needs a way back for all data. */
-static int check_all_is_saved(struct project *p, bool is_partial, struct err *e)
-{
-	const struct data_entry *list = trial_data_list(p);
-	const char *lost = data_list_left_out(&p->facts, list, outlasts_update);
-	const char *left_out = data_list_left_out(&p->facts, list, data_is_in_points);
-	if (lost)
-		return err_set(
-			e, E_CONFLICT,
-			"an update would discard the database %.200s; `dcos status` prints the "
-			"commands that give it a volume, or declare it no data",
-			lost);
-	if (!left_out || is_partial)
-		return 0;
-	return err_set(
-		e, E_CONFLICT,
-		"a restore point would leave out %.160s; %s. To update without a way back for "
-		"that data, run `%s auto-update on --partial`",
-		left_out, TRIAL_DATA_ADVICE, project_command(p));
-}
-
-/* -> {verdict, reason} */
-static int job_try(struct project *p, struct dom *order, struct dom *result, struct err *e)
-{
-	static const char *const verdicts[] = { [TRIAL_PASSED] = VERDICT_PASSED,
-						[TRIAL_FAILED] = VERDICT_FAILED,
-						[TRIAL_NOT_JUDGED] = VERDICT_NOT_JUDGED };
-	struct trial_outcome outcome;
-	/* A user of the page names the release that they have seen. */
-	const bool is_automatic = dom_true(order, "onlyImages") && !dom_find(order, "basedOn");
-	const bool is_partial = dom_true(order, "partial");
-	dom_remove(order, dom_find(order, "partial"));
-	dom_each(project_order(p), member)
-		dom_put_text(order, member->key, arena_strdup(order->arena, member->text));
-	if (deployed_load_order(p, order, e) != 0 || project_survey(p, e) != 0)
-		return e->code;
-	if (dom_true(order, "onlyImages") &&
-	    (complete_update(p, order, e) != 0 || check_only_images_change(p, order, e) != 0))
-		return e->code;
-	if (is_automatic && check_all_is_saved(p, is_partial, e) != 0)
-		return e->code;
-	if (try_update_stored(p, order, is_automatic && !is_partial, &outcome, e) != 0)
-		return e->code;
-	dom_put_text(result, "verdict", verdicts[outcome.verdict]);
-	if (outcome.verdict == TRIAL_FAILED)
-		outcome.reason = arena_printf(&p->facts, "on the copy, %s", outcome.reason);
-	dom_put_text(result, "reason", outcome.reason);
-	return 0;
-}
-
-/* The same, and after a pass it begins the release. */
-static int job_update(struct project *p, struct dom *order, struct dom *result, struct err *e)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	if (job_try(p, order, result, e) != 0)
-		return e->code;
-	if (!cstr_eq(dom_text(result, "verdict", ""), VERDICT_PASSED))
-		return 0;
-	return client_call(p->cli, POST, COMPOSE_API "/releases", project_json(order), NULL, &a, e);
-}
-
-/* ---- the command ---- */
-
-static const struct leader_job {
-	const char *verb;
-	int (*run)(struct project *p, struct dom *input, struct dom *result, struct err *e);
-	bool needs_root; /* for the agent's mirrors; each request to a registry gives root up */
-} jobs[] = {
-	{ "check", job_check, true },    { "discard", job_discard, false },
-	{ "memory", job_memory, false }, { "schemas", job_schemas, false },
-	{ "try", job_try, false },       { "unblock", job_unblock, false },
-	{ "update", job_update, false }, { "logins", database_logins_job, false },
-	{ "wal", saved_wal_job, false }, { "collations", job_collations, false },
+static int (*const small_jobs[_project_Operation_Type_ARRAYSIZE])(struct project *p,
+								  struct dom *input,
+								  struct dom *result,
+								  struct err *e) = {
+	[project_Operation_Type_CHECK] = job_check,
+	[project_Operation_Type_COLLATIONS] = job_collations,
+	[project_Operation_Type_DISCARD] = job_discard,
+	[project_Operation_Type_LOGINS] = database_logins_job,
+	[project_Operation_Type_MEMORY] = job_memory,
+	[project_Operation_Type_SCHEMAS] = job_schemas,
+	[project_Operation_Type_UNBLOCK] = job_unblock,
+	[project_Operation_Type_WAL] = saved_wal_job,
 };
 
-static int confine(const struct leader_job *job, struct err *e)
+static int run_small_job(struct project_work *w, struct project *p, struct err *e)
+{
+	struct dom *found = dom_new(w->arena, DOM_MAP);
+	yyjson_val *input = NULL;
+	if (!small_jobs[w->wanted->type])
+		return err_set(e, E_INVALID, "the operation has no type");
+	if (project_require_stored(p, e) != 0 ||
+	    (w->wanted->input && json_parse_in(&p->facts, str_of(w->wanted->input), &input, e) != 0))
+		return e->code;
+	const int rc = small_jobs[w->wanted->type](p, dom_json_read(&p->facts, input), found, e);
+	w->result.found = (char *)dom_json_text(w->arena, found);
+	return rc;
+}
+
+/* ---- all work ---- */
+
+static int dispatch(struct project_work *w, struct err *e)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	const project_Operation *o = w->wanted;
+	if (o->type == project_Operation_Type_PROOF)
+		return work_prove(w, e);
+	if (o->type == project_Operation_Type_RECOVERY)
+		return work_recover(w, e);
+	if (project_open_at(&p, w->cli, o->group, o->name, e) != 0)
+		return e->code;
+	if (o->type == project_Operation_Type_TRIAL)
+		return work_try(w, &p, e);
+	return o->type == project_Operation_Type_DOWN ? work_down(w, &p, e)
+						      : run_small_job(w, &p, e);
+}
+
+/* The new client has no flags, and finds the cluster as any command does. */
+static project_Result run(struct project_work w, struct loop *loop, bool *out_interrupted)
+{
+	struct cli c = { .loop = loop };
+	project_Operation o = *w.wanted;
+	project_Proof proof = { 0 };
+	project_Down down = { 0 };
+	project_Recovery recovery = { 0 };
+	struct err e = { 0 };
+	o.proof = o.proof ? o.proof : &proof;
+	o.down = o.down ? o.down : &down;
+	o.recovery = o.recovery ? o.recovery : &recovery;
+	w.wanted = &o;
+	w.cli = &c;
+	(void)setvbuf(stdout, NULL, _IOLBF, 0);
+	client_catch_interrupt(&c);
+	if (dispatch(&w, &e) != 0)
+		w.result.error = arena_strdup(w.arena, e.text[0] ? e.text : "see the errors above");
+	*out_interrupted = c.interrupted;
+	cli_fini(&c);
+	return w.result;
+}
+
+project_Result operation_do_here(struct cli *c, const project_Operation *o, struct arena *a)
+{
+	const project_Result result = run(
+		(struct project_work){ .arena = a, .wanted = o, .is_here = true }, c->loop, &c->interrupted);
+	client_catch_interrupt(c);
+	return result;
+}
+
+/* A check needs root for the agent's mirrors; each of its requests to a registry gives root up. */
+static int confine(const project_Operation *o, struct err *e)
 {
 	AUTO_FD int score_fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+	const bool leaves_root = geteuid() == 0 && o->type != project_Operation_Type_CHECK;
 	(void)file_write_all(score_fd, STR("500")); /* in place of the master's own */
 	if (setrlimit(RLIMIT_FSIZE, &(struct rlimit){ OUTPUT_BYTES, OUTPUT_BYTES }) != 0 ||
-	    chdir("/") != 0 ||
-	    (geteuid() == 0 && !job->needs_root && !leave_root(COMPOSE_CHECKOUT_UID, 0)))
+	    chdir("/") != 0 || (leaves_root && !leave_root(COMPOSE_CHECKOUT_UID, 0)))
 		return err_sys(e, "confine the leading master's client");
 	return 0;
 }
 
-static int run_job(struct cli *c, struct project *p, struct dom *result, struct err *e)
+static int read_order(struct arena *a, project_Operation *out, struct err *e)
 {
-	AUTO_BUF struct buf text = BUF_INIT;
-	const struct leader_job *job = jobs;
-	yyjson_val *input = NULL;
-	while (!cstr_eq(job->verb, c->args[0]))
-		if (++job == jobs + ARRAY_LEN(jobs))
-			return err_set(e, E_USAGE, "there is no job '%s'", c->args[0]);
-	if (confine(job, e) != 0 || cli_read_file(NULL, &text, e) != 0 ||
-	    project_open_stored(p, c, false, e) != 0 ||
-	    json_parse_in(&p->facts, buf_view(&text), &input, e) != 0)
+	AUTO_BUF struct buf text = { .max = 4 * LIMIT_RELEASE_BYTES };
+	if (read_whole(STDIN_FILENO, &text) != 0)
+		return err_sys(e, "read the order");
+	if (pb_json_parse(a, &project_Operation_json, buf_cstr(&text), text.len, out, e) != 0)
 		return e->code;
-	return job->run(p, dom_json_read(&p->facts, input), result, e);
+	if (setenv("DCOS_COMPOSE_NAMES", out->prints_ids ? "ids" : "services", 1) != 0)
+		return err_sys(e, "choose the names");
+	return confine(out, e);
 }
 
-int leader_jobs_cmd(struct cli *c, struct err *e)
+int master_project_main(int argc, char **argv)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_PROJECT struct project p = { 0 };
-	AUTO_FD int result_fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
-	struct dom *result = dom_new(&a, DOM_MAP);
-	struct err why = { 0 };
-	if (result_fd < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
-		return err_sys(e, "separate the report from the result");
-	c->flags.compose.group = c->args[1];
-	c->flags.compose.project = c->args[2];
-	c->flags.steady_us = STEADY_US;
-	if (run_job(c, &p, result, &why) != 0)
-		dom_put_text(result, "error",
-			     why.text[0] ? why.text
-					 : "the release was refused, as the report shows");
-	if (file_write_all(result_fd, str_of(dom_json_text(&a, result))) != 0)
-		return err_sys(e, "print the result");
-	return 0;
+	AUTO_BUF struct buf text = BUF_INIT;
+	project_Operation o;
+	struct err e = { 0 };
+	project_Result result = { .error = e.text };
+	uint64_t fd;
+	if (argc != 2 || !str_u64(str_of(argv[1]), &fd) || fcntl((int)fd, F_SETFD, FD_CLOEXEC) != 0) {
+		(void)fputs("dcos-node master-project is started by the master; see `dcos-node help "
+			    "operations`\n",
+			    stderr);
+		return 2;
+	}
+	(void)signal(SIGPIPE, SIG_IGN);
+	log_set_level(LOG_ERROR);
+	struct loop *loop = loop_new();
+	if (read_order(&a, &o, &e) == 0)
+		result = run((struct project_work){ .arena = &a, .wanted = &o }, loop, &(bool){ false });
+	loop_free(loop);
+	return pb_json_write(&text, &project_Result_json, &result) != 0 ||
+	       file_write_all((int)fd, buf_view(&text)) != 0;
 }

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `dcos backup prove`: a trial of a project on a backup, with the release of that time. */
+/* A proof: a trial of a project on a backup, with the release of that time. */
 #include "net/base/time.h"
 #include "net/dom_json.h"
-#include "roles/cli/compose/proof_turn.h"
 #include "roles/cli/compose/job/trial_checks.h"
 #include "roles/cli/compose/job/trial_data.h"
-#include "roles/cli/progress.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/trial_rules.h"
 #include "roles/data/anchor_volume.h"
@@ -14,6 +12,7 @@
 
 #define KEYS_PATH  "/kv/v1/keys/"
 #define STEADY_US  (5 * SEC)
+#define RESTORE_US (6 * HOUR)
 #define WATCH_US   (10 * SEC)
 #define BATCH      10 /* projects that --next proves */
 #define PROVE_ANEW "run `dcos backup create`, and prove that backup"
@@ -34,13 +33,9 @@ static const char check_script[] =
 	"relkind = 'i' AND relam = (SELECT oid FROM pg_am WHERE amname = 'btree')) \\gexec\n"
 	"\\o\n" PROOFS_CENSUS_SQL(200);
 
-static const char *const verdict_names[] = {
-	[TRIAL_PASSED] = "passed",
-	[TRIAL_FAILED] = PROOFS_FAILED,
-	[TRIAL_NOT_JUDGED] = "not judged",
-};
-
 struct proved_backup {
+	struct project_work *work;
+	const project_Proof *wanted;
 	const char *store; /* NULL: the schedule's */
 	const char *id;
 	char time[32];
@@ -80,12 +75,9 @@ static bool excuse_earlier_release(struct project_trial *t, const struct proved_
 static bool ask_nodes(struct project_trial *t, volume_Operation o)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	struct cli *c = t->copy.cli;
 	struct err e = { 0 };
 	o.type = volume_Operation_Type_BACKUP_PROVE;
-	c->flags.quiet = false;
-	const int rc = cli_volumes_run(c, &o, -1, &a, &e);
-	c->flags.quiet = true;
+	const int rc = work_on_volumes(t->work, &o, &a, &e);
 	return rc == 0 ||
 	       trial_stop(t,
 			  json_bool(answer_json(&a), "damaged", false) ? TRIAL_FAILED
@@ -109,7 +101,7 @@ static bool check_room_and_logs(struct project_trial *t, const struct proved_bac
 	yyjson_val *volumes = t->original->to.volumes;
 	volume_Operation o = {
 		.store = (char *)b->store,
-		.latest = !t->flags.backup && (!b->store || cstr_eq(b->store, STORE_OFF_SITE)),
+		.latest = !b->wanted->backup && (!b->store || cstr_eq(b->store, STORE_OFF_SITE)),
 		.sources = arena_array(t->arena, char *, yyjson_arr_size(volumes) + 1)
 	};
 	if (b->trouble.code != 0)
@@ -155,7 +147,7 @@ static bool start_on_backup(struct project_trial *t, const struct proved_backup 
 	trial_say("Starting release %lld of %s on a sealed copy of the backup %s%s",
 		  (long long)number, t->original->to.group, b->id,
 		  cstr_eq(b->store, STORE_OFF_SITE) ? ", from off site" : "");
-	t->has_test = t->flags.name;
+	t->has_test = b->wanted->test;
 	trial_ask_original(t);
 	dom_put_number(order, "fromRelease", (double)number);
 	dom_put_text(order, "fromBackup", b->id);
@@ -243,7 +235,7 @@ static bool compare_unsaved(struct project_trial *t, const struct dom *restored,
 static struct dom *list_previous(struct project_trial *t, const struct proved_backup *b,
 				 const struct dom *restored)
 {
-	struct dom *all = list_saved(t, t->flags.force ? NULL : b->previous);
+	struct dom *all = list_saved(t, b->wanted->accept_loss ? NULL : b->previous);
 	dom_each(all, database) {
 		if (!dom_find(restored, database->key))
 			dom_remove(all, database);
@@ -292,9 +284,9 @@ static bool check_databases(struct project_trial *t, const struct proved_backup 
 	return check_not_premature(t, saved);
 }
 
-static bool is_recorded(const struct cli_flags *f)
+static bool is_recorded(const struct proved_backup *b)
 {
-	return !f->backup && !f->backup_store;
+	return !b->wanted->backup && !b->wanted->store;
 }
 
 static bool compare_with_last_pass(struct project_trial *t, const struct proved_backup *b,
@@ -308,8 +300,8 @@ static bool compare_with_last_pass(struct project_trial *t, const struct proved_
 		return trial_give_up(t, &e);
 	const struct dom *passed = dom_json_read(t->arena, answer_json(&last));
 	const bool is_older =
-		!is_recorded(&t->flags) && strcmp(b->id, dom_text(passed, "backup", "")) < 0;
-	const struct dom *before = is_older || t->flags.force ? NULL : dom_find(passed, "contents");
+		!is_recorded(b) && strcmp(b->id, dom_text(passed, "backup", "")) < 0;
+	const struct dom *before = is_older || b->wanted->accept_loss ? NULL : dom_find(passed, "contents");
 	const char *when =
 		arena_printf(t->arena, "in the backup %s", dom_text(passed, "backup", ""));
 	const char *advice = arena_printf(t->arena,
@@ -317,9 +309,9 @@ static bool compare_with_last_pass(struct project_trial *t, const struct proved_
 					  "`dcos backup prove %s --accept-loss`",
 					  id);
 	return trial_data_count(t, &t->copy, before, contents) &&
-	       trial_data_compare(t, t->flags.force ? contents : before, contents, when, advice) &&
-	       (t->flags.force || trial_data_check_empty(t, before, contents, PROVE_ANEW)) &&
-	       (t->flags.abandon_volumes ||
+	       trial_data_compare(t, b->wanted->accept_loss ? contents : before, contents, when, advice) &&
+	       (b->wanted->accept_loss || trial_data_check_empty(t, before, contents, PROVE_ANEW)) &&
+	       (b->wanted->partial ||
 		trial_data_require_counts(
 			t, contents, arena_printf(t->arena, "dcos backup prove %s --partial", id)));
 }
@@ -367,10 +359,10 @@ static const char *list_left_out(struct project *p, const struct proved_backup *
 	return names.len > 0 ? arena_str(&p->facts, buf_view(&names)) : NULL;
 }
 
-static void name_left_out(struct project_trial *t, const char *left_out)
+static void name_left_out(struct project_trial *t, const struct proved_backup *b, const char *left_out)
 {
-	if (t->flags.abandon_volumes)
-		trial_say("  the copy has run without %s", left_out);
+	if (b->wanted->partial)
+		work_tell(t->work, "left-out", t->original->to.group, "  the copy has run without %s", left_out);
 	else
 		(void)trial_stop(
 			t, TRIAL_NOT_JUDGED,
@@ -379,12 +371,20 @@ static void name_left_out(struct project_trial *t, const char *left_out)
 			left_out, t->original->to.group);
 }
 
-/* The backup is not to blame if the project needs the outside, or if no copy fits on the disk. */
-static bool fails_on_present_data(struct project *p, const char *group)
+static struct project_trial trial_of(struct project *p, const struct proved_backup *b)
 {
-	struct project_trial control;
+	return (struct project_trial){ .work = b->work,
+				       .original = p,
+				       .wait_us = b->wanted->wait_us > 0 ? b->wanted->wait_us : RESTORE_US,
+				       .steady_us = STEADY_US };
+}
+
+/* The backup is not to blame if the project needs the outside, or if no copy fits on the disk. */
+static bool fails_on_present_data(struct project *p, const struct proved_backup *b, const char *group)
+{
+	struct project_trial control = trial_of(p, b);
 	trial_say("Starting the current release on a sealed copy of today's data, to compare");
-	if (trial_open(&control, p, group) && trial_release(&control, trial_first_order(&control)))
+	if (trial_open(&control, group) && trial_release(&control, trial_first_order(&control)))
 		(void)trial_check_services(&control, WATCH_US);
 	trial_close(&control);
 	return control.verdict != TRIAL_PASSED;
@@ -406,7 +406,7 @@ static int store_verdict(const struct project_trial *t, const struct proved_back
 	    cstr_eq(json_str(answer_json(&last), "verdict", ""), PROOFS_FAILED))
 		return 0;
 	time_iso(time_unix_us(), now);
-	dom_put_text(proof, "verdict", verdict_names[t->verdict]);
+	dom_put_text(proof, "verdict", trial_verdict_name(t->verdict));
 	dom_put_text(proof, "backup", b->id);
 	dom_put_text(proof, "reason", t->reason);
 	if (t->verdict == TRIAL_PASSED && unread[0])
@@ -458,10 +458,10 @@ static int judge_without_volumes(struct project *p, const struct proved_backup *
 	const struct project_trial t = { .original = p,
 					 .arena = &p->facts,
 					 .verdict = TRIAL_NOT_JUDGED };
-	trial_say("Proof of %s not judged: no backup has %s; " TRIAL_DATA_ADVICE, p->to.group,
+	work_tell(b->work, VERDICT_NOT_JUDGED, p->to.group, "Proof of %s not judged: no backup has %s; " TRIAL_DATA_ADVICE, p->to.group,
 		  left_out);
 	counts[t.verdict]++;
-	return is_recorded(&p->cli->flags) ? store_verdict(&t, b, false, "", e) : 0;
+	return is_recorded(b) ? store_verdict(&t, b, false, "", e) : 0;
 }
 
 /* `counts` is indexed by the verdict. A project without data gets none. */
@@ -469,32 +469,31 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 			 size_t *counts, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
-	const char *id = dom_text(listed, "id", ""), *test = c->flags.name;
+	const char *id = dom_text(listed, "id", ""), *test = b->wanted->test;
 	const char *parent =
 		arena_str(listed->arena, str_head(str_of(id), (size_t)str_rfind(str_of(id), '/')));
-	struct project_trial t;
-	c->flags.compose.project = (char *)dom_text(listed, "name", "");
-	c->flags.compose.group = parent[0] ? (char *)parent : "/";
+	struct project_trial t = trial_of(&p, b);
 	const char *since = NULL;
 	if (read_since(c, listed, &since, e) != 0)
 		return e->code;
 	const bool is_off = cstr_eq(since, PROOFS_OFF);
-	if (is_off && c->argc == 0) {
+	if (is_off && !b->wanted->project) {
 		trial_say("%s is left out, as its weekly proofs are off", id);
 		return 0;
 	}
-	if (project_open_stored(&p, c, false, e) != 0 || project_survey(&p, e) != 0)
+	if (project_open_at(&p, c, parent[0] ? parent : "/", dom_text(listed, "name", ""), e) != 0 ||
+	    project_require_stored(&p, e) != 0 || project_survey(&p, e) != 0)
 		return e->code;
 	const struct data_entry *places = trial_data_list(&p);
 	const char *left_out = list_left_out(&p, b, places, NULL);
 	if (!uses_any(&p, b->volumes) && !uses_any(&p, dom_json_read(&p.facts, p.to.volumes))) {
-		if (left_out && !c->flags.abandon_volumes)
+		if (left_out && !b->wanted->partial)
 			return judge_without_volumes(&p, b, left_out, counts, e);
 		return since && !is_off ? put_now(c, PROOFS_KEY_SINCE, id, e) : 0;
 	}
 	const char *group = arena_printf(&p.facts, PROOFS_GROUP "%s", parent);
 	struct dom *contents = dom_new(&p.facts, DOM_MAP);
-	const bool may_start = trial_open(&t, &p, group) && check_room_and_logs(&t, b);
+	const bool may_start = trial_open(&t, group) && check_room_and_logs(&t, b);
 	const bool has_started = may_start && start_on_backup(&t, b);
 	dom_each(has_started ? b->volumes : NULL, volume)
 		if (is_used(&p, volume))
@@ -506,20 +505,20 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 		(void)trial_stop(&t, TRIAL_NOT_JUDGED, "%s", b->lacking_image);
 	const bool has_good_volumes = t.verdict == TRIAL_PASSED;
 	if (has_good_volumes && (left_out = list_left_out(&p, b, places, contents)))
-		name_left_out(&t, left_out);
+		name_left_out(&t, b, left_out);
 	trial_close(&t);
 	if (may_start && !has_started && t.verdict == TRIAL_FAILED &&
-	    fails_on_present_data(&p, group))
+	    fails_on_present_data(&p, b, group))
 		(void)trial_stop(&t, TRIAL_NOT_JUDGED,
 				 "a sealed copy does not start on today's data either: %s",
 				 t.reason);
-	trial_say("Proof of %s %s%s%s", id, verdict_names[t.verdict], t.reason ? ": " : "",
+	work_tell(b->work, trial_verdict_name(t.verdict), id, "Proof of %s %s%s%s", id, trial_verdict_name(t.verdict), t.reason ? ": " : "",
 		  t.reason ? t.reason : trial_data_unchecked(contents));
 	if (t.verdict == TRIAL_NOT_JUDGED && !c->interrupted && release_of(&p, b) != 0 &&
 	    is_of_earlier_release(&p, b))
 		trial_say("The project has changed since this backup; " PROVE_ANEW);
 	counts[t.verdict]++;
-	if (!is_recorded(&c->flags))
+	if (!is_recorded(b))
 		return 0;
 	if (has_good_volumes && !c->interrupted && store_pass(&t, b, contents, e) != 0)
 		return e->code;
@@ -551,10 +550,10 @@ static int prove_recovery(struct cli *c, const struct proved_backup *b, size_t *
 		(void)err_set(&why, E_NOTFOUND,
 			      "the newest backup has vanished from the repository");
 	}
-	trial_say("Proof of the cluster's state %s%s%s", verdict_names[verdict],
+	work_tell(b->work, trial_verdict_name(verdict), "/", "Proof of the cluster's state %s%s%s", trial_verdict_name(verdict),
 		  verdict != TRIAL_PASSED ? ": " : "", verdict != TRIAL_PASSED ? why.text : "");
-	counts[verdict] += verdict != TRIAL_PASSED || c->argc == 0;
-	if (verdict == TRIAL_NOT_JUDGED || !is_recorded(&c->flags))
+	counts[verdict] += verdict != TRIAL_PASSED || !b->wanted->project;
+	if (verdict == TRIAL_NOT_JUDGED || !is_recorded(b))
 		return 0;
 	return put_key(c, PROOFS_KEY_DAMAGE, NULL, verdict == TRIAL_FAILED ? why.text : NULL, e);
 }
@@ -564,8 +563,8 @@ static int check_recovery(struct cli *c, const struct proved_backup *b, size_t *
 			  struct err *e)
 {
 	if (!b->is_off_site)
-		return is_recorded(&c->flags) ? put_key(c, PROOFS_KEY_DAMAGE, NULL, NULL, e) : 0;
-	return c->flags.backup ? 0 : prove_recovery(c, b, counts, e);
+		return is_recorded(b) ? put_key(c, PROOFS_KEY_DAMAGE, NULL, NULL, e) : 0;
+	return b->wanted->backup ? 0 : prove_recovery(c, b, counts, e);
 }
 
 static bool is_in_batch(const struct proved_backup *b, const char *project)
@@ -599,9 +598,9 @@ static int check_other_volumes(struct cli *c, const struct proved_backup *b, siz
 		return 0;
 	const bool is_damaged = json_bool(answer_json(&a), "damaged", false);
 	const enum trial_verdict verdict = is_damaged ? TRIAL_FAILED : TRIAL_NOT_JUDGED;
-	trial_say("Proof of the other volumes %s: %s", verdict_names[verdict], why.text);
+	work_tell(b->work, trial_verdict_name(verdict), "/", "Proof of the other volumes %s: %s", trial_verdict_name(verdict), why.text);
 	counts[verdict]++;
-	return is_damaged && is_recorded(&c->flags)
+	return is_damaged && is_recorded(b)
 		       ? put_key(c, PROOFS_KEY_DAMAGE, NULL, why.text, e)
 		       : 0;
 }
@@ -624,8 +623,8 @@ static int choose_backup(struct cli *c, struct arena *a, struct proved_backup *o
 {
 	AUTO_ANSWER struct answer overview = { 0 }, found = { 0 };
 	volume_Operation list = { .type = volume_Operation_Type_BACKUP_LIST,
-				  .store = c->flags.backup_store,
-				  .backup = c->flags.backup };
+				  .store = out->wanted->store,
+				  .backup = out->wanted->backup };
 	yyjson_val *b;
 	size_t i, n;
 	if (client_get(c, "/dcos/v1/backups", &overview, e) != 0)
@@ -680,7 +679,7 @@ static int renew_week(struct cli *c, struct err *e)
 static int begin_batch(struct cli *c, struct arena *a, struct proved_backup *b, struct err *e)
 {
 	AUTO_ANSWER struct answer cursor = { 0 };
-	if (!c->flags.next_batch)
+	if (!b->wanted->next)
 		return 0;
 	if (client_call(c, GET, KEYS_PATH PROOFS_KEY_CURSOR, NULL, (const int[]){ 404, 0 }, &cursor,
 			e) != 0)
@@ -697,67 +696,35 @@ static int end_batch(struct cli *c, const struct proved_backup *b, struct err *e
 	return b->after ? 0 : renew_week(c, e);
 }
 
-static bool is_meant(const struct cli *c, const struct dom *listed)
+static bool is_meant(const project_Proof *wanted, const struct dom *listed)
 {
-	if (c->argc == 0)
+	if (!wanted->project)
 		return !dom_find(listed, "cloneOf");
-	return cstr_eq(dom_text(listed, "id", "/") + 1, c->args[0] + (c->args[0][0] == '/'));
+	return cstr_eq(dom_text(listed, "id", "/") + 1, wanted->project + (wanted->project[0] == '/'));
 }
 
-static int set_weekly_of_project(struct cli *c, bool on, struct err *e)
+static int check_request(const struct proved_backup *b, struct err *e)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_ANSWER struct answer projects = { 0 };
-	if (client_get(c, COMPOSE_API "/projects?brief=true", &projects, e) != 0)
-		return e->code;
-	dom_each(dom_json_read(&a, json_at(answer_json(&projects), "projects")), listed) {
-		const char *id = dom_text(listed, "id", "");
-		if (!is_meant(c, listed))
-			continue;
-		if (put_key(c, PROOFS_KEY_SINCE, id, on ? NULL : PROOFS_OFF, e) != 0)
-			return e->code;
-		trial_say("Weekly proofs %s %s", on ? "include" : "leave out", id);
-		return 0;
-	}
-	return err_set(e, E_NOTFOUND, "there is no such project; see `dcos compose ls`");
-}
-
-static int set_weekly(struct cli *c, const char *word, struct err *e)
-{
-	const bool on = cstr_eq(word, "on");
-	if ((!on && !cstr_eq(word, "off")) || c->flags.name || c->flags.backup ||
-	    c->flags.backup_store || c->flags.abandon_volumes)
-		return err_set(
-			e, E_USAGE,
-			"give only `--weekly on` or `--weekly off`, with or without a project");
-	if (c->argc > 0)
-		return set_weekly_of_project(c, on, e);
-	if ((on ? put_now(c, PROOFS_KEY_WEEKLY, NULL, e)
-		: put_key(c, PROOFS_KEY_WEEKLY, NULL, NULL, e)) != 0)
-		return e->code;
-	trial_say("Weekly proofs are %s",
-		  on ? "on while backups are scheduled; the next is in 7 days" : "off");
+	const project_Proof *wanted = b->wanted;
+	if (wanted->test && !wanted->project)
+		return err_set(e, E_USAGE,
+			       "--test names a service of one project; name that project");
+	if (wanted->accept_loss && !wanted->project)
+		return err_set(e, E_USAGE, "--accept-loss is for one project; name that project");
+	if (wanted->next && (wanted->project || !is_recorded(b)))
+		return err_set(e, E_USAGE, "--next takes no project, backup or store");
 	return 0;
 }
 
-static int cmd_prove(struct cli *c, struct err *e)
+int work_prove(struct project_work *w, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_ANSWER struct answer projects = { 0 };
-	AUTO_TURN struct proof_turn turn = { 0 };
-	struct proved_backup backup = { .id = "" };
-	size_t counts[ARRAY_LEN(verdict_names)] = { 0 };
-	if (c->flags.value)
-		return set_weekly(c, c->flags.value, e);
-	if (c->flags.name && c->argc == 0)
-		return err_set(e, E_USAGE,
-			       "--test names a service of one project; name that project");
-	if (c->flags.force && c->argc == 0)
-		return err_set(e, E_USAGE, "--accept-loss is for one project; name that project");
-	if (c->flags.next_batch && (c->argc > 0 || !is_recorded(&c->flags)))
-		return err_set(e, E_USAGE, "--next takes no project, backup or store");
-	c->flags.steady_us = STEADY_US;
-	if (proof_turn_take(&turn, c, e) != 0 || choose_backup(c, &a, &backup, e) != 0 ||
+	struct cli *c = w->cli;
+	const project_Proof *wanted = w->wanted->proof;
+	struct proved_backup backup = { .work = w, .wanted = wanted, .id = "" };
+	size_t counts[TRIAL_NOT_JUDGED + 1] = { 0 };
+	if (check_request(&backup, e) != 0 || choose_backup(c, &a, &backup, e) != 0 ||
 	    begin_batch(c, &a, &backup, e) != 0 ||
 	    (!backup.after && check_recovery(c, &backup, counts, e) != 0) ||
 	    client_get(c, COMPOSE_API "/projects?brief=true", &projects, e) != 0)
@@ -771,9 +738,9 @@ static int cmd_prove(struct cli *c, struct err *e)
 		struct err why = { 0 };
 		const size_t judged =
 			counts[TRIAL_PASSED] + counts[TRIAL_FAILED] + counts[TRIAL_NOT_JUDGED];
-		if (!is_meant(c, listed) || !is_in_batch(&backup, dom_text(listed, "id", "")))
+		if (!is_meant(wanted, listed) || !is_in_batch(&backup, dom_text(listed, "id", "")))
 			continue;
-		if (c->flags.next_batch && judged >= BATCH) {
+		if (wanted->next && judged >= BATCH) {
 			backup.until = last;
 			break;
 		}
@@ -781,36 +748,18 @@ static int cmd_prove(struct cli *c, struct err *e)
 		if (prove_project(c, listed, &backup, counts, &why) == 0)
 			continue;
 		if (c->interrupted)
-			return cli_wait_result(c, why.code);
-		trial_say("No verdict on %s was stored: %s", dom_text(listed, "id", ""), why.text);
+			return err_set(e, E_CLOSED, "the operation was interrupted");
+		work_tell(w, VERDICT_NOT_JUDGED, dom_text(listed, "id", ""), "No verdict on %s was stored: %s", dom_text(listed, "id", ""), why.text);
 		counts[TRIAL_NOT_JUDGED]++;
 	}
 	if (has_good_state && check_other_volumes(c, &backup, counts, e) != 0)
 		return e->code;
-	if (c->argc == 0 && is_recorded(&c->flags) && end_batch(c, &backup, e) != 0)
+	if (!wanted->project && is_recorded(&backup) && end_batch(c, &backup, e) != 0)
 		return e->code;
-	c->exit_code = counts[TRIAL_FAILED] + counts[TRIAL_NOT_JUDGED] > 0;
-	if (c->exit_code == 0 && counts[TRIAL_PASSED] == 0 && !backup.after)
+	w->result.falls_short = counts[TRIAL_FAILED] + counts[TRIAL_NOT_JUDGED] > 0;
+	if (!w->result.falls_short && counts[TRIAL_PASSED] == 0 && !backup.after)
 		return err_set(e, E_NOTFOUND,
 			       "no %sdeployed project has volumes; see `dcos compose ls`",
-			       c->argc > 0 ? "such " : "");
+			       wanted->project ? "such " : "");
 	return 0;
 }
-
-/* clang-format off */
-static const struct flag prove_flags[] = {
-	{ "accept-loss",  FLAG_BOOL,     FLAG_AT(force),   NULL, 0, 0,   NULL, "the rows that earlier backups had were deleted on purpose" },
-	{ "backup",       FLAG_STRING,   FLAG_AT(backup),  NULL, 0, 0,   NULL, "id of the backup (default: the newest)" },
-	{ "next",         FLAG_BOOL,     FLAG_AT(next_batch), NULL, 0, 0, NULL, "only the next ten projects, as the weekly proofs do" },
-	{ "partial",      FLAG_BOOL,     FLAG_AT(abandon_volumes), NULL, 0, 0, NULL, "pass although some data cannot be in the copy" },
-	{ "test",         FLAG_STRING,   FLAG_AT(name),    NULL, 0, 0,   NULL, "also run this service on the copy" },
-	{ "wait-timeout", FLAG_DURATION, FLAG_AT(wait_us), "6h", 0, DAY, NULL, "for a copy to be restored and started" },
-	{ "weekly",       FLAG_STRING,   FLAG_AT(value),   NULL, 0, 0,   NULL, "on or off: only set whether that is done weekly" },
-	{ "store",        FLAG_STRING,   FLAG_AT(backup_store), NULL, 0, 0, NULL, "[NODE:]DIRECTORY (default: off site, or as scheduled)" },
-	FLAG_END,
-};
-const struct command prove_commands[] = {
-	{ "backup prove", "[<project>]", 0, 1, prove_flags, cmd_prove, "Run sealed copies of the projects on a backup" },
-	CMD_END,
-};
-/* clang-format on */

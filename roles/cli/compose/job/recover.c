@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `dcos backup recovery-file`, and `dcos backup recover`, which is what `install --restore` does
- * with that file once the cluster's state is back:
+ * A recovery: what `install --restore` has the leader do with the recovery file, once the cluster's
+ * state is back:
  *
  *   stop code that is newer than its data -> restore the volumes
- *     -> ask whether the old servers are gone -> roll that code back -> give the verdicts
+ *     -> succeed the old servers, if they are gone -> roll that code back -> give the verdicts
  *
- * Each step looks at the cluster first, so the command can be repeated.
+ * Each step looks at the cluster first, so a recovery can be repeated.
  */
 #include <stdio.h>
 
-#include "net/base/file.h"
-#include "net/base/spawn.h"
 #include "net/base/time.h"
 #include "net/dom_json.h"
+#include "roles/cli/commands/domain_hook.h"
+#include "roles/cli/compose/job/work.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/data_list.h"
@@ -30,10 +30,12 @@
 #define PROBE_US      (20 * SEC)
 #define REMIND_US     (30 * SEC)
 #define SERVICES_US   (5 * MINUTE) /* tasks wait a minute for their former server, then pull */
-
-#define DCOS(...) ((const char *const[]){ "dcos", __VA_ARGS__, NULL })
+#define ROLLBACK_US   (10 * MINUTE)
+#define STEADY_S      2
 
 struct recovery_run {
+	struct project_work *work;
+	const project_Recovery *wanted;
 	struct cli *cli;
 	struct arena *arena;
 	struct recovery_file file;
@@ -44,16 +46,16 @@ struct recovery_run {
 	bool owes_address; /* it is to say where DNS must point, once a site works */
 };
 
-/* Any failure has been printed, and makes the recovery partial. */
-static bool run_dcos(struct recovery_run *r, const char *const *argv)
+/* Returns false after a failure, which it prints, and which makes the recovery partial. */
+static bool has_worked(struct recovery_run *r, const char *subject, const struct err *e)
 {
-	const struct spawn_spec spec = { .path = "/proc/self/exe",
-					 .argv = argv,
-					 .fds = { SPAWN_NULL, STDOUT_FILENO, STDERR_FILENO } };
-	(void)fflush(stdout);
-	const bool has_worked = spawn_run(spec, NULL) == 0;
-	r->is_partial |= !has_worked;
-	return has_worked;
+	if (e->code == 0)
+		return true;
+	if (e->text[0])
+		(void)fprintf(stderr, "%s\n", e->text);
+	work_add(r->work, "failed", subject, e->text, NULL);
+	r->is_partial = true;
+	return false;
 }
 
 static int get(struct recovery_run *r, const char *path, struct dom **out, struct err *e)
@@ -187,7 +189,7 @@ static const struct dom *backup_of_data(const struct recovery_run *r, const stru
 	const struct dom *newest = NULL;
 	dom_each(volumes, v) {
 		const struct dom *saved, *b = is_of(v, project) ? find_backup(r, v, &saved) : NULL;
-		const bool drops_log = is_lost(v) && r->cli->flags.without_log;
+		const bool drops_log = is_lost(v) && r->wanted->without_log;
 		if (b && (dom_number(saved, "log_us", 0) != 0 || has_base(r, v)) && !drops_log)
 			return NULL;
 		if (b && is_lost(v) &&
@@ -258,6 +260,22 @@ static int stop_if_newer(struct recovery_run *r, const struct dom *project,
 	return now && then && now != then ? stop_for_return(r, project, now, then, e) : 0;
 }
 
+static bool roll_back(struct recovery_run *r, const char *group, const char *name, double number)
+{
+	AUTO_PROJECT struct project p = { 0 };
+	struct err e = { 0 };
+	if (project_open_at(&p, r->cli, group, name, &e) == 0) {
+		struct dom *order = project_order(&p);
+		dom_put_number(order, "restore", number);
+		dom_put_bool(order, "keepVariables", false);
+		dom_put_bool(order, "force", true);
+		dom_put_bool(order, "acceptLosses", true);
+		dom_put_number(order, "steadySeconds", STEADY_S);
+		(void)project_release_as_is(&p, order, ROLLBACK_US, &e);
+	}
+	return has_worked(r, p.to.group, &e) && !r->cli->interrupted;
+}
+
 /* A project that has got another release since its stop is in its user's hands. */
 static int return_if_stopped(struct recovery_run *r, const struct dom *project, struct err *e)
 {
@@ -267,26 +285,25 @@ static int return_if_stopped(struct recovery_run *r, const struct dom *project, 
 	if (client_call(r->cli, GET, path, NULL, (const int[]){ 404, 0 }, &found, e) != 0)
 		return e->code;
 	const long long from = json_int(answer_json(&found), "from", 0);
-	const char *to =
-		arena_printf(r->arena, "%lld", (long long)json_int(answer_json(&found), "to", 0));
+	const long long to = json_int(answer_json(&found), "to", 0);
 	if (found.status == 404 || from != (long long)dom_number(project, "current.number", 0))
 		return 0;
-	const char *name =
-		arena_printf(r->arena, "--project-name=%s", dom_text(project, "name", ""));
-	const char *group = arena_printf(r->arena, "--group=%.*s",
-					 (int)MAX(str_rfind(id, '/'), (ssize_t)1), id.p);
+	const char *name = dom_text(project, "name", "");
+	const char *group = arena_str(r->arena, str_head(id, (size_t)MAX(str_rfind(id, '/'), (ssize_t)1)));
+	const char *command = arena_printf(
+		r->arena, "dcos compose rollback --with-variables --project-name=%s --group=%s", name, group);
 	if (dom_true(project, "lacks")) {
-		printf("%s stays stopped, as its data is of release %s. Once its volumes are back, "
-		       "run `dcos compose rollback --with-variables %s %s %s`\n",
-		       id.p, to, name, group, to);
+		work_tell(r->work, "stopped", id.p,
+			  "%s stays stopped, as its data is of release %lld. Once its volumes are "
+			  "back, run `%s %lld`",
+			  id.p, to, command, to);
 		return 0;
 	}
-	printf("The data of %s is of release %s, so its code returns to that release, with its "
-	       "variables. The newer release %lld exists; to update it again, run `dcos compose "
-	       "rollback --with-variables %s %s %lld`\n",
-	       id.p, to, from, name, group, from);
-	if (!run_dcos(r, DCOS("compose", "rollback", "--yes", "--force", "--with-variables",
-			      "--wait-timeout=10m", name, group, to)))
+	work_tell(r->work, "returned", id.p,
+		  "The data of %s is of release %lld, so its code returns to that release, with its "
+		  "variables. The newer release %lld exists; to update it again, run `%s %lld`",
+		  id.p, to, from, command, from);
+	if (!roll_back(r, group, name, (double)to))
 		return 0;
 	return client_call(r->cli, DELETE, path, NULL, NULL, &deleted, e);
 }
@@ -320,17 +337,15 @@ static int restore_volumes(struct recovery_run *r, bool *out_are_back, struct er
 	volume_Operation restore = off_site(r, volume_Operation_Type_BACKUP_RESTORE);
 	struct err why = { 0 };
 	struct dom *before, *after;
-	restore.without_log = r->cli->flags.without_log;
+	restore.without_log = r->wanted->without_log;
 	if (await_agent(r, e) != 0 || get(r, VOLUMES_PATH, &before, e) != 0)
 		return e->code;
 	dom_each(r->projects, p)
 		if (has_lost_volume(p, dom_find(before, "volumes")) &&
 		    stop_if_newer(r, p, dom_find(before, "volumes"), e) != 0)
 			return e->code;
-	*out_are_back = cli_volumes_run(r->cli, &restore, -1, NULL, &why) == 0;
-	if (!*out_are_back)
-		(void)fprintf(stderr, "%s\n", why.text);
-	r->is_partial |= !*out_are_back;
+	(void)work_on_volumes(r->work, &restore, NULL, &why);
+	*out_are_back = has_worked(r, "/", &why);
 	if (get(r, VOLUMES_PATH, &after, e) != 0)
 		return e->code;
 	*out_are_back |= lacks_only_paths(dom_find(after, "volumes"));
@@ -377,24 +392,37 @@ static int resume_backups(struct recovery_run *r, struct err *e)
 	return 0;
 }
 
+static int remove_server(struct recovery_run *r, const struct dom *node, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct dom *call = dom_new(r->arena, DOM_MAP);
+	dom_put_text(call, "type", "MARK_AGENT_GONE");
+	dom_put_text(dom_open(dom_open(call, "mark_agent_gone", DOM_MAP), "agent_id", DOM_MAP),
+		     "value", node->key);
+	cli_volumes_warn(r->cli, node->key);
+	if (client_call(r->cli, POST, "/mesos/api/v1", dom_json_text(r->arena, call), NULL, &a, e) != 0)
+		return err_set(e, E_IO, "the old server %s was not removed (%s); repeat this command",
+			       node->text, arena_strdup(r->arena, e->text));
+	work_tell(r->work, "removed", node->text, "Removed the old server %s", node->text);
+	return 0;
+}
+
 /* Resuming the backups comes last, as it ends the recovery. */
 static int succeed_old_servers(struct recovery_run *r, const struct dom *old, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	struct dom *hooks;
-	dom_each(old, node) {
-		if (!run_dcos(r, DCOS("node", "decommission", "--yes", node->key)))
-			return err_set(e, E_IO,
-				       "the old server %s was not removed; repeat this command",
-				       node->text);
-		printf("Removed the old server %s\n", node->text);
-	}
+	dom_each(old, node)
+		if (remove_server(r, node, e) != 0)
+			return e->code;
 	if (get(r, "/dcos/v1/address-hooks", &hooks, e) != 0)
 		return e->code;
-	dom_each(hooks, hook)
+	dom_each(hooks, hook) {
+		struct err why = { 0 };
 		if (cstr_eq(dom_text(hook, "state", ""), "paused"))
-			(void)run_dcos(
-				r, DCOS("domain", "hook", "resume", dom_text(hook, "name", "")));
+			(void)domain_hook_confirm(r->cli, dom_text(hook, "name", ""), &why);
+		(void)has_worked(r, dom_text(hook, "name", ""), &why);
+	}
 	if (client_call(r->cli, PUT, "/kv/v1/keys/" RECOVERY_KEY_CONFIRMED,
 			arena_printf(r->arena, "%lld", (long long)r->restored_us), NULL, &a,
 			e) != 0)
@@ -402,16 +430,19 @@ static int succeed_old_servers(struct recovery_run *r, const struct dom *old, st
 	return resume_backups(r, e);
 }
 
-static bool are_gone(struct recovery_run *r, const struct dom *old)
+static int write_question(struct recovery_run *r, struct err *e)
 {
 	AUTO_BUF struct buf question = BUF_INIT;
+	struct dom *old;
+	if (await_agent(r, e) != 0 || list_old_nodes(r, &old, e) != 0)
+		return e->code;
 	buf_puts(&question, "Are all old servers gone for good");
 	dom_each(old, node)
 		buf_printf(&question, "%s%s%s", node == old->first ? " (" : ", ", node->text,
 			   node->next ? "" : ")");
 	buf_puts(&question, "? This cluster then takes over their backups and DNS hooks.");
-	return (r->cli->flags.yes || isatty(STDIN_FILENO)) &&
-	       cli_confirm(r->cli, buf_cstr(&question), &(struct err){ 0 }) == 1;
+	r->work->result.question = arena_strdup(r->arena, buf_cstr(&question));
+	return 0;
 }
 
 /* ---- verdicts ---- */
@@ -433,7 +464,7 @@ static void say_address(struct recovery_run *r, const struct dom *row)
 		return;
 	r->owes_address = false;
 	printf("%s works. Point the sites' names in DNS to %s now\n", site,
-	       r->cli->flags.value ? r->cli->flags.value : "this cluster");
+	       r->wanted->address ? r->wanted->address : "this cluster");
 }
 
 /* Renews the project's "rows", and prints the verdicts that have changed. */
@@ -504,12 +535,17 @@ static int print_verdicts(struct recovery_run *r, struct err *e)
 	return rc;
 }
 
-/* ---- commands ---- */
+/* ---- the whole ---- */
+
+static const char *name_of_file(const struct recovery_run *r)
+{
+	return r->wanted->file_name ? r->wanted->file_name : "FILE";
+}
 
 static int begin(struct recovery_run *r, struct dom **out_progress, struct err *e)
 {
 	struct dom *listed;
-	if (recovery_file_read(r->arena, r->cli->args[0], &r->file, e) != 0 ||
+	if (recovery_file_parse(r->arena, str_of(r->wanted->file), &r->file, e) != 0 ||
 	    get(r, RECOVERY_PATH, out_progress, e) != 0 ||
 	    get(r, PROJECTS_PATH "?brief=true", &listed, e) != 0)
 		return e->code;
@@ -517,13 +553,13 @@ static int begin(struct recovery_run *r, struct dom **out_progress, struct err *
 		return err_set(e, E_CONFLICT,
 			       "'%s' belongs to another cluster; on a server without an "
 			       "installation, give it to `dcos-node install server --restore`",
-			       r->cli->args[0]);
+			       name_of_file(r));
 	r->restored_us = (int64_t)dom_number(*out_progress, "restored_us", 0);
 	r->projects = dom_find(listed, "projects");
 	return 0;
 }
 
-/* The first backup in the new store runs on after this command. `dcos status` reports a failure. */
+/* The first backup in the new store runs on after the recovery. `dcos status` reports a failure. */
 static int begin_backup(struct recovery_run *r, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -531,73 +567,35 @@ static int begin_backup(struct recovery_run *r, struct err *e)
 			   NULL, &a, e);
 }
 
-static int cmd_recover(struct cli *c, struct err *e)
+int work_recover(struct project_work *w, struct err *e)
 {
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct recovery_run r = { .cli = c, .arena = &a };
+	struct recovery_run r = {
+		.work = w, .wanted = w->wanted->recovery, .cli = w->cli, .arena = w->arena
+	};
 	struct dom *progress = NULL, *old = NULL;
 	bool are_back = true;
 	if (begin(&r, &progress, e) != 0)
 		return e->code;
 	const bool is_pending = dom_true(progress, "pending");
+	const bool takes_over = is_pending && !dom_true(progress, "rehearsal");
+	if (w->wanted->dry_run)
+		return takes_over ? write_question(&r, e) : 0;
 	if (!is_pending)
 		puts("This cluster makes its own backups, so nothing is left to recover.");
 	else if (restore_volumes(&r, &are_back, e) != 0 || list_old_nodes(&r, &old, e) != 0)
 		return e->code;
-	const bool takes_over = is_pending && !dom_true(progress, "rehearsal");
 	r.owes_address = takes_over;
-	const bool may_end = are_back || c->flags.abandon_volumes;
-	const bool ends = takes_over && may_end && are_gone(&r, old);
+	const bool may_end = are_back || r.wanted->partial;
+	const bool ends = takes_over && may_end && r.wanted->confirmed;
 	if ((ends && succeed_old_servers(&r, old, e) != 0) || return_code(&r, e) != 0 ||
 	    print_verdicts(&r, e) != 0 || (ends && begin_backup(&r, e) != 0))
 		return e->code;
 	if (takes_over && !ends)
-		printf("\nBackups and DNS hooks stay paused, as the old servers may still run. "
-		       "Once those are gone for good,\n%srun: dcos backup recover --yes %s\n",
-		       may_end ? "" : "and the causes above are removed (or add --partial), ",
-		       c->args[0]);
-	c->exit_code = r.is_partial ? RECOVERY_EXIT_PARTIAL : 0;
+		work_tell(w, "paused", "/",
+			  "\nBackups and DNS hooks stay paused, as the old servers may still run. "
+			  "Once those are gone for good,\n%srun: dcos backup recover --yes %s",
+			  may_end ? "" : "and the causes above are removed (or add --partial), ",
+			  name_of_file(&r));
+	w->result.falls_short = r.is_partial;
 	return 0;
 }
-
-static int cmd_recovery_file(struct cli *c, struct err *e)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	const char *file = c->argc > 0 && !cstr_eq(c->args[0], "-") ? c->args[0] : NULL;
-	const int rc = client_get(c, RECOVERY_FILE_PATH, &a, e);
-	if (rc == E_NOTFOUND)
-		return client_refuse_old_cluster(e);
-	if (rc != 0)
-		return rc;
-	if (!file) {
-		(void)fwrite(a.body, 1, a.len, stdout);
-		return 0;
-	}
-	if (file_write(file, 0600, str_n(a.body, a.len), e) != 0)
-		return e->code;
-	printf("Wrote '%s'. It opens all backups and secrets: keep it outside the cluster, as in a "
-	       "password manager.\n",
-	       file);
-	AUTO_ARENA struct arena arena = ARENA_INIT;
-	struct recovery_file written;
-	if (recovery_file_parse(&arena, str_n(a.body, a.len), &written, e) != 0)
-		return e->code;
-	if (recovery_file_lacks(&arena, &written))
-		printf("Warning: %s\n", recovery_file_lacks(&arena, &written));
-	return 0;
-}
-
-/* clang-format off */
-static const struct flag recover_flags[] = {
-	{ "address",     FLAG_STRING, FLAG_AT(value),         NULL, 0, 0, NULL, "the public address, for the advice on DNS" },
-	{ "partial",     FLAG_BOOL, FLAG_AT(abandon_volumes), NULL, 0, 0, NULL, "resume the backups although some volumes are not back" },
-	{ "without-log", FLAG_BOOL, FLAG_AT(without_log),     NULL, 0, 0, NULL, "restore databases as of the backup, without their later commits" },
-	{ "yes",         FLAG_BOOL, FLAG_AT(yes),             NULL, 0, 0, NULL, "the old servers are gone for good" },
-	FLAG_END,
-};
-const struct command recover_commands[] = {
-	{ "backup recover",       "<file>",   1, 1, recover_flags, cmd_recover,       "Finish `install --restore` with a recovery file" },
-	{ "backup recovery-file", "[<file>]", 0, 1, NULL,          cmd_recovery_file, "Write the one file that brings the cluster back" },
-	CMD_END,
-};
-/* clang-format on */

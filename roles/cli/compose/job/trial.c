@@ -1,17 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/cli/compose/job/trial.h"
 
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 
 #include "net/base/format.h"
-#include "net/base/rnd.h"
-#include "net/base/spawn.h"
 #include "net/dom_json.h"
-#include "roles/cli/progress.h"
 #include "roles/cli/tasks.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/record.h"
@@ -20,10 +14,16 @@
 #include "roles/terminal/goes_on.h"
 
 #define LOOK_EVERY_US  (200 * MSEC)
-#define RELEASE_US     HOUR /* without --wait-timeout */
-#define RENEW_EVERY_US (TRIAL_LEASE_US / 8)
 #define ROOMLESS_US    (3 * SEC) /* room that was just given up may still be on its way back */
 #define LINE_BYTES     2000
+
+const char *trial_verdict_name(enum trial_verdict verdict)
+{
+	static const char *const names[] = { [TRIAL_PASSED] = VERDICT_PASSED,
+					     [TRIAL_FAILED] = VERDICT_FAILED,
+					     [TRIAL_NOT_JUDGED] = VERDICT_NOT_JUDGED };
+	return names[verdict];
+}
 
 bool trial_stop(struct project_trial *t, enum trial_verdict verdict, const char *fmt, ...)
 {
@@ -50,8 +50,7 @@ void trial_say(const char *fmt, ...)
 	va_start(args, fmt);
 	(void)format_list(text, sizeof(text), fmt, args); /* it may be cut */
 	va_end(args);
-	printf("%s\n", text);
-	(void)fflush(stdout);
+	puts(text);
 }
 
 /* ---- the copy's record ---- */
@@ -68,25 +67,18 @@ static yyjson_val *releases_of(const struct project *copy)
 	return json_at(answer_json(&copy->stored), "releases");
 }
 
-static bool has_mark(const struct project_trial *t, yyjson_val *release)
-{
-	return cstr_eq(json_str(release, "author", ""), t->mark);
-}
-
+/* Whoever may deploy in the copy's group can change or remove the copy. */
 static bool check_undisturbed(struct project_trial *t)
 {
 	struct err e = { 0 };
-	yyjson_val *release;
-	size_t i, n, own = 0;
 	if (read_record(&t->copy, &e) != 0)
 		return trial_give_up(t, &e);
-	yyjson_arr_foreach(releases_of(&t->copy), i, n, release)
-		own += has_mark(t, release);
-	return (own == n && (n > 0 || !t->release)) ||
-	       trial_stop(
-		       t, TRIAL_NOT_JUDGED,
-		       "another command has taken over the copy %s; try again when that has ended",
-		       t->copy.to.group);
+	yyjson_val *newest = yyjson_arr_get_last(releases_of(&t->copy));
+	return (json_int(newest, "number", 0) == json_int(t->release, "number", 0) &&
+		cstr_eq(json_str(newest, "created", ""), json_str(t->release, "created", ""))) ||
+	       trial_stop(t, TRIAL_NOT_JUDGED,
+			  "another command has changed the copy %s; try again when that has ended",
+			  t->copy.to.group);
 }
 
 /* ---- removing the copy ---- */
@@ -138,7 +130,7 @@ static int remove_volumes(struct project *copy, volume_Operation_Type type, stru
 		    (type == volume_Operation_Type_PURGE) !=
 			    cstr_eq(json_str(v, "state", ""), "TRASH"))
 			continue;
-		if (cli_volumes_run(copy->cli, &o, -1, NULL, e) != 0)
+		if (cli_volumes_run_quietly(copy->cli, &o, NULL, e) != 0)
 			return e->code;
 	}
 	return 0;
@@ -148,6 +140,7 @@ static int remove_volumes(struct project *copy, volume_Operation_Type type, stru
 static int remove_copy(struct project *copy, struct err *e)
 {
 	assert(dom_true(copy->to.clone, "trial"));
+	copy->grace = "0";
 	if (await_volumes(copy, e) != 0 || delete_stored(copy, COMPOSE_API "/releases", e) != 0 ||
 	    remove_apps(copy, e) != 0 ||
 	    remove_volumes(copy, volume_Operation_Type_REMOVE, e) != 0 ||
@@ -197,73 +190,23 @@ static bool check_vacant(struct project_trial *t, const char *group)
 	return true;
 }
 
-/* ---- the lease ---- */
-
-int trial_cmd_hold(struct cli *c, struct err *e)
-{
-	AUTO_FREE char *path = client_path(COMPOSE_API "/trials", c->args[0], "");
-	if (prctl(PR_SET_PDEATHSIG, (long)SIGKILL) != 0)
-		return err_sys(e, "tie the lease to its trial");
-	for (; getppid() == strtol(c->args[1], NULL, 10); client_pause(c, RENEW_EVERY_US)) {
-		AUTO_ANSWER struct answer a = { 0 };
-		c->timeout_us = RENEW_EVERY_US;
-		(void)client_call(c, PUT, path, NULL, NULL, &a,
-				  &(struct err){ 0 }); /* it is repeated */
-	}
-	return 0;
-}
-
-static int start_holder(struct project_trial *t, struct err *e)
-{
-	const char *argv[] = { "dcos", "__hold", t->copy.to.group,
-			       arena_printf(t->arena, "%d", getpid()), NULL };
-	const pid_t pid = spawn_start(&(struct spawn_spec){
-		.path = "/proc/self/exe",
-		.argv = argv,
-		.fds = { STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO },
-	});
-	if (pid < 0)
-		return err_sys(e, "start the process that keeps the copy");
-	t->holder = pid;
-	return 0;
-}
-
 /* ---- beginning and end ---- */
 
-static void trial_on_signal(struct loop *l, int signo UNUSED, void *arg)
+bool trial_open(struct project_trial *t, const char *group)
 {
-	((struct cli *)arg)->interrupted = true;
-	loop_stop(l);
-}
-
-static void aim_at_copy(struct project_trial *t, const char *group)
-{
-	struct cli_flags *f = &t->original->cli->flags;
-	*f = (struct cli_flags){ .quiet = true, .grace = "0", .builder = t->flags.builder };
-	f->compose.project = (char *)t->original->name;
-	f->compose.group = (char *)group;
-}
-
-bool trial_open(struct project_trial *t, struct project *original, const char *group)
-{
-	struct cli *c = original->cli;
+	struct cli *c = t->work->cli;
 	struct err e = { 0 };
-	char uuid[37];
-	rnd_uuid4(uuid);
-	*t = (struct project_trial){ .original = original,
-				     .arena = &original->facts,
-				     .flags = c->flags };
-	aim_at_copy(t, group);
-	client_catch_interrupt(c);
-	loop_signal(c->loop, SIGTERM, trial_on_signal, c);
-	loop_signal(c->loop, SIGHUP, trial_on_signal, c);
-	if (project_open_stored(&t->copy, c, false, &e) != 0 && t->copy.stored.status == 403)
+	t->arena = &t->original->facts;
+	if (project_open_at(&t->copy, c, group, t->original->name, &e) == 0 &&
+	    t->copy.stored.status == 403)
 		return trial_stop(t, TRIAL_NOT_JUDGED,
 				  "this login may not deploy the copy; get the rights to the group "
 				  "%s, or a deploy token with `--allow %s`",
-				  c->flags.compose.group, c->flags.compose.group);
-	if (e.code != 0 || start_holder(t, &e) != 0)
+				  group, group);
+	if (e.code != 0 || project_require_stored(&t->copy, &e) != 0)
 		return trial_give_up(t, &e);
+	if (t->work->is_here)
+		older_leader_keep_copy(&t->older, c, t->copy.to.group);
 	if (is_disposable(t)) {
 		trial_say("Removing the copy of an earlier trial");
 		if (remove_copy(&t->copy, &e) != 0)
@@ -274,10 +217,8 @@ bool trial_open(struct project_trial *t, struct project *original, const char *g
 				  "to another group",
 				  t->copy.to.group);
 	}
-	if (!check_vacant(t, group))
-		return false;
-	t->mark = arena_printf(t->arena, "trial %s", uuid);
-	return true;
+	t->has_place = check_vacant(t, group);
+	return t->has_place;
 }
 
 static void clear_away(struct project_trial *t)
@@ -287,34 +228,28 @@ static void clear_away(struct project_trial *t)
 	const bool was_interrupted = c->interrupted;
 	c->interrupted = false;
 	client_begin_wait(c, loop_now_us(c->loop) + MINUTE);
-	(void)check_undisturbed(t); /* it corrects the verdict */
-	if (read_record(&t->copy, &e) == 0 && is_disposable(t) &&
-	    has_mark(t, yyjson_arr_get_first(releases_of(&t->copy)))) {
+	/* The answer to an interrupted request for a release is unknown. */
+	if ((was_interrupted || check_undisturbed(t)) && read_record(&t->copy, &e) == 0 &&
+	    is_disposable(t)) {
 		trial_say("Removing the copy");
 		(void)remove_copy(&t->copy, &e);
 	}
 	if (e.code != 0)
-		(void)fprintf(stderr,
-			      "Warning: the copy was not removed (%s); run `%s down -v --purge`\n",
-			      e.text, project_command(&t->copy));
+		work_warn(t->work, "copy-left", t->copy.to.group,
+			  arena_printf(t->arena, "the copy was not removed (%s)", e.text),
+			  arena_printf(t->arena, "run `%s down -v --purge`", project_command(&t->copy)));
 	c->interrupted |= was_interrupted;
 }
 
 void trial_close(struct project_trial *t)
 {
-	struct cli *c = t->original->cli;
-	const char *(*const reword)(void *, const char *) = c->reword;
-	if (t->mark)
+	if (t->has_place)
 		clear_away(t);
-	if (t->holder > 0 && kill(t->holder, SIGKILL) == 0)
-		(void)waitpid(t->holder, NULL, 0);
-	if (c->interrupted)
-		(void)trial_stop(t, TRIAL_NOT_JUDGED, "the command was interrupted");
+	older_leader_stop(&t->older);
+	if (t->work->cli->interrupted)
+		(void)trial_stop(t, TRIAL_NOT_JUDGED, "it was interrupted");
 	goes_on_clear();
 	project_close(&t->copy);
-	c->flags = t->flags;
-	c->reword = reword;
-	c->reword_arg = t->original;
 }
 
 /* ---- releases ---- */
@@ -349,15 +284,20 @@ static const char *find_shortage(struct project_trial *t)
 	return NULL;
 }
 
+/* A carriage return tells the leader that this is no line of the report. */
+static void say_awaited(const struct project_trial *t, const char *text)
+{
+	AUTO_FREE char *line = text_escape_line(str_of(text));
+	if (!t->work->is_here)
+		(void)dprintf(STDERR_FILENO, "%s\r", line);
+}
+
 static bool await_release(struct project_trial *t)
 {
-	AUTO_PROGRESS struct progress progress;
 	struct cli *c = t->copy.cli;
-	const int64_t end_us =
-		loop_now_us(c->loop) + (t->flags.wait_us > 0 ? t->flags.wait_us : RELEASE_US);
+	const int64_t end_us = loop_now_us(c->loop) + t->wait_us;
 	int64_t room_look_us = loop_now_us(c->loop) + SEC;
 	const char *shortage = NULL;
-	progress_init(&progress);
 	client_begin_wait(c, end_us);
 	for (; check_undisturbed(t); client_pause(c, LOOK_EVERY_US)) {
 		yyjson_val *newest = yyjson_arr_get_last(releases_of(&t->copy));
@@ -379,8 +319,7 @@ static bool await_release(struct project_trial *t)
 					  "the copy did not come up in time (%s); give a longer "
 					  "--wait-timeout",
 					  awaited);
-		if (awaited[0] && progress.tty)
-			progress_say(&progress, awaited);
+		say_awaited(t, awaited);
 	}
 	return false;
 }
@@ -390,7 +329,7 @@ static void print_warnings(struct project_trial *t, yyjson_val *plan)
 {
 	dom_each(dom_json_read(t->arena, json_at(plan, "notes")), note)
 		if (cstr_eq(dom_text(note, "level", ""), "warning") && !dom_find(note, "file"))
-			(void)fprintf(stderr, "Warning: %s\n", dom_text(note, "message", ""));
+			work_warn(t->work, "copy-differs", t->original->to.group, dom_text(note, "message", ""), NULL);
 }
 
 bool trial_release(struct project_trial *t, struct dom *order)
@@ -399,9 +338,8 @@ bool trial_release(struct project_trial *t, struct dom *order)
 	struct cli *c = t->copy.cli;
 	struct err e = { 0 };
 	dom_put_text(order, "name", t->copy.name);
-	dom_put_text(order, "group", c->flags.compose.group);
-	dom_put_text(order, "author", t->mark);
-	dom_put_number(order, "steadySeconds", (double)t->flags.steady_us / SEC);
+	dom_put_text(order, "group", compose_path(&t->copy.compose, t->copy.to.group, ".."));
+	dom_put_number(order, "steadySeconds", (double)t->steady_us / SEC);
 	if (!check_undisturbed(t))
 		return false;
 	if (client_call(c, POST, COMPOSE_API "/releases", project_json(order), NULL, &a, &e) != 0)
@@ -409,7 +347,9 @@ bool trial_release(struct project_trial *t, struct dom *order)
 	if (!t->release)
 		print_warnings(t, json_at(answer_json(&a), "plan"));
 	keep_release(t, json_at(answer_json(&a), "release"));
-	if (!await_release(t))
+	const bool has_ended = await_release(t);
+	say_awaited(t, "");
+	if (!has_ended)
 		return false;
 	const enum release_state state = release_state_in(t->release);
 	if (state == RELEASE_SUCCEEDED)

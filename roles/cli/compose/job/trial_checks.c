@@ -263,51 +263,40 @@ bool trial_ask_databases(struct project_trial *t, struct project *p, const char 
 
 /* ---- the test service ---- */
 
-static int open_files(struct project_trial *t, struct project *p, const struct dom *pins,
-		      struct err *e)
+/* A test that was never built for the original gets a name that no server can pull. */
+static void give_image(struct project_trial *t, struct project *p, const struct dom *order)
 {
-	struct cli *c = t->copy.cli;
-	c->flags.compose.files = t->flags.compose.files;
-	c->flags.compose.env_files = t->flags.compose.env_files;
-	c->flags.compose.profiles = t->flags.compose.profiles;
-	c->flags.compose.directory = t->flags.compose.directory;
-	c->flags.compose.build = t->flags.compose.build;
-	if (project_open(p, c, NEEDS_FILES, 1, e) != 0)
-		return e->code;
-	struct dom *service = dom_find(p->services, c->args[0]);
-	const struct dom *pin = dom_find(pins, compose_image_name(&p->compose, service));
-	if (pin) {
-		dom_put_text(service, "image", pin->text);
-		dom_remove(service, dom_find(service, "build"));
-	}
-	return 0;
+	struct dom *service = dom_find(p->services, p->named->first->text);
+	const char *name = compose_image_name(&p->compose, service);
+	const char *image = dom_text(dom_find(dom_find(order, "images"), name), "", NULL);
+	if (!image && dom_find(service, "build"))
+		image = arena_printf(t->arena, COMPOSE_REGISTRY "/%s",
+				     project_built_name(t->original, service));
+	dom_put_text(service, "image", image);
+	dom_remove(service, dom_find(service, "build"));
+	dom_put_text(p->compose.stored, COMPOSE_LOGINS_VARIABLE,
+		     dom_text(dom_find(dom_find(order, "logins"), service->key), "", NULL));
 }
 
-static int run_on_copy(struct project_trial *t, const struct dom *pins, struct err *e)
+static int run_on_copy(struct project_trial *t, const char *service, const struct dom *order,
+		       struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
-	if ((pins ? open_files(t, &p, pins, e) : deployed_open(&p, t->copy.cli, e)) != 0)
+	const char *group = compose_path(&t->copy.compose, t->copy.to.group, "..");
+	if (project_open_at(&p, t->copy.cli, group, t->copy.name, e) != 0 ||
+	    deployed_load_service(&p, service, e) != 0)
 		return e->code;
 	if (!dom_true(p.to.clone, "sealed"))
 		return err_set(e, E_CONFLICT, "the copy was removed meanwhile; try again");
-	return project_run(&p, pins != NULL, e);
+	give_image(t, &p, order);
+	return project_run(&p, RUN_ALONE, e);
 }
 
-bool trial_run_test(struct project_trial *t, const char *service, const struct dom *pins)
+bool trial_run_test(struct project_trial *t, const char *service, const struct dom *order)
 {
 	struct cli *c = t->copy.cli;
-	const struct cli before = *c;
-	char *args[] = { (char *)service, NULL };
 	struct err e = { 0 };
-	c->args = args;
-	c->argc = 1;
-	c->flags.compose.no_deps = c->flags.compose.no_tty = true;
-	const int rc = run_on_copy(t, pins, &e), status = c->exit_code;
-	c->args = before.args;
-	c->argc = before.argc;
-	c->flags = before.flags;
-	c->reword = before.reword;
-	c->reword_arg = before.reword_arg;
+	const int rc = run_on_copy(t, service, order, &e), status = c->exit_code;
 	c->exit_code = 0;
 	c->interrupted |= status == EXIT_INTERRUPTED;
 	if (rc != 0)

@@ -63,7 +63,7 @@ static void count_volume(struct project *p, const char *name, const struct dom *
 	struct err e = { 0 };
 	dom_each(known, file)
 		o.targets[o.targets_count++] = (char *)file->key;
-	if (cli_volumes_run(p->cli, &o, -1, &a, &e) != 0) {
+	if (cli_volumes_run_quietly(p->cli, &o, &a, &e) != 0) {
 		dom_put_text(row, "unchecked", arena_strdup(arena, e.text));
 		dom_put_bool(row, "unsearched", true);
 		return;

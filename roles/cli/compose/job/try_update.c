@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/job/try_update.h"
-
+/* The trial of an update: the running release starts on a copy of the data, and is updated there. */
 #include <stdio.h>
 
 #include "net/dom_json.h"
+#include "roles/cli/compose/deployed.h"
 #include "roles/cli/compose/job/trial_checks.h"
 #include "roles/cli/compose/job/trial_data.h"
 #include "roles/compose/release/trial_rules.h"
 #include "roles/terminal/amounts.h"
 
-#define WATCH_US (35 * SEC)
+#define WATCH_US   (35 * SEC)
+#define RELEASE_US HOUR
+#define STEADY_US  (5 * SEC) /* longer than for `up`, as nobody may be watching */
 
 /* PostgreSQL records the version of a database's collation since 15. */
 static const char collation_script[] =
@@ -23,7 +25,6 @@ static const char collation_script[] =
 struct update_trial {
 	struct project_trial trial;
 	const struct dom *order;
-	bool has_disk;          /* with the files. If not, the leader has checked the memory */
 	bool must_count;        /* nobody reads its report, so it may not pass with a remark */
 	yyjson_val *running;    /* the original's release */
 	struct dom *collations; /* of the copy's databases before the update */
@@ -48,15 +49,6 @@ static long long running_number(const struct update_trial *u)
 	return (long long)json_int(u->running, "number", 0);
 }
 
-bool try_update_is_wanted(const struct project *p, const struct dom *order)
-{
-	const struct cli_flags *f = &p->cli->flags;
-	const bool is_push = dom_find(order, "inherited");
-	return f->try_now || f->compose.stop ||
-	       (is_push && !f->force && !f->dry_run &&
-		dom_true(p->compose.model, "x-dcos.trial.pushes") && current_release(p));
-}
-
 static bool pin_images(struct project_trial *t, yyjson_val *release, const struct dom *only,
 		       struct dom *pins)
 {
@@ -71,11 +63,14 @@ static bool pin_images(struct project_trial *t, yyjson_val *release, const struc
 static bool start_running_release(struct update_trial *u)
 {
 	struct project_trial *t = &u->trial;
+	const char *obstacle = t->work->wanted->trial->obstacle;
+	if (obstacle)
+		return trial_stop(t, TRIAL_NOT_JUDGED, "%s", obstacle);
 	trial_say("Starting release %lld on a sealed copy of the data", running_number(u));
 	t->has_test = dom_at(t->original->compose.model, "x-dcos.trial.test");
 	trial_ask_original(t);
 	if (pin_images(t, u->running, NULL, dom_new(t->arena, DOM_MAP)) &&
-	    (!u->has_disk || trial_check_memory(t)) && trial_release(t, trial_first_order(t)) &&
+	    (!t->work->is_here || trial_check_memory(t)) && trial_release(t, trial_first_order(t)) &&
 	    trial_check_services(t, 0) &&
 	    trial_ask_databases(t, &t->copy, collation_script, u->collations) &&
 	    trial_data_count(t, &t->copy, NULL, u->contents))
@@ -167,18 +162,6 @@ static bool check_collations(struct update_trial *u)
 			  buf_cstr(&names), buf_cstr(&repairs));
 }
 
-/* A push has lost its stand-ins by now. Its release has them, but not the test's own files. */
-static bool run_test(struct update_trial *u, const char *test)
-{
-	static const char *const with_files[] = { "build", "configs", "env_file", "secrets",
-						  "volumes" };
-	const struct dom *service = dom_find(u->trial.original->compose.inactive, test);
-	bool reads_disk = !dom_find(u->order, "inherited");
-	for (size_t i = 0; i < ARRAY_LEN(with_files); i++)
-		reads_disk |= dom_find(service, with_files[i]) != NULL;
-	return trial_run_test(&u->trial, test, reads_disk && u->has_disk ? u->pins : NULL);
-}
-
 /* Dependants start again even if they are unchanged: a running program may not notice a new schema. */
 static struct dom *rollback_order(struct project_trial *t)
 {
@@ -198,7 +181,7 @@ static void report_way_back(struct update_trial *u)
 {
 	struct project_trial *t = &u->trial;
 	if (dom_true(u->order, "upgradePostgres")) {
-		trial_say("  the old version cannot read the converted data, so a rollback will "
+		work_tell(t->work, "no-way-back", t->original->to.group, "  the old version cannot read the converted data, so a rollback will "
 			  "need --with-data");
 		return;
 	}
@@ -206,7 +189,7 @@ static void report_way_back(struct update_trial *u)
 	if (trial_release(t, rollback_order(t)) && trial_check_services(t, 0))
 		trial_say("  the old version still works on the updated data");
 	else if (t->verdict == TRIAL_FAILED)
-		trial_say("  the old version fails on the updated data, so a plain rollback will "
+		work_tell(t->work, "no-way-back", t->original->to.group, "  the old version fails on the updated data, so a plain rollback will "
 			  "not work: %s",
 			  t->reason);
 	else
@@ -230,68 +213,186 @@ static bool check_original_unchanged(struct update_trial *u)
 			  t->original->name);
 }
 
-enum trial_starter { BY_FILES, BY_PAGE, BY_TIMER };
+/* ---- before the trial ---- */
 
-static int judge(struct project *p, struct dom *order, enum trial_starter by,
-		 struct trial_outcome *out, struct err *e)
+/* An update of images keeps the commit and the numbers of instances. */
+static int complete_update(struct project *p, struct dom *order, struct err *e)
 {
-	const char *test = dom_text(p->compose.model, "x-dcos.trial.test", NULL);
-	struct update_trial u = { .order = order,
-				  .has_disk = by == BY_FILES,
-				  .must_count = by == BY_TIMER,
-				  .running = current_release(p),
-				  .collations = dom_new(&p->facts, DOM_MAP),
-				  .contents = dom_new(&p->facts, DOM_MAP),
-				  .pins = dom_new(&p->facts, DOM_MAP) };
-	struct project_trial *t = &u.trial;
+	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "releases")), release)
+		if (dom_true(release, "current"))
+			dom_put_text(order, "commit", dom_text(release, "commit", NULL));
+	dom_put_number(order, "basedOn", json_num(answer_json(&p->stored), "current", 0));
+	dom_put_bool(order, "noDeps", true);
+	dom_each(dom_find(order, "services"), service) {
+		yyjson_val *app = project_app(p, service->text);
+		if (members_is_scheduled(app) || json_bool(app, "everyNode", false))
+			continue;
+		if (json_int(app, "instances", 0) == 0)
+			return err_set(e, E_CONFLICT,
+				       "%s is stopped, so its image cannot be tried; start it",
+				       service->text);
+		dom_put_number(dom_open(order, "scale", DOM_MAP), service->text,
+			       json_num(app, "instances", 0));
+	}
+	return 0;
+}
+
+/* Nobody reviews an update of images, so the stored files must describe what runs. */
+static int check_only_images_change(struct project *p, const struct dom *order, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	struct dom *idle = dom_copy(order);
+	dom_remove(idle, dom_find(idle, "images"));
+	if (client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(idle), NULL,
+			&a, e) != 0)
+		return e->code;
+	yyjson_val *change = json_at(answer_json(&a), "plan.changes.0");
+	if (change)
+		return err_set(e, E_CONFLICT,
+			       "the update would also change '%s' of %s, which differs from the "
+			       "stored files; " COMPOSE_NEEDS_DIRECTORY,
+			       json_str(change, "fields.0.key", ""),
+			       json_str(change, "service", ""));
+	return 0;
+}
+
+static bool outlasts_update(enum data_place place)
+{
+	return place != DATA_LAYER;
+}
+
+/* Nobody watches an automatic update, so it needs a way back for all data. */
+static int check_all_is_saved(struct project *p, bool is_partial, struct err *e)
+{
+	const struct data_entry *list = trial_data_list(p);
+	const char *lost = data_list_left_out(&p->facts, list, outlasts_update);
+	const char *left_out = data_list_left_out(&p->facts, list, data_is_in_points);
+	if (lost)
+		return err_set(
+			e, E_CONFLICT,
+			"an update would discard the database %.200s; `dcos status` prints the "
+			"commands that give it a volume, or declare it no data",
+			lost);
+	if (!left_out || is_partial)
+		return 0;
+	return err_set(
+		e, E_CONFLICT,
+		"a restore point would leave out %.160s; %s. To update without a way back for "
+		"that data, run `%s auto-update on --partial`",
+		left_out, TRIAL_DATA_ADVICE, project_command(p));
+}
+
+/* A refusal should come before a long trial. */
+static int check_release(struct project *p, const struct dom *order, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	return client_call(p->cli, POST, COMPOSE_API "/releases?dryRun=true", project_json(order),
+			   NULL, &a, e);
+}
+
+static int prepare(struct update_trial *u, struct dom *order, struct err *e)
+{
+	struct project *p = u->trial.original;
+	const bool is_automatic = u->trial.work->wanted->trial->automatic;
+	const bool is_partial = dom_true(order, "partial");
 	if (project_require_stored(p, e) != 0)
 		return e->code;
-	if (!u.running)
+	if (!u->running)
 		return err_set(e, E_CONFLICT,
 			       "%s has no release to update; deploy it without a trial first",
 			       p->name);
+	u->must_count = is_automatic && !is_partial;
+	dom_remove(order, dom_find(order, "partial"));
+	dom_each(project_order(p), member)
+		dom_put_text(order, member->key, member->text);
+	if (deployed_load_order(p, order, e) != 0 || project_survey(p, e) != 0 ||
+	    (dom_true(order, "onlyImages") &&
+	     (complete_update(p, order, e) != 0 || check_only_images_change(p, order, e) != 0)) ||
+	    (is_automatic && check_all_is_saved(p, is_partial, e) != 0))
+		return e->code;
+	const char *test = dom_text(p->compose.model, "x-dcos.trial.test", NULL);
 	if (test && !dom_find(p->compose.inactive, test))
 		return err_set(e, E_INVALID,
 			       "the test '%.80s' is no service, or would run in production too; "
 			       "define it with a profile that is off",
 			       test);
 	dom_put_bool(order, "stopFirst", true);
-	if (project_release(p, order, true, e) != 0) /* a refusal should come before a long trial */
-		return e->code;
+	dom_put_number(order, "steadySeconds", (double)u->trial.steady_us / SEC);
+	return check_release(p, order, e);
+}
 
+/* ---- the trial, and its release ---- */
+
+static void judge(struct update_trial *u)
+{
+	struct project_trial *t = &u->trial;
+	struct project *p = t->original;
+	const char *test = dom_text(p->compose.model, "x-dcos.trial.test", NULL);
 	const struct data_entry *data = trial_data_list(p);
 	const char *left_out = data_list_left_out(&p->facts, data, data_is_in_clones);
-	if (trial_open(t, p, arena_printf(&p->facts, "%s-trial", p->to.group)) &&
-	    check_original_unchanged(&u) && start_running_release(&u) && update_copy(&u) &&
-	    check_contents(&u) && check_no_new_database(&u, data) && check_collations(&u) &&
-	    (!test || run_test(&u, test)))
-		report_way_back(&u);
+	if (trial_open(t, arena_printf(&p->facts, "%s-trial", p->to.group)) &&
+	    check_original_unchanged(u) && start_running_release(u) && update_copy(u) &&
+	    check_contents(u) && check_no_new_database(u, data) && check_collations(u) &&
+	    (!test || trial_run_test(t, test, u->order)))
+		report_way_back(u);
 	trial_close(t);
-	if (t->verdict != TRIAL_PASSED || !check_original_unchanged(&u)) {
+	if (t->verdict != TRIAL_PASSED || !check_original_unchanged(u)) {
 		(void)fprintf(stderr, "Trial %s, so %s is unchanged: %s\n",
-			      t->verdict == TRIAL_FAILED ? "failed" : "not judged", p->name,
-			      t->reason);
-		*out = (struct trial_outcome){ t->verdict, t->reason };
-		return 0;
+			      trial_verdict_name(t->verdict), p->name, t->reason);
+		return;
 	}
-	dom_each(u.pins, pin)
-		dom_put_text(dom_open(order, "images", DOM_MAP), pin->key, pin->text);
-	*out = (struct trial_outcome){ .verdict = TRIAL_PASSED };
 	trial_say("Trial passed%s%s%s", left_out ? ", but was tried without " : "",
-		  left_out ? left_out : "", trial_data_unchecked(u.contents));
+		  left_out ? left_out : "", trial_data_unchecked(u->contents));
+	for (const struct data_entry *d = data; d; d = d->next)
+		if (!data_is_in_clones(d->place))
+			work_add(t->work, "left-out", d->name,
+				 arena_printf(t->arena, "the trial has run without %s", d->name),
+				 TRIAL_DATA_ADVICE);
+}
+
+static int deploy(struct project_work *w, struct dom *order, const struct dom *pins, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	dom_each(pins, pin)
+		dom_put_text(dom_open(order, "images", DOM_MAP), pin->key, pin->text);
+	if (client_call(w->cli, POST, COMPOSE_API "/releases", project_json(order), NULL, &a, e) != 0)
+		return w->cli->interrupted
+			       ? err_set(e, e->code,
+					 "the trial was interrupted while it began the release; `dcos "
+					 "compose releases` shows whether that was stored")
+			       : e->code;
+	yyjson_val *answer = answer_json(&a);
+	w->result.release = a.status == 201 ? json_int(answer, "release.number", 0) : 0;
+	w->result.runs = arena_strdup(w->arena, json_str(answer, "runs", NULL));
+	w->result.runs_with_ids = arena_strdup(w->arena, json_str(answer, "runsWithIds", NULL));
 	return 0;
 }
 
-int try_update(struct project *p, struct dom *order, struct err *e)
+int work_try(struct project_work *w, struct project *p, struct err *e)
 {
-	struct trial_outcome outcome = { .verdict = TRIAL_NOT_JUDGED };
-	if (judge(p, order, BY_FILES, &outcome, e) != 0)
+	const project_Trial *wanted = w->wanted->trial;
+	yyjson_val *json = NULL;
+	if (json_parse_in(&p->facts, str_of(w->wanted->input), &json, e) != 0)
 		return e->code;
-	return outcome.verdict == TRIAL_PASSED ? 0 : err_set(e, E_CONFLICT, "%s", "");
-}
-
-int try_update_stored(struct project *p, struct dom *order, bool must_count,
-		      struct trial_outcome *out, struct err *e)
-{
-	return judge(p, order, must_count ? BY_TIMER : BY_PAGE, out, e);
+	struct dom *order = dom_json_read(&p->facts, json);
+	struct update_trial u = {
+		.trial = { .work = w,
+			   .original = p,
+			   .wait_us = wanted->wait_us > 0 ? wanted->wait_us : RELEASE_US,
+			   .steady_us = (int64_t)(SEC * dom_number(order, "steadySeconds",
+								   (double)STEADY_US / SEC)) },
+		.order = order,
+		.running = current_release(p),
+		.collations = dom_new(&p->facts, DOM_MAP),
+		.contents = dom_new(&p->facts, DOM_MAP),
+		.pins = dom_new(&p->facts, DOM_MAP),
+	};
+	if (prepare(&u, order, e) != 0)
+		return e->code;
+	judge(&u);
+	w->result.verdict = (char *)trial_verdict_name(u.trial.verdict);
+	w->result.falls_short = u.trial.verdict != TRIAL_PASSED;
+	if (w->result.falls_short)
+		w->result.reason = arena_strdup(w->arena, u.trial.reason);
+	return wanted->deploy && !w->result.falls_short ? deploy(w, order, u.pins, e) : 0;
 }

@@ -11,13 +11,14 @@ const REMEDIES = {
 	damaged: 'choose another backup under `dcos backup restore`',
 	'own-base':
 		'if that volume had just begun empty, choose an earlier backup or time under `dcos backup restore`',
+	site: 'add it again under Domains after the next release',
 	repository: 'correct it under `dcos backup schedule`',
 };
 
 /** @param {Warning} warning */
 export function warningLine({ kind, text, remedy }) {
 	const said = withNames(text) + (remedy ? `; ${REMEDIES[kind] ?? remedy}` : '');
-	return html`<p>${kind !== 'deleted' && html`<b>Warning: </b>`}<${Words} text=${said} /></p>`;
+	return html`<p>${!['deleted', 'trashed'].includes(kind) && html`<b>Warning: </b>`}<${Words} text=${said} /></p>`;
 }
 
 /** They stay on screen until the user closes them. @param {Warning[]} warnings */

@@ -2,21 +2,22 @@
 /* The work that has claimed a project, or waits to. */
 import { html } from './lib.js';
 import { call, get } from './api.js';
+import { OPERATIONS } from './operations.js';
 import { Act, Ask, Since, openDialog, refresh, usePoll } from './parts.js';
 
 const POLL_MS = 5000;
 const SHOWN_MAX = 20;
 
-/** @typedef {Record<'title' | 'kind' | 'state' | 'since', string> & Partial<Record<'project' | 'user' | 'waitsFor' | 'operation', string>>} Claim */
+/** @typedef {Record<'title' | 'kind' | 'state' | 'since', string> & Partial<Record<'project' | 'user' | 'waitsFor' | 'operation' | 'projectOperation', string>>} Claim */
 
 /** @param {Claim} c @param {string} job */
 const askToCancel = (c, job) =>
 	openDialog(Ask, {
 		title: `Cancel ${c.title}`,
-		text: 'The operation stops, unless its copy is already complete.',
+		text: c.operation ? 'The operation stops, unless its copy is already complete.' : 'The operation clears up, and ends.',
 		yes: 'Stop it',
 		danger: true,
-		run: () => call('DELETE', `/dcos/v1/volumes/operations/${job}`).then(refresh),
+		run: () => call('DELETE', `${c.operation ? '/dcos/v1/volumes/operations' : OPERATIONS}/${job}`).then(refresh),
 	});
 
 /** @param {Claim} c */
@@ -27,7 +28,7 @@ function workItem(c) {
 			: c.state === 'waiting'
 				? `Waits for ${c.waitsFor ?? 'its turn'}`
 				: 'Runs';
-	const job = c.operation;
+	const job = c.operation ?? c.projectOperation;
 	return html`<li><span class="dot ${c.state === 'running' ? 'busy' : 'wait'}"></span>
 		<div><b>${c.project?.slice(1) ?? 'Cluster'}: ${c.title}</b>${c.user && ` by ${c.user}`}
 			<div>${state} <span class="quiet"><${Since} at=${Date.parse(c.since)} /></span></div></div>

@@ -1,62 +1,48 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where a project's code comes from, who may reach the project, and its end. */
 import { html, count } from '../lib.js';
-import { call, marathon } from '../api.js';
+import { call } from '../api.js';
 import { go } from '../router.js';
-import { Section, Act, Ask, keep, openDialog, toast } from '../parts.js';
+import { Section, Act, Ask, Loaded, openDialog, toast, useLoad } from '../parts.js';
 import { mayNot } from '../access.js';
 import { Check, useFields } from '../form.js';
 import { addColleague } from '../views/colleague.js';
-import { groupOf, rows } from '../live.js';
-import { isOriginal, listVolumes, operate } from '../volumes.js';
+import { perform } from '../operations.js';
+import { keepWarnings, warningLine } from '../warnings.js';
 import { Repository } from './git.js';
 import { Tokens } from './tokens.js';
-import { COMPOSE, addressOf, mayNotChange, servicesOf } from './model.js';
+import { COMPOSE, addressOf, mayNotChange } from './model.js';
 
-const LOOK_MS = 500;
+/** Items that the dialog's own sentence has already. */
+const COUNTED = ['removed', 'kept'];
 
-/** Moves a clone's volumes to the trash, once its services have left them. @param {string} id */
-async function removeVolumes(id) {
-	const list = async () =>
-		(await listVolumes()).filter((v) => isOriginal(v) && groupOf(v.name) === id);
-	const isUsed = (/** @type {{ users?: string[] }} */ v) =>
-		v.users?.some((user) => rows.apps.get(user)?.project && groupOf(user) === id);
-	while ((await list()).some(isUsed) || servicesOf(id).length > 0)
-		await new Promise((wake) => setTimeout(wake, LOOK_MS));
-	for (const v of await list())
-		if (v.state === 'READY' && !v.users?.length) await operate({ type: 'REMOVE', volume: v.id });
-		else
-			keep(
-				`The volume ${v.name} is in use or cannot be reached, so it is kept. Remove it under Volumes.`,
-			);
-}
-
-/** As `dcos compose down`, with or without --purge, and for a clone with -v. @param {import('./model.js').DialogProps} props */
-export function Down({ project: { id, name, services, releases, git, cloneOf }, close }) {
+/** The leader's dry run says what goes and what stays. @param {import('./model.js').DialogProps} props */
+export function Down({ project, close }) {
+	const { id, name, services, git, cloneOf } = project;
 	const [{ purge, withData }, bind] = useFields({ purge: false, withData: Boolean(cloneOf) });
 	const staying = services.filter((s) => !s.project);
-	const query = new URLSearchParams({
-		partialUpdate: 'true',
-		prune: 'true',
-		force: 'true',
-		managedBy: 'compose:' + id,
-	});
+	const request = { type: 'DOWN', ...addressOf(project), down: { purge, volumes: withData } };
+	const planned = useLoad(
+		async () => ({ ...request.down, items: await perform({ ...request, dry_run: true }) }),
+		[purge, withData],
+	);
+	/** @type {import('../operations.js').Item[]} */
+	const items = planned.value?.items ?? [];
+	const isShown = planned.value?.purge === purge && planned.value?.volumes === withData;
 	/** @type {(force: boolean, wanted: () => boolean) => Promise<void>} */
 	async function run(_force, wanted) {
-		// A release that waits would bring the services back.
-		if (releases.length > 0) await call('DELETE', `${COMPOSE}/releases${id}`);
-		await marathon('PUT', `groups?${query}`, { apps: [] });
-		if (withData) await removeVolumes(id);
-		if (purge) await call('DELETE', `${COMPOSE}/projects${id}`);
-		toast(`${name} is being taken down`);
+		keepWarnings((await perform(request)).filter((item) => item.kind === 'unreached'));
+		toast(`${name} is down`);
 		if (wanted()) go('projects');
 	}
-	return html`<${Ask} title="Take ${name} down?" yes="Take down" danger close=${close} run=${run}
-			text="This removes ${count(services.length - staying.length, 'service')}. The volumes ${withData ? 'stay in the trash for 7 days' : 'are kept'}.">
+	const removed = items.filter((item) => item.kind === 'removed').length;
+	return html`<${Ask} title="Take ${name} down?" yes="Take down" danger close=${close} run=${run} unready=${!isShown}
+			text="This removes ${planned.value ? count(removed, 'service') : 'its services'}. The volumes ${withData ? 'stay in the trash for 7 days' : 'are kept'}.">
 		${cloneOf && html`<${Check} label="Also remove the copy's data" ...${bind('withData')} />`}
 		${staying.length > 0 && html`<p class="hint">These are not in the Compose file, and keep running: ${staying.map((s) => s.id.slice(id.length + 1)).join(', ')}.</p>`}
 		${purge && html`<p class="hint">Its deploy tokens end too.</p>`}
 		<${Check} label="Also delete its releases, variables, previews and settings for good" ...${bind('purge')} />
+		<${Loaded} from=${planned}>${() => items.filter((item) => !COUNTED.includes(item.kind)).map(warningLine)}<//>
 		${git?.repository && !purge && html`<p class="hint">The next commit in the repository starts the project again.</p>`}<//>`;
 }
 

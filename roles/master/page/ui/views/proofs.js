@@ -6,13 +6,13 @@ import { groupOf, rows } from '../live.js';
 import { Act, Ask, Section, State, Words, openDialog, refresh, toast, usePoll } from '../parts.js';
 import { Choice, useFields } from '../form.js';
 import { projectInView } from '../names.js';
+import { begin, isRunning } from '../operations.js';
 
 /** @typedef {{ key: string, text: string }} Key */
 /** @typedef {{ project: string, verdict: string, reason?: string, backup: string, time: string }} Verdict */
 
 const POLL_MS = 3000;
 const WEEKLY = 'dcos/proofs/weekly';
-const TURN = 'dcos/proofs/turn';
 const PROJECTS = 'dcos/proofs/projects';
 /** @type {Record<string, string>} */
 const COLOURS = { passed: 'good', failed: 'bad' };
@@ -42,7 +42,7 @@ export function Prove({ close }) {
 	].sort(byText);
 	const [{ project }, bind] = useFields({ project: projectInView() || projects[0] });
 	async function run() {
-		await call('POST', `/dcos/v1/backups/proofs${project}`);
+		await begin({ type: 'PROOF', proof: { project } });
 		toast(`The proof of ${project.slice(1)} has begun. Its verdict appears under Backups.`);
 	}
 	return html`<${Ask} title="Prove the newest backup" yes="Prove" fields close=${close} run=${run} unready=${!project}
@@ -63,8 +63,9 @@ const verdictLine = ({
 export function Proofs() {
 	/** @type {{ value?: Key[] }} */
 	const { value: keys } = usePoll(() => keysBelow('dcos/proofs'), POLL_MS);
+	const runs = usePoll(() => isRunning('PROOF'), POLL_MS).value;
 	if (!keys) return null;
-	const [isOn, runs] = [WEEKLY, TURN].map((name) => keys.some(({ key }) => key === name));
+	const isOn = keys.some(({ key }) => key === WEEKLY);
 	const verdicts = verdictsIn(keys);
 	const text = String(Math.floor(Date.now() / 1000));
 	const op = isOn ? { key: WEEKLY, kind: 'DELETE' } : { key: WEEKLY, text };

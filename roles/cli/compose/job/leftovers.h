@@ -2,7 +2,8 @@
 /* What `down --purge` does beyond the project's own services and volumes. */
 #pragma once
 
-#include "roles/cli/compose/project_int.h"
+#include "roles/cli/compose/job/work.h"
 
 /* Prints as much of that as the user may read. Call it while the services still exist. */
-void leftovers_print(struct project *p);
+void leftovers_tell(struct project_work *w, struct project *p);
+void leftovers_tell_tokens(struct project_work *w, struct project *p);

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/cli/compose/leftovers.h"
-
-#include <stdio.h>
+#include "roles/cli/compose/job/leftovers.h"
 
 #include "net/dom_json.h"
 #include "roles/compose/release/survey.h"
@@ -14,17 +12,17 @@ static struct dom *ask(struct project *p, const char *path)
 	return dom_json_read(&p->facts, rc == 0 ? answer_json(&a) : NULL);
 }
 
-static void print_git(struct project *p)
+static void tell_git(struct project_work *w, struct project *p)
 {
 	AUTO_FREE char *path = client_path("/dcos/v1/git/projects", p->to.group, "");
 	const struct dom *git = ask(p, path);
 	if (dom_find(git, "repository"))
-		printf("- the following of %s\n", dom_text(git, "repository.url", ""));
+		work_tell(w, "deleted", "repository", "- the following of %s", dom_text(git, "repository.url", ""));
 	dom_each(dom_find(git, "standIns"), file)
-		printf("- the stored file %s\n", file->key);
+		work_tell(w, "deleted", file->key, "- the stored file %s", file->key);
 	dom_each(dom_find(git, "deployments"), row)
 		if (dom_find(row, "host"))
-			printf("- the preview of %s, with its volumes\n",
+			work_tell(w, "deleted", dom_text(row, "branch", ""), "- the preview of %s, with its volumes",
 			       dom_text(row, "branch", ""));
 }
 
@@ -42,33 +40,38 @@ static struct dom *own_networks(struct project *p)
 	return networks;
 }
 
-static void print_neighbour(struct project *p, const struct dom *app, const struct dom *networks)
+static void tell_neighbour(struct project_work *w, struct project *p, const struct dom *app, const struct dom *networks)
 {
 	const char *id = dom_text(app, "id", ""),
 		   *package = dom_text(app, "labels.DCOS_PACKAGE_NAME", NULL);
 	const bool is_inside = cstr_eq(compose_path(&p->compose, id, ".."), p->to.group);
 	if (is_inside && package)
-		printf("The package %s stays, with its data and secrets; `dcos package uninstall "
-		       "%s --app-id %s` removes it\n",
+		work_tell(w, "left-running", id, "The package %s stays, with its data and secrets; `dcos package uninstall "
+		       "%s --app-id %s` removes it",
 		       id, package, id);
 	dom_each(is_inside ? NULL : dom_find(app, "networks"), network) {
 		const struct dom *shared = dom_find(networks, dom_text(network, "name", ""));
 		if (shared)
-			(void)fprintf(
-				stderr,
-				"Warning: %s stays, and no longer reaches %s in the network %s\n",
-				id, shared->text, shared->key);
+			work_warn(w, "cut-off", id, arena_printf(w->arena, "%s stays, and no longer reaches %s in the network %s", id, shared->text, shared->key), NULL);
 	}
 }
 
-void leftovers_print(struct project *p)
+void leftovers_tell(struct project_work *w, struct project *p)
 {
 	const char *parent =
 		compose_survey_quote(&p->facts, compose_path(&p->compose, p->to.group, ".."));
 	const struct dom *networks = own_networks(p);
-	print_git(p);
+	tell_git(w, p);
 	dom_each(dom_find(ask(p, arena_printf(&p->facts, MARATHON "/v2/apps?id=%s", parent)),
 			  "apps"),
 		 app)
-		print_neighbour(p, app, networks);
+		tell_neighbour(w, p, app, networks);
+}
+
+void leftovers_tell_tokens(struct project_work *w, struct project *p)
+{
+	AUTO_FREE char *path = client_path(COMPOSE_API "/tokens", p->to.group, "");
+	dom_each(dom_find(ask(p, path), "tokens"), token)
+		work_tell(w, "deleted", dom_text(token, "name", ""), "- the deploy token %s",
+			  dom_text(token, "name", ""));
 }

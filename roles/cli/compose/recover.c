@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `dcos backup recovery-file`, and `dcos backup recover`, which has the leader run job/recover.c. */
+#include <stdio.h>
+
+#include "net/base/file.h"
+#include "roles/cli/compose/operation.h"
+#include "roles/cli/names.h"
+#include "roles/cli/progress.h"
+#include "roles/data/recovery_file.h"
+
+/* The question comes first, so that the recovery needs nobody once it has begun. */
+static int ask(struct cli *c, project_Operation o, struct arena *a, struct err *e)
+{
+	project_Result plan;
+	o.dry_run = true;
+	if (operation_run(c, &o, a, &plan, e) != 0)
+		return e->code;
+	o.recovery->confirmed =
+		plan.question && cli_confirm(c, plan.question, &(struct err){ 0 }) == 1;
+	return 0;
+}
+
+static int cmd_recover(struct cli *c, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf text = BUF_INIT;
+	struct recovery_file file;
+	project_Result result;
+	if (recovery_file_read(&a, c->args[0], &file, e) != 0)
+		return e->code;
+	recovery_file_write(&file, &text);
+	project_Recovery recovery = { .file = (char *)buf_cstr(&text),
+				      .file_name = c->args[0],
+				      .confirmed = c->flags.yes,
+				      .partial = c->flags.abandon_volumes,
+				      .without_log = c->flags.without_log,
+				      .address = c->flags.value };
+	const project_Operation o = { .type = project_Operation_Type_RECOVERY,
+				      .prints_ids = names_are_ids(),
+				      .recovery = &recovery };
+	if ((!c->flags.yes && isatty(STDIN_FILENO) && ask(c, o, &a, e) != 0) ||
+	    operation_run(c, &o, &a, &result, e) != 0)
+		return cli_wait_result(c, e->code);
+	c->exit_code = result.falls_short ? RECOVERY_EXIT_PARTIAL : 0;
+	return 0;
+}
+
+static int cmd_recovery_file(struct cli *c, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	const char *file = c->argc > 0 && !cstr_eq(c->args[0], "-") ? c->args[0] : NULL;
+	const int rc = client_get(c, RECOVERY_FILE_PATH, &a, e);
+	if (rc == E_NOTFOUND)
+		return client_refuse_old_cluster(e);
+	if (rc != 0)
+		return rc;
+	if (!file) {
+		(void)fwrite(a.body, 1, a.len, stdout);
+		return 0;
+	}
+	if (file_write(file, 0600, str_n(a.body, a.len), e) != 0)
+		return e->code;
+	printf("Wrote '%s'. It opens all backups and secrets: keep it outside the cluster, as in a "
+	       "password manager.\n",
+	       file);
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	struct recovery_file written;
+	if (recovery_file_parse(&arena, str_n(a.body, a.len), &written, e) != 0)
+		return e->code;
+	if (recovery_file_lacks(&arena, &written))
+		printf("Warning: %s\n", recovery_file_lacks(&arena, &written));
+	return 0;
+}
+
+/* clang-format off */
+static const struct flag recover_flags[] = {
+	{ "address",     FLAG_STRING, FLAG_AT(value),         NULL, 0, 0, NULL, "the public address, for the advice on DNS" },
+	{ "partial",     FLAG_BOOL, FLAG_AT(abandon_volumes), NULL, 0, 0, NULL, "resume the backups although some volumes are not back" },
+	{ "without-log", FLAG_BOOL, FLAG_AT(without_log),     NULL, 0, 0, NULL, "restore databases as of the backup, without their later commits" },
+	{ "yes",         FLAG_BOOL, FLAG_AT(yes),             NULL, 0, 0, NULL, "the old servers are gone for good" },
+	FLAG_END,
+};
+const struct command recover_commands[] = {
+	{ "backup recover",       "<file>",   1, 1, recover_flags, cmd_recover,       "Finish `install --restore` with a recovery file" },
+	{ "backup recovery-file", "[<file>]", 0, 1, NULL,          cmd_recovery_file, "Write the one file that brings the cluster back" },
+	CMD_END,
+};
+/* clang-format on */
