@@ -3,6 +3,7 @@
 
 #include "roles/cli/marathon.h"
 #include "roles/cli/wording.h"
+#include "roles/compose/release/readiness.h"
 #include "roles/mesos/causes.h"
 
 #define NAMED_MAX 4  /* in the last line */
@@ -140,31 +141,21 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 	const char *id = json_str(app, "id", "");
 	AUTO_FREE char *name = xstrdup(cli_reword(w->cli, id));
 	bool deployed = map_find_c(&w->of->deployed, id);
-	long long pod_instances = (long long)yyjson_arr_size(json_at(app, "instances"));
-	long long running = json_int(app, "tasksRunning", pod_instances);
-	const char *image = json_str(app, "container.docker.image", NULL);
-	if (w->steady && running == 0 && json_int(app, "ended.exitCode", 0) != 0) {
+	const long long status = readiness_of_app(app, 0).exit_status;
+	if (w->steady && status != 0 && json_int(app, "tasksRunning", 0) == 0) {
 		free(w->of->failed_task);
 		w->of->failed_task = xstrdup(json_str(app, "ended.taskId", ""));
 		if (cli_words(w->cli) == WORDS_OF_COMPOSE)
 			return err_set(e, E_CONFLICT,
 				       "%s has ended with status %lld; see `dcos compose logs`",
-				       name, (long long)json_int(app, "ended.exitCode", 0));
+				       name, status);
 		return err_set(e, E_CONFLICT,
 			       "%s has ended with status %lld; see `dcos task log --completed %s`",
-			       id, (long long)json_int(app, "ended.exitCode", 0),
+			       id, status,
 			       json_str(app, "ended.taskId", id));
 	}
-	if (w->found <= NAMED_MAX && running == 0 && json_at(app, "ended"))
-		buf_printf(&w->runs, "%s%s has ended with status %lld", w->found > 1 ? ", " : "",
-			   name, (long long)json_int(app, "ended.exitCode", 0));
-	else if (w->found <= NAMED_MAX)
-		buf_printf(&w->runs, "%s%s runs %lld instance%s%s%s", w->found > 1 ? ", " : "",
-			   name, running, running == 1 ? "" : "s", image ? " of " : "",
-			   image ? image : "");
-	if (w->found <= NAMED_MAX && json_int(app, "tasksUnhealthy", 0) > 0)
-		buf_printf(&w->runs, " (%lld unhealthy)",
-			   (long long)json_int(app, "tasksUnhealthy", 0));
+	if (w->found <= NAMED_MAX)
+		readiness_say_runs(&w->runs, name, NULL, app);
 
 	const char *why =
 		json_str(app, "waitingFor", w->steady ? json_str(app, "failing", NULL) : NULL);

@@ -7,7 +7,7 @@
 #include "roles/cli/marathon.h"
 #include "roles/cli/tasks.h"
 #include "roles/cli/wording.h"
-#include "roles/compose/release/verdict.h"
+#include "roles/compose/release/readiness.h"
 #include "roles/mesos/deployment_outcome.h"
 #include "roles/terminal/goes_on.h"
 #include "roles/terminal/term.h"
@@ -265,25 +265,11 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 	buf_reset(&w->awaits);
 	AUTO_ARENA struct arena texts = ARENA_INIT;
 	if (c->reword) /* a command about a project; in a pipe, its services keep their ids */
-		buf_puts(&w->awaits, verdict_on_deployment(&texts, d, service_names(c, &texts, d)).awaits);
+		buf_puts(&w->awaits, readiness_of_deployment(&texts, d, service_names(c, &texts, d)).awaits);
 	else
 		cli_deployment_text(c, d, &w->awaits);
 	progress_say(&w->progress, buf_cstr(&w->awaits));
 	return judge_actions(c, w, d, e);
-}
-
-/* Whether the app has a new instance and no health check, so that it must be watched a while. */
-static bool has_young(yyjson_val *app)
-{
-	yyjson_val *task;
-	size_t i, n;
-	bool of_image = json_at(app, "healthChecks.0.command.image");      /* it may have none */
-	if (yyjson_arr_size(json_at(app, "healthChecks")) > (of_image ? 1 : 0))
-		return false;
-	yyjson_arr_foreach(json_at(app, "tasks"), i, n, task)
-		if (strcmp(json_str(task, "startedAt", ""), json_str(app, "version", "")) >= 0)
-			return true;
-	return false;
 }
 
 /*
@@ -298,23 +284,22 @@ static int judge_app(struct cli *c, struct wait_outcome *o, const char *id, bool
 	int rc = client_call(c, GET, path, NULL, allow, &a, e);
 	if (rc != 0)
 		return rc;
-	yyjson_val *app = json_at(answer_json(&a), "app"), *failure = json_at(app, "lastTaskFailure");
+	const struct app_readiness r = readiness_of_app(json_at(answer_json(&a), "app"), INT64_MAX);
 	if (a.status == 404)
 		return err_set(e, E_CONFLICT, "%s'%s' was removed in the meantime", cli_words(c) == WORDS_OF_DCOS ? "app " : "", cli_reword(c, id));
-	*out_young |= has_young(app);
-	if (yyjson_arr_size(json_at(app, "deployments")) > 0 || json_int(app, "tasksRunning", 0) >= json_int(app, "tasksWanted", json_int(app, "instances", 0)))
+	*out_young |= r.is_young;
+	if (!r.ends_at_once)
 		return 0;
-	const bool has_failed = strcmp(json_str(failure, "timestamp", ""), json_str(app, "version", "")) > 0;
-	if (has_failed && !o->failed_task)
-		o->failed_task = xstrdup(json_str(failure, "taskId", ""));
+	if (r.failed_task && !o->failed_task)
+		o->failed_task = xstrdup(r.failed_task);
 	if (cli_words(c) == WORDS_OF_COMPOSE)
 		return err_set(e, E_CONFLICT, "'%s' was started, but its program ended right away%s%s; see `dcos compose logs`",
-			       cli_reword(c, id), has_failed ? ": " : "", has_failed ? json_str(failure, "message", "") : "");
-	if (has_failed) {
+			       cli_reword(c, id), r.failure ? ": " : "", r.failure ? r.failure : "");
+	if (r.failure) {
 		return err_set(e, E_CONFLICT,
 			       "app '%s' was started, but its program ended right away: %s. `dcos "
 			       "task log --completed %s stderr` shows its output",
-			       id, json_str(failure, "message", ""), id + (id[0] == '/'));
+			       id, r.failure, id + (id[0] == '/'));
 	}
 	return err_set(e, E_CONFLICT,
 		       "app '%s' was started, but its program ended right away: `dcos task log "

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The saved state is {steps, names, expected, deployed, outdated, awaited}: the steps still to take,
- * the plan's names, three members of a verdict_question, and the deployment of the last step as
+ * the plan's names, three members of a readiness_question, and the deployment of the last step as
  * {id, version, applies}. `copied` says that data has been replaced, `leaves` by what, and
  * `withdrawn` when the return to the earlier version began. `unsaved` says why there is no point.
  */
@@ -13,7 +13,7 @@
 #include "roles/compose/release/members.h"
 #include "roles/compose/release/old_outcome.h"
 #include "roles/compose/release/points.h"
-#include "roles/compose/release/verdict.h"
+#include "roles/compose/release/readiness.h"
 #include "roles/compose/release/wording.h"
 #include "roles/compose/release/written.h"
 
@@ -141,7 +141,7 @@ static int end(struct rollout *r, enum release_state outcome, const char *reason
 	return enter(r, ENDED);
 }
 
-static const char *sentence_of(struct release_verdict v)
+static const char *sentence_of(struct readiness v)
 {
 	return v.failure ? v.failure : v.awaits ? v.awaits : v.runs;
 }
@@ -307,13 +307,13 @@ static const char *find_idle(struct rollout *r)
 	const struct release_plan *p = r->plan;
 	if (!p->steps || p->steps->next || p->steps->path || r->is_blocked)
 		return NULL;
-	struct verdict_question q = { .apps = p->to.apps,
+	struct readiness_question q = { .apps = p->to.apps,
 				      .expected = expect(r, p->to.apps),
 				      .is_strict = steady_us(r) > 0 };
-	const struct release_verdict v = verdict_on_apps(&r->arena, &q);
+	const struct readiness v = readiness_of_apps(&r->arena, &q);
 	r->idle_with_ids = v.runs;
 	q.names = names_of(r);
-	return v.failure || v.awaits ? NULL : verdict_on_apps(&r->arena, &q).runs;
+	return v.failure || v.awaits ? NULL : readiness_of_apps(&r->arena, &q).runs;
 }
 
 static int in_sites(struct rollout *r)
@@ -578,7 +578,7 @@ static int64_t watch_us(const struct rollout *r)
 }
 
 static struct release_facts gather(const struct rollout *r, enum release_stage stage,
-				   const struct release_verdict *v)
+				   const struct readiness *v)
 {
 	const enum release_position otherwise = r->plan ? BEFORE_DEFINITIONS : AFTER_DEFINITIONS;
 	return (struct release_facts){
@@ -595,7 +595,7 @@ static struct release_facts gather(const struct rollout *r, enum release_stage s
 }
 
 static struct release_step decide(const struct rollout *r, enum release_stage stage,
-				  const struct release_verdict *v)
+				  const struct readiness *v)
 {
 	const struct release_facts facts = gather(r, stage, v);
 	return release_decide(&facts);
@@ -610,15 +610,15 @@ static int in_await(struct rollout *r)
 		return observe(r, OBSERVE_DEPLOYMENTS, COMPOSE_MARATHON "/v2/deployments");
 	if (!awaited_deployment(r))
 		return enter(r, OUTCOME);
-	const struct release_verdict v =
-		verdict_on_deployment(&r->latest, awaited_deployment(r), names_of(r));
+	const struct readiness v =
+		readiness_of_deployment(&r->latest, awaited_deployment(r), names_of(r));
 	r->backs_off |= v.backs_off;
 	note_failed_task(r, v.task);
 	const struct release_step step = decide(r, STAGE_DEPLOYING, &v);
 	if (step.action != RELEASE_ENDS)
 		return look_again(r, v.awaits);
 	set_outcome(r, step.state, v.failure,
-		    verdict_on_deployment(&r->latest, awaited_deployment(r), NULL).failure);
+		    readiness_of_deployment(&r->latest, awaited_deployment(r), NULL).failure);
 	return enter(r, ENDED);
 }
 
@@ -701,7 +701,7 @@ static int in_judge(struct rollout *r)
 	const struct deployment_outcome *inferred = infer_outcome(r);
 	if (!r->ended || (r->ended->kind == ENDED_FINISHED && inferred->reverted > 0))
 		r->ended = inferred;
-	const struct release_step step = decide(r, STAGE_DEPLOYING, &(struct release_verdict){ 0 });
+	const struct release_step step = decide(r, STAGE_DEPLOYING, &(struct readiness){ 0 });
 	if (step.action == RELEASE_GOES_ON)
 		return enter(r, STEP);
 	note_withheld(r);
@@ -721,11 +721,11 @@ static int in_judge(struct rollout *r)
 
 static int in_undo(struct rollout *r)
 {
-	struct release_verdict v = { 0 };
+	struct readiness v = { 0 };
 	if (!r->has_answer)
 		return observe(r, OBSERVE_DEPLOYMENTS, COMPOSE_MARATHON "/v2/deployments");
 	if (awaited_deployment(r))
-		v = verdict_on_deployment(&r->latest, awaited_deployment(r), names_of(r));
+		v = readiness_of_deployment(&r->latest, awaited_deployment(r), names_of(r));
 	if (decide(r, STAGE_UNDOING, &v).action == RELEASE_WAITS)
 		return look_again(r, "returning to the earlier version");
 	if (v.failure)
@@ -738,7 +738,7 @@ static int in_verify(struct rollout *r)
 	if (!r->has_answer)
 		return ask_for_apps(r);
 	int64_t left_us = r->since_us + watch_us(r) - r->now_us;
-	struct verdict_question q = {
+	struct readiness_question q = {
 		.apps = json_at(r->answer, "apps"),
 		.names = names_of(r),
 		.expected = dom_find(r->state, "expected"),
@@ -748,14 +748,14 @@ static int in_verify(struct rollout *r)
 		.watches = left_us > -LOOK_EVERY_US,
 		.is_strict = steady_us(r) > 0,
 	};
-	const struct release_verdict v = verdict_on_apps(&r->latest, &q);
+	const struct readiness v = readiness_of_apps(&r->latest, &q);
 	note_failed_task(r, v.task);
 	const struct release_step step = decide(r, STAGE_VERIFYING, &v);
 	if (step.action == RELEASE_WAITS)
 		return v.awaits ? look_again(r, v.awaits)
 				: pause_for(r, MIN(left_us, LOOK_EVERY_US));
 	q.names = NULL;
-	set_outcome(r, step.state, sentence_of(v), sentence_of(verdict_on_apps(&r->latest, &q)));
+	set_outcome(r, step.state, sentence_of(v), sentence_of(readiness_of_apps(&r->latest, &q)));
 	return enter(r, ENDED);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/compose/release/verdict.h"
+#include "roles/compose/release/readiness.h"
 
 #include "net/dom_json.h"
 #include "tests/lib/test.h"
@@ -15,7 +15,7 @@ static yyjson_val *parse(struct arena *a, const char *text)
 static bool is_young(const char *members)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const struct verdict_question q = {
+	const struct readiness_question q = {
 		.apps = parse(&a, arena_printf(&a,
 					       "[{\"id\":\"/p/web\",\"version\":\"1\",\"tasks\":"
 					       "[{\"startedAt\":\"2\"%s}]}]",
@@ -25,12 +25,12 @@ static bool is_young(const char *members)
 		.steady_us = 2 * SEC,
 		.watches = true,
 	};
-	const struct release_verdict v = verdict_on_apps(&a, &q);
+	const struct readiness v = readiness_of_apps(&a, &q);
 	EQ_STR(v.failure, NULL);
 	return v.is_young;
 }
 
-TEST(release_verdict, the_time_for_which_a_task_was_ready_in_its_deployment_counts_as_steady)
+TEST(readiness, the_time_for_which_a_task_was_ready_in_its_deployment_counts_as_steady)
 {
 	TRUE(is_young(",\"readyForSeconds\":1"));
 	FALSE(is_young(",\"readyForSeconds\":2"));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "roles/compose/release/verdict.h"
+#include "roles/compose/release/readiness.h"
 
 #include "roles/compose/release/members.h"
 #include "roles/compose/release/wording.h"
@@ -20,11 +20,11 @@ static const char *stuck_text(struct arena *a, const struct dom *names, const ch
 			    causes_name(names, id), why ? why : "", id);
 }
 
-struct release_verdict verdict_on_deployment(struct arena *a, yyjson_val *deployment,
+struct readiness readiness_of_deployment(struct arena *a, yyjson_val *deployment,
 					     const struct dom *names)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
-	struct release_verdict v = { 0 };
+	struct readiness v = { 0 };
 	yyjson_val *action;
 	size_t i, n, said = 0;
 	const long long steps = json_int(deployment, "totalSteps", 1);
@@ -67,24 +67,24 @@ static bool has_young(yyjson_val *app, int64_t steady_us)
 }
 
 /* A program that exits at once still completes its deployment. */
-static void judge_deployed(struct arena *a, const char *name, yyjson_val *app,
-			   struct release_verdict *v)
+struct app_readiness readiness_of_app(yyjson_val *app, int64_t steady_us)
 {
 	yyjson_val *last = json_at(app, "lastTaskFailure");
-	int64_t wanted = json_int(app, "tasksWanted", json_int(app, "instances", 0));
-	bool has_failed = strcmp(json_str(last, "timestamp", ""), json_str(app, "version", "")) > 0;
-	if (json_at(app, "deployments.0") || json_int(app, "tasksRunning", 0) >= wanted)
-		return;
-	v->task = has_failed ? arena_strdup(a, json_str(last, "taskId", NULL)) : NULL;
-	v->failure = arena_printf(a,
-				  "%s was started, but its program ended right away%s%s; see "
-				  "`dcos compose logs`",
-				  name, has_failed ? ": " : "",
-				  has_failed ? json_str(last, "message", "") : "");
+	const int64_t wanted = json_int(app, "tasksWanted", json_int(app, "instances", 0));
+	const bool has_failed =
+		strcmp(json_str(last, "timestamp", ""), json_str(app, "version", "")) > 0;
+	return (struct app_readiness){
+		.exit_status = json_int(app, "ended.exitCode", 0),
+		.is_young = has_young(app, steady_us),
+		.ends_at_once =
+			!json_at(app, "deployments.0") && json_int(app, "tasksRunning", 0) < wanted,
+		.failure = has_failed ? json_str(last, "message", "") : NULL,
+		.failed_task = has_failed ? json_str(last, "taskId", NULL) : NULL,
+	};
 }
 
-static void judge_unchanged(struct arena *a, const struct verdict_question *q, yyjson_val *app,
-			    struct release_verdict *v)
+static void judge_unchanged(struct arena *a, const struct readiness_question *q, yyjson_val *app,
+			    struct readiness *v)
 {
 	const char *id = json_str(app, "id", ""), *cause = json_str(app, "failing", NULL);
 	const char *why = causes_waiting(a, app, q->names);
@@ -100,25 +100,30 @@ static void judge_unchanged(struct arena *a, const struct verdict_question *q, y
 	v->failure = stuck_text(a, q->names, id, app);
 }
 
-static void judge(struct arena *a, const struct verdict_question *q, const struct dom *expected,
-		  yyjson_val *app, struct release_verdict *v)
+static void judge(struct arena *a, const struct readiness_question *q, const struct dom *expected,
+		  yyjson_val *app, struct readiness *v)
 {
 	const char *id = expected->key, *name = causes_name(q->names, id);
-	long long status = (long long)json_int(app, "ended.exitCode", 0);
+	const struct app_readiness r = readiness_of_app(app, q->steady_us);
 	if (!app) {
 		v->failure = arena_printf(a, "%s was removed in the meantime", name);
 	} else if (strcmp(json_str(app, "versionInfo.lastConfigChangeAt", ""), expected->text) <
 		   0) {
 		v->failure = arena_printf(a, "%s was rolled back in the meantime", name);
-	} else if (status != 0) { /* a service that is not restarted lets its deployment finish */
+	} else if (r.exit_status != 0) { /* a service that is not restarted lets its deployment finish */
 		v->task = arena_strdup(a, json_str(app, "ended.taskId", NULL));
 		v->failure = arena_printf(
-			a, "%s has ended with status %lld; see `dcos compose logs`", name, status);
+			a, "%s has ended with status %lld; see `dcos compose logs`", name, r.exit_status);
 	} else if (!dom_lists(q->deployed, id)) {
 		judge_unchanged(a, q, app, v);
-	} else if (q->watches) {
-		v->is_young |= has_young(app, q->steady_us);
-		judge_deployed(a, name, app, v);
+	} else if (q->watches && r.ends_at_once) {
+		v->task = arena_strdup(a, r.failed_task);
+		v->failure = arena_printf(a,
+					  "%s was started, but its program ended right away%s%s; see "
+					  "`dcos compose logs`",
+					  name, r.failure ? ": " : "", r.failure ? r.failure : "");
+	} else {
+		v->is_young |= q->watches && r.is_young;
 	}
 }
 
@@ -130,32 +135,32 @@ static struct str image_of(yyjson_val *app, const struct dom *names)
 	return shown == full ? str_of(full) : str_n(shown, strcspn(shown, "@"));
 }
 
-static void say_runs(struct buf *out, const struct dom *names, yyjson_val *app)
+void readiness_say_runs(struct buf *out, const char *name, const struct dom *names, yyjson_val *app)
 {
 	const char *schedule = json_str(app, "labels." COMPOSE_SCHEDULE_LABEL, NULL);
-	long long running = (long long)json_int(app, "tasksRunning", 0);
-	buf_printf(out, "%s%s ", out->len > 0 ? ", " : "",
-		   causes_name(names, json_str(app, "id", "")));
+	const struct str image = image_of(app, names);
+	const long long running =
+		json_int(app, "tasksRunning", (int64_t)yyjson_arr_size(json_at(app, "instances")));
+	buf_printf(out, "%s%s ", out->len > 0 ? ", " : "", name);
 	if (schedule)
 		buf_printf(out, "has the schedule '%s'", schedule);
 	else if (members_is_withheld(app))
 		buf_puts(out, "is not run again after the rollback");
 	else if (running == 0 && json_at(app, "ended"))
-		buf_puts(out, "has ended with status 0");
+		buf_printf(out, "has ended with status %lld", readiness_of_app(app, 0).exit_status);
 	else
-		buf_printf(out, "runs %lld instance%s of " STR_FMT, running,
-			   running == 1 ? "" : "s", STR_ARG(image_of(app, names)));
+		buf_printf(out, "runs %lld instance%s%s" STR_FMT, running, running == 1 ? "" : "s", image.len > 0 ? " of " : "", STR_ARG(image));
 	/* tasksUnhealthy lacks an instance whose check has failed only within its grace period. */
 	long long unhealthy = running - (long long)json_int(app, "tasksHealthy", 0);
 	if (json_at(app, "healthChecks.0") && unhealthy > 0)
 		buf_printf(out, " (%lld unhealthy)", unhealthy);
 }
 
-struct release_verdict verdict_on_apps(struct arena *a, const struct verdict_question *q)
+struct readiness readiness_of_apps(struct arena *a, const struct readiness_question *q)
 {
 	AUTO_BUF struct buf runs = BUF_INIT;
 	const struct compose_target cluster = { .apps = q->apps };
-	struct release_verdict v = { 0 };
+	struct readiness v = { 0 };
 	size_t count = 0;
 	dom_each(q->expected, expected) {
 		yyjson_val *app = compose_find_app(&cluster, expected->key);
@@ -163,7 +168,7 @@ struct release_verdict verdict_on_apps(struct arena *a, const struct verdict_que
 		if (v.failure)
 			return v;
 		if (count++ < APPS_SAID)
-			say_runs(&runs, q->names, app);
+			readiness_say_runs(&runs, causes_name(q->names, expected->key), q->names, app);
 	}
 	if (count > APPS_SAID)
 		buf_printf(&runs, ", and %zu more run", count - APPS_SAID);
