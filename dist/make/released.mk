@@ -10,8 +10,8 @@ $(LAST_RELEASE): | $(UNPACKED)
 
 prepare-tests: $(LAST_RELEASE)
 test-production: $(LAST_RELEASE)
-bench bench-backup_pause: $(LAST_RELEASE)
-bench bench-backup_pause: export RELEASED = $(LAST_RELEASE)
+bench bench-backup_pause bench-operations: $(LAST_RELEASE)
+bench bench-backup_pause bench-operations: export RELEASED = $(LAST_RELEASE)
 
 RELEASED_DEEP := $(shell grep -l '^. deep:' tests/released/*.sh)
 RELEASED_FILES = $(filter-out $(RELEASED_DEEP) $(if $(STATES),,%/saved_states.sh),$(wildcard tests/released/*.sh))

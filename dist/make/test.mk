@@ -82,6 +82,7 @@ mutants:                                     ## plant bugs one at a time (MUTANT
 	$(Q)tests/mutants/run tests/mutants/planned.list $(B)/mutants $(D) $(MUTANTS)
 	$(Q)tests/mutants/run tests/mutants/failover.list $(B)/mutants $(D) $(MUTANTS)
 	$(Q)tests/mutants/run tests/mutants/second_copy.list $(B)/mutants $(D) $(MUTANTS)
+	$(Q)tests/mutants/run tests/mutants/projects.list $(B)/mutants $(D) $(MUTANTS)
 mutants-weather: $(SERVER_ROOT) $(SERVER_IMAGES) ## put mended faults back, see that seeds of the weather find them
 	$(Q)tests/mutants/run tests/mutants/weather.list $(B)/mutants $(D) $(MUTANTS)
 fuzz-%: $(B)/fuzz/%                          ## run tests/fuzz/NAME.c for FUZZ_SECONDS (60)

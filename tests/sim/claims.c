@@ -206,6 +206,18 @@ TEST(claims, no_time_ends_the_wait_for_replaced_data)
 	EQ_INT(answer_after(DAY, CLAIM_REPLACES, reboot), CLAIM_WAIT);
 }
 
+TEST(claims, a_persons_trial_cancels_a_timers_and_waits_for_a_persons)
+{
+	const struct claim person = { .work = "new", .kind = CLAIM_TRIES };
+	const struct claim timer = { .work = "new", .kind = CLAIM_TRIES, .is_automatic = true };
+	struct claim held = { .work = "held", .kind = CLAIM_TRIES, .state = CLAIM_HELD };
+	EQ_INT(claim_decide(&held, &person, 0), CLAIM_WAIT);
+	EQ_INT(claim_decide(&held, &timer, 0), CLAIM_WAIT);
+	held.is_automatic = true;
+	EQ_INT(claim_decide(&held, &person, 0), CLAIM_CANCEL_OTHER);
+	EQ_INT(claim_decide(&held, &timer, 0), CLAIM_WAIT);
+}
+
 TEST(claims, a_repair_passes_a_backup_which_then_knows_of_it)
 {
 	struct claim_board *b = board_new();

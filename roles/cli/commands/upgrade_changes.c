@@ -89,6 +89,8 @@ const struct upgrade_change cluster_changes[] = {
 	                 "Give the store more room, or `backup schedule --keep N` to let them stay longer" },
 	{ 8, NULL,       "A clone, trial or proof leaves the room that production needs for an update",
 	                 "Add memory where one no longer fits" },
+	{ 8, NULL,       "A trial goes on, and deploys after a pass, when its `up --try` is killed",
+	                 "End that command with SIGINT or SIGTERM, which cancel the trial" },
 	{ 7, NULL,       "On a server, a container that starts gets at most a third of the processes that all containers may have",
 	                 "Give `pids_limit: -1` to a service that needs more" },
 	{ 6, NULL,       "`backup restore --at` refuses a snapshot that is far from that time",

@@ -26,9 +26,14 @@ services:
     volumes: [data:/data]
     depends_on: {migrate: {condition: service_completed_successfully}}
     x-dcos: {domain: "shop.test:808$V"}
-  smoke: {image: $BOX, command: "wget -qO- http://web:808$V/${PAGE:-order}", profiles: [test]}
+  smoke:
+    image: $BOX
+    command: sh /check.sh http://web:808$V/${PAGE:-order}
+    volumes: ["./check.sh:/check.sh:ro"]
+    profiles: [test]
 volumes: {data: }
 END
+echo 'wget -qO- "$1"' >check.sh
 cd "$E2E_TOP" || exit
 
 in_shop() {
@@ -109,7 +114,7 @@ test_the_leader_removes_the_copy_of_a_trial_whose_process_has_died() {
 	in_shop
 	STEP='sleep 1000' up --try &
 	eventually 20 copy_runs
-	pgrep -P "$(pid_of m1 master)" -f master-project | xargs kill -9
+	pgrep -f '^dcos-node master-project' | xargs kill -9 # the test has a pid namespace of its own
 	not wait $!
 	said 'has died'
 	eventually 40 nothing_is_left

@@ -16,6 +16,7 @@ newest_state() { with_the_file snapshots --no-lock --json --tag release | jq -r 
 has_state_after() { [[ $(newest_state) > $1 ]]; }
 is_off_site() { dcos volume show --json /shop/rows | jq -e "any(.[].replicas[]?; .kind == \"OFF_SITE\" and .as_of_us > $1)"; }
 recover() { dcos backup recover "$@" "$WORK/recovery" 2>&1 | tee "$WORK/said"; }
+recovery_id() { dcos operation list --json | jq -er '.[] | select(.type == "RECOVERY").id'; }
 in_web() { dcos compose -p "$1" exec -T web sh -c "$2"; }
 
 # Each start of a service leaves its edition in the data, as a migration would.
@@ -75,7 +76,10 @@ test_releases_follow_the_last_backup() {
 
 test_a_new_image_never_meets_the_older_data_and_a_new_volume_begins_empty() {
 	burn
-	recover
+	dcos backup recover "$WORK/recovery" & # the recovery goes on without its command
+	eventually 10 recovery_id
+	kill -9 $!
+	dcos operation follow "$(recovery_id)" 2>&1 | tee "$WORK/said"
 	said 'The data of /updated is of release 1, so its code returns'
 	[ "$(in_web updated 'cat /files/editions' | sort -u)" = first ]
 	[ "$(in_web named 'cat /files/editions' | sort -u)" = first ]

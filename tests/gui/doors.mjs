@@ -1,0 +1,403 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The doors, for tests/e2e/gui/doors.sh. A situation is set up afresh for each door through which its
+ * action can be asked for: the command, the page in Chromium, a push, a timer, and a command that is
+ * killed or paused once the leader has its request. Four rules hold:
+ *
+ *   one answer           all doors end alike, with items of the same kinds and subjects
+ *   nothing is dropped   each door shows the items that the leader has sent
+ *   shown is done        what runs afterwards is what the situation expects
+ *   the client may go    the same holds for the killed and the paused command
+ */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import fs from 'node:fs';
+import { finish, show, wait, dcos, base } from './journey.mjs';
+import { task } from './owner.mjs';
+
+const { BOX, WORK } = process.env;
+const TOKEN = dcos('config', 'show', 'core.dcos_acs_token').trim();
+const headers = { Authorization: `token=${TOKEN}` };
+const api = async (path) => (await fetch(`${base}/dcos/v1/compose/${path}`, { headers })).json();
+
+/* ---- a project ---- */
+
+function start(p, script) {
+	const child = spawn('bash', ['-ec', script], { cwd: `${WORK}/${p}`, stdio: 'pipe' });
+	let said = '';
+	child.stdin.end();
+	for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (said += text));
+	const ended = new Promise((done) => child.on('close', (code) => done({ ok: code === 0, said })));
+	return { child, ended };
+}
+const run = (p, script) => start(p, script).ended;
+async function must(p, script) {
+	const { ok, said } = await run(p, script);
+	assert.ok(ok, `${script}\n${said}`);
+	return said.trim();
+}
+
+/* The service runs $START, and serves its volume. */
+const file = (p, { word = 'one', site = '', begin = 'true', top = '' } = {}) => `${top}
+services:
+  web:
+    image: ${BOX.replace('box', `${p}/box`)}
+    command: sh -c '${begin} && eval "$$START" && echo >/data/index.html && exec httpd -f -h /data'
+    stop_signal: SIGKILL
+    restart: always
+    environment: [WORD=${word}, KEY]
+    volumes: [data:/data]
+    x-dcos: {domain: "${site}${p}.test:80", edge: {ACME: false}}
+volumes: {data: }
+`;
+const write = (p, change) => fs.writeFileSync(`${WORK}/${p}/compose.yaml`, file(p, change));
+const publish = (p, begin) =>
+	`dcos-node image build -t 192.168.65.90:5000/${p}/box:1 -e 'START=${begin}' ../box
+	dcos-node image push 192.168.65.90:5000/${p}/box:1`;
+const IN_WEB = 'dcos compose exec -T web sh -c';
+
+async function create(p) {
+	fs.mkdirSync(`${WORK}/${p}`);
+	write(p);
+	await must(p, `${publish(p, 'true')}\ndcos compose up -d\n${IN_WEB} 'echo paid >/data/order'`);
+}
+
+const releases = async (p) => (await api(`projects/${p}`)).releases;
+const operations = async () => (await api('operations')).operations ?? [];
+const isAbout = (p) => (o) => o.project === `/${p}` || o.type === 'PROOF';
+
+/* What a visitor or a terminal would find. */
+async function standing(p) {
+	await wait(
+		'all work has ended',
+		async () =>
+			(await operations()).filter(isAbout(p)).every((o) => o.result) &&
+			(await releases(p)).every((r) => r.ended),
+		600,
+	);
+	const { ok, said } = await run(p, `${IN_WEB} 'echo $WORD $KEY $(cat /data/order)'`);
+	return ok ? said.trim() : 'down';
+}
+
+/* ---- the leader's items, for what has happened since `mark` ---- */
+
+const markOf = async (p) => ({
+	number: (await releases(p)).at(-1).number,
+	ids: (await operations()).map((o) => o.id),
+});
+const newOperation = async (p, mark) =>
+	(await operations()).findLast((o) => isAbout(p)(o) && !mark.ids.includes(o.id));
+
+async function itemsSince(p, mark) {
+	const { number } = (await releases(p)).at(-1) ?? mark;
+	const planned = number > mark.number ? await api(`releases/${p}?number=${number}&embed=plan`) : {};
+	const { items = [], verdict } = (await newOperation(p, mark))?.result ?? {};
+	return [
+		...(planned.plan?.lossItems ?? []),
+		...items.filter((item) => !item.subject.startsWith('/') || item.subject.includes(p)),
+		...(verdict ? [{ kind: verdict, subject: 'trial', text: '' }] : []),
+	];
+}
+
+/* Clients put their own names in place of ids and commands, so only the words between those count. */
+const wordsOf = (text) =>
+	text
+		.split(/`[^`]*`|\S*\/\S*|[:;] /)
+		.map((part) => part.trim())
+		.filter((part) => part.length >= 20);
+
+/* ---- the doors ---- */
+
+async function leave(p, script, signal) {
+	const mark = await markOf(p);
+	const { child, ended } = start(p, `exec ${script}`);
+	await wait('the leader has the request', () => newOperation(p, mark), 120);
+	child.kill(signal);
+	await standing(p);
+	child.kill('SIGCONT');
+	if (signal === 'SIGSTOP') return ended;
+	await ended;
+	return run(p, `dcos operation follow ${(await newOperation(p, mark)).id}`);
+}
+
+const pushing = (p, options = '') =>
+	`git init -q -b main; git add -A; git commit -qm Change; dcos compose remote
+	git push ${options} https://git:${TOKEN}@192.168.65.90/git/${p}.git main`;
+
+/* `steps` confirm each dialog by `say`, which first notes what the dialog shows. */
+async function onPage(hands, at, steps) {
+	let said = '';
+	const note = async () => (said += await hands.page.locator('body').innerText());
+	await show(hands.page, at);
+	const ok = await steps(async (yes) => {
+		const button = hands.page.getByRole('dialog').getByRole('button', { name: yes, exact: true });
+		await button.click({ trial: true });
+		await note();
+		await hands.confirm(yes);
+	});
+	await note();
+	return { ok, said };
+}
+
+const editOnPage = (hands, p, change, tries) =>
+	onPage(hands, `projects/${p}/files`, async (say) => {
+		await hands.field('compose.yaml').fill(file(p, change));
+		await hands.press('Review…');
+		await hands.see('Update web');
+		if (tries) await hands.page.getByLabel('Try it on a copy of the data first').check();
+		await say('Deploy');
+		if (tries) await hands.see(/^Trial (passed|failed|not judged)/m);
+	});
+
+/*
+ * A situation has a `setUp` beyond the plain project, and its `doors`. Afterwards `runs` must be what
+ * the service prints, `ok` what a door with an exit status says, and `items` the leader's, as "KIND SUBJECT".
+ * With `shared`, one project serves all doors in turn, as they change nothing.
+ */
+function situation(title, name, { setUp, doors, runs, ok = true, items = [], shared }) {
+	task(title, 'projects', async (hands) => {
+		const prepare = async (p) => {
+			await create(p);
+			await setUp?.(p);
+		};
+		async function enter([door, open], p = `${name}-${door}`) {
+			if (!shared) await prepare(p);
+			const mark = await markOf(p);
+			const result = await open(p, hands);
+			const found = await standing(p);
+			const sent = await itemsSince(p, mark);
+			const why = `through the door "${door}":\n${result.said}`;
+			assert.deepEqual(
+				{
+					runs: found,
+					ok: result.ok ?? ok,
+					items: sent
+						.map((item) => `${item.kind} ${item.subject}`.replaceAll(p, 'P'))
+						.filter((line, at, all) => all.indexOf(line) === at)
+						.sort(),
+				},
+				{ runs, ok, items },
+				why,
+			);
+			for (const words of sent.flatMap((item) => wordsOf(item.text)))
+				assert.ok(result.said.includes(words), `"${words}" is not shown ${why}`);
+		}
+		const all = Object.entries(doors);
+		if (shared) {
+			await prepare(name);
+			for (const door of all) await enter(door, name);
+		} else {
+			const ends = await Promise.allSettled(all.map((door) => enter(door)));
+			for (const end of ends) if (end.reason) throw end.reason;
+		}
+		for (const p of shared ? [name] : all.map(([door]) => `${name}-${door}`))
+			await must(p, 'dcos compose down -v --purge');
+	});
+}
+
+const editing = (change, flags = '', options = '') => ({
+	command: (p) => (write(p, change), run(p, `dcos compose up -d ${flags}`)),
+	push: (p) => (write(p, change), run(p, pushing(p, options))),
+	page: (p, hands) => editOnPage(hands, p, change, flags === '--try'),
+});
+const leaving = (script, before = () => {}) => ({
+	killed: (p) => (before(p), leave(p, script, 'SIGKILL')),
+	paused: (p) => (before(p), leave(p, script, 'SIGSTOP')),
+});
+
+/* ---- the situations ---- */
+
+situation('a release', 'plain', { doors: editing({ word: 'two' }), runs: 'two paid' });
+
+situation('a release that loses a domain', 'domain', {
+	doors: editing({ word: 'two', site: 'new-' }, '--yes', '-o yes'),
+	runs: 'two paid',
+	items: ['site P.test'],
+});
+
+situation('a change of variables', 'key', {
+	doors: {
+		command: (p) => run(p, 'dcos compose env set KEY=new'),
+		page: (p, hands) =>
+			onPage(hands, `projects/${p}/variables`, async (say) => {
+				await hands.press('Add a variable…');
+				await hands.fill({ Name: 'KEY', Value: 'new' });
+				await hands.confirm('Add');
+				await hands.press('Review…');
+				await say('Deploy');
+			}),
+	},
+	runs: 'one new paid',
+});
+
+situation('a rollback past a release that has failed', 'back', {
+	async setUp(p) {
+		write(p, { word: 'two' });
+		await must(p, 'dcos compose up -d');
+		write(p, { word: 'three', begin: 'false' });
+		assert.equal((await run(p, 'dcos compose up -d')).ok, false);
+	},
+	doors: {
+		command: (p) => run(p, 'dcos compose rollback'),
+		page: (p, hands) =>
+			onPage(hands, `projects/${p}`, async (say) => {
+				await hands.press('Roll back…');
+				await hands.see('to release 1?');
+				await say('Roll back');
+			}),
+	},
+	runs: 'one paid',
+});
+
+const TRIED = 'x-dcos: {trial: {pushes: true}}';
+const TRY = 'dcos compose up -d --try';
+const failing = { word: 'two', begin: 'test ! -e /data/order', top: TRIED };
+situation('a trial that fails on the real data', 'fails', {
+	doors: {
+		...editing(failing, '--try'),
+		killed: leaving(TRY, (p) => write(p, failing)).killed,
+		timer: (p) =>
+			run(
+				p,
+				`${publish(p, failing.begin)}
+				dcos compose auto-update on --after 0s --cron '0 0 29 2 *'; dcos compose auto-update now`,
+			),
+	},
+	runs: 'one paid',
+	ok: false,
+	items: ['failed trial'],
+});
+
+const passing = { word: 'two', top: TRIED };
+situation('a trial that passes', 'passes', {
+	doors: { ...editing(passing, '--try'), ...leaving(TRY, (p) => write(p, passing)) },
+	runs: 'two paid',
+	items: ['passed trial'],
+});
+
+const NEWER_CODE = /That data is of release 1\b/;
+situation('a restore of a backup that older code has written', 'older', {
+	shared: true,
+	async setUp(p) {
+		await must(p, `dcos backup create\n${publish(p, 'echo')}\ndcos compose up -d --pull always`);
+	},
+	doors: {
+		async command(p) {
+			await must(p, `${IN_WEB} 'echo later >/data/order'`);
+			const result = await run(p, `dcos backup restore --yes /${p}`);
+			assert.match(result.said, NEWER_CODE);
+			return result;
+		},
+		async page(p, hands) {
+			await must(p, `${IN_WEB} 'echo later >/data/order'`);
+			return onPage(hands, `projects/${p}/data`, async (say) => {
+				await hands.press('Restore…');
+				await hands.see(NEWER_CODE);
+				await say('Restore');
+			});
+		},
+	},
+	runs: 'one paid',
+});
+
+const PROVE = 'dcos backup prove /proof';
+situation('a proof of a damaged database', 'proof', {
+	shared: true,
+	setUp: (p) =>
+		must(
+			p,
+			`python3 -c "import sqlite3; sqlite3.connect('app.db').executescript(
+				'CREATE TABLE t (x); INSERT INTO t VALUES (zeroblob(100000))')"
+			printf %8192s | tr ' ' x | dd of=app.db bs=4096 seek=1 conv=notrunc
+			dcos compose cp app.db web:/data/app.db; dcos backup create`,
+		),
+	doors: {
+		command: (p) => run(p, PROVE),
+		killed: leaving(PROVE).killed,
+		page: (p, hands) =>
+			onPage(hands, 'backups', async (say) => {
+				await hands.press('Prove now…');
+				await hands.field('Project').selectOption(`/${p}`);
+				await say('Prove');
+				await standing(p);
+				await hands.see(/is damaged/);
+			}),
+		async timer(p) {
+			const mark = await markOf(p);
+			await fetch(`${base}/kv/v1/keys/dcos/proofs/weekly`, { method: 'PUT', headers, body: '0' });
+			await wait('the weekly proof begins', () => newOperation(p, mark), 120);
+			return run(p, `dcos operation follow ${(await newOperation(p, mark)).id}`);
+		},
+	},
+	runs: 'one paid',
+	ok: false,
+	items: ['failed /P'],
+});
+
+const TAKEN = /exists, and is no clone of/;
+situation('a clone whose name is taken', 'taken', {
+	shared: true,
+	setUp: (p) => must(p, `dcos compose -p other -f - up -d <<<'services: {web: {image: ${BOX}, scale: 0}}'`),
+	doors: {
+		async command(p) {
+			const result = await run(p, `dcos compose clone ${p} other`);
+			assert.match(result.said, TAKEN);
+			return result;
+		},
+		page: (p, hands) =>
+			onPage(hands, `projects/${p}/previews`, async () => {
+				await hands.press('Copy to staging…');
+				await hands.fill({ Name: 'other' });
+				await hands.press('Review…');
+				await hands.see(TAKEN);
+				await hands.press('Cancel');
+				return false;
+			}),
+	},
+	runs: 'one paid',
+	ok: false,
+});
+
+const UNTESTED = /has not passed its test/;
+const repository = () => JSON.parse(dcos('backup', 'schedule', '--json')).schedule.restic;
+situation('a new schedule whose repository fails its test', 'store', {
+	shared: true,
+	doors: {
+		async command(p) {
+			const result = await run(p, `dcos backup schedule --restic ${WORK}/pass/below`);
+			assert.match(result.said, UNTESTED);
+			assert.equal(repository(), undefined);
+			return result;
+		},
+		page: (_p, hands) =>
+			onPage(hands, 'backups', async () => {
+				await hands.press('Schedule backups…');
+				await hands.fill({ 'Copy off site': `${WORK}/pass/below` });
+				await hands.press('Save');
+				await hands.see(UNTESTED);
+				assert.equal(repository(), undefined);
+				await hands.press('Cancel');
+				return false;
+			}),
+	},
+	runs: 'one paid',
+	ok: false,
+});
+
+situation('`down` of a service with a domain from a flag', 'down', {
+	setUp: (p) => must(p, `dcos compose up -d --yes --domain web=www.${p}.test`),
+	doors: {
+		command: (p) => run(p, 'dcos compose down'),
+		...leaving('dcos compose down'),
+		page: (p, hands) =>
+			onPage(hands, `projects/${p}/settings`, async (say) => {
+				await hands.press('Take down…');
+				await hands.see('This removes 1 service.');
+				await say('Take down');
+			}),
+	},
+	runs: 'down',
+	items: ['kept /P/data', 'removed /P/web', 'site /P/web'],
+});
+
+await finish();
