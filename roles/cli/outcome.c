@@ -151,8 +151,7 @@ static int judge(struct outcome_walk *w, yyjson_val *app, struct err *e)
 				       name, status);
 		return err_set(e, E_CONFLICT,
 			       "%s has ended with status %lld; see `dcos task log --completed %s`",
-			       id, status,
-			       json_str(app, "ended.taskId", id));
+			       id, status, json_str(app, "ended.taskId", id));
 	}
 	if (w->found <= NAMED_MAX)
 		readiness_say_runs(&w->runs, name, NULL, app);

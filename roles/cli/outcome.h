@@ -14,6 +14,7 @@ struct wait_outcome {
 	char *failed_task;   /* owned: the last one reported; NULL: none */
 	const char *remedy;  /* for an app that is stuck; NULL: that of Marathon's commands */
 	bool quiet;          /* success is not announced */
+	bool is_silent;      /* nor is the progress */
 	bool retries;        /* named apps that fail are tried again at once */
 	struct map outdated; /* set of the tasks that had failed before that */
 

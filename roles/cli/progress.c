@@ -268,7 +268,8 @@ static int look(struct cli *c, const char *id, struct wait *w, struct err *e)
 		buf_puts(&w->awaits, readiness_of_deployment(&texts, d, service_names(c, &texts, d)).awaits);
 	else
 		cli_deployment_text(c, d, &w->awaits);
-	progress_say(&w->progress, buf_cstr(&w->awaits));
+	if (!w->outcome->is_silent)
+		progress_say(&w->progress, buf_cstr(&w->awaits));
 	return judge_actions(c, w, d, e);
 }
 

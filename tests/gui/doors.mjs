@@ -90,7 +90,8 @@ const newOperation = async (p, mark) =>
 
 async function itemsSince(p, mark) {
 	const { number } = (await releases(p)).at(-1) ?? mark;
-	const planned = number > mark.number ? await api(`releases/${p}?number=${number}&embed=plan`) : {};
+	const planned =
+		number > mark.number ? await api(`releases/${p}?number=${number}&embed=plan`) : {};
 	const { items = [], verdict } = (await newOperation(p, mark))?.result ?? {};
 	return [
 		...(planned.plan?.lossItems ?? []),
@@ -337,7 +338,8 @@ situation('a proof of a damaged database', 'proof', {
 const TAKEN = /exists, and is no clone of/;
 situation('a clone whose name is taken', 'taken', {
 	shared: true,
-	setUp: (p) => must(p, `dcos compose -p other -f - up -d <<<'services: {web: {image: ${BOX}, scale: 0}}'`),
+	setUp: (p) =>
+		must(p, `dcos compose -p other -f - up -d <<<'services: {web: {image: ${BOX}, scale: 0}}'`),
 	doors: {
 		async command(p) {
 			const result = await run(p, `dcos compose clone ${p} other`);

@@ -5,12 +5,14 @@
 #include "roles/cli/compose/project_int.h"
 #include "roles/cli/progress.h"
 
-static int wait_for(struct cli *c, const struct answer *a, bool quiet, struct err *e)
+/* "Stopping web" of a trial's copy would read as if it were about production. */
+static int wait_for(struct project *p, const struct answer *a, bool quiet, struct err *e)
 {
-	AUTO_OUTCOME struct wait_outcome outcome = { .quiet = quiet };
+	AUTO_OUTCOME struct wait_outcome outcome = { .quiet = quiet,
+						     .is_silent = dom_true(p->to.clone, "trial") };
 	const char *id = json_str(answer_json(a), "deploymentId", NULL);
 	(void)fflush(stdout);
-	return id ? cli_outcome_wait(c, id, &outcome, e) : 0;
+	return id ? cli_outcome_wait(p->cli, id, &outcome, e) : 0;
 }
 
 static int restart_one(struct project *p, const char *service, struct err *e)
@@ -23,7 +25,7 @@ static int restart_one(struct project *p, const char *service, struct err *e)
 	printf("Restarting %s\n", service);
 	return client_call(p->cli, POST, project_stopping(p, path), "{}", NULL, &a, e) != 0
 		       ? e->code
-		       : wait_for(p->cli, &a, false, e);
+		       : wait_for(p, &a, false, e);
 }
 
 /* As in Docker, a service that was unhealthy before keeps no other one from its restart. */
@@ -92,12 +94,12 @@ static int remove_together(struct project *p, const struct dom *ids, struct err 
 			any_of_set = true;
 		else if (client_call(p->cli, DELETE, project_stopping(p, path), NULL, NULL, &one,
 				     e) != 0 ||
-			 wait_for(p->cli, &one, true, e) != 0)
+			 wait_for(p, &one, true, e) != 0)
 			return e->code;
 	}
 	if (any_of_set && prune(p, ids, &all, e) != 0)
 		return e->code;
-	return wait_for(p->cli, &all, true, e);
+	return wait_for(p, &all, true, e);
 }
 
 int project_remove(struct project *p, const struct dom *ids, struct err *e)

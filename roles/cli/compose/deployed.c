@@ -112,7 +112,8 @@ int deployed_load_service(struct project *p, const char *service, struct err *e)
 
 int deployed_open(struct project *p, struct cli *c, struct err *e)
 {
-	if (project_open_stored(p, c, false, e) != 0 || deployed_load_service(p, c->args[0], e) != 0)
+	if (project_open_stored(p, c, false, e) != 0 ||
+	    deployed_load_service(p, c->args[0], e) != 0)
 		return e->code;
 	add_passed_variables(p);
 	c->flags.compose.no_build = true; /* a release does not keep the contexts of builds */
@@ -146,7 +147,8 @@ int deployed_load_order(struct project *p, const struct dom *order, struct err *
 	p->to.images = images;
 	if (load(p, dom_json_value(&p->facts, next), e) != 0)
 		return e->code;
-	struct dom *wanted = dom_json_read(&p->facts, dom_json_value(&p->facts, dom_find(order, "services")));
+	struct dom *wanted =
+		dom_json_read(&p->facts, dom_json_value(&p->facts, dom_find(order, "services")));
 	if (wanted->first && !dom_true(order, "noDeps"))
 		compose_model_add_needed(&p->compose, wanted);
 	p->to.services = wanted->first ? wanted : NULL;

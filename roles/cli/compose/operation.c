@@ -24,7 +24,8 @@ static void print_lines(const project_Progress *p, struct progress *shown)
 {
 	if (p->lines_count > 0 || p->result)
 		progress_clear(shown);
-	for (const project_Line *line = p->lines; line && line < p->lines + p->lines_count; line++) {
+	for (const project_Line *line = p->lines; line && line < p->lines + p->lines_count;
+	     line++) {
 		(void)fprintf(line->aside ? stderr : stdout, "%s\n", line->text);
 		(void)fflush(stdout);
 	}
@@ -50,7 +51,8 @@ static int follow(struct cli *c, const char *id, bool cancels, struct arena *a, 
 		is_cancelled |= c->interrupted;
 		c->interrupted = false;
 		client_begin_wait(c, loop_now_us(c->loop) + ELECTION_US);
-		const int rc = client_call(c, is_cancelled ? DELETE : GET, path, NULL, NULL, &answer, e);
+		const int rc =
+			client_call(c, is_cancelled ? DELETE : GET, path, NULL, NULL, &answer, e);
 		if (rc != 0 && c->interrupted) {
 			*e = (struct err){ 0 };
 			continue;
@@ -87,7 +89,8 @@ static int submit(struct cli *c, const project_Operation *o, struct arena *a, pr
 	if (pb_json_write(&body, &project_Operation_json, o) != 0)
 		return err_set(e, E_TOOBIG, "the request is too large; mount fewer files");
 	goes_on_note("the operation may have begun, and then continues; see `dcos operation list`");
-	if (client_call(c, POST, PROJECT_OPERATIONS_PATH, buf_cstr(&body), declined, &answer, e) != 0)
+	if (client_call(c, POST, PROJECT_OPERATIONS_PATH, buf_cstr(&body), declined, &answer, e) !=
+	    0)
 		return e->code;
 	if (answer.status != 202) {
 		goes_on_clear();
@@ -106,7 +109,8 @@ int operation_run(struct cli *c, const project_Operation *o, struct arena *a, pr
 	*out = (project_Result){ 0 };
 	(void)fflush(stdout);
 	int rc = submit(c, o, a, out, e);
-	if (rc == E_NOTFOUND && o->type == project_Operation_Type_DOWN) { /* the next leader goes on */
+	if (rc == E_NOTFOUND &&
+	    o->type == project_Operation_Type_DOWN) { /* the next leader goes on */
 		*e = (struct err){ 0 };
 		rc = submit(c, o, a, out, e);
 	}
@@ -145,9 +149,10 @@ static int cmd_list(struct cli *c, struct err *e)
 	for (size_t i = 0; i < all.operations_count; i++) {
 		const project_Progress *p = &all.operations[i];
 		const char *age = amounts_age(&a, time_unix_us() - p->begun_us);
-		table_add(t, (const char *[]){ p->id, p->title, p->project ? p->project : "",
-					       p->user ? p->user : "",
-					       arena_printf(&a, "%s ago", age), outcome_of(p->result) });
+		table_add(t,
+			  (const char *[]){ p->id, p->title, p->project ? p->project : "",
+					    p->user ? p->user : "", arena_printf(&a, "%s ago", age),
+					    outcome_of(p->result) });
 	}
 	table_print(t);
 	table_free(t);
@@ -176,10 +181,11 @@ static int cmd_cancel(struct cli *c, struct err *e)
 			return e->code;
 		yyjson_val *result = json_at(answer_json(&answer), "result");
 		if (result && (is_first || json_int(result, "release", 0) > 0))
-			return err_set(e, E_CONFLICT,
-				       "the operation had ended already; `dcos operation follow %s` "
-				       "shows how",
-				       c->args[0]);
+			return err_set(
+				e, E_CONFLICT,
+				"the operation had ended already; `dcos operation follow %s` "
+				"shows how",
+				c->args[0]);
 		if (result)
 			break;
 	}

@@ -548,7 +548,10 @@ struct dom *project_order(struct project *p)
 int project_release(struct project *p, struct dom *order, bool only_checks, struct err *e)
 {
 	struct cli *c = p->cli;
-	struct release_watch w = { .project = p, .order = order, .only_checks = only_checks, .wait_us = c->flags.wait_us };
+	struct release_watch w = { .project = p,
+				   .order = order,
+				   .only_checks = only_checks,
+				   .wait_us = c->flags.wait_us };
 	const char *expires = json_str(answer_json(&p->stored), "tokenExpires", NULL);
 	if (expires)
 		compose_warn(&p->compose, NULL,

@@ -20,11 +20,11 @@ static const char *stuck_text(struct arena *a, const struct dom *names, const ch
 			    causes_name(names, id), why ? why : "", id);
 }
 
-struct readiness readiness_of_deployment(struct arena *a, yyjson_val *deployment,
-					     const struct dom *names)
+struct release_readiness readiness_of_deployment(struct arena *a, yyjson_val *deployment,
+						 const struct dom *names)
 {
 	AUTO_BUF struct buf text = BUF_INIT;
-	struct readiness v = { 0 };
+	struct release_readiness v = { 0 };
 	yyjson_val *action;
 	size_t i, n, said = 0;
 	const long long steps = json_int(deployment, "totalSteps", 1);
@@ -84,7 +84,7 @@ struct app_readiness readiness_of_app(yyjson_val *app, int64_t steady_us)
 }
 
 static void judge_unchanged(struct arena *a, const struct readiness_question *q, yyjson_val *app,
-			    struct readiness *v)
+			    struct release_readiness *v)
 {
 	const char *id = json_str(app, "id", ""), *cause = json_str(app, "failing", NULL);
 	const char *why = causes_waiting(a, app, q->names);
@@ -101,7 +101,7 @@ static void judge_unchanged(struct arena *a, const struct readiness_question *q,
 }
 
 static void judge(struct arena *a, const struct readiness_question *q, const struct dom *expected,
-		  yyjson_val *app, struct readiness *v)
+		  yyjson_val *app, struct release_readiness *v)
 {
 	const char *id = expected->key, *name = causes_name(q->names, id);
 	const struct app_readiness r = readiness_of_app(app, q->steady_us);
@@ -110,18 +110,21 @@ static void judge(struct arena *a, const struct readiness_question *q, const str
 	} else if (strcmp(json_str(app, "versionInfo.lastConfigChangeAt", ""), expected->text) <
 		   0) {
 		v->failure = arena_printf(a, "%s was rolled back in the meantime", name);
-	} else if (r.exit_status != 0) { /* a service that is not restarted lets its deployment finish */
+	} else if (r.exit_status !=
+		   0) { /* a service that is not restarted lets its deployment finish */
 		v->task = arena_strdup(a, json_str(app, "ended.taskId", NULL));
-		v->failure = arena_printf(
-			a, "%s has ended with status %lld; see `dcos compose logs`", name, r.exit_status);
+		v->failure =
+			arena_printf(a, "%s has ended with status %lld; see `dcos compose logs`",
+				     name, r.exit_status);
 	} else if (!dom_lists(q->deployed, id)) {
 		judge_unchanged(a, q, app, v);
 	} else if (q->watches && r.ends_at_once) {
 		v->task = arena_strdup(a, r.failed_task);
-		v->failure = arena_printf(a,
-					  "%s was started, but its program ended right away%s%s; see "
-					  "`dcos compose logs`",
-					  name, r.failure ? ": " : "", r.failure ? r.failure : "");
+		v->failure =
+			arena_printf(a,
+				     "%s was started, but its program ended right away%s%s; see "
+				     "`dcos compose logs`",
+				     name, r.failure ? ": " : "", r.failure ? r.failure : "");
 	} else {
 		v->is_young |= q->watches && r.is_young;
 	}
@@ -149,18 +152,19 @@ void readiness_say_runs(struct buf *out, const char *name, const struct dom *nam
 	else if (running == 0 && json_at(app, "ended"))
 		buf_printf(out, "has ended with status %lld", readiness_of_app(app, 0).exit_status);
 	else
-		buf_printf(out, "runs %lld instance%s%s" STR_FMT, running, running == 1 ? "" : "s", image.len > 0 ? " of " : "", STR_ARG(image));
+		buf_printf(out, "runs %lld instance%s%s" STR_FMT, running, running == 1 ? "" : "s",
+			   image.len > 0 ? " of " : "", STR_ARG(image));
 	/* tasksUnhealthy lacks an instance whose check has failed only within its grace period. */
 	long long unhealthy = running - (long long)json_int(app, "tasksHealthy", 0);
 	if (json_at(app, "healthChecks.0") && unhealthy > 0)
 		buf_printf(out, " (%lld unhealthy)", unhealthy);
 }
 
-struct readiness readiness_of_apps(struct arena *a, const struct readiness_question *q)
+struct release_readiness readiness_of_apps(struct arena *a, const struct readiness_question *q)
 {
 	AUTO_BUF struct buf runs = BUF_INIT;
 	const struct compose_target cluster = { .apps = q->apps };
-	struct readiness v = { 0 };
+	struct release_readiness v = { 0 };
 	size_t count = 0;
 	dom_each(q->expected, expected) {
 		yyjson_val *app = compose_find_app(&cluster, expected->key);
@@ -168,7 +172,8 @@ struct readiness readiness_of_apps(struct arena *a, const struct readiness_quest
 		if (v.failure)
 			return v;
 		if (count++ < APPS_SAID)
-			readiness_say_runs(&runs, causes_name(q->names, expected->key), q->names, app);
+			readiness_say_runs(&runs, causes_name(q->names, expected->key), q->names,
+					   app);
 	}
 	if (count > APPS_SAID)
 		buf_printf(&runs, ", and %zu more run", count - APPS_SAID);

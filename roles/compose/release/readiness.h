@@ -12,15 +12,16 @@
 struct app_readiness {
 	long long exit_status; /* of a program that has ended, and is not restarted; else 0 */
 	bool is_young; /* a new instance has no health check, and was ready for less than steady_us */
-	bool ends_at_once; /* its deployment is over, yet an instance is missing */
+	bool ends_at_once;                 /* its deployment is over, yet an instance is missing */
 	const char *failure, *failed_task; /* of that instance, if it has failed; or NULL */
 };
 struct app_readiness readiness_of_app(yyjson_val *app, int64_t steady_us);
 /* Adds "web runs 2 instances of nginx" to a list. With `names` NULL, the image keeps its registry and digest. */
-void readiness_say_runs(struct buf *out, const char *name, const struct dom *names, yyjson_val *app);
+void readiness_say_runs(struct buf *out, const char *name, const struct dom *names,
+			yyjson_val *app);
 
 /* Texts are in the arena that was given. */
-struct readiness {
+struct release_readiness {
 	const char *failure; /* why waiting is of no use, or NULL */
 	const char *task;    /* a task that has failed, or NULL */
 	const char *awaits;  /* what is not ready yet, or NULL */
@@ -30,8 +31,8 @@ struct readiness {
 };
 
 /* Judges a row of /v2/deployments. `names` is as in mesos/causes.h. */
-struct readiness readiness_of_deployment(struct arena *a, yyjson_val *deployment,
-					     const struct dom *names);
+struct release_readiness readiness_of_deployment(struct arena *a, yyjson_val *deployment,
+						 const struct dom *names);
 
 struct readiness_question {
 	yyjson_val *apps; /* as /v2/apps lists them */
@@ -43,4 +44,4 @@ struct readiness_question {
 	bool watches;               /* those count as failed if an instance is missing */
 	bool is_strict;             /* an app that has failed lately is not ready */
 };
-struct readiness readiness_of_apps(struct arena *a, const struct readiness_question *q);
+struct release_readiness readiness_of_apps(struct arena *a, const struct readiness_question *q);

@@ -141,7 +141,7 @@ static int end(struct rollout *r, enum release_state outcome, const char *reason
 	return enter(r, ENDED);
 }
 
-static const char *sentence_of(struct readiness v)
+static const char *sentence_of(struct release_readiness v)
 {
 	return v.failure ? v.failure : v.awaits ? v.awaits : v.runs;
 }
@@ -308,9 +308,9 @@ static const char *find_idle(struct rollout *r)
 	if (!p->steps || p->steps->next || p->steps->path || r->is_blocked)
 		return NULL;
 	struct readiness_question q = { .apps = p->to.apps,
-				      .expected = expect(r, p->to.apps),
-				      .is_strict = steady_us(r) > 0 };
-	const struct readiness v = readiness_of_apps(&r->arena, &q);
+					.expected = expect(r, p->to.apps),
+					.is_strict = steady_us(r) > 0 };
+	const struct release_readiness v = readiness_of_apps(&r->arena, &q);
 	r->idle_with_ids = v.runs;
 	q.names = names_of(r);
 	return v.failure || v.awaits ? NULL : readiness_of_apps(&r->arena, &q).runs;
@@ -578,7 +578,7 @@ static int64_t watch_us(const struct rollout *r)
 }
 
 static struct release_facts gather(const struct rollout *r, enum release_stage stage,
-				   const struct readiness *v)
+				   const struct release_readiness *v)
 {
 	const enum release_position otherwise = r->plan ? BEFORE_DEFINITIONS : AFTER_DEFINITIONS;
 	return (struct release_facts){
@@ -595,7 +595,7 @@ static struct release_facts gather(const struct rollout *r, enum release_stage s
 }
 
 static struct release_step decide(const struct rollout *r, enum release_stage stage,
-				  const struct readiness *v)
+				  const struct release_readiness *v)
 {
 	const struct release_facts facts = gather(r, stage, v);
 	return release_decide(&facts);
@@ -610,7 +610,7 @@ static int in_await(struct rollout *r)
 		return observe(r, OBSERVE_DEPLOYMENTS, COMPOSE_MARATHON "/v2/deployments");
 	if (!awaited_deployment(r))
 		return enter(r, OUTCOME);
-	const struct readiness v =
+	const struct release_readiness v =
 		readiness_of_deployment(&r->latest, awaited_deployment(r), names_of(r));
 	r->backs_off |= v.backs_off;
 	note_failed_task(r, v.task);
@@ -701,7 +701,8 @@ static int in_judge(struct rollout *r)
 	const struct deployment_outcome *inferred = infer_outcome(r);
 	if (!r->ended || (r->ended->kind == ENDED_FINISHED && inferred->reverted > 0))
 		r->ended = inferred;
-	const struct release_step step = decide(r, STAGE_DEPLOYING, &(struct readiness){ 0 });
+	const struct release_step step =
+		decide(r, STAGE_DEPLOYING, &(struct release_readiness){ 0 });
 	if (step.action == RELEASE_GOES_ON)
 		return enter(r, STEP);
 	note_withheld(r);
@@ -721,7 +722,7 @@ static int in_judge(struct rollout *r)
 
 static int in_undo(struct rollout *r)
 {
-	struct readiness v = { 0 };
+	struct release_readiness v = { 0 };
 	if (!r->has_answer)
 		return observe(r, OBSERVE_DEPLOYMENTS, COMPOSE_MARATHON "/v2/deployments");
 	if (awaited_deployment(r))
@@ -748,7 +749,7 @@ static int in_verify(struct rollout *r)
 		.watches = left_us > -LOOK_EVERY_US,
 		.is_strict = steady_us(r) > 0,
 	};
-	const struct readiness v = readiness_of_apps(&r->latest, &q);
+	const struct release_readiness v = readiness_of_apps(&r->latest, &q);
 	note_failed_task(r, v.task);
 	const struct release_step step = decide(r, STAGE_VERIFYING, &v);
 	if (step.action == RELEASE_WAITS)

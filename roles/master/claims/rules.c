@@ -50,8 +50,8 @@ enum claim_answer claim_decide(const struct claim *other, const struct claim *wa
 	const bool yields =
 		rule == YIELD || (rule == BRIEFLY && now_us - wanted->since_us < CLAIM_PATIENCE_US);
 	const bool is_late = now_us - MIN(other->since_us, wanted->since_us) >= CLAIM_PATIENCE_US;
-	const bool waits =
-		rule == WAIT || rule == REPLACE || (yields && !wanted->is_urgent) || (rule == BOUNDED && !is_late);
+	const bool waits = rule == WAIT || rule == REPLACE || (yields && !wanted->is_urgent) ||
+			   (rule == BOUNDED && !is_late);
 	return waits && other->state == CLAIM_HELD ? CLAIM_WAIT : CLAIM_RUN;
 }
 

@@ -53,9 +53,9 @@ struct claim {
 	const char *user, *cancel; /* either may be NULL; cancel: a command */
 	const struct claim_events *events;
 	void *owner;
-	bool is_job;     /* on volumes; `work` is its id */
+	bool is_job;       /* on volumes; `work` is its id */
 	bool is_operation; /* of projects/project_ops.h; likewise */
-	int64_t release; /* its number, in the family of releases */
+	int64_t release;   /* its number, in the family of releases */
 
 	/* board.c */
 	struct list link;

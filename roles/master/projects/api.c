@@ -647,7 +647,7 @@ static void all_tokens_get(struct http_req *r)
 /* ---- operations ---- */
 
 #define MEMBER_NAME(message, storage, rule, type, name, tag) #name,
-#define MEMBERS(message) ((const char *const[]){ message##_FIELDLIST(MEMBER_NAME, _) NULL })
+#define MEMBERS(message)                                     ((const char *const[]){ message##_FIELDLIST(MEMBER_NAME, _) NULL })
 
 /* With a mistyped "services" or "dry_run", all services would be removed. */
 static int read_operation(struct http_req *r, project_Operation *out, struct err *e)
@@ -663,8 +663,9 @@ static int read_operation(struct http_req *r, project_Operation *out, struct err
 	    pb_json_read(&r->arena, &project_Operation_json, body, out, e) != 0)
 		return e->code;
 	if (out->type < project_Operation_Type_TRIAL || out->type > project_Operation_Type_RECOVERY)
-		return err_set(e, E_INVALID,
-			       "the operation has no valid type; write TRIAL, PROOF, DOWN or RECOVERY");
+		return err_set(
+			e, E_INVALID,
+			"the operation has no valid type; write TRIAL, PROOF, DOWN or RECOVERY");
 	if (out->dry_run && out->type != project_Operation_Type_DOWN &&
 	    out->type != project_Operation_Type_RECOVERY)
 		return err_set(e, E_INVALID, "a trial or proof has no dry run; remove 'dry_run'");
@@ -690,7 +691,8 @@ static void begin_trial(struct http_req *r, struct project_op_order order,
 					       .wait_us = asked ? asked->wait_us : 0 };
 	order.uid = r->uid;
 	order.token = projects_token_in(r);
-	if (!admits(r, order.project, MAY_UPDATE, handler) || !open_slot(r, order.project, NULL, &s))
+	if (!admits(r, order.project, MAY_UPDATE, handler) ||
+	    !open_slot(r, order.project, NULL, &s))
 		return;
 	if (updates_try(s, order, &op, &e) != 0)
 		http_reply_err(r, &e);
@@ -711,7 +713,8 @@ static void trials_post(struct http_req *r)
 	const struct project_op_order order = {
 		.wanted = { .type = project_Operation_Type_TRIAL,
 			    .input = arena_str(&r->arena, r->body),
-			    .trial = &(project_Trial){ .deploy = http_query_bool(r, "deploy", false) } },
+			    .trial = &(project_Trial){ .deploy = http_query_bool(r, "deploy",
+										 false) } },
 		.project = id_in_body(r, yyjson_doc_get_root(body)),
 	};
 	begin_trial(r, order, trials_post);
@@ -774,7 +777,8 @@ static void operations_get(struct http_req *r)
 	size_t cap = 0;
 	if (!serves(r, operations_get))
 		return;
-	project_ops_each(((struct projects *)r->arg)->operations, op) {
+	project_ops_each(((struct projects *)r->arg)->operations, op)
+	{
 		const project_Progress p = project_ops_progress(op, SIZE_MAX, &r->arena);
 		ARRAY_GROW_IN(&r->arena, list.operations, list.operations_count, cap, 8);
 		if (may_follow(r, &p))
@@ -790,7 +794,8 @@ static void operation_call(struct http_req *r)
 	if (!serves(r, operation_call))
 		return;
 	(void)str_u64(http_query(r, "from"), &from); /* without it, all lines */
-	project_ops_each(((struct projects *)r->arg)->operations, op) {
+	project_ops_each(((struct projects *)r->arg)->operations, op)
+	{
 		const project_Progress p = project_ops_progress(op, 0, &r->arena);
 		if (!str_eq_c(r->params[0], p.id) || !may_follow(r, &p))
 			continue;

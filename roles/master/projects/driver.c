@@ -456,7 +456,8 @@ static void add_warnings(struct release_driver *d, const struct dom *warnings)
 
 static void conclude(struct release_driver *d);
 
-static void driver_on_collations(void *arg, const project_Result *result UNUSED, const struct dom *found)
+static void driver_on_collations(void *arg, const project_Result *result UNUSED,
+				 const struct dom *found)
 {
 	struct release_driver *d = arg;
 	d->schema_job = NULL;
@@ -506,7 +507,8 @@ static void driver_on_probed(struct loop_timer *t)
 		prepare(d);
 }
 
-static void driver_on_schemas(void *arg, const project_Result *result UNUSED, const struct dom *found)
+static void driver_on_schemas(void *arg, const project_Result *result UNUSED,
+			      const struct dom *found)
 {
 	struct release_driver *d = arg;
 	const struct dom *schemas = dom_find(found, "schemas");
@@ -764,7 +766,8 @@ static void observe(struct release_driver *d)
 	think(d);
 }
 
-static void driver_on_unblocked(void *arg, const project_Result *result UNUSED, const struct dom *found)
+static void driver_on_unblocked(void *arg, const project_Result *result UNUSED,
+				const struct dom *found)
 {
 	struct release_driver *d = arg;
 	d->schema_job = NULL;

@@ -164,7 +164,8 @@ static int start_client(struct project_job *j, struct master *m, const struct pr
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BUF struct buf text = { .max = 4 * LIMIT_RELEASE_BYTES };
 	AUTO_FD int in_fd = memfd_create("order", MFD_CLOEXEC);
-	AUTO_FD int out_fd = open_output(j, &j->outputs[0]), err_fd = open_output(j, &j->outputs[1]);
+	AUTO_FD int out_fd = open_output(j, &j->outputs[0]),
+		    err_fd = open_output(j, &j->outputs[1]);
 	project_Operation wanted = o->wanted;
 	struct child_spec spec = CHILD_SPEC_INIT;
 	if (o->record) {
@@ -172,8 +173,8 @@ static int start_client(struct project_job *j, struct master *m, const struct pr
 		wanted.group = (char *)path_parent(&a, o->record->id);
 	}
 	j->result_fd = memfd_create("result", MFD_CLOEXEC);
-	spec.argv = (char *[]){ "dcos-node", "master-project",
-				arena_printf(&a, "%d", j->result_fd), NULL };
+	spec.argv = (char *[]){ "dcos-node", "master-project", arena_printf(&a, "%d", j->result_fd),
+				NULL };
 	spec.keep_fds = &j->result_fd;
 	spec.keep_fd_count = 1;
 	spec.stdin_fd = in_fd;

@@ -60,7 +60,7 @@ bool login_check_defers(const struct release_request *request, const struct proj
 		.wanted.type = project_Operation_Type_LOGINS,
 		.token = token.p ? arena_str(&r->arena, token) : NULL,
 		.wanted.input = arena_printf(&r->arena, "{\"restores\":%lld}",
-				      (long long)request->restores),
+					     (long long)request->restores),
 		.timeout_us = CHECK_US,
 		.done = check_on_done,
 		.arg = c,

@@ -41,7 +41,7 @@ struct project_op {
 	project_Progress progress;
 	size_t line_cap, line_bytes;
 	struct project_job *job;
-	bool is_cancelled;
+	bool is_cancelled, is_waiting; /* the second: for its claim */
 	int64_t ended_us;
 	struct loop_defer step;
 };
@@ -78,11 +78,11 @@ static void op_on_line(void *arg, struct str line, bool is_aside)
 		LOG(INFO, "a proof reports", "id=%s line=\"%s\"", p->id, text);
 	op->line_bytes += strlen(text) + sizeof(project_Line);
 	ARRAY_GROW_IN(&op->arena, p->lines, p->lines_count, op->line_cap, 16);
-	p->lines[p->lines_count++] = (project_Line){
-		op->line_bytes > LINES_BYTES ? "The report is too long, so its rest is left out"
-					     : arena_strdup(&op->arena, text),
-		is_aside
-	};
+	p->lines[p->lines_count++] =
+		(project_Line){ op->line_bytes > LINES_BYTES
+					? "The report is too long, so its rest is left out"
+					: arena_strdup(&op->arena, text),
+				is_aside };
 }
 
 static void say_once(struct project_op *op, const char *line)
@@ -262,10 +262,11 @@ static void op_on_step(struct loop_defer *d)
 	};
 	if (op->job)
 		return;
-	const struct claim *other =
-		wanted.kind == CLAIM_HALTS || op->order.wanted.dry_run
-			? NULL
-			: board_ask(op->all->master->claims, &wanted, loop_now_us(loop_of(op->all)));
+	const struct claim *other = wanted.kind == CLAIM_HALTS || op->order.wanted.dry_run
+					    ? NULL
+					    : board_ask(op->all->master->claims, &wanted,
+							loop_now_us(loop_of(op->all)));
+	op->is_waiting = other;
 	if (other)
 		say_once(op, arena_printf(&a, "Waiting for %s", board_describe(&a, other)));
 	else
@@ -275,22 +276,19 @@ static void op_on_step(struct loop_defer *d)
 /* ---- all operations ---- */
 
 struct project_op *project_ops_find(const struct project_ops *all, const char *project,
-				   project_Operation_Type type, bool is_automatic)
+				    project_Operation_Type type, bool is_automatic)
 {
-	project_ops_each(all, op)
-		if (!op->progress.result && op->progress.type == type &&
-		    (op->rule == &automatic_update) == is_automatic &&
-		    (!project || cstr_eq(op->progress.project, project)))
-			return op;
+	project_ops_each(all, op) if (!op->progress.result && op->progress.type == type &&
+				      (op->rule == &automatic_update) == is_automatic &&
+				      (project ? cstr_eq(op->progress.project, project)
+					       : !op->is_waiting)) return op;
 	return NULL;
 }
 
 bool project_ops_try_on(const struct project_ops *all, const char *claimed)
 {
-	project_ops_each(all, op)
-		if (op->job && op->rule->claims == CLAIM_TRIES &&
-		    cstr_eq(op->order.claimed, claimed))
-			return true;
+	project_ops_each(all, op) if (op->job && op->rule->claims == CLAIM_TRIES &&
+				      cstr_eq(op->order.claimed, claimed)) return true;
 	return false;
 }
 
@@ -298,21 +296,23 @@ static int check_room(const struct project_ops *all, const struct project_op_ord
 		      struct err *e)
 {
 	size_t pending = 0, alike = 0;
-	project_ops_each(all, op) {
+	project_ops_each(all, op)
+	{
 		const bool counts = !op->progress.result && op->progress.type == order->wanted.type;
 		pending += counts;
 		alike += counts && str_eq(str_of(op->progress.project), str_of(order->project));
 	}
 	if (pending >= PENDING_MAX || alike >= ALIKE_MAX)
-		return err_set(e, E_CONFLICT,
-			       "%zu operations of this kind have not ended; wait, or cancel some of "
-			       "`dcos operation list`",
-			       alike >= ALIKE_MAX ? alike : pending);
+		return err_set(
+			e, E_CONFLICT,
+			"%zu operations of this kind have not ended; wait, or cancel some of "
+			"`dcos operation list`",
+			alike >= ALIKE_MAX ? alike : pending);
 	return 0;
 }
 
 int project_ops_start(struct project_ops *all, const struct project_op_order *order,
-		     struct project_op **out, struct err *e)
+		      struct project_op **out, struct err *e)
 {
 	const project_Operation *o = &order->wanted;
 	assert(rules[o->type].title);
@@ -328,12 +328,13 @@ int project_ops_start(struct project_ops *all, const struct project_op_order *or
 				   .arena = ARENA_INIT_LASTING,
 				   .until_end = ARENA_INIT_LASTING,
 				   .order = { .done = order->done, .arg = order->arg } };
-	op->progress = (project_Progress){ .id = arena_alloc(&op->arena, 37),
-					   .type = o->type,
-					   .title = (char *)op->rule->title,
-					   .project = arena_strdup(&op->arena, order->project),
-					   .user = arena_strdup(&op->arena, order->uid),
-					   .begun_us = loop_unix_us(loop_of(all)) };
+	op->progress =
+		(project_Progress){ .id = arena_alloc(&op->arena, 37),
+				    .type = o->type,
+				    .title = o->dry_run ? "a dry run" : (char *)op->rule->title,
+				    .project = arena_strdup(&op->arena, order->project),
+				    .user = arena_strdup(&op->arena, order->uid),
+				    .begun_us = loop_unix_us(loop_of(all)) };
 	rnd_uuid4(op->progress.id);
 	op->order.claimed = op->rule->claimed ? op->rule->claimed
 			    : order->claimed  ? arena_strdup(&op->arena, order->claimed)
@@ -356,8 +357,7 @@ int project_ops_start(struct project_ops *all, const struct project_op_order *or
 static void forget_old(struct project_ops *all)
 {
 	size_t ended = 0;
-	project_ops_each(all, op)
-		ended += op->progress.result != NULL;
+	project_ops_each(all, op) ended += op->progress.result != NULL;
 	for (struct project_op *op = project_ops_next(all, NULL), *next; op; op = next) {
 		next = project_ops_next(all, op);
 		if (op->progress.result &&

@@ -33,7 +33,7 @@ void project_ops_lead(struct project_ops *all, bool leads);
 
 /* Copies the order. `done` never runs within this call. E_CONFLICT: too many have not ended. */
 int project_ops_start(struct project_ops *all, const struct project_op_order *order,
-		     struct project_op **out, struct err *e);
+		      struct project_op **out, struct err *e);
 /* A job that has begun clears up first. */
 void project_ops_cancel(struct project_op *op);
 /* Ends it at once, without `done`. */
@@ -41,11 +41,12 @@ void project_ops_drop(struct project_op *op); /* NULL ok */
 
 /* Iterates from NULL on, oldest first. */
 struct project_op *project_ops_next(const struct project_ops *all, const struct project_op *after);
-#define project_ops_each(all, op)                                                                   \
-	for (struct project_op *op = project_ops_next(all, NULL); op; op = project_ops_next(all, op))
-/* The oldest of its kind that has not ended, or NULL. With project NULL, of any project. */
+#define project_ops_each(all, op)                                                                  \
+	for (struct project_op *op = project_ops_next(all, NULL); op;                              \
+	     op = project_ops_next(all, op))
+/* The oldest of its kind that has not ended, or NULL. With project NULL, any that is not waiting. */
 struct project_op *project_ops_find(const struct project_ops *all, const char *project,
-				   project_Operation_Type type, bool is_automatic);
+				    project_Operation_Type type, bool is_automatic);
 /* Whether a trial or proof holds that claim. */
 bool project_ops_try_on(const struct project_ops *all, const char *claimed);
 

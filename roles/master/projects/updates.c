@@ -34,12 +34,12 @@ struct update_watch {
 	char *id;
 	struct update_step next;
 	bool has_problems;
-	int64_t news_us;      /* see news_last_us */
-	int64_t wal_s;        /* see guarding_wal_due_s */
-	int64_t compare_us;   /* when the services of a cancelled release have settled; or 0 */
-	int64_t discard_us;   /* 0 unless the project is the copy of a trial or proof */
-	char *claimed;        /* by the operation that has made that copy; heap */
-	bool is_left;         /* the copy's removal has failed */
+	int64_t news_us;    /* see news_last_us */
+	int64_t wal_s;      /* see guarding_wal_due_s */
+	int64_t compare_us; /* when the services of a cancelled release have settled; or 0 */
+	int64_t discard_us; /* 0 unless the project is the copy of a trial or proof */
+	char *claimed;      /* by the operation that has made that copy; heap */
+	bool is_left;       /* the copy's removal has failed */
 	struct project_job *jobs[JOB_KINDS];
 };
 
@@ -78,7 +78,7 @@ static struct project_op *trial_of(const struct project_updates *u, const char *
 static struct project_op *removal_of(const struct update_watch *w)
 {
 	return project_ops_find(w->updates->projects->operations, w->id,
-			       project_Operation_Type_DISCARD, false);
+				project_Operation_Type_DISCARD, false);
 }
 
 /* ---- operations ---- */
@@ -156,7 +156,8 @@ static void discard_copy(struct update_watch *w)
 		return;
 	const struct project_op_order order = { .wanted.type = project_Operation_Type_DISCARD,
 						.claimed = w->claimed,
-						.token = dom_text(record->settings, "trialToken", NULL),
+						.token = dom_text(record->settings, "trialToken",
+								  NULL),
 						.done = watch_on_discarded,
 						.arg = w };
 	(void)start_operation(w->updates, record, order, &(struct project_op *){ NULL },
@@ -302,13 +303,11 @@ static bool may_act(const struct project_updates *u)
 static bool is_due(const struct update_watch *w)
 {
 	struct project_updates *u = w->updates;
-	const struct claim wanted = { .project = w->id, .kind = CLAIM_TRIES, .is_automatic = true };
 	if (w->next.due_s > unix_s(u) || !may_act(u) || w->jobs[JOB_CHECK] || window_of(u, w->id))
 		return false;
 	if (w->next.action != UPDATE_OPEN)
 		return w->next.action == UPDATE_CONCLUDE || count_jobs(u, JOB_CHECK) == 0;
-	return !window_of(u, NULL) &&
-	       !board_obstacle(u->projects->master->claims, &wanted, loop_now_us(loop_of(u)));
+	return !window_of(u, NULL);
 }
 
 /* The WAL goes to the store of the backups. */
@@ -505,7 +504,8 @@ void updates_reply(struct project_updates *u, struct http_req *r,
 	const int64_t window_s = (int64_t)dom_number(shown, "window", 0);
 	dom_remove(shown, dom_find(shown, "token"));
 	dom_put(shown, "images", update_rules_images(a, record, unix_s(u)));
-	const struct project_op *window = window_of(u, record->id), *tried = trial_of(u, record->id);
+	const struct project_op *window = window_of(u, record->id),
+				*tried = trial_of(u, record->id);
 	dom_put_bool(shown, "busy",
 		     window || tried || (w && w->jobs[JOB_CHECK]) ||
 			     (window_s > 0 && window_s <= unix_s(u)) ||

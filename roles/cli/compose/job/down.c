@@ -22,8 +22,9 @@ static int find_own_volumes(struct project *p, const project_Down *down, struct 
 	for (size_t i = 0; down->files && i < down->files->volumes_count; i++)
 		dom_put_text(out, NULL, down->files->volumes[i]);
 	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "releases")), release)
-		dom_each(!down->files && dom_true(release, "current") ? dom_find(release, "services")
-								     : NULL,
+		dom_each(!down->files && dom_true(release, "current")
+				 ? dom_find(release, "services")
+				 : NULL,
 			 service) {
 			is_known |= dom_find(service, "volumes") != NULL;
 			dom_each(dom_find(service, "volumes"), volume)
@@ -63,18 +64,22 @@ static int settle_volumes(struct project_work *w, struct project *p, const struc
 		const volume_Operation removal = { .type = volume_Operation_Type_REMOVE,
 						   .volume = (char *)json_str(volume, "id", name) };
 		const bool is_inside = volume_is_in(name, p->to.group);
-		const bool goes = takes_all_volumes(p, w->wanted->down) ? is_inside : dom_lists(own, name);
+		const bool goes =
+			takes_all_volumes(p, w->wanted->down) ? is_inside : dom_lists(own, name);
 		if ((!goes && !is_inside) || cstr_eq(json_str(volume, "state", ""), "TRASH") ||
-		    json_at(volume, "standby_of") || is_used_by_others(volume, is_dry ? removed : NULL))
+		    json_at(volume, "standby_of") ||
+		    is_used_by_others(volume, is_dry ? removed : NULL))
 			continue;
 		if (!goes || !cstr_eq(json_str(volume, "state", ""), "READY"))
-			work_tell(w, goes ? "unreached" : "kept", name, "The volume %s is kept", name);
+			work_tell(w, goes ? "unreached" : "kept", name, "The volume %s is kept",
+				  name);
 		else if (is_dry)
 			work_tell(w, "trashed", name, "- volume %s", name);
 		else if (work_on_volumes(w, &removal, NULL, e) != 0)
 			return e->code;
 		else
-			work_add(w, "trashed", name, arena_printf(w->arena, "- volume %s", name), NULL);
+			work_add(w, "trashed", name, arena_printf(w->arena, "- volume %s", name),
+				 NULL);
 	}
 	return 0;
 }
@@ -83,7 +88,8 @@ static void plan_removal(struct project_work *w, const struct project *p, yyjson
 			 struct dom *ids)
 {
 	const char *domains = json_str(app, "labels." COMPOSE_DOMAINS_LABEL, NULL);
-	const char *id = dom_put_text(ids, NULL, arena_strdup(w->arena, json_str(app, "id", "")))->text;
+	const char *id =
+		dom_put_text(ids, NULL, arena_strdup(w->arena, json_str(app, "id", "")))->text;
 	work_tell(w, "removed", id, "- %s%s", p->prints_ids ? id : project_service_of(p, app),
 		  project_is_one_off(app) && !p->prints_ids ? " (of `run`)" : "");
 	if (domains)
@@ -104,7 +110,8 @@ static struct dom *plan_removals(struct project_work *w, const struct project *p
 			plan_removal(w, p, app, ids);
 		else if (project_selects(p, app))
 			work_warn(w, "left-running", json_str(app, "id", ""),
-				  arena_printf(w->arena, "%s keeps running", project_service_of(p, app)),
+				  arena_printf(w->arena, "%s keeps running",
+					       project_service_of(p, app)),
 				  is_orphan ? "remove it with --remove-orphans"
 					    : "remove it with its --profile");
 	}
@@ -172,7 +179,8 @@ int work_down(struct project_work *w, struct project *p, struct err *e)
 	if (!w->wanted->dry_run && project_remove(p, ids, e) != 0)
 		return e->code;
 	if (p->cli->interrupted)
-		return err_set(e, E_CLOSED, "the operation was interrupted; `%s ps` shows what is left",
+		return err_set(e, E_CLOSED,
+			       "the operation was interrupted; `%s ps` shows what is left",
 			       project_command(p));
 	if (ids->first && !w->wanted->dry_run)
 		(void)fputs("Done: the services are removed.\n", stderr);

@@ -17,13 +17,15 @@ static void tell_git(struct project_work *w, struct project *p)
 	AUTO_FREE char *path = client_path("/dcos/v1/git/projects", p->to.group, "");
 	const struct dom *git = ask(p, path);
 	if (dom_find(git, "repository"))
-		work_tell(w, "deleted", "repository", "- the following of %s", dom_text(git, "repository.url", ""));
+		work_tell(w, "deleted", "repository", "- the following of %s",
+			  dom_text(git, "repository.url", ""));
 	dom_each(dom_find(git, "standIns"), file)
 		work_tell(w, "deleted", file->key, "- the stored file %s", file->key);
 	dom_each(dom_find(git, "deployments"), row)
 		if (dom_find(row, "host"))
-			work_tell(w, "deleted", dom_text(row, "branch", ""), "- the preview of %s, with its volumes",
-			       dom_text(row, "branch", ""));
+			work_tell(w, "deleted", dom_text(row, "branch", ""),
+				  "- the preview of %s, with its volumes",
+				  dom_text(row, "branch", ""));
 }
 
 /* A map from the name of each network of the project to one of its services there. */
@@ -40,19 +42,27 @@ static struct dom *own_networks(struct project *p)
 	return networks;
 }
 
-static void tell_neighbour(struct project_work *w, struct project *p, const struct dom *app, const struct dom *networks)
+static void tell_neighbour(struct project_work *w, struct project *p, const struct dom *app,
+			   const struct dom *networks)
 {
 	const char *id = dom_text(app, "id", ""),
 		   *package = dom_text(app, "labels.DCOS_PACKAGE_NAME", NULL);
 	const bool is_inside = cstr_eq(compose_path(&p->compose, id, ".."), p->to.group);
 	if (is_inside && package)
-		work_tell(w, "left-running", id, "The package %s stays, with its data and secrets; `dcos package uninstall "
-		       "%s --app-id %s` removes it",
-		       id, package, id);
+		work_tell(
+			w, "left-running", id,
+			"The package %s stays, with its data and secrets; `dcos package uninstall "
+			"%s --app-id %s` removes it",
+			id, package, id);
 	dom_each(is_inside ? NULL : dom_find(app, "networks"), network) {
 		const struct dom *shared = dom_find(networks, dom_text(network, "name", ""));
 		if (shared)
-			work_warn(w, "cut-off", id, arena_printf(w->arena, "%s stays, and no longer reaches %s in the network %s", id, shared->text, shared->key), NULL);
+			work_warn(
+				w, "cut-off", id,
+				arena_printf(w->arena,
+					     "%s stays, and no longer reaches %s in the network %s",
+					     id, shared->text, shared->key),
+				NULL);
 	}
 }
 

@@ -96,7 +96,8 @@ static int run_small_job(struct project_work *w, struct project *p, struct err *
 	if (!small_jobs[w->wanted->type])
 		return err_set(e, E_INVALID, "the operation has no type");
 	if (project_require_stored(p, e) != 0 ||
-	    (w->wanted->input && json_parse_in(&p->facts, str_of(w->wanted->input), &input, e) != 0))
+	    (w->wanted->input &&
+	     json_parse_in(&p->facts, str_of(w->wanted->input), &input, e) != 0))
 		return e->code;
 	const int rc = small_jobs[w->wanted->type](p, dom_json_read(&p->facts, input), found, e);
 	w->result.found = (char *)dom_json_text(w->arena, found);
@@ -146,8 +147,9 @@ static project_Result run(struct project_work w, struct loop *loop, bool *out_in
 
 project_Result operation_do_here(struct cli *c, const project_Operation *o, struct arena *a)
 {
-	const project_Result result = run(
-		(struct project_work){ .arena = a, .wanted = o, .is_here = true }, c->loop, &c->interrupted);
+	const project_Result result =
+		run((struct project_work){ .arena = a, .wanted = o, .is_here = true }, c->loop,
+		    &c->interrupted);
 	client_catch_interrupt(c);
 	return result;
 }
@@ -184,17 +186,20 @@ int master_project_main(int argc, char **argv)
 	struct err e = { 0 };
 	project_Result result = { .error = e.text };
 	uint64_t fd;
-	if (argc != 2 || !str_u64(str_of(argv[1]), &fd) || fcntl((int)fd, F_SETFD, FD_CLOEXEC) != 0) {
-		(void)fputs("dcos-node master-project is started by the master; see `dcos-node help "
-			    "operations`\n",
-			    stderr);
+	if (argc != 2 || !str_u64(str_of(argv[1]), &fd) ||
+	    fcntl((int)fd, F_SETFD, FD_CLOEXEC) != 0) {
+		(void)fputs(
+			"dcos-node master-project is started by the master; see `dcos-node help "
+			"operations`\n",
+			stderr);
 		return 2;
 	}
 	(void)signal(SIGPIPE, SIG_IGN);
 	log_set_level(LOG_ERROR);
 	struct loop *loop = loop_new();
 	if (read_order(&a, &o, &e) == 0)
-		result = run((struct project_work){ .arena = &a, .wanted = &o }, loop, &(bool){ false });
+		result = run((struct project_work){ .arena = &a, .wanted = &o }, loop,
+			     &(bool){ false });
 	loop_free(loop);
 	return pb_json_write(&text, &project_Result_json, &result) != 0 ||
 	       file_write_all((int)fd, buf_view(&text)) != 0;

@@ -20,13 +20,16 @@ static void older_leader_on_due(struct loop_timer *t)
 	client_head_fini(&k->head);
 	if (client_head_fill(k->cli, k->path, NULL, 0, &k->head, &(struct err){ 0 }) != 0)
 		return;
-	const struct http_call_spec spec = { .method = PUT, .url = k->head.url, .headers = k->head.lines };
+	const struct http_call_spec spec = { .method = PUT,
+					     .url = k->head.url,
+					     .headers = k->head.lines };
 	k->call = http_call_start(k->cli->loop, &spec, &events, k);
 }
 
 void older_leader_keep_copy(struct older_leader *k, struct cli *c, const char *copy_id)
 {
-	*k = (struct older_leader){ .cli = c, .path = client_path(COMPOSE_API "/trials", copy_id, "") };
+	*k = (struct older_leader){ .cli = c,
+				    .path = client_path(COMPOSE_API "/trials", copy_id, "") };
 	loop_timer_start(c->loop, &k->timer, ASK_EVERY_US, older_leader_on_due);
 }
 

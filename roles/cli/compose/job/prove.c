@@ -299,9 +299,9 @@ static bool compare_with_last_pass(struct project_trial *t, const struct proved_
 	if (client_call(t->copy.cli, GET, path, NULL, (const int[]){ 404, 0 }, &last, &e) != 0)
 		return trial_give_up(t, &e);
 	const struct dom *passed = dom_json_read(t->arena, answer_json(&last));
-	const bool is_older =
-		!is_recorded(b) && strcmp(b->id, dom_text(passed, "backup", "")) < 0;
-	const struct dom *before = is_older || b->wanted->accept_loss ? NULL : dom_find(passed, "contents");
+	const bool is_older = !is_recorded(b) && strcmp(b->id, dom_text(passed, "backup", "")) < 0;
+	const struct dom *before =
+		is_older || b->wanted->accept_loss ? NULL : dom_find(passed, "contents");
 	const char *when =
 		arena_printf(t->arena, "in the backup %s", dom_text(passed, "backup", ""));
 	const char *advice = arena_printf(t->arena,
@@ -309,8 +309,10 @@ static bool compare_with_last_pass(struct project_trial *t, const struct proved_
 					  "`dcos backup prove %s --accept-loss`",
 					  id);
 	return trial_data_count(t, &t->copy, before, contents) &&
-	       trial_data_compare(t, b->wanted->accept_loss ? contents : before, contents, when, advice) &&
-	       (b->wanted->accept_loss || trial_data_check_empty(t, before, contents, PROVE_ANEW)) &&
+	       trial_data_compare(t, b->wanted->accept_loss ? contents : before, contents, when,
+				  advice) &&
+	       (b->wanted->accept_loss ||
+		trial_data_check_empty(t, before, contents, PROVE_ANEW)) &&
 	       (b->wanted->partial ||
 		trial_data_require_counts(
 			t, contents, arena_printf(t->arena, "dcos backup prove %s --partial", id)));
@@ -359,10 +361,12 @@ static const char *list_left_out(struct project *p, const struct proved_backup *
 	return names.len > 0 ? arena_str(&p->facts, buf_view(&names)) : NULL;
 }
 
-static void name_left_out(struct project_trial *t, const struct proved_backup *b, const char *left_out)
+static void name_left_out(struct project_trial *t, const struct proved_backup *b,
+			  const char *left_out)
 {
 	if (b->wanted->partial)
-		work_tell(t->work, "left-out", t->original->to.group, "  the copy has run without %s", left_out);
+		work_tell(t->work, "left-out", t->original->to.group,
+			  "  the copy has run without %s", left_out);
 	else
 		(void)trial_stop(
 			t, TRIAL_NOT_JUDGED,
@@ -375,12 +379,14 @@ static struct project_trial trial_of(struct project *p, const struct proved_back
 {
 	return (struct project_trial){ .work = b->work,
 				       .original = p,
-				       .wait_us = b->wanted->wait_us > 0 ? b->wanted->wait_us : RESTORE_US,
+				       .wait_us = b->wanted->wait_us > 0 ? b->wanted->wait_us
+									 : RESTORE_US,
 				       .steady_us = STEADY_US };
 }
 
 /* The backup is not to blame if the project needs the outside, or if no copy fits on the disk. */
-static bool fails_on_present_data(struct project *p, const struct proved_backup *b, const char *group)
+static bool fails_on_present_data(struct project *p, const struct proved_backup *b,
+				  const char *group)
 {
 	struct project_trial control = trial_of(p, b);
 	trial_say("Starting the current release on a sealed copy of today's data, to compare");
@@ -458,7 +464,8 @@ static int judge_without_volumes(struct project *p, const struct proved_backup *
 	const struct project_trial t = { .original = p,
 					 .arena = &p->facts,
 					 .verdict = TRIAL_NOT_JUDGED };
-	work_tell(b->work, VERDICT_NOT_JUDGED, p->to.group, "Proof of %s not judged: no backup has %s; " TRIAL_DATA_ADVICE, p->to.group,
+	work_tell(b->work, VERDICT_NOT_JUDGED, p->to.group,
+		  "Proof of %s not judged: no backup has %s; " TRIAL_DATA_ADVICE, p->to.group,
 		  left_out);
 	counts[t.verdict]++;
 	return is_recorded(b) ? store_verdict(&t, b, false, "", e) : 0;
@@ -481,7 +488,8 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 		trial_say("%s is left out, as its weekly proofs are off", id);
 		return 0;
 	}
-	if (project_open_at(&p, c, parent[0] ? parent : "/", dom_text(listed, "name", ""), e) != 0 ||
+	if (project_open_at(&p, c, parent[0] ? parent : "/", dom_text(listed, "name", ""), e) !=
+		    0 ||
 	    project_require_stored(&p, e) != 0 || project_survey(&p, e) != 0)
 		return e->code;
 	const struct data_entry *places = trial_data_list(&p);
@@ -512,7 +520,8 @@ static int prove_project(struct cli *c, const struct dom *listed, const struct p
 		(void)trial_stop(&t, TRIAL_NOT_JUDGED,
 				 "a sealed copy does not start on today's data either: %s",
 				 t.reason);
-	work_tell(b->work, trial_verdict_name(t.verdict), id, "Proof of %s %s%s%s", id, trial_verdict_name(t.verdict), t.reason ? ": " : "",
+	work_tell(b->work, trial_verdict_name(t.verdict), id, "Proof of %s %s%s%s", id,
+		  trial_verdict_name(t.verdict), t.reason ? ": " : "",
 		  t.reason ? t.reason : trial_data_unchecked(contents));
 	if (t.verdict == TRIAL_NOT_JUDGED && !c->interrupted && release_of(&p, b) != 0 &&
 	    is_of_earlier_release(&p, b))
@@ -550,8 +559,9 @@ static int prove_recovery(struct cli *c, const struct proved_backup *b, size_t *
 		(void)err_set(&why, E_NOTFOUND,
 			      "the newest backup has vanished from the repository");
 	}
-	work_tell(b->work, trial_verdict_name(verdict), "/", "Proof of the cluster's state %s%s%s", trial_verdict_name(verdict),
-		  verdict != TRIAL_PASSED ? ": " : "", verdict != TRIAL_PASSED ? why.text : "");
+	work_tell(b->work, trial_verdict_name(verdict), "/", "Proof of the cluster's state %s%s%s",
+		  trial_verdict_name(verdict), verdict != TRIAL_PASSED ? ": " : "",
+		  verdict != TRIAL_PASSED ? why.text : "");
 	counts[verdict] += verdict != TRIAL_PASSED || !b->wanted->project;
 	if (verdict == TRIAL_NOT_JUDGED || !is_recorded(b))
 		return 0;
@@ -598,11 +608,10 @@ static int check_other_volumes(struct cli *c, const struct proved_backup *b, siz
 		return 0;
 	const bool is_damaged = json_bool(answer_json(&a), "damaged", false);
 	const enum trial_verdict verdict = is_damaged ? TRIAL_FAILED : TRIAL_NOT_JUDGED;
-	work_tell(b->work, trial_verdict_name(verdict), "/", "Proof of the other volumes %s: %s", trial_verdict_name(verdict), why.text);
+	work_tell(b->work, trial_verdict_name(verdict), "/", "Proof of the other volumes %s: %s",
+		  trial_verdict_name(verdict), why.text);
 	counts[verdict]++;
-	return is_damaged && is_recorded(b)
-		       ? put_key(c, PROOFS_KEY_DAMAGE, NULL, why.text, e)
-		       : 0;
+	return is_damaged && is_recorded(b) ? put_key(c, PROOFS_KEY_DAMAGE, NULL, why.text, e) : 0;
 }
 
 /* ---- the command ---- */
@@ -700,7 +709,8 @@ static bool is_meant(const project_Proof *wanted, const struct dom *listed)
 {
 	if (!wanted->project)
 		return !dom_find(listed, "cloneOf");
-	return cstr_eq(dom_text(listed, "id", "/") + 1, wanted->project + (wanted->project[0] == '/'));
+	return cstr_eq(dom_text(listed, "id", "/") + 1,
+		       wanted->project + (wanted->project[0] == '/'));
 }
 
 static int check_request(const struct proved_backup *b, struct err *e)
@@ -749,7 +759,8 @@ int work_prove(struct project_work *w, struct err *e)
 			continue;
 		if (c->interrupted)
 			return err_set(e, E_CLOSED, "the operation was interrupted");
-		work_tell(w, VERDICT_NOT_JUDGED, dom_text(listed, "id", ""), "No verdict on %s was stored: %s", dom_text(listed, "id", ""), why.text);
+		work_tell(w, VERDICT_NOT_JUDGED, dom_text(listed, "id", ""),
+			  "No verdict on %s was stored: %s", dom_text(listed, "id", ""), why.text);
 		counts[TRIAL_NOT_JUDGED]++;
 	}
 	if (has_good_state && check_other_volumes(c, &backup, counts, e) != 0)

@@ -289,9 +289,11 @@ static int return_if_stopped(struct recovery_run *r, const struct dom *project, 
 	if (found.status == 404 || from != (long long)dom_number(project, "current.number", 0))
 		return 0;
 	const char *name = dom_text(project, "name", "");
-	const char *group = arena_str(r->arena, str_head(id, (size_t)MAX(str_rfind(id, '/'), (ssize_t)1)));
+	const char *group =
+		arena_str(r->arena, str_head(id, (size_t)MAX(str_rfind(id, '/'), (ssize_t)1)));
 	const char *command = arena_printf(
-		r->arena, "dcos compose rollback --with-variables --project-name=%s --group=%s", name, group);
+		r->arena, "dcos compose rollback --with-variables --project-name=%s --group=%s",
+		name, group);
 	if (dom_true(project, "lacks")) {
 		work_tell(r->work, "stopped", id.p,
 			  "%s stays stopped, as its data is of release %lld. Once its volumes are "
@@ -299,10 +301,11 @@ static int return_if_stopped(struct recovery_run *r, const struct dom *project, 
 			  id.p, to, command, to);
 		return 0;
 	}
-	work_tell(r->work, "returned", id.p,
-		  "The data of %s is of release %lld, so its code returns to that release, with its "
-		  "variables. The newer release %lld exists; to update it again, run `%s %lld`",
-		  id.p, to, from, command, from);
+	work_tell(
+		r->work, "returned", id.p,
+		"The data of %s is of release %lld, so its code returns to that release, with its "
+		"variables. The newer release %lld exists; to update it again, run `%s %lld`",
+		id.p, to, from, command, from);
 	if (!roll_back(r, group, name, (double)to))
 		return 0;
 	return client_call(r->cli, DELETE, path, NULL, NULL, &deleted, e);
@@ -400,8 +403,10 @@ static int remove_server(struct recovery_run *r, const struct dom *node, struct 
 	dom_put_text(dom_open(dom_open(call, "mark_agent_gone", DOM_MAP), "agent_id", DOM_MAP),
 		     "value", node->key);
 	cli_volumes_warn(r->cli, node->key);
-	if (client_call(r->cli, POST, "/mesos/api/v1", dom_json_text(r->arena, call), NULL, &a, e) != 0)
-		return err_set(e, E_IO, "the old server %s was not removed (%s); repeat this command",
+	if (client_call(r->cli, POST, "/mesos/api/v1", dom_json_text(r->arena, call), NULL, &a,
+			e) != 0)
+		return err_set(e, E_IO,
+			       "the old server %s was not removed (%s); repeat this command",
 			       node->text, arena_strdup(r->arena, e->text));
 	work_tell(r->work, "removed", node->text, "Removed the old server %s", node->text);
 	return 0;

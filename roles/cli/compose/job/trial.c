@@ -13,9 +13,9 @@
 #include "roles/mesos/causes.h"
 #include "roles/terminal/goes_on.h"
 
-#define LOOK_EVERY_US  (200 * MSEC)
-#define ROOMLESS_US    (3 * SEC) /* room that was just given up may still be on its way back */
-#define LINE_BYTES     2000
+#define LOOK_EVERY_US (200 * MSEC)
+#define ROOMLESS_US   (3 * SEC) /* room that was just given up may still be on its way back */
+#define LINE_BYTES    2000
 
 const char *trial_verdict_name(enum trial_verdict verdict)
 {
@@ -237,7 +237,8 @@ static void clear_away(struct project_trial *t)
 	if (e.code != 0)
 		work_warn(t->work, "copy-left", t->copy.to.group,
 			  arena_printf(t->arena, "the copy was not removed (%s)", e.text),
-			  arena_printf(t->arena, "run `%s down -v --purge`", project_command(&t->copy)));
+			  arena_printf(t->arena, "run `%s down -v --purge`",
+				       project_command(&t->copy)));
 	c->interrupted |= was_interrupted;
 }
 
@@ -329,7 +330,8 @@ static void print_warnings(struct project_trial *t, yyjson_val *plan)
 {
 	dom_each(dom_json_read(t->arena, json_at(plan, "notes")), note)
 		if (cstr_eq(dom_text(note, "level", ""), "warning") && !dom_find(note, "file"))
-			work_warn(t->work, "copy-differs", t->original->to.group, dom_text(note, "message", ""), NULL);
+			work_warn(t->work, "copy-differs", t->original->to.group,
+				  dom_text(note, "message", ""), NULL);
 }
 
 bool trial_release(struct project_trial *t, struct dom *order)

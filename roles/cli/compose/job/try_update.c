@@ -70,8 +70,8 @@ static bool start_running_release(struct update_trial *u)
 	t->has_test = dom_at(t->original->compose.model, "x-dcos.trial.test");
 	trial_ask_original(t);
 	if (pin_images(t, u->running, NULL, dom_new(t->arena, DOM_MAP)) &&
-	    (!t->work->is_here || trial_check_memory(t)) && trial_release(t, trial_first_order(t)) &&
-	    trial_check_services(t, 0) &&
+	    (!t->work->is_here || trial_check_memory(t)) &&
+	    trial_release(t, trial_first_order(t)) && trial_check_services(t, 0) &&
 	    trial_ask_databases(t, &t->copy, collation_script, u->collations) &&
 	    trial_data_count(t, &t->copy, NULL, u->contents))
 		return !u->must_count ||
@@ -181,7 +181,8 @@ static void report_way_back(struct update_trial *u)
 {
 	struct project_trial *t = &u->trial;
 	if (dom_true(u->order, "upgradePostgres")) {
-		work_tell(t->work, "no-way-back", t->original->to.group, "  the old version cannot read the converted data, so a rollback will "
+		work_tell(t->work, "no-way-back", t->original->to.group,
+			  "  the old version cannot read the converted data, so a rollback will "
 			  "need --with-data");
 		return;
 	}
@@ -189,7 +190,8 @@ static void report_way_back(struct update_trial *u)
 	if (trial_release(t, rollback_order(t)) && trial_check_services(t, 0))
 		trial_say("  the old version still works on the updated data");
 	else if (t->verdict == TRIAL_FAILED)
-		work_tell(t->work, "no-way-back", t->original->to.group, "  the old version fails on the updated data, so a plain rollback will "
+		work_tell(t->work, "no-way-back", t->original->to.group,
+			  "  the old version fails on the updated data, so a plain rollback will "
 			  "not work: %s",
 			  t->reason);
 	else
@@ -355,10 +357,12 @@ static int deploy(struct project_work *w, struct dom *order, const struct dom *p
 	AUTO_ANSWER struct answer a = { 0 };
 	dom_each(pins, pin)
 		dom_put_text(dom_open(order, "images", DOM_MAP), pin->key, pin->text);
-	if (client_call(w->cli, POST, COMPOSE_API "/releases", project_json(order), NULL, &a, e) != 0)
+	if (client_call(w->cli, POST, COMPOSE_API "/releases", project_json(order), NULL, &a, e) !=
+	    0)
 		return w->cli->interrupted
 			       ? err_set(e, e->code,
-					 "the trial was interrupted while it began the release; `dcos "
+					 "the trial was interrupted while it began the release; "
+					 "`dcos "
 					 "compose releases` shows whether that was stored")
 			       : e->code;
 	yyjson_val *answer = answer_json(&a);

@@ -14,10 +14,15 @@ const SHOWN_MAX = 20;
 const askToCancel = (c, job) =>
 	openDialog(Ask, {
 		title: `Cancel ${c.title}`,
-		text: c.operation ? 'The operation stops, unless its copy is already complete.' : 'The operation clears up, and ends.',
+		text: c.operation
+			? 'The operation stops, unless its copy is already complete.'
+			: 'The operation clears up, and ends.',
 		yes: 'Stop it',
 		danger: true,
-		run: () => call('DELETE', `${c.operation ? '/dcos/v1/volumes/operations' : OPERATIONS}/${job}`).then(refresh),
+		run: () =>
+			call('DELETE', `${c.operation ? '/dcos/v1/volumes/operations' : OPERATIONS}/${job}`).then(
+				refresh,
+			),
 	});
 
 /** @param {Claim} c */

@@ -25,7 +25,7 @@ static bool is_young(const char *members)
 		.steady_us = 2 * SEC,
 		.watches = true,
 	};
-	const struct readiness v = readiness_of_apps(&a, &q);
+	const struct release_readiness v = readiness_of_apps(&a, &q);
 	EQ_STR(v.failure, NULL);
 	return v.is_young;
 }
