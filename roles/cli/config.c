@@ -17,11 +17,11 @@
 #include "roles/node/access/access.h"
 #include "roles/node/by_hand.h"
 #include "roles/node/machine/versions.h"
+#include "roles/node/access/root_token.h"
 #include "store/disk.h"
 
 #define TIMEOUT_SECONDS_MAX 86400
 #define MASTERS_BYTES_MAX 4096
-#define LOCAL_TOKEN_BYTES_MAX 4096
 #define MASTERS_AGE_US HOUR              /* lifetime of the cached list of masters */
 #define FEW_AGE_US (10 * SEC)            /* the same with under three masters: more may be joining */
 
@@ -257,14 +257,11 @@ bool config_log_out(struct cli_settings *s)
  */
 static char *local_token(const char *toml)
 {
-	AUTO_BUF struct buf text = BUF_INIT;
-	struct err e;
 	struct str dir = str_of(toml);
 	if (!toml)
 		return NULL;
 	dir = str_head(dir, (size_t)str_rfind(dir, '/'));
-	AUTO_FREE char *path = xasprintf(LOCAL_TOKENS "/" STR_FMT, STR_ARG(str_from(dir, (size_t)str_rfind(dir, '/') + 1)));
-	return disk_read_file(&disk_real, path, LOCAL_TOKEN_BYTES_MAX, &text, &e) == 0 ? str_dup(str_trim(buf_view(&text))) : NULL;
+	return root_token_await(str_from(dir, (size_t)str_rfind(dir, '/') + 1));
 }
 
 bool config_log_in_locally(struct cli *c)
@@ -393,30 +390,10 @@ static char *installed_router(void)
 	return xasprintf("%s:%s", ip, port);
 }
 
-/* Returns root's token if exactly one cluster has a master here, else NULL. */
-static char *only_local_token(void)
-{
-	AUTO_BUF struct buf text = BUF_INIT;
-	AUTO_FREE char *path = NULL;
-	struct err e;
-	int count = 0;
-	DIR *d = opendir(LOCAL_TOKENS);
-	for (struct dirent *row; d && (row = readdir(d));) {
-		if (row->d_name[0] == '.')
-			continue;
-		count++;
-		free(path);
-		path = xasprintf(LOCAL_TOKENS "/%s", row->d_name);
-	}
-	if (d)
-		(void)closedir(d);
-	return count == 1 && disk_read_file(&disk_real, path, LOCAL_TOKEN_BYTES_MAX, &text, &e) == 0 ? str_dup(str_trim(buf_view(&text))) : NULL;
-}
-
 static bool load_installed(struct cli *c)
 {
 	AUTO_FREE char *address = installed_router();
-	AUTO_FREE char *token = only_local_token();
+	AUTO_FREE char *token = root_token_await(ROOT_TOKEN_OF_ANY);
 	if (!address || getenv("DCOS_CLUSTER"))
 		return false;
 	add_url(c, str_of(address));

@@ -18,6 +18,7 @@
 #include "net/protobuf/pb_util.h"
 #include "proto/records.pb.h"
 #include "roles/master/iam/iam_int.h"
+#include "roles/node/access/root_token.h"
 
 #define KEY_AGE_US (30 * DAY)
 #define LOCAL_LIFE_US DAY
@@ -90,6 +91,7 @@ static void forget_local(struct signing_keys *k)
 	if (k->local_until_us != 0)
 		(void)unlink(path);              /* may be gone already */
 	k->local_until_us = 0;
+	root_token_announce(false);
 }
 
 /* ---- on the loop ---- */
@@ -169,6 +171,7 @@ static void use_result(struct signing_keys *k)
 	else if (e.code == 0 && !k->make && write_local(path, buf_view(&k->token), &e) == 0)
 		k->local_until_us = k->now_us + LOCAL_LIFE_US;
 	k->failed = e.code != 0;
+	root_token_announce(keys_root_token_pending(k));
 	if (k->failed)
 		LOG(WARN, k->make ? "no key to sign tokens with" : "root of this machine has to log in", "reason=%s", e.text);
 }
@@ -239,6 +242,7 @@ void keys_check(struct signing_keys *k)
 		forget_local(k);
 		return;
 	}
+	root_token_announce(keys_root_token_pending(k));
 	if (store_leads(iam->master->store) && iam->trouble.code == 0 && now_us - newest_us(iam) > KEY_AGE_US)
 		submit(k, true);
 	else if (k->local_until_us - now_us < LOCAL_LIFE_US / 2 &&

@@ -5,16 +5,13 @@
 
 #include "net/base/file.h"
 #include "roles/master/master.h"
-#include "roles/node/access/access.h"
+#include "roles/node/access/root_token.h"
 
 #define NOWHERE "/proc/none" /* the client must neither find root's settings nor store any */
 
 char *own_client_root_token(struct master *m)
 {
-	AUTO_FREE char *path = xasprintf(LOCAL_TOKENS "/%s", store_cluster_id(m->store));
-	char *token = NULL;
-	(void)file_read(path, &token, &(struct err){ 0 });
-	return token;
+	return root_token_read(str_of(store_cluster_id(m->store)));
 }
 
 int own_client_start(struct master *m, const char *token, struct child_spec spec, struct child *c,

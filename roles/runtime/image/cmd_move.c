@@ -7,6 +7,7 @@
 
 #include "net/base/file.h"
 #include "net/sock.h"
+#include "roles/node/access/root_token.h"
 #include "roles/runtime/image/build.h"
 #include "roles/runtime/image/cmd.h"
 #include "roles/runtime/image/dockerfile.h"
@@ -70,11 +71,11 @@ static char *login_in(struct arena *a, const char *dir)
 	AUTO_FREE char *text = NULL, *local = NULL;
 	struct str id = str_head(str_of(dir), strlen(dir) - 1);
 	const char *at = file_read(arena_printf(a, "%sdcos.toml", dir), &text, NULL) == 0 ? strstr(text, key) : NULL;
-	id = str_from(id, (size_t)str_rfind(id, '/'));
+	id = str_from(id, (size_t)str_rfind(id, '/') + 1);
 	if (at)
 		at += strlen(key);
-	else if (file_read(arena_printf(a, LOCAL_TOKENS STR_FMT, STR_ARG(id)), &local, NULL) == 0)
-		at = local;
+	else
+		at = local = root_token_await(id);
 	return at ? arena_printf(a, "Authorization: token=%.*s", (int)strcspn(at, "\"\n"), at) : NULL;
 }
 

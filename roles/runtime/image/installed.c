@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/runtime/image/installed.h"
 
-#include <glob.h>
-
 #include "net/base/file.h"
-#include "roles/node/access/access.h"
 #include "roles/node/machine/versions.h"
+#include "roles/node/access/root_token.h"
 
 static char *setting(struct arena *a, const char *role, const char *name)
 {
@@ -52,14 +50,9 @@ void installed_agent_settings(struct arena *a, dcos_ImageJob *job)
 void installed_own_registry(struct arena *a, dcos_ImageJob *job)
 {
 	const char *ip = setting(a, "master", "ip"), *port = setting(a, "registry", "port");
-	AUTO_FREE char *token = NULL;
-	glob_t tokens = { 0 };
-	if (ip && glob(LOCAL_TOKENS "/*", 0, NULL, &tokens) == 0 && tokens.gl_pathc == 1)
-		(void)file_read(tokens.gl_pathv[0], &token, NULL); /* only root can */
-	globfree(&tokens);
+	AUTO_FREE char *token = ip ? root_token_await(ROOT_TOKEN_OF_ANY) : NULL;
 	if (!token)
 		return;
 	job->own_registry = arena_printf(a, "%s:%s", ip, port ? port : "5000");
-	job->own_login =
-		arena_printf(a, "Authorization: token=%.*s", (int)strcspn(token, "\n"), token);
+	job->own_login = arena_printf(a, "Authorization: token=%s", token);
 }
