@@ -69,14 +69,13 @@ static void on_inotify(struct loop_fd *w, int events UNUSED)
 
 static struct files *files_of(struct agent *a)
 {
-	if (a->files)
-		return a->files;
-	struct files *f = xcalloc(1, sizeof(*f));
-	list_init(&f->readers);
-	f->fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-	if (f->fd >= 0)
+	if (!a->files) {
+		a->files = xcalloc(1, sizeof(*a->files));
+		list_init(&a->files->readers);
+	}
+	struct files *f = a->files;
+	if (!f->watch && (f->fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK)) >= 0)
 		f->watch = loop_fd_new(a->node.loop, f->fd, LOOP_READ, on_inotify, f);
-	a->files = f;
 	return f;
 }
 

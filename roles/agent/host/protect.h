@@ -8,7 +8,7 @@
 
 #include "roles/agent/agent.h"
 
-/* Limits the parent cgroup of all containers. Logs the limits that the kernel lacks. */
+/* Limits the parent cgroup of all containers, and makes room for them in the kernel's tables. */
 void protect_host(const struct agent *a);
 /* Keeps a container without a limit of its own from taking all processes. l may be NULL. */
 void protect_neighbours(const struct agent *a, dcos_ContainerLimits *l);

@@ -13,7 +13,6 @@
  */
 #include <fcntl.h>
 
-#include "net/base/file.h"
 #include "net/linux/netlink.h"
 #include "net/linux/sysctl.h"
 #include "roles/discovery/overlay.h"
@@ -60,15 +59,6 @@ static int read_config(struct group_link *l, yyjson_val *request, struct err *e)
 	return rc;
 }
 
-/* A machine with 1 GB tracks only 8,000 flows, and then drops new connections to all its ports. */
-static void make_room_for_flows(void)
-{
-	AUTO_FREE char *text = NULL;
-	const long most = file_read(FLOWS_PATH, &text, NULL) == 0 ? strtol(text, NULL, 10) : 0;
-	if (most > 0 && most < FLOWS_LEAST) /* in a network namespace it is read-only */
-		(void)sysctl_write(FLOWS_PATH, FLOWS_LEAST, &(struct err){ 0 });
-}
-
 /* A further subnet needs only the NAT of what leaves it. */
 static int make_further_rules(const struct group_link *l, const struct pool_range *r, struct err *e)
 {
@@ -82,7 +72,8 @@ static int make_rules(const struct group_link *l, struct err *e)
 	const struct rules_network own = { l->ranges->net4, l->ranges->prefix };
 	int rc = group_rules_make(own, l->near, l->near_count, l->private_range, e);
 	docker_policy_admit(GROUP_LINK_PREFIX "+", false);
-	make_room_for_flows();
+	/* A machine with 1 GB tracks only 8,000 flows, and then drops new connections to all its ports. */
+	sysctl_raise(FLOWS_PATH, FLOWS_LEAST);
 	return rc == 0 ? sysctl_link(4, "all", "forwarding", 1, e) : rc;
 }
 
