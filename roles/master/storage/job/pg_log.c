@@ -412,16 +412,21 @@ static const char *find_obstacle(struct log_keeper *k)
 	const volume_Volume *v = k->w.primary;
 	const bool was_open = k->database.arena != NULL;
 	const uint64_t run = k->database.run;
-	if (k->w.is.schedule_paused)
+	const bool answers = pg_console_keep(k->job, &k->database, v, k->w.is.primary->task);
+	/* Otherwise the standby's keeper does that. A full disk takes no setting. */
+	const bool limits_slots = !k->w.record->has_standby && !k->w.is.primary->has_lacks;
+	if (k->w.is.schedule_paused) {
+		/* All slots of the server grow meanwhile, and share its disk. */
+		if (answers && limits_slots && k->w.record->limits_slots)
+			(void)pg_limit_slots(&k->w, &k->database);
 		return "the schedule of backups is paused; run `dcos backup schedule --resume`";
-	if (!pg_console_keep(k->job, &k->database, v, k->w.is.primary->task))
+	}
+	if (!answers)
 		return arena_printf(k->job->arena, "the database does not answer: %s",
 				    k->database.failure.text);
 	if (!was_open || run != k->database.run) /* a restore may have ended the history since */
 		return "the database has just started";
-	/* Otherwise the standby's keeper does that. A full disk takes no setting. */
-	if (!k->w.record->has_standby && !k->w.is.primary->has_lacks &&
-	    pg_limit_slots(&k->w, &k->database) != 0)
+	if (limits_slots && pg_limit_slots(&k->w, &k->database) != 0)
 		return k->job->err.text;
 	if (cstr_eq(pg_setting(&k->database, "max_slot_wal_keep_size"), "-1"))
 		return "the size of its slots is not limited yet";

@@ -402,29 +402,46 @@ static const volume_Volume *choose_next(struct saving *s, const struct map *trie
 	return next;
 }
 
+/* Returns whether the database's files need no copy any more. */
+static bool save_database(struct saving *s, volume_Volume *v)
+{
+	const struct volume_list one = watch_only(v);
+	int rc;
+	do
+		rc = save_base(s, *v);
+	while (rc == E_NOSPACE && !saving_is_base_only(s) && makes_room(s, &one));
+	if (rc == 0)
+		return true;
+	if (saving_is_base_only(s))
+		note_lacking_volume(s, v);
+	else if (s->job->err.code != E_NOTFOUND) /* a stopped database is no fault */
+		note_shortfall(s, v, "base backup");
+	else
+		leader_say(s->job, "No base backup of %s, so its files are copied: %s", v->name,
+			   s->job->err.text);
+	return saving_is_base_only(s);
+}
+
+/* One project after the other, so that each is free again soon. Its rows come before its files. */
 static void save_volumes(struct saving *s)
 {
-	struct map tried = { 0 };
-	volume_each(&s->job->all, v) {
-		if (!select_is_database(v) || !saving_is_wanted(s, v))
-			continue;
-		const struct volume_list one = watch_only(v);
-		int rc;
-		do
-			rc = save_base(s, *v);
-		while (rc == E_NOSPACE && !saving_is_base_only(s) && makes_room(s, &one));
-		if (rc == 0)
-			(void)map_put_c(&tried, v->id, s);
-		else if (saving_is_base_only(s))
-			note_lacking_volume(s, v);
-		else if (s->job->err.code != E_NOTFOUND) /* a stopped database is no fault */
-			note_shortfall(s, v, "base backup");
-		else
-			leader_say(s->job, "No base backup of %s, so its files are copied: %s",
-				   v->name, s->job->err.text);
+	struct volume_job *j = s->job;
+	struct map tried = { 0 }, asked = { 0 };
+	for (const volume_Volume *next; (next = choose_next(s, &tried));) {
+		const char *project = select_projects(j->arena, next)[0];
+		volume_each(&j->all, v)
+			if (select_is_database(v) && saving_is_wanted(s, v) &&
+			    (cstr_eq(v->group, next->group) ||
+			     (project && v->users_count > 0 &&
+			      volume_is_in(v->users[0], project))) &&
+			    !map_put_c(&asked, v->id, s) && save_database(s, v))
+				(void)map_put_c(&tried, v->id, s);
+		if (saving_is_base_only(s))
+			(void)map_put_c(&tried, next->id, s);
+		else if (!map_find_c(&tried, next->id))
+			save_group(s, next, &tried);
 	}
-	for (const volume_Volume *next; !saving_is_base_only(s) && (next = choose_next(s, &tried));)
-		save_group(s, next, &tried);
+	map_fini(&asked);
 	map_fini(&tried);
 	volume_each(&s->job->all, v)
 		if (v->state == volume_Volume_State_UNMANAGED && !v->empty && !saving_is_first(s))
