@@ -95,11 +95,21 @@ struct app_roles group_roles(struct marathon *ma, struct arena *a, const char *i
 
 struct app **apps_within(struct marathon *ma, struct arena *a, const char *group, size_t *out_count)
 {
-	size_t all, n = 0;
+	size_t all, first = 0, n = 0;
 	struct app *const *list = apps_by_id(ma, &all);
-	struct app **out = arena_array(a, struct app *, all + 1);
-	for (size_t i = 0; i < all; i++)
-		if (list[i]->spec && path_within(list[i]->id, group))
+	for (size_t beyond = all; first < beyond;) {
+		const size_t middle = first + (beyond - first) / 2;
+		if (path_compare(list[middle]->id, group) < 0)
+			first = middle + 1;
+		else
+			beyond = middle;
+	}
+	size_t end = first;
+	while (end < all && path_within(list[end]->id, group))
+		end++;
+	struct app **out = arena_array(a, struct app *, end - first + 1);
+	for (size_t i = first; i < end; i++)
+		if (list[i]->spec)
 			out[n++] = list[i];
 	*out_count = n;
 	return out;

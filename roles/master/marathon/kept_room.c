@@ -6,6 +6,8 @@
 
 struct kept_on_agent {
 	struct room returning, overlap;
+	const char *group;    /* an id in the group that is being added up */
+	struct room of_group; /* its services may all be updated at once */
 };
 
 static struct kept_on_agent *on_agent(struct kept_room *k, const char *agent_id)
@@ -35,22 +37,38 @@ static void keep_for_returning(struct kept_room *k, const struct app *app)
 	room->mem_milli += (home ? missing : 1) * s->mem_milli;
 }
 
+static bool are_siblings(const char *id, const char *other)
+{
+	const size_t len = (size_t)(strrchr(id, '/') - id) + 1;
+	return len > 1 && other && strncmp(id, other, len) == 0 && !strchr(other + len, '/');
+}
+
 static void keep_for_overlap(struct kept_room *k, const struct app *app)
 {
 	const struct spec *s = app->spec;
 	if (s->run_once || s->over_max <= 0 || reconcile_health_floor(s) < s->instances)
 		return;
 	for (size_t i = 0; i < app->instance_count; i++) {
-		struct room *room = &on_agent(k, app->instances[i]->agent_id)->overlap;
-		room->cpus_milli = MAX(room->cpus_milli, s->cpus_milli);
-		room->mem_milli = MAX(room->mem_milli, s->mem_milli);
+		struct kept_on_agent *kept = on_agent(k, app->instances[i]->agent_id);
+		struct room *sum = &kept->of_group, *most = &kept->overlap;
+		if (kept->group == app->id)
+			continue;
+		if (!are_siblings(app->id, kept->group))
+			*sum = (struct room){ 0 };
+		kept->group = app->id;
+		sum->cpus_milli += s->cpus_milli;
+		sum->mem_milli += s->mem_milli;
+		most->cpus_milli = MAX(most->cpus_milli, sum->cpus_milli);
+		most->mem_milli = MAX(most->mem_milli, sum->mem_milli);
 	}
 }
 
 static void look_at_apps(struct kept_room *k, struct marathon *ma)
 {
-	map_each(&ma->apps, entry) {
-		const struct app *app = entry->value;
+	size_t count;
+	struct app *const *apps = apps_by_id(ma, &count);
+	for (size_t i = 0; i < count; i++) {
+		const struct app *app = apps[i];
 		const struct spec *s = app->spec;
 		if (!s || s->is_copy || !(s->is_service || s->edge_labels || s->mounts.count > 0))
 			continue;

@@ -7,6 +7,7 @@
 #include "net/protobuf/pb_json_volume.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/data/volume_names.h"
+#include "roles/master/marathon/groups.h"
 #include "roles/master/marathon/kept_files.h"
 #include "roles/master/mesos/explain.h"
 #include "roles/master/mesos/volumes.h"
@@ -167,11 +168,11 @@ void layer_survey_reply(struct master *m, struct http_req *r, const char *projec
 	list_init(&s->calls);
 	kept_files_each(m->marathon, survey_on_layer, s);
 	/* The newest layers are in no report yet, and an agent of 0.6.0 reports none. */
-	map_each(&m->marathon->instances, row) {
-		const struct instance *i = row->value;
-		if (i->app->spec && i->app->spec->keeps_files)
-			add_question(s, i->agent_id, i->app->id);
-	}
+	size_t count;
+	struct app **apps = apps_within(m->marathon, &r->arena, project, &count);
+	for (size_t i = 0; i < count; i++)
+		for (size_t k = 0; apps[i]->spec->keeps_files && k < apps[i]->instance_count; k++)
+			add_question(s, apps[i]->instances[k]->agent_id, apps[i]->id);
 	list_each(&s->calls, it) {
 		struct survey_call *c = list_entry(it, struct survey_call, link);
 		AUTO_BUF struct buf question = BUF_INIT;

@@ -10,6 +10,8 @@
 #define RETRY_US     SEC
 #define RECONCILE_US (600 * SEC) /* Marathon's --reconciliation_interval */
 #define CONFIRM_US   (5 * SEC)
+#define PORTION_US   (100 * MSEC)
+#define PORTION      10000 /* tasks in one call: about 10 ms */
 #define FAILOVER_S   604800.0
 
 #define CALL(TYPE, ...)                                                                            \
@@ -85,10 +87,13 @@ struct task_questions {
 	struct arena arena;
 	mesos_v1_scheduler_Call_Reconcile_Task *rows; /* heap */
 	size_t count, cap;
+	size_t listed, skipped;
 };
 
 void sched_client_ask_about(struct task_questions *q, char *task_id, char *agent_id)
 {
+	if (q->listed++ < q->skipped || q->count == PORTION)
+		return;
 	mesos_v1_scheduler_Call_Reconcile_Task row = {
 		.task_id = arena_new(&q->arena, mesos_v1_TaskID),
 		.agent_id = arena_new(&q->arena, mesos_v1_AgentID),
@@ -99,21 +104,25 @@ void sched_client_ask_about(struct task_questions *q, char *task_id, char *agent
 	q->rows[q->count++] = row;
 }
 
-/* Asks for the state of all tasks, or of the unconfirmed ones. Returns whether there are any. */
+/*
+ * Asks for the state of the next portion of all tasks, or of the unconfirmed ones. Returns whether
+ * there are any. A task that a changing list moves out of its portion comes up in the next round.
+ */
 static bool reconcile(struct sched_client *c, bool all)
 {
-	struct task_questions q = { .arena = ARENA_INIT };
+	struct task_questions q = { .arena = ARENA_INIT, .skipped = c->asked[all] };
 	c->kind->list_tasks(c, all, &q);
+	c->asked[all] = q.skipped + q.count < q.listed ? q.skipped + q.count : 0;
 	mesos_v1_scheduler_Call_Reconcile body = { .tasks = q.rows,
 						   .tasks_count = (pb_size_t)q.count };
 	if (q.count > 0)
 		(void)sched_client_call(c, CALL(RECONCILE, .reconcile = &body));
 	body.tasks_count = 0;
-	if (all) /* finds tasks unknown to us */
+	if (all && c->asked[all] == 0) /* finds tasks unknown to us */
 		(void)sched_client_call(c, CALL(RECONCILE, .reconcile = &body));
 	free(q.rows);
 	arena_fini(&q.arena);
-	return q.count > 0;
+	return q.listed > 0;
 }
 
 static bool is_launching(struct sched_client *c)
@@ -131,7 +140,9 @@ static void client_on_reconcile(struct loop_timer *t)
 	bool waits = !c->registered || reconcile(c, false) || is_launching(c);
 	if (!waits)
 		(void)reconcile(c, true);
-	loop_timer_start_lazy(c->master->node.loop, t, waits ? CONFIRM_US : RECONCILE_US,
+	const bool goes_on = c->registered && c->asked[!waits] > 0;
+	const int64_t pause_us = waits ? CONFIRM_US : RECONCILE_US;
+	loop_timer_start_lazy(c->master->node.loop, t, goes_on ? PORTION_US : pause_us,
 			      client_on_reconcile);
 }
 
@@ -172,6 +183,7 @@ static void become_registered(struct sched_client *c, bool again)
 	c->registered = true;
 	mesos_drain_policy(c->master->mesos, c->id, c->kind->drain);
 	c->kind->registered(c, again);
+	c->asked[false] = c->asked[true] = 0;
 	if (!is_launching(c))
 		(void)reconcile(c, true);
 	loop_timer_start(c->master->node.loop, &c->reconcile, c->kind->first_reconcile_us,

@@ -40,6 +40,7 @@ struct sched_client {
 	struct sched *sched; /* NULL: away */
 	bool registered;
 	bool id_unstored; /* the next leader would not know the id */
+	size_t asked[2];  /* tasks so far in this round, of the unconfirmed ones and of all */
 	struct loop_timer retry, reconcile;
 };
 

@@ -57,7 +57,7 @@ test_each_route_that_reads_takes_short_turns() {
 		path=$(sed -E 's,\{\*[a-z]+\},wide/a0,; s,\{[a-z_]+\},a0,g' <<<"$path")
 		within_a_turn "GET :$port$path" get "$DCOS_URL:$port$path"
 	done < <(build/musl/bench/routes | awk 'NF == 3')
-	for path in 'apps?embed=apps.tasks' 'groups?embed=group.groups&embed=group.apps&embed=group.apps.tasks' groups/g; do
+	for path in 'apps?embed=apps.tasks' 'groups?embed=group.groups&embed=group.apps&embed=group.apps.tasks' groups/g groups/g/versions "groups/g/versions/$(date -u +%FT%T.000Z)"; do
 		within_a_turn "GET /v2/$path" get "$DCOS_URL:8080/v2/$path"
 	done
 	no_turn_was_too_long

@@ -104,7 +104,7 @@ static bool read_version(struct http_req *r, const char *id, const char *asked, 
 
 void api_group_versions(struct http_req *r)
 {
-	struct marathon *ma = api_begin(r);
+	struct marathon *ma = api_begin_list(r, r->params[0], EMBED_TASKS);
 	struct err e = { 0 };
 	char **versions;
 	size_t count;
@@ -339,9 +339,9 @@ static void reply_past_group(struct http_req *r, const struct past_group *g)
 void api_group_version(struct http_req *r)
 {
 	struct past_group g;
-	if (!api_begin(r))
-		return;
 	bool root = !r->params[1].p;
+	if (!api_begin_list(r, root ? STR("") : r->params[0], EMBED_TASKS))
+		return;
 	const char *id = root ? "/" : api_app_id(r, r->params[0]);
 	if (read_past_group(r, id, arena_str(&r->arena, r->params[root ? 0 : 1]), &g))
 		reply_past_group(r, &g);

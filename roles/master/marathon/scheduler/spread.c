@@ -90,8 +90,7 @@ static bool counts(const struct instance *i, const struct spec *s)
 }
 
 /* Instances at places without a spot are ignored. */
-static void count_level(struct arena *a, struct spread *sp, enum level level, const struct values *v, const char *group, const struct spec *s,
-			struct placed placed)
+static void count_level(struct arena *a, struct spread *sp, enum level level, const struct values *v, const char *group, struct placed placed)
 {
 	AUTO_ARENA struct arena scratch = ARENA_INIT;
 	sp->of[level] = v->of;
@@ -99,7 +98,7 @@ static void count_level(struct arena *a, struct spread *sp, enum level level, co
 	for (size_t i = 0; i < placed.count; i++) {
 		const struct instance *in = placed.instances[i];
 		struct place at = { .hostname = in->host, .attributes = in->attributes, .attribute_count = in->attribute_count };
-		uintptr_t known = counts(in, s) ? (uintptr_t)map_find_c(&v->numbers, value_at(&scratch, at, in->agent_id, level, group)) : 0;
+		uintptr_t known = (uintptr_t)map_find_c(&v->numbers, value_at(&scratch, at, in->agent_id, level, group));
 		if (known)
 			sp->counts[level][known - 1]++;
 	}
@@ -111,12 +110,18 @@ struct spread *spread_new(struct arena *a, const struct spots *spots, const stru
 	const char *group = group_field(s);
 	*sp = (struct spread){ .spots = spots, .refused = arena_array(a, bool, spots->count + 1) };
 	sp->distrust = arena_array(a, struct distrust, spots->count + 1);
+	AUTO_FREE struct instance **counted = xcalloc(placed.count + 1, sizeof(struct instance *));
+	size_t count = 0;
+	for (size_t i = 0; i < placed.count; i++)
+		if (counts(placed.instances[i], s))
+			counted[count++] = placed.instances[i];
+	placed = (struct placed){ counted, count };
 	for (enum level level = BY_REGION; level < LEVELS; level++)
-		count_level(a, sp, level, &spots->values[level], NULL, s, placed);
+		count_level(a, sp, level, &spots->values[level], NULL, placed);
 	if (group) {
 		struct values v;
 		number(a, spots, BY_GROUP, group, &v);
-		count_level(a, sp, BY_GROUP, &v, group, s, placed);
+		count_level(a, sp, BY_GROUP, &v, group, placed);
 		map_fini(&v.numbers);
 	}
 	return sp;
