@@ -27,7 +27,7 @@ const struct help_section help_flag_sections[] = {
 	{ "compose up", "Every day",           "detach build pull domain scale remove-orphans dry-run", false },
 	{ "compose up", "Keep data safe",      "try try-only save-data no-save-data upgrade-postgres", false },
 	{ "compose up", "Choose the project",  "file project-name project-directory env-file profile group", false },
-	{ "compose up", "Move or copy a project", "from-docker clone-of clone-domain", false },
+	{ "compose up", "Move or copy a project", "from-docker clone-of clone-domain unsealed", false },
 	{ "compose up", "Choose what is replaced", "force-recreate no-recreate no-deps renew-anon-volumes no-build builder timeout force", false },
 	{ "compose up", "Scripts",             "yes json wait wait-timeout steady", false },
 	{ "compose up", "Output",              "no-log-prefix no-color quiet-pull progress ansi", false },

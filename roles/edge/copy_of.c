@@ -20,11 +20,18 @@ static struct str host_in(struct str url)
 	return str_head(url, len);
 }
 
+static struct str without_www(struct str host)
+{
+	return str_ieq(str_head(host, MIN(host.len, strlen("www."))), STR("www."))
+		       ? str_from(host, strlen("www."))
+		       : host;
+}
+
 static bool leads_to_original(const struct edge_conn *c, struct str url)
 {
 	const struct str host = host_in(url);
 	for (struct str rest = str_of(c->svc->rules.copy_of), name; parse_item(&rest, &name);)
-		if (str_ieq(host, name))
+		if (str_ieq(without_www(host), without_www(name)))
 			return !str_ieq(host, c->host);
 	return false;
 }

@@ -359,8 +359,9 @@ static void print_shared_flags(const struct settings *s, bool for_server)
 {
 	/* A new server would admit only members, and so cut off the clients of this network. */
 	AUTO_FREE char *ranges = for_server && !s->cluster_network ? settings_nodes(s) : NULL;
+	const bool is_default = for_server && settings_admit_members(s);
 	const struct { const char *name, *values; } flags[] = {
-		{ "cluster-network", settings_admit_members(s) ? NULL : ranges ? ranges : s->cluster_network },
+		{ "cluster-network", is_default ? NULL : ranges ? ranges : s->cluster_network },
 		{ "registry-mirror", s->registry_mirrors },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
@@ -407,7 +408,7 @@ static int print_token(struct settings *s, const char *word, struct err *e)
 	(void)fflush(stdout);
 	if (host_firewall_is_managed())
 		(void)fprintf(s->as_line ? stderr : stdout, /* the line may go to a shell */
-			      "This firewall admits nodes from: %s. For a machine elsewhere, first run on all:\n"
+			      "This firewall lets machines join from: %s. For a machine elsewhere, first run on all:\n"
 			      "  dcos-node install --cluster-network RANGE,ADDRESS,…\n", nodes[0] ? nodes : "nowhere");
 	return 0;
 }

@@ -1,12 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/mesos/hidden.h"
 
+#include "roles/mesos/group_network.h"
+
 #define HIDDEN_BASE64 "KGhpZGRlbik="
 #define OPTIONS_LABEL "DCOS_PACKAGE_OPTIONS"
 
 static bool sets_variable(const char *docker_parameter)
 {
 	return cstr_eq(docker_parameter, "env") || cstr_eq(docker_parameter, "e");
+}
+
+struct str edge_label_option(const char *label)
+{
+	struct str rest = str_of(label);
+	if (!str_eq_c(str_cut(&rest, '_'), "HAPROXY") || !str_cut(&rest, '_').p || !rest.p)
+		return STR("");
+	return rest;
+}
+
+bool hidden_is_edge_key(const char *label)
+{
+	const struct str option = edge_label_option(label);
+	return str_eq_c(option, "AUTH") || str_eq_c(option, "REQUEST_HEADERS");
 }
 
 /* ---- definitions ---- */
@@ -50,6 +66,20 @@ static bool visit_parameters(yyjson_mut_val *list, value_visitor *visit)
 	return found;
 }
 
+/* Marathon-LB reads the edge's labels of other apps, with no more than the right to read. */
+static bool visit_labels(yyjson_mut_val *map, value_visitor *visit)
+{
+	yyjson_mut_val *name, *value;
+	size_t i, n;
+	bool found = visit(yyjson_mut_obj_get(map, OPTIONS_LABEL), HIDDEN_VALUE);
+	if (!yyjson_mut_obj_get(map, GROUP_LABEL_SERVICE))
+		return found;
+	yyjson_mut_obj_foreach(map, i, n, name, value)
+		if (hidden_is_edge_key(yyjson_mut_get_str(name)))
+			found |= visit(value, HIDDEN_VALUE);
+	return found;
+}
+
 static bool visit_member(const char *name, yyjson_mut_val *v, value_visitor *visit)
 {
 	if (cstr_eq(name, "env") || cstr_eq(name, "environment"))
@@ -59,7 +89,7 @@ static bool visit_member(const char *name, yyjson_mut_val *v, value_visitor *vis
 	if (cstr_eq(name, "parameters"))
 		return visit_parameters(v, visit);
 	if (cstr_eq(name, "labels"))
-		return visit(yyjson_mut_obj_get(v, OPTIONS_LABEL), HIDDEN_VALUE);
+		return visit_labels(v, visit);
 	return !cstr_eq(name, "secrets") && visit_document(v, visit); /* users name the secrets */
 }
 
@@ -125,8 +155,12 @@ static void hide_in_parts(mesos_v1_CommandInfo *command, mesos_v1_ContainerInfo 
 	for (size_t i = 0; docker && i < docker->parameters_count; i++)
 		if (sets_variable(docker->parameters[i].key))
 			docker->parameters[i].value = HIDDEN_VALUE;
+	bool is_service = false;
 	for (size_t i = 0; labels && i < labels->labels_count; i++)
-		if (cstr_eq(labels->labels[i].key, OPTIONS_LABEL))
+		is_service |= cstr_eq(labels->labels[i].key, GROUP_LABEL_SERVICE);
+	for (size_t i = 0; labels && i < labels->labels_count; i++)
+		if (cstr_eq(labels->labels[i].key, OPTIONS_LABEL) ||
+		    (is_service && hidden_is_edge_key(labels->labels[i].key)))
 			labels->labels[i].value = HIDDEN_VALUE;
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the right to read an app does not show: the values of its variables, the contents of its
- * files, and the options of its package. Their names stay. Pure.
+ * files, the options of its package, and the keys that a Compose service gives to the edge. Their
+ * names stay. Pure.
  */
 #pragma once
 
@@ -9,6 +10,11 @@
 #include "proto/mesos.pb.h"
 
 #define HIDDEN_VALUE "(hidden)"
+
+/* OPTION if the label is HAPROXY_N_OPTION, else empty. */
+struct str edge_label_option(const char *label);
+/* Whether the label holds passwords or keys for the edge. Only a Compose service hides those. */
+bool hidden_is_edge_key(const char *label);
 
 /* Hides the values of each app, pod and job in the document. Returns whether it had any. */
 bool hidden_in_document(yyjson_mut_val *v);

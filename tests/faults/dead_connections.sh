@@ -46,7 +46,7 @@ services:
     command: python3 /app/server.py
     ports: ["7000:8000"]
     deploy: {replicas: 2}
-    labels: ["traefik.http.routers.server.rule=Host(`shop.example.com`)"]
+    labels: ["traefik.http.routers.server.rule=Host(`shop.example.com`)", traefik.http.routers.server.entrypoints=web]
   client:
     <<: *python
     command: python3 /app/client.py server 8000

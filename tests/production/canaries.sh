@@ -329,5 +329,27 @@ test_a_purge_leaves_no_variable_and_no_file() {
 	holds_only_images_and_data "$SERVERS/$WORKER"/var/lib/{dcos,mesos}
 }
 
+# Each edge needs these keys, so the state has them in clear.
+test_keys_for_the_edge_reach_no_reader_and_a_checkout_makes_a_sealed_clone() {
+	on s1 sh -c 'cat >keyed.yaml' <<-END
+		services:
+		  web: {image: "box:1", command: httpd -f -h /bin, init: true, expose: [80], healthcheck: {test: "true", interval: 1s},
+		    environment: {KEY: "\${KEY}"}, x-dcos: {domain: keyed.example.com, edge: {ACME: false, REQUEST_HEADERS: "X-Key: \${KEY}"}}}
+	END
+	keyed() { kept type_in env "KEY=$1" dcos compose -f ../keyed.yaml "${@:2}"; } # KEY ARGUMENT...
+	keyed "$(word dotenv)" -p shop up -d
+	keyed "$(word stored)" -p shop up -d
+	printf '%s\n' shop shop/web "$(dcos marathon task list --json /shop/web | jq -r '.[0].id')" >"$WORK/names"
+	sweep read admin2 >"$WORK/seen/keyed"
+	grep -aq "X-Key: $(word stored)" "$WORK/seen/keyed"
+	sweep read reader | grep -av '^data: .*"subscriber":' >"$WORK/seen/keyed" # the edges' feed answers the nodes' addresses, whoever asks
+	grep -aq 'REQUEST_HEADERS' "$WORK/seen/keyed"
+	holds_no_word "$WORK/seen/keyed" "$WORK/output"
+
+	keyed "$(word stored)" -p branch up -d --clone-of shop
+	inside shop web timeout 3 wget -O /dev/null "http://$INTERNET:9099/provider"
+	not inside branch web timeout 3 wget -O /dev/null "http://$INTERNET:9099/provider"
+}
+
 run_tests
 outside_end

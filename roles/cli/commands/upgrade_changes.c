@@ -81,7 +81,7 @@ const struct upgrade_change cluster_changes[] = {
 	                 "Grant `update` to a script that exports definitions" },
 	{ 8, NULL,       "Marathon-LB refuses public addresses at port 9091 and at its statistics",
 	                 "Give it the flag `--internal-addr 0.0.0.0` where they must be public" },
-	{ 8, NULL,       "`compose clone` seals a new clone that inherits variables or data",
+	{ 8, NULL,       "A new clone with variables or data is sealed, and a new preview reads no secret of production",
 	                 "Give --unsealed where a clone must reach the outside" },
 	{ 8, has_backups, "A volume in a backup is no tar archive any more, and the first such backup ends `--revert`",
 	                 "Scripts that read the store need `dcos-node copies tar`, and those that copy it `rsync -H`" },

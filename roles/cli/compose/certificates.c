@@ -59,6 +59,7 @@ static bool has_any_certificate(yyjson_val *domains)
 
 static void warn_of(yyjson_val *domain, bool orders)
 {
+	const char *name = json_str(domain, "name", "");
 	const char *usual = !orders ? "automatic HTTPS is off; run `dcos domain enable`"
 			    : json_bool(domain, "automatic", false)
 				    ? "its order has not ended"
@@ -66,8 +67,8 @@ static void warn_of(yyjson_val *domain, bool orders)
 	(void)fprintf(stderr,
 		      "Warning: %s has no certificate, so browsers refuse it: %s\n"
 		      "To serve it by plain HTTP, give its service "
-		      "'x-dcos: {edge: {REDIRECT_TO_HTTPS: false, ACME: false}}'\n",
-		      json_str(domain, "name", ""), json_str(domain, "failure", usual));
+		      "'x-dcos: {domain: %s, edge: {REDIRECT_TO_HTTPS: false, ACME: false}}'\n",
+		      name, json_str(domain, "failure", usual), name);
 }
 
 void certificates_warn(struct project *p, yyjson_val *sites)

@@ -21,6 +21,8 @@ void project_put_clone(struct project *p, struct dom *order)
 		original = compose_id(&p->compose, compose_path(&p->compose, p->to.group, ".."),
 				      original);
 	dom_put_text(order, "cloneOf", original);
+	if (original && p->cli->flags.compose.unsealed)
+		dom_put_bool(order, "sealed", false);
 	if (domain)
 		put_domain(order, domain);
 }
@@ -30,8 +32,8 @@ static int put_seal(const struct project *p, struct dom *order, struct err *e)
 	const struct cli_flags *f = &p->cli->flags;
 	if (f->compose.sealed && f->compose.unsealed)
 		return err_set(e, E_USAGE, "--sealed excludes --unsealed; remove one");
-	if (f->compose.sealed || f->compose.unsealed)
-		dom_put_bool(order, "sealed", f->compose.sealed);
+	if (f->compose.sealed)
+		dom_put_bool(order, "sealed", true);
 	return 0;
 }
 

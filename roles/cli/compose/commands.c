@@ -77,6 +77,7 @@ static const struct flag up_flags[] = {
 	WAITING,
 	VALUES("domain", compose.domains, "[SERVICE=]HOST[:PORT]: a public name, kept until SERVICE="),
 	VALUE("clone-of", compose.clone_of, "deploy these files as a clone of that project"),
+	SWITCH("unsealed", compose.unsealed, "let that clone reach the outside, although it has variables"),
 	VALUE("clone-domain", compose.clone_domain, "the clone's name in place of the files' domains"),
 	BUILD, SWITCH("no-build", compose.no_build, "build nothing"),
 	VALUE("pull", compose.pull, "always: deploy what the tags mean now; loaded: on the servers"),

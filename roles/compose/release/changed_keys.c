@@ -8,6 +8,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/release/wording.h"
 #include "roles/compose/translate/translate.h"
+#include "roles/mesos/hidden.h"
 #include "roles/runtime/container/tools.h"
 
 struct described_app {
@@ -238,12 +239,25 @@ static void split_variables(struct dom *change, const struct dom *row)
 	dom_remove(fields, row);
 }
 
+static void hide_edge_key(struct dom *row)
+{
+	static const char *const sides[] = { "before", "after" };
+	const char *field = dom_text(row, "field", "");
+	if (!cstr_starts(field, "labels.") || !hidden_is_edge_key(field + strlen("labels.")))
+		return;
+	for (size_t i = 0; i < ARRAY_LEN(sides); i++)
+		if (dom_find(row, sides[i]))
+			dom_put_text(row, sides[i], HIDDEN_VALUE);
+}
+
 void changed_keys_name(struct dom *change, const struct dom *names, yyjson_val *before,
 		       const struct dom *after)
 {
 	const struct dom *fields = dom_find(change, "fields");
-	dom_each(fields, row)
+	dom_each(fields, row) {
+		hide_edge_key(row);
 		split_variables(change, row);
+	}
 	if (before && after && dom_is(fields, DOM_LIST))
 		reshape(change, names, before, after);
 	dom_each(fields, row)

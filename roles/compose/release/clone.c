@@ -101,6 +101,16 @@ static void check_vacant(struct release_plan *p, const char *original)
 			     p->in->name, original);
 }
 
+/* A checkout's env files are usually production's. */
+static bool brings_values(const struct release_plan *p)
+{
+	dom_each(dom_find(p->compose.model, "services"), service)
+		dom_each(dom_find(service, "environment"), value)
+			if (value->marks & COMPOSE_HIDDEN)
+				return true;
+	return false;
+}
+
 /*
  * A seal holds from the first start, so no rollback can return to a release without it. A clone that
  * has nothing of its original, such as a preview, needs none.
@@ -109,8 +119,8 @@ static void choose_seal(struct release_plan *p, struct dom *clone)
 {
 	const bool exists = json_at(p->in->record, "clone");
 	const bool has = dom_true(clone, "sealed");
-	const bool wants =
-		json_bool(p->in->order, "sealed", exists ? has : plan_asks(p, "inherits"));
+	const bool is_due = plan_asks(p, "inherits") || brings_values(p);
+	const bool wants = json_bool(p->in->order, "sealed", exists ? has : is_due);
 	if (exists && wants != has)
 		compose_fail(&p->compose, NULL,
 			     "the clone %s exists %s a seal, which cannot change; choose another "

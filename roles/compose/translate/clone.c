@@ -6,6 +6,7 @@
  *     volumes and networks    all are in the clone's group (target.c, mounts.c)
  *     host names              follow the clone's domain
  *     redirects               never lead to the original's names (roles/edge/copy_of.c)
+ *     secrets                 a copy without a seal reads none that the original could
  *     ports of nodes and VIPs none of its own, and it reaches none of others
  *
  * Labels and x-dcos.app can set any field, so the last step looks at the finished app.
@@ -162,6 +163,21 @@ static void check_volume(struct compose_service *s, const struct dom *row)
 			       "mount that under 'volumes:' instead of x-dcos.app");
 }
 
+/* Whoever pushes a preview writes its files, and may have no right to production's keys. */
+static void check_secret(struct compose_service *s, const struct dom *row)
+{
+	const char *source = dom_text(row, "source", NULL);
+	if (!source || dom_true(s->to->clone, "sealed") || s->to->has_stored_files ||
+	    yyjson_equals_str(
+		    json_at(yyjson_obj_get(json_at(s->running, "secrets"), row->key), "source"),
+		    source))
+		return;
+	const char *space = compose_path(s->compose, compose_path(s->compose, "/", source), "..");
+	if (cstr_eq(space, "/") || volume_is_within(dom_text(s->to->clone, "of", ""), space))
+		refuse_sharing(s, arena_printf(row->arena, "the secret %s", source),
+			       "give the copy a variable of its own instead");
+}
+
 /* If a server runs out of memory, the kernel takes the copy and leaves production. */
 static void mark_trial(struct compose_service *s)
 {
@@ -187,6 +203,8 @@ void compose_clone_separate(struct compose_service *s)
 	}
 	dom_each(dom_at(s->app, "container.volumes"), row)
 		check_volume(s, row);
+	dom_each(dom_find(s->app, "secrets"), row)
+		check_secret(s, row);
 	dom_each(dom_at(s->app, "container.docker.parameters"), row)
 		if (cstr_eq(dom_text(row, "key", ""), "mount") ||
 		    (cstr_eq(dom_text(row, "key", ""), "volume") &&

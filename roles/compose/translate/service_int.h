@@ -73,3 +73,5 @@ bool compose_is_unsendable(struct compose_service *s, const struct dom *mount);
 bool compose_check_host(struct compose_service *s, const struct dom *at, const char *host);
 /* Appends {hosts, port, edge: {LABEL: value}} for each router to `sites`. */
 void compose_read_traefik(struct compose_service *s, struct dom *sites);
+/* For sites that come from domains: adds the passwords and address lists of Traefik's routers. */
+void compose_keep_traefik(struct compose_service *s, struct dom *sites, bool is_public);

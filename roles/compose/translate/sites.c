@@ -98,7 +98,8 @@ static struct dom *read_sites(struct compose_service *s, const char *flagged)
 	else
 		dom_each(dom_at(s->in, "x-dcos.domain"), domain)
 			add_domains(s, sites, domain, domain->text);
-	compose_read_traefik(s, sites);
+	if (!sites->first)
+		compose_read_traefik(s, sites);
 	return sites;
 }
 
@@ -460,6 +461,8 @@ void compose_translate_sites(struct compose_service *s)
 		parse_item(&(struct str){ flagged, strlen(flagged) }, &(struct str){ 0 });
 	struct dom *sites = s->to->clone && !has_own ? sites_of_clone(s) : read_sites(s, flagged);
 
+	if (sites->first && !dom_find(sites->first, "rule"))
+		compose_keep_traefik(s, sites, has_own || !is_only_probed(s));
 	if (has_own && !s->to->clone)
 		warn_of_overruled(s, flagged);
 	s->site_hosts = dom_new(s->app->arena, DOM_MAP);

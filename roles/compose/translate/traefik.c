@@ -8,6 +8,7 @@
 #include "net/tls/htpasswd.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/discovery/edge_rewrite.h"
+#include "roles/mesos/hidden.h"
 
 #define INSTEAD                                                                                    \
 	"give the service an x-dcos domain instead, and the label traefik.enable=false "           \
@@ -404,6 +405,22 @@ static bool refuse_private(struct compose_service *s, struct str option, const s
 	return true;
 }
 
+/*
+ * Traefik's own settings often add TLS to a router that names no entry point. A site that already
+ * serves plain HTTP goes on, since it may have no certificate.
+ */
+static void choose_scheme(struct compose_service *s, const struct dom *at, struct dom *edge)
+{
+	if (!json_at(s->running, "labels.HAPROXY_0_VHOST") ||
+	    json_at(s->running, "labels.HAPROXY_0_REDIRECT_TO_HTTPS"))
+		dom_put_text(edge, "REDIRECT_TO_HTTPS", "true");
+	else if (!dom_at(s->in, "x-dcos.edge.REDIRECT_TO_HTTPS"))
+		compose_warn(s->compose, at,
+			     "%s still answers by plain HTTP; give its router the option tls=true, "
+			     "or entrypoints=web to keep it so",
+			     s->name);
+}
+
 static void read_options(struct compose_service *s, const struct dom *labels, struct str router,
 			 struct dom *site)
 {
@@ -481,7 +498,12 @@ static void read_router(struct compose_service *s, const struct dom *labels, con
 	}
 	dom_each(hosts, host)
 		compose_check_host(s, rule, host->text);
-	read_options(s, labels, str_cut(&rest, '.'), router);
+	const struct str name = str_cut(&rest, '.');
+	read_options(s, labels, name, router);
+	if (!dom_at(router, "edge.REDIRECT_TO_HTTPS") &&
+	    !find_option(labels, "routers", name, "entrypoints") &&
+	    !find_option(labels, "routers", name, "tls"))
+		choose_scheme(s, rule, dom_find(router, "edge"));
 	if (!paths->first)
 		dom_put_text(paths, NULL, "/");
 	dom_each(paths, path) {
@@ -541,13 +563,41 @@ static void keep_restrictions(struct compose_service *s, const struct dom *label
 		     s->name);
 }
 
-/* A refusal would protect nothing where the files already run, or in a copy that inherits from them. */
-static void keep_or_warn(struct compose_service *s, const struct dom *labels, struct dom *sites)
+/* Whether the running service has a password or an address list that its sites would lack. */
+static bool loses_restriction(const struct compose_service *s, const struct dom *sites)
 {
-	const bool only_warns =
-		!s->compose->failed && !s->compose->is_obstructed && s->to->has_stored_files;
+	static const char *const kinds[] = { "AUTH", "BACKEND_NETWORK_ALLOWED_ACL" };
+	yyjson_val *name, *value;
+	size_t i, n;
+	yyjson_obj_foreach(json_at(s->running, "labels"), i, n, name, value)
+		for (size_t k = 0; k < ARRAY_LEN(kinds); k++)
+			if (str_eq_c(edge_label_option(yyjson_get_str(name)), kinds[k]) &&
+			    !dom_find(dom_find(sites->first, "edge"), kinds[k]) &&
+			    !dom_find(dom_at(s->in, "x-dcos.edge"), kinds[k]) &&
+			    !dom_find(dom_at(s->compose->model, "x-dcos.edge"), kinds[k]))
+				return true;
+	return false;
+}
+
+/* NULL: the service has none that count. */
+static const struct dom *own_labels(struct compose_service *s)
+{
+	struct dom *labels = dom_new(s->app->arena, DOM_MAP);
+	collect(s->compose, s->in, labels);
+	const bool is_off = str_ieq(str_of(dom_text(labels, "enable", "")), STR("false"));
+	return labels->first && !is_off ? labels : NULL;
+}
+
+void compose_keep_traefik(struct compose_service *s, struct dom *sites, bool is_public)
+{
+	const struct dom *labels = own_labels(s);
+	const bool was_sound = !s->compose->failed && !s->compose->is_obstructed;
+	if (!labels)
+		return;
 	keep_restrictions(s, labels, sites);
-	if (!only_warns)
+	/* A refusal protects nothing where the stored files already run without the restriction. */
+	const bool opens = s->running ? loses_restriction(s, sites) : s->to->clone != NULL;
+	if (!was_sound || !s->to->has_stored_files || (is_public && opens))
 		return;
 	dom_each(s->compose->notes, note)
 		if (cstr_eq(dom_text(note, "level", ""), "error"))
@@ -557,14 +607,9 @@ static void keep_or_warn(struct compose_service *s, const struct dom *labels, st
 
 void compose_read_traefik(struct compose_service *s, struct dom *sites)
 {
-	struct dom *labels = dom_new(sites->arena, DOM_MAP);
-	collect(s->compose, s->in, labels);
-	if (!labels->first || str_ieq(str_of(dom_text(labels, "enable", "")), STR("false")))
+	const struct dom *labels = own_labels(s);
+	if (!labels)
 		return;
-	if (sites->first) {
-		keep_or_warn(s, labels, sites);
-		return;
-	}
 	dom_each(labels, label)
 		if (str_ieq(str_of(option_of(label, "routers", str_of(NULL))), STR("rule")))
 			read_router(s, labels, label, sites);

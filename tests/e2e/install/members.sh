@@ -17,7 +17,8 @@ test_a_machine_is_admitted_once_it_has_joined() {
 	servers_start
 	ip addr add 10.9.0.254/24 dev private
 	for host in s1 s2 s3; do server $host; done
-	on s1 dcos-node install server
+	on s1 env -u DCOS_HTTPS dcos-node install server --no-https
+	on s1 sh -c 'curl -fsSk -H "Authorization: token=$(cat /run/dcos/login/*)" https://10.9.0.11/dcos/v1/domains' | jq -e '.enabled == false'
 	not reaches s2 s1
 	on s2 sh -c 'ufw disable; systemctl enable --now firewalld'
 	join s2 server
@@ -50,6 +51,12 @@ test_a_machine_that_has_left_is_shut_out() {
 	for host in s1 s2; do eventually 90 not reaches s3 $host; done
 	reaches s2 s1
 	reaches s1 s2
+}
+
+test_an_agent_that_joins_by_the_printed_line_admits_only_members_too() {
+	on s3 sh -c "$(on s1 dcos-node install token agent --line)"
+	eventually 10 reaches s1 s3
+	not neighbour_reaches s3
 }
 
 run_tests

@@ -190,6 +190,8 @@ static struct dom *up_command(struct git_job *j, const struct git_task *t, yyjso
 		add_project(words, t->project, NULL);
 		add_flag(words, "clone-of", j->id);
 		add_flag(words, "clone-domain", t->host);
+		dom_put_text(words, NULL,
+			     "--unsealed"); /* it has only the variables given to previews */
 		add_flag(words, "wait-timeout", PREVIEW_WAIT);
 		add_sites_of(j, words, production);
 		return words;

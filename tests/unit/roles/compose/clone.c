@@ -142,3 +142,14 @@ TEST(compose_clone, a_service_is_sealed_or_refused)
 		HAS(translate_as(&a, file, "copy.test", true), rows[i][1]);
 	}
 }
+
+TEST(compose_clone, a_copy_without_a_seal_reads_no_secret_that_its_original_could)
+{
+	static const char file[] =
+		"services: {s: {image: i, x-dcos: {app: {secrets: {k: {source: %s}}}}}}";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	HAS(translate(&a, arena_printf(&a, file, "key"), NULL), "would share the secret key");
+	HAS(translate(&a, arena_printf(&a, file, "/shop/key"), NULL), "would share the secret");
+	HAS(translate(&a, arena_printf(&a, file, "copy/key"), NULL), "{\"apps\":");
+	HAS(translate_as(&a, arena_printf(&a, file, "key"), NULL, true), "{\"apps\":");
+}

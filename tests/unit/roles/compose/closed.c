@@ -11,12 +11,13 @@
 #define USES(name)         "'traefik.http.routers.r.middlewares=" name "'"
 
 /* Returns the app of the service with these keys, if there is one, and the notes, as JSON. */
-static const char *translate_with(struct arena *a, const char *keys, const char *running,
-				  const char *defaults)
+static const char *translate_to(struct arena *a, struct compose_target to, const char *keys,
+				const char *running, const char *defaults)
 {
 	AUTO_COMPOSE struct compose c;
 	struct compose_source source;
-	struct compose_target to = { .group = "/shop", .replaces = true };
+	to.group = "/shop";
+	to.replaces = true;
 	struct dom *sent = dom_new(a, DOM_MAP);
 	dom_put_text(dom_open(sent, "files", DOM_MAP), "compose.yaml",
 		     arena_printf(a, "services: {s: {image: i, %s}}", keys));
@@ -27,6 +28,12 @@ static const char *translate_with(struct arena *a, const char *keys, const char 
 	const struct dom *group = compose_translate(&c, &to);
 	return arena_printf(a, "%s %s", group ? dom_json_text(a, group) : "refused",
 			    dom_json_text(a, c.notes));
+}
+
+static const char *translate_with(struct arena *a, const char *keys, const char *running,
+				  const char *defaults)
+{
+	return translate_to(a, (struct compose_target){ 0 }, keys, running, defaults);
 }
 
 static const char *translate(struct arena *a, const char *keys, const char *running)
@@ -90,4 +97,37 @@ TEST(compose_closed, a_domain_keeps_the_restrictions_of_traefik_or_is_refused)
 						ROUTER("r", "a.test"), rows[i][0]);
 		HAS(translate(&a, keys, "[]"), rows[i][1]);
 	}
+}
+
+#define RUNS_WITH(labels)                                                                          \
+	"[{\"id\": \"/shop/s\", \"labels\": {\"HAPROXY_0_VHOST\": \"a.test\"" labels "}}]"
+
+TEST(compose_closed, stored_files_may_go_on_without_a_restriction_but_never_lose_one)
+{
+	static const char keys[] = "x-dcos: a.test, labels: [" ROUTER("r", "a.test") ", " USES(
+		"m") ", 'traefik.http.middlewares.m.basicauth.users=a:plain']";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct compose_target to = { .has_stored_files = true };
+	HAS(translate_to(&a, to, keys, RUNS_WITH(""), "{}"), "_VHOST");
+	HAS(translate_to(&a, to, keys, RUNS_WITH(", \"HAPROXY_0_AUTH\": \"r:u:h\""), "{}"),
+	    "refused");
+	struct dom *clone = dom_new(&a, DOM_MAP);
+	to.clone = clone;
+	HAS(translate_to(&a, to, keys, "[]", "{}"), "has no public name");
+	dom_put_text(clone, "domain", "copy.test");
+	HAS(translate_to(&a, to, keys, "[]", "{}"), "refused");
+}
+
+TEST(compose_closed, a_router_is_plain_only_if_it_says_so_or_already_runs_so)
+{
+	static const char bare[] = "labels: [" ROUTER("r", "a.test") "]";
+	static const char plain[] =
+		"labels: [" ROUTER("r", "a.test") ", 'traefik.http.routers.r.entrypoints=web']";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	HAS(translate(&a, bare, "[]"), "_REDIRECT_TO_HTTPS\":\"true");
+	HAS(translate(&a, bare, RUNS_WITH(", \"HAPROXY_0_REDIRECT_TO_HTTPS\": \"true\"")),
+	    "_REDIRECT_TO_HTTPS\":\"true");
+	HAS(translate(&a, bare, RUNS_WITH("")), "still answers by plain HTTP");
+	FALSE(strstr(translate(&a, bare, RUNS_WITH("")), "_REDIRECT_TO_HTTPS"));
+	FALSE(strstr(translate(&a, plain, "[]"), "_REDIRECT_TO_HTTPS"));
 }

@@ -398,7 +398,8 @@ TEST(compose, a_domain_without_a_port_follows_the_dockerfile)
 TEST(compose, traefik_routers_become_sites_but_never_lose_their_protection)
 {
 	becomes(ROUTER("(Host(`a`) || Host(`b`)) && PathPrefix(`/x`)", ""), "labels",
-		"'HAPROXY_0_PATH':'/x','HAPROXY_0_VHOST':'a,b'");
+		"'HAPROXY_0_PATH':'/"
+		"x','HAPROXY_0_REDIRECT_TO_HTTPS':'true','HAPROXY_0_VHOST':'a,b'");
 	becomes(ROUTER("Host(`a`)", "traefik.http.services.s.loadbalancer.server.port: 81"),
 		"container.portMappings", "81");
 	becomes(ROUTER("Host(`a`)",
@@ -426,8 +427,8 @@ TEST(compose, passwords_redirects_and_rewrites_of_traefik_are_followed_or_refuse
 					 OPTION("m.basicauth.removeheader", "true")),
 		"labels",
 		"AUTH':'traefik:anna:" SHA1_HASH ",ben:" SHA1_HASH
-		"','HAPROXY_0_DEFAULTS':'traefik','HAPROXY_0_GROUP':'external','HAPROXY_0_REQUEST_"
-		"HEADERS':'-Authorization'");
+		"','HAPROXY_0_DEFAULTS':'traefik','HAPROXY_0_GROUP':'external','HAPROXY_0_REDIRECT_"
+		"TO_HTTPS':'true','HAPROXY_0_REQUEST_HEADERS':'-Authorization'");
 	refused(MIDDLEWARES("m", OPTION("m.basicauth.users", "anna:$$apr1$$salt$$hash")),
 		"htpasswd -nB");
 	refused(MIDDLEWARES("m", OPTION("m.basicauth.usersfile", "/users")),
