@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/data/volume_names.h"
 
+#include "net/base/array.h"
 #include "net/limits.h"
 #include "roles/mesos/docker_volume.h"
 #include "roles/mesos/resource_set.h"
@@ -176,38 +177,55 @@ char *volume_name_of_dir(struct arena *a, const char *dir)
 			    rest);
 }
 
-static bool resources_have(struct arena *a, const mesos_v1_Resource *rows, size_t count,
-			   const char *dir)
+struct dir_list {
+	struct arena *arena;
+	const char **rows;
+	size_t count, cap;
+};
+
+static void add_dir(struct dir_list *l, const char *dir)
 {
-	for (size_t i = 0; i < count; i++)
-		if (cstr_eq(volume_dir_of_resource(a, &rows[i]), dir))
-			return true;
-	return false;
+	for (size_t i = 0; dir && i < l->count; i++)
+		if (cstr_eq(l->rows[i], dir))
+			return;
+	ARRAY_GROW_IN(l->arena, l->rows, l->count, l->cap, 4);
+	l->rows[l->count] = dir;
+	l->count += dir != NULL;
 }
 
-static bool container_has(struct arena *a, const mesos_v1_ContainerInfo *c, const char *dir)
+static void add_dirs(struct dir_list *l, const mesos_v1_Resource *resources, size_t count,
+		     const mesos_v1_ContainerInfo *c)
 {
-	for (size_t i = 0; i < c->volumes_count; i++) {
+	for (size_t i = 0; i < count; i++)
+		add_dir(l, volume_dir_of_resource(l->arena, &resources[i]));
+	for (size_t i = 0; c && i < c->volumes_count; i++) {
 		const char *name = volume_name_of_mount(&c->volumes[i]);
-		if (name && cstr_eq(volume_dir_of_name(a, name), dir))
-			return true;
+		add_dir(l, name ? volume_dir_of_name(l->arena, name) : NULL);
 	}
-	for (size_t i = 0; c->docker && i < c->docker->parameters_count; i++) {
+	for (size_t i = 0; c && c->docker && i < c->docker->parameters_count; i++) {
 		const mesos_v1_Parameter *p = &c->docker->parameters[i];
-		if (cstr_eq(volume_dir_of_parameter(a, p->key, p->value), dir))
-			return true;
+		add_dir(l, volume_dir_of_parameter(l->arena, p->key, p->value));
 	}
-	return false;
+}
+
+const char **volume_dirs_of_task(struct arena *a, const mesos_v1_TaskInfo *task)
+{
+	struct dir_list l = { .arena = a };
+	const mesos_v1_ExecutorInfo *x = task->executor;
+	add_dirs(&l, task->resources, task->resources_count, task->container);
+	if (x)
+		add_dirs(&l, x->resources, x->resources_count, x->container);
+	add_dir(&l, NULL);
+	return l.rows;
 }
 
 bool volume_is_used_by(const char *dir, const mesos_v1_TaskInfo *task)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const mesos_v1_ExecutorInfo *x = task->executor;
-	return resources_have(&a, task->resources, task->resources_count, dir) ||
-	       (task->container && container_has(&a, task->container, dir)) ||
-	       (x && resources_have(&a, x->resources, x->resources_count, dir)) ||
-	       (x && x->container && container_has(&a, x->container, dir));
+	const char **row = volume_dirs_of_task(&a, task);
+	while (*row && !cstr_eq(*row, dir))
+		row++;
+	return *row;
 }
 
 bool volume_is_backup_id(const char *name)

@@ -83,6 +83,8 @@ struct app_volume {
 /* Splits the dir of an APP volume. Returns false for any other dir. */
 bool volume_dir_split(struct arena *a, const char *dir, struct app_volume *out);
 
+const char **volume_dirs_of_task(struct arena *a,
+				 const mesos_v1_TaskInfo *task); /* ends with NULL */
 bool volume_is_used_by(const char *dir, const mesos_v1_TaskInfo *task);
 /* The room that protected files of this size take on btrfs, with what is kept spare. */
 int64_t volume_pool_bytes(int64_t bytes);
