@@ -9,6 +9,8 @@ APP_IMAGES = $(patsubst $(APP_SOURCES)/%.json,$(D)/servers/%/index.json,$(wildca
 
 caddy_IMAGE = caddy
 django_IMAGE = python3-django python3-celery python3-redis python3-psycopg2 gunicorn bash
+etcd_IMAGE = etcd-server
+ghost_IMAGE = findutils
 gitea_IMAGE = git bash
 jupyterhub_IMAGE = node-configurable-http-proxy
 jupyterhub5_IMAGE = $(jupyterhub_IMAGE)
@@ -35,6 +37,26 @@ $(APP_PROGRAMS)/jupyterhub $(APP_PROGRAMS)/jupyterhub5:
 $(APP_PROGRAMS)/node-red:
 	@$(call say,FETCH,$(@F))
 	$(Q)npm install --silent --ignore-scripts --no-audit --prefix $@.new node-red@4.0 && mv $@.new $@
+# Programs of conda-forge in /opt/conda, and of npm in /opt/node_modules.
+ghost_CONDA = nodejs=22
+mongo_CONDA = nodejs=22 mongodb=8.0 mongo-tools
+mongo_NPM = mongosh@2
+mongo4_CONDA = mongodb=4.2
+mysql_CONDA = mysql-server=8 mysql-client=8
+parse-server_CONDA = nodejs=22
+parse-server_NPM = parse-server@9
+NPM_INSTALL = npm install --silent --ignore-scripts --no-audit --omit=dev --legacy-peer-deps
+# Ghost's package refers to archives within itself, so it is unpacked first.
+ghost_STEP = mkdir -p opt/ghost && cd opt/ghost && tar -xzf $$(npm pack --silent ghost@6) --strip-components=1 && rm ghost-*.tgz && \
+	npm pkg delete devDependencies && $(NPM_INSTALL)
+$(addprefix $(APP_PROGRAMS)/,ghost mongo mongo4 mysql parse-server):
+	@$(call say,FETCH,$(@F))
+	$(Q)rm -rf $@.new && micromamba create -qy -p $(abspath $@.new)/opt/conda --relocate-prefix /opt/conda \
+		-c conda-forge --override-channels $($(@F)_CONDA)
+	$(Q)cd $@.new/opt/conda && rm -rf include lib/*.a lib/node_modules bin/mongos
+	$(Q)cd $@.new && $(or $($(@F)_STEP),$(if $($(@F)_NPM),$(NPM_INSTALL) --prefix opt $($(@F)_NPM),:))
+	$(Q)for files in $(wildcard $(APP_SOURCES)/$(@F:4=)); do cp -r $$files/. $@.new; done
+	$(Q)mv $@.new $@
 mediawiki_SUITE = bookworm
 mediawiki143_SUITE = trixie
 $(APP_PROGRAMS)/mediawiki $(APP_PROGRAMS)/mediawiki143:
@@ -43,7 +65,8 @@ $(APP_PROGRAMS)/mediawiki $(APP_PROGRAMS)/mediawiki143:
 	$(Q)cp -r $(APP_SOURCES)/mediawiki $@.new && mkdir -p $@.new/var/www && mv $@.debs/usr/share/mediawiki $@.new/var/www/html
 	$(Q)cd $@.new/var/www/html && rm -rf LocalSettings.php config images extensions*
 	$(Q)rm -r $@.debs && mv $@.new $@
-$(patsubst %,$(D)/servers/%/index.json,gitea jupyterhub jupyterhub5 mediawiki mediawiki143 node-red traefik): $(D)/servers/%/index.json: | $(APP_PROGRAMS)/%
+$(patsubst %,$(D)/servers/%/index.json,ghost gitea jupyterhub jupyterhub5 mediawiki mediawiki143 mongo mongo4 mysql \
+	node-red parse-server traefik): $(D)/servers/%/index.json: | $(APP_PROGRAMS)/%
 
 $(APP_IMAGES): $(D)/servers/%/index.json: | $(D)/.packages-test
 	@$(call say,IMAGE,$*)
@@ -59,4 +82,5 @@ test-releases: export SERVERS_MEMORY_MB = 1950
 test-releases: test-applications                ## ten ordinary releases of each application from a script, on a server with 2 GB
 test-deep: test-applications
 .PHONY: test-applications test-releases
+deep-inputs test-apps: $(D)/servers/mongo/index.json $(D)/servers/mongo4/index.json
 bench bench-applications: $(APP_IMAGES) $(D)/servers/postgres/index.json

@@ -73,7 +73,7 @@ stage_install() {
 
 stage_https() {
 	app_start
-	eventually 30 browse / -o /dev/null
+	eventually 30 browse "${VISITED:-/}" -o /dev/null
 }
 
 stage_set_up() {
@@ -129,10 +129,14 @@ stage_trial() {
 
 # Prints a script for the database's image, which keeps the tables and deletes their rows.
 emptying() {
-	if [[ $IMAGES = *mariadb* ]]; then
+	if [[ $IMAGES = *mongo* ]]; then
 		cat <<-END
-			sql() { mariadb -h $DATABASE -NB -u"\$MYSQL_USER" -p"\$MYSQL_PASSWORD" "\$MYSQL_DATABASE" -e "\$1"; }
-			for table in \$(sql 'SHOW TABLES'); do sql "TRUNCATE \$table" || exit; done
+			HOME=/tmp mongosh --quiet --host $DATABASE -u root -p "\$MONGO_INITDB_ROOT_PASSWORD" --eval 'db.getSiblingDB("notes").dropDatabase()'
+		END
+	elif [[ $IMAGES =~ mariadb|mysql ]]; then
+		cat <<-END
+			sql() { \$(command -v mariadb || echo mysql) -h $DATABASE -NB -u"\$MYSQL_USER" -p"\$MYSQL_PASSWORD" "\$MYSQL_DATABASE" -e "\$1"; }
+			for table in \$(sql 'SHOW TABLES'); do sql "SET foreign_key_checks = 0; TRUNCATE \$table" || exit; done
 		END
 	else
 		cat <<-END
