@@ -21,7 +21,7 @@ ON_SERVERS = tests/production/from_release.sh
 ##@ Test
 test-released: all $(LAST_RELEASE) $(D)/.packages-test $(SERVER_ROOT) $(SERVER_IMAGES) ## upgrade from the previous release; STATES=DIR: also open the states saved there
 	$(Q)RELEASED=$(LAST_RELEASE) STATES=$(abspath $(STATES)) E2E_SECONDS=$${E2E_SECONDS:-1800} tests/run $(ON_SERVERS) $(RELEASED_FILES)
-test-released-deep: all $(LAST_RELEASE) $(D)/.packages-test $(SERVER_IMAGES)
+test-released-deep: all $(B)/musl/clock $(LAST_RELEASE) $(D)/.packages-test $(SERVER_IMAGES)
 	$(Q)RELEASED=$(LAST_RELEASE) E2E_SECONDS=1500 tests/run $(RELEASED_DEEP)
 test-deep: test-released-deep
 .PHONY: test-released test-released-deep

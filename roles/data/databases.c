@@ -209,20 +209,24 @@ static const char open_redis[] =
 	"  [ \"$word\" != keys ] || echo \"1 $keys $name\"\n"
 	"done\n";
 
-/* From version 4.4 on, the log has a JSON object on each line, of which only the end tells anything. */
+/* Only the log's errors count. From version 4.4 on, each is a JSON object whose end has the cause. */
 static const char open_mongo[] =
 	"command -v mongod >/dev/null || { echo 'the image has no mongod' >&2; exit 1; }\n"
 	FIND_MONGO_SHELL
 	GIVE_UP("*'Wrong mongod version'* | *featureCompatibilityVersion* | *'requires a'*'version'* | *ncryption* | *directoryPerDB* | *directoryForIndexes*",
-		"*checksum* | *[Cc]orrupt* | *'illegal file format'* | *'not valid:'* | *'read error'* | *'missing'*'.wt'*")
-	"end() { sed -E 's/^.{0,90}\"msg\":.*\"(msg|message|error)\":\"//' raw >log; give_up; }\n"
+		"*checksum* | *[Cc]orrupt* | *'illegal file format'* | *'not valid:'* | *'read error'* | *'.wt'*'No such file'*")
+	"end() {\n"
+	"  { echo 'mongod has ended'; grep -aE '\"s\":\"[EF]\"| [EF]  ' raw; cat said 2>/dev/null; } |\n"
+	"    sed -E 's/.*\"(msg|error)\":\"//; s/.*__wt_[a-z_]*[,:] ?[0-9]*: ?//' >log\n"
+	"  give_up\n"
+	"}\n"
 	"cp -RP \"$1\" files || exit\n"
 	"mongod --dbpath files --bind_ip \"$PWD/mongo.sock\" --nounixsocket --wiredTigerCacheSizeGB 0.25 >>raw 2>&1 &\n"
 	"until grep -qi 'waiting for connections' raw; do kill -0 $! 2>/dev/null || end; sleep 0.2; done\n"
 	"HOME=$PWD \"$shell\" --quiet --norc \"mongodb://$(echo \"$PWD\" | sed 's,/,%2F,g')%2Fmongo.sock\" --eval '\n"
 	COUNT_DOCUMENTS("      const found = one.runCommand({validate: c.name});\n"
 			"      if (found.ok && !found.valid) throw new Error(name + \".\" + c.name + \" is not valid: \" + found.errors[0]);\n")
-	"' >said 2>&1 || { cat said >>raw; end; }\n"
+	"' >said 2>&1 || end\n"
 	"sed -n 's/^counted //p' said\n";
 
 const struct database_engine database_engines[ENGINE_COUNT] = {

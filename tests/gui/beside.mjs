@@ -124,6 +124,27 @@ task(
 	},
 );
 
+task('a path is restored, and what a backup leaves out is named', 'projects', async (hands) => {
+	const web = { image: BOX, init: true, volumes: [`${WORK}/photos:/photos`, `${WORK}/db:/db`] };
+	fs.writeFileSync(`${WORK}/db`, '');
+	fs.writeFileSync(`${WORK}/album.json`, JSON.stringify({ services: { web } }));
+	dcos('compose', '-p', 'album', '-f', `${WORK}/album.json`, 'up', '-d');
+	inWeb('echo old >/photos/one', 'album');
+	assert.throws(() => dcos('backup', 'create'));
+	inWeb('echo new >/photos/one', 'album');
+	await show(hands.page, 'projects/album/data');
+	await hands.see(/is a single file/);
+	await hands.press('Restore all…');
+	await hands.see(/this restore leaves out .*db/i);
+	await hands.page.screenshot({ path: `${WORK}/pictures/left-out.png`, fullPage: true });
+	await hands.confirm('Cancel');
+	dcos('backup', 'skip', '/album', `${WORK}/db`);
+	await hands.press('Restore all…');
+	await hands.confirm('Restore');
+	assert.equal(inWeb('cat /photos/one', 'album'), 'old');
+	dcos('compose', '-p', 'album', 'down', '-v', '--purge');
+});
+
 task(
 	'a repository that fails its test replaces none, and deletions stay on screen',
 	'backups',

@@ -11,6 +11,7 @@
 #include "roles/cli/commands/timeline.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
+#include "roles/data/anchor_volume.h"
 #include "roles/data/backup_history.h"
 #include "roles/data/backup_passphrase.h"
 #include "roles/terminal/amounts.h"
@@ -357,7 +358,7 @@ static void print_if_project(const struct cli *c, yyjson_val *volumes, const cha
 	yyjson_arr_foreach(volumes, i, n, v) {
 		const char *name = json_str(v, "name", ""), *state = json_str(v, "state", NULL);
 		name_if_left_out(c, v, word, prefix);
-		if (!cstr_starts(name, prefix) || json_at(v, "standby_of"))
+		if (!cstr_starts(name, prefix) || json_at(v, "standby_of") || volume_is_anchor(name))
 			continue;
 		const char *rest = name + strlen(prefix);
 		if (rest[strcspn(rest, "/:")] != '/' &&

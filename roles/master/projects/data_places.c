@@ -97,6 +97,23 @@ static volume_Place describe_place(struct arena *a, const char *project, const s
 	return place;
 }
 
+/* A recovery must know that a service may start without these. */
+static const struct data_entry *list_disclaimed(struct master *m, struct arena *a,
+						const char *project, const struct data_entry *data)
+{
+	struct data_entry *list = NULL;
+	dom_each(list_services(m, a, project), app)
+		dom_each(dom_at(app, "container.volumes"), mount) {
+			const char *path = dom_text(mount, "hostPath", "");
+			if (path[0] == '/' && cstr_eq(dom_text(mount, "mode", ""), "RW") &&
+			    data_list_excludes(app, dom_text(mount, "containerPath", "")) &&
+			    !data_list_find(data, path))
+				data_list_add(a, &list, DATA_SERVER_PATH, path)->app =
+					dom_text(app, "id", "");
+		}
+	return list;
+}
+
 volume_Places data_places_of_backups(struct master *m, const struct volume_list *volumes,
 				     struct arena *a)
 {
@@ -113,6 +130,12 @@ volume_Places data_places_of_backups(struct master *m, const struct volume_list 
 		for (const struct data_entry *d = list; d; d = d->next) {
 			ARRAY_GROW_IN(a, all.places, all.places_count, cap, 16);
 			all.places[all.places_count++] = describe_place(a, (*p)->id, d);
+		}
+		for (const struct data_entry *d = list_disclaimed(m, a, (*p)->id, list); d;
+		     d = d->next) {
+			ARRAY_GROW_IN(a, all.places, all.places_count, cap, 16);
+			all.places[all.places_count] = describe_place(a, (*p)->id, d);
+			all.places[all.places_count++].skipped = true;
 		}
 	}
 	return all;

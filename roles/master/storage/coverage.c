@@ -16,7 +16,7 @@ static volume_Places list_places(struct storage *s, const struct volume_list *al
 			      &(struct err){ 0 }) != 0)
 		return list;
 	for (size_t i = 0; i < list.places_count; i++)
-		list.places[i].skipped = select_place(skipped, &list.places[i]) != NULL;
+		list.places[i].skipped |= select_place(skipped, &list.places[i]) != NULL;
 	return list;
 }
 

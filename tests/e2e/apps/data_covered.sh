@@ -44,6 +44,19 @@ test_a_path_of_the_server_is_saved_proved_and_restored() {
 	dcos backup create | grep "Saved the path $WORK/photos"
 }
 
+test_a_path_that_has_vanished_is_named_by_its_backup_and_by_the_restore() {
+	mkdir "$WORK/scans"
+	start_web office "'data:/data', '$WORK/scans:/scans'"
+	inside web sh -c 'echo letter >/scans/one'
+	dcos backup create
+	rm -r "$WORK/scans"
+	refused "leaves out $WORK/scans of /office: it has vanished" dcos backup create
+	refused "all other data is restored, but not $WORK/scans" tell backup restore --yes /office
+	eval "$(grep -m1 -oP '`\Kdcos backup restore[^`]* --backup \w+' "$WORK/said") --yes"
+	eventually 20 inside web cat /scans/one
+	dcos backup create
+}
+
 test_a_restore_follows_only_the_symlinks_that_its_backup_has_seen() {
 	mkdir -p "$WORK"/{disk/uploads,other/uploads}
 	ln -s disk "$WORK/site"

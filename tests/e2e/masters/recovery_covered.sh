@@ -44,10 +44,12 @@ test_a_registry_deletes_a_running_image_and_a_password_changes() {
 		    stop_signal: SIGKILL
 		    volumes: ["users:/users"]
 		    depends_on: {migrate: {condition: service_completed_successfully}}
-		volumes: {users: }
+		volumes: {users: {name: accounts}}
 	END
 	up
 	inside web sh -c 'echo anna >/users/list'
+	project thumbs <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, labels: {DCOS_NO_DATA: /cache}, volumes: ['$WORK/cache:/cache']}}}"
+	up
 	mkdir "$WORK/photos"
 	project album <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, environment: [WORD], volumes: ['$WORK/photos:/photos']}}}"
 	dcos compose env set WORD=old
@@ -68,7 +70,7 @@ test_a_registry_deletes_a_running_image_and_a_password_changes() {
 test_the_recovery_returns_all_of_it() {
 	cd "$E2E_TOP"
 	stop_cluster
-	rm -rf "$WORK"/{state,backups,photos}
+	rm -rf "$WORK"/{state,backups,photos,cache}
 	dcos-node restore --state-dir "$WORK/state/m1" --ip 192.168.65.90 --node m1 "$WORK/recovery"
 	start
 	dcos backup recover --yes "$WORK/recovery" 2>&1 | tee "$WORK/said"
@@ -76,6 +78,7 @@ test_the_recovery_returns_all_of_it() {
 	said 'The data of /album is of release 2, .* The newer release 3 exists'
 	[ "$(in_web login 'echo $EDITION; cat /users/list' | xargs)" = 'first anna' ]
 	[ "$(in_web album 'echo $WORD; cat /photos/one' | xargs)" = 'old picture' ]
+	in_web thumbs 'test -d /cache'
 	dcos compose -p login run -T migrate | grep -x EDITION=first
 }
 

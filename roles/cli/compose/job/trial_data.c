@@ -130,10 +130,10 @@ static bool count_server(struct project_trial *t, struct project *p,
 	const struct tool_call shell = { .program = "/bin/sh",
 					 .words = { "-c", engine->count },
 					 .as_service = true };
+	struct dom *server =
+		dom_open(out, arena_printf(t->arena, "the database %s", one->service), DOM_MAP);
 	if (instances_run_tool(p, one, &shell, &text, &e) != 0)
-		dom_put_text(dom_open(out, arena_printf(t->arena, "the database %s", one->service),
-				      DOM_MAP),
-			     "unchecked", arena_strdup(t->arena, e.text));
+		dom_put_text(server, "unchecked", arena_strdup(t->arena, e.text));
 	for (struct str rest = str_of(text); rest.len > 0;) {
 		struct database_size size;
 		struct str name;
@@ -205,21 +205,37 @@ bool trial_data_check_empty(struct project_trial *t, const struct dom *before,
 
 /* ---- comparing ---- */
 
-static struct database_size total_of(const struct dom *all)
+/* The key of the volume, or of the database's server. */
+static const char *whole_of(struct arena *a, const char *key)
+{
+	return arena_str(a, str_n(key, strcspn(key, "/")));
+}
+
+/* Of one server, or with NULL of the project. */
+static struct database_size total_of(const struct dom *all, const char *whole)
 {
 	struct database_size total = { 0 };
 	dom_each(all, row) {
+		if (whole && !cstr_eq(whole_of(row->arena, row->key), whole))
+			continue;
 		total.filled += size_of(row).filled;
 		total.rows += size_of(row).rows;
 	}
 	return total;
 }
 
+/* A database may be renamed within its server, and a server or a volume within its project. */
+static bool has_successor(const struct dom *before, const struct dom *now, const char *key)
+{
+	const char *whole = whole_of(now->arena, key);
+	whole = dom_find(now, whole) ? whole : NULL;
+	return !databases_have_vanished(total_of(before, whole), total_of(now, whole));
+}
+
 /* Why the volume, or the database's whole service, was not counted; or NULL. */
 static const char *why_unchecked(const struct dom *all, const char *key)
 {
-	const char *whole = arena_str(all->arena, str_n(key, strcspn(key, "/")));
-	return dom_text(dom_find(all, whole), "unchecked", NULL);
+	return dom_text(dom_find(all, whole_of(all->arena, key)), "unchecked", NULL);
 }
 
 static bool is_unread(const struct dom *row)
@@ -334,7 +350,7 @@ bool trial_data_compare(struct project_trial *t, const struct dom *before, const
 					  "(tables with rows: %lld, %s %lld); %s",
 					  old->key, (long long)size_of(row).filled, when,
 					  (long long)size_of(old).filled, advice);
-		if (row || databases_have_vanished(total_of(before), total_of(now)))
+		if (row || !has_successor(before, now, old->key))
 			return trial_stop(
 				t, TRIAL_FAILED,
 				"%s has lost most of its rows (counted: %lld, %s %lld); %s",

@@ -23,6 +23,7 @@ import { keepWarnings } from './warnings.js';
  * @property {number} removed_us
  * @property {boolean} [backup_beside]
  * @property {boolean} [backup_away]
+ * @property {string} [backup_fault]
  * @property {boolean} [backup_former]
  * @property {string} [protection]
  * @property {boolean} [failover]

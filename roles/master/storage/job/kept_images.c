@@ -55,14 +55,23 @@ static int save_image(const struct shelf *store, char *const *earlier, volume_Ba
 	return 0;
 }
 
+/* The last whole backup; empty if there is none. */
+static volume_Backup read_last(const struct shelf *store, char *const *earlier)
+{
+	for (volume_Backup last; earlier && *earlier; earlier++)
+		if (shelf_read(store, *earlier, &last) == 0 && !last.base_only)
+			return last;
+	return (volume_Backup){ 0 };
+}
+
 /* No later backup could have an image that is gone everywhere, so this one is not to blame. */
 static int keep_if_deleted(const struct shelf *store, char *const *earlier, volume_Backup *b,
 			   volume_Volume *image)
 {
 	struct volume_job *j = store->job;
 	struct remote_copier archive;
-	if (kept_images_ask_registry(j, image->users[0],
-				     image->agent_id ? job_node_of(image) : store->node) != E_IO)
+	const struct job_node node = image->agent_id ? job_node_of(image) : store->node;
+	if (!image->file && kept_images_ask_registry(j, image->users[0], node) != E_IO)
 		return 0;
 	int rc = open_image(j, image, &archive);
 	if (rc == E_NOTFOUND && !image->agent_id) {
@@ -117,7 +126,12 @@ int kept_images_save(const struct shelf *store, char *const *earlier, volume_Bac
 		return j->err.code;
 	const struct volume_list images = join_users(j->arena, &running);
 	b->images = arena_array(j->arena, volume_Volume, images.count + 1);
+	const volume_Backup last = read_last(store, earlier);
 	volume_each(&images, image) {
+		/* What was kept stays so, as its registry may not answer tonight. */
+		for (size_t i = 0; i < last.images_count; i++)
+			if (cstr_eq(last.images[i].name, image->name))
+				image->file = last.images[i].file;
 		if (keep_if_deleted(store, earlier, b, image) != 0 && first.code == 0)
 			first = j->err;
 		leader_unlock(j); /* ends its copiers */

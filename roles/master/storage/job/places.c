@@ -143,6 +143,18 @@ static int check_fit(const struct shelf *store, volume_Volume *v)
 		       amounts_bytes(j->arena, v->used_bytes), shelf_name(store));
 }
 
+static bool was_saved(const struct shelf *store, const volume_Volume *path)
+{
+	volume_Backup *all;
+	size_t count;
+	if (shelf_read_own(store, &all, &count) != 0)
+		return true; /* it may have been */
+	for (size_t i = 0; i < count; i++)
+		if (restore_find_saved(store->job, &all[i], path->name))
+			return true;
+	return false;
+}
+
 /* E_NOTFOUND: no service has made the directory yet. */
 static int check_source(const struct shelf *store, volume_Volume *v)
 {
@@ -156,6 +168,9 @@ static int check_source(const struct shelf *store, volume_Volume *v)
 		return j->err.code = j->err.code == E_NOTFOUND ? E_IO : j->err.code;
 	v->used_bytes = found.bytes;
 	v->real_path = found.path;
+	if (found.absent && was_saved(store, v))
+		return err_set(&j->err, E_IO, "it has vanished; `dcos backup restore %s` returns it",
+			       v->name);
 	return found.absent ? E_NOTFOUND : check_fit(store, v);
 }
 
@@ -328,6 +343,42 @@ void places_say_lacking(struct volume_job *j, const struct saved_backups *all,
 	}
 }
 
+const char *places_warn_lacking(struct volume_job *j, const struct saved_backups *all,
+				const volume_Backup *b, const char *project)
+{
+	const volume_Backup *end = all->rows + all->count;
+	const char *lacking = NULL;
+	volume_Places list = { 0 };
+	if (b->left_out_count > 0 && places_list(j, &list) != 0)
+		return NULL; /* the next call fails too */
+	for (const volume_Place *p = b->left_out; p < b->left_out + b->left_out_count; p++) {
+		const volume_Place *now = select_place(list, p);
+		const struct volume_list saved = volumes_of(b);
+		if (!now || now->skipped || !cstr_eq(p->project, project) ||
+		    p->kind == volume_Place_Kind_VOLUME || find_path(&saved, p))
+			continue;
+		const volume_Backup *older = p->volume ? b : end;
+		while (older < end && !restore_find_saved(j, older, p->volume))
+			older++;
+		const volume_Warning w = {
+			.kind = "left-out",
+			.subject = p->name,
+			.remedy = older < end
+					  ? arena_printf(j->arena,
+							 "`dcos backup restore %s --backup %s` takes "
+							 "it from an older backup",
+							 p->volume, older->id)
+					  : arena_printf(j->arena,
+							 "if it needs no backup, run `%s`",
+							 skip_command(j->arena, p))
+		};
+		leader_warn(j, w, "this restore leaves out %s, as the backup %s did: %s", p->name,
+			    b->id, p->reason);
+		lacking = p->name;
+	}
+	return lacking;
+}
+
 void places_say_replaced(struct volume_job *j, const volume_Volume *v)
 {
 	volume_Places list = { 0 };
@@ -350,9 +401,11 @@ bool places_are_whole(const volume_Backup *b, const char *anchor,
 	bool has_any = false;
 	volume_each(&saved, v)
 		has_any |= cstr_eq(v->anchor, anchor);
-	for (size_t i = 0; i < b->left_out_count; i++)
-		if (lacks_path(b, anchor, &b->left_out[i]))
+	for (const volume_Place *p = b->left_out; p < b->left_out + b->left_out_count; p++) {
+		if (lacks_path(b, anchor, p))
 			return false;
+		has_any |= p->skipped && p->name[0] == '/' && volume_is_in(anchor, p->project);
+	}
 	for (size_t i = 0; unreadable && i < unreadable->count; i++)
 		has_any &= !cstr_eq(unreadable->rows[i].anchor, anchor);
 	return has_any;

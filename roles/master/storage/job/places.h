@@ -45,9 +45,12 @@ int places_judge(struct volume_job *j, const volume_Backup *b, const volume_Volu
 /* Names each path of the anchor that `b` has left out, and an older backup of it. */
 void places_say_lacking(struct volume_job *j, const struct saved_backups *all,
 			const volume_Backup *b, const char *anchor);
+/* Warns of each place that `b` has left out and the project still needs. Returns one of them, or NULL. */
+const char *places_warn_lacking(struct volume_job *j, const struct saved_backups *all,
+				const volume_Backup *b, const char *project);
 /* Warns if the new volume has the name of a path that services still mount. */
 void places_say_replaced(struct volume_job *j, const volume_Volume *v);
-/* Whether the backup has paths of the anchor, and all that its project writes to and has not skipped. */
+/* Whether the anchor has paths that its project writes to, and each is in the backup or skipped. */
 bool places_are_whole(const volume_Backup *b, const char *anchor,
 		      const struct volume_list *unreadable);
 /*

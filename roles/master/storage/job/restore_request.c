@@ -180,7 +180,7 @@ static int check_named(struct volume_job *j, const char *word)
 struct restore_names {
 	char **words;
 	size_t count, cap;
-	const char *left_out; /* a path that its project uses */
+	const char *left_out; /* a place that its project uses */
 };
 
 static void add_word(struct arena *a, struct restore_names *n, char *word)
@@ -194,7 +194,7 @@ static void add_word(struct arena *a, struct restore_names *n, char *word)
  * One that only older backups have is left out, as it would take all the others back with it.
  */
 static struct volume_list find_project(struct volume_job *j, const struct saved_backups *all,
-				       const char *word)
+				       const char *word, const volume_Backup **out_last)
 {
 	const int64_t until_us = j->operation->at_us != 0 ? j->operation->at_us : INT64_MAX;
 	struct volume_list found = select_project(j->arena, &j->all, word);
@@ -206,6 +206,7 @@ static struct volume_list find_project(struct volume_job *j, const struct saved_
 		if ((b->base_only && !b->is_first) || !restore_is_usable(j, b) || own.count == 0)
 			continue;
 		last = has_last ? last : own;
+		*out_last = has_last ? *out_last : b;
 		has_last |= b->unix_us <= until_us;
 		volume_each(&own, v)
 			if (has_last && select_matching(j->arena, &older, v->name, NULL).count == 0)
@@ -215,7 +216,7 @@ static struct volume_list find_project(struct volume_job *j, const struct saved_
 		if (select_matching(j->arena, &j->all, v->name, select_is_live).count == 0)
 			(void)select_add(j->arena, &found, v);
 	volume_each(&older, v)
-		if (select_matching(j->arena, &found, v->name, NULL).count == 0)
+		if (!v->server_path && select_matching(j->arena, &found, v->name, NULL).count == 0)
 			leader_say(j,
 				   "%s stays removed: only older backups have it; name it to "
 				   "restore it",
@@ -232,8 +233,12 @@ static int expand_word(struct volume_job *j, const struct saved_backups *all, ch
 		j->operation->to || select_matching(j->arena, &j->all, word, NULL).count > 0;
 	for (size_t i = 0; i < all->count; i++)
 		is_volume |= restore_find_saved(j, &all->rows[i], word) != NULL;
+	const volume_Backup *last = NULL;
 	const struct volume_list project =
-		is_volume ? (struct volume_list){ 0 } : find_project(j, all, word);
+		is_volume ? (struct volume_list){ 0 } : find_project(j, all, word, &last);
+	const char *lacking =
+		last ? places_warn_lacking(j, all, last, select_name(j->arena, word)) : NULL;
+	out->left_out = lacking ? lacking : out->left_out;
 	volume_each(&project, v) {
 		const bool has_snapshot = recall_find(j, all->snapshots, v->id) != NULL;
 		/* The instances of an app share a name, and a new instance has a new id. */

@@ -3,14 +3,14 @@
 import { html } from '../lib.js';
 import { shownName } from '../names.js';
 import { mayNotDo } from '../access.js';
-import { Section, Act, Empty, Loaded, State, openDialog, usePoll } from '../parts.js';
+import { Section, Act, Empty, Loaded, State, inWords, openDialog, usePoll } from '../parts.js';
 import { useProblems } from '../problems.js';
 import { Table } from '../table.js';
 import { BackupLine } from '../views/backups.js';
 import { Restore, VolumeCard } from '../views/protection.js';
 import { COMPOSE, getIfAny, useVolumes } from './model.js';
 
-/** @typedef {{ name: string, place: string, backup: boolean, trial: boolean, restorePoint: boolean, allData: boolean }} Place */
+/** @typedef {{ name: string, place: string, backup: boolean, whyNoBackup?: string, trial: boolean, restorePoint: boolean, allData: boolean }} Place */
 
 const POLL_MS = 10000;
 const UNCOVERED = { backup: false, trial: false, restorePoint: false, allData: false };
@@ -39,7 +39,10 @@ const COLUMNS = [
 		cell: (p) => (p.backup ? shownName(p.name) : html`<span title=${p.name}>${p.name}</span>`),
 	},
 	{ name: 'Kind', width: '25%', cell: (p) => KINDS[p.place] },
-	{ name: 'Backups', cell: (p) => coverage(p.backup) },
+	{
+		name: 'Backups',
+		cell: (p) => html`${coverage(p.backup)}${p.whyNoBackup && html`<p class="hint">${inWords(p.whyNoBackup)}</p>`}`,
+	},
 	{ name: 'Trials and proofs', cell: (p) => coverage(p.trial) },
 	{
 		name: 'Restore points',
@@ -59,16 +62,17 @@ export default function Data({ project: { id } }) {
 		.filter((p) => p.code === 'database-in-container' && p.object.startsWith(`${id}/`))
 		.map((p) => ({ ...UNCOVERED, name: shownName(p.object), place: 'container' }));
 	const places = [...mounted, ...strays];
+	const hasPath = mounted.some((p) => p.place === 'server-path');
 	/** @param {import('../volumes.js').Volume[]} all */
 	const cards = (all) =>
-		all.length === 0
+		all.length === 0 && !hasPath
 			? html`<${Empty} icon="shield" title="No stored data">The project has no volumes. Files outside of a volume are in no backup, and a release moves them to the trash.<//>`
 			: html`${all.map((v) => html`<${VolumeCard} key=${v.id} volume=${v} />`)}<${BackupLine} offersNow />`;
 	const state = useVolumes(id);
 	const volumes = state.value ?? [];
 	const actions =
-		volumes.length > 1 &&
-		html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(Restore, { volume: volumes[0], volumes, project: id })}>Restore all…<//>`;
+		(volumes.length > 1 || hasPath) &&
+		html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(Restore, { volumes, project: id })}>Restore all…<//>`;
 	return html`<${Section} title="Data" actions=${actions} note="Protection keeps a second copy on another server. A backup lets you return to an earlier state.">
 		<${Loaded} from=${state}>${cards}<//><//>
 		${

@@ -119,32 +119,35 @@ function targetOf(typed) {
 	return project && !typed.includes('/') ? `${project}/${typed}` : typed.replace(/^\/?/, '/');
 }
 
-/** The choices of a backup that has all these volumes. @param {Volume[]} volumes */
-async function backupsOf(volumes) {
+/** The choices of a backup that has all these volumes. @param {Volume[]} volumes @param {string} [project] */
+async function backupsOf(volumes, project) {
 	const [all, verdicts] = await Promise.all([listBackups(), loadVerdicts()]);
-	const projects = volumes.flatMap((v) => v.projects ?? []);
+	const projects = [project, ...volumes.flatMap((v) => v.projects ?? [])];
 	const own = verdicts.filter((v) => projects.includes(v.project));
 	return all
 		.filter((b) => volumes.every(({ name }) => b.volumes?.some((v) => v.name === name)))
 		.map((b) => {
-			const remark = flawOf(b, own) ?? (b.base_only && !b.is_first && 'automatic, for the log');
+			const gap = b.left_out?.find((p) => !p.skipped && projects.includes(p.project));
+			const remark =
+				flawOf(b, own) ??
+				(gap ? `without ${gap.name}` : b.base_only && !b.is_first && 'automatic, for the log');
 			return [b.id, when(b.unix_us / 1000) + (remark ? ` (${remark})` : '')];
 		});
 }
 
-/** One volume, or with `volumes` all those of a project, and its paths of the server. @param {{ volume: Volume, volumes?: Volume[], project?: string, close: () => void }} props */
+/** One volume, or all `volumes` of a project and its paths of the server. @param {{ volume?: Volume, volumes?: Volume[], project?: string, close: () => void }} props */
 export function Restore({ volume, volumes = [volume], project, close }) {
-	const isAlone = volumes.length === 1;
-	const names = volumes.map((v) => shownName(v.name)).join(', ');
+	const isAlone = !project;
+	const names = isAlone ? shownName(volume.name) : project.slice(1);
 	const hasLog = isAlone && volume.replicas?.some((copy) => copy.kind === 'LOG');
-	const isHere = volume.state === 'READY';
+	const isHere = volume?.state === 'READY';
 	const [{ backup, at, to }, bind] = useFields({
 		backup: hasLog && isHere ? 'time' : '',
 		at: localTime(Date.now() - 60000),
 		to: '',
 	});
 	/** @type {{ value?: string[][], error?: Error }} */
-	const { value: [newest, ...older] = [], error } = useLoad(() => backupsOf(volumes));
+	const { value: [newest, ...older] = [], error } = useLoad(() => backupsOf(volumes, project));
 	const options = [
 		...(hasLog || (isAlone && volume.snapshots_us) ? [['time', 'A time of my choice']] : []),
 		[
@@ -160,7 +163,7 @@ export function Restore({ volume, volumes = [volume], project, close }) {
 	const existing = useLoad(listVolumes).value ?? [];
 	const isTaken = existing.some((v) => v.name === target && v.state !== 'TRASH');
 	const fate =
-		isCutOff(volume) && !target
+		isAlone && isCutOff(volume) && !target
 			? `Its present files on ${placeName(volume.node)} cannot be read now.`
 			: 'Its present files stay in the trash for 7 days.';
 	const operation = () => ({
@@ -271,11 +274,12 @@ function fateOf(v) {
 
 /** @param {Volume} v */
 function lastBackupOf(v) {
-	if (!v.backup_us) return 'Never';
+	if (!v.backup_us) return v.backup_fault ? `Never: ${v.backup_fault}` : 'Never';
 	return [
 		`${ago(v.backup_us / 1000)} ago`,
 		v.backup_former && 'in the former store',
 		v.backup_away && 'on a server that does not answer',
+		v.backup_fault && `but ${v.backup_fault}`,
 	]
 		.filter(Boolean)
 		.join(', ');
