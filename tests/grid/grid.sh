@@ -9,7 +9,7 @@
 #
 #   outage     no silent outage    after a minute of failures or crashes, `status` is not clean, and `explain` lists that time
 #   alarm      no false alarm      without trouble, no command or release fails, and nothing warns of the service
-#   harm       guards do no harm   visitors fail no longer than without settings; strict releases and rollbacks return soon
+#   harm       guards do no harm   visitors fail no longer than without the safeguards; strict releases and rollbacks return soon
 #   vanishes   nothing vanishes    no acknowledged order is gone unless the output names that loss
 #   passed     passed is true      after a trial or proof has passed, the real update or restore serves the buyer
 needs_static=1
@@ -33,27 +33,33 @@ app_root() { # DATA [CLIENT]
 	install -D -t "$root/app/cgi-bin" tests/grid/app/*
 	echo root:x:0:0::/:/bin/sh >"$root/etc/passwd"
 	[ $# = 2 ] || return 0
-	cp "$2" "$root/bin"
-	ldd "$2" | grep -oE '/[^ ]+' | xargs cp -L --parents -t "$root"
+	{ echo "$2" && ldd "$2" | grep -oE '/[^ ]+'; } | xargs realpath -s | xargs cp -L --parents -t "$root"
+	ln -s "$2" "$root/bin"
 }
 
 make_images() {
 	local data
-	for data in none files redis; do app_root $data; done
+	for data in none files redis etcd; do app_root $data; done
 	for data in postgres protected; do ! has_runs $data || app_root $data "$POSTGRES_PREFIX/bin/psql"; done
 	! has_runs sqlite || app_root sqlite /usr/bin/sqlite3
 	! has_runs mariadb || app_root mariadb /usr/bin/mariadb
-	for data in mariadb redis; do ! has_runs $data || push_real $data; done
+	! has_runs mongodb || { app_root mongodb "$(realpath build/deps/applications/mongo4/opt/conda/bin/mongo)" && push_real mongo4; }
+	for data in etcd mariadb redis; do ! has_runs $data || push_real $data; done
 	! has_runs 'postgres|protected' || push_postgres "$POSTGRES_PREFIX"/bin/{pg_dump,pg_dumpall}
 }
 
+export AGENTS=1
+! has_runs protected || AGENTS=2
+start_grid_cluster() {
+	DCOS_SAFEGUARDS=on start_cluster --agents $AGENTS --public-agents 1 --image-dir "$WORK/images" --upstream 127.0.0.1:5399 \
+		--role-flag agent.registry-mirror=http://127.0.0.1:5999 --role-flag master.acme-directory=https://127.0.0.1:14000/dir
+}
+export -f start_grid_cluster start_cluster stop_cluster # for reboots and recoveries
+
 set_up() {
-	local agents=1
-	! has_runs protected || agents=2
 	mkdir "$WORK/images"
 	! has_runs 'build|shared-build|dockerfile' || builder_image "$WORK/images"
-	DCOS_SAFEGUARDS=on start_cluster --agents $agents --public-agents 1 --image-dir "$WORK/images" --upstream 127.0.0.1:5399 \
-		--role-flag agent.registry-mirror=http://127.0.0.1:5999 --role-flag master.acme-directory=https://127.0.0.1:14000/dir
+	start_grid_cluster
 	dcos package install --yes --wait marathon-lb
 	curl -fsS -o "$GIT_SSL_CAINFO" http://192.168.65.90/ca/dcos-ca.crt
 	dcos backup schedule --store "a1:$WORK/backups" --passphrase-file "$WORK/passphrase" --cron '0 3 29 2 *'

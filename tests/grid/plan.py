@@ -13,14 +13,18 @@ LOSSES = ("empty", "damaged")
 ROWS = {
     "service": ("plain", "login", "401", "404", "hostname", "polls", "slow", "worker"),
     "check": ("none", "real", "passes"),
-    "data": tuple(
-        "none files sqlite redis locked-redis postgres deep-postgres mariadb protected".split()
+    "data": (
+        *"none files sqlite redis locked-redis etcd".split(),
+        *"postgres deep-postgres mariadb mongodb protected".split(),
     ),
-    "place": tuple("none volume named relative absolute layer late shared catalogue".split()),
+    "place": tuple("none volume named relative absolute layer late shared nested catalogue".split()),
     "source": ("image", "build", "shared-build", "dockerfile"),
-    "path": tuple("none up env page push rollback trial auto undo restore proof".split()),
+    "path": (
+        *"none restart up again env page push rollback trial auto undo".split(),
+        *"export restore proof reboot recovery".split(),
+    ),
     "trouble": ("none", *HTTP_TROUBLES, "crashes", "crashes-later", *MIGRATIONS, *LOSSES),
-    "settings": ("none", "strict", "all"),
+    "settings": ("off", "defaults"),
 }
 
 
@@ -39,7 +43,10 @@ class Run(NamedTuple):
 
     @property
     def engine(self) -> str:
-        """A locked Redis has a password, and a deep PostgreSQL has the layout of version 18."""
+        """A locked Redis has a password, and a deep PostgreSQL has the layout of version 18.
+
+        The product knows nothing of etcd.
+        """
         return self.data.split("-")[-1]
 
     @property
@@ -48,11 +55,20 @@ class Run(NamedTuple):
 
     @property
     def is_costly(self) -> bool:
-        return self.source != "image" or self.engine in ("postgres", "mariadb", "protected")
+        is_heavy = self.engine in ("postgres", "mariadb", "mongodb", "protected")
+        return self.source != "image" or is_heavy
 
     @property
     def needs_backup(self) -> bool:
-        return self.path in ("restore", "proof")
+        return self.path in ("restore", "proof", "recovery")
+
+    @property
+    def returns_data(self) -> bool:
+        return self.needs_backup or self.path == "export"
+
+    @property
+    def has_guards(self) -> bool:
+        return self.settings == "defaults"
 
 
 def makes_sense(r: Run) -> bool:
@@ -65,10 +81,15 @@ def makes_sense(r: Run) -> bool:
         (r.place == "late", r.path in ("up", "push") and r.trouble == "none" and r.data != "files"),
         (r.place == "catalogue", r.data in ("postgres", "protected")),
         (r.data == "protected", r.place in ("volume", "named", "relative", "catalogue")),
-        (r.source == "dockerfile", r.place in alone and r.path not in ("up", "page", "trial")),
+        # The image has a VOLUME, and the file mounts the directory above that.
+        (r.place == "nested", r.data in ("mariadb", "mongodb")),
+        (r.source == "dockerfile", r.place in alone),
+        (r.source == "dockerfile", r.path not in ("up", "again", "page", "trial")),
         (r.path == "auto", r.source == "image"),
-        (r.path == "undo" or r.needs_backup, r.data != "none"),
-        (r.needs_backup, r.trouble in ("none", *LOSSES)),
+        (r.path == "undo" or r.returns_data, r.data != "none"),
+        (r.path == "export", r.place not in ("absolute", "layer")),
+        (r.returns_data, r.trouble in ("none", *LOSSES)),
+        (r.path in ("restart", "reboot"), r.trouble == "none"),
         (r.trouble in MIGRATIONS + LOSSES, r.place not in ("none", "layer")),
         (r.trouble in (*MIGRATIONS, "empty"), r.path != "none"),
         (r.trouble in HTTP_TROUBLES, r.service != "worker"),

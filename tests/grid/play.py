@@ -2,6 +2,8 @@
 """play.py RUN...: plays the runs side by side, so that their waits overlap, and applies the rules."""
 
 import os
+import re
+import subprocess
 import sys
 import threading
 import time
@@ -10,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import observers
 import plan
-from project import Project, Stuck
+from project import MASTER, WORK, Project, Stuck
 from rules import RULES
 
 SIDE_BY_SIDE = int(os.environ.get("SIDE_BY_SIDE", "12"))
@@ -46,10 +48,47 @@ def back_up(projects: list[Project]) -> None:
             project.record.failures.append(f"the backup fails: {said[-400:]}")
 
 
+def shell(script: str) -> None:
+    with (WORK / "cluster.log").open("a") as log:
+        subprocess.run(["bash", "-ec", script], stdout=log, stderr=log, check=True)
+
+
+def restart_cluster(projects: list[Project], meanwhile: str = ":") -> None:
+    for project in projects:
+        project.cluster_stopped = time.time()
+    shell(f"stop_cluster; {meanwhile}; start_grid_cluster")
+
+
+def recover(projects: list[Project]) -> None:
+    """All servers are lost, with their paths and their store of backups."""
+    file = WORK / "recovery"
+    shell(f"dcos backup recovery-file {file}")
+    each(lambda p: attempt(p, Project.harm_data), projects)
+    restart_cluster(
+        projects,
+        f"rm -rf {WORK}/{{state,backups,srv}};"
+        f" dcos-node restore --state-dir {WORK}/state/m1 --ip {MASTER} --node m1 {file}",
+    )
+    restored = time.time()
+    is_ok, said = projects[0].call(f"dcos backup recover --yes {file}")
+    for project in projects:
+        project.record.said += "".join(re.findall(f".*{project.name}.*\n", said))
+        project.record.given_up = project.backed_up, restored
+        if not is_ok:
+            project.record.failures.append(f"the recovery fails: {said[-400:]}")
+
+
 def play_together(projects: list[Project]) -> None:
     each(lambda p: attempt(p, Project.set_up), projects)
+    path = projects[0].run.path
+    if path == "recovery":
+        shell(f"dcos backup schedule --restic {WORK}/off-site")
     if projects[0].run.needs_backup:
         back_up(projects)
+    if path == "recovery":
+        recover(projects)
+    if path == "reboot":
+        restart_cluster(projects)
     if spoiled := [p for p in projects if p.run.path == "proof" and p.run.trouble != "none"]:
         each(lambda p: attempt(p, Project.spoil_next_backup), spoiled)
         back_up(projects)
@@ -59,7 +98,7 @@ def play_together(projects: list[Project]) -> None:
 
 def judge(project: Project) -> bool:
     if "harm" in CHOSEN and not project.stuck and project.record.needs_comparison():
-        twin = Project(project.run._replace(settings="none"), f"{project.name}-")
+        twin = Project(project.run._replace(settings="off"), f"{project.name}-")
         play_together([twin])
         project.record.unguarded, project.stuck = twin.record, twin.stuck
     breaches = (
@@ -85,18 +124,24 @@ def play_alone(run: plan.Run) -> bool:
     return judge(project)
 
 
-def main() -> bool:
-    runs = [plan.parse(text) for text in dict.fromkeys(sys.argv[1:])]
-    saved = [run for run in runs if run.needs_backup]
+def play_in_batches(runs: list[plan.Run]) -> list[bool]:
     results = []
-    observers.start()
-    for first in range(0, len(saved), SIDE_BY_SIDE):
-        projects = [Project(run) for run in saved[first : first + SIDE_BY_SIDE]]
+    for first in range(0, len(runs), SIDE_BY_SIDE):
+        projects = [Project(run) for run in runs[first : first + SIDE_BY_SIDE]]
         play_together(projects)
         results += map(judge, projects)
-    others = [run for run in runs if not run.needs_backup]
-    results += each(play_alone, [run for run in others if not run.is_costly])
-    results += each(play_alone, [run for run in others if run.is_costly], COSTLY_AT_ONCE)
+    return results
+
+
+def main() -> bool:
+    runs = [plan.parse(text) for text in dict.fromkeys(sys.argv[1:])]
+    alone = [run for run in runs if not run.needs_backup and run.path != "reboot"]
+    observers.start()
+    results = play_in_batches([run for run in runs if run.path in ("restore", "proof")])
+    results += each(play_alone, [run for run in alone if not run.is_costly])
+    results += each(play_alone, [run for run in alone if run.is_costly], COSTLY_AT_ONCE)
+    for path in ("reboot", "recovery"):
+        results += play_in_batches([run for run in runs if run.path == path])
     return all(results)
 
 

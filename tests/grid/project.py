@@ -14,7 +14,7 @@ from pathlib import Path
 from threading import Thread
 
 import shapes
-from observers import Observers, background
+from observers import PATIENCE_SECONDS, Observers, background
 from outages import clock
 from plan import Run
 from rules import WATCH_SECONDS, Record, alarms
@@ -48,6 +48,7 @@ class Project:
         self.observers = Observers(self.name, self.record)
         self.is_pushed = run.path == "push" or run.source == "dockerfile"
         self.backed_up = 0.0  # when the last backup began
+        self.cluster_stopped = 0.0  # when a reboot or the loss of all servers began
         self.good = 0  # the number of the release before the change
         self.stuck = ""
         self.dir.mkdir()
@@ -118,8 +119,7 @@ class Project:
             return "compose up -d --build"
         self.must("git add -A")
         self.must(f"git commit -qm 'Version {version}'")
-        accepts = "-o yes " * (run.settings == "all")  # which must not end the other guards
-        return f"git push {accepts}https://{MASTER}/git/{name}.git main"
+        return f"git push https://{MASTER}/git/{name}.git main"
 
     # ---- the set-up ----
 
@@ -155,16 +155,14 @@ class Project:
         run = self.run
         if run.data == "protected":
             self.must("compose protect --yes")
-        if run.settings == "strict":
-            self.type_in("compose strict on")
-        if run.settings != "all" and run.path == "undo":
+        if not run.has_guards and run.path == "undo":
             self.type_in("compose save-data on")
-        if run.path == "auto" or (run.settings == "all" and run.source == "image"):
+        if run.path == "auto":
             rights = "--allow dcos:host:files" * (run.place == "absolute")
             self.type_in(f"compose auto-update on --after 0s --cron '0 3 29 2 *' {rights}")
 
     def set_up(self) -> None:
-        if self.run.settings != "all":  # which is the cluster's default
+        if not self.run.has_guards:
             self.must(f"dcos safeguards off --project /{self.name}")
         self.prepare_data()
         if self.is_pushed:
@@ -199,6 +197,14 @@ class Project:
         self.type_in(self.write(2, self.run.trouble))
 
     by_push = by_up
+
+    def by_again(self) -> None:
+        command = self.write(2, self.run.trouble)
+        self.type_in(command)
+        self.type_in(command)
+
+    def by_restart(self) -> None:
+        self.type_in("compose restart")
 
     def by_env(self) -> None:
         self.type_in(f"compose env set TROUBLE={self.run.trouble}")
@@ -260,6 +266,35 @@ class Project:
     def by_restore(self) -> None:
         self.harm_data()
         self.restore()
+
+    def by_export(self) -> None:
+        began = time.time()
+        names = [
+            volume["name"]
+            for volume in json.loads(self.must("dcos volume list --json"))
+            if volume["state"] == "READY"
+            and f"/{self.name}" in volume.get("projects", [])
+            and "standby_of" not in volume
+        ]
+        if not names:
+            raise Stuck("the project has no volume")
+        for number, name in enumerate(names):
+            self.type_in(f"dcos volume export {name} ../{self.name}-{number}.tar")
+        self.harm_data()
+        for number, name in enumerate(names):
+            self.type_in(f"dcos volume import --yes {name} ../{self.name}-{number}.tar")
+        self.record.given_up = began, time.time()
+
+    def by_reboot(self) -> None:
+        """play.py has started the cluster again. Its user knows of that outage, so the rules do not."""
+        record, started = self.record, time.time()
+        wait_until(lambda: max(record.orders.values()) > started, WATCH_SECONDS)
+        wait_until(lambda: self.observers.has_worked_for(PATIENCE_SECONDS), CALM_SECONDS)
+        wait_until(lambda: not alarms(record.looks[-1][1]), CALM_SECONDS)
+        for rows in (*record.visits.values(), record.looks):
+            rows[:] = [row for row in rows if row[0] < self.cluster_stopped]
+
+    by_recovery = by_reboot
 
     def spoil_next_backup(self) -> None:
         self.call(f"dcos backup prove /{self.name}")

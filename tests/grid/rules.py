@@ -38,7 +38,7 @@ class Record:
     explained: str = ""
     stored: set[str] = field(default_factory=set)
     works: bool = False  # in the end
-    unguarded: "Record | None" = None  # the same run without settings
+    unguarded: "Record | None" = None  # the same run without the safeguards
 
     def outages(self) -> list[Span]:
         found = outages.find(visit for page in (*PAGES, "order") for visit in self.visits[page])
@@ -52,7 +52,7 @@ class Record:
         return min(failed * VISIT_SECONDS, WATCH_SECONDS)
 
     def needs_comparison(self) -> bool:
-        return self.run.settings != "none" and max(map(self.failed_seconds, PAGES)) > HARM_SECONDS
+        return self.run.has_guards and max(map(self.failed_seconds, PAGES)) > HARM_SECONDS
 
     def was_told(self, pattern: str) -> bool:
         causes = {problem["cause"] for _, problems in self.looks for problem in problems}
@@ -88,7 +88,7 @@ def must_stop_update(run: Run, cause: str) -> bool:
 
 def is_rebuilding(run: Run, code: str) -> bool:
     """A restored database has neither a standby nor a base backup at first, and `status` must say so."""
-    is_restored = run.data == "protected" and run.path in ("restore", "proof", "undo")
+    is_restored = run.data == "protected" and (run.returns_data or run.path == "undo")
     return is_restored and code in ("standby-behind", "log-behind")
 
 
@@ -108,11 +108,11 @@ def no_false_alarm(r: Record) -> Iterator[str]:
 def guards_do_no_harm(r: Record) -> Iterator[str]:
     run = r.run
     has_own_volume = run.place not in ("none", "layer") and not run.has_database_server
-    must_return = run.settings != "none" and run.path not in ("none", "undo") and not has_own_volume
+    must_return = run.has_guards and run.path not in ("none", "undo") and not has_own_volume
     for page in PAGES:
         seconds = r.failed_seconds(page)
         if r.unguarded and seconds > r.unguarded.failed_seconds(page) + HARM_SECONDS:
-            yield f"the {page} page failed for {seconds} s, but for {r.unguarded.failed_seconds(page)} s without settings"
+            yield f"the {page} page failed for {seconds} s, but for {r.unguarded.failed_seconds(page)} s without guards"
         if run.trouble in HTTP_TROUBLES and must_return and seconds > HARM_SECONDS:
             yield f"a strict release let the {page} page fail for {seconds} s"
         if run.trouble in HTTP_TROUBLES and r.rolled_back:
@@ -130,7 +130,9 @@ def nothing_vanishes(r: Record) -> Iterator[str]:
     run = r.run
     if run.trouble in LOSSES and (not r.given_up or run.path == "proof"):
         return
-    if run.place == "layer" and (run.data == "files" or r.was_told(r"app\.db")):
+    keeps_container = run.path in ("none", "restart", "reboot")
+    is_named = run.data == "files" or r.was_told(r"app\.db")
+    if run.place == "layer" and is_named and not keeps_container:
         return
     is_excused = r.was_told(rf"(left out|leaves? out|unsaved).*({PLACES.get(run.place, '/data')})")
     if (lost := r.lost_orders()) and not is_excused:
@@ -142,10 +144,11 @@ def passed_is_true(r: Record) -> Iterator[str]:
         return
     if not r.works or r.events["crash"]:
         yield "the copy has passed, and the real service fails"
-    # Nothing can count the orders in an app's own format, after the app has begun its files anew.
+    # Nothing can count the orders in an unknown format, once the app has emptied its tables.
     has_new_files = r.run.data == "files" and (r.run.place == "layer" or r.run.trouble == "empty")
     is_unread = r.run.place == "layer" or "were not read" in r.passed
-    may_empty = r.run.engine == "redis" or (has_new_files and is_unread)
+    is_unknown = has_new_files or (r.run.data == "etcd" and r.run.trouble in LOSSES)
+    may_empty = r.run.engine == "redis" or (is_unknown and is_unread)
     if r.lost_orders() and not may_empty and not re.search("(is|become) empty", r.passed):
         yield f"the copy has passed, and the real service lacks {len(r.lost_orders())} orders"
 

@@ -32,11 +32,17 @@ MARIADB = {
         "MYSQL_PASSWORD": "secret",
     },
 }
+MONGODB = {
+    "image": f"{REGISTRY}/mongo4:1",
+    "environment": {"MONGO_INITDB_ROOT_USERNAME": "shop", "MONGO_INITDB_ROOT_PASSWORD": "secret"},
+}
 DATABASES = {  # each with the directory of its data
     "redis": ({"image": f"{REGISTRY}/redis:1"}, "/data"),
     "locked-redis": (LOCKED_REDIS, "/data"),
     "deep-postgres": (DEEP_POSTGRES, "/var/lib/postgresql"),
     "mariadb": (MARIADB, "/var/lib/mysql"),
+    "mongodb": (MONGODB, "/data/db"),
+    "etcd": ({"image": f"{REGISTRY}/etcd:1"}, "/etcd-data"),
     "postgres": (POSTGRES, os.environ["POSTGRES_MOUNT"]),
     "protected": (POSTGRES, os.environ["POSTGRES_MOUNT"]),
 }
@@ -50,7 +56,8 @@ def start_period(run: Run) -> str:
 
 def needs_second_volume(run: Run) -> bool:
     """So that the command has something to copy, and can overlook the real data."""
-    return (run.needs_backup or run.path == "undo") and run.place not in ("volume", "relative")
+    has_own = run.place in ("volume", "relative", "nested")
+    return (run.needs_backup or run.path == "undo") and not has_own
 
 
 def dockerfile(run: Run, name: str, version: int, flaw: str) -> str:
@@ -90,14 +97,16 @@ def compose_file(run: Run, name: str, version: int) -> str:
     if run.place in ("volume", "named", "shared") or (run.place == "late" and version > 1):
         volumes["data"] = {"name": f"{name}-data"} if run.place in ("named", "shared") else {}
         keeper["volumes"].append(f"data:{directory}")
+    elif run.place == "nested":
+        volumes["data"] = {}
+        keeper["volumes"].append(f"data:{os.path.dirname(directory)}")
     elif run.place in ("relative", "absolute"):
         source = "./data" if run.place == "relative" else f"{os.environ['WORK']}/srv/{name}"
         keeper["volumes"].append(f"{source}:{directory}")
     if needs_second_volume(run):
         volumes["conf"] = {}
         web["volumes"].append("conf:/conf")
-    top = {"x-dcos": {"trial": {"pushes": True}}} if run.settings == "all" else {}
-    return json.dumps({"services": services, "volumes": volumes, **top}, indent=1)
+    return json.dumps({"services": services, "volumes": volumes}, indent=1)
 
 
 def neighbour_file(name: str) -> str:

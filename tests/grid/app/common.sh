@@ -20,6 +20,13 @@ sql() {
 # A server without a password answers AUTH with an error, which no caller looks at.
 redis() { printf '%s\r\n' 'AUTH secret' "$*" QUIT | timeout 5 nc db 6379 | tr -d '\r'; }
 
+documents() { mongo --quiet -u shop -p secret --authenticationDatabase admin db/shop --eval "$1"; }
+
+# In etcd, each word is a key below the table's name.
+etcd() { timeout 5 wget -qO- --post-data "{\"key\": \"$(printf %s "$2" | base64)\" ${3:-}}" "http://db:2379/v3/kv/$1"; } # VERB KEY [MEMBERS]
+etcd_all() { etcd "$1" "$2/" ", \"range_end\": \"$(printf %s0 "$2" | base64)\""; }
+etcd_put() { etcd put "$1/$2" ", \"value\": \"$(echo "$2" | base64)\"" >/dev/null; }
+
 # A table is a list of words that begins with "first". Adding to a missing table fails.
 table() { # VERB NAME [WORD]
 	case $DATA:$1 in
@@ -34,6 +41,16 @@ table() { # VERB NAME [WORD]
 	redis:list) redis LRANGE "$2" 0 -1 | grep '^[a-z0-9]' ;;
 	redis:rename) redis RENAME "$2" "$3" ;;
 	redis:drop) redis DEL "$2" ;;
+	mongodb:create) documents "db.$2.insertOne({word: 'first'})" >&2 ;;
+	mongodb:add) documents "db.$2.findOne({word: 'first'}) || quit(1); void db.$2.insertOne({word: '$3'})" >&2 ;;
+	mongodb:list) documents "db.$2.find().forEach(one => print(one.word))" | grep . ;;
+	mongodb:rename) documents "db.$2.renameCollection('$3')" ;;
+	mongodb:drop) documents "db.$2.drop()" ;;
+	etcd:create) etcd_put "$2" first ;;
+	etcd:add) etcd range "$2/first" | grep -q '"kvs"' && etcd_put "$2" "$3" ;;
+	etcd:list) etcd_all range "$2" | grep -o '"value":"[^"]*' | cut -d'"' -f4 | base64 -d | grep . ;;
+	etcd:rename) for word in $(table list "$2"); do etcd_put "$3" "$word"; done && table drop "$2" ;;
+	etcd:drop) etcd_all deleterange "$2" ;;
 	*:create) sql "CREATE TABLE $2 (word text); INSERT INTO $2 VALUES ('first')" ;;
 	*:add) sql "INSERT INTO $2 VALUES ('$3')" ;;
 	*:list) sql "SELECT word FROM $2" ;;
