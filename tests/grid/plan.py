@@ -17,7 +17,9 @@ ROWS = {
         *"none files sqlite redis locked-redis etcd".split(),
         *"postgres deep-postgres mariadb mongodb protected".split(),
     ),
-    "place": tuple("none volume named relative absolute layer late shared nested catalogue".split()),
+    "place": tuple(
+        "none volume named relative absolute layer late shared nested catalogue".split()
+    ),
     "source": ("image", "build", "shared-build", "dockerfile"),
     "path": (
         *"none restart up again env page push rollback trial auto undo".split(),

@@ -358,7 +358,8 @@ static void print_if_project(const struct cli *c, yyjson_val *volumes, const cha
 	yyjson_arr_foreach(volumes, i, n, v) {
 		const char *name = json_str(v, "name", ""), *state = json_str(v, "state", NULL);
 		name_if_left_out(c, v, word, prefix);
-		if (!cstr_starts(name, prefix) || json_at(v, "standby_of") || volume_is_anchor(name))
+		if (!cstr_starts(name, prefix) || json_at(v, "standby_of") ||
+		    volume_is_anchor(name))
 			continue;
 		const char *rest = name + strlen(prefix);
 		if (rest[strcspn(rest, "/:")] != '/' &&

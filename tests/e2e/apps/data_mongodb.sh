@@ -50,7 +50,12 @@ loss_and_damage_are_found() { # IMAGE
 	dcos compose down -v
 }
 
-test_version_4() { loss_and_damage_are_found mongo4; }
-test_version_8() { loss_and_damage_are_found mongo; }
+test_version_4() {
+	loss_and_damage_are_found mongo4
+}
+
+test_version_8() {
+	loss_and_damage_are_found mongo
+}
 
 run_tests

@@ -35,7 +35,7 @@ test_a_registry_deletes_a_running_image_and_a_password_changes() {
 	eventually 10 curl -sSf "http://$OUTSIDE/v2/"
 	push_box
 	digest=$(publish login first)
-	step=$(publish migrate first)
+	step=$(publish migrate step)
 	project login <<-END
 		services:
 		  migrate: {image: "$OUTSIDE/migrate:1", command: env}
@@ -79,16 +79,16 @@ test_the_recovery_returns_all_of_it() {
 	[ "$(in_web login 'echo $EDITION; cat /users/list' | xargs)" = 'first anna' ]
 	[ "$(in_web album 'echo $WORD; cat /photos/one' | xargs)" = 'old picture' ]
 	in_web thumbs 'test -d /cache'
-	dcos compose -p login run -T migrate | grep -x EDITION=first
+	dcos compose -p login run -T migrate | grep -x EDITION=step
 }
 
 test_an_image_that_is_gone_everywhere_names_the_way_to_its_tag() {
-	digest=$(publish report first)
+	digest=$(publish report own)
 	project report <<<"{services: {web: {image: '$OUTSIDE/report:1', stop_signal: SIGKILL}}}"
 	up
 	dcos compose stop
 	replace_image report "$digest"
-	eventually 10 dcos-node image rm --store-dir "$WORK/state/a1/slave/store" "$OUTSIDE/report@$digest"
+	dcos-node image rm --store-dir "$WORK/state/a1/slave/store" "$OUTSIDE/report:1"
 	eventually 20 dcos backup create 2>&1 | tee "$WORK/said"
 	said "neither its registry nor a node has the image $OUTSIDE/report"
 	refused 'dcos compose up -d --pull always' up --wait-timeout 20s

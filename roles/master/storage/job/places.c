@@ -169,8 +169,8 @@ static int check_source(const struct shelf *store, volume_Volume *v)
 	v->used_bytes = found.bytes;
 	v->real_path = found.path;
 	if (found.absent && was_saved(store, v))
-		return err_set(&j->err, E_IO, "it has vanished; `dcos backup restore %s` returns it",
-			       v->name);
+		return err_set(&j->err, E_IO,
+			       "it has vanished; `dcos backup restore %s` returns it", v->name);
 	return found.absent ? E_NOTFOUND : check_fit(store, v);
 }
 
@@ -363,14 +363,14 @@ const char *places_warn_lacking(struct volume_job *j, const struct saved_backups
 		const volume_Warning w = {
 			.kind = "left-out",
 			.subject = p->name,
-			.remedy = older < end
-					  ? arena_printf(j->arena,
-							 "`dcos backup restore %s --backup %s` takes "
-							 "it from an older backup",
-							 p->volume, older->id)
-					  : arena_printf(j->arena,
-							 "if it needs no backup, run `%s`",
-							 skip_command(j->arena, p))
+			.remedy =
+				older < end
+					? arena_printf(j->arena,
+						       "`dcos backup restore %s --backup %s` takes "
+						       "it from an older backup",
+						       p->volume, older->id)
+					: arena_printf(j->arena, "if it needs no backup, run `%s`",
+						       skip_command(j->arena, p))
 		};
 		leader_warn(j, w, "this restore leaves out %s, as the backup %s did: %s", p->name,
 			    b->id, p->reason);

@@ -653,7 +653,8 @@ int restore_words(struct volume_job *j, const struct saved_backups *all, char *c
 	for (size_t i = 0; i < p.count && !o->to && !o->point && !o->only_replays; i++)
 		warn_of_code(j, &p.copies[i]);
 	volume_each(&p.taken, saved)
-		if (o->dry_run || all->unreadable) /* a restore of all that is lost has no dry run */
+		if (o->dry_run ||
+		    all->unreadable) /* a restore of all that is lost has no dry run */
 			places_announce(j, saved);
 	if (o->dry_run)
 		return 0;

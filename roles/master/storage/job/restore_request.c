@@ -90,7 +90,7 @@ static size_t restore_anchor(struct volume_job *j, const struct saved_backups *a
 		   "those files to a node, then run `dcos backup restore %s%s --node NODE%s`",
 		   v->name, v->name, buf_cstr(&paths),
 		   all->shelf.off_site ? " --store " STORE_OFF_SITE : "");
-	return 1;
+	return v->users_count > 0; /* the anchor of a removed project keeps no service down */
 }
 
 /* The cluster's state is saved with each release, so it can know volumes that no backup has met. */

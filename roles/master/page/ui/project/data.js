@@ -41,7 +41,8 @@ const COLUMNS = [
 	{ name: 'Kind', width: '25%', cell: (p) => KINDS[p.place] },
 	{
 		name: 'Backups',
-		cell: (p) => html`${coverage(p.backup)}${p.whyNoBackup && html`<p class="hint">${inWords(p.whyNoBackup)}</p>`}`,
+		cell: (p) =>
+			html`${coverage(p.backup)}${p.whyNoBackup && html`<p class="hint">${inWords(p.whyNoBackup)}</p>`}`,
 	},
 	{ name: 'Trials and proofs', cell: (p) => coverage(p.trial) },
 	{
