@@ -2,6 +2,7 @@
 #include "roles/mesos/hidden.h"
 
 #include "roles/mesos/group_network.h"
+#include "roles/mesos/probe_labels.h"
 
 #define HIDDEN_BASE64 "KGhpZGRlbik="
 #define OPTIONS_LABEL "DCOS_PACKAGE_OPTIONS"
@@ -13,10 +14,15 @@ static bool sets_variable(const char *docker_parameter)
 
 struct str edge_label_option(const char *label)
 {
-	struct str rest = str_of(label);
-	if (!str_eq_c(str_cut(&rest, '_'), "HAPROXY") || !str_cut(&rest, '_').p || !rest.p)
-		return STR("");
-	return rest;
+	static const char *const prefixes[] = { "HAPROXY_", PROBE_TRIED_SITE "_" };
+	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++) {
+		const char *end = cstr_starts(label, prefixes[i])
+					  ? strchr(label + strlen(prefixes[i]), '_')
+					  : NULL;
+		if (end)
+			return str_of(end + 1);
+	}
+	return STR("");
 }
 
 bool hidden_is_edge_key(const char *label)

@@ -11,7 +11,7 @@
 
 #define HIDDEN_VALUE "(hidden)"
 
-/* OPTION if the label is HAPROXY_N_OPTION, else empty. */
+/* OPTION if the label is HAPROXY_N_OPTION or its equal in a trial, else empty. */
 struct str edge_label_option(const char *label);
 /* Whether the label holds passwords or keys for the edge. Only a Compose service hides those. */
 bool hidden_is_edge_key(const char *label);

@@ -101,13 +101,25 @@ static void check_vacant(struct release_plan *p, const char *original)
 			     p->in->name, original);
 }
 
-/* A checkout's env files are usually production's. */
+static bool has_value(const struct dom *t)
+{
+	dom_each(t, part)
+		if (has_value(part))
+			return true;
+	return t && (t->marks & COMPOSE_HIDDEN);
+}
+
+/* A checkout's env files and secrets are usually production's. */
 static bool brings_values(const struct release_plan *p)
 {
-	dom_each(dom_find(p->compose.model, "services"), service)
-		dom_each(dom_find(service, "environment"), value)
-			if (value->marks & COMPOSE_HIDDEN)
+	static const char *const keys[] = { "environment", "command", "entrypoint", "build.args" };
+	dom_each(dom_find(p->compose.model, "services"), service) {
+		if (dom_first(dom_find(service, "secrets")))
+			return true;
+		for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+			if (has_value(dom_at(service, keys[i])))
 				return true;
+	}
 	return false;
 }
 

@@ -2,7 +2,7 @@
 #include "roles/compose/release/wording.h"
 
 #include "roles/compose/release/members.h"
-#include "roles/compose/translate/probe_labels.h"
+#include "roles/mesos/probe_labels.h"
 
 #define ID_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-_./"
 #define UUID_BYTES 36

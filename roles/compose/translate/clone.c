@@ -6,7 +6,7 @@
  *     volumes and networks    all are in the clone's group (target.c, mounts.c)
  *     host names              follow the clone's domain
  *     redirects               never lead to the original's names (roles/edge/copy_of.c)
- *     secrets                 a copy without a seal reads none that the original could
+ *     secrets                 the files of a copy without a seal name none that the original can read
  *     ports of nodes and VIPs none of its own, and it reaches none of others
  *
  * Labels and x-dcos.app can set any field, so the last step looks at the finished app.
@@ -167,10 +167,10 @@ static void check_volume(struct compose_service *s, const struct dom *row)
 static void check_secret(struct compose_service *s, const struct dom *row)
 {
 	const char *source = dom_text(row, "source", NULL);
-	if (!source || dom_true(s->to->clone, "sealed") || s->to->has_stored_files ||
-	    yyjson_equals_str(
-		    json_at(yyjson_obj_get(json_at(s->running, "secrets"), row->key), "source"),
-		    source))
+	const char *running =
+		json_str(yyjson_obj_get(json_at(s->running, "secrets"), row->key), "source", NULL);
+	if (!source || dom_true(s->to->clone, "sealed") ||
+	    (running ? cstr_eq(running, source) : s->to->has_stored_files))
 		return;
 	const char *space = compose_path(s->compose, compose_path(s->compose, "/", source), "..");
 	if (cstr_eq(space, "/") || volume_is_within(dom_text(s->to->clone, "of", ""), space))

@@ -2,9 +2,9 @@
 /* A service's public names become labels for the edge. Each site has a port mapping of its own. */
 #include "net/base/parse.h"
 #include "roles/compose/load/exposed.h"
-#include "roles/compose/translate/probe_labels.h"
 #include "roles/compose/translate/service_int.h"
 #include "roles/discovery/edge_rules.h"
+#include "roles/mesos/probe_labels.h"
 #include "roles/mesos/reach_checks.h"
 
 #define HOST_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-*"

@@ -405,20 +405,41 @@ static bool refuse_private(struct compose_service *s, struct str option, const s
 	return true;
 }
 
+static const char *running_label(const struct compose_service *s, unsigned site, const char *name)
+{
+	return json_str(s->running, arena_printf(s->app->arena, "labels.HAPROXY_%u_%s", site, name),
+			NULL);
+}
+
+static bool runs_plain(const struct compose_service *s, const char *host, const char *path)
+{
+	const char *hosts;
+	for (unsigned i = 0; (hosts = running_label(s, i, "VHOST")); i++) {
+		struct str rest = str_of(hosts);
+		const char *own_path = running_label(s, i, "PATH");
+		if (str_eq_c(str_cut(&rest, ','), host) && cstr_eq(own_path ? own_path : "/", path))
+			return !cstr_eq(running_label(s, i, "REDIRECT_TO_HTTPS"), "true");
+	}
+	return false;
+}
+
 /*
  * Traefik's own settings often add TLS to a router that names no entry point. A site that already
  * serves plain HTTP goes on, since it may have no certificate.
  */
-static void choose_scheme(struct compose_service *s, const struct dom *at, struct dom *edge)
+static void choose_scheme(struct compose_service *s, const struct dom *rule, bool is_plain,
+			  struct dom *edge)
 {
-	if (!json_at(s->running, "labels.HAPROXY_0_VHOST") ||
-	    json_at(s->running, "labels.HAPROXY_0_REDIRECT_TO_HTTPS"))
-		dom_put_text(edge, "REDIRECT_TO_HTTPS", "true");
-	else if (!dom_at(s->in, "x-dcos.edge.REDIRECT_TO_HTTPS"))
-		compose_warn(s->compose, at,
+	if (dom_at(s->in, "x-dcos.edge.REDIRECT_TO_HTTPS") ||
+	    dom_at(s->compose->model, "x-dcos.edge.REDIRECT_TO_HTTPS"))
+		return;
+	if (is_plain)
+		compose_warn(s->compose, rule,
 			     "%s still answers by plain HTTP; give its router the option tls=true, "
 			     "or entrypoints=web to keep it so",
 			     s->name);
+	else
+		dom_put_text(edge, "REDIRECT_TO_HTTPS", "true");
 }
 
 static void read_options(struct compose_service *s, const struct dom *labels, struct str router,
@@ -498,14 +519,15 @@ static void read_router(struct compose_service *s, const struct dom *labels, con
 	}
 	dom_each(hosts, host)
 		compose_check_host(s, rule, host->text);
+	if (!paths->first)
+		dom_put_text(paths, NULL, "/");
 	const struct str name = str_cut(&rest, '.');
 	read_options(s, labels, name, router);
 	if (!dom_at(router, "edge.REDIRECT_TO_HTTPS") &&
 	    !find_option(labels, "routers", name, "entrypoints") &&
 	    !find_option(labels, "routers", name, "tls"))
-		choose_scheme(s, rule, dom_find(router, "edge"));
-	if (!paths->first)
-		dom_put_text(paths, NULL, "/");
+		choose_scheme(s, rule, runs_plain(s, hosts->first->text, paths->first->text),
+			      dom_find(router, "edge"));
 	dom_each(paths, path) {
 		struct dom *site = site_of(sites, rule, path->text);
 		if (compose_fits(s->compose))

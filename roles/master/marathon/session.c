@@ -391,7 +391,7 @@ static void list_tasks(struct sched_client *c, bool all, struct task_questions *
 			if (!task_ended(i->members[k].state))
 				sched_client_ask_about(q, i->members[k].task_id, i->agent_id);
 	}
-	if (all)
+	if (all && c->asked[all] == 0)
 		touch_all(owner(c));         /* safety net: reconcile every app */
 }
 

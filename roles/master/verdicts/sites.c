@@ -3,9 +3,9 @@
 
 #include "net/http/http.h"
 #include "net/http/redirect.h"
-#include "roles/compose/translate/probe_labels.h"
 #include "roles/discovery/edge_rewrite.h"
 #include "roles/discovery/edge_rules.h"
+#include "roles/mesos/probe_labels.h"
 
 #define SCHEME "http://"
 

@@ -129,5 +129,7 @@ TEST(compose_closed, a_router_is_plain_only_if_it_says_so_or_already_runs_so)
 	    "_REDIRECT_TO_HTTPS\":\"true");
 	HAS(translate(&a, bare, RUNS_WITH("")), "still answers by plain HTTP");
 	FALSE(strstr(translate(&a, bare, RUNS_WITH("")), "_REDIRECT_TO_HTTPS"));
+	HAS(translate(&a, bare, RUNS_WITH(", \"HAPROXY_0_PATH\": \"/other\"")),
+	    "_REDIRECT_TO_HTTPS\":\"true");
 	FALSE(strstr(translate(&a, plain, "[]"), "_REDIRECT_TO_HTTPS"));
 }
