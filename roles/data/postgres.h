@@ -12,6 +12,7 @@
 
 #define POSTGRES_HEAD_FILE      "head"      /* a protect.Head, in the directory of a history */
 #define POSTGRES_HEAD_SENT_FILE "head.sent" /* the same for its copy off site */
+#define POSTGRES_TAIL_FILE      "head.tail" /* where that copy goes on; see restic_log.h of the copier */
 
 /* Why a log is not saved. The leader knows this report of the keeper by its words. */
 #define POSTGRES_SHARED_VOLUME "several services or instances use the volume"

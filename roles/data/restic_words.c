@@ -5,6 +5,19 @@
 
 #define FROM_SSH "subprocess ssh: "
 
+char *restic_words_address(struct arena *a, const char *repository, const char *name)
+{
+	struct str start = str_of(repository);
+	const char *separator = "/";
+	while (name[0] == '.' && str_ends(start, STR("/")))
+		start.len--;
+	if (name[0] == '.' || str_ends(start, STR("/")) || str_ends(start, STR(":")))
+		separator = "";
+	else if (cstr_starts(repository, "b2:") && !strchr(repository + strlen("b2:"), ':'))
+		separator = ":"; /* b2:BUCKET:PATH */
+	return arena_printf(a, STR_FMT "%s%s", STR_ARG(start), separator, name);
+}
+
 static struct str first_line(const char *text)
 {
 	return str_n(text, strcspn(text, "\r\n"));

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Requests to a restic repository for the 100th and the 1,000th upload of a database's log; see log_upload.py.
-# Each figure is the mean of ten uploads, as every tenth also forgets snapshots.
+# Each figure is the mean of ten uploads.
 . tests/lib/bench.sh
 . tests/lib/e2e.sh
 exec </dev/null 3>&1 >&2

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """restic_rest.py ADDRESS PORT USER:PASSWORD: a repository in memory, by restic's REST protocol.
 
-It deletes only locks, which is the worst case for uploads."""
+It deletes only locks, which is the worst case for uploads. As with rest-server, repositories
+lie at most two directories deep."""
 
 import json
 import sys
@@ -22,10 +23,13 @@ class Repository(BaseHTTPRequestHandler):
         files, status, body = folders[folder], 200, b""
         if self.headers.get("Authorization") != self.authorization:
             status = 401
+        elif "create=true" in name and folder.count("/") > 2:
+            status = 404
         elif self.command == "POST":
             files[name] = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         elif self.command == "DELETE":
-            folders["/locks"].pop(name, None)
+            if folder.endswith("/locks"):
+                files.pop(name, None)
         elif not name:
             body = json.dumps([{"name": n, "size": len(b)} for n, b in files.items()]).encode()
         elif name in files:

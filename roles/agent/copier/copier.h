@@ -16,6 +16,7 @@ copier_fn copier_pack;                                                    /* sna
 copier_fn copier_put, copier_get, copier_sum, copier_list, copier_delete; /* backups.c */
 copier_fn copier_copy_begin, copier_copy_save, copier_copy_end;           /* stored.c */
 copier_fn copier_copy_restore;
+copier_fn copier_copy_patch;                    /* patch.c */
 void copier_remove_unfinished(const char *dir); /* the files and copies of a backup; backups.c */
 copier_fn copier_upload, copier_find_restic, copier_list_off_site; /* restic.c */
 copier_fn copier_open_off_site;
@@ -47,8 +48,3 @@ struct restic_child {
 int copier_open_archive(const volume_Ask *work, struct restic_child *out, struct err *e);
 /* Returns its reader's result `rc`, unless restic has failed by itself. */
 int copier_end_restic(struct restic_child *r, int rc, struct err *e);
-
-/* The copy off site of a database's log. ask->path: its directory in the store; ask->tag: its id. */
-int copier_upload_history(const char *store, const volume_Ask *ask, struct err *e);
-int copier_forget_history(const char *store, const volume_Ask *ask, struct err *e);
-int copier_fetch_history(const volume_Ask *work, struct err *e); /* into work->stage */

@@ -4,8 +4,10 @@
  * fetched from off site, or PostgreSQL's data directory in a volume. A console is the latter with
  * psql. Each exchange is one volume.Ask.Step. An error ends the session.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -13,17 +15,24 @@
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/postgres.h"
+#include "roles/agent/copier/restic_log.h"
 #include "roles/trees/room.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/node/node.h"
+
+struct upload_outcome {
+	struct err err;
+	struct log_round round;
+};
 
 struct file_session {
 	const volume_Ask *work;
 	int root;
 	struct inside_program *psql; /* NULL: this is no console */
 	pid_t uploader;              /* 0: none */
-	int upload_outcome;          /* a pipe on which it reports a struct err */
-	struct buf data;             /* of the coming answer */
+	int upload_outcome;          /* a pipe on which it reports a struct upload_outcome */
+	struct log_round round;
+	struct buf data; /* of the coming answer */
 	volume_Piece answer;
 	protect_Position end;
 	struct err warning;
@@ -57,6 +66,22 @@ static int step_write(struct file_session *s, const volume_Ask *ask, struct err 
 	if (lseek(fd, ask->offset, SEEK_SET) < 0 || file_write_all(fd, bytes) != 0 ||
 	    (ask->last && fdatasync(fd) != 0))
 		return err_sys(e, "write '%s'", ask->path);
+	return 0;
+}
+
+static int step_take(struct file_session *s, const volume_Ask *ask, struct err *e)
+{
+	AUTO_FD int from = open(ask->archive ? ask->archive : "", O_RDONLY | O_CLOEXEC), to = -1;
+	struct stat st;
+	s->answer.absent = from < 0 && errno == ENOENT;
+	if (from < 0 || fstat(from, &st) != 0)
+		return s->answer.absent ? 0 : err_sys(e, "read the saved '%s'", ask->path);
+	if (room_check(s->root, st.st_size, e) != 0 ||
+	    data_dir_file(s->root, ask->path, O_WRONLY | O_CREAT, &to, e) != 0)
+		return e->code;
+	for (off_t at = 0; at < st.st_size;)
+		if (sendfile(to, from, &at, (size_t)(st.st_size - at)) <= 0)
+			return err_sys(e, "write '%s'", ask->path);
 	return 0;
 }
 
@@ -119,10 +144,10 @@ static int step_upload(struct file_session *s, const volume_Ask *ask, struct err
 		return err_set(e, E_BUSY, "an upload is in progress");
 	s->uploader = fork();
 	if (s->uploader == 0) {
-		struct err outcome = { 0 };
+		struct upload_outcome outcome = { .round = s->round };
 		(void)close(STDIN_FILENO);
-		if (copier_upload_history(s->work->path, ask, &outcome) == 0)
-			outcome.code = 0;
+		outcome.err.code =
+			restic_log_upload(s->work->path, ask, &outcome.round, &outcome.err);
 		_exit(file_write_all(ends[1], str_n((const char *)&outcome, sizeof(outcome))) != 0);
 	}
 	(void)close(ends[1]);
@@ -136,8 +161,11 @@ static int step_uploaded(struct file_session *s, const volume_Ask *ask UNUSED, s
 	s->answer.end = s->uploader != 0 && poll(&outcome, 1, 0) == 1;
 	if (!s->answer.end)
 		return 0;
-	if (read(outcome.fd, &s->warning, sizeof(s->warning)) != sizeof(s->warning))
-		(void)err_set(&s->warning, E_IO, "the process that runs restic has ended early");
+	struct upload_outcome told = { 0 };
+	if (read(outcome.fd, &told, sizeof(told)) != sizeof(told))
+		(void)err_set(&told.err, E_IO, "the process that runs restic has ended early");
+	s->warning = told.err;
+	s->round = told.round;
 	s->answer.warning = s->warning.code != 0 ? s->warning.text : NULL;
 	(void)close(outcome.fd);
 	(void)waitpid(s->uploader, NULL, 0);
@@ -147,7 +175,7 @@ static int step_uploaded(struct file_session *s, const volume_Ask *ask UNUSED, s
 
 static int step_forget(struct file_session *s, const volume_Ask *ask, struct err *e UNUSED)
 {
-	const bool forgotten = copier_forget_history(s->work->path, ask, &s->warning) == 0;
+	const bool forgotten = restic_log_forget(s->work->path, ask, &s->warning) == 0;
 	s->answer.warning = forgotten ? NULL : s->warning.text;
 	return 0;
 }
@@ -169,6 +197,7 @@ static const struct {
 	[volume_Ask_Step_SENT]     = { step_uploaded, false },
 	[volume_Ask_Step_FORGET]   = { step_forget,   true },
 	[volume_Ask_Step_USER_FILES] = { step_user_files, false },
+	[volume_Ask_Step_TAKE]     = { step_take,     true },
 };
 /* clang-format on */
 static_assert(ARRAY_LEN(steps) == _volume_Ask_Step_ARRAYSIZE, "a row for each step");
@@ -216,9 +245,10 @@ static int serve_database(struct copier_channel *c, const volume_Ask *work,
 		return err_set(e, E_UNSUPPORTED,
 			       "the database keeps its log, pg_wal, outside of the volume");
 	struct file_session s = { .work = work, .root = dir, .psql = psql, .data = BUF_INIT };
-	return serve(c, &s,
-		     &(volume_Piece){ .data_dir = path, .owner = owner, .lists_user_files = true },
-		     e);
+	const volume_Piece first = {
+		.data_dir = path, .owner = owner, .lists_user_files = true, .takes_shortcuts = true
+	};
+	return serve(c, &s, &first, e);
 }
 
 int copier_files(struct copier_channel *c, const volume_Ask *work, struct err *e)
@@ -228,13 +258,16 @@ int copier_files(struct copier_channel *c, const volume_Ask *work, struct err *e
 	const char *path = work->tag ? work->stage : work->path;
 	if (!path || path[0] != '/')
 		return err_set(e, E_INVALID, "a backup store needs an absolute path");
-	if (node_mkdirs(path, 0700, e) != 0 || (work->tag && copier_fetch_history(work, e) != 0))
+	struct err lack = { 0 };
+	if (node_mkdirs(path, 0700, e) != 0 || (work->tag && restic_log_fetch(work, &lack, e) != 0))
 		return e->code;
 	AUTO_FD int root = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (root < 0)
 		return err_sys(e, "open '%s'", path);
 	struct file_session s = { .work = work, .root = root, .data = BUF_INIT };
-	return serve(c, &s, &(volume_Piece){ 0 }, e);
+	const volume_Piece first = { .path = (char *)path,
+				     .warning = lack.code != 0 ? lack.text : NULL };
+	return serve(c, &s, &first, e);
 }
 
 int copier_console(struct copier_channel *c, const volume_Ask *work, struct err *e)

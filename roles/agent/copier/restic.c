@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The copy of backups off site, by restic, which finds its settings in the environment. A snapshot
- * holds one backup as /ID, so a restored snapshot is a store with that one backup.
+ * The copy of backups off site. A snapshot holds one backup as /ID, so a restored snapshot is a store
+ * with that one backup.
  */
+#include "roles/agent/copier/restic.h"
+
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -13,28 +16,20 @@
 
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
+#include "net/base/spawn.h"
 #include "net/base/time.h"
-#include "net/json.h"
 #include "net/limits.h"
-#include "roles/agent/copier/copier.h"
-#include "roles/agent/copier/tool.h"
-#include "roles/data/postgres.h"
 #include "roles/data/restic_words.h"
 #include "roles/data/volume_names.h"
+#include "roles/node/node.h"
+#include "roles/trees/room.h"
 
-#define WORDS(...) ((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", NULL })
-/* Without a cache, each upload of a log would fetch the index and snapshot of every earlier one. */
-#define CACHED_WORDS(...)                                                                          \
-	((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--cache-dir=.restic-cache",          \
-			   "--cleanup-cache", NULL })
-#define UPLOAD_MS        (60 * 60 * 1000) /* for a history */
+#define WORDS(...)       RESTIC_WORDS(__VA_ARGS__, "--no-cache")
 #define OUTPUT_BYTES_MAX (64 * MIB)
-/* restic retries for a quarter of an hour, also if a bucket does not exist. */
-#define ANSWER_MS        (45 * 1000)
-#define CLOCK_SKEW_US    (5 * MINUTE)
-#define FORGET_MAX       20  /* snapshots at a time; more than are added between two times */
+#define ANSWER_MS        RESTIC_ANSWER_MS
+#define NO_LIMIT         RESTIC_NO_LIMIT
 #define LIST_ROUNDS      160 /* of ANSWER_MS, while the repository answers */
-#define NO_LIMIT         (-1)
+#define READING_CACHE    VOLUME_DIR_INCOMING "restic-cache"
 
 static int explain_failure(const char *verb, int log_fd, struct err *e)
 {
@@ -44,7 +39,8 @@ static int explain_failure(const char *verb, int log_fd, struct err *e)
 	return restic_words_explain(verb, buf_cstr(&said), e);
 }
 
-static int start_restic(const char *const *argv, struct restic_child *out, struct err *e)
+static int start_restic(const char *const *argv, char *const *env, struct restic_child *out,
+			struct err *e)
 {
 	AUTO_FD int log_fd = memfd_create("restic", MFD_CLOEXEC);
 	int ends[2];
@@ -52,8 +48,11 @@ static int start_restic(const char *const *argv, struct restic_child *out, struc
 		return err_sys(e, "start restic");
 	AUTO_FD int out_fd = ends[0], its_end = ends[1];
 	(void)fcntl(out_fd, F_SETPIPE_SZ, LIMIT_VOLUME_PIECE_BYTES); /* only for speed */
-	if (tool_spawn(argv, -1, its_end, log_fd, &out->pid, e) != 0)
-		return e->code;
+	out->pid = spawn_start(&(struct spawn_spec){
+		.argv = argv, .envp = env, .fds = { SPAWN_NULL, its_end, log_fd } });
+	if (out->pid < 0)
+		return err_set(e, E_UNSUPPORTED, "cannot run restic: %s; install it on this node",
+			       strerror(errno));
 	out->verb = argv[1];
 	out->out_fd = MOVE_FD(out_fd);
 	out->log_fd = MOVE_FD(log_fd);
@@ -76,11 +75,11 @@ static bool says_something(const struct restic_child *r, int limit_ms)
 	return poll(&(struct pollfd){ r->out_fd, POLLIN, 0 }, 1, limit_ms) != 0;
 }
 
-static bool repository_answers(void)
+static bool repository_answers(char *const *env)
 {
 	struct err e = { 0 };
 	struct restic_child probe;
-	if (start_restic(WORDS("cat", "config", "--no-lock"), &probe, &e) != 0)
+	if (start_restic(WORDS("cat", "config", "--no-lock"), env, &probe, &e) != 0)
 		return false;
 	struct pollfd end = { .fd = probe.out_fd }; /* only a hang-up ends this wait */
 	if (poll(&end, 1, ANSWER_MS) == 0)
@@ -89,25 +88,24 @@ static bool repository_answers(void)
 }
 
 /* restic is silent while it lists, which takes long where no snapshot of the WAL is ever deleted. */
-static bool awaits_output(const struct restic_child *r, int limit_ms)
+static bool awaits_output(const struct restic_child *r, struct restic_call call)
 {
 	const bool lists = cstr_eq(r->verb, "snapshots");
-	for (int round = 1; !says_something(r, limit_ms); round++)
-		if (!lists || round == LIST_ROUNDS || !repository_answers())
+	for (int round = 1; !says_something(r, call.limit_ms); round++)
+		if (!lists || round == LIST_ROUNDS || !repository_answers(call.env))
 			return false;
 	return true;
 }
 
-/* Passes restic's output to `sink`, if there is one. limit_ms: for its first output or its end. */
-static int run_restic_within(int limit_ms, const char *const *argv, copier_sink *sink, void *arg,
-			     struct err *e)
+/* Passes restic's output to `sink`, if there is one. */
+static int run_into(struct restic_call call, copier_sink *sink, void *arg, struct err *e)
 {
 	AUTO_FREE char *chunk = xmalloc(LIMIT_VOLUME_PIECE_BYTES);
 	struct restic_child r;
 	int rc = 0;
-	if (start_restic(argv, &r, e) != 0)
+	if (start_restic(call.argv, call.env, &r, e) != 0)
 		return e->code;
-	if (!awaits_output(&r, limit_ms)) {
+	if (!awaits_output(&r, call)) {
 		(void)dprintf(r.log_fd, "the repository does not answer; check its address, and "
 					"that its bucket exists\n");
 		(void)kill(r.pid, SIGKILL);
@@ -120,9 +118,19 @@ static int run_restic_within(int limit_ms, const char *const *argv, copier_sink 
 	return copier_end_restic(&r, rc, e);
 }
 
-static int run_restic(const char *const *argv, copier_sink *sink, void *arg, struct err *e)
+int restic_run(struct restic_call call, struct err *e)
 {
-	return run_restic_within(NO_LIMIT, argv, sink, arg, e);
+	return run_into(call, NULL, NULL, e);
+}
+
+static struct restic_call within(int limit_ms, const char *const *argv)
+{
+	return (struct restic_call){ .argv = argv, .limit_ms = limit_ms };
+}
+
+static int run_restic(const char *const *argv, struct err *e)
+{
+	return restic_run(within(NO_LIMIT, argv), e);
 }
 
 static int collect(void *buf, struct str bytes, struct err *e)
@@ -130,16 +138,15 @@ static int collect(void *buf, struct str bytes, struct err *e)
 	return buf_str(buf, bytes) ? 0 : err_set(e, E_TOOBIG, "restic's answer is too long");
 }
 
-static int ask_restic(struct arena *a, int limit_ms, const char *const *argv, yyjson_val **out,
-		      struct err *e)
+int restic_ask(struct arena *a, struct restic_call call, yyjson_val **out, struct err *e)
 {
 	AUTO_BUF struct buf json = { .max = OUTPUT_BYTES_MAX };
-	if (run_restic_within(limit_ms, argv, collect, &json, e) != 0)
+	if (run_into(call, collect, &json, e) != 0)
 		return e->code;
 	return json_parse_in(a, buf_view(&json), out, e);
 }
 
-static void prepare(const volume_Ask *work)
+void restic_prepare(const volume_Ask *work)
 {
 	AUTO_FD int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	(void)file_write_all(score, STR("500")); /* short of memory, restic dies before any task */
@@ -149,7 +156,7 @@ static void prepare(const volume_Ask *work)
 
 int copier_find_restic(struct copier_channel *c, const volume_Ask *work UNUSED, struct err *e)
 {
-	return run_restic(WORDS("version"), NULL, NULL, e) != 0 ? e->code : channel_confirm(c, e);
+	return run_restic(WORDS("version"), e) != 0 ? e->code : channel_confirm(c, e);
 }
 
 /* ---- writing ---- */
@@ -165,8 +172,8 @@ static int open_repository(struct arena *a, const char *known_id, const char **o
 	struct err creation = { 0 };
 	yyjson_val *config;
 	if (!known_id) /* first, because it creates a missing bucket */
-		(void)run_restic_within(ANSWER_MS, WORDS("init"), NULL, NULL, &creation);
-	if (ask_restic(a, ANSWER_MS, read_config, &config, e) != 0) {
+		(void)restic_run(within(ANSWER_MS, WORDS("init")), &creation);
+	if (restic_ask(a, within(ANSWER_MS, read_config), &config, e) != 0) {
 		/* `init` also fails for a repository that is "already" there. */
 		if (creation.code != 0 && !strstr(creation.text, " already "))
 			*e = creation;
@@ -175,11 +182,10 @@ static int open_repository(struct arena *a, const char *known_id, const char **o
 	*out_id = json_str(config, "id", "");
 	if (known_id && !cstr_eq(known_id, *out_id))
 		return err_set(e, E_CONFLICT, "the repository is another one than before");
-	return run_restic(WORDS("unlock"), NULL, NULL, e); /* only the locks of dead processes */
+	return run_restic(WORDS("unlock"), e); /* only the locks of dead processes */
 }
 
-/* restic fails rather than wait when snapshots are added and forgotten at once. */
-static int lock_store(const char *store, int how)
+int restic_lock_store(const char *store, int how)
 {
 	AUTO_FD int dir = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return flock(dir, how) == 0 ? MOVE_FD(dir) : -1;
@@ -191,20 +197,20 @@ static const char *backup_in(yyjson_val *snapshot)
 	return slash ? slash + 1 : "";
 }
 
-/* Runs `words` with the snapshots' ids, unless there are none. */
-static int run_on(struct arena *a, const char *const *words, const struct buf *ids, struct err *e)
+int restic_run_on(struct arena *a, struct restic_call call, const struct buf *ids, struct err *e)
 {
 	size_t count = 0;
-	while (words[count])
+	while (call.argv[count])
 		count++;
 	const char **argv = arena_array(a, const char *, count + ids->len / 2 + 1);
-	memcpy(argv, words, count * sizeof(*argv));
+	memcpy(argv, call.argv, count * sizeof(*argv));
 	for (struct str rest = buf_view(ids); rest.len > 0;)
 		argv[count++] = arena_str(a, str_cut(&rest, '\n'));
-	return ids->len > 0 ? run_restic(argv, NULL, NULL, e) : 0;
+	call.argv = argv;
+	return ids->len > 0 ? restic_run(call, e) : 0;
 }
 
-static int64_t time_of(yyjson_val *snapshot)
+int64_t restic_time_of(yyjson_val *snapshot)
 {
 	int64_t unix_us;
 	return time_parse_iso(str_of(json_str(snapshot, "time", "")), &unix_us) ? unix_us : 0;
@@ -217,16 +223,18 @@ static int make_latest(struct arena *a, const char *backup, struct err *e)
 	yyjson_val *all, *snapshot;
 	int64_t own_us = INT64_MAX;
 	size_t i, n;
-	if (ask_restic(a, NO_LIMIT, WORDS("snapshots", "--json", "--tag=complete", "--tag=base"),
-		       &all, e) != 0)
+	if (restic_ask(
+		    a,
+		    within(NO_LIMIT, WORDS("snapshots", "--json", "--tag=complete", "--tag=base")),
+		    &all, e) != 0)
 		return e->code;
 	yyjson_arr_foreach(all, i, n, snapshot)
-		if (cstr_eq(backup_in(snapshot), backup) && time_of(snapshot) != 0)
-			own_us = time_of(snapshot);
+		if (cstr_eq(backup_in(snapshot), backup) && restic_time_of(snapshot) != 0)
+			own_us = restic_time_of(snapshot);
 	yyjson_arr_foreach(all, i, n, snapshot)
-		if (time_of(snapshot) > own_us)
+		if (restic_time_of(snapshot) > own_us)
 			buf_printf(&ids, "%s\n", json_str(snapshot, "id", ""));
-	return run_on(a, WORDS("tag", "--remove=complete,base"), &ids, e);
+	return restic_run_on(a, within(NO_LIMIT, WORDS("tag", "--remove=complete,base")), &ids, e);
 }
 
 static bool is_spared(const volume_Ask *work, const char *backup)
@@ -250,14 +258,15 @@ static int thin(struct arena *a, const volume_Ask *work, struct err *e)
 		      arena_printf(a, "--keep-monthly=%u", h.monthly));
 	yyjson_val *groups, *group, *snapshot;
 	size_t i, n, k, m;
-	if (ask_restic(a, NO_LIMIT, choose, &groups, e) != 0)
+	if (restic_ask(a, within(NO_LIMIT, choose), &groups, e) != 0)
 		return e->code;
 	yyjson_arr_foreach(groups, i, n, group)
 		yyjson_arr_foreach(json_at(group, "remove"), k, m, snapshot)
 			if (!is_spared(work, backup_in(snapshot)))
 				buf_printf(&ids, "%s\n", json_str(snapshot, "id", ""));
 	/* After a release, the next backup frees the room. */
-	return run_on(a, work->store ? WORDS("forget") : WORDS("forget", "--prune"), &ids, e);
+	const char *const *forget = work->store ? WORDS("forget") : WORDS("forget", "--prune");
+	return restic_run_on(a, within(NO_LIMIT, forget), &ids, e);
 }
 
 int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *e)
@@ -265,12 +274,12 @@ int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *backup = strrchr(work->path, '/') + 1, *id = NULL;
 	struct err pruning = { 0 };
-	prepare(work);
+	restic_prepare(work);
 	if (chdir(work->path) != 0 || chdir("..") != 0)
 		return err_sys(e, "open '%s'", work->path);
-	AUTO_FD int shared = lock_store(work->store ? work->store : ".", LOCK_SH);
+	AUTO_FD int shared = restic_lock_store(work->store ? work->store : ".", LOCK_SH);
 	if (open_repository(&a, work->repository_id, &id, e) != 0 ||
-	    run_restic(WORDS("backup", "--tag", work->tag, backup), NULL, NULL, e) != 0)
+	    run_restic(WORDS("backup", "--tag", work->tag, backup), e) != 0)
 		return e->code;
 	/* Without locks, pruning may fail and says so. A release waits for no other upload. */
 	const bool is_alone = flock(shared, work->store ? LOCK_EX | LOCK_NB : LOCK_EX) == 0;
@@ -287,71 +296,22 @@ int copier_upload(struct copier_channel *c, const volume_Ask *work, struct err *
 	return channel_answer(c, &done, e);
 }
 
-/*
- * The next pruning of the backups frees the room. An append-only repository refuses, so without a
- * limit each attempt would ask it to delete every snapshot since the first day.
- */
-static int forget_oldest(const char *tag, struct err *e)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_BUF struct buf future = BUF_INIT;
-	yyjson_val *all, *snapshot;
-	size_t i, n;
-	if (ask_restic(&a, ANSWER_MS,
-		       CACHED_WORDS("snapshots", "--json", "--no-lock", "--tag", tag), &all,
-		       e) != 0)
-		return e->code;
-	/* restic goes by dates, so a snapshot of a wrong clock would stay the latest for good. */
-	yyjson_arr_foreach(all, i, n, snapshot)
-		if (time_of(snapshot) > time_unix_us() + CLOCK_SKEW_US)
-			buf_printf(&future, "%s\n", json_str(snapshot, "id", ""));
-	if (future.len > 0)
-		return run_on(&a, CACHED_WORDS("forget"), &future, e);
-	const size_t count = yyjson_arr_size(all);
-	const char *keep =
-		arena_printf(&a, "--keep-last=%zu", count > FORGET_MAX ? count - FORGET_MAX : 1);
-	return run_restic(CACHED_WORDS("forget", "--tag", tag, "--group-by=tags", keep), NULL, NULL,
-			  e);
-}
-
-/* A history's snapshots have its id as their tag, and each holds all of it that the store has. */
-int copier_upload_history(const char *store, const volume_Ask *ask, struct err *e)
-{
-	prepare(ask);
-	if (chdir(store) != 0)
-		return err_sys(e, "open '%s'", store);
-	AUTO_FD int lock = lock_store(".", LOCK_SH);
-	const char *const *backup = CACHED_WORDS("backup", "--tag", ask->tag, "--exclude",
-						 POSTGRES_HEAD_FILE, "--exclude=*.next", ask->path);
-	int rc = run_restic_within(UPLOAD_MS, backup, NULL, NULL, e);
-	/* A restic that was killed leaves its lock. `unlock` removes only such locks. */
-	if (rc != 0 && strstr(e->text, "already locked") &&
-	    run_restic_within(ANSWER_MS, WORDS("unlock"), NULL, NULL, e) == 0)
-		rc = run_restic_within(UPLOAD_MS, backup, NULL, NULL, e);
-	if (rc == 0 && ask->keep > 0 && flock(lock, LOCK_EX | LOCK_NB) == 0)
-		(void)forget_oldest(ask->tag, e); /* a refusal is reported for the backups */
-	return rc;
-}
-
-int copier_forget_history(const char *store, const volume_Ask *ask, struct err *e)
-{
-	AUTO_ARENA struct arena a = ARENA_INIT;
-	yyjson_val *all, *snapshot;
-	size_t i, n;
-	prepare(ask);
-	if (chdir(store) != 0)
-		return err_sys(e, "open '%s'", store);
-	AUTO_FD int lock = lock_store(".", LOCK_EX);
-	if (ask_restic(&a, ANSWER_MS, WORDS("snapshots", "--json", "--no-lock", "--tag", ask->tag),
-		       &all, e) != 0)
-		return e->code;
-	yyjson_arr_foreach(all, i, n, snapshot)
-		if (run_restic(WORDS("forget", json_str(snapshot, "id", "")), NULL, NULL, e) != 0)
-			return e->code;
-	return 0;
-}
-
 /* ---- reading; it takes no locks, so a repository may be read-only ---- */
+
+/*
+ * Each file that a recovery reads would fetch all indexes again. What checks the repository must not
+ * trust a cache. An agent deletes it when it starts, so it never has the rests of a power cut.
+ */
+const char *restic_cache_for(struct arena *a, const volume_Ask *work)
+{
+	if (work->verb == volume_Ask_Verb_SUM || work->background ||
+	    node_mkdirs(work->top, 0755, &(struct err){ 0 }) != 0)
+		return "--no-cache";
+	AUTO_FD int top = open(work->top, O_PATH | O_CLOEXEC);
+	return room_check_ample(top, 0, NULL) == 0
+		       ? arena_printf(a, "--cache-dir=%s/" READING_CACHE, work->top)
+		       : "--no-cache";
+}
 
 int copier_list_off_site(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
@@ -359,9 +319,11 @@ int copier_list_off_site(struct copier_channel *c, const volume_Ask *work, struc
 	AUTO_BUF struct buf lines = BUF_INIT;
 	yyjson_val *all, *snapshot;
 	size_t i, n;
-	prepare(work);
-	if (ask_restic(&a, ANSWER_MS, WORDS("snapshots", "--json", "--no-lock", "--tag", work->tag),
-		       &all, e) != 0)
+	restic_prepare(work);
+	const char *const *list =
+		RESTIC_WORDS("snapshots", "--json", "--no-lock", "--tag", work->tag,
+			     restic_cache_for(&a, work), RESTIC_MANY_REQUESTS);
+	if (restic_ask(&a, within(ANSWER_MS, list), &all, e) != 0)
 		return e->code;
 	yyjson_arr_foreach(all, i, n, snapshot) {
 		const char *backup = strrchr(json_str(snapshot, "paths.0", ""), '/');
@@ -373,28 +335,22 @@ int copier_list_off_site(struct copier_channel *c, const volume_Ask *work, struc
 	return channel_end(c, e);
 }
 
-#define DUMP_WORDS(snapshot, path)                                                                 \
-	((const char *[]){ "restic", "dump", "--quiet", "--no-cache", "--no-lock", "--", snapshot, \
-			   path, NULL })
+#define DUMP_WORDS(a, work, path)                                                                  \
+	((const char *[]){ "restic", "dump", "--quiet", "--no-lock", restic_cache_for(a, work),    \
+			   RESTIC_MANY_REQUESTS, "--", (work)->snapshot, path, NULL })
 
 int copier_read_off_site(const volume_Ask *work, copier_sink *sink, void *arg, struct err *e)
 {
-	prepare(work);
-	return run_restic(DUMP_WORDS(work->snapshot, work->path), sink, arg, e);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	restic_prepare(work);
+	return run_into(within(NO_LIMIT, DUMP_WORDS(&a, work, work->path)), sink, arg, e);
 }
 
 int copier_open_archive(const volume_Ask *work, struct restic_child *out, struct err *e)
 {
-	prepare(work);
-	return start_restic(DUMP_WORDS(work->snapshot, work->archive), out, e);
-}
-
-int copier_fetch_history(const volume_Ask *work, struct err *e)
-{
-	prepare(work);
-	return run_restic(WORDS("restore", "latest", "--no-lock", "--tag", work->tag, "--target",
-				work->stage),
-			  NULL, NULL, e);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	restic_prepare(work);
+	return start_restic(DUMP_WORDS(&a, work, work->archive), NULL, out, e);
 }
 
 /* ---- testing ---- */
@@ -417,22 +373,24 @@ static int remove_locks_of_dead(struct arena *a, const char *tag, struct err *e)
 {
 	AUTO_BUF struct buf ids = { .max = OUTPUT_BYTES_MAX };
 	yyjson_val *snapshots, *lock;
-	if (run_restic_within(ANSWER_MS, WORDS("list", "locks", "--no-lock"), collect, &ids, e) !=
-	    0)
+	if (run_into(within(ANSWER_MS, WORDS("list", "locks", "--no-lock")), collect, &ids, e) != 0)
 		return e->code;
 	if (ids.len == 0)
 		return 0;
-	if (ask_restic(a, ANSWER_MS, WORDS("snapshots", "--json", "--no-lock", "--tag", tag),
+	if (restic_ask(a,
+		       within(ANSWER_MS, WORDS("snapshots", "--json", "--no-lock", "--tag", tag,
+					       RESTIC_MANY_REQUESTS)),
 		       &snapshots, e) != 0)
 		return e->code;
 	for (struct str rest = buf_view(&ids); rest.len > 0;) {
 		const char *id = arena_str(a, str_cut(&rest, '\n'));
-		if (ask_restic(a, ANSWER_MS, WORDS("cat", "lock", id, "--no-lock"), &lock, e) != 0)
+		if (restic_ask(a, within(ANSWER_MS, WORDS("cat", "lock", id, "--no-lock")), &lock,
+			       e) != 0)
 			return e->code;
 		if (!has_host(snapshots, json_str(lock, "hostname", NULL)))
 			return 0;
 	}
-	return run_restic(WORDS("unlock", "--remove-all"), NULL, NULL, e);
+	return run_restic(WORDS("unlock", "--remove-all"), e);
 }
 
 /* With a tag, a recovery has replaced the cluster that made those snapshots. */
@@ -440,7 +398,7 @@ int copier_open_off_site(struct copier_channel *c, const volume_Ask *work, struc
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *id;
-	prepare(work);
+	restic_prepare(work);
 	const int rc = work->tag ? remove_locks_of_dead(&a, work->tag, e)
 				 : open_repository(&a, work->repository_id, &id, e);
 	return rc != 0 ? rc : channel_confirm(c, e);
@@ -449,9 +407,9 @@ int copier_open_off_site(struct copier_channel *c, const volume_Ask *work, struc
 /* A lock would stop the uploads of logs. Without one, a snapshot may be forgotten meanwhile. */
 int copier_check_repository(const volume_Ask *work, struct err *e)
 {
-	prepare(work);
+	restic_prepare(work);
 	for (int tries = 3; tries > 0; tries--)
-		if (run_restic(WORDS("check", "--no-lock"), NULL, NULL, e) == 0)
+		if (run_restic(WORDS("check", "--no-lock", RESTIC_MANY_REQUESTS), e) == 0)
 			return 0;
 	return e->code;
 }

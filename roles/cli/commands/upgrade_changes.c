@@ -85,6 +85,8 @@ const struct upgrade_change cluster_changes[] = {
 	                 "Give --unsealed where a clone must reach the outside" },
 	{ 8, has_backups, "A volume in a backup is no tar archive any more, and the first such backup ends `--revert`",
 	                 "Scripts that read the store need `dcos-node copies tar`, and those that copy it `rsync -H`" },
+	{ 8, has_backups, "The last day of a WAL off site is in directories `wal-ID` of the repository",
+	                 "Copy them with the repository; `restic copy` leaves them out" },
 	{ 8, has_backups, "When the store's disk is filling, the oldest backups are deleted to make room",
 	                 "Give the store more room, or `backup schedule --keep N` to let them stay longer" },
 	{ 8, NULL,       "A clone, trial or proof leaves the room that production needs for an update",

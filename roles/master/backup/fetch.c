@@ -11,7 +11,8 @@
 #include "roles/data/volume_names.h"
 
 #define WORDS(...)                                                                                 \
-	((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", "--no-lock", NULL })
+	((const char *[]){ "restic", __VA_ARGS__, "--quiet", "--no-cache", "--no-lock",            \
+			   RESTIC_MANY_REQUESTS, NULL })
 #define LIST_BYTES_MAX (64 * MIB)
 
 /* No other variable of this process gets through, so what works here works on a bare server too. */

@@ -345,6 +345,23 @@ static int await_head(const struct shelf *shelf, struct pg_replay *r)
 	return 0;
 }
 
+/* A server that has added the tail to the history has removed its file. */
+static int check_tail(struct pg_replay *r)
+{
+	struct volume_job *j = r->store.job;
+	const char *why = r->store.first.warning;
+	struct str unused;
+	const int rc = remote_file_read(&r->store,
+					arena_printf(j->arena, "%s/" POSTGRES_TAIL_FILE, r->path),
+					0, 1, j->arena, &unused);
+	if (rc != 0)
+		return rc == E_NOTFOUND ? 0 : rc;
+	return err_set(&j->err, E_IO,
+		       "the log of %s off site can be read only as far as `--at %s`: %s",
+		       r->base->name, pg_time(j->arena, r->head.unix_us),
+		       why ? why : arena_printf(j->arena, "upgrade %s", r->store.node.name));
+}
+
 int pg_replay_open(const struct shelf *shelf, const char *cluster_id, struct pg_replay *r)
 {
 	struct volume_job *j = shelf->job;
@@ -357,6 +374,8 @@ int pg_replay_open(const struct shelf *shelf, const char *cluster_id, struct pg_
 		rc = off_site_open(&far, &ids) != 0 ? j->err.code : open_stored(&far, r);
 	if (rc != 0 || await_head(&far, r) != 0)
 		return err_wrap(&j->err, "the log of %s cannot be read", r->base->name);
+	if (far.off_site && r->until_us > r->head.unix_us && check_tail(r) != 0)
+		return j->err.code;
 	if (r->until_us == INT64_MAX || r->until_us <= r->head.unix_us)
 		return 0;
 	const char *ends = pg_time(a, MAX(r->head.unix_us, r->base->log_us));
@@ -370,8 +389,23 @@ int pg_replay_open(const struct shelf *shelf, const char *cluster_id, struct pg_
 		       r->base->name, ends);
 }
 
+static int take_file(struct pg_replay *r, struct remote_copier *stage, const char *name)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const volume_Ask take = { .step = volume_Ask_Step_TAKE,
+				  .path = arena_printf(&a, "pg_wal/%s", name),
+				  .archive = arena_printf(&a, "%s/%s/%s", r->store.first.path,
+							  r->path, name) };
+	volume_Piece done;
+	if (remote_step(stage, take, &a, &done) != 0)
+		return stage->job->err.code;
+	return done.absent ? err_set(&stage->job->err, E_NOTFOUND, "the store lacks %s", name) : 0;
+}
+
 static int copy_file(struct pg_replay *r, struct remote_copier *stage, const char *name)
 {
+	if (stage->first.takes_shortcuts && cstr_eq(stage->node.agent_id, r->store.node.agent_id))
+		return take_file(r, stage, name);
 	for (int64_t offset = 0;; offset += LIMIT_VOLUME_PIECE_BYTES) {
 		AUTO_ARENA struct arena a = ARENA_INIT;
 		struct str piece;

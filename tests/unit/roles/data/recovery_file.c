@@ -72,3 +72,19 @@ TEST(recovery_file, a_failure_of_sftp_quotes_ssh)
 	EQ_STR(e.text,
 	       "`restic init` failed: ssh says \"Host key verification failed.\"; Fatal: EOF");
 }
+
+TEST(recovery_file, a_repository_inside_another_has_the_syntax_of_its_backend)
+{
+	static const char *const rows[][3] = {
+		{ "/mnt/backups", "wal-1", "/mnt/backups/wal-1" },
+		{ "s3:host/bucket/", "wal-1", "s3:host/bucket/wal-1" },
+		{ "b2:bucket", "wal-1", "b2:bucket:wal-1" },
+		{ "b2:bucket:path", "wal-1", "b2:bucket:path/wal-1" },
+		{ "azure:container:/", "wal-1", "azure:container:/wal-1" },
+		{ "rclone:remote:", "wal-1", "rclone:remote:wal-1" },
+		{ "rest:https://host/me/shop/", ".wal-1", "rest:https://host/me/shop.wal-1" },
+	};
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		EQ_STR(restic_words_address(&a, rows[i][0], rows[i][1]), rows[i][2]);
+}
