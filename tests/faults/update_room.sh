@@ -53,7 +53,7 @@ END
 
 test_without_room_nothing_stops() {
 	in_shop
-	mount -o "remount,size=$(($(du -sm "$DISK" | cut -f1) + 20))M" "$DISK"
+	mount -o "remount,size=$(($(du -sm "$DISK" | cut -f1) + 2))M" "$DISK" # a point needs only its changes, and the reserve
 	refused 'the data was not saved' up --save-data
 	said free
 	refused 'Trial not judged' up --try

@@ -19,23 +19,32 @@
 #include "roles/node/node.h"
 #include "roles/runtime/host/dir_tree.h"
 
-static int receive_file(struct copier_channel *c, int fd, const char *path, struct err *e)
+struct put_file {
+	const char *path;
+	int fd;
+	struct digest *sum;
+	int64_t bytes;
+};
+
+static int put_on_bytes(void *file, struct str bytes, struct err *e)
 {
-	struct str piece;
-	if (channel_confirm(c, e) != 0)
-		return e->code;
-	do {
-		if (channel_read(c, &piece, e) != 0)
+	struct put_file *f = file;
+	if (room_check(f->fd, (int64_t)bytes.len, NULL) != 0)
+		return err_set(e, E_NOSPACE,
+			       "its disk is full but for a reserve, after %lld MB of '%s'; "
+			       "free some space there, as with `dcos backup remove`",
+			       (long long)(f->bytes / MIB), f->path);
+	digest_add(f->sum, bytes.p, bytes.len);
+	f->bytes += (int64_t)bytes.len;
+	return file_write_all(f->fd, bytes) != 0 ? err_sys(e, "write '%s'", f->path) : 0;
+}
+
+static int produce_received(void *channel, tar_write_fn *write, void *arg, struct err *e)
+{
+	for (struct str piece = STR("?"); piece.len > 0;)
+		if (channel_read(channel, &piece, e) != 0 || write(arg, piece, e) != 0)
 			return e->code;
-		if (room_check(fd, (int64_t)piece.len, NULL) != 0)
-			return err_set(e, E_NOSPACE,
-				       "its disk is full but for a reserve, after %lld MB of '%s'; "
-				       "free some space there, as with `dcos backup remove`",
-				       (long long)(lseek(fd, 0, SEEK_CUR) / MIB), path);
-		if (file_write_all(fd, piece) != 0)
-			return err_sys(e, "write '%s'", path);
-	} while (piece.len > 0);
-	return fsync(fd) != 0 ? err_sys(e, "write '%s'", path) : 0;
+	return 0;
 }
 
 static void remove_files(const char *dir, const char *suffix)
@@ -76,7 +85,8 @@ static bool link_if_equal(int fd, const char *earlier, const char *path)
 	return link(earlier, path) == 0;
 }
 
-int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
+int copier_put_produced(struct copier_channel *c, const volume_Ask *work, stored_producer *produce,
+			void *arg, struct err *e)
 {
 	AUTO_FREE char *partial = xasprintf("%s.partial", work->path);
 	AUTO_FREE char *copy = xstrdup(work->path);
@@ -92,7 +102,14 @@ int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	AUTO_FD int fd = open(partial, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return err_sys(e, "create '%s'", partial);
-	if (receive_file(c, fd, work->path, e) != 0) {
+	struct put_file f = { work->path, fd, digest_new(), 0 };
+	uint8_t sum[32];
+	char hex[2 * sizeof(sum) + 1];
+	const bool failed = channel_confirm(c, e) || produce(arg, put_on_bytes, &f, e) ||
+			    (fsync(fd) != 0 && err_sys(e, "write '%s'", work->path));
+	digest_end(f.sum, sum);
+	hex_encode(sum, sizeof(sum), hex);
+	if (failed) {
 		(void)unlink(partial);
 		return e->code;
 	}
@@ -100,7 +117,12 @@ int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	if ((linked ? unlink(partial) : rename(partial, work->path)) != 0 ||
 	    file_sync_parent(work->path) != 0 || file_sync_parent(dir) != 0)
 		return err_sys(e, "write '%s'", work->path);
-	return channel_confirm(c, e);
+	return channel_answer(c, &(volume_Piece){ .sha256 = hex, .bytes = f.bytes }, e);
+}
+
+int copier_put(struct copier_channel *c, const volume_Ask *work, struct err *e)
+{
+	return copier_put_produced(c, work, produce_received, c, e);
 }
 
 static int read_stored(struct copier_channel *c, const volume_Ask *work, copier_sink *take,
@@ -198,7 +220,9 @@ static void list_freed(const volume_Ask *work, struct buf *lines)
 {
 	struct freed_room f = { 0 };
 	for (size_t i = 0; i < work->copies_count; i++) {
-		count_freed(&f, work->copies[i], 0);
+		const char *copy = work->copies[i];
+		AUTO_FREE char *point = copy[0] == '/' ? NULL : xasprintf("%s/%s", work->top, copy);
+		count_freed(&f, point ? point : copy, 0);
 		buf_printf(lines, "%lld\n", (long long)f.bytes);
 	}
 	map_fini(&f.links);
@@ -208,9 +232,10 @@ int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_BUF struct buf lines = BUF_INIT;
 	struct dirent **all = NULL;
-	int count = scandir(work->path, &all, NULL, alphasort);
+	const char *dir = work->path ? work->path : work->top;
+	int count = scandir(dir, &all, NULL, alphasort);
 	if (count < 0 && errno != ENOENT)
-		return err_sys(e, "read '%s'", work->path);
+		return err_sys(e, "read '%s'", dir);
 	while (count-- > 0) { /* the newest first */
 		if (work->copies_count == 0 && volume_is_backup_id(all[count]->d_name))
 			buf_printf(&lines, "%s\n", all[count]->d_name);
@@ -218,7 +243,7 @@ int copier_list(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	}
 	free(all);
 	list_freed(work, &lines);
-	AUTO_FREE char *mount_point = find_mount_point(work->path);
+	AUTO_FREE char *mount_point = find_mount_point(dir);
 	AUTO_FD int disk = mount_point ? open(mount_point, O_PATH | O_CLOEXEC) : -1;
 	if (work->bytes > 0 &&
 	    (work->background ? room_check_ample : room_check)(disk, work->bytes, e) != 0)

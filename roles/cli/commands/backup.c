@@ -194,6 +194,22 @@ static void print_reachable_times(yyjson_val *backups)
 			print_stretch(backups, v);
 }
 
+static void print_reach(yyjson_val *backups)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	yyjson_val *b, *oldest = NULL;
+	size_t i, n, count = 0;
+	yyjson_arr_foreach(backups, i, n, b) {
+		if (json_bool(b, "base_only", false) || json_at(b, "lacking.0"))
+			continue;
+		oldest = b;
+		count++;
+	}
+	if (count > 1)
+		(void)fprintf(stderr, "The complete backups reach back %s\n",
+			      amounts_age(&a, time_unix_us() - json_int(oldest, "unix_us", 0)));
+}
+
 static void print_snapshots(struct cli *c)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -244,6 +260,7 @@ static int cmd_list(struct cli *c, struct err *e)
 	} else {
 		table_print(t);
 		(void)fflush(stdout);
+		print_reach(json_at(answer_json(&a), "backups"));
 		print_reachable_times(json_at(answer_json(&a), "backups"));
 		print_snapshots(c);
 	}

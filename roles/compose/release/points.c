@@ -99,6 +99,27 @@ size_t points_list_logged(const struct project_record *record, const char *volum
 	return count;
 }
 
+bool points_may_go(const struct project_record *record, const char *id)
+{
+	const struct release *failed = migrations_unresolved(record), *own = NULL;
+	bool is_superseded = false;
+	release_each(record, release) {
+		if (cstr_eq(dom_text(release->point, "id", NULL), id))
+			own = release;
+		else if (own && release->state == RELEASE_SUCCEEDED &&
+			 !dom_find(release->point, "error") &&
+			 !dom_true(release->point, "automatic") &&
+			 (dom_true(own->point, "minor") || !dom_true(release->point, "minor")) &&
+			 number_at(release->point, "of") > number_at(own->point, "of"))
+			is_superseded = true;
+		/* A rollback that waits, runs or has failed may be about to use it. */
+		if (release->kind == RELEASE_ROLLBACK && release->state != RELEASE_SUCCEEDED &&
+		    (project_record_is_pending(release) || !release->next))
+			return false;
+	}
+	return is_superseded && !(failed && own == migrations_saved_by(record, failed));
+}
+
 void points_record(struct project_record *record, struct release *release,
 		   const struct release_plan *plan, const char *now)
 {

@@ -58,6 +58,8 @@ void points_read(struct arena *a, const struct project_record *record, const str
  */
 size_t points_list_logged(const struct project_record *record, const char *volume, int64_t unix_us,
 			  int64_t out_us[POINTS_LOGGED_MAX]);
+/* Whether its copies give way when room is short: a good release has made a point of later data. */
+bool points_may_go(const struct project_record *record, const char *id);
 /* Records the plan's point, unless an earlier plan of this release has recorded one. */
 void points_record(struct project_record *record, struct release *release,
 		   const struct release_plan *plan, const char *now);

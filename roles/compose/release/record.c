@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/record.h"
 
+#include "net/base/time.h"
 #include "roles/compose/translate/target.h"
 
 struct project_record *project_record_new(struct arena *a, const char *id, const char *name)
@@ -331,4 +332,17 @@ struct dom *project_record_trim(struct project_record *record, size_t count, int
 	}
 	sweep(record, record->digests, uses_digest, dom_new(record->arena, DOM_MAP));
 	return unused;
+}
+
+bool project_record_is_outdated(const struct project_record *record, const struct release *release,
+				int64_t unix_us)
+{
+	for (const struct release *r = release->next; r; r = r->next) {
+		int64_t ended_us;
+		if (r->state == RELEASE_SUCCEEDED && project_record_can_restore(r) && r->ended &&
+		    time_parse_iso(str_of(r->ended), &ended_us) && ended_us < unix_us)
+			return release != project_record_previous(record) &&
+			       release != project_record_rollback_target(record);
+	}
+	return false;
 }

@@ -136,6 +136,9 @@ bool project_record_is_busy(const struct project_record *record);
 size_t project_record_count_pending(const struct project_record *record);
 /* Whether the release has run services, whose definitions are stored. NULL ok. */
 bool project_record_can_restore(const struct release *release);
+/* Whether a good release had replaced it before that time, and no plain rollback returns to it. */
+bool project_record_is_outdated(const struct project_record *record, const struct release *release,
+				int64_t unix_us);
 /* After a failure: describes the services that have gone back, or are gone, as they are in `result`. */
 void project_record_correct(const struct project_record *record, struct release *release,
 			    yyjson_val *result);
@@ -163,7 +166,5 @@ yyjson_val *release_as_json(struct arena *a, const struct release *release);
 
 struct project_record *project_record_read(struct arena *a, yyjson_val *json);
 void project_record_write(const struct project_record *record, struct buf *out);
-void project_record_write_releases(const struct project_record *record, struct jw *w,
-				   const char *key);
 /* What a list of projects shows of it: {id, name, cloneOf, current, newest}. */
 void project_record_write_brief(const struct project_record *record, struct buf *out);

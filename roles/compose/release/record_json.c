@@ -227,15 +227,6 @@ yyjson_val *release_as_json(struct arena *a, const struct release *release)
 	return release && json_parse_in(a, buf_view(&text), &json, NULL) == 0 ? json : NULL;
 }
 
-void project_record_write_releases(const struct project_record *record, struct jw *w,
-				   const char *key)
-{
-	jw_arr(w, key);
-	release_each(record, release)
-		write_release(w, NULL, release, RELEASE_AS_STORED);
-	jw_end(w);
-}
-
 void project_record_write(const struct project_record *record, struct buf *out)
 {
 	struct jw w = jw_start(out);
@@ -243,7 +234,10 @@ void project_record_write(const struct project_record *record, struct buf *out)
 	jw_str(&w, "id", record->id);
 	jw_str(&w, "name", record->name);
 	jw_int(&w, "last", record->last);
-	project_record_write_releases(record, &w, "releases");
+	jw_arr(&w, "releases");
+	release_each(record, release)
+		write_release(&w, NULL, release, RELEASE_AS_STORED);
+	jw_end(&w);
 	write_document(&w, "parts", record->parts);
 	write_document(&w, "digests", record->digests);
 	write_document(&w, "pulled", record->pulled);

@@ -7,10 +7,14 @@
  *   - it has a tag that its build did not give it; or
  *   - it has its build's tag, unless the project was purged and no definition names the repository.
  *
+ * While room is short, releases and their apps' versions count only as far as backups and restore
+ * points reach back.
+ *
  * Definitions are searched as plain bytes. A false match only keeps an image longer.
  */
 #include "net/base/array.h"
 #include "net/base/log.h"
+#include "net/base/time.h"
 #include "net/protobuf/pb_util.h"
 #include "roles/master/builds/builds_int.h"
 #include "roles/master/builds/expiry.h"
@@ -19,6 +23,8 @@
 #include "roles/master/marathon/stored/version_rows.h"
 #include "roles/master/metronome/metronome.h"
 #include "roles/master/projects/named_images.h"
+#include "roles/master/volume_index/volume_index.h"
+#include "roles/mesos/disk_space.h"
 #include "roles/runtime/image/names.h"
 
 #define EVERY_US      HOUR
@@ -32,6 +38,8 @@ struct tidy_round {
 	struct map named;    /* digests, and repositories that are named without one */
 	struct map released; /* ids of the projects that have releases */
 	struct str prefix;   /* of the rows that are being searched */
+	int64_t since_us;    /* what was replaced before this needs no image */
+	struct str earlier;  /* the version before the one that is being searched */
 	struct call *removal;
 	bool more;
 	struct err err;
@@ -73,12 +81,51 @@ static bool note_row(void *round, struct str key, struct str value)
 	return true;
 }
 
+/* A version's key ends with its time, at which it has replaced the one before. */
+static bool note_recent_version(void *round, struct str key, struct str value)
+{
+	struct tidy_round *t = round;
+	int64_t made_us;
+	if (!str_starts(key, t->prefix))
+		return false;
+	if (!time_parse_iso(str_from(key, t->prefix.len), &made_us) || made_us >= t->since_us)
+		note_images(t, t->earlier);
+	t->earlier = value;
+	return true;
+}
+
 static bool note_app(void *round, struct str id, struct str value)
 {
 	struct tidy_round *t = round;
+	const struct str group = str_head(id, (size_t)MAX(str_rfind(id, '/'), (ssize_t)0));
 	note_images(t, value);
 	t->prefix = version_key(&t->arena, arena_str(&t->arena, id), "");
-	return kv_each(t->txn, &version_table, t->prefix, note_row, t, &t->err) == 0;
+	t->earlier = STR("");
+	const int rc =
+		kv_each(t->txn, &version_table, t->prefix,
+			map_find(&t->released, group) ? note_recent_version : note_row, t, &t->err);
+	note_images(t, t->earlier);
+	return rc == 0;
+}
+
+/* 0 unless room is short: on an agent's disk, or lately for backups. */
+static int64_t find_horizon(struct tidy_round *t)
+{
+	const struct master *m = t->builds->master;
+	const int64_t unix_us = loop_unix_us(m->node.loop);
+	volume_Status status = { 0 };
+	struct err absent = { 0 };
+	(void)volume_index_read(m->volumes, VOLUME_KEY_STATUS, &t->arena, volume_Status_fields,
+				&status, &absent);
+	bool is_short = status.gave_way_us != 0 && unix_us - status.gave_way_us < WEEK;
+	map_each(&m->volumes->reports, row) {
+		const volume_Report *r = &((const struct agent_volumes *)row->value)->report;
+		is_short |= disk_space_of(r->free_bytes, r->total_bytes) != DISK_SPACE_AMPLE;
+	}
+	const bool has_backups =
+		status.good_us != 0; /* those of 0.6.0 have not said how old they are */
+	const int64_t oldest_us = has_backups ? status.oldest_us : unix_us;
+	return is_short ? MAX(MIN(oldest_us, unix_us - VOLUME_TRASH_US) - DAY, (int64_t)0) : 0;
 }
 
 static const struct kv_table *table_named(const struct kv_table *const *tables, const char *name)
@@ -94,7 +141,8 @@ static bool gather(struct tidy_round *t)
 	const struct master *m = t->builds->master;
 	struct err *e = &t->err;
 	t->prefix = STR("");
-	return projects_name_images(m->projects, note_project, t, e) == 0 &&
+	t->since_us = find_horizon(t);
+	return projects_name_images(m->projects, t->since_us, note_project, t, e) == 0 &&
 	       store_read(m->store, &t->txn, e) == 0 &&
 	       kv_each(t->txn, table_named(metronome_tables, "metronome.jobs"), t->prefix, note_row,
 		       t, e) == 0 &&

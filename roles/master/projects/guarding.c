@@ -96,7 +96,16 @@ static bool needs_copy(const volume_Volume *v, const char *project)
 	return summary_is_of_project(v, project) && !v->subvolume && !select_is_database(v);
 }
 
-/* The way back needs room for a second copy. */
+/* A first point needs room for all files, and as much to spare. Later ones hold only the changes. */
+static int64_t bytes_for_point(const struct volume_list *all, const volume_Volume *v)
+{
+	volume_each(all, copy)
+		if (copy->stored && cstr_eq(copy->name, v->name) &&
+		    cstr_eq(copy->agent_id, v->agent_id))
+			return v->used_bytes / 4;
+	return 2 * v->used_bytes;
+}
+
 static const char *find_misfit(const struct master *m, struct arena *a,
 			       const struct volume_list *all, const char *id)
 {
@@ -108,7 +117,7 @@ static const char *find_misfit(const struct master *m, struct arena *a,
 			continue;
 		volume_each(all, other)
 			if (needs_copy(other, id) && cstr_eq(other->agent_id, v->agent_id))
-				bytes += 2 * other->used_bytes;
+				bytes += bytes_for_point(all, other);
 		if (bytes > node->report.free_bytes)
 			return arena_printf(a, "a copy needs up to %s, and %s has %s free",
 					    amounts_bytes(a, bytes), v->node,

@@ -13,7 +13,7 @@ void projects_on_purge(struct projects *ps, void (*fn)(void *arg, const char *id
 	ps->on_purge[ps->on_purge_count++].arg = arg;
 }
 
-int projects_name_images(struct projects *ps,
+int projects_name_images(struct projects *ps, int64_t since_us,
 			 void (*fn)(void *arg, const char *id, struct str releases), void *arg,
 			 struct err *e)
 {
@@ -28,7 +28,15 @@ int projects_name_images(struct projects *ps,
 			return e->code;
 		AUTO_BUF struct buf releases = BUF_INIT;
 		struct jw w = jw_start(&releases);
-		project_record_write_releases(record, &w, NULL);
+		jw_arr(&w, NULL);
+		release_each(record, release) {
+			if (project_record_is_outdated(record, release, since_us))
+				continue;
+			jw_obj(&w, NULL);
+			release_write_members(&w, release, RELEASE_AS_STORED);
+			jw_end(&w);
+		}
+		jw_end(&w);
 		fn(arg, id->text, str_of(buf_cstr(&releases)));
 	}
 	return 0;

@@ -106,7 +106,9 @@ void projects_add_logged_points(struct master *m, const char *id, volume_Volume 
 	AUTO_ARENA struct arena scratch = ARENA_INIT;
 	const struct project_record *record = projects_record(m->projects, id, &scratch);
 	const size_t had = v->points_us_count;
-	if (!record)
+	if (record && v->point)
+		v->may_go |= points_may_go(record, v->point);
+	if (!record || v->point)
 		return;
 	v->points_us = arena_resize(a, v->points_us, had * sizeof(int64_t),
 				    (had + POINTS_LOGGED_MAX) * sizeof(int64_t));

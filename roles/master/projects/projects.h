@@ -36,7 +36,7 @@ const struct project_record *projects_record(struct projects *ps, const char *id
 /* On the leader: its number, or 0 if `id` is no project or a release is under way. */
 int64_t projects_running_release(struct master *m, const char *id, struct arena *a,
 				 char **out_created);
-/* On the leader: adds the times of points_list_logged to v->points_us. */
+/* On the leader: adds the times of points_list_logged to v->points_us. For a point's copy, sets v->may_go. */
 void projects_add_logged_points(struct master *m, const char *id, volume_Volume *v,
 				struct arena *a);
 /* Writes the releases that wait behind another, and so have no claim yet, as claims_write does. */

@@ -234,7 +234,7 @@ static void note_points(struct storage_op *op, struct volume_list *all)
 {
 	const struct storage *s = op->storage;
 	volume_each(all, v) {
-		if (!select_is_live(v) || !select_is_database(v))
+		if (v->point ? !v->stored : !select_is_live(v) || !select_is_database(v))
 			continue;
 		for (char **project = select_projects(&op->call_arena, v); *project; project++)
 			s->add_points(s->master, *project, v, &op->call_arena);
@@ -302,7 +302,7 @@ static int call_list(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (op->operation->type == volume_Operation_Type_BACKUP_CREATE)
 		note_writers(op, &all);
 	if (op->operation->type == volume_Operation_Type_BACKUP_CREATE ||
-	    op->operation->type == volume_Operation_Type_MAKE_ROOM)
+	    op->operation->type == volume_Operation_Type_MAKE_ROOM || op->makes_room)
 		note_points(op, &all);
 	volume_each(&all, v)
 		v->is_wrapped = is_wrapped(op, v);
@@ -400,6 +400,10 @@ static int call_ask(struct storage_op *op, volume_Answer *out UNUSED, struct err
 	if (op->call.ask && op->call.ask->verb == volume_Ask_Verb_COPY_BEGIN &&
 	    use_stored_copies(op, e) != 0)
 		return e->code;
+	/* 0.6.0 would miss the tail, so there is none while an upgrade can be reverted. */
+	if (op->call.ask && op->call.ask->step == volume_Ask_Step_SEND_OFF)
+		op->call.ask->has_tail = store_has_feature(op->storage->master->store,
+							   STORED_COPIES_LEVEL, STORED_COPIES_NAME);
 	return ask_agent(op, op->call.agent_id, op->call.ask, e);
 }
 
@@ -796,6 +800,7 @@ static const struct {
 	[volume_Call_Verb_MAY_COPY]      = { bounds_admit_copy,        true },
 	[volume_Call_Verb_CLAIM]         = { job_claims_announce,      true },
 	[volume_Call_Verb_AWAITED]       = { job_claims_awaited,       false },
+	[volume_Call_Verb_TAKE_STORE]    = { job_claims_take_store,    false },
 	[volume_Call_Verb_MAY_PRUNE]     = { job_claims_may_prune,     false },
 	[volume_Call_Verb_WARN_OF_CODE]  = { call_warn_of_code,        true },
 	[volume_Call_Verb_PLACES]        = { coverage_list_places,     false },

@@ -170,6 +170,18 @@ void job_claims_ask_store(struct storage_op *op, volume_Answer *out)
 	job_claims_say_wait(op, board_describe(&op->call_arena, other), out);
 }
 
+/* It never waits: a backup that has the store may itself wait for this job's project. */
+int job_claims_take_store(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
+{
+	const struct claim wanted = claim_of(op, CLAIMS_BACKUPS);
+	op->makes_room = true;
+	if (op->storage->master->node.rehearsal ||
+	    board_obstacle(board_of(op), &wanted, now_of(op)))
+		return err_set(e, E_CONFLICT, "other work has the store");
+	(void)board_ask(board_of(op), &wanted, now_of(op)); /* there is no obstacle */
+	return 0;
+}
+
 int job_claims_may_prune(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
 	map_each(&op->storage->operations, row) {

@@ -135,17 +135,35 @@ void own_saves_find_problems(const struct own_saves *o, struct problem_list *l)
 
 /* ---- room ---- */
 
-static void make_room_if_due(struct storage *s, const volume_Schedule *schedule)
+static bool has_point(const volume_Report *r)
+{
+	for (size_t i = 0; i < r->copies_count; i++)
+		if (r->copies[i].point && r->copies[i].stored)
+			return true;
+	return false;
+}
+
+/* `store` is the id of the store's agent, or NULL. */
+static bool copies_fill_a_disk(const struct storage *s, const char *store)
+{
+	map_each(&s->index.reports, row) {
+		const struct agent_volumes *node = volume_index_report(&s->index, row->key);
+		if (node &&
+		    disk_space_of(node->report.free_bytes, node->report.total_bytes) !=
+			    DISK_SPACE_AMPLE &&
+		    (cstr_eq(row->key, store) || has_point(&node->report)))
+			return true;
+	}
+	return false;
+}
+
+static void make_room_if_due(struct storage *s, const char *store)
 {
 	static const volume_Operation make_room = { .type = volume_Operation_Type_MAKE_ROOM };
 	struct own_saves *o = &s->own_saves;
 	const int64_t now_us = loop_now_us(s->master->node.loop);
-	const struct agent_volumes *node =
-		schedule->store_agent_id ? volume_index_report(&s->index, schedule->store_agent_id)
-					 : NULL;
 	struct storage_op *op;
-	if (!node || o->room_after_us == 0 ||
-	    disk_space_of(node->report.free_bytes, node->report.total_bytes) == DISK_SPACE_AMPLE)
+	if (o->room_after_us == 0 || !copies_fill_a_disk(s, store))
 		o->room_after_us = now_us + FILLING_US;
 	else if (now_us >= o->room_after_us && !job_claims_store_is_busy(s) &&
 		 storage_op_start(s, &make_room, NULL, &op, &(struct err){ 0 }) == 0)
@@ -156,12 +174,13 @@ void own_saves_tick(struct storage *s)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const volume_Overview backups = inventory_backups(s, &a);
+	const bool is_rehearsal = s->master->node.rehearsal;
+	const bool is_active = backups.schedule && !backups.schedule->paused && !is_rehearsal;
 	look_at_releases(s);
-	if (!backups.schedule || backups.schedule->paused || !backups.schedule->restic ||
-	    !backups.status->repository_id || s->master->node.rehearsal) {
+	if (is_active && backups.schedule->restic && backups.status->repository_id)
+		save_releases_if_due(s, &a, &backups);
+	else
 		s->own_saves.failures = 0;
-		return;
-	}
-	save_releases_if_due(s, &a, &backups);
-	make_room_if_due(s, backups.schedule);
+	if (!is_rehearsal)
+		make_room_if_due(s, is_active ? backups.schedule->store_agent_id : NULL);
 }

@@ -344,7 +344,7 @@ static void check_backups(struct storage *s, struct problem_list *l, const volum
 		problems_add(l, PROBLEM_STORE_DAMAGED, "backups",
 			     "the store has damaged blocks in backups from before %s ago",
 			     amounts_age(&l->arena, l->unix_us - o->status->rotted_us));
-	if (o->schedule && o->status->gave_way_us != 0 &&
+	if (o->schedule && o->status->gave_way_us != 0 && o->status->oldest_us != 0 &&
 	    l->unix_us - o->status->gave_way_us < (int64_t)o->schedule->keep * DAY)
 		problems_add(
 			l, PROBLEM_BACKUPS_CUT, "backups",

@@ -151,6 +151,7 @@ struct storage_op {
 	volume_Call call;
 	struct storage_ask ask, pass_on;
 	struct storage_relay relay;
+	bool makes_room; /* it has asked for the store, so its lists say what the points need */
 	struct propose proposals[2]; /* of homes and of reservations */
 	int proposing;
 	struct err proposal_err;
@@ -265,6 +266,7 @@ bool job_claims_is_base_backup(const struct storage_op *op);
 bool job_claims_store_is_busy(const struct storage *s);
 void job_claims_ask_store(struct storage_op *op, volume_Answer *out);
 storage_call_fn job_claims_lock, job_claims_announce, job_claims_awaited, job_claims_may_prune;
+storage_call_fn job_claims_take_store;
 /* Lets the job wait for the owner of the volume's lock, or fails. */
 int job_claims_meet_lock(struct storage_op *op, const struct storage_op *owner,
 			 const volume_Volume *v, volume_Answer *out, struct err *e);

@@ -13,6 +13,7 @@
 #define UNLIMITED_BYTES (INT64_MAX / 2) /* more room than any disk has */
 #define RECLAIM_US      (5 * MINUTE)
 #define LOOK_US         (200 * MSEC)
+#define PURGE_LOOKS     50
 #define STEP_BYTES      (32 * MIB) /* more than a copier adds between two looks at the disk */
 
 struct store_survey {
@@ -143,7 +144,7 @@ static void name_only_copies(const struct store_survey *v)
 				   amounts_bytes(j->arena, copy->used_bytes), copy->id);
 }
 
-/* ---- backups that are nowhere else ---- */
+/* ---- backups that are nowhere else, and restore points ---- */
 
 static bool has_volumes(const struct volume_job *j, const char *project)
 {
@@ -192,67 +193,143 @@ static bool is_among(char *const *ids, const char *id)
 	return *ids != NULL;
 }
 
-/* Oldest first. */
-static int list_expendable(const struct shelf *s, const volume_Backup *all, size_t count,
-			   char **out_ids, size_t *out_count)
+struct old_copy {
+	char *id; /* of a backup, or "trash/ID" */
+	int64_t unix_us;
+	const volume_Volume *point; /* NULL: a backup */
+};
+
+struct going_copies {
+	struct store_disk disk;
+	struct volume_list volumes; /* as of now */
+	volume_Backup *backups;     /* all, newest first */
+	size_t backup_count;
+	struct old_copy *rows; /* oldest first */
+	size_t count;
+};
+
+/* Ids order the backups, so one with a wrong date counts as no newer than the next. */
+static int add_backups(const struct shelf *s, struct going_copies *g)
 {
 	struct volume_job *j = s->job;
 	struct volume_list live = { 0 };
+	int64_t unix_us = INT64_MAX;
 	char **proved;
 	if (give_way_list_proved(j, &proved) != 0)
 		return j->err.code;
-	volume_each(&j->all, v)
+	volume_each(&g->volumes, v)
 		if (select_is_live(v))
 			(void)select_add(j->arena, &live, v);
-	*out_count = 0;
-	for (size_t i = count; i-- > 0;)
-		if (!all[i].off_site && !is_among(proved, all[i].id) &&
-		    !store_rules_is_needed(all, i, &live, time_unix_us()))
-			out_ids[(*out_count)++] = all[i].id;
+	for (size_t i = 0; i < g->backup_count; i++) {
+		const volume_Backup *b = &g->backups[i];
+		unix_us = MIN(unix_us - 1, b->unix_us);
+		if (!b->off_site && !is_among(proved, b->id) &&
+		    !store_rules_is_needed(g->backups, i, &live, time_unix_us()))
+			g->rows[g->count++] = (struct old_copy){ b->id, unix_us, NULL };
+	}
 	return 0;
 }
 
-static int note_reach(const struct shelf *s, const volume_Backup *all, size_t count,
-		      char *const *gone)
+static bool may_go_from(const volume_Volume *v, struct job_node node)
+{
+	return v->may_go && !v->own_disk && cstr_eq(v->agent_id, node.agent_id);
+}
+
+static void add_points(const struct shelf *s, struct going_copies *g)
+{
+	const struct shelf of_volumes = { .job = s->job, .node = s->node };
+	struct store_disk disk = { 0 };
+	volume_each(&g->volumes, v) {
+		if (!may_go_from(v, s->node))
+			continue;
+		if (disk.total_bytes == 0 && shelf_measure(&of_volumes, NULL, 0, &disk, NULL) != 0)
+			return;
+		if (disk.device == g->disk.device)
+			g->rows[g->count++] = (struct old_copy){ select_source(s->job->arena, v),
+								 v->removed_us, v };
+	}
+}
+
+static int oldest_first(const void *left, const void *right)
+{
+	const struct old_copy *a = left, *b = right;
+	return (a->unix_us > b->unix_us) - (a->unix_us < b->unix_us);
+}
+
+/* A shelf without `dir` stands for the disk of its node's volumes, which has only points. */
+static int choose_going(const struct shelf *s, int64_t bytes, struct going_copies *out)
+{
+	struct volume_job *j = s->job;
+	struct store_disk *disk = &out->disk;
+	*out = (struct going_copies){ .disk.coming_bytes = bytes,
+				      .disk.keep_is_asked =
+					      s->dir && schedule_keep_is_asked(&s->schedule) };
+	if (shelf_measure(s, NULL, 0, disk, NULL) != 0)
+		return j->err.code == E_UNSUPPORTED ? 0 : j->err.code;
+	if (disk->free_bytes - bytes >= store_rules_floor(disk))
+		return 0;
+	if (leader_list_aside(j, &out->volumes) != 0 ||
+	    (s->dir && shelf_read_own(s, &out->backups, &out->backup_count) != 0))
+		return j->err.code;
+	out->rows =
+		arena_array(j->arena, struct old_copy, out->backup_count + out->volumes.count + 1);
+	if (s->dir && add_backups(s, out) != 0)
+		return j->err.code;
+	add_points(s, out);
+	qsort(out->rows, out->count, sizeof(*out->rows), oldest_first);
+	char **ids = arena_array(j->arena, char *, out->count + 1);
+	int64_t *freed = arena_array(j->arena, int64_t, out->count + 1);
+	for (size_t i = 0; i < out->count; i++)
+		ids[i] = out->rows[i].id;
+	if (shelf_measure(s, ids, out->count, disk, freed) != 0)
+		return j->err.code;
+	out->count = store_rules_count_going(disk, freed, out->count);
+	return 0;
+}
+
+/* `gone` has the ids of the backups that were just deleted, and a final NULL. */
+static int note_reach(const struct shelf *s, const struct going_copies *g, char *const *gone)
 {
 	volume_Status status = { 0 };
 	if (schedule_load(s->job, VOLUME_KEY_STATUS, volume_Status_fields, &status) != 0)
 		return s->job->err.code;
 	status.gave_way_us = time_unix_us();
-	for (size_t i = 0; i < count; i++)
-		if (is_whole(&all[i]) && !is_among(gone, all[i].id))
-			status.oldest_us = all[i].unix_us;
+	for (const volume_Backup *b = g->backups; b < g->backups + g->backup_count; b++)
+		if (is_whole(b) && !is_among(gone, b->id))
+			status.oldest_us = b->unix_us;
 	return schedule_store(s->job, VOLUME_KEY_STATUS, volume_Status_fields, &status);
 }
 
-struct going_backups {
-	struct store_disk disk;
-	volume_Backup *all;
-	size_t all_count;
-	char **ids; /* oldest first */
-	size_t count;
-};
-
-static int choose_going(const struct shelf *s, int64_t bytes, struct going_backups *out)
+/* A point is of no use without one of its copies, so all go. */
+static int delete_point(struct volume_job *j, struct volume_list *all, const volume_Volume *copy)
 {
-	struct volume_job *j = s->job;
-	struct store_disk *disk = &out->disk;
-	size_t expendable = 0;
-	*out = (struct going_backups){ .disk.coming_bytes = bytes,
-				       .disk.keep_is_asked = schedule_keep_is_asked(&s->schedule) };
-	if (shelf_measure(s, NULL, 0, disk, NULL) != 0)
-		return j->err.code == E_UNSUPPORTED ? 0 : j->err.code;
-	if (disk->free_bytes - bytes >= store_rules_floor(disk))
-		return 0;
-	if (shelf_read_own(s, &out->all, &out->all_count) != 0)
-		return j->err.code;
-	out->ids = arena_array(j->arena, char *, out->all_count + 1);
-	int64_t *freed = arena_array(j->arena, int64_t, out->all_count + 1);
-	if (list_expendable(s, out->all, out->all_count, out->ids, &expendable) != 0 ||
-	    shelf_measure(s, out->ids, expendable, disk, freed) != 0)
-		return j->err.code;
-	out->count = store_rules_count_going(disk, freed, expendable);
+	volume_each(all, v) {
+		char *source = select_source(j->arena, v);
+		const volume_Ask purge = { .verb = volume_Ask_Verb_PURGE,
+					   .sources = &source,
+					   .sources_count = 1 };
+		if (!v->may_go || !cstr_eq(v->point, copy->point))
+			continue;
+		if (remote_ask(j, job_node_of(v), purge) != 0)
+			return j->err.code;
+		v->may_go = false;
+		leader_say(j, "Room is short, so the restore point of %s from %s was deleted",
+			   v->name, pg_time(j->arena, v->removed_us));
+	}
 	return 0;
+}
+
+/* An agent deletes a point in the background. */
+static void await_room(const struct shelf *s, const struct store_disk *before)
+{
+	struct store_disk now = *before;
+	int64_t last_bytes = before->free_bytes;
+	for (int looks = 0; looks < PURGE_LOOKS; looks++, last_bytes = now.free_bytes) {
+		master_client_pause(&s->job->client, LOOK_US);
+		if (shelf_measure(s, NULL, 0, &now, NULL) != 0 ||
+		    (now.free_bytes > before->free_bytes && now.free_bytes <= last_bytes))
+			return;
+	}
 }
 
 /* The floor may be above the level at which caches, and backups that are off site, have gone. */
@@ -270,25 +347,59 @@ static void clear_to_floor(const struct shelf *s, const struct store_disk *d)
 static int delete_oldest(const struct shelf *s, int64_t bytes, size_t *out_count)
 {
 	struct volume_job *j = s->job;
-	struct going_backups going;
+	struct going_copies going;
+	bool has_purged = false;
 	*out_count = 0;
 	if (choose_going(s, bytes, &going) != 0)
 		return j->err.code;
-	if (going.count > 0 && !going.disk.keep_is_asked) {
+	if (going.count > 0 && s->dir && !going.disk.keep_is_asked) {
 		clear_to_floor(s, &going.disk);
 		if (choose_going(s, bytes, &going) != 0)
 			return j->err.code;
 	}
-	for (; *out_count < going.count && schedule_may_delete(s); ++*out_count) {
-		const char *id = going.ids[*out_count];
-		if (shelf_delete(s, id) != 0)
+	char **gone = arena_array(j->arena, char *, going.count + 1);
+	for (size_t i = 0; i < going.count && (!s->dir || schedule_may_delete(s)); i++) {
+		const struct old_copy *c = &going.rows[i];
+		if ((c->point ? delete_point(j, &going.volumes, c->point)
+			      : shelf_delete(s, c->id)) != 0)
 			return j->err.code;
-		leader_say(j, "Room is short, so the old backup %s was deleted", id);
+		has_purged |= c->point != NULL;
+		if (c->point)
+			continue;
+		gone[(*out_count)++] = c->id;
+		leader_say(j, "Room is short, so the old backup %s was deleted", c->id);
 	}
-	if (*out_count == 0)
-		return 0;
-	going.ids[*out_count] = NULL;
-	return note_reach(s, going.all, going.all_count, going.ids);
+	if (has_purged)
+		await_room(s, &going.disk);
+	return *out_count > 0 ? note_reach(s, &going, gone) : 0;
+}
+
+/* The same for the disk of a node's volumes, whether or not the store is there. */
+static int delete_old_points(struct volume_job *j, const struct volume_list *all,
+			     struct job_node node, int64_t bytes)
+{
+	size_t gone;
+	volume_each(all, v)
+		if (may_go_from(v, node))
+			return delete_oldest(&(struct shelf){ .job = j, .node = node }, bytes,
+					     &gone);
+	return 0;
+}
+
+int64_t give_way_find_oldest(const struct shelf *s)
+{
+	const struct err before = s->job->err;
+	volume_Backup b = { 0 };
+	char **ids = NULL;
+	size_t count = 0;
+	bool is_found = false;
+	for (int rc = shelf_list(s, &ids); rc == 0 && ids[count];)
+		count++;
+	while (!is_found && count > 0)
+		is_found = shelf_read(s, ids[--count], &b) == 0 && is_whole(&b) &&
+			   cstr_eq(b.cluster_id, s->job->cluster_id);
+	s->job->err = before;
+	return is_found ? b.unix_us : 0;
 }
 
 /* ---- occasions ---- */
@@ -409,20 +520,60 @@ int give_way_to_repository(const struct shelf *s)
 	return s->schedule.history ? make_room(&v, UNLIMITED_BYTES, SHORTAGE_LITTLE) : 0;
 }
 
-int give_way_to_production(struct volume_job *j)
+/* ---- points and production ---- */
+
+/* Step by step as in give_way.h. The job holds the store's claim. */
+static int clear_store(const struct shelf *s, int64_t bytes)
 {
-	struct shelf s;
+	struct volume_job *j = s->job;
 	struct store_survey v;
-	if (shelf_open(j, &s) != 0)
-		return j->err.code;
-	if (!schedule_may_delete(&s))
-		return 0;
-	const bool failed = lacks_room_after_reclaim(&s, 0) &&
-			    (survey(&s, &v) != 0 || make_room(&v, 0, SHORTAGE_LITTLE) != 0);
-	const struct err copies = failed ? j->err : (struct err){ 0 };
 	size_t gone;
-	if (pg_room_make(&s, 0) == 0 && delete_oldest(&s, 0, &gone) == 0 &&
-	    (gone == 0 || pg_room_sweep(&s) == 0))
+	if (!schedule_may_delete(s))
+		return 0;
+	const bool failed = lacks_room_after_reclaim(s, bytes) &&
+			    (survey(s, &v) != 0 || make_room(&v, bytes, SHORTAGE_LITTLE) != 0);
+	const struct err copies = failed ? j->err : (struct err){ 0 };
+	if (pg_room_make(s, 0) == 0 && delete_oldest(s, bytes, &gone) == 0 &&
+	    (gone == 0 || pg_room_sweep(s) == 0))
 		j->err = copies;
 	return j->err.code;
+}
+
+bool give_way_to_point(struct volume_job *j, struct job_node node, int64_t bytes)
+{
+	const struct shelf of_volumes = { .job = j, .node = node };
+	const struct err cause = j->err;
+	const bool has_store = leader_order(j, volume_Call_Verb_TAKE_STORE, NULL, NULL) == 0;
+	struct store_disk before = { 0 }, of_store = { 0 };
+	struct shelf store;
+	for (int64_t last = -1, now; (now = free_bytes_of(&of_volumes)) > last; last = now)
+		master_client_pause(&j->client,
+				    LOOK_US); /* the failed attempt's stage is being deleted */
+	if (shelf_measure(&of_volumes, NULL, 0, &before, NULL) == 0 && leader_list(j) == 0) {
+		if (has_store && shelf_open(j, &store) == 0 &&
+		    cstr_eq(store.node.agent_id, node.agent_id) &&
+		    shelf_measure(&store, NULL, 0, &of_store, NULL) == 0 &&
+		    of_store.device == before.device && clear_store(&store, bytes) != 0)
+			leader_say(j, "Room is short, but %s", j->err.text);
+		if (delete_old_points(j, &j->all, node, bytes) != 0)
+			leader_say(j, "Room is short, but %s", j->err.text);
+	}
+	const bool has_made = free_bytes_of(&of_volumes) > before.free_bytes + MIB;
+	j->err = cause;
+	return has_made;
+}
+
+int give_way_to_production(struct volume_job *j)
+{
+	volume_Schedule schedule = { 0 };
+	struct err first = { 0 };
+	struct shelf s;
+	if (schedule_load(j, VOLUME_KEY_SCHEDULE, volume_Schedule_fields, &schedule) != 0 ||
+	    (schedule.store && (shelf_open(j, &s) != 0 || clear_store(&s, 0) != 0)))
+		first = j->err;
+	for (struct job_node node = { 0 }; leader_next_node(j, &node) == 0;)
+		if (delete_old_points(j, &j->all, node, 0) != 0 && first.code == 0)
+			first = j->err;
+	j->err = first;
+	return first.code;
 }

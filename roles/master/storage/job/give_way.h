@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Makes room on the disk of the schedule's store, in this order:
+ * The budget of a disk. Backups, restore points and production make room on it in this order:
  *
  *   1. Unused images and build caches.
  *   2. Local copies of backups that are off site, in the order of store_rules.h. Such a copy goes only
  *      after all its files were read back from the repository and had their checksums. Its list of
  *      volumes stays, so it can still be listed and restored; see shelf.h.
  *   3. The oldest saved WAL; see pg_room.c.
- *   4. The oldest backups that are nowhere else, unless store_rules.h or a proof needs them.
+ *   4. The oldest of the restore points and of the backups that are nowhere else, unless
+ *      store_rules.h, a proof or a project needs them. They share blocks, so they are measured together.
+ *
+ * Agents bound the rest of the trash (roles/agent/layer_trash.h), and the leader the images of old
+ * releases (roles/master/builds/tidy.c).
  */
 #pragma once
 
@@ -23,8 +27,12 @@ int give_way_sweep(const struct shelf *s, const char *id, const struct volume_li
 int64_t give_way_growth(const struct shelf *s, const struct volume_list *volumes);
 /* After a backup has lacked room: names the copies that stay, with the commands that delete them. */
 void give_way_name_the_rest(const struct shelf *s);
+/* The time of the oldest whole backup; 0: unknown. */
+int64_t give_way_find_oldest(const struct shelf *s);
 /* The last backup on which each project has passed a proof, and a final NULL. */
 int give_way_list_proved(struct volume_job *j, char ***out_ids);
 /* After an upload: follows the repository's thinning. With a history, only the newest stays local. */
 int give_way_to_repository(const struct shelf *s);
-job_fn give_way_to_production; /* while the store's disk is filling */
+/* After a point has not fitted on that node. Returns whether anything has gone, and keeps the job's error. */
+bool give_way_to_point(struct volume_job *j, struct job_node node, int64_t bytes);
+job_fn give_way_to_production; /* while a disk with copies is filling */

@@ -55,6 +55,7 @@ void leader_say(struct volume_job *j, const char *fmt, ...) PRINTF(2, 3);
 /* As leader_say, for what no client may drop. The format is that of w.text. */
 void leader_warn(struct volume_job *j, volume_Warning w, const char *fmt, ...) PRINTF(3, 4);
 int leader_list(struct volume_job *j);
+int leader_list_aside(struct volume_job *j, struct volume_list *out); /* j->all stays as it is */
 int leader_find_node(struct volume_job *j, char *word, struct job_node *out);
 /* Replaces a node by the next one, and one that is all zeros by the first. E_NOTFOUND. */
 int leader_next_node(struct volume_job *j, struct job_node *node);
@@ -129,13 +130,14 @@ struct replacement {
 	struct volume_list volumes; /* live or new */
 	struct job_node to;
 	char **sources; /* for each volume, where on that node its new files are; set by `fill` */
-	int64_t limit_bytes; /* of a single volume, by its size or quota; 0: unknown */
-	int64_t as_of_us;    /* when the new files were saved; 0: unknown */
-	int64_t bytes;       /* of the new files, for replace_spread */
-	char *point;         /* the restore point that the old files join, or NULL */
-	const char *again;   /* the command that makes only this replacement, or NULL */
-	bool moves;          /* they are the volumes' present files */
-	bool fenced;         /* an unreachable node has no writers any more */
+	int64_t limit_bytes;           /* of a single volume, by its size or quota; 0: unknown */
+	int64_t as_of_us;              /* when the new files were saved; 0: unknown */
+	int64_t bytes;                 /* of the new files, for replace_spread */
+	char *point;                   /* the restore point that the old files join, or NULL */
+	const char *again;             /* the command that makes only this replacement, or NULL */
+	bool moves;                    /* they are the volumes' present files */
+	bool fenced;                   /* an unreachable node has no writers any more */
+	struct remote_copier *patches; /* for each volume; see point_open_patch */
 	/* Brings the files there, while the users run. */
 	int (*fill)(struct volume_job *j, struct replacement *r);
 	/* Optional. Completes them, while the users are stopped. */

@@ -139,14 +139,21 @@ void leader_warn(struct volume_job *j, volume_Warning w, const char *fmt, ...)
 	j->err = before;
 }
 
-int leader_list(struct volume_job *j)
+int leader_list_aside(struct volume_job *j, struct volume_list *out)
 {
 	volume_Answer answer;
 	if (call_patiently(j, &(volume_Call){ .verb = volume_Call_Verb_LIST }, TRASH_US, &answer) !=
 	    0)
 		return j->err.code;
+	*out = (struct volume_list){ answer.volumes, answer.volumes_count, answer.volumes_count };
+	return 0;
+}
+
+int leader_list(struct volume_job *j)
+{
+	if (leader_list_aside(j, &j->all) != 0)
+		return j->err.code;
 	j->has_waited = false;
-	j->all = (struct volume_list){ answer.volumes, answer.volumes_count, answer.volumes_count };
 	return 0;
 }
 

@@ -248,6 +248,17 @@ static int64_t largest_base_bytes(const struct log_store *s)
 	return bytes;
 }
 
+/* Cutting a stretch also deletes what is left of those before it. */
+static bool serves_point(const struct log_store *s, size_t index, const volume_Volume *base)
+{
+	volume_each(&s->shelf->job->all, v)
+		for (size_t i = index; cstr_eq(v->id, base->id) && i < s->count; i++)
+			if (store_rules_serves_point(s->backups, i, v) &&
+			    cstr_eq(pg_base_in(&s->backups[i], v->id)->history, base->history))
+				return true;
+	return false;
+}
+
 typedef int base_fn(struct log_store *s, size_t index, const volume_Volume *base);
 
 /* Calls `fn` for the oldest base backups first, while room is short. */
@@ -262,6 +273,10 @@ static int give_way(struct log_store *s, int64_t bytes, bool newest, base_fn *fn
 				continue;
 			if (!pg_room_is_short(s->shelf, bytes))
 				return 0;
+			/* A restore point yields only if no more WAL could be saved otherwise. */
+			if (!newest && serves_point(s, i, base) &&
+			    !shelf_lacks_room(s->shelf, bytes, SHORTAGE_DIRE))
+				continue;
 			if (fn(s, i, base) != 0)
 				return s->shelf->job->err.code;
 		}

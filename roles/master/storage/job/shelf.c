@@ -186,12 +186,16 @@ int shelf_measure(const struct shelf *s, char *const *ids, size_t count,
 	AUTO_BUF struct buf lines = BUF_INIT;
 	volume_Ask list = { .verb = volume_Ask_Verb_LIST,
 			    .path = s->dir,
+			    .copy_id = s->dir ? NULL : s->job->id,
 			    .copies = arena_array(s->job->arena, char *, count + 1) };
 	struct remote_copier c;
 	for (size_t i = 0; i < count; i++)
-		list.copies[list.copies_count++] = shelf_path(s, ids[i], NULL);
+		list.copies[list.copies_count++] = cstr_starts(ids[i], VOLUME_DIR_TRASH)
+							   ? ids[i]
+							   : shelf_path(s, ids[i], NULL);
 	if (remote_open(s->job, s->node, list, &c) != 0 || remote_read(&c, collect, &lines) != 0)
 		return s->job->err.code;
+	out_disk->device = c.first.device;
 	out_disk->free_bytes = c.first.free_bytes;
 	out_disk->total_bytes = c.first.total_bytes;
 	struct str rest = buf_view(&lines);
@@ -439,4 +443,20 @@ int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_p
 	*out_sha256 = arena_alloc(s->job->arena, 2 * sizeof(sum) + 1);
 	hex_encode(sum, sizeof(sum), *out_sha256);
 	return shelf_check(s, b->id, file, *out_sha256);
+}
+
+int shelf_put_near(const struct shelf *s, volume_Backup *b, const char *file, volume_Ask ask,
+		   char **out_sha256)
+{
+	struct remote_copier writer;
+	volume_Piece done;
+	ask.path = shelf_path(s, b->id, file);
+	ask.earlier = s->previous ? shelf_path(s, s->previous, file) : NULL;
+	if (remote_open(s->job, s->node, ask, &writer) != 0 ||
+	    remote_step(&writer, (volume_Ask){ 0 }, s->job->arena, &done) != 0)
+		return s->job->err.code;
+	b->bytes += done.bytes;
+	b->new_bytes += done.bytes;
+	*out_sha256 = done.sha256;
+	return shelf_check(s, b->id, file, done.sha256);
 }

@@ -64,7 +64,10 @@ int shelf_list(const struct shelf *s, char ***out_ids);
 int shelf_find_mount(const struct shelf *s, char **out_mount);
 /* E_NOSPACE unless the store's disk can take so much more. */
 int shelf_check_room(const struct shelf *s, int64_t bytes, uint64_t *out_device);
-/* The disk's room, and for each of these backups what deleting it and those before it would free. */
+/*
+ * The disk's room, and for each of these backups or "trash/ID" what deleting it and those before it
+ * would free. Without `dir`, the disk is that of the node's volumes.
+ */
 int shelf_measure(const struct shelf *s, char *const *ids, size_t count,
 		  struct store_disk *out_disk, int64_t *out_freed);
 bool shelf_lacks_room(const struct shelf *s, int64_t bytes, enum shortage shortage);
@@ -92,6 +95,9 @@ struct shelf shelf_of_releases(const struct shelf *s);
 typedef int shelf_producer(void *arg, remote_sink *sink, void *sink_arg);
 int shelf_put(const struct shelf *s, volume_Backup *b, const char *file, shelf_producer *produce,
 	      void *arg, char **out_sha256);
+/* The same for the output of a copier on the store's node, which writes the file by itself. */
+int shelf_put_near(const struct shelf *s, volume_Backup *b, const char *file, volume_Ask ask,
+		   char **out_sha256);
 
 /* ---- off_site.c ---- */
 /* Copies a backup there. `ask` has path, tag and keep. An old agent gives no repository's id. */

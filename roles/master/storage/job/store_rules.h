@@ -40,6 +40,7 @@ struct store_disk {
 	int64_t free_bytes, total_bytes;
 	int64_t coming_bytes; /* of the next backup */
 	bool keep_is_asked;   /* so backups yield only to a disk that is filling */
+	uint64_t device;
 };
 
 /* The free room that backups leave to production and builds. */

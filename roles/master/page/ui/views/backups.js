@@ -236,6 +236,7 @@ function Scheduled({ schedule, status, next_us: next }) {
 		flaw: flawOf(b, verdicts),
 	}));
 	const flaw = all?.find((b) => b.unix_us === status.good_us)?.flaw;
+	const oldest = all?.findLast((b) => !b.base_only && !b.lacking?.length);
 	const facts = [
 		[
 			'Last complete backup',
@@ -243,6 +244,7 @@ function Scheduled({ schedule, status, next_us: next }) {
 				? html`${when(status.good_us / 1000)} ${flaw && html`<${State} of=${['bad', flaw]} />`}`
 				: 'None yet',
 		],
+		['Reach back to', oldest && when(oldest.unix_us / 1000)],
 		['Next', next > 0 && when(next / 1000)],
 		['Store', `${placeName(schedule.store)}, the last ${schedule.keep}`],
 		['Copy off site', schedule.restic || html`<${State} of=${['wait', 'none']} />`],

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/dom_json.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/release/points.h"
+#include "roles/compose/release/record.h"
 #include "tests/lib/test.h"
 
 #define VOLUMES                                                                                    \
@@ -168,4 +170,33 @@ TEST(points, an_automatic_point_displaces_none_that_was_asked_for)
 	struct release_plan *p = plan_with(&c, "{}", "postgres:15.1", "/p/db");
 	EQ_STR(dom_text(plan_save_point(p)->body, "kept_point", ""), "b,c");
 	compose_fini(&p->compose);
+}
+
+/* The point has the release's number as its id. */
+static struct release *add_release(struct project_record *record, enum release_state state, int of)
+{
+	struct arena *a = record->arena;
+	struct release *r = project_record_add(record, RELEASE_FILES, state);
+	r->point = dom_json_read(
+		a, parse(a, arena_printf(a, "{'id':'%d','of':%d}", (int)r->number, of)));
+	return r;
+}
+
+TEST(points, a_point_gives_way_only_after_a_good_release_has_saved_later_data)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct project_record *record = project_record_new(&a, "/p", "p");
+	(void)project_record_add(record, RELEASE_FILES, RELEASE_SUCCEEDED);
+	(void)add_release(record, RELEASE_FAILED, 1);
+	(void)add_release(record, RELEASE_SUCCEEDED, 1);
+	FALSE(points_may_go(record, "2")); /* the next point may have what release 2 has migrated */
+	struct release *next = add_release(record, RELEASE_DEPLOYING, 3);
+	FALSE(points_may_go(record, "2"));
+	next->state = RELEASE_SUCCEEDED;
+	TRUE(points_may_go(record, "2"));
+	TRUE(points_may_go(record, "3"));
+	FALSE(points_may_go(record, "4"));
+	FALSE(points_may_go(record, "unknown"));
+	(void)project_record_add(record, RELEASE_ROLLBACK, RELEASE_FAILED);
+	FALSE(points_may_go(record, "2"));
 }

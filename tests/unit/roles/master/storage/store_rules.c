@@ -38,7 +38,7 @@ TEST(store_rules, of_the_backups_off_site_the_newest_goes_last)
 /* Of a disk of 1,000 bytes, which is low below 100 and has a reserve of 50. */
 static size_t going(int64_t free_bytes, int64_t coming_bytes, bool is_asked, const int64_t freed[3])
 {
-	const struct store_disk d = { free_bytes, 1000, coming_bytes, is_asked };
+	const struct store_disk d = { free_bytes, 1000, coming_bytes, is_asked, 0 };
 	return store_rules_count_going(&d, freed, 3);
 }
 
