@@ -25,3 +25,5 @@ test-released-deep: all $(B)/musl/clock $(LAST_RELEASE) $(D)/.packages-test $(SE
 	$(Q)RELEASED=$(LAST_RELEASE) E2E_SECONDS=1500 tests/run $(RELEASED_DEEP)
 test-deep: test-released-deep
 .PHONY: test-released test-released-deep
+bench bench-copies: $(LAST_RELEASE)
+bench bench-copies: export RELEASED = $(LAST_RELEASE)
