@@ -26,6 +26,10 @@ test-durability: all $(SERVER_ROOT) $(SERVER_IMAGES) $(B)/musl/steps $(D)/progra
 		POSTGRES_PREFIX=$(abspath $(D))/programs/$$newer E2E_SECONDS=1500 tests/run tests/durability/postgres_large.sh || exit; done
 test-durability: $(CONDA_DATABASES) $(D)/peers/gosu $(patsubst %,$(D)/servers/%/index.json,wordpress mediawiki mariadb gitea)
 test-deep: test-durability
+deep-inputs: $(B)/musl/bench/log_upload
+.PHONY: test-nights
+test-nights: deep-inputs                     ## sixty nights of a server with 3 GB of data on a disk of 20 GB
+	$(Q)NIGHTS=60 DISK_MB=20480 E2E_SECONDS=14400 tests/run tests/faults/backup_budget.sh
 bench-recovery: $(SERVER_ROOT) $(SERVER_IMAGES)
 bench bench-volumes bench-second_copy: $(D)/programs/image.tar
 deep-inputs test-apps test-gui bench bench-updates: $(D)/programs/postgres17/.ready $(D)/programs/postgres18/.ready

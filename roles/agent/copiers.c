@@ -139,6 +139,7 @@ static int pass_on(struct copier_child *k, const volume_Ask *ask, struct rpc_req
 static bool may_freeze(const volume_Ask *work)
 {
 	return work->verb == volume_Ask_Verb_PACK || work->verb == volume_Ask_Verb_COPY_SAVE ||
+	       work->verb == volume_Ask_Verb_COPY_PATCH ||
 	       (work->verb == volume_Ask_Verb_LEAD && !work->snapshots);
 }
 

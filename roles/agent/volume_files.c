@@ -391,11 +391,14 @@ int volume_files_purge(const struct volume_files *f, const char *source, struct 
 
 void volume_files_expire_ready(const struct volume_files *f, const char *source)
 {
-	const char *ready = join(f, source, VOLUME_READY_FILES);
-	struct stat st;
-	if (stat(join(f, top_of(f, source), ready), &st) == 0 &&
-	    llabs(loop_unix_us(f->agent->node.loop) - st.st_ctime * SEC) > HOUR)
-		(void)set_aside(f, ready); /* or the next time */
+	static const char *const names[] = { VOLUME_READY_FILES, VOLUME_TODAY_COPY };
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		const char *ready = join(f, source, names[i]);
+		struct stat st;
+		if (stat(join(f, top_of(f, source), ready), &st) == 0 &&
+		    llabs(loop_unix_us(f->agent->node.loop) - st.st_ctime * SEC) > HOUR)
+			(void)set_aside(f, ready); /* or the next time */
+	}
 }
 
 static int check_install(const struct volume_files *f, const volume_Ask *ask, size_t index,

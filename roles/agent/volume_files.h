@@ -5,7 +5,8 @@
  *
  *   cluster/ named/ roles/    volumes, see roles/data/volume_names.h
  *   trash/ID/data, about      a removed or replaced volume, and its volume.Copy
- *            copy, ready      or a restore point as a stored copy; its files, just before a rollback
+ *            copy             or a stored copy, mostly a restore point
+ *            ready, today     what a rollback to that point has prepared
  *            layer            with a container's files: their volume.Layer
  *   incoming/SESSION          a copier's stage
  *   pools/ copies/            of protected volumes, see copier/pool.h and copier/copy_dir.h

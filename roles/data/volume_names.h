@@ -99,5 +99,6 @@ bool volume_is_backup_id(const char *name);
 #define BACKUP_IMAGES_COPY  "images" BACKUP_COPY_ENDING
 #define VOLUME_STORED_COPY  "copy"  /* the same, in a stage or in the trash */
 #define VOLUME_READY_FILES  "ready" /* in the trash: that copy, restored ahead of time */
+#define VOLUME_TODAY_COPY   "today" /* likewise: the volume as a stored copy; see copier/patch.c */
 #define STORED_COPIES_LEVEL 8
 #define STORED_COPIES_NAME  "backups and restore points that share their blocks"

@@ -233,7 +233,7 @@ static const struct own_user registry_user = { .id = REGISTRY_USER_ID, .dirs = {
 
 static int start(struct registry_node *d, struct err *e)
 {
-	d->blobs = node_path(&d->node, "registry/blobs");
+	d->blobs = node_path(&d->node, NAMES_BLOBS_DIR);
 	d->uploads = node_path(&d->node, "registry/uploads");
 	AUTO_FREE char *top = node_path(&d->node, "registry");
 	list_init(&d->sessions);

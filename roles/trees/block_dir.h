@@ -27,6 +27,8 @@
 /* Builds on the newest of the `earlier` copies that it can share with. Any of them may be missing. */
 int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_t unix_us,
 		    bool *out_found_damage, struct err *e);
+/* Like block_dir_begin, but it shares every pack that is trusted, and reads none. */
+int block_dir_continue(const char *path, char *earlier, int64_t unix_us, struct err *e);
 /* Returns PATH.partial as an open directory, or -1. */
 int block_dir_open_begun(const char *path, struct err *e);
 /* Reads the index in a basis. *out_tables_at: where its tables begin. */

@@ -43,6 +43,11 @@ int block_index_record(const struct block_file *f, struct arena *a, volume_Recor
 	return pb_read(a, volume_Record_fields, record_of(f), out, e);
 }
 
+bool block_index_same_record(const struct block_file *a, const struct block_file *b)
+{
+	return str_eq(record_of(a), record_of(b));
+}
+
 static struct block_file *assemble(const volume_Record *r, struct block_file_head head,
 				   struct str record, const void *extents)
 {

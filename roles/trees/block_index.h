@@ -73,6 +73,7 @@ struct block_file *block_index_file_new(const volume_Record *r, struct block_fil
 const char *block_index_path(const struct block_file *f);
 int block_index_record(const struct block_file *f, struct arena *a, volume_Record *out,
 		       struct err *e);
+bool block_index_same_record(const struct block_file *a, const struct block_file *b);
 void block_index_add(struct block_index *x, struct block_file *f); /* takes f */
 
 /* Returns how many bytes of each pack the files use. The caller frees that array. */

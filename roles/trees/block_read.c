@@ -207,6 +207,190 @@ int block_read_tar(const char *path, tar_write_fn *fn, void *arg, struct block_d
 	return tar_writer_end(t, read_files(path, tar_on_file, tar_writer_data, t, d, e), e);
 }
 
+/* ---- only what differs ---- */
+
+/* A file of an index, for looking up its blocks in ascending order. */
+struct block_cursor {
+	const struct block_index *index;
+	const struct block_extent *next, *end;
+};
+
+struct block_patch {
+	struct block_reader *reader;
+	const struct block_index *now;
+	struct tree_writer *writer; /* may be NULL */
+	struct block_difference difference;
+	bool is_damaged; /* the current file */
+};
+
+/* `f` may be NULL. */
+static struct block_cursor cursor_of(const struct block_index *x, const struct block_file *f)
+{
+	return (struct block_cursor){ x, f ? f->extents : NULL,
+				      f ? f->extents + f->head.extent_count : NULL };
+}
+
+/* NULL in a hole. */
+static const struct block_extent *extent_at(struct block_cursor *c, int64_t at)
+{
+	while (c->next != c->end && c->next->at + c->next->bytes <= at)
+		c->next++;
+	return c->next != c->end && c->next->at <= at ? c->next : NULL;
+}
+
+/* A pack never changes, so the same row of the same pack is the same block. */
+static bool has_block(struct block_cursor *c, const struct block_index *x,
+		      const struct block_extent *t, int64_t at)
+{
+	const struct block_extent *own = extent_at(c, at);
+	return own && c->index->packs[own->pack].id == x->packs[t->pack].id &&
+	       own->row + (at - own->at) / BLOCK_BYTES == t->row + (at - t->at) / BLOCK_BYTES;
+}
+
+static bool has_all_blocks(struct block_cursor c, struct block_cursor wanted)
+{
+	for (const struct block_extent *t = wanted.next; t != wanted.end; t++)
+		for (int64_t at = t->at; at < t->at + t->bytes; at += BLOCK_BYTES)
+			if (!has_block(&c, wanted.index, t, at))
+				return false;
+	return true;
+}
+
+static int apply(struct block_patch *p, const volume_Record *r, struct err *e)
+{
+	return p->writer ? tree_writer_apply(p->writer, r, e) : 0;
+}
+
+/* Writes the extent's bytes from `from` to `to`, which are at most a chunk. */
+static int patch_run(struct block_patch *p, struct block_extent t, uint32_t from, uint32_t to,
+		     struct err *e)
+{
+	const volume_Record data = { .type = volume_Record_Type_DATA,
+				     .offset = t.at + from,
+				     .data = p->reader->chunk };
+	p->difference.written_bytes += to - from;
+	if (from == to || !p->writer)
+		return 0;
+	t.bytes = to;
+	p->is_damaged |= !read_chunk(p->reader, &t, from);
+	return apply(p, &data, e);
+}
+
+static int patch_data(struct block_patch *p, struct block_cursor old, struct block_cursor wanted,
+		      struct err *e)
+{
+	for (const struct block_extent *t = wanted.next; t != wanted.end; t++) {
+		uint32_t from = 0;
+		for (uint32_t done = 0; done < t->bytes; done += BLOCK_BYTES) {
+			const bool stays = has_block(&old, wanted.index, t, t->at + done);
+			if (!stays && done - from < CHUNK_BYTES)
+				continue;
+			if (patch_run(p, *t, from, done, e) != 0)
+				return e->code;
+			from = stays ? MIN(done + BLOCK_BYTES, t->bytes) : done;
+		}
+		if (patch_run(p, *t, from, t->bytes, e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
+static int patch_holes(struct block_patch *p, struct block_cursor old, struct block_cursor wanted,
+		       int64_t size, struct err *e)
+{
+	for (const struct block_extent *t = old.next; t != old.end; t++) {
+		const int64_t end = MIN(t->at + t->bytes, size);
+		for (int64_t at = t->at; at < end;) {
+			volume_Record hole = { .type = volume_Record_Type_HOLE, .offset = at };
+			while (at < end && at - hole.offset < CHUNK_BYTES &&
+			       !extent_at(&wanted, at))
+				at += BLOCK_BYTES;
+			hole.size = MIN(at, size) - hole.offset;
+			if (hole.size > 0 && apply(p, &hole, e) != 0)
+				return e->code;
+			at += hole.size > 0 ? 0 : BLOCK_BYTES;
+		}
+	}
+	return 0;
+}
+
+/*
+ * Only a regular file is ever kept. Its further names in the tree are all replaced or removed, since
+ * their entries have no data.
+ */
+static int patch_entry(struct block_patch *p, const struct block_file *f,
+		       const struct block_file *old, bool *out_is_same, struct err *e)
+{
+	volume_Record r;
+	old = f->has_data && old && old->has_data ? old : NULL;
+	const struct block_cursor has = cursor_of(p->now, old),
+				  wanted = cursor_of(&p->reader->index, f);
+	*out_is_same = old && block_index_same_record(f, old) && has_all_blocks(has, wanted) &&
+		       has_all_blocks(wanted, has);
+	if (*out_is_same)
+		return 0;
+	arena_reset(&p->reader->arena);
+	if (block_index_record(f, &p->reader->arena, &r, e) != 0)
+		return e->code;
+	r.patch = old != NULL;
+	return apply(p, &r, e) != 0 || patch_data(p, has, wanted, e) != 0
+		       ? e->code
+		       : patch_holes(p, has, wanted, f->size, e);
+}
+
+static int64_t data_bytes_of(const struct block_file *f)
+{
+	int64_t bytes = 0;
+	for (uint32_t i = 0; i < f->head.extent_count; i++)
+		bytes += f->extents[i].bytes;
+	return bytes;
+}
+
+/* `unseen` has the files of p->now by their paths. What stays in it must be removed. */
+static int patch_tree(struct block_patch *p, struct map *unseen, struct block_damage *d,
+		      struct err *e)
+{
+	const struct block_index *x = &p->reader->index;
+	AUTO_FREE const struct block_file **olds = xcalloc(x->file_count + 1, sizeof(*olds));
+	for (size_t i = 0; i < x->file_count; i++)
+		olds[i] = map_remove_c(unseen, block_index_path(x->files[i]));
+	map_each(unseen, row) {
+		const volume_Record gone = { .type = volume_Record_Type_REMOVE,
+					     .path = (char *)block_index_path(row->value) };
+		if (apply(p, &gone, e) != 0)
+			return e->code;
+	}
+	p->difference.busy_bytes = block_index_bytes(p->now);
+	for (size_t i = 0; i < x->file_count; i++) {
+		bool is_same;
+		p->is_damaged = false;
+		if (patch_entry(p, x->files[i], olds[i], &is_same, e) != 0)
+			return e->code;
+		if (p->is_damaged)
+			note_damage(d, x->files[i]);
+		if (is_same && (olds[i]->head.flags & BLOCK_FILE_SETTLED))
+			p->difference.busy_bytes -= data_bytes_of(olds[i]);
+	}
+	return p->writer ? tree_writer_finish(p->writer, e) : 0;
+}
+
+int block_read_difference(const char *path, const struct block_index *now, struct tree_writer *w,
+			  struct block_difference *out, struct block_damage *d, struct err *e)
+{
+	struct block_patch p = { .reader = reader_new(), .now = now, .writer = w };
+	struct map unseen = { .borrows = true };
+	map_reserve(&unseen, now->file_count);
+	for (size_t i = 0; i < now->file_count; i++)
+		(void)map_put_c(&unseen, block_index_path(now->files[i]), now->files[i]);
+	int rc = open_copy(path, &p.reader->dir, &p.reader->index, e);
+	if (rc == 0)
+		rc = patch_tree(&p, &unseen, d, e);
+	*out = p.difference;
+	map_fini(&unseen);
+	reader_free(p.reader);
+	return rc;
+}
+
 /* ---- pack by pack ---- */
 
 struct pack_use {

@@ -22,6 +22,18 @@ int block_read_tree(const char *path, struct tree_writer *w, struct block_damage
 int block_read_tar(const char *path, tar_write_fn *fn, void *arg, struct block_damage *d,
 		   struct err *e);
 
+struct block_difference {
+	int64_t written_bytes;
+	int64_t busy_bytes; /* of the tree's files that differ, or that a further copy must read */
+};
+
+/*
+ * Turns a tree into the copy `path`, and writes only what differs. `now` is the index of a copy of that
+ * tree, which nothing has changed since. With w NULL, the difference is only measured.
+ */
+int block_read_difference(const char *path, const struct block_index *now, struct tree_writer *w,
+			  struct block_difference *out, struct block_damage *d, struct err *e);
+
 /*
  * Pack by pack, from a tar archive of that directory in the order of its names, as `restic dump`
  * writes it. That needs no room for the packs. With w NULL, the copy is only checked.

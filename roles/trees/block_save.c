@@ -302,6 +302,12 @@ static void keep_file(struct block_save *s, struct block_file *f)
 	block_index_add(&s->index, f);
 }
 
+bool block_save_has_whole(const struct block_save *s, const char *path)
+{
+	const struct block_file *f = map_find_c(&s->by_path, path);
+	return f && !f->is_kept && !(f->head.flags & BLOCK_FILE_LACKING);
+}
+
 int block_save_record(void *save, const volume_Record *r, struct err *e)
 {
 	struct block_save *s = save;
@@ -313,10 +319,9 @@ int block_save_record(void *save, const volume_Record *r, struct err *e)
 	if (end_entry(s, e) != 0)
 		return e->code;
 	if (r->patch) {
-		struct block_file *f = map_find_c(&s->by_path, r->path);
-		if (!f || f->is_kept || (f->head.flags & BLOCK_FILE_LACKING))
+		if (!block_save_has_whole(s, r->path))
 			return err_set(e, E_MALFORMED, "the earlier copy lacks '%s'", r->path);
-		keep_file(s, f);
+		keep_file(s, map_find_c(&s->by_path, r->path));
 		return 0;
 	}
 	arena_reset(&s->entry_arena);

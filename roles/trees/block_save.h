@@ -37,6 +37,8 @@ int block_save_tree(struct block_save *s, struct block_pass pass, struct err *e)
  * file of that path in the basis.
  */
 int block_save_record(void *save, const volume_Record *r, struct err *e);
+bool block_save_has_whole(const struct block_save *s,
+			  const char *path); /* so it can be a `patch` */
 int block_save_end_pass(struct block_save *s, struct err *e);
 
 /* Writes the last pack and the index, and removes the basis. Only block_save_free may follow. */

@@ -38,6 +38,7 @@ struct scanned_file {
 	bool has_attributes;
 	bool aged; /* a change of its metadata would give another ctime */
 	bool settled;
+	bool imported;             /* it is the receiver's file, so its inode means nothing here */
 	struct block_sum blocks[]; /* those that are not all zeros, in order; then the path */
 };
 
@@ -136,7 +137,7 @@ static void add_sum(struct scan_pass *p, struct block_sum sum)
 /*
  * Without SHA instructions, GCM's tag takes a tenth of SHA-256's time. Two blocks get the same 96
  * bits with a chance of 2^-83, unless their author knows the key or a tag. The nonce may repeat only
- * because neither the tags nor the ciphertext leave this process.
+ * because the ciphertext is dropped, and only those who have the key get the tags.
  */
 static void hash_block(const uint8_t *key, const pb_bytes_array_t *block, struct block_sum *out)
 {
@@ -261,7 +262,8 @@ static int send_entry(struct scan_pass *p, struct walk_entry *entry, const struc
 				    .size = entry->st.st_size,
 				    .has_data = S_ISREG(r->mode) && !r->hardlink,
 				    .has_attributes = r->attributes_count > 0 };
-	r->patch = now.has_data && old && old->has_data && now.inode == old->inode &&
+	r->patch = now.has_data && old && old->has_data &&
+		   (old->imported || now.inode == old->inode) &&
 		   map_find_c(&p->scan->written, r->path) != &replaced;
 	const struct scanned_file *before = r->patch ? old : &nothing;
 	if (is_unchanged(p->scan, before, &entry->st))
@@ -372,6 +374,43 @@ void tree_scan_note(struct tree_scan *s, const char *path, const volume_Record *
 		AUTO_FREE char *key = block_key(path, r->offset);
 		(void)map_put_c(&s->written, key, &patched);
 	}
+}
+
+/* ---- what a receiver has already ---- */
+
+struct exported_file {
+	uint32_t block_count, path_bytes, has_data; /* the sums and the path follow */
+};
+
+void tree_scan_export(const struct tree_scan *s, struct buf *out)
+{
+	for (const struct scanned_file *f = s->files; f; f = f->next) {
+		const struct exported_file head = { f->block_count, (uint32_t)strlen(path_of(f)),
+						    f->has_data };
+		buf_append(out, &head, sizeof(head));
+		buf_append(out, f->blocks, f->block_count * sizeof(*f->blocks) + head.path_bytes);
+	}
+}
+
+/* A wrong list only spoils its sender's copy, and the digests then differ. */
+int tree_scan_import(struct tree_scan *s, struct str exported, struct err *e)
+{
+	assert(!s->files);
+	for (struct scanned_file **at = &s->files; exported.len > 0; at = &(*at)->next) {
+		struct exported_file head = { 0 };
+		memcpy(&head, exported.p, MIN(exported.len, sizeof(head)));
+		const size_t bytes = head.block_count * sizeof(struct block_sum) + head.path_bytes;
+		if (exported.len < sizeof(head) + bytes)
+			return err_set(e, E_MALFORMED,
+				       "the list of the earlier files is cut short");
+		struct scanned_file *f = *at = xcalloc(1, sizeof(*f) + bytes + 1);
+		f->block_count = head.block_count;
+		f->has_data = head.has_data != 0;
+		f->imported = true;
+		memcpy(f->blocks, exported.p + sizeof(head), bytes);
+		exported = str_from(exported, sizeof(head) + bytes);
+	}
+	return 0;
 }
 
 void tree_scan_fini(struct tree_scan *s)

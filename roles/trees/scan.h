@@ -31,6 +31,10 @@ struct tree_scan {
 int tree_scan_pass(struct tree_scan *s, bool last, struct err *e);
 /* Makes the next pass of an `own` tree read back what `r` has written to `path`. */
 void tree_scan_note(struct tree_scan *s, const char *path, const volume_Record *r);
+/* Appends what the last pass has found. */
+void tree_scan_export(const struct tree_scan *s, struct buf *out);
+/* Before the first pass: makes that yield only what such a tree lacks. Both scans need the same key. */
+int tree_scan_import(struct tree_scan *s, struct str exported, struct err *e);
 void tree_scan_fini(struct tree_scan *s);
 
 /* The conditions under which a file may be skipped later; see scan.c. Call the first before reading. */

@@ -224,11 +224,20 @@ static int write_hole(struct tree_writer *w, const volume_Record *r, struct err 
 
 /* ---- the writer ---- */
 
+static const struct tree_writer closed_writer = {
+	.root = -1, .file = -1, .file_arena = ARENA_INIT, .dir_arena = ARENA_INIT
+};
+
+int tree_writer_reopen(struct tree_writer *w, const char *root, struct err *e)
+{
+	*w = closed_writer;
+	w->root = open(root, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	return w->root < 0 ? err_sys(e, "open '%s'", root) : 0;
+}
+
 int tree_writer_open(struct tree_writer *w, const char *root, int64_t bytes, struct err *e)
 {
-	*w = (struct tree_writer){
-		.root = -1, .file = -1, .file_arena = ARENA_INIT, .dir_arena = ARENA_INIT
-	};
+	*w = closed_writer;
 	if (mkdir(root, 0755) == 0)
 		w->root = open(root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return w->root < 0 ? err_sys(e, "create '%s'", root) : room_check(w->root, bytes, e);

@@ -21,6 +21,8 @@ struct tree_writer {
 
 /* Creates `root`, if its disk has room for `bytes`. Close the writer also after an error. */
 int tree_writer_open(struct tree_writer *w, const char *root, int64_t bytes, struct err *e);
+/* The same for a directory that exists. */
+int tree_writer_reopen(struct tree_writer *w, const char *root, struct err *e);
 int tree_writer_apply(void *writer, const volume_Record *r, struct err *e);
 /* Ends a pass. */
 int tree_writer_finish(struct tree_writer *w, struct err *e);

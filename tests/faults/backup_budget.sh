@@ -72,6 +72,7 @@ END
 	[ "$(du -sB1 --exclude=cluster "$DISK" | cut -f1)" -lt $((DATA_BYTES * 3)) ]
 	oldest_is_right
 	not has_problem backups-cut
+	dcos backup list 2>&1 | grep '^The complete backups reach back 6 days'
 }
 
 test_a_rollback_has_its_files_ready_before_the_services_stop() {
@@ -90,6 +91,7 @@ test_a_rollback_has_its_files_ready_before_the_services_stop() {
 	dcos compose rollback --with-data --yes "$before"
 	[ "$(sum /shop/files)" = "$saved" ]
 	not compgen -G "$DISK/trash/*/ready"
+	not compgen -G "$DISK/trash/*/today"
 	for id in $(dcos volume list --json | jq -r '.[] | select(.state == "TRASH").id'); do dcos volume remove --purge --yes "$id"; done
 }
 
@@ -106,6 +108,24 @@ test_old_backups_give_way_to_new_ones_but_not_the_last_proved() {
 	eventually 5 has_problem backups-cut
 }
 
+test_a_new_point_displaces_the_oldest_copies_but_not_the_last_point() {
+	points() { dcos volume show --json /shop/files | jq -r 'map(select(.point)) | sort_by(.removed_us)[].point'; }
+	cd "$WORK/shop"
+	for day in a b; do
+		change 50
+		DAY=$day up --save-data --steady 0
+	done
+	back_up
+	last=$(points | tail -n 1)
+	change 50
+	leave_free $((DATA_BYTES / 2))
+	DAY=c up --save-data --steady 0
+	said 'Room is short, so the old backup'
+	rm "$DISK/filler"
+	points | grep -x "$last"
+	[ -e "$STORE_DIR/$(newest_backup)/backup.json" ]
+}
+
 test_a_backup_that_has_not_fitted_makes_room_and_goes_on() {
 	dcos backup schedule --keep 20
 	change 50
@@ -115,6 +135,21 @@ test_a_backup_that_has_not_fitted_makes_room_and_goes_on() {
 	dcos backup create | grep 'Room is short, so the old backup'
 	rm "$DISK/filler"
 	dcos backup verify
+}
+
+test_an_old_point_gives_way_to_a_backup() {
+	cd "$WORK/shop"
+	for id in $(dcos backup list --json | jq -r '.[1:][].id'); do dcos backup remove --yes "$id"; done
+	for day in d e; do
+		change 100
+		DAY=$day up --save-data --steady 0
+	done
+	leave_free $(($(disk size) / 12))
+	dcos backup create | grep 'Room is short, so the restore point of /shop/files'
+	rm "$DISK/filler"
+	dcos volume show --json /shop/files | jq -e 'map(select(.point)) | length == 1'
+	dcos compose rollback --with-data --dry-run
+	dcos volume remove --purge --yes "$(dcos volume show --json /shop/files | jq -r '.[] | select(.point).id')"
 }
 
 test_no_backup_goes_for_one_that_can_never_fit() {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Any bytes as a stored copy: read or refused with a sentence. The input is the length of the index as
- * two bytes, the index without its SHA-256, and then what stands for each of its packs.
+ * two bytes, the index without its SHA-256, and then what stands for each of its packs. All of it is
+ * also read as the list of what the target of a move has.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -65,6 +66,18 @@ static void read_copy(const char *dir)
 	buf_fini(&checked.paths);
 }
 
+/* A copy differs from nothing by all of its bytes. */
+static void compare_copy(const char *dir, const struct block_index *x)
+{
+	struct block_damage damage = { 0 };
+	struct block_difference d;
+	struct err e = { 0 };
+	if (block_read_difference(dir, &(struct block_index){ 0 }, NULL, &d, &damage, &e) == 0)
+		assert(d.written_bytes == block_index_bytes(x));
+	(void)block_read_difference(dir, x, NULL, &d, &damage, &e);
+	assert(damage.count == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	AUTO_BLOCK_INDEX struct block_index x = { 0 };
@@ -72,6 +85,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct err e = { 0 };
 	char dir[] = "/dev/shm/stored-copy-XXXXXX";
 	uint8_t sum[32];
+	struct tree_scan scan = { 0 };
+	(void)tree_scan_import(&scan, str_n((const char *)data, size), &e);
+	tree_scan_fini(&scan);
 	if (size < 2)
 		return 0;
 	const size_t index_bytes = MIN((size_t)(data[0] | data[1] << 8), size - 2);
@@ -92,5 +108,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		put(dir, block_pack_name(BLOCK_PACK_PREFIX, x.packs[i].id).text, pack);
 	}
 	read_copy(dir);
+	compare_copy(dir, &x);
 	return dir_tree_remove(dir, &e);
 }

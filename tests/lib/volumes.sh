@@ -57,3 +57,14 @@ rows_in_archive() { # FILE, or a stored copy
 
 node_down() { dcos-node down --state-dir "$WORK/state" --node "$(short_name "$1")"; }
 node_up() { dcos-node up --detach --state-dir "$WORK/state" --node "$(short_name "$1")"; }
+
+# What the leader's node has received, in MB. All its traffic crosses this link.
+to_leader() { ip -s -j link show dcos0-m1 | jq '.[0].stats64.tx.bytes / 1048576 | floor'; }
+passes_leader_by() { # MOST-MB COMMAND...
+	local before passed
+	before=$(to_leader)
+	"${@:2}"
+	passed=$(($(to_leader) - before))
+	echo "$passed MB have passed the leader"
+	[ $passed -le "$1" ]
+}

@@ -10,6 +10,7 @@
 #include "net/base/file.h"
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
+#include "roles/agent/copier/pool.h"
 #include "roles/agent/copier/stored.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/data/postgres.h"
@@ -173,7 +174,9 @@ int copier_base(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	AUTO_FREE char *path = NULL;
 	AUTO_FD int dir = -1;
 	if (data_dir_open(work, &path, &dir, e) != 0 ||
-	    start_program(&program, work, dir, words, e) != 0 || channel_confirm(c, e) != 0)
+	    start_program(&program, work, dir, words, e) != 0 ||
+	    channel_answer(c, &(volume_Piece){ .path = work->stage }, e) != 0 ||
+	    channel_await(c, e) != 0)
 		return e->code;
 	const struct tar_graft graft = { .path = path,
 					 .read = base_on_read,
@@ -182,6 +185,13 @@ int copier_base(struct copier_channel *c, const volume_Ask *work, struct err *e)
 					 .edited = POSTGRES_OWN_CONF,
 					 .edit = postgres_conf_detached };
 	struct base_archive archive = { work->paths[0], &graft };
+	if (c->ask.prepares) /* hands out a tree, as PACK does; it lasts as long as this process */
+		return stored_extract(work, pool_measure(work->paths[0]).bytes, write_base,
+				      &archive, e) != 0 ||
+				       channel_answer(c, &(volume_Piece){ .path = work->stage },
+						      e) != 0
+			       ? e->code
+			       : channel_await(c, e);
 	const int rc = work->copies_count > 0 ? stored_fill(work, write_base, &archive, e)
 					      : write_base(&archive, channel_write, c, e);
 	return rc != 0 ? rc : channel_end(c, e);

@@ -272,13 +272,30 @@ int copier_recall(struct copier_channel *c, const volume_Ask *work, struct err *
 	return channel_end(c, e);
 }
 
+/* The sources are links in the trash, which lead to the entries of `dirs` in those volumes' own pool. */
+static int find_point(struct arena *a, const volume_Ask *work, struct pool_place *out,
+		      struct err *e)
+{
+	volume_Ask as_volumes = *work;
+	struct pool_place live;
+	as_volumes.sources = work->dirs;
+	if (work->dirs_count != work->paths_count || !pool_find_all(a, &as_volumes, out) ||
+	    !pool_find(a, arena_printf(a, "%s/%s", work->top, work->dirs[0]), work->dirs[0],
+		       &live) ||
+	    !cstr_eq(live.pool, out->pool))
+		return err_set(e, E_UNSUPPORTED,
+			       "the restore point is no snapshot of these volumes");
+	return 0;
+}
+
 int copier_borrow(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_FD int borrowed = -1;
 	struct pool_place at;
 	char *path;
-	if (find_whole(&a, work, &at, e) != 0 || pool_borrow(&a, &at, &path, &borrowed, e) != 0)
+	if ((work->dirs_count > 0 ? find_point : find_whole)(&a, work, &at, e) != 0 ||
+	    pool_borrow(&a, &at, &path, &borrowed, e) != 0)
 		return e->code;
 	protect_Instant taken = { .name = strrchr(path, '/') + 1 };
 	if (channel_answer(c, &(volume_Piece){ .instant = &taken }, e) != 0 ||

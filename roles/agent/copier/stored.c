@@ -18,7 +18,9 @@
 #include "net/base/file.h"
 #include "net/base/time.h"
 #include "net/limits.h"
+#include "net/tls/tls.h"
 #include "roles/data/volume_names.h"
+#include "roles/runtime/image/names.h"
 #include "roles/trees/block_read.h"
 #include "roles/trees/block_save.h"
 #include "roles/agent/copier/pool.h"
@@ -65,8 +67,23 @@ static int drain(tar_read_fn *fn, void *arg, struct err *e)
 
 /* ---- beginning ---- */
 
-static int list_whole_files(struct copier_channel *c, const char *path, struct err *e)
+/* The blobs of this node's registry, each named by its SHA-256. */
+static char *blobs_dir(struct arena *a, const volume_Ask *work)
 {
+	return arena_printf(a, "%s/" NAMES_BLOBS_DIR, work->state_dir);
+}
+
+static bool is_digest(const char *name)
+{
+	return strlen(name) == NAMES_DIGEST - 1 &&
+	       strspn(name, "0123456789abcdef") == NAMES_DIGEST - 1;
+}
+
+/* The files that need not be sent: those of the basis, and the blobs that are on this node. */
+static int list_whole_files(struct copier_channel *c, const volume_Ask *work, const char *path,
+			    struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
 	AUTO_BLOCK_INDEX struct block_index x = { 0 };
 	AUTO_FD int dir = block_dir_open_begun(path, e);
 	AUTO_FD int basis = block_pack_open_file(dir, BLOCK_BASIS_FILE);
@@ -77,6 +94,10 @@ static int list_whole_files(struct copier_channel *c, const char *path, struct e
 		if (!(x.files[i]->head.flags & BLOCK_FILE_LACKING) &&
 		    (channel_write(c, str_of(block_index_path(x.files[i])), e) != 0 ||
 		     channel_write(c, STR("\n"), e) != 0))
+			return e->code;
+	for (char **blob = pool_names(&a, blobs_dir(&a, work)); *blob; blob++)
+		if (is_digest(*blob) &&
+		    channel_write(c, str_of(arena_printf(&a, "./%s\n", *blob)), e) != 0)
 			return e->code;
 	return channel_end(c, e);
 }
@@ -107,7 +128,7 @@ int copier_copy_begin(struct copier_channel *c, const volume_Ask *work, struct e
 	if (channel_answer(c, &first, e) != 0)
 		return e->code;
 	if (work->input == volume_Ask_Input_RECORDS)
-		return list_whole_files(c, path, e);
+		return list_whole_files(c, work, path, e);
 	return work->path ? 0 : channel_await(c, e); /* a stage lasts as long as this process */
 }
 
@@ -264,7 +285,58 @@ int copier_copy_save(struct copier_channel *c, const volume_Ask *work, struct er
 
 /* ---- streams ---- */
 
-static int read_records(struct copier_channel *c, struct block_save *s, struct err *e)
+static int save_blob_data(int fd, struct block_save *s, int64_t bytes, struct digest *sum,
+			  struct err *e)
+{
+	AUTO_FREE pb_bytes_array_t *chunk =
+		xmalloc(PB_BYTES_ARRAY_T_ALLOCSIZE(LIMIT_VOLUME_PIECE_BYTES));
+	volume_Record data = { .type = volume_Record_Type_DATA, .data = chunk };
+	for (; data.offset < bytes; data.offset += chunk->size) {
+		chunk->size =
+			(pb_size_t)MIN(bytes - data.offset, (int64_t)LIMIT_VOLUME_PIECE_BYTES);
+		block_pack_read_or_zero(fd, chunk->bytes, chunk->size, data.offset);
+		digest_add(sum, chunk->bytes, chunk->size);
+		if (block_save_record(s, &data, e) != 0)
+			return e->code;
+	}
+	return 0;
+}
+
+static int save_blob(const volume_Ask *work, struct block_save *s, volume_Record entry,
+		     struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *name = cstr_starts(entry.path, "./") ? entry.path + strlen("./") : "";
+	uint8_t got[32];
+	char hex[NAMES_DIGEST];
+	if (!is_digest(name))
+		return err_set(e, E_MALFORMED, "the earlier copy lacks '%s'", entry.path);
+	AUTO_FD int fd = block_pack_open_file(AT_FDCWD,
+					      arena_printf(&a, "%s/%s", blobs_dir(&a, work), name));
+	if (fd < 0)
+		return err_sys(e, "read the layer sha256:%s", name);
+	entry.patch = false;
+	struct digest *sum = digest_new();
+	const bool failed =
+		block_save_record(s, &entry, e) || save_blob_data(fd, s, entry.size, sum, e);
+	digest_end(sum, got);
+	hex_encode(got, sizeof(got), hex);
+	if (!failed && !cstr_eq(hex, name))
+		return err_set(e, E_CORRUPT, "the layer sha256:%s is damaged; delete its image",
+			       name);
+	return failed ? e->code : 0;
+}
+
+static int save_record(const volume_Ask *work, struct block_save *s, const volume_Record *r,
+		       struct err *e)
+{
+	return r->patch && r->path && !block_save_has_whole(s, r->path)
+		       ? save_blob(work, s, *r, e)
+		       : block_save_record(s, r, e);
+}
+
+static int read_records(struct copier_channel *c, const volume_Ask *work, struct block_save *s,
+			struct err *e)
 {
 	AUTO_BUF struct buf in = { .max = LIMIT_VOLUME_ENTRY_BYTES + LIMIT_VOLUME_PIECE_BYTES };
 	for (struct str piece = STR("?"); piece.len > 0;) {
@@ -277,7 +349,7 @@ static int read_records(struct copier_channel *c, struct block_save *s, struct e
 			AUTO_ARENA struct arena a = ARENA_INIT;
 			volume_Record r;
 			if (pb_read(&a, volume_Record_fields, frame, &r, e) != 0 ||
-			    block_save_record(s, &r, e) != 0)
+			    save_record(work, s, &r, e) != 0)
 				return e->code;
 		}
 		buf_drop(&in, in.len - rest.len);
@@ -294,14 +366,17 @@ static int save_stream(const volume_Ask *work, const char *path, tar_read_fn *fn
 	const bool failed =
 		!s ||
 		(fn ? tar_read_records(true, fn, arg, block_save_record, s, e) || drain(fn, arg, e)
-		    : read_records(arg, s, e)) ||
+		    : read_records(arg, work, s, e)) ||
 		block_save_end_pass(s, e) || block_save_finish(s, e);
 	block_save_free(s);
 	return failed ? e->code : 0;
 }
 
+typedef int archive_fn(const volume_Ask *work, struct piped_archive *in, struct err *e);
+
 /* Both ends block, so the saver is a process of its own. It reports a struct err. */
-int stored_fill(const volume_Ask *work, stored_producer *produce, void *arg, struct err *e)
+static int pipe_into(archive_fn *save, const volume_Ask *work, stored_producer *produce, void *arg,
+		     struct err *e)
 {
 	struct err outcome = { 0 };
 	int data[2], report[2];
@@ -313,7 +388,7 @@ int stored_fill(const volume_Ask *work, stored_producer *produce, void *arg, str
 		struct piped_archive in = { data[0], xmalloc(LIMIT_VOLUME_PIECE_BYTES) };
 		(void)close(data[1]);
 		(void)close(STDIN_FILENO);
-		outcome.code = save_stream(work, work->copies[0], pipe_on_read, &in, &outcome);
+		outcome.code = save(work, &in, &outcome);
 		_exit(file_write_all(report[1], str_n((const char *)&outcome, sizeof(outcome))) !=
 		      0);
 	}
@@ -332,6 +407,33 @@ int stored_fill(const volume_Ask *work, stored_producer *produce, void *arg, str
 		return rc;
 	*e = outcome;
 	return e->code;
+}
+
+static int save_piped(const volume_Ask *work, struct piped_archive *in, struct err *e)
+{
+	return save_stream(work, work->copies[0], pipe_on_read, in, e);
+}
+
+int stored_fill(const volume_Ask *work, stored_producer *produce, void *arg, struct err *e)
+{
+	return pipe_into(save_piped, work, produce, arg, e);
+}
+
+static int unpack_piped(const volume_Ask *work, struct piped_archive *in, struct err *e)
+{
+	struct tree_writer w;
+	const bool failed = tree_snapshots_open_writer(work, &w, work->stage, work->bytes, e) ||
+			    tar_unpack(&w, true, pipe_on_read, in, e) || drain(pipe_on_read, in, e);
+	tree_writer_close(&w);
+	return failed ? e->code : 0;
+}
+
+int stored_extract(const volume_Ask *work, int64_t bytes, stored_producer *produce, void *arg,
+		   struct err *e)
+{
+	volume_Ask sized = *work;
+	sized.bytes = bytes;
+	return pipe_into(unpack_piped, &sized, produce, arg, e);
 }
 
 /* ---- ending ---- */
@@ -436,6 +538,33 @@ static int copy_tree(const char *root, struct tree_writer *w, struct err *e)
 	const int rc = tree_scan_pass(&scan, true, e);
 	tree_scan_fini(&scan);
 	return rc != 0 ? rc : tree_writer_finish(w, e);
+}
+
+bool stored_restore_newest(const volume_Ask *work, struct tree_writer *w)
+{
+	struct block_damage d = { 0 };
+	struct err ignored = { 0 };
+	const char *newest = NULL, *tree = NULL;
+	int64_t newest_us = 0;
+	for (size_t i = 0; i < work->copies_count + work->paths_count; i++) {
+		const bool is_source = i >= work->copies_count;
+		const char *path =
+			is_source ? work->paths[i - work->copies_count] : work->copies[i];
+		if (is_source && !str_ends(str_of(path), STR("/" VOLUME_STORED_COPY))) {
+			tree = tree ? tree : path;
+			continue;
+		}
+		AUTO_FD int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		const int64_t saved_us = block_index_peek_us(dir);
+		newest = saved_us > newest_us ? path : newest;
+		newest_us = MAX(newest_us, saved_us);
+	}
+	if (newest)
+		(void)block_read_tree(newest, w, &d, &ignored);
+	else if (tree)
+		(void)copy_tree(tree, w, &ignored);
+	buf_fini(&d.paths);
+	return newest || tree;
 }
 
 static int restore_into(struct copier_channel *c, const volume_Ask *work, struct tree_writer *w,

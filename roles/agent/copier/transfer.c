@@ -8,6 +8,9 @@
  * messages:
  *
  *   the sender's first answer --> RECEIVE --> the receiver's first answer --> the asks of each pass
+ *
+ * A receiver whose node has an earlier copy of the volume begins with those files. Before the first
+ * pass it tells the sender their hashes, so only what differs travels.
  */
 #include "roles/agent/copier/transfer.h"
 
@@ -22,6 +25,7 @@
 #include "net/limits.h"
 #include "roles/agent/copier/copier.h"
 #include "roles/agent/copier/copy_dir.h"
+#include "roles/agent/copier/stored.h"
 #include "roles/trees/tar.h"
 #include "roles/agent/copier/tree_snapshots.h"
 #include "roles/node/node.h"
@@ -48,6 +52,19 @@ static bool has_key(const volume_Ask *ask)
 	return pb_bytes_view(ask->data).len == AEAD_KEY_BYTES;
 }
 
+static int import_files(struct copier_channel *c, struct tree_scan *scan, struct err *e)
+{
+	AUTO_BUF struct buf list = { .max = SIZE_MAX / 2 };
+	if (channel_confirm(c, e) != 0)
+		return e->code;
+	for (struct str piece = STR("?"); piece.len > 0; buf_str(&list, piece))
+		if (channel_read(c, &piece, e) != 0)
+			return e->code;
+	return tree_scan_import(scan, buf_view(&list), e) != 0 || channel_confirm(c, e) != 0
+		       ? e->code
+		       : channel_await(c, e);
+}
+
 int copier_send(struct copier_channel *c, const volume_Ask *work, struct err *e)
 {
 	if (work->paths_count != 1)
@@ -57,8 +74,11 @@ int copier_send(struct copier_channel *c, const volume_Ask *work, struct err *e)
 	uint8_t key[AEAD_KEY_BYTES];
 	rnd_bytes(key, sizeof(key));
 	const volume_Piece first = { .data = pb_bytes_put(&a, str_n((char *)key, sizeof(key))),
-				     .bytes = pool_measure(scan.root).bytes };
+				     .bytes = pool_measure(scan.root).bytes,
+				     .takes_shortcuts = true };
 	int rc = channel_answer(c, &first, e) != 0 ? e->code : channel_await(c, e);
+	if (rc == 0 && c->ask.input == volume_Ask_Input_RECORDS)
+		rc = import_files(c, &scan, e);
 	scan.key = rc == 0 && has_key(&c->ask) ? key : NULL;
 	while (rc == 0)
 		rc = transfer_send_pass(c, &scan, e);
@@ -111,6 +131,27 @@ int transfer_receive_pass(struct copier_channel *c, struct tree_writer *w, struc
 	return 0;
 }
 
+/* The list describes whatever is in the stage, so the earlier copy may be damaged, or of no use. */
+static int offer_earlier_files(struct copier_channel *c, const volume_Ask *work,
+			       struct tree_writer *w, struct tree_scan *check, struct err *e)
+{
+	AUTO_BUF struct buf list = { .max = SIZE_MAX / 2 };
+	w->limit_bytes = work->bytes + work->bytes / 8 + MIB; /* the volume may have shrunk since */
+	const bool has_earlier = check->key && stored_restore_newest(work, w);
+	w->limit_bytes = 0;
+	if (!has_earlier)
+		return 0;
+	if (tree_writer_finish(w, e) != 0 || tree_writer_sync(w, e) != 0 ||
+	    tree_scan_pass(check, false, e) != 0)
+		return e->code;
+	tree_scan_export(check, &list);
+	const volume_Piece first = { .data = work->data, .takes_shortcuts = true };
+	return channel_answer(c, &first, e) != 0 || channel_write(c, buf_view(&list), e) != 0 ||
+			       channel_end(c, e) != 0
+		       ? e->code
+		       : 0;
+}
+
 static int receive_passes(struct copier_channel *c, const volume_Ask *work, const char *root,
 			  const char *whole, struct err *e)
 {
@@ -120,6 +161,8 @@ static int receive_passes(struct copier_channel *c, const volume_Ask *work, cons
 	check.key = ready.data ? ready.data->bytes : NULL;
 	const int64_t since_us = time_unix_us();
 	int rc = tree_snapshots_open_writer(work, &w, root, work->bytes, e);
+	if (rc == 0 && !whole)
+		rc = offer_earlier_files(c, work, &w, &check, e);
 	while (rc == 0 && channel_answer(c, &ready, e) == 0) {
 		rc = transfer_receive_pass(c, &w, &check, e);
 		if (rc != 0 || !whole || work->last != c->ask.last)

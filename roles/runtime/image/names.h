@@ -10,6 +10,7 @@
 
 /* The keys under which the masters store the cluster's images. */
 #define META_TAGS      "dcos/registry/tags/"         /* REPO/TAG -> digest */
+#define NAMES_BLOBS_DIR "registry/blobs" /* in a state directory: the files of that node, named by digest */
 #define META_MANIFESTS "dcos/registry/manifests/"    /* REPO/DIGEST -> media type, newline, manifest */
 #define META_REPOS     "dcos/registry/repositories/" /* REPO -> nothing */
 #define META_REFERRERS "dcos/registry/referrers/"    /* REPO/SUBJECT/DIGEST -> descriptor */

@@ -54,7 +54,8 @@ test_code_and_data_return_together_after_consent() {
 	holds 2 a
 	undo --dry-run 2
 	not said 'Nothing to change'
-	grep -x b "$WORK"/state/a1/*/volumes/trash/*/data/rows
+	dcos volume export "$(dcos volume show --json /wiki/data | jq -r '.[] | select(.state == "TRASH" and .point == null).id')" - |
+		tar -xO ./rows | grep -x b
 	dcos volume restore --yes --to /wiki-look "$(dcos volume show --json /wiki/data | jq -r '.[] | select(.point).id')"
 	has_points 1
 }

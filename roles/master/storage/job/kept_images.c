@@ -42,8 +42,12 @@ static int save_image(const struct shelf *store, char *const *earlier, volume_Ba
 				   select_id(j->arena, image->name, ""));
 	volume_Ask begin = { .path = shelf_path(store, b->id, image->file), .sweeps = true };
 	shelf_add_earlier(store, earlier, image->file, &begin);
+	const bool is_near = cstr_eq(archive->node.agent_id, store->node.agent_id);
+	const volume_Ask into = { .copies = &begin.path, .copies_count = is_near };
+	volume_Piece taken;
 	if (stored_begin(j, store->node, begin, NULL, &t) != 0 ||
-	    stored_take_archive(&t, archive) != 0)
+	    remote_step(archive, into, j->arena, &taken) != 0 ||
+	    (is_near ? stored_await : stored_take_archive)(&t, archive) != 0)
 		return j->err.code;
 	image->sha256 = t.done.sha256;
 	image->used_bytes = t.done.bytes;

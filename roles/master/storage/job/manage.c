@@ -3,6 +3,7 @@
 #include "net/base/time.h"
 #include "roles/master/storage/job/job.h"
 #include "roles/master/storage/job/places.h"
+#include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/unfinished.h"
 #include "roles/master/storage/job/watch.h"
 #include "roles/terminal/amounts.h"
@@ -288,18 +289,33 @@ int manage_send_copy(struct volume_job *j, const volume_Volume *copy, struct rep
 	return remote_relay(&from, &to);
 }
 
+/* What a rollback has replaced in place returns likewise, as there may be no room for all of it. */
+static bool restores_in_place(struct volume_job *j, const volume_Volume *copy,
+			      struct replacement *r, size_t index)
+{
+	const volume_Volume *v = &r->volumes.rows[index];
+	struct remote_copier prepared;
+	if (r->volumes.count != 1 || !cstr_eq(copy->dir, v->dir) ||
+	    !point_open_patch(j, r, v, copy, true, &prepared) ||
+	    !point_open_patch(j, r, v, copy, false, &r->patches[index]))
+		return false;
+	r->sources[index] = remote_stage(&r->patches[index]);
+	return true;
+}
+
 static int restore_fill(struct volume_job *j, struct replacement *r)
 {
 	const struct volume_list *copies = r->arg;
+	r->patches = arena_array(j->arena, struct remote_copier, r->volumes.count);
 	if (leader_order(j, volume_Call_Verb_LOCK, copies, NULL) != 0)
 		return j->err.code;
 	for (size_t i = 0; i < copies->count; i++) {
 		const volume_Volume *copy = &copies->rows[i];
 		bool near = cstr_eq(copy->agent_id, r->to.agent_id) && !copy->own_disk &&
-			    !copy->point && !r->volumes.rows[i].own_disk &&
+			    !copy->point && !copy->stored && !r->volumes.rows[i].own_disk &&
 			    !replace_must_arrange(copy, &r->volumes.rows[i]);
 		r->sources[i] = select_source(j->arena, copy);
-		if (!near && !r->volumes.rows[i].server_path &&
+		if (!near && !r->volumes.rows[i].server_path && !restores_in_place(j, copy, r, i) &&
 		    (manage_send_copy(j, copy, r, i) != 0 || replace_arrange(j, copy, r, i) != 0))
 			return j->err.code;
 	}
@@ -327,7 +343,7 @@ static void finish_restore(struct volume_job *j, volume_Volume *copy, const stru
 int manage_restore(struct volume_job *j)
 {
 	struct volume_list copies;
-	struct replacement r = { .fill = restore_fill, .arg = &copies };
+	struct replacement r = { .fill = restore_fill, .finish = point_finish, .arg = &copies };
 	if (select_newest_spare(j->arena, &j->all, j->operation->volume, &copies, &j->err) != 0 ||
 	    replace_find_targets(j, &copies, &r) != 0)
 		return j->err.code;

@@ -2,6 +2,7 @@
 /* Moves volumes to another node, and empties a node of its data. */
 #include "net/base/time.h"
 #include "roles/data/anchor_volume.h"
+#include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/second_copy.h"
 #include "roles/runtime/image/names.h"
@@ -28,11 +29,39 @@ static int copy_pass(struct volume_job *j, const struct replacement *r, bool las
 	return 0;
 }
 
+/* Names the volume's copies in the trash and the backups of that node. */
+static void name_earlier_copies(struct volume_job *j, struct job_node node, const volume_Volume *v,
+				volume_Ask *ask)
+{
+	struct shelf shelf;
+	char **backups = point_list_backups_beside(j, node, &shelf);
+	if (backups)
+		shelf_add_earlier(&shelf, backups,
+				  shelf_file_of(j->arena, v, BACKUP_COPY_ENDING + 1), ask);
+	ask->sources = arena_array(j->arena, char *, j->all.count + 1);
+	volume_each(&j->all, copy)
+		if (select_is_trash(copy) && cstr_eq(copy->name, v->name) &&
+		    cstr_eq(copy->agent_id, node.agent_id))
+			ask->sources[ask->sources_count++] = select_source(j->arena, copy);
+}
+
+/* The receiver has begun with an earlier copy, and tells the sender what that has. */
+static int compare_with_earlier(struct volume_job *j, struct volume_pipe *p)
+{
+	const volume_Ask announce = { .input = volume_Ask_Input_RECORDS };
+	volume_Piece ready;
+	leader_say(j, "%s has an earlier copy, so only the differences are sent", p->to.node.name);
+	return remote_step(&p->from, announce, j->arena, &ready) != 0 ||
+			       remote_relay(&p->to, &p->from) != 0
+		       ? j->err.code
+		       : remote_step(&p->to, (volume_Ask){ 0 }, j->arena, &ready);
+}
+
 static int open_pipes(struct volume_job *j, struct replacement *r)
 {
 	struct volume_pipe *pipes = r->arg =
 		arena_array(j->arena, struct volume_pipe, r->volumes.count);
-	volume_Ask receive = { .verb = volume_Ask_Verb_RECEIVE, .dirs_count = 1 };
+	int64_t bytes = 0;
 	for (size_t i = 0; i < r->volumes.count; i++) {
 		volume_Volume *v = &r->volumes.rows[i];
 		volume_Ask send = { .verb = volume_Ask_Verb_SEND,
@@ -42,14 +71,24 @@ static int open_pipes(struct volume_job *j, struct replacement *r)
 			continue;
 		if (remote_open(j, job_node_of(v), send, &pipes[i].from) != 0)
 			return j->err.code;
-		receive.dirs = &v->dir;
-		receive.data = pipes[i].from.first.data; /* a key; see copier/transfer.c */
-		receive.bytes += pipes[i].from.bytes;
+		bytes += pipes[i].from.bytes;
+		volume_Ask receive = { .verb = volume_Ask_Verb_RECEIVE,
+				       .dirs = &v->dir,
+				       .dirs_count = 1,
+				       .data = pipes[i].from.first.data, /* see copier/transfer.c */
+				       .bytes = bytes };
+		if (pipes[i].from.first.takes_shortcuts)
+			name_earlier_copies(j, r->to, v, &receive);
 		if (remote_open(j, r->to, receive, &pipes[i].to) != 0)
 			return j->err.code;
 		r->sources[i] = remote_stage(&pipes[i].to);
 		leader_say(j, "Copying the volume %s (%s) from %s to %s", v->name,
 			   amounts_bytes(j->arena, pipes[i].from.bytes), v->node, r->to.name);
+		if (!pipes[i].to.first.takes_shortcuts)
+			continue;
+		bytes -= pipes[i].from.bytes; /* it has its room already */
+		if (compare_with_earlier(j, &pipes[i]) != 0)
+			return j->err.code;
 	}
 	return 0;
 }

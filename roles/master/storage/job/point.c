@@ -2,6 +2,7 @@
 #include "roles/master/storage/job/point.h"
 
 #include "net/base/time.h"
+#include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/stored.h"
 #include "roles/master/volume_index/volume_index.h"
@@ -76,8 +77,7 @@ int point_keep_all(struct volume_job *j, struct replacement *all, size_t count)
 	return 0;
 }
 
-/* Even a first point shares the blocks of the last backup, if the store is on that node and answers. */
-static char **list_backups_beside(struct volume_job *j, struct job_node node, struct shelf *out)
+char **point_list_backups_beside(struct volume_job *j, struct job_node node, struct shelf *out)
 {
 	const struct err before = j->err;
 	volume_Schedule schedule = { 0 };
@@ -102,7 +102,7 @@ static int begin_copies(struct volume_job *j, const struct volume_list *volumes,
 {
 	const struct job_node node = job_node_of(volumes->rows);
 	struct shelf shelf;
-	char **backups = list_backups_beside(j, node, &shelf);
+	char **backups = point_list_backups_beside(j, node, &shelf);
 	volume_each(volumes, v) {
 		volume_Ask begin = { .dirs = &v->dir, .dirs_count = 1 };
 		if (backups)
@@ -132,6 +132,22 @@ static int fill_copies(struct volume_job *j, const struct volume_list *volumes,
 	return rc;
 }
 
+/* Puts the stored copy in a session's stage into the trash. `point` may be NULL. */
+static int keep_stored(struct volume_job *j, const struct remote_copier *holder, volume_Volume *v,
+		       char *point, int64_t bytes)
+{
+	char *stage = remote_stage(holder);
+	const volume_Ask ask = { .verb = volume_Ask_Verb_KEEP,
+				 .point = point,
+				 .sources = &stage,
+				 .sources_count = 1,
+				 .dirs = &v->dir,
+				 .dirs_count = 1,
+				 .stored = true,
+				 .bytes = bytes };
+	return remote_ask(j, holder->node, ask);
+}
+
 static int keep_copies(struct volume_job *j, const struct volume_list *volumes)
 {
 	struct stored_target *targets = arena_array(j->arena, struct stored_target, volumes->count);
@@ -144,20 +160,28 @@ static int keep_copies(struct volume_job *j, const struct volume_list *volumes)
 		leader_say(j, "Copying %s to a restore point", v->name);
 	if (fill_copies(j, volumes, targets) != 0)
 		return j->err.code;
-	for (size_t i = 0; i < volumes->count; i++) {
-		char *stage = remote_stage(&targets[i].begun);
-		const volume_Ask ask = { .verb = volume_Ask_Verb_KEEP,
-					 .point = j->operation->point,
-					 .sources = &stage,
-					 .sources_count = 1,
-					 .dirs = &volumes->rows[i].dir,
-					 .dirs_count = 1,
-					 .stored = true,
-					 .bytes = targets[i].done.bytes };
-		if (remote_ask(j, targets[i].begun.node, ask) != 0)
+	for (size_t i = 0; i < volumes->count; i++)
+		if (keep_stored(j, &targets[i].begun, &volumes->rows[i], j->operation->point,
+				targets[i].done.bytes) != 0)
 			return j->err.code;
-	}
 	return 0;
+}
+
+/* Nobody knows how much has changed. The usual free room mostly serves; else all of the volumes must fit. */
+static int keep_copies_with_room(struct volume_job *j, const struct volume_list *volumes)
+{
+	int64_t wanted_bytes[] = { 0, 0 };
+	volume_each(volumes, v)
+		wanted_bytes[1] += v->used_bytes;
+	int rc = keep_copies(j, volumes);
+	leader_unlock(j); /* or no standby could take over while the others are copied */
+	for (size_t i = 0; rc == E_NOSPACE && i < ARRAY_LEN(wanted_bytes); i++) {
+		if (!give_way_to_point(j, job_node_of(volumes->rows), wanted_bytes[i]))
+			continue;
+		rc = keep_copies(j, volumes);
+		leader_unlock(j);
+	}
+	return rc;
 }
 
 static int keep_all_copies(struct volume_job *j, const struct volume_list *volumes)
@@ -173,10 +197,8 @@ static int keep_all_copies(struct volume_job *j, const struct volume_list *volum
 			is_done[k] = true;
 			(void)select_add(j->arena, &together, &volumes->rows[k]);
 		}
-		const int rc = keep_copies(j, &together);
-		leader_unlock(j); /* or no standby could take over while the others are copied */
-		if (rc != 0)
-			return rc;
+		if (keep_copies_with_room(j, &together) != 0)
+			return j->err.code;
 	}
 	return 0;
 }
@@ -274,15 +296,128 @@ int point_save(struct volume_job *j)
 
 /* ---- restoring ---- */
 
+static bool is_near(const struct replacement *r, const volume_Volume *v, const volume_Volume *copy)
+{
+	return v->state == volume_Volume_State_READY && cstr_eq(copy->agent_id, r->to.agent_id);
+}
+
+bool point_open_patch(struct volume_job *j, const struct replacement *r, const volume_Volume *v,
+		      const volume_Volume *copy, bool prepares, struct remote_copier *out)
+{
+	char *sources[] = { select_source(j->arena, copy), v->dir };
+	const volume_Ask patch = { .verb = volume_Ask_Verb_COPY_PATCH,
+				   .sources = sources,
+				   .sources_count = ARRAY_LEN(sources),
+				   .dirs = &sources[1],
+				   .dirs_count = 1,
+				   .bytes = copy->used_bytes,
+				   .prepares = prepares };
+	struct remote_copier c;
+	if (!copy->stored || !is_near(r, v, copy) || v->subvolume || v->own_disk || v->empty ||
+	    v->protection || v->follows || v->server_path ||
+	    remote_open(j, r->to, patch, &c) != 0 || c.first.absent)
+		return false;
+	*out = c;
+	return true;
+}
+
+/*
+ * Takes a writable snapshot of the subvolume that has the copy of r->volumes.rows[index], and marks the
+ * volumes that it serves. E_UNSUPPORTED: that copy is no snapshot in the volume's pool.
+ */
+static int borrow_point(struct volume_job *j, const struct replacement *r, size_t index,
+			bool *is_served, volume_Ask *out_keep, struct remote_copier *out)
+{
+	const char *subvolume = point_find_copy(j, r->volumes.rows[index].name)->subvolume;
+	volume_Ask borrow = { .verb = volume_Ask_Verb_BORROW,
+			      .sources = arena_array(j->arena, char *, r->volumes.count),
+			      .dirs = arena_array(j->arena, char *, r->volumes.count) };
+	bool *is_in = arena_array(j->arena, bool, r->volumes.count);
+	for (size_t i = index; subvolume && i < r->volumes.count; i++) {
+		const volume_Volume *v = &r->volumes.rows[i], *copy = point_find_copy(j, v->name);
+		is_in[i] = is_near(r, v, copy) && v->subvolume && !copy->stored &&
+			   cstr_eq(copy->subvolume, subvolume);
+		if (!is_in[i])
+			continue;
+		borrow.sources[borrow.sources_count++] = select_source(j->arena, copy);
+		borrow.dirs[borrow.dirs_count++] = v->dir;
+	}
+	if (!is_in[index])
+		return err_set(&j->err, E_UNSUPPORTED, "the restore point is no snapshot");
+	if (remote_open(j, r->to, borrow, out) != 0)
+		return j->err.code;
+	for (size_t i = index; i < r->volumes.count; i++)
+		is_served[i] |= is_in[i];
+	*out_keep = (volume_Ask){ .verb = volume_Ask_Verb_KEEP,
+				  .point = j->id,
+				  .instant = out->first.instant,
+				  .dirs = borrow.dirs,
+				  .dirs_count = borrow.dirs_count };
+	return 0;
+}
+
+/* The new snapshot waits in the trash, as a point with the job's id, until it is installed. */
+static int stage_snapshot(struct volume_job *j, struct replacement *r, size_t index,
+			  bool *is_served)
+{
+	struct remote_copier snapshot;
+	struct volume_list all;
+	volume_Ask keep_it;
+	if (borrow_point(j, r, index, is_served, &keep_it, &snapshot) != 0 ||
+	    remote_ask(j, r->to, keep_it) != 0 || remote_end(&snapshot) != 0 ||
+	    leader_list_aside(j, &all) != 0)
+		return j->err.code;
+	for (size_t i = index; i < r->volumes.count; i++) {
+		volume_each(&all, copy)
+			if (cstr_eq(copy->point, j->id) &&
+			    cstr_eq(copy->dir, r->volumes.rows[i].dir))
+				r->sources[i] = select_source(j->arena, copy);
+		if (is_served[i] && !r->sources[i])
+			return err_set(&j->err, E_CLOSED, "%s has lost its connection; try again",
+				       r->to.name);
+	}
+	return 0;
+}
+
 static int point_fill(struct volume_job *j, struct replacement *r)
 {
+	struct remote_copier *patches = r->patches =
+		arena_array(j->arena, struct remote_copier, r->volumes.count);
+	bool *is_served = arena_array(j->arena, bool, r->volumes.count);
 	for (size_t i = 0; i < r->volumes.count; i++) {
 		const volume_Volume *copy = point_find_copy(j, r->volumes.rows[i].name);
 		leader_say(j, "Restoring %s", copy->name);
-		r->sources[i] = select_source(j->arena, copy);
-		if (manage_send_copy(j, copy, r, i) != 0)
+		if (point_open_patch(j, r, &r->volumes.rows[i], copy, false, &patches[i])) {
+			r->sources[i] = remote_stage(&patches[i]);
+			continue;
+		}
+		int rc = is_served[i] ? 0 : stage_snapshot(j, r, i, is_served);
+		if (rc == E_UNSUPPORTED) {
+			r->sources[i] = select_source(j->arena, copy);
+			rc = manage_send_copy(j, copy, r, i);
+		}
+		if (rc != 0)
+			return rc;
+	}
+	return 0;
+}
+
+/* No volume is changed before the present files of all are in the trash. */
+int point_finish(struct volume_job *j, struct replacement *r)
+{
+	struct remote_copier *patches = r->patches;
+	const volume_Ask next = { .last = true };
+	volume_Piece done;
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		if (!patches[i].session)
+			continue;
+		if (remote_step(&patches[i], next, j->arena, &done) != 0 ||
+		    keep_stored(j, &patches[i], &r->volumes.rows[i], NULL, done.bytes) != 0)
 			return j->err.code;
 	}
+	for (size_t i = 0; i < r->volumes.count; i++)
+		if (patches[i].session && remote_step(&patches[i], next, j->arena, &done) != 0)
+			return j->err.code;
 	return 0;
 }
 
@@ -304,24 +439,45 @@ static int add_to_parts(struct volume_job *j, const char *word, struct replaceme
 	while (r < parts + *count && !cstr_eq(r->to.agent_id, node.agent_id))
 		r++;
 	if (r == parts + *count)
-		parts[(*count)++] = (struct replacement){ .to = node, .fill = point_fill };
+		parts[(*count)++] = (struct replacement){ .to = node,
+							  .fill = point_fill,
+							  .finish = point_finish };
 	if (select_matching(j->arena, &r->volumes, v.name, NULL).count > 0)
 		return 0;
 	(void)select_add(j->arena, &r->volumes, &v);
-	return point_measure(j, copy, &r->bytes);
+	return 0;
 }
 
 /* While the services still run. An agent of 0.6.0 copies later, as does one that lacks the copy. */
 static int prepare(struct volume_job *j, const struct replacement *r)
 {
-	if (point_check_room(j, r->to, r->bytes) != 0)
+	bool *is_served = arena_array(j->arena, bool, r->volumes.count);
+	struct volume_list copied = { 0 };
+	int64_t bytes = 0;
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		const volume_Volume *v = &r->volumes.rows[i];
+		struct remote_copier tried;
+		volume_Ask unused;
+		leader_say(j, "Preparing the files of %s", v->name);
+		if (is_served[i])
+			continue;
+		if (point_open_patch(j, r, v, point_find_copy(j, v->name), true, &tried) ||
+		    borrow_point(j, r, i, is_served, &unused, &tried) == 0) {
+			bytes += tried.bytes;
+			remote_close(&tried);
+			continue;
+		}
+		(void)select_add(j->arena, &copied, v);
+		if (point_measure(j, point_find_copy(j, v->name), &bytes) != 0)
+			return j->err.code;
+	}
+	if (point_check_room(j, r->to, bytes) != 0)
 		return j->err.code;
-	volume_each(&r->volumes, v) {
+	volume_each(&copied, v) {
 		const volume_Volume *copy = point_find_copy(j, v->name);
 		struct remote_copier stage;
 		if (!cstr_eq(copy->agent_id, r->to.agent_id))
 			continue;
-		leader_say(j, "Preparing the files of %s", v->name);
 		const int rc = manage_restore_near(j, copy, v, true, &stage);
 		if (rc != 0 && rc != E_UNSUPPORTED)
 			return rc;

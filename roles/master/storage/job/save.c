@@ -156,11 +156,13 @@ static void save_dump(struct saving *s, volume_Volume *v)
 	char *file = shelf_file_of(j->arena, v, "dump");
 	int64_t before = s->backup.bytes;
 	struct remote_copier dump;
-	int rc = remote_open(j, job_node_of(v), ask, &dump);
-	if (rc == E_NOTFOUND)
+	const bool is_near = !s->is_plain && cstr_eq(v->agent_id, s->shelf.node.agent_id);
+	const int rc = is_near ? shelf_put_near(&s->shelf, &s->backup, file, ask, &v->dump_sha256)
+			       : remote_open(j, job_node_of(v), ask, &dump);
+	if (rc == E_NOTFOUND && !v->dump_sha256)
 		return; /* no user has a dump command */
-	if (rc != 0 ||
-	    shelf_put(&s->shelf, &s->backup, file, produce_volume, &dump, &v->dump_sha256) != 0) {
+	if (rc != 0 || (!is_near && shelf_put(&s->shelf, &s->backup, file, produce_volume, &dump,
+					      &v->dump_sha256) != 0)) {
 		note_shortfall(s, v, "dump");
 		return;
 	}
@@ -601,6 +603,8 @@ static int record(const struct saving *s, struct err *outcome)
 	}
 	if (j->found_rot && s->shelf.scheduled)
 		status.rotted_us = time_unix_us();
+	if (s->written && s->shelf.scheduled && !saving_is_partial(s))
+		status.oldest_us = give_way_find_oldest(&s->shelf);
 	if (s->has_enough)
 		status.gave_way_us = 0;
 	if (s->uploaded.repository_id)

@@ -2,8 +2,15 @@
 /* Stored copies: what each costs, and that every restore equals the tree that was saved. */
 #include <dirent.h>
 #include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/ptrace.h>
+#include <sys/reg.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 #include <sys/xattr.h>
 
 #include "net/base/file.h"
@@ -19,6 +26,11 @@
 #define COPIES_MAX 6
 #define TICK_US    (11 * MSEC) /* of the slowest clock that Linux dates files by */
 
+/* ext4 stops as at a power cut: what is not on the disk is lost. */
+#define EXT4_SHUTDOWN     _IOR('X', 125, uint32_t)
+#define EXT4_KEEP_JOURNAL 1
+#define EXT4_LOSE_JOURNAL 2
+
 #define OK(call) ((call) == 0 ? (void)0 : FAIL("%s: %s", #call, t->err.text))
 
 struct store_test {
@@ -27,6 +39,7 @@ struct store_test {
 	struct rnd rnd;
 	struct err err;
 	char *tree;
+	const char *store;
 	int64_t unix_us;
 	int packs_left; /* until the disk is full */
 	bool is_live; /* otherwise a pass takes each file for minutes old, and may skip it later */
@@ -54,6 +67,7 @@ static void begin(struct store_test *t)
 {
 	*t = (struct store_test){ .arena = ARENA_INIT,
 				  .unix_us = time_unix_us(),
+				  .store = test_dir(),
 				  .packs_left = -1 };
 	rnd_seed(&t->rnd, test_seed());
 	t->tree = t->paths[t->path_count++] = path_in(t, test_dir(), "tree");
@@ -130,7 +144,7 @@ static int dole_out(void *rest, struct str *out, struct err *e UNUSED)
 static char *begin_copy(struct store_test *t)
 {
 	char *earlier[COPIES_MAX + 1];
-	char *path = arena_printf(&t->arena, "%s/%zu.copy", test_dir(), t->made++);
+	char *path = arena_printf(&t->arena, "%s/%zu.copy", t->store, t->made++);
 	for (size_t i = 0; i < t->count; i++)
 		earlier[i] = t->copies[i].path;
 	t->unix_us += SEC;
@@ -248,6 +262,103 @@ TEST(blocks, a_copy_takes_room_for_the_changed_blocks_and_outlives_the_earlier_o
 	remove_copy(t, 0);
 	check_newest(t);
 	TRUE(dir_tree_bytes(path_in(t, test_dir(), "restored")) < 21 * MIB);
+	arena_fini(&t->arena);
+}
+
+/* Saves the tree as a rollback does, and turns it into the copy. Returns the bytes written. */
+static int64_t roll_back(struct store_test *t, const struct test_copy *c)
+{
+	AUTO_BLOCK_INDEX struct block_index now = { 0 };
+	char *path = path_in(t, t->store, "today");
+	struct block_damage d = { 0 };
+	struct block_difference expected, done;
+	struct tree_writer w;
+	OK(dir_tree_remove(path, &t->err) ||
+	   block_dir_continue(path, c->path, t->unix_us, &t->err));
+	AUTO_FD int dir = block_dir_open_begun(path, &t->err);
+	struct block_save *s = block_save_new(dir, count_room, t, &t->err);
+	t->packs_left = -1;
+	OK(!s || pass(t, s, true) || block_save_finish(s, &t->err) ||
+	   block_dir_end(path, &(struct block_summary){ 0 }, &t->err));
+	block_save_free(s);
+	const struct test_copy today = { path, describe(t, t->tree), false };
+	OK(block_index_open(dir, &now, &t->err) ||
+	   block_read_difference(c->path, &now, NULL, &expected, &d, &t->err) ||
+	   tree_writer_reopen(&w, t->tree, &t->err) ||
+	   block_read_difference(c->path, &now, &w, &done, &d, &t->err));
+	EQ_INT(w.bytes, expected.written_bytes);
+	tree_writer_close(&w);
+	EQ_INT(d.count, 0);
+	EQ_STR(describe(t, t->tree), c->model);
+	EQ_INT(check_copy(t, &today, BY_FILE), 0);
+	return done.written_bytes;
+}
+
+TEST(blocks, a_rollback_writes_only_the_blocks_that_differ)
+{
+	struct store_test test, *t = &test;
+	begin(t);
+	shell(t, "head -c 3M /dev/urandom >rows; echo kept >kept; echo gone >gone; truncate -s 1M "
+		 "holes");
+	(void)save(t);
+	shell(t, "put() { echo change | dd of=$1 bs=1 seek=$2 conv=notrunc status=none; }; "
+		 "put rows 5000; put rows 4000000; put holes 9000; rm gone; mkdir -p new/dir");
+	EQ_INT(roll_back(t, t->copies), BLOCK_BYTES + strlen("gone\n"));
+	EQ_INT(roll_back(t, t->copies), 0);
+	arena_fini(&t->arena);
+}
+
+struct test_receiver {
+	struct tree_writer writer;
+	struct tree_scan check;
+};
+
+static int receiver_on_record(void *receiver, const volume_Record *r, struct err *e)
+{
+	struct test_receiver *to = receiver;
+	if (tree_writer_apply(&to->writer, r, e) != 0)
+		return e->code;
+	tree_scan_note(&to->check, r->path ? r->path : to->writer.file_entry->path, r);
+	return 0;
+}
+
+/* Moves the tree to a node that has the copy. Returns the bytes sent. */
+static int64_t move_onto(struct store_test *t, const struct test_copy *c)
+{
+	static const uint8_t key[AEAD_KEY_BYTES] = "made up";
+	AUTO_BUF struct buf list = BUF_INIT;
+	struct block_damage d = { 0 };
+	struct test_receiver to = {
+		.check = { .root = restore(t, c->path, BY_FILE, &d), .own = true, .key = key }
+	};
+	struct tree_scan from = {
+		.root = t->tree, .emit = receiver_on_record, .arg = &to, .key = key
+	};
+	OK(tree_writer_reopen(&to.writer, to.check.root, &t->err) ||
+	   tree_scan_pass(&to.check, false, &t->err));
+	tree_scan_export(&to.check, &list);
+	OK(tree_scan_import(&from, buf_view(&list), &t->err) ||
+	   tree_scan_pass(&from, true, &t->err) || tree_writer_finish(&to.writer, &t->err) ||
+	   tree_scan_pass(&to.check, true, &t->err));
+	EQ_STR(describe(t, to.check.root), describe(t, t->tree));
+	TRUE(memcmp(from.digest, to.check.digest, sizeof(from.digest)) == 0);
+	tree_scan_fini(&from);
+	tree_scan_fini(&to.check);
+	tree_writer_close(&to.writer);
+	buf_fini(&d.paths);
+	return to.writer.bytes;
+}
+
+TEST(blocks, a_move_sends_only_what_an_earlier_copy_lacks)
+{
+	struct store_test test, *t = &test;
+	struct tree_scan scan = { 0 };
+	begin(t);
+	shell(t, "head -c 3M /dev/urandom >rows; echo gone >gone");
+	(void)save(t);
+	shell(t, "echo change | dd of=rows bs=1 seek=5000 conv=notrunc status=none; mv gone new");
+	EQ_INT(move_onto(t, t->copies), SCAN_BLOCK_BYTES + strlen("gone\n"));
+	EQ_INT(tree_scan_import(&scan, STR("cut short"), &t->err), E_MALFORMED);
 	arena_fini(&t->arena);
 }
 
@@ -509,7 +620,7 @@ static bool fill_somehow(struct store_test *t, const char *path)
 	return rc == 0;
 }
 
-/* A power cut leaves the begun directory with any part of what was written into it. */
+/* Leaves the begun directory with any part of what was written into it. */
 static void lose_writes(struct store_test *t, const char *path)
 {
 	AUTO_FD int dir = block_dir_open_begun(path, &t->err);
@@ -570,19 +681,133 @@ static void damage_somehow(struct store_test *t)
 	}
 }
 
-TEST(blocks, every_restore_of_a_random_history_equals_its_model)
+static void use_some_copy(struct store_test *t)
 {
-	struct store_test test, *t = &test;
-	begin(t);
-	for (size_t round = 0; round < test_rounds(40); round++) {
+	const struct test_copy *c = &t->copies[below(t, t->count)];
+	const uint64_t kind = below(t, 6);
+	if (kind == 0 && !c->may_be_damaged)
+		(void)roll_back(t, c);
+	else if (kind == 1)
+		(void)move_onto(t, c);
+	else
+		(void)check_copy(t, c, (enum test_reader)below(t, READER_COUNT));
+}
+
+static void play_history(struct store_test *t, size_t rounds,
+			 void (*save_tree)(struct store_test *t))
+{
+	for (size_t round = 0; round < rounds; round++) {
 		change_tree(t);
-		save_somehow(t);
+		save_tree(t);
 		t->unix_us += below(t, 10) == 0 ? BLOCK_REREAD_US : 0;
 		if (t->count > 0 && below(t, 6) == 0)
 			damage_somehow(t);
 		if (t->count > 0)
-			(void)check_copy(t, &t->copies[below(t, t->count)],
-					 (enum test_reader)below(t, READER_COUNT));
+			use_some_copy(t);
 	}
+}
+
+TEST(blocks, every_restore_of_a_random_history_equals_its_model)
+{
+	struct store_test test, *t = &test;
+	begin(t);
+	play_history(t, test_rounds(40), save_somehow);
+	arena_fini(&t->arena);
+}
+
+/* ---- power cuts, on an ext4 of its own ---- */
+
+/* With these options, ext4 orders no data by itself. */
+static void mount_store(struct store_test *t)
+{
+	shell(t, "mount -o loop,data=writeback,noauto_da_alloc ../disk ../store");
+}
+
+/* In a child, which stops at each system call. */
+static int save_traced(struct store_test *t, const char *path)
+{
+	char *earlier[COPIES_MAX + 1];
+	for (size_t i = 0; i < t->count; i++)
+		earlier[i] = t->copies[i].path;
+	if (ptrace(PTRACE_TRACEME, 0, NULL, NULL) != 0 || raise(SIGSTOP) != 0 ||
+	    block_dir_begin(path, earlier, t->count, t->unix_us, &t->found_damage, &t->err) != 0)
+		return 1;
+	struct block_save *s =
+		block_save_new(block_dir_open_begun(path, &t->err), count_room, t, &t->err);
+	return !s || pass(t, s, false) || pass(t, s, true) || block_save_finish(s, &t->err) ||
+	       block_dir_end(path, &(struct block_summary){ 0 }, &t->err);
+}
+
+static bool changes_disk(long call)
+{
+	static const long calls[] = { SYS_write,     SYS_pwrite64, SYS_fsync,
+				      SYS_mkdir,     SYS_linkat,   SYS_unlinkat,
+				      SYS_utimensat, SYS_rename,   SYS_renameat };
+	for (size_t i = 0; i < ARRAY_LEN(calls); i++)
+		if (calls[i] == call)
+			return true;
+	return false;
+}
+
+/* Lets the child begin or end so many calls that change the disk. Returns whether it has finished. */
+static bool run_until(pid_t child, uint64_t stops)
+{
+	int status;
+	EQ_INT(waitpid(child, &status, 0), child);
+	while (WIFSTOPPED(status) && stops > 0) {
+		EQ_INT(ptrace(PTRACE_SYSCALL, child, NULL, NULL), 0);
+		EQ_INT(waitpid(child, &status, 0), child);
+		stops -=
+			changes_disk(ptrace(PTRACE_PEEKUSER, child, ORIG_RAX * sizeof(long), NULL));
+	}
+	TRUE(WIFSTOPPED(status) || status == 0);
+	return !WIFSTOPPED(status);
+}
+
+static void save_and_cut_power(struct store_test *t)
+{
+	char *path = arena_printf(&t->arena, "%s/%zu.copy", t->store, t->made++);
+	const uint32_t how = below(t, 2) ? EXT4_KEEP_JOURNAL : EXT4_LOSE_JOURNAL;
+	t->unix_us += SEC;
+	if (t->count == COPIES_MAX || (t->count > 1 && below(t, 4) == 0))
+		remove_copy(t, below(t, t->count));
+	const pid_t child = fork();
+	if (child == 0)
+		_exit(save_traced(t, path));
+	const bool has_finished = run_until(child, 1 + below(t, 100));
+	int disk = open(t->store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	EQ_INT(ioctl(disk, (int)EXT4_SHUTDOWN, &how), 0);
+	auto_fd_(&disk);
+	if (!has_finished)
+		TRUE(kill(child, SIGKILL) == 0 && waitpid(child, NULL, 0) == child);
+	shell(t, "umount ../store");
+	mount_store(t);
+	if (access(path, F_OK) == 0)
+		t->copies[t->count++] = (struct test_copy){ path, describe(t, t->tree), false };
+	else
+		FALSE(has_finished);
+	for (size_t i = 0; i < t->count; i++) {
+		struct block_damage d = { 0 };
+		uint8_t sum[32];
+		OK(block_read_check(t->copies[i].path, &d, sum, &t->err));
+		EQ_INT(check_copy(t, &t->copies[i], BY_FILE), d.count);
+		buf_fini(&d.paths);
+	}
+}
+
+TEST(blocks, a_copy_is_whole_or_absent_after_a_power_cut_at_any_write)
+{
+	struct store_test test, *t = &test;
+	if (access("/dev/loop-control", W_OK) != 0 || unshare(CLONE_NEWNS) != 0) {
+		printf("left out, needs root\n");
+		return;
+	}
+	begin(t);
+	t->store = path_in(t, test_dir(), "store");
+	shell(t, "mount --make-rprivate /; mkdir ../store; truncate -s 256M ../disk; "
+		 "mke2fs -q -t ext4 -b 4096 -J size=4 ../disk");
+	mount_store(t);
+	play_history(t, test_rounds(12), save_and_cut_power);
+	shell(t, "umount ../store");
 	arena_fini(&t->arena);
 }
