@@ -119,7 +119,11 @@ function targetOf(typed) {
 	return project && !typed.includes('/') ? `${project}/${typed}` : typed.replace(/^\/?/, '/');
 }
 
-/** The choices of a backup that has all these volumes. @param {Volume[]} volumes @param {string} [project] */
+/**
+ * The choices of a backup that has all these volumes.
+ * @param {Volume[]} volumes
+ * @param {string} [project]
+ */
 async function backupsOf(volumes, project) {
 	const [all, verdicts] = await Promise.all([listBackups(), loadVerdicts()]);
 	const projects = [project, ...volumes.flatMap((v) => v.projects ?? [])];
@@ -136,10 +140,9 @@ async function backupsOf(volumes, project) {
 }
 
 /** One volume, or all `volumes` of a project and its paths of the server. @param {{ volume?: Volume, volumes?: Volume[], project?: string, close: () => void }} props */
-export function Restore({ volume, volumes = [volume], project, close }) {
-	const isAlone = !project;
-	const names = isAlone ? shownName(volume.name) : project.slice(1);
-	const hasLog = isAlone && volume.replicas?.some((copy) => copy.kind === 'LOG');
+export function Restore({ volume, volumes = volume ? [volume] : [], project, close }) {
+	const names = volume ? shownName(volume.name) : (project ?? '').slice(1);
+	const hasLog = volume?.replicas?.some((copy) => copy.kind === 'LOG');
 	const isHere = volume?.state === 'READY';
 	const [{ backup, at, to }, bind] = useFields({
 		backup: hasLog && isHere ? 'time' : '',
@@ -149,7 +152,7 @@ export function Restore({ volume, volumes = [volume], project, close }) {
 	/** @type {{ value?: string[][], error?: Error }} */
 	const { value: [newest, ...older] = [], error } = useLoad(() => backupsOf(volumes, project));
 	const options = [
-		...(hasLog || (isAlone && volume.snapshots_us) ? [['time', 'A time of my choice']] : []),
+		...(hasLog || volume?.snapshots_us ? [['time', 'A time of my choice']] : []),
 		[
 			'',
 			hasLog && !isHere
@@ -163,12 +166,12 @@ export function Restore({ volume, volumes = [volume], project, close }) {
 	const existing = useLoad(listVolumes).value ?? [];
 	const isTaken = existing.some((v) => v.name === target && v.state !== 'TRASH');
 	const fate =
-		isAlone && isCutOff(volume) && !target
+		volume && isCutOff(volume) && !target
 			? `Its present files on ${placeName(volume.node)} cannot be read now.`
 			: 'Its present files stay in the trash for 7 days.';
 	const operation = () => ({
 		type: 'BACKUP_RESTORE',
-		...(isAlone ? { volume: volume.id } : { sources: [project, ...volumes.map((v) => v.id)] }),
+		...(volume ? { volume: volume.id } : { sources: [project, ...volumes.map((v) => v.id)] }),
 		to: target || undefined,
 		...(backup === 'time' ? { at_us: Date.parse(at) * 1000 } : { backup: backup || undefined }),
 	});
@@ -184,7 +187,7 @@ export function Restore({ volume, volumes = [volume], project, close }) {
 	return html`<${Operate} title="Restore ${names}" yes="Restore" danger close=${close} operation=${start}>
 		<${Choice} label="Return to" ...${bind('backup')} options=${options} hint=${inWords(error?.message)} />
 		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}. That is ${new Date(Date.parse(at) || 0).toISOString().slice(11, 19)} UTC." />`}
-		${isAlone && html`<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${names.split(':')[0]}-before" />`}
+		${volume && html`<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${names.split(':')[0]}-before" />`}
 		${isTaken && html`<${Check} label="The volume ${to.trim()} exists. Replace its files" required ...${bind('replaces')} />`}
 		${warned.value?.length > 0 && html`<div class="problem">${warned.value.map(warningLine)}</div>`}
 		${(!target || isTaken) && html`<p class="hint">The services of ${to.trim() || names} restart, and will not see what was written since. ${fate}</p>`}<//>`;
