@@ -1,11 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# One server under systemd and ufw: the time to its first HTTPS answer, and what its services cost when idle.
+# One server under systemd and ufw: the time to its first HTTPS answer, what its services cost when idle, and
+# a release of the tutorial's shop under visitors and buyers. It has the defaults.
 . tests/lib/e2e.sh
 . tests/lib/bench.sh
 . tests/lib/servers.sh
 . tests/production/outside.sh
 . tests/production/team.sh
+unset DCOS_SAFEGUARDS
 
 # All roles, and the supervisors of tasks.
 service_pids() { pgrep -f '^[^ ]*dcos-(node|lb) '; }
@@ -39,12 +41,27 @@ measure_idle() { # WHAT AIM-PERCENT AIM-MB
 
 test_it_idles() {
 	dcos marathon app remove /small
-	measure_idle 'an idle server' 0.5 30 >>"$WORK/rows"
+	measure_idle 'an idle server' 0.3 20 >>"$WORK/rows"
 }
 
 test_it_idles_with_fifty_tasks() {
 	dcos marathon app add --wait <<<'{"id": "/sleeper", "cmd": "exec sleep 1000", "cpus": 0.01, "mem": 4, "instances": 50, "portDefinitions": []}'
 	measure_idle 'a server with 50 idle tasks' 0.25 - >>"$WORK/rows"
+}
+
+test_the_shop_is_released() {
+	dcos marathon app remove --wait /sleeper
+	start_mirror
+	start_observers
+	follow_tutorial 'Start the shop'
+	eventually 10 shop /
+	touch "$WORK/open"
+	shop_works
+	follow_tutorial 'Ship a version'
+	shop / | grep 'version 2'
+	shop_works
+	figure "failed requests of $(seen 'visitor|buyer' length) in a release of the shop" \
+		"$(seen 'visitor|buyer' 'map(select(.error)) | length')" failed - - 0 >>"$WORK/rows"
 }
 
 run_tests >&2

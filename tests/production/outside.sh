@@ -46,11 +46,15 @@ start_internet() {
 	start_authority
 }
 
+start_observers() { # [OBSERVERS]
+	echo 0 | tee "$WORK/judged" >"$WORK/excused"
+	PYTHONPATH=tests/lib daemon observers python3 -B "${1:-tests/production/observers.py}"
+}
+
 outside_start() { # [OBSERVERS]
 	start_internet
 	start_mirror
-	echo 0 | tee "$WORK/judged" >"$WORK/excused"
-	PYTHONPATH=tests/lib daemon observers python3 -B "${1:-tests/production/observers.py}"
+	start_observers "$@"
 }
 
 outside_end() {

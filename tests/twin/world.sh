@@ -108,6 +108,7 @@ end_world() { outside_end; }
 
 play_seeds() { # DEFAULT: the seeds of $SEEDS, as FROM-TO
 	local range=${SEEDS:-$1}
+	unset DCOS_SAFEGUARDS
 	test_case "$LAYOUT: the servers" start_world
 	# shellcheck disable=SC2046
 	[ "$e2e_failed" != 0 ] || python3 -B tests/twin/twin.py $(seq "${range%-*}" "${range#*-}") || e2e_failed=1
