@@ -226,15 +226,21 @@ static struct kept_layer *calmer(const struct agent *a, struct kept_layer *best,
 	return is_spare(a, l) ? l : best;
 }
 
-static int inherit(struct container *c, struct kept_layer *l, struct err *e)
+/* An undo of data removes an app and adds it again, which its layer has to learn. */
+static int inherit(struct container *c, struct kept_layer *l, int64_t app_since_us, struct err *e)
 {
 	struct agent *a = c->agent;
 	AUTO_FREE char *from = sandbox_writable(a, l->about.id), *to = sandbox_writable(a, c->id);
+	volume_Layer about = l->about;
+	int rc = 0;
 	if (rename(from, to) != 0)
 		return err_sys(e, "give the container its files in '%s'", from);
-	buf_str(&add_layer(a, c->id, l->about)->findings, buf_view(&l->findings));
+	about.app_since_us = app_since_us;
+	if (app_since_us == l->about.app_since_us || (rc = create_layer(a, c->id, &about, e)) != 0)
+		(void)add_layer(a, c->id, about);
+	buf_str(&kept_layers_find(a, c->id)->findings, buf_view(&l->findings));
 	layer_free(map_remove_c(&a->layers->by_id, l->about.id));
-	return 0;
+	return rc;
 }
 
 /* After a rollback. The layer exists first, so that a crash leaves the files in it or in the trash. */
@@ -248,9 +254,10 @@ static int create_or_resume(struct container *c, volume_Layer about, struct err 
 	const char *slot = volume_files_find_layer(&files, name, about.generation);
 	volume_Layer old;
 	if (!slot || !read_about(arena, arena_printf(arena, "%s/" LAYER_IN_TRASH, slot), &old) ||
-	    old.app_since_us != about.app_since_us || !has_same_image(&old, &about))
+	    !has_same_image(&old, &about))
 		return create_layer(a, c->id, &about, e);
 	AUTO_FREE char *writable = sandbox_writable(a, c->id);
+	old.app_since_us = about.app_since_us;
 	if (create_layer(a, c->id, &old, e) != 0)
 		return e->code;
 	return volume_files_return_layer(&files, slot, writable, e);
@@ -268,18 +275,20 @@ int kept_layers_equip(struct container *c, struct err *e)
 		return 0;
 	map_each(&a->layers->by_id, row) {
 		struct kept_layer *l = row->value;
-		if (l->is_retiring || !cstr_eq(l->about.app, about.app) ||
-		    l->about.app_since_us != about.app_since_us)
+		if (!cstr_eq(l->about.app, about.app))
 			continue;
-		if (!l->about.generation || !cstr_eq(l->about.generation, about.generation))
+		if (cstr_eq(l->about.generation, about.generation)) {
+			if (is_spare(a, l) && has_same_image(&l->about, &about) &&
+			    (!l->is_retiring || l->is_replaced))
+				own = older(own, l);
+		} else if (!l->is_retiring && l->about.app_since_us == about.app_since_us) {
 			predecessor = calmer(a, predecessor, l);
-		else if (is_spare(a, l) && has_same_image(&l->about, &about))
-			own = older(own, l);
+		}
 	}
 	s->forgets = false;
 	if (predecessor)
 		heritage_offer(c, &predecessor->about);
-	return own ? inherit(c, own, e) : create_or_resume(c, about, e);
+	return own ? inherit(c, own, about.app_since_us, e) : create_or_resume(c, about, e);
 }
 
 void kept_layers_note_status(const struct container *c, const mesos_v1_TaskStatus *s)

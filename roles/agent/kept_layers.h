@@ -25,7 +25,7 @@ struct kept_layer {
 	int64_t rested_us;     /* the loop time of the next look */
 	bool has_had_clients;  /* its present container */
 	bool is_retiring;
-	bool is_replaced; /* by a new definition, so a rollback may come for it */
+	bool is_replaced; /* by a new definition or by none, so a rollback may come for it */
 };
 
 struct kept_layers {

@@ -29,7 +29,10 @@ static const char *const transient[] = {
 	"*/storage/framework/*", "*/node_modules/*", "*/.ipython/*", NULL,
 };
 /* Not any *.log, since some databases name their files so. */
-static const char *const logs[] = { "/var/log/*", "*/log/*.log", "*/logs/*.log", NULL };
+static const char *const logs[] = {
+	"/var/log/*", "*/log/*.log", "*/logs/*.log", "*/log/*.log.*", "*/logs/*.log.*", "*debug.log", "*error.log",
+	"*/error_log", "*access.log", "*/nohup.out", "*/core.[0-9]*[0-9]", NULL,
+};
 /* Each directory in these is a row of its own, even where the image leaves them empty. */
 static const char *const standard[] = {
 	"/etc", "/home", "/media", "/mnt", "/opt", "/root", "/srv", "/usr", "/usr/local", "/var",
@@ -200,8 +203,6 @@ static void walk(struct layer_walk *w, int parent_fd, const char *directory,
 			walk(w, dirfd(d), path, place, depth + 1);
 		else if (S_ISREG(st.st_mode) && st.st_size > 0)
 			add_file(w, dirfd(d), path, &st, place);
-		else if (w->how.prunes && S_ISCHR(st.st_mode) && st.st_rdev == 0)
-			(void)unlinkat(dirfd(d), de->d_name, 0); /* or it stays in the trash */
 	}
 	(void)closedir(d);
 	if (own.sum.files > 0)

@@ -16,7 +16,6 @@ struct layer_scan {
 	int upper_fd;          /* borrowed */
 	int64_t ready_unix_us; /* files of a later date pile up; 0: the service is not ready */
 	int64_t patience_us;   /* then the result is `partial` */
-	bool prunes;           /* for the trash: deletes overlayfs' marks of deleted files */
 };
 
 /*

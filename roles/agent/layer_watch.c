@@ -44,6 +44,7 @@ struct layer_look {
 	pid_t first_pid; /* 0: its container does not run */
 	struct process_findings processes;
 	int64_t begun_us;
+	bool retires;
 };
 
 static void look_at_next(struct layer_watch *w);
@@ -153,7 +154,7 @@ static void look_on_done(struct work *work)
 	struct layer_look *k = container_of(work, struct layer_look, work);
 	struct layer_watch *w = k->watch;
 	struct kept_layer *l = w ? kept_layers_find(w->agent, k->layer.id) : NULL;
-	if (l && k->how.prunes)
+	if (l && k->retires)
 		retire(k, l);
 	else if (l)
 		note_findings(k, l);
@@ -178,8 +179,8 @@ static void look_start(struct layer_watch *w, const struct kept_layer *l,
 		.arena = ARENA_INIT,
 		.how = { .upper_fd = open(upper, O_PATH | O_DIRECTORY | O_CLOEXEC),
 			 .ready_unix_us = l->ready_unix_us,
-			 .patience_us = PATIENCE_US,
-			 .prunes = retires },
+			 .patience_us = PATIENCE_US },
+		.retires = retires,
 		.first_pid = c && c->peer && !c->terminal ? c->first_pid : 0,
 		.begun_us = loop_now_us(a->node.loop),
 	};

@@ -7,8 +7,9 @@
 
 #define VERDICTS_PATH "/dcos/v1/compose/verdicts"
 #define LOOK_US       (250 * MSEC)
-#define WAIT_US       (20 * SEC) /* enough for a probe's timeout, or to confirm a bad answer */
-#define HANG_US       (40 * SEC) /* enough for the two timeouts that confirm a hang */
+#define WAIT_US       (20 * SEC)   /* enough for a probe's timeout, or to confirm a bad answer */
+#define HANG_US       (40 * SEC)   /* enough for the two timeouts that confirm a hang */
+#define START_US      (6 * MINUTE) /* by then, a site that answers 502 has a verdict */
 
 bool verdicts_row_is(const struct dom *row, const char *verdict)
 {
@@ -62,13 +63,18 @@ int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a
 	return err_set(e, E_CLOSED, "the command was interrupted");
 }
 
-static bool has_lasting_failure(const struct dom *rows)
+static bool has_evidence(const struct dom *rows, const char *evidence)
 {
 	dom_each(rows, row)
-		if (cstr_eq(dom_text(row, "evidence", ""), "probe") ||
-		    cstr_eq(dom_text(row, "evidence", ""), "crashes"))
+		if (cstr_eq(dom_text(row, "evidence", ""), evidence))
 			return true;
 	return false;
+}
+
+static bool has_lasting_failure(const struct dom *rows)
+{
+	return has_evidence(rows, "probe") || has_evidence(rows, "crashes") ||
+	       has_evidence(rows, "visitors");
 }
 
 void verdicts_warn_after_restore(struct cli *c, const char *name)
@@ -83,9 +89,11 @@ void verdicts_warn_after_restore(struct cli *c, const char *name)
 		if (!w.project[0] || verdicts_await(c, &w, &a, &rows, &ignored) != 0)
 			return;
 	}
-	w.mend_us = w.support_us = w.timeout_us =
-		HANG_US; /* the site's database may still be recovering */
-	if (has_lasting_failure(rows) && verdicts_await(c, &w, &a, &rows, &ignored) != 0)
+	const bool is_open = has_evidence(rows, "starting") || has_evidence(rows, "doubtful");
+	w.mend_us = w.support_us = HANG_US; /* the site's database may still be recovering */
+	w.timeout_us = is_open ? START_US : HANG_US;
+	if ((is_open || has_lasting_failure(rows)) &&
+	    verdicts_await(c, &w, &a, &rows, &ignored) != 0)
 		return;
 	c->exit_code |= has_lasting_failure(rows);
 	dom_each(rows, row) {

@@ -55,10 +55,11 @@ struct compose {
 	struct dom *stored; /* variables that count as lines of .env, and win over all env files */
 	struct dom *env_files; /* the paths of those that were read */
 	struct dom *model;
-	struct dom *inactive; /* the services of other profiles */
-	struct dom *notes;    /* [{level: error|warning|info, file, line, message}] */
-	struct dom *unset;    /* a variable that the files miss -> whether they require it */
-	struct dom *missed;   /* a variable that they use in vain -> whether a use has no default */
+	struct dom *inactive;               /* the services of other profiles */
+	const struct dom *declared_volumes; /* as in the files, also those that no service uses */
+	struct dom *notes;                  /* [{level: error|warning|info, file, line, message}] */
+	struct dom *unset;  /* a variable that the files miss -> whether they require it */
+	struct dom *missed; /* a variable that they use in vain -> whether a use has no default */
 	struct dom *missed_files; /* the paths of env files that may be missing, and are */
 	bool failed;
 	bool collects, is_obstructed; /* see compose_obstruct */

@@ -5,9 +5,10 @@
 #include "net/base/err.h"
 
 /* In a master's state directory, for the backups that begin without a command. */
-#define BACKUP_PASSPHRASE_FILE "backup-passphrase"
+#define BACKUP_PASSPHRASE_FILE    "backup-passphrase"
 /* After that name: an empty file, which says that `install` has given its user a copy. */
-#define BACKUP_PASSPHRASE_TOLD ".told"
+#define BACKUP_PASSPHRASE_TOLD    ".told"
+#define BACKUP_PASSPHRASE_OF_ROOT "/root/dcos-passphrase" /* that copy */
 
 /* Writes a random passphrase that only the file's owner can read. */
 int backup_passphrase_make(const char *path, struct err *e);

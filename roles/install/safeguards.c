@@ -8,7 +8,7 @@
 #include "roles/data/backup_passphrase.h"
 
 /* The master cannot read a home directory, and `uninstall --purge` deletes its own copy. */
-#define ROOTS_PASSPHRASE   "/root/dcos-passphrase"
+#define ROOTS_PASSPHRASE   BACKUP_PASSPHRASE_OF_ROOT
 #define MASTERS_PASSPHRASE STATE_DIR "/" BACKUP_PASSPHRASE_FILE
 #define SCHEDULE_US        (15 * SEC)
 #define LOOK_US            (200 * MSEC)

@@ -563,7 +563,7 @@ static void print_schedule(yyjson_val *v)
 		printf("failed    %s\n", json_str(v, "status.error", ""));
 }
 
-/* Only for a user's first schedule: later, a mistyped name must not replace the passphrase. */
+/* Only for a user's first passphrase: later, a mistyped name must not replace the passphrase. */
 static int make_passphrase(struct cli *c, const char *file, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
@@ -572,7 +572,7 @@ static int make_passphrase(struct cli *c, const char *file, struct err *e)
 	if (client_get(c, "/dcos/v1/backups", &a, e) != 0)
 		return e->code;
 	if (json_at(answer_json(&a), "schedule") &&
-	    !json_bool(answer_json(&a), "schedule.by_default", false))
+	    !json_at(answer_json(&a), "schedule.passphrase_place"))
 		return 0;
 	if (backup_passphrase_make(file, e) != 0)
 		return e->code;

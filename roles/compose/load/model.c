@@ -212,6 +212,7 @@ void compose_model_select(struct compose *c, const struct dom *profiles, const s
 	struct dom *networks = dom_open(c->model, "networks", DOM_MAP);
 	dom_open(dom_open(networks, "default", DOM_MAP), "ipam", DOM_MAP);
 	keep_used(c, "networks");
+	c->declared_volumes = dom_find(c->model, "volumes");
 	keep_used(c, "volumes");
 	keep_used(c, "secrets");
 	keep_used(c, "configs");

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/dropped.h"
 
+#include <strings.h>
+
 #include "net/dom_json.h"
 #include "roles/compose/load/variables.h"
 #include "roles/compose/release/data_list.h"
 #include "roles/compose/release/losses.h"
 #include "roles/compose/release/lost_keys.h"
+#include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/data/anchor_volume.h"
 
@@ -77,6 +80,64 @@ static void check_volumes(struct release_plan *p, const struct dom *old, const s
 				       "no service would mount the volume %s, which %s has at %s",
 				       name, plan_service_in(old),
 				       dom_text(row, "containerPath", ""));
+	}
+}
+
+static bool is_declared(const struct release_plan *p, const char *volume)
+{
+	const char *slash = strrchr(volume, '/');
+	dom_each(slash ? p->compose.declared_volumes : NULL, declared)
+		if (strcasecmp(dom_text(declared, "name", declared->key), slash + 1) == 0)
+			return true;
+	return false;
+}
+
+static bool is_within(const char *path, const char *directory)
+{
+	return cstr_starts(path, directory) && strchr("/", path[strlen(directory)]);
+}
+
+/* The path at which the app mounts the volume, unless that lies along `target`; else NULL. */
+static const char *moved_to(const struct dom *app, const char *volume, const char *target)
+{
+	const char *moved = NULL;
+	dom_each(dom_at(app, "container.volumes"), row) {
+		const char *path = dom_text(row, "containerPath", "");
+		if (is_within(path, target) || is_within(target, path))
+			return NULL;
+		if (cstr_eq(dom_text(row, "external.name", ""), volume))
+			moved = path;
+	}
+	return moved;
+}
+
+/* A volume that the files still declare has not been visibly removed. */
+static void check_declared_volumes(struct release_plan *p, const struct dom *old,
+				   const struct dom *staying)
+{
+	const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
+	dom_each(planned ? dom_at(old, "container.volumes") : NULL, row) {
+		const char *name = dom_text(row, "external.name", NULL);
+		const char *target = dom_text(row, "containerPath", "");
+		if (!name || !cstr_eq(dom_text(row, "mode", ""), "RW") || !is_declared(p, name))
+			continue;
+		const char *moved = moved_to(planned, name, target);
+		if (moved && migrations_is_data_directory(target))
+			plan_take_away(
+				p, (struct plan_loss){ LOSS_DATA, name, "correct the path" },
+				"%s would no longer find its database in %s, as %s would be at %s",
+				plan_service_in(old), target, name, moved);
+		else if (moved)
+			compose_warn(&p->compose, NULL, "%s gets %s at %s, and no longer at %s",
+				     plan_service_in(old), name, moved, target);
+		else if (!json_at(p->in->order, "inherited") && !is_mounted(p->apps, name) &&
+			 !is_mounted(staying, name))
+			plan_take_away(p,
+				       (struct plan_loss){
+					       LOSS_DATA, name,
+					       "mount it again, or delete it under `volumes` too" },
+				       "no service would mount the volume %s, which %s has at %s",
+				       name, plan_service_in(old), target);
 	}
 }
 
@@ -234,6 +295,11 @@ void dropped_check(struct release_plan *p)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct dom *replaced = dom_new(&a, DOM_LIST), *staying = dom_new(&a, DOM_LIST);
+	const bool has_new_files = p->in->kind == RELEASE_FILES && !p->to.clone;
+	if (has_new_files || json_at(p->in->order, "inherited"))
+		read_running(p, replaced, staying);
+	dom_each(has_new_files ? replaced : NULL, old)
+		check_declared_volumes(p, old, staying);
 	if (!json_at(p->in->order, "inherited"))
 		return;
 	const char *added = json_str(p->in->order, "inherited.addedFile", NULL);
@@ -247,7 +313,6 @@ void dropped_check(struct release_plan *p)
 					command_of(p),
 					json_str(p->in->order, "inherited.earlierFiles", "")) },
 			"this commit adds %s to the project's Compose files", added);
-	read_running(p, replaced, staying);
 	AUTO_COMPOSE struct compose standing;
 	struct compose_source files;
 	lost_keys_load_standing(p, &standing, &files);

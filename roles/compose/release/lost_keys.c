@@ -90,13 +90,14 @@ static void check_passwords(struct release_plan *p, const struct compose *standi
 		const char *old = value_in(environment_of(standing, service), name),
 			   *now = value_in(environment_of(&p->compose, service), name);
 		if (old[0] && now[0] && !cstr_eq(old, now))
-			plan_take_away(p,
-				       (struct plan_loss){ LOSS_KEY, name,
-							   "keep the old value, or first change "
-							   "the password in the database itself" },
-				       "the database %s was created with another %s, and does not "
-				       "take the new one, so its clients may be locked out",
-				       service, name);
+			plan_take_away(
+				p,
+				(struct plan_loss){ LOSS_KEY, name,
+						    "keep the old value, or accept this once the "
+						    "database itself has the new one" },
+				"the database %s was created with another %s, and does not "
+				"take the new one, so its clients may be locked out",
+				service, name);
 	}
 }
 

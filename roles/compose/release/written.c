@@ -88,6 +88,27 @@ static bool is_kept(const struct release_plan *p, const char *service, const cha
 	return false;
 }
 
+/* Whether an earlier release has moved the service's files into its volume at that path. */
+static bool has_taken_over(struct release_plan *p, const char *service, const char *target)
+{
+	yyjson_val *row = yyjson_obj_get(json_at(p->in->standing.head, "services"), service);
+	return dom_lists(dom_json_read(&p->compose.arena, json_at(row, "tookOver")), target);
+}
+
+static void note_takeover(struct release_plan *p, const char *service, const char *target)
+{
+	struct dom *row = dom_find(p->services, service);
+	if (row && !dom_lists(dom_find(row, "tookOver"), target))
+		dom_put_text(dom_open(row, "tookOver", DOM_LIST), NULL, target);
+}
+
+/* The files in the trash fit older data, but are no replacement for today's. */
+static bool outlasts_rollback(struct release_plan *p, const char *service, const char *target)
+{
+	return is_kept(p, service, target) ||
+	       (has_taken_over(p, service, target) && !plan_asks(p, "restoreData"));
+}
+
 static bool mounts_at(const struct dom *app, const char *target)
 {
 	dom_each(dom_at(app, "container.volumes"), row)
@@ -104,7 +125,8 @@ void written_keep_mounts(struct release_plan *p)
 		yyjson_val *running = plan_app_of(p, plan_service_in(app));
 		dom_each(dom_json_read(a, json_at(running, "container.volumes")), row) {
 			const char *target = dom_text(row, "containerPath", "");
-			if (!is_kept(p, plan_service_in(app), target) || mounts_at(app, target))
+			if (!outlasts_rollback(p, plan_service_in(app), target) ||
+			    mounts_at(app, target))
 				continue;
 			dom_put(dom_open(dom_open(app, "container", DOM_MAP), "volumes", DOM_LIST),
 				NULL, dom_copy(row));
@@ -225,8 +247,8 @@ static const char *find_obstacle(const struct replaced_service *s, const struct 
 		return arena_printf(
 			a,
 			"the volume %s has files, so it takes nothing over; see them with "
-			"`dcos volume export %s`, and if they are the outdated ones, run "
-			"`dcos volume remove %s`",
+			"`dcos volume export %s`. If they are the newer ones, accept this loss. "
+			"Only if they are outdated, run `dcos volume remove %s`",
 			name, name, name);
 	if (volume && !json_bool(volume, "empty", false))
 		return arena_printf(a, "the volume %s has files, so it takes nothing over", name);
@@ -245,11 +267,14 @@ static const char *find_obstacle(const struct replaced_service *s, const struct 
 		     : NULL;
 }
 
+/* A volume that hides code must end with a rollback, like that code. */
 static void announce_takeover(const struct replaced_service *s, const struct dom *mount)
 {
 	const struct str target = str_of(dom_text(mount, "containerPath", ""));
 	const size_t ending =
 		str_ends(target, STR(KEPT_SQLITE_ENDING)) * strlen(KEPT_SQLITE_ENDING);
+	if (!dom_true(dom_find(s->directories, target.p), "has_code"))
+		note_takeover(s->plan, s->name, target.p);
 	compose_announce(&s->plan->compose, "%s: the new volume %s takes over what is in " STR_FMT,
 			 s->name, dom_text(mount, "external.name", ""),
 			 STR_ARG(str_head(target, target.len - ending)));
@@ -428,16 +453,12 @@ static void point_to_trash(const struct replaced_service *s)
 	size_t i, n;
 	bool found = false;
 	yyjson_arr_foreach(s->plan->to.volumes, i, n, row)
-		found |= cstr_eq(json_str(row, "name", ""), name);
-	if (found && s->wanted && plan_asks(s->plan, "restoreData"))
+		found |= cstr_eq(json_str(row, "name", ""), name) &&
+			 cstr_eq(json_str(row, "state", ""), "TRASH");
+	if (found && s->wanted)
 		compose_announce(c,
-				 "%s: what its earlier containers have written does not return; "
-				 "`dcos volume list` shows it in the trash as %s",
-				 s->name, name);
-	else if (found && s->wanted)
-		compose_announce(c,
-				 "%s: what it has written with this very definition returns from "
-				 "the trash; other entries of %s stay there",
+				 "%s: the trash has files of its earlier containers as %s; they "
+				 "return only if this very definition has written them",
 				 s->name, name);
 }
 
@@ -494,9 +515,14 @@ void written_check(struct release_plan *p)
 {
 	yyjson_val *app;
 	size_t i, n;
-	dom_each(p->to.clone ? NULL : p->apps, wanted)
-		if (!plan_app_of(p, plan_service_in(wanted)))
+	dom_each(p->to.clone ? NULL : p->apps, wanted) {
+		const char *service = plan_service_in(wanted);
+		if (!plan_app_of(p, service))
 			check_returning(p, wanted);
+		dom_each(dom_at(wanted, "container.volumes"), row)
+			if (has_taken_over(p, service, dom_text(row, "containerPath", "")))
+				note_takeover(p, service, dom_text(row, "containerPath", ""));
+	}
 	yyjson_arr_foreach(p->to.clone ? NULL : p->to.apps, i, n, app)
 		if (is_replaced(p, p->changes, app))
 			check_service(p, app);

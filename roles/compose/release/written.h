@@ -13,7 +13,7 @@
 /* The request for p->written, or NULL if the release replaces no container. */
 const char *written_ask(struct release_plan *p, yyjson_val *dry_run);
 void written_check(struct release_plan *p);
-/* For a rollback: the restored apps keep the volumes that stored choices have given them since. */
+/* For a rollback: the restored apps keep the volumes that have taken over their files since. */
 void written_keep_mounts(struct release_plan *p);
 /* Whether the service gets new containers on request, although its definition is the same. */
 bool written_is_recreated(struct release_plan *p, const char *service);

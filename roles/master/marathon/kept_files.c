@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/marathon/kept_files.h"
 
+#include "net/base/time.h"
 #include "roles/data/kept_files.h"
 #include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/definition/app.h"
@@ -9,7 +10,8 @@
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/volume_index/volume_index.h"
 
-#define RESUMED_VERSIONS_MAX 20 /* each is read in this turn */
+#define RESUMED_VERSIONS_MAX 20  /* each is read in this turn */
+#define RESUMED_REMOVAL_US   DAY /* since an undo of data has removed the app */
 
 /* One app's layers on one agent. */
 struct layer_range {
@@ -230,23 +232,53 @@ const char *kept_files_feeder(const struct app *app, const struct spec *s)
 	return NULL;
 }
 
+/* ---- rollbacks ---- */
+
+struct generation_search {
+	struct spec *spec;
+	yyjson_mut_doc *doc;
+	yyjson_mut_val *definition;
+	const char *found; /* the newest version with that definition so far, in the spec's arena */
+};
+
+/* Frees `old`. */
+static void consider(struct generation_search *g, struct spec *old)
+{
+	if ((!g->found || strcmp(old->version, g->found) > 0) &&
+	    !app_config_differs(g->definition, spec_definition(g->doc, old))) {
+		g->found = arena_strdup(&g->spec->arena, old->version);
+		g->spec->generation = arena_strdup(&g->spec->arena, old->generation);
+	}
+	spec_free(old);
+}
+
+static void search_on_removed(void *search, const rec_App *app, const char *removed_at UNUSED)
+{
+	struct generation_search *g = search;
+	struct spec *old = NULL;
+	if (cstr_eq(app->id, g->spec->id) && spec_new(app, &old, &(struct err){ 0 }) == 0)
+		consider(g, old);
+}
+
+/* A version that cannot be read only leaves its files in the trash. */
 void kept_files_resume(struct marathon *ma, yyjson_mut_doc *doc, yyjson_mut_val *definition,
 		       struct spec *s)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	char **versions = NULL;
+	struct generation_search g = { .spec = s, .doc = doc, .definition = definition };
+	struct err ignored = { 0 };
+	struct spec *old = NULL;
+	char **versions = NULL, since[32];
 	size_t count = 0;
-	bool is_found = !s->keeps_files;
-	(void)records_versions(ma, &a, s->id, &versions, &count,
-			       &(struct err){ 0 }); /* else none */
-	for (size_t i = 0; !is_found && i < MIN(count, (size_t)RESUMED_VERSIONS_MAX); i++) {
-		struct spec *old = NULL;
-		is_found = records_version(ma, s->id, versions[i], &old, &(struct err){ 0 }) == 0 &&
-			   !app_config_differs(definition, spec_definition(doc, old));
-		if (is_found)
-			s->generation = arena_strdup(&s->arena, old->generation);
-		spec_free(old);
-	}
+	if (!s->keeps_files)
+		return;
+	(void)records_versions(ma, &a, s->id, &versions, &count, &ignored);
+	for (size_t i = 0; !g.found && i < MIN(count, (size_t)RESUMED_VERSIONS_MAX); i++)
+		if (records_version(ma, s->id, versions[i], &old, &ignored) == 0)
+			consider(&g, old);
+	time_iso(loop_unix_us(ma->loop) - RESUMED_REMOVAL_US, since);
+	if (!g.found)
+		(void)records_removed(ma, since, search_on_removed, &g, &ignored);
 }
 
 /* ---- the trash ---- */
@@ -303,7 +335,7 @@ static void retire(void *marathon, const char *agent_id, const volume_Layer *lay
 	struct marathon *ma = marathon;
 	const struct app *app = app_find(ma, layer->app);
 	const bool is_replaced =
-		app && app->spec && !cstr_eq(layer->generation, app->spec->generation);
+		!app || !app->spec || !cstr_eq(layer->generation, app->spec->generation);
 	volume_index_tell(ma->master->volumes, agent_id,
 			  &(volume_Ask){ .verb = volume_Ask_Verb_RETIRE,
 					 .session = layer->id,

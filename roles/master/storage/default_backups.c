@@ -76,8 +76,9 @@ void default_backups_begin(struct storage *s)
 	volume_Operation set = { .type = volume_Operation_Type_BACKUP_SCHEDULE,
 				 .store = arena_printf(&a, "%s:" SAFEGUARDS_STORE_DIRECTORY, node),
 				 .by_default = true };
-	if (access(arena_printf(&a, "%s" BACKUP_PASSPHRASE_TOLD, path), F_OK) != 0)
-		set.passphrase_place = arena_printf(&a, "%s on %s", path, m->node.ip);
+	const bool is_told = access(arena_printf(&a, "%s" BACKUP_PASSPHRASE_TOLD, path), F_OK) == 0;
+	set.passphrase_place = is_told ? BACKUP_PASSPHRASE_OF_ROOT
+				       : arena_printf(&a, "%s on %s", path, m->node.ip);
 	if (backup_passphrase_open(path, &passphrase, &e) == 0) {
 		set.passphrase = passphrase;
 		(void)storage_op_start(s, &set, NULL, &op, &e);

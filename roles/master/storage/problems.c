@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds what puts data at risk. */
 #include "roles/master/mesos/volumes.h"
+#include "roles/data/backup_passphrase.h"
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/default_backups.h"
 #include "roles/master/storage/job/fallbacks.h"
@@ -360,7 +361,8 @@ static void check_backups(struct storage *s, struct problem_list *l, const volum
 			     live->name);
 	else if (o->schedule && o->schedule->by_default)
 		check_left_out(s, l, o->schedule, all);
-	if (o->schedule && o->schedule->passphrase_place && !o->schedule->restic)
+	if (o->schedule && o->schedule->passphrase_place && !o->schedule->restic &&
+	    !cstr_eq(o->schedule->passphrase_place, BACKUP_PASSPHRASE_OF_ROOT))
 		problems_add(l, PROBLEM_BACKUP_PASSPHRASE, "backups",
 			     "their passphrase is only in %s, and a recovery needs it",
 			     o->schedule->passphrase_place);

@@ -60,10 +60,11 @@ volumes: {rows: }' >compose.override.yaml
 	eventually 20 in_trash /notes/web.discarded
 	inside web sh -c 'echo newer >/app/later'
 	dcos compose rollback >"$WORK/said" 2>&1
-	said 'web: what it has written with this very definition returns'
+	said 'web: the trash has files of its earlier containers'
 	dcos compose restart
 	inside web cat /uploads/one | grep -x picture
 	not inside web test -e /app/later
+	not inside web test -e /app/main
 	from_trash web /app/later | grep -x newer
 }
 
@@ -159,6 +160,27 @@ END
 	V=1 up
 	said '^web: the new volume /album/files takes over what is in /app/storage'
 	[ "$(inside worker cat /app/storage/one /app/storage/last /app/storage/.keep | xargs)" = 'picture last seed' ]
+	inside web sh -c 'echo newer >/app/storage/one'
+	dcos compose rollback
+	inside web cat /app/storage/one | grep -x newer
+	dcos compose down -v
+}
+
+test_an_undo_of_data_leaves_other_services_their_files() {
+	project undo <<<"{services: {web: {$(box), volumes: ['data:/data']}, other: {image: '$BOX', stop_signal: SIGKILL, ports: ['80'],
+		command: httpd -f, environment: [KEY=secret]}}, volumes: {data: }}"
+	V=1 up
+	inside web sh -c 'echo old >/app/mine'
+	V=2 up --save-data
+	inside other sh -c 'echo SQLite format 3 >/app/users.db'
+	dcos compose rollback --with-data --yes
+	inside other cat /app/users.db
+	inside web cat /app/mine | grep -x old
+	dcos compose strict on
+	sed -i "s/, volumes: \['data:.data'\]//" compose.yaml
+	V=1 refused 'no service would mount the volume /undo/data' up
+	sed -i 's/, volumes: {data: }//' compose.yaml
+	V=1 up
 	dcos compose down -v
 }
 

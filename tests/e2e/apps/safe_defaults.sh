@@ -34,6 +34,7 @@ END
 	eval "$(said 'dcos backup schedule --passphrase-file' | cut -d'`' -f2)"
 	[ -s ~/dcos-passphrase ]
 	not has_problem backup-passphrase
+	not dcos backup schedule --passphrase-file ~/dcos-pasphrase
 	dcos safeguards on --yes | tee "$WORK/said"
 	said 'nothing to switch on'
 	[ "$(said '^  [a-z]' | awk '{print $1}' | xargs)" = 'off-site alerts heartbeat' ]
@@ -73,8 +74,7 @@ test_plain_marathon_apps_are_spared_and_named() {
 	dcos marathon app add --wait <<<'{"id": "/plain", "cmd": "sleep 100000", "cpus": 0.01, "mem": 32, "container": {"type": "MESOS",
 		"volumes": [{"containerPath": "data", "mode": "RW", "external": {"name": "/plain-data", "provider": "dcos"}}]}}'
 	eventually 10 has_problem backup-none
-	eval "$(dcos status | grep -o 'dcos backup schedule --store [^`]*') --passphrase-file $WORK/mine"
-	[ -s "$WORK/mine" ]
+	eval "$(dcos status | grep -o 'dcos backup schedule --store [^`]*')"
 	not has_problem backup-none
 }
 

@@ -158,7 +158,7 @@ test_a_full_disk_takes_a_log_and_leaves_the_files_of_its_container() {
 	was_killed() { dcos marathon app show /full/web | jq -e '.lastTaskFailure.message | test("(?i)disk")'; }
 	dcos compose -p full -f - up -d <<<"$file"
 	in_web mkdir -p /app/uploads /app/logs
-	allocate /app/uploads/film $(($(on s2 df -m --output=avail /var/lib/dcos | tail -n 1) - 2600))
+	allocate /app/uploads/film $(($(type_in df -m --output=avail /var/lib/dcos | tail -n 1) - 2600))
 	allocate /app/logs/web.log 1000 || : # the session may end with its container
 	eventually 30 in_web sh -c 'test -s /app/uploads/film && ! test -e /app/logs/web.log'
 	eventually 10 was_killed

@@ -156,7 +156,7 @@ struct spec *api_next_version(struct change *c, yyjson_mut_doc *doc, yyjson_mut_
 		http_reply_err(c->req, &e);
 	else if (new_config)
 		s->checks_reach = true;          /* scaling, restarts and rollbacks keep what was stored */
-	if (s && new_config && before && c->req && http_query_bool(c->req, "resumeFiles", false))
+	if (s && new_config && c->req && http_query_bool(c->req, "resumeFiles", false))
 		kept_files_resume(c->ma, doc, app, s);
 	return s;
 }

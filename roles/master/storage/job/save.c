@@ -623,6 +623,8 @@ static int record(const struct saving *s, struct err *outcome)
 	const bool is_of_base =
 		!status.error || (cstr_eq(status.error, status.base_error) &&
 				  (!status.base_subject || cstr_eq(status.base_subject, subject)));
+	if (s->shelf.scheduled && outcome->code != 0 && !is_of_base)
+		status.base_error = NULL; /* two have failed, so only a whole backup ends that */
 	if (s->shelf.scheduled && saving_is_partial(s) && is_of_base) {
 		status.base_subject = subject;
 		status.error = status.base_error = outcome->code != 0 ? outcome->text : NULL;

@@ -27,7 +27,7 @@ static const char *scan(struct arena *a, int64_t ready_unix_us, volume_Layer lay
 	char *image = arena_printf(a, "%s/image", test_dir());
 	layer.image = &image;
 	layer.image_count = 1;
-	layer_scan(a, (struct layer_scan){ fd, ready_unix_us, MINUTE, false }, &layer);
+	layer_scan(a, (struct layer_scan){ fd, ready_unix_us, MINUTE }, &layer);
 	for (const volume_Written *d = layer.directories;
 	     d < layer.directories + layer.directories_count; d++)
 		buf_printf(&out, "%s %lld %lld%s%s\n", d->path, (long long)d->files,
