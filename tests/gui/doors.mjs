@@ -59,7 +59,7 @@ const IN_WEB = 'dcos compose exec -T web sh -c';
 async function create(p) {
 	fs.mkdirSync(`${WORK}/${p}`);
 	write(p);
-	await must(p, `${publish(p, 'true')}\ndcos compose up -d\n${IN_WEB} 'echo paid >/data/order'`);
+	await must(p, `git init -q -b main; git add -A; git commit -qm First\n${publish(p, 'true')}\ndcos compose up -d\n${IN_WEB} 'echo paid >/data/order'`);
 }
 
 const releases = async (p) => (await api(`projects/${p}`)).releases;
@@ -122,7 +122,7 @@ async function leave(p, script, signal) {
 }
 
 const pushing = (p, options = '') =>
-	`git init -q -b main; git add -A; git commit -qm Change; dcos compose remote
+	`git commit -qam Change; dcos compose remote
 	git push ${options} https://git:${TOKEN}@192.168.65.90/git/${p}.git main`;
 
 /* `steps` confirm each dialog by `say`, which first notes what the dialog shows. */
@@ -231,12 +231,11 @@ situation('a change of variables', 'key', {
 	runs: 'one new paid',
 });
 
-situation('a rollback past a release that has failed', 'back', {
+situation('a rollback from a release that crashes in a loop', 'back', {
 	async setUp(p) {
-		write(p, { word: 'two' });
-		await must(p, 'dcos compose up -d');
-		write(p, { word: 'three', begin: 'false' });
-		assert.equal((await run(p, 'dcos compose up -d')).ok, false);
+		write(p, { word: 'two', begin: 'test ! -e /data/poison' });
+		await must(p, `dcos compose up -d; ${IN_WEB} 'echo >/data/poison'`);
+		assert.equal((await run(p, 'dcos compose restart')).ok, false);
 	},
 	doors: {
 		command: (p) => run(p, 'dcos compose rollback'),
