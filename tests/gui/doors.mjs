@@ -59,7 +59,10 @@ const IN_WEB = 'dcos compose exec -T web sh -c';
 async function create(p) {
 	fs.mkdirSync(`${WORK}/${p}`);
 	write(p);
-	await must(p, `git init -q -b main; git add -A; git commit -qm First\n${publish(p, 'true')}\ndcos compose up -d\n${IN_WEB} 'echo paid >/data/order'`);
+	await must(
+		p,
+		`git init -q -b main; git add -A; git commit -qm First\n${publish(p, 'true')}\ndcos compose up -d\n${IN_WEB} 'echo paid >/data/order'`,
+	);
 }
 
 const releases = async (p) => (await api(`projects/${p}`)).releases;
@@ -184,15 +187,19 @@ function situation(title, name, { setUp, doors, runs, ok = true, items = [], sha
 				assert.ok(result.said.includes(words), `"${words}" is not shown ${why}`);
 		}
 		const all = Object.entries(doors);
-		if (shared) {
-			await prepare(name);
-			for (const door of all) await enter(door, name);
-		} else {
-			const ends = await Promise.allSettled(all.map((door) => enter(door)));
-			for (const end of ends) if (end.reason) throw end.reason;
+		try {
+			if (shared) {
+				await prepare(name);
+				for (const door of all) await enter(door, name);
+			} else {
+				const ends = await Promise.allSettled(all.map((door) => enter(door)));
+				for (const end of ends) if (end.reason) throw end.reason;
+			}
+		} finally {
+			// The weekly proof takes only ten projects.
+			for (const p of shared ? [name] : all.map(([door]) => `${name}-${door}`))
+				await must(p, 'dcos compose down -v --purge');
 		}
-		for (const p of shared ? [name] : all.map(([door]) => `${name}-${door}`))
-			await must(p, 'dcos compose down -v --purge');
 	});
 }
 
@@ -361,7 +368,7 @@ situation('a clone whose name is taken', 'taken', {
 
 const UNTESTED = /has not passed its test/;
 const repository = () => JSON.parse(dcos('backup', 'schedule', '--json')).schedule.restic;
-situation('a new schedule whose repository fails its test', 'store', {
+situation('a new schedule whose repository fails its test', 'schedule', {
 	shared: true,
 	doors: {
 		async command(p) {
