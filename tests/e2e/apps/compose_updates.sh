@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # One case for each way to update a project with data: a trial, an undo, an automatic update and a
-# new major version of PostgreSQL. The image's variable STEP is what its program does to the data.
+# new major version of PostgreSQL. CI also runs it under the sanitizers, so a proof and `down` are here too.
+# The image's variable STEP is what its program does to the data.
 # shellcheck disable=SC2016
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
@@ -48,6 +49,15 @@ test_an_undo_returns_the_code_with_its_data() {
 	cd "$WORK/wiki"
 	dcos compose rollback --with-data --yes --wait-timeout 300s
 	pages_are first
+}
+
+test_a_backup_is_proved_and_the_project_is_taken_down() {
+	cd "$WORK/wiki"
+	echo made-up >"$WORK/pass"
+	dcos backup create --store "$WORK/backups" --passphrase-file "$WORK/pass"
+	dcos backup prove /wiki --store "$WORK/backups" | grep 'Proof of /wiki passed'
+	dcos compose down -v --purge
+	dcos operation list --json | jq -e 'map(.type) == ["TRIAL", "TRIAL", "PROOF", "DOWN"]'
 }
 
 test_postgres_keeps_its_rows_in_a_new_major_version() {
