@@ -246,6 +246,8 @@ static int follow(struct cli *c, const volume_Operation *o, int fd, bool is_quie
 		    transfer(c, o, path, MOVE_FD(fd), e) != 0)
 			return e->code;
 		client_pause(c, MIN(pause_us, (int64_t)LOOK_MAX_US));
+		if (c->interrupted)
+			continue;
 		answer_fini(a);
 		*a = (struct answer){ 0 };
 		if (client_get(c, path, a, e) != 0)

@@ -12,6 +12,7 @@
 
 #define LOOK_FIRST_US (5 * MSEC) /* the pauses then grow with the wait */
 #define LOOK_EVERY_US (200 * MSEC)
+#define RECENT_US     MINUTE
 #define ELECTION_US   (5 * MINUTE) /* for which the masters may be away */
 
 static int read_progress(const struct answer *answer, struct arena *a, project_Progress *out,
@@ -33,12 +34,16 @@ static void print_lines(const project_Progress *p, struct progress *shown)
 		progress_say(shown, p->awaits);
 }
 
-/* With `cancels`, the first interruption cancels the operation, and a second one ends the wait. */
+/*
+ * With `cancels`, the first interruption cancels the operation, and a second one ends the wait.
+ * E_NOTLEADER: it ran a moment ago, and the leader no longer knows it.
+ */
 static int follow(struct cli *c, const char *id, bool cancels, struct arena *a, project_Result *out,
 		  struct err *e)
 {
 	AUTO_PROGRESS struct progress shown;
 	const int64_t start_us = loop_now_us(c->loop);
+	int64_t seen_us = time_unix_us(); /* this clock goes on while the machine sleeps */
 	bool is_cancelled = false;
 	progress_init(&shown);
 	goes_on_note("the operation continues; `dcos operation follow %s` shows it", id);
@@ -57,8 +62,11 @@ static int follow(struct cli *c, const char *id, bool cancels, struct arena *a, 
 			*e = (struct err){ 0 };
 			continue;
 		}
+		if (rc == E_NOTFOUND && !is_cancelled && time_unix_us() - seen_us < RECENT_US)
+			return e->code = E_NOTLEADER;
 		if (rc != 0 || read_progress(&answer, &scratch, &p, e) != 0)
 			return e->code;
+		seen_us = time_unix_us();
 		print_lines(&p, &shown);
 		from += p.lines_count;
 		if (p.result) {
@@ -109,7 +117,7 @@ int operation_run(struct cli *c, const project_Operation *o, struct arena *a, pr
 	*out = (project_Result){ 0 };
 	(void)fflush(stdout);
 	int rc = submit(c, o, a, out, e);
-	if (rc == E_NOTFOUND &&
+	if (rc == E_NOTLEADER &&
 	    o->type == project_Operation_Type_DOWN) { /* the next leader goes on */
 		*e = (struct err){ 0 };
 		rc = submit(c, o, a, out, e);

@@ -659,6 +659,7 @@ static int read_operation(struct http_req *r, project_Operation *out, struct err
 	    unknown_member(json_at(body, "trial"), MEMBERS(project_Trial), e) != 0 ||
 	    unknown_member(json_at(body, "proof"), MEMBERS(project_Proof), e) != 0 ||
 	    unknown_member(json_at(body, "down"), MEMBERS(project_Down), e) != 0 ||
+	    unknown_member(json_at(body, "down.files"), MEMBERS(project_Down_Files), e) != 0 ||
 	    unknown_member(json_at(body, "recovery"), MEMBERS(project_Recovery), e) != 0 ||
 	    pb_json_read(&r->arena, &project_Operation_json, body, out, e) != 0)
 		return e->code;

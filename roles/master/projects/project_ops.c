@@ -42,7 +42,7 @@ struct project_op {
 	size_t line_cap, line_bytes;
 	struct project_job *job;
 	bool is_cancelled, is_waiting; /* the second: for its claim */
-	int64_t ended_us;
+	int64_t ended_us, kept_us;
 	struct loop_defer step;
 };
 
@@ -160,6 +160,14 @@ void project_ops_drop(struct project_op *op)
 		return;
 	op->order.done = NULL;
 	end_as_cancelled(op, NULL);
+}
+
+void project_ops_disown(struct project_op *op)
+{
+	if (op && op->job)
+		op->order.done = NULL;
+	else
+		project_ops_drop(op);
 }
 
 static void op_free(struct project_op *op)
@@ -336,6 +344,7 @@ int project_ops_start(struct project_ops *all, const struct project_op_order *or
 				    .user = arena_strdup(&op->arena, order->uid),
 				    .begun_us = loop_unix_us(loop_of(all)) };
 	rnd_uuid4(op->progress.id);
+	op->kept_us = o->dry_run || o->type == project_Operation_Type_DISCARD ? MINUTE : KEPT_US;
 	op->order.claimed = op->rule->claimed ? op->rule->claimed
 			    : order->claimed  ? arena_strdup(&op->arena, order->claimed)
 					      : op->progress.project;
@@ -361,7 +370,7 @@ static void forget_old(struct project_ops *all)
 	for (struct project_op *op = project_ops_next(all, NULL), *next; op; op = next) {
 		next = project_ops_next(all, op);
 		if (op->progress.result &&
-		    (ended-- > KEPT_MAX || op->ended_us + KEPT_US < loop_now_us(loop_of(all))))
+		    (ended-- > KEPT_MAX || op->ended_us + op->kept_us < loop_now_us(loop_of(all))))
 			op_free(op);
 	}
 }

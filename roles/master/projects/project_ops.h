@@ -38,6 +38,8 @@ int project_ops_start(struct project_ops *all, const struct project_op_order *or
 void project_ops_cancel(struct project_op *op);
 /* Ends it at once, without `done`. */
 void project_ops_drop(struct project_op *op); /* NULL ok */
+/* The same, but a job that has begun runs to its end. */
+void project_ops_disown(struct project_op *op); /* NULL ok */
 
 /* Iterates from NULL on, oldest first. */
 struct project_op *project_ops_next(const struct project_ops *all, const struct project_op *after);

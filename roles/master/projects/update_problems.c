@@ -117,6 +117,6 @@ void update_problems_add_left_copy(struct problem_list *l, const struct project_
 {
 	struct problem *p = problems_add(
 		l, PROBLEM_TRIAL_LEFT, copy->id,
-		"a trial has left this copy behind, and the trial's login could not remove it");
+		"a trial has left this copy behind, and the cluster could not remove it");
 	offer(l, p, copy, "remove the copy", "down -v --purge");
 }

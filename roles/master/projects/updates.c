@@ -147,6 +147,13 @@ static void watch_on_discarded(void *arg, const struct project_op *op,
 	((struct update_watch *)arg)->is_left = project_ops_progress(op, 0, &a).result->error;
 }
 
+/* Only operations put copies there. Elsewhere, root must not delete more than the copy's maker may. */
+static bool is_in_place_for_copies(const struct update_watch *w, struct arena *a)
+{
+	return path_within(w->id, PROOFS_GROUP) ||
+	       cstr_eq(path_parent(a, w->id), arena_printf(a, "%s-trial", w->claimed));
+}
+
 static void discard_copy(struct update_watch *w)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -154,10 +161,13 @@ static void discard_copy(struct update_watch *w)
 	w->discard_us = loop_now_us(loop_of(w->updates)) + SHORT_JOB_US; /* if this fails */
 	if (!record)
 		return;
+	AUTO_FREE char *root = own_client_root_token(w->updates->projects->master);
 	const struct project_op_order order = { .wanted.type = project_Operation_Type_DISCARD,
 						.claimed = w->claimed,
-						.token = dom_text(record->settings, "trialToken",
-								  NULL),
+						.token = is_in_place_for_copies(w, &a)
+								 ? root
+								 : dom_text(record->settings,
+									    "trialToken", NULL),
 						.done = watch_on_discarded,
 						.arg = w };
 	(void)start_operation(w->updates, record, order, &(struct project_op *){ NULL },
@@ -367,7 +377,7 @@ static void watch_free(struct update_watch *w)
 	(void)map_remove_c(&w->updates->watches, w->id);
 	for (size_t i = 0; i < ARRAY_LEN(w->jobs); i++)
 		project_job_cancel(w->jobs[i]);
-	project_ops_drop(removal_of(w));
+	project_ops_disown(removal_of(w)); /* this may be its last step */
 	project_ops_drop(window_of(w->updates, w->id));
 	while (trial_of(w->updates, w->id))
 		project_ops_drop(trial_of(w->updates, w->id));

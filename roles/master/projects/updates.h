@@ -2,7 +2,8 @@
 /*
  * The leader's work between releases: automatic updates (update_rules.h), checks of images, the
  * reports of trials, the schemas after a cancelled release, and the removal of a copy that a trial
- * or proof has left. That removal has the operation's login, which the copy's record keeps as `trialToken`.
+ * or proof has left. That removal needs no login that has outlasted the trial, unless the copy is in
+ * an unusual place. For such a copy, the record keeps its maker's login as `trialToken`.
  */
 #pragma once
 

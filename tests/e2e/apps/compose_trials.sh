@@ -118,6 +118,8 @@ test_the_leader_removes_the_copy_of_a_trial_whose_process_has_died() {
 	not wait $!
 	said 'has died'
 	eventually 40 nothing_is_left
+	is_removed() { dcos operation list --json | jq -e 'last | .type == "DISCARD" and .result and .result.error == null'; }
+	eventually 10 is_removed
 }
 
 test_a_stop_cancels_a_trial_that_would_start_the_service_again() {
@@ -155,6 +157,15 @@ test_a_token_needs_the_group_of_the_copy_and_can_stop_after_the_report() {
 	said 'Trial passed'
 	inside web test ! -e /data/new
 	nothing_is_left
+}
+
+test_a_copy_goes_although_the_login_of_its_trial_has_ended() {
+	in_shop
+	STEP='sleep 1000' with_token "$(dcos compose token create brief --allow /shop-trial)" up --try &
+	eventually 20 copy_runs
+	dcos compose token revoke brief
+	not wait $!
+	eventually 60 nothing_is_left
 }
 
 run_tests

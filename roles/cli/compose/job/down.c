@@ -40,7 +40,6 @@ static int find_own_volumes(struct project *p, const project_Down *down, struct 
 		p->name);
 }
 
-/* A volume that other apps use stays, and is not worth a line. */
 static bool is_used_by_others(yyjson_val *volume, const struct dom *removed)
 {
 	yyjson_val *user;
@@ -66,11 +65,11 @@ static int settle_volumes(struct project_work *w, struct project *p, const struc
 		const bool is_inside = volume_is_in(name, p->to.group);
 		const bool goes =
 			takes_all_volumes(p, w->wanted->down) ? is_inside : dom_lists(own, name);
-		if ((!goes && !is_inside) || cstr_eq(json_str(volume, "state", ""), "TRASH") ||
-		    json_at(volume, "standby_of") ||
-		    is_used_by_others(volume, is_dry ? removed : NULL))
+		const bool is_used = is_used_by_others(volume, is_dry ? removed : NULL);
+		if ((!goes && (!is_inside || is_used)) || json_at(volume, "standby_of") ||
+		    cstr_eq(json_str(volume, "state", ""), "TRASH"))
 			continue;
-		if (!goes || !cstr_eq(json_str(volume, "state", ""), "READY"))
+		if (!goes || is_used || !cstr_eq(json_str(volume, "state", ""), "READY"))
 			work_tell(w, goes ? "unreached" : "kept", name, "The volume %s is kept",
 				  name);
 		else if (is_dry)

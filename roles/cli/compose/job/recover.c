@@ -125,6 +125,18 @@ static int await_agent(struct recovery_run *r, struct err *e)
 	return e->code;
 }
 
+/* The user's yes is about the servers of that moment, and not about one that has come or returned since. */
+static int keep_still_absent(struct recovery_run *r, struct dom *old, struct err *e)
+{
+	struct dom *absent;
+	if (list_old_nodes(r, &absent, e) != 0)
+		return e->code;
+	dom_each(old, node)
+		if (!dom_find(absent, node->key))
+			dom_remove(old, node);
+	return 0;
+}
+
 /* ---- code that fits the data ---- */
 
 static bool is_of(const struct dom *volume, const struct dom *project)
@@ -341,7 +353,7 @@ static int restore_volumes(struct recovery_run *r, bool *out_are_back, struct er
 	struct err why = { 0 };
 	struct dom *before, *after;
 	restore.without_log = r->wanted->without_log;
-	if (await_agent(r, e) != 0 || get(r, VOLUMES_PATH, &before, e) != 0)
+	if (get(r, VOLUMES_PATH, &before, e) != 0)
 		return e->code;
 	dom_each(r->projects, p)
 		if (has_lost_volume(p, dom_find(before, "volumes")) &&
@@ -587,7 +599,8 @@ int work_recover(struct project_work *w, struct err *e)
 		return takes_over ? write_question(&r, e) : 0;
 	if (!is_pending)
 		puts("This cluster makes its own backups, so nothing is left to recover.");
-	else if (restore_volumes(&r, &are_back, e) != 0 || list_old_nodes(&r, &old, e) != 0)
+	else if (await_agent(&r, e) != 0 || list_old_nodes(&r, &old, e) != 0 ||
+		 restore_volumes(&r, &are_back, e) != 0 || keep_still_absent(&r, old, e) != 0)
 		return e->code;
 	r.owes_address = takes_over;
 	const bool may_end = are_back || r.wanted->partial;
