@@ -6,7 +6,7 @@
 #include "roles/agent/host/destroy.h"
 
 #define MEMORY_BYTES GIB
-#define PROCESSES    64
+#define PROCESSES    512 /* with threads, of which an idle MongoDB 8 has about 60 */
 
 static int confine(struct agent *a, struct arena *arena, const struct image *image,
 		   dcos_ContainerSpec *s, struct err *e)
