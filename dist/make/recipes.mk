@@ -7,11 +7,11 @@ RECIPE_BASES = $(patsubst %,$(D)/recipes/%.tar,caddy node php python)
 caddy_BASE = caddy
 node_BASE = findutils
 node_SET_UP = $(D)/recipes/locks vite@6 @11ty/eleventy@3 express@5 fastify@5
-php_BASE = apache2 libapache2-mod-php composer php-xml php-slim php-symfony-framework-bundle
-python_BASE = python3-pip gunicorn uvicorn python3-django python3-whitenoise python3-flask python3-fastapi
+php_BASE = apache2 libapache2-mod-php composer php-xml php-slim php-symfony-framework-bundle php-laravel-framework php-sqlite3
+python_SET_UP = $(D)/recipes/locks django whitenoise psycopg2 flask flask-sqlalchemy fastapi-core uvicorn gunicorn
 
 # Without a umask, the cache of npm stays writable for the image's user.
-$(RECIPE_BASES): $(D)/recipes/%.tar: | $(D)/.packages-test
+$(RECIPE_BASES): $(D)/recipes/%.tar: tests/recipes/images/%.json | $(D)/.packages-test
 	@$(call say,IMAGE,$@)
 	$(Q)rm -rf $@.add && mkdir -p $@.add
 	$(Q)[ ! -e tests/recipes/set-up-$* ] || tests/recipes/set-up-$* $@.add $($*_SET_UP)
@@ -19,7 +19,7 @@ $(RECIPE_BASES): $(D)/recipes/%.tar: | $(D)/.packages-test
 	$(Q)rm -r $@.add
 
 ##@ Test
-test-recipes: all $(RECIPE_BASES) $(D)/buildah/image.tar ## real frameworks without a Dockerfile, from `git push` to a page over HTTPS
+test-recipes: all $(RECIPE_BASES) $(D)/servers/postgres/index.json $(D)/buildah/image.tar ## real frameworks without a Dockerfile, from `git push` to a page over HTTPS
 	$(Q)E2E_SECONDS=2400 tests/run tests/recipes/frameworks.sh
 test-deep: test-recipes
 bench bench-push: $(D)/recipes/caddy.tar

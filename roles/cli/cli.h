@@ -73,6 +73,7 @@ struct cli_flags {
 		char *branch, *files, *forge, *token_file, *ca_file, *allow, *of, *inherit, *unset;
 		int64_t poll_us, life_us, most, per_week;
 		char *dockerfile, *context, *target, *pre_start, *databases, *stand_ins, *wait_for, *images;
+		char *advice, *generate;
 		bool retry;
 	} git;
 };

@@ -33,6 +33,7 @@ with_package() { # PACKAGE SCRIPTS
 	jq ".scripts = $2" "$BASES/locks/$1/package.json" >package.json
 }
 compose() { dcos compose -p "${PWD##*/}" "$@"; }
+take_advice() { eval "$(said 'To make them' | cut -d'`' -f2)"; }
 ship() { commit && push dcos main; }
 browse() { curl -sS -m 10 --cacert "$WORK/site.crt" --connect-to ::192.168.65.60: "${@:2}" "https://${PWD##*/}.example.com$1"; } # PATH [FLAG...]
 has() { browse "$1" -f | grep -- "$2"; }
@@ -134,10 +135,126 @@ test_Express_and_Fastify() {
 	compose down
 }
 
+test_pnpm_and_Yarn() {
+	local tool
+	builder_mirror_publish node library/node:22
+	repository managers
+	for tool in pnpm yarn; do
+		cp "$BASES/locks/$tool"/* .
+		jq '.scripts.start = "node index.js"' "$BASES/locks/$tool/package.json" >package.json
+		echo 'require("express")().get("/", (_, a) => a.send(process.env.npm_config_user_agent)).listen(process.env.PORT)' >index.js
+		ship
+		serves "^$tool/" /app
+		start_over
+	done
+	compose down
+}
+
+test_a_Compose_file_for_development_gets_a_recipe() {
+	builder_mirror_publish node library/node:22
+	repository develop
+	with_package vite '{dev: "vite --host", build: "vite build"}'
+	echo '<title>%VITE_TITLE%</title>' >index.html
+	printf '%s\n' 'FROM node:22' 'WORKDIR /src' 'CMD npm run dev' >Dockerfile
+	echo 'services: {web: {build: ., expose: [5173], environment: [VITE_TITLE=Built], volumes: [".:/src"]}}' >compose.yaml
+	refused 'mounts its source' ship
+	take_advice
+	ship
+	serves '<title>Built' /srv
+	echo 'ENV A=1' >>Dockerfile
+	ship
+	said 'changes Dockerfile, but web is built from dockerfile_inline'
+	compose down
+}
+
+test_uv_and_Poetry() {
+	local tool
+	builder_mirror_publish python library/python:3.12
+	repository locked
+	for tool in uv poetry; do
+		cp -r "$BASES/locks/$tool"/* .
+		printf '%s\n' 'import bottle' 'app = bottle.Bottle()' "app.get('/')(lambda: 'Bottle by $tool')" >app.py
+		ship
+		serves "Bottle by $tool" /app
+		start_over
+	done
+	compose down
+}
+
+django_project() { # DATABASE: as `startproject` leaves it, with a page that counts its visits in the database
+	mkdir -p shop media
+	echo photo >media/photo
+	printf '%s\n' 'import os, sys' "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings')" | tee manage.py >shop/wsgi.py
+	echo 'from django.core.management import *; execute_from_command_line(sys.argv)' >>manage.py
+	echo 'from django.core.wsgi import *; application = get_wsgi_application()' >>shop/wsgi.py
+	cat >shop/settings.py <<-END
+		SECRET_KEY = 'known to all'
+		DEBUG = True
+		ALLOWED_HOSTS = []
+		INSTALLED_APPS = ['django.contrib.' + name for name in ('auth', 'contenttypes', 'staticfiles', 'admin.apps.SimpleAdminConfig')]
+		SILENCED_SYSTEM_CHECKS = ['admin.E%d' % n for n in range(400, 411)]
+		MIDDLEWARE = []
+		ROOT_URLCONF = 'shop.urls'
+		DATABASES = {'default': {
+		$1
+		}}
+		STATIC_URL = 'static/'
+		MEDIA_URL = 'media/'
+		MEDIA_ROOT = 'media'
+	END
+	cat >shop/urls.py <<-'END'
+		from django import http, urls
+		from django.conf import settings
+		from django.conf.urls.static import static
+		from django.contrib.auth.models import Group
+		urlpatterns = [urls.path('', lambda r: http.HttpResponse(f'{Group.objects.count()} rows, {settings.DEBUG}, {len(settings.SECRET_KEY)}')),
+		    urls.path('add', lambda r: http.HttpResponse(Group.objects.create(name='a').name))] + static(settings.MEDIA_URL, document_root=settings.MEDIA_ROOT)
+	END
+}
+
+keeps_its_rows() {
+	serves '0 rows, False, 64' /app
+	has /add a
+	has /static/admin/css/base.css body
+	has /media/photo photo
+	echo '# newer' >>shop/urls.py
+	ship
+	serves '1 rows' /app
+}
+
+test_Django_as_it_is_generated_keeps_SQLite() {
+	builder_mirror_publish python library/python:3.12
+	repository tutorial
+	echo django >requirements.txt
+	django_project "'ENGINE': 'django.db.backends.sqlite3', 'NAME': 'db.sqlite3'"
+	commit
+	refused 'reads secrets that are not set: SECRET_KEY' push -o dry-run dcos main
+	take_advice
+	ship
+	keeps_its_rows
+	compose down
+}
+
+test_Django_in_a_directory_gets_PostgreSQL_by_one_command() {
+	builder_mirror_publish python library/python:3.12
+	skopeo --insecure-policy copy -q --dest-tls-verify=false "oci:$E2E_TOP/build/deps/servers/postgres:1" docker://192.168.65.90:5000/library/postgres:17
+	repository ledger
+	mkdir ledger
+	cd ledger
+	printf '%s\n' django psycopg2 >requirements.txt
+	django_project $'"ENGINE": "django.db.backends.postgresql",\n"HOST": "localhost"'
+	refused 'no compose.yaml or Dockerfile at its top' ship
+	take_advice
+	ship
+	not said 'To make them'
+	keeps_its_rows
+	compose exec db psql -U app -tc 'select name from auth_group' | grep -x ' a'
+	compose down
+}
+
 test_Django_Flask_and_FastAPI() {
-	builder_mirror_publish python library/python:3.11
+	builder_mirror_publish python library/python:3.12
 	repository python
-	echo 3.11 >.python-version
 	printf '%s\r\n' Django whitenoise | iconv -t UTF-16 >requirements.txt
 	mkdir -p shop assets
 	echo 'body {}' >assets/site.css
@@ -154,7 +271,6 @@ test_Django_Flask_and_FastAPI() {
 	serves 'Django https' /app
 	has /static/site.css body
 	start_over
-	echo 3.11 >.python-version
 	echo flask >requirements.txt
 	echo /uploads/ >.gitignore
 	printf '%s\n' 'import flask' 'site = flask.Flask(__name__)' \
@@ -164,11 +280,80 @@ test_Django_Flask_and_FastAPI() {
 	ship
 	serves 'Flask 0' /app
 	has /add 1
-	echo uvicorn >requirements.txt # Debian's FastAPI does not satisfy its own metadata
+	echo fastapi >requirements.txt
 	printf '%s\n' 'from fastapi import FastAPI' 'api = FastAPI()' 'api.get("/")(lambda: "FastAPI " + open("uploads/a").read())' >app.py
 	compose production reset
 	ship
 	serves 'FastAPI x' /app
+	compose down
+}
+
+test_Flask_creates_its_tables_and_keeps_them() {
+	builder_mirror_publish python library/python:3.12
+	repository tables
+	printf '%s\n' flask flask-sqlalchemy pywin32==306 >requirements.txt
+	cat >app.py <<-'END'
+		import flask, flask_sqlalchemy
+		app = flask.Flask(__name__)
+		app.config['SQLALCHEMY_DATABASE_URI'] = 'sqlite:///notes.db'
+		db = flask_sqlalchemy.SQLAlchemy(app)
+		class Note(db.Model): id = db.Column(db.Integer, primary_key=True)
+		app.add_url_rule('/', 'front', lambda: f'{Note.query.count()} notes')
+		app.add_url_rule('/add', 'add', lambda: str([db.session.add(Note()), db.session.commit()]))
+		if __name__ == '__main__':
+		    with app.app_context(): db.create_all()
+		    app.run(debug=True)
+	END
+	ship
+	serves '0 notes' /app
+	has /add None
+	echo '# newer' >>app.py
+	ship
+	serves '1 notes' /app
+	compose down
+}
+
+test_Laravel_gets_its_key_and_keeps_its_rows() {
+	builder_mirror_publish php library/php:8.2-apache library/composer:2 mlocati/php-extension-installer:2
+	repository laravel
+	rm .env
+	mkdir -p public config bootstrap/cache database/migrations
+	touch bootstrap/cache/.gitignore
+	printf '%s\n' APP_ENV=local APP_KEY= APP_DEBUG=true APP_URL=http://localhost DB_CONNECTION=sqlite >.env.example
+	echo '{"require": {"php": "~8.2.0"}, "repositories": [{"packagist": false}]}' >composer.json
+	cat >bootstrap/app.php <<-'END'
+		<?php require 'Illuminate/autoload.php';
+		use Illuminate\{Contracts, Foundation};
+		$app = new Foundation\Application(dirname(__DIR__));
+		$app->singleton(Contracts\Http\Kernel::class, Foundation\Http\Kernel::class);
+		$app->singleton(Contracts\Console\Kernel::class, Foundation\Console\Kernel::class);
+		$app->singleton(Contracts\Debug\ExceptionHandler::class, Foundation\Exceptions\Handler::class);
+		return $app;
+	END
+	echo '<?php exit((require "bootstrap/app.php")->make(Illuminate\Contracts\Console\Kernel::class)->handle(new Symfony\Component\Console\Input\ArgvInput, new Symfony\Component\Console\Output\ConsoleOutput));' >artisan
+	cat >config/app.php <<-'END'
+		<?php return ['env' => env('APP_ENV'), 'debug' => env('APP_DEBUG'), 'url' => env('APP_URL'), 'key' => env('APP_KEY'), 'cipher' => 'AES-256-CBC',
+			'providers' => array_map(fn($name) => "Illuminate\\{$name}ServiceProvider", ['Cache\Cache', 'Database\Database', 'Encryption\Encryption',
+				'Filesystem\Filesystem', 'Queue\Queue', 'Foundation\Providers\ConsoleSupport', 'View\View'])];
+	END
+	echo '<?php return ["default" => env("DB_CONNECTION"), "migrations" => "migrations", "connections" => ["sqlite" => ["driver" => "sqlite", "database" => env("DB_DATABASE")]]];' >config/database.php
+	echo '<?php return new class extends Illuminate\Database\Migrations\Migration { function up() { app("db")->statement("create table notes (text)"); } };' \
+		>database/migrations/2020_01_01_000000_notes.php
+	cat >public/index.php <<-'END'
+		<?php $app = require '../bootstrap/app.php';
+		$app['router']->get('/add', fn() => (int) app('db')->table('notes')->insert(['text' => encrypt('kept')]));
+		$app['router']->get('/', fn() => 'Laravel ' . json_encode([config('app.env'), config('app.debug'), app('db')->table('notes')->pluck('text')->map(fn($text) => decrypt($text))]));
+		$app->make(Illuminate\Contracts\Http\Kernel::class)->handle(Illuminate\Http\Request::capture())->send();
+	END
+	commit
+	refused 'no variable is stored' push -o dry-run dcos main
+	take_advice
+	ship
+	serves 'Laravel ."production",false,..' /var/www/app
+	has /add 1
+	echo '// newer' >>public/index.php
+	ship
+	serves '"kept"' /var/www/app
 	compose down
 }
 

@@ -180,6 +180,7 @@ static struct dom *common_settings(struct project *p)
 	put_list(patch, "buildArgs", f->build_args);
 	put_changes(patch, f->env);
 	put_list(patch, "databases", f->git.databases);
+	put_list(patch, "generate", f->git.generate);
 	return patch;
 }
 
@@ -310,6 +311,26 @@ static int change(struct project *p, const struct dom *patch, struct answer *out
 	return 0;
 }
 
+static int add_advice(struct project *p, struct dom *patch, struct answer *a, struct err *e)
+{
+	const char *id = p->cli->flags.git.advice;
+	if (!id)
+		return 0;
+	if (patch->first)
+		return err_set(e, E_USAGE, "--advice was tried without other settings; give it alone");
+	if (get(p, a, e) != 0)
+		return e->code;
+	const struct dom *advice = dom_json_read(&p->facts, json_at(answer_json(a), "advice"));
+	if (!cstr_eq(dom_text(advice, "id", ""), id))
+		return err_set(e, E_CONFLICT,
+			       "the advice %.20s is gone, because a push or a change of the settings "
+			       "came after it; push again for new advice",
+			       id);
+	dom_each(dom_find(advice, "settings"), setting)
+		dom_put(patch, arena_strdup(&p->facts, setting->key), dom_copy(setting));
+	return 0;
+}
+
 static int cmd_remote(struct cli *c, struct err *e)
 {
 	AUTO_PROJECT struct project p = { 0 };
@@ -317,7 +338,7 @@ static int cmd_remote(struct cli *c, struct err *e)
 	if (open_project(&p, c, e) != 0)
 		return e->code;
 	struct dom *patch = common_settings(&p);
-	if (put_stand_ins(&p, patch, e) != 0)
+	if (put_stand_ins(&p, patch, e) != 0 || add_advice(&p, patch, &a, e) != 0)
 		return e->code;
 	const bool is_known = !patch->first && get(&p, &a, &(struct err){ 0 }) == 0;
 	dom_put_text(patch, "name", p.name);
@@ -687,6 +708,7 @@ static int cmd_previews_list(struct cli *c, struct err *e)
 	VALUES("file", git.files, "Compose file, from the top of the repository (repeat)"), VALUES("f", git.files, NULL), \
 	STAND_IN, \
 	VALUES("set", env, "SERVICE.KEY=[VALUE]: change or remove a key (repeat)"), \
+	VALUES("generate", git.generate, "a variable that gets a random value unless it has one (repeat)"), \
 	VALUE("images", git.images, "published: commits need not be built; built: they must"), \
 	VALUE("dockerfile", git.dockerfile, "deploy this Dockerfile, and no Compose file"), \
 	VALUE("context", git.context, "the directory of its build (at first the top)"), \
@@ -699,7 +721,7 @@ static int cmd_previews_list(struct cli *c, struct err *e)
 
 static const struct flag project_flags[] = { PROJECT, FLAG_END };
 static const struct flag list_flags[] = { FLAG_JSON, PROJECT, FLAG_END };
-static const struct flag remote_flags[] = { SETTINGS, PROJECT, FLAG_END };
+static const struct flag remote_flags[] = { VALUE("advice", git.advice, "make the edits that the last push has listed under this id"), SETTINGS, PROJECT, FLAG_END };
 static const struct flag source_flags[] = {
 	VALUES("file", git.files, "Compose file of the repository that it applies to (repeat)"), VALUES("f", git.files, NULL),
 	VALUES("profile", compose.profiles, "also the services of this profile (repeat)"),

@@ -20,7 +20,7 @@ static void append_variables(struct project *p, const char *directory)
 		&p->facts, compose_relative(c, c->cwd, compose_path(c, directory, ".env")));
 	(void)file_read(path, &committed, &(struct err){ 0 }); /* most commits have none */
 	dom_put_text(files, path,
-		     arena_printf(&p->facts, "%s%s",
+		     arena_printf(&p->facts, "%s%s\n",
 				  dom_text(dom_find(files, path), "", committed ? committed : ""),
 				  dom_text(p->stand_ins, "variables", "")));
 }
@@ -101,6 +101,9 @@ static struct review review_of(struct project *p)
 		.domains = f->compose.domains,
 		.stand_ins = dom_find(p->stand_ins, "files"),
 		.candidates = dom_find(p->stand_ins, "candidates"),
+		.read_names = dom_find(p->stand_ins, "readNames"),
+		.changed = dom_find(p->stand_ins, "changedCode"),
+		.premise = dom_find(p->stand_ins, "premise"),
 		.has_chosen_files = f->compose.files ||
 				    dom_find(p->compose.variables, "COMPOSE_FILE") ||
 				    dom_find(p->compose.variables, COMPOSE_PRODUCTION_VARIABLE),
@@ -129,7 +132,7 @@ void stand_ins_review(struct project *p)
 const char *stand_ins_unbuilt_dockerfile(struct project *p)
 {
 	const struct review review = review_of(p);
-	return review_unbuilt_dockerfile(&review, dom_find(p->stand_ins, "changedCode"));
+	return review_unbuilt_dockerfile(&review, review.changed);
 }
 
 void stand_ins_print_facts(struct project *p)

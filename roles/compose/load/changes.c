@@ -101,6 +101,18 @@ static void merge_value(struct compose *c, const char *service, const char *path
 		canon_merge(c->model, file);
 }
 
+/* `key` is SECTION.NAME. */
+static void declare_entry(struct compose *c, const char *key)
+{
+	struct dom *file = dom_new(&c->arena, DOM_MAP);
+	struct str name = str_of(key);
+	const char *section = arena_str(&c->arena, str_cut(&name, '.'));
+	(void)dom_open(dom_open(file, section, DOM_MAP), name.p, DOM_MAP);
+	canon_read(c, file, c->directory);
+	if (!c->failed)
+		canon_merge(c->model, file);
+}
+
 void compose_changes_apply(struct compose *c)
 {
 	struct dom *services = dom_find(c->model, "services");
@@ -112,6 +124,8 @@ void compose_changes_apply(struct compose *c)
 		const bool is_entry = cstr_starts(key, "volumes.") || cstr_starts(key, "networks.");
 		if (!service && is_entry && value.len == 0)
 			compose_changes_remove(c->model, key);
+		else if (!service && is_entry && str_eq_c(value, "{}"))
+			declare_entry(c, key);
 		else if (!service && !strchr(key, '.') && str_starts(value, STR("{")))
 			merge_value(c, key, NULL, value);
 		else if (!service)

@@ -6,6 +6,7 @@
  *     web.env_file=.env       a value is YAML, and is merged as from a further Compose file
  *     web.volumes./data=/data a mount is named by its target
  *     app={build: .}          a map adds a service
+ *     volumes.data={}         declares a top-level volume or network
  *     web.command=            an empty value removes a key,
  *     volumes.data.name=      also one of a top-level volume or network,
  *     proxy=                  or a service, and the dependencies on it

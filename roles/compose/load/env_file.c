@@ -167,10 +167,12 @@ void env_file_read(struct compose *c, const struct dom *file, const struct varia
 		return;
 	bool has_stored = add_stored(c, path, into);
 	if (c->disk.read(c->disk.arg, &c->arena, path, &text, &e) != 0) {
-		if (e.code != E_NOTFOUND || (dom_true(file, "required") && !has_stored))
+		const bool is_needed = dom_true(file, "required") && !has_stored;
+		if (e.code != E_NOTFOUND || is_needed)
 			compose_obstruct(c, file, "%s", e.text);
-		else
-			dom_put_text(c->missed_files, NULL, path);
+		if (e.code == E_NOTFOUND)
+			dom_put_text(c->missed_files, NULL, path)->marks =
+				is_needed ? COMPOSE_ASKED : 0;
 		return;
 	}
 	dom_put_text(c->env_files, NULL, path)->tag = dom_text(file, "format", NULL);

@@ -358,7 +358,14 @@ int compose_load(struct compose *c, const struct compose_request *r)
 		dom_put_text(paths, NULL, production_path(c));
 	c->model = read_project(&top, paths);
 	dom_put_text(c->model, "name", name);
+	const struct dom *written = dom_find(c->model, "services");
+	struct dom *known = dom_new(&c->arena, DOM_MAP);
+	dom_each(written, service)
+		dom_put_bool(known, service->key, true);
 	compose_changes_apply(c);
+	dom_each(written, service) /* one that --set has added belongs to the top */
+		if (!dom_find(known, service->key))
+			dom_open(top.services, service->key, DOM_NULL);
 	if (!c->failed)
 		canon_finish(c, c->model);
 	if (!c->failed && !dom_first(dom_find(c->model, "services")))

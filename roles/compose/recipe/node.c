@@ -66,6 +66,9 @@ static const char *version_of(const struct recipe *r)
 			     recipe_find(r, recipe_read(r, files[i]), "^ *v?(\\d+)"));
 	if (!constraints->first)
 		dom_put_text(constraints, NULL, json_str(r->package, "engines.node", NULL));
+	if (!constraints->first)
+		dom_put_text(constraints, NULL,
+			     recipe_find(r, recipe_read(r, "Dockerfile"), "^FROM node:(\\d+)"));
 	/* webpack 4 needs a hash that later versions lack. */
 	const bool is_old =
 		recipe_find(r, json_str(r->package, "dependencies.react-scripts", NULL),
@@ -196,10 +199,16 @@ static const char *start_of(const struct recipe *r)
 	for (size_t i = 0; i < ARRAY_LEN(scripts); i++)
 		if (script_of(r, scripts[i]) && !is_for_development(r, script_of(r, scripts[i])))
 			return arena_printf(r->arena, "%s run %s", manager_of(r)->name, scripts[i]);
-	const char *watched =
-		recipe_find(r, script_of(r, "start"), "^(?:nodemon|node --watch) +([\\w./-]+)$");
-	if (watched && !str_ends(str_of(watched), STR(".ts")))
+	const char *watched = recipe_find(r, script_of(r, script_of(r, "start") ? "start" : "dev"),
+					  "^(?:npx )?(?:nodemon|node --watch)(?: .*)? (\\.?[\\w/][\\w./-]*)$");
+	if (watched && !str_ends(str_of(watched), STR(".ts")) &&
+	    !recipe_find(r, script_of(r, "start"), "(babel|ts-node|tsx|&)"))
 		return arena_printf(r->arena, "node %s", watched);
+	const char *typed = recipe_find(r, script_of(r, script_of(r, "start") ? "start" : "dev"),
+					"^(?:nodemon|ts-node-dev|tsx watch)[^&]* ([\\w./-]+\\.ts)\"?$");
+	if (typed && depends_on(r, "tsx ts-node ts-node-dev"))
+		return arena_printf(r->arena, "%s %s",
+				    depends_on(r, "tsx") ? "tsx" : "ts-node --transpile-only", typed);
 	for (size_t i = 0; script_of(r, "build") && i < ARRAY_LEN(frameworks); i++)
 		if (depends_on(r, frameworks[i].package))
 			return frameworks[i].start;
@@ -246,6 +255,23 @@ static void add_built_site(struct recipe *r)
 	recipe_add(r, "site", facts);
 }
 
+/* A program that ignores PORT names its own in the file that starts it. */
+static const char *port_of(const struct recipe *r, const char *start)
+{
+	const char *script = recipe_find(r, start, "^\\w+ run (\\S+)$");
+	const char *file =
+		recipe_find(r, script ? script_of(r, script) : start, "node (?:.* )?([\\w./-]+)$");
+	const char *code = file ? recipe_read(r, file) : "";
+	if (file && !code[0])
+		code = recipe_read(r, arena_printf(r->arena, "%s.js", file));
+	const char *port = recipe_find(r, script ? script_of(r, script) : start, FIXED_PORT);
+	if (!port)
+		port = recipe_find(r, code, "^[^/]*\\.listen\\( *(\\d{2,5})");
+	if (!port && !strstr(code, "env.PORT"))
+		port = recipe_find(r, code, "^(?:const|let|var) (?:PORT|port) *= *(\\d{2,5})");
+	return port ? port : "3000";
+}
+
 int recipe_node(struct recipe *r, struct err *e)
 {
 	const bool calls_start = recipe_find(r, r->web, "^(npm|yarn|pnpm)( run)? start$");
@@ -253,7 +279,11 @@ int recipe_node(struct recipe *r, struct err *e)
 	if (start) {
 		struct dom *facts = add_install(r, false);
 		dom_put_text(facts, "start", recipe_command(r, start));
-		recipe_add(r, "node-server", facts);
+		dom_put_text(facts, "port", port_of(r, start));
+		recipe_add(r, "node-build", facts);
+		if (depends_on(r, "sqlite3 better-sqlite3"))
+			recipe_keep_sqlite(r, "db.js database.js server.js app.js index.js");
+		recipe_add(r, "server", facts);
 		return 0;
 	}
 	if (depends_on(r, SERVER_PACKAGES))

@@ -162,6 +162,11 @@ const char *recipe_command(const struct recipe *r, const char *command)
 	return is_simple ? arena_printf(r->arena, "exec %s", command) : command;
 }
 
+bool recipe_has_release(const struct recipe *r)
+{
+	return recipe_find(r, recipe_read(r, "Procfile"), "^(release) ?:");
+}
+
 int recipe_refuse_start(const char *kind, const char *example, struct err *e)
 {
 	return err_set(e, E_INVALID,

@@ -34,6 +34,29 @@ void recipe_add(struct recipe *r, const char *part, const struct dom *facts)
 		add_line(r, arena_str(r->arena, line), facts);
 }
 
+void recipe_add_volume(struct recipe *r, const char *name, const char *first)
+{
+	struct dom *facts = dom_new(r->arena, DOM_MAP);
+	dom_put_text(facts, "directory", arena_printf(r->arena, "/app/%s", name));
+	dom_put_text(facts, "first", first);
+	recipe_add(r, "volume", facts);
+}
+
+/* A volume over the file's directory would hide new code. */
+void recipe_keep_sqlite(struct recipe *r, const char *sources)
+{
+	const char *file = NULL;
+	for (struct str rest = str_of(sources); rest.p && !file;)
+		file = recipe_find(r, recipe_read(r, arena_str(r->arena, str_cut(&rest, ' '))),
+				   "^[^#]*['\"](?:sqlite:///)?(?:\\./)?(\\w[\\w-]*\\.(db|sqlite3?))['\"]");
+	if (file)
+		recipe_add_volume(r, "sqlite",
+				  arena_printf(r->arena,
+					       " && if [ -e %s ]; then mv %s sqlite; fi && ln -s "
+					       "sqlite/%s .",
+					       file, file, file));
+}
+
 void recipe_put_build(struct dom *build, const char *recipe)
 {
 	AUTO_BUF struct buf literal = BUF_INIT;
@@ -103,7 +126,7 @@ static int choose(struct recipe *r, struct err *e)
 		     "Gemfile pom.xml build.gradle build.gradle.kts go.mod Cargo.toml mix.exs") &&
 	    !runs_node && !recipe_python_serves(r))
 		return err_set(e, E_NOTFOUND, "there is no recipe for this language");
-	if (has_python && !(r->package && runs_node) && (r->web || recipe_python_serves(r)))
+	if (has_python && !(r->package && runs_node) && (r->web || recipe_python_serves(r) || recipe_has(r, "manage.py")))
 		return recipe_python(r, e);
 	const int rc = r->package ? recipe_node(r, e) : E_NOTFOUND;
 	if (rc != E_NOTFOUND)

@@ -8,6 +8,8 @@
 #include "net/json.h"
 #include "roles/compose/recipe/recipe.h"
 
+#define FIXED_PORT "(?:0\\.0\\.0\\.0:| :|--port[ =]|\\.port[ =]| -p |PORT=)(\\d{2,5})" /* in a command */
+
 struct recipe {
 	const struct recipe_request *request;
 	struct arena *arena;
@@ -19,6 +21,10 @@ struct recipe {
 /* recipe.c */
 /* Appends a part. `facts` is a map of texts. */
 void recipe_add(struct recipe *r, const char *part, const struct dom *facts);
+/* A directory below /app. `first` is " && COMMAND" that fills it, or "". */
+void recipe_add_volume(struct recipe *r, const char *name, const char *first);
+/* Links the first SQLite file that these space-separated files name into a volume. */
+void recipe_keep_sqlite(struct recipe *r, const char *sources);
 
 /* reading.c; paths are from the top */
 bool recipe_has(const struct recipe *r, const char *path);
@@ -36,6 +42,7 @@ const char *recipe_choose_version(const struct recipe *r, const char *known,
 				  const struct dom *constraints);
 /* What follows CMD, so that the command gets the signals. */
 const char *recipe_command(const struct recipe *r, const char *command);
+bool recipe_has_release(const struct recipe *r); /* a command of the Procfile, which migrates */
 int recipe_refuse_start(const char *kind, const char *example, struct err *e);
 
 /* node.c */

@@ -6,17 +6,20 @@
  * draft is exactly what the command gives.
  */
 #include "net/base/shell.h"
+#include "net/tls/tls.h"
 #include "roles/compose/load/changes.h"
 #include "roles/compose/review/review_int.h"
 #include "roles/compose/translate/translate.h"
 
-#define DRAFTS_MAX 48
+#define DRAFTS_MAX 64
 /* Tools that a file for production leaves out on purpose. */
 #define DEVELOPER_TOOLS                                                                            \
 	"adminer phpmyadmin pgadmin4 mongo-express mailhog mailpit maildev mailcatcher"
-#define INSTALLED_CODE "node_modules vendor venv next nuxt"
+#define COMMAND_BYTES 600 /* a longer command names the advice, and not its edits */
+#define ID_BYTES      4
 
 struct review_draft {
+	const struct review *original;
 	struct compose compose;
 	struct review review;
 	struct dom *edits;   /* in the review's arena, like `working` */
@@ -30,17 +33,26 @@ static void draft_free(struct review_draft *d)
 }
 
 /* The disk keeps what it has read, so that needs the lasting arena. */
-static int draft_read(void *review, struct arena *a UNUSED, const char *path, struct str *out,
+static int draft_read(void *draft, struct arena *a UNUSED, const char *path, struct str *out,
 		      struct err *e)
 {
-	const struct review *r = review;
+	struct review_draft *d = draft;
+	const struct review *r = d->original;
+	dom_each(d->edits, edit) {
+		struct str text = str_of(dom_text(edit, "value", ""));
+		if (cstr_eq(dom_text(edit, "flag", ""), "--stand-in") &&
+		    str_eq_c(str_cut(&text, '='), compose_relative(&d->compose, d->compose.cwd, path))) {
+			*out = text;
+			return 0;
+		}
+	}
 	return r->disk.read(r->disk.arg, r->arena, path, out, e);
 }
 
-static int draft_list(void *review, struct arena *a, const char *path, struct compose_entry **out,
+static int draft_list(void *draft, struct arena *a, const char *path, struct compose_entry **out,
 		      struct err *e)
 {
-	const struct review *r = review;
+	const struct review *r = ((struct review_draft *)draft)->original;
 	return r->disk.list(r->disk.arg, a, path, out, e);
 }
 
@@ -72,7 +84,8 @@ static const char *changes_of(const struct review *r, const struct dom *edits)
 		else if (cstr_eq(flag, "--volume"))
 			buf_printf(&lines, "web.volumes.%s=%s\n", value, value);
 		else if (cstr_eq(flag, "--pre-start"))
-			buf_puts(&lines, "pre-start={image: '${COMPOSE_PROJECT_NAME}-web'}\n"
+			buf_puts(&lines, "pre-start={image: '${COMPOSE_PROJECT_NAME}-web', "
+					 "env_file: [{path: .env, required: false}]}\n"
 					 "web.depends_on=[pre-start]\n");
 	}
 	return arena_strdup(r->arena, buf_cstr(&lines));
@@ -98,19 +111,31 @@ static struct review_draft *draft_new(const struct review *r, struct dom *edits)
 {
 	struct review_draft *d = xcalloc(1, sizeof(*d));
 	struct compose *c = &d->compose;
-	compose_init(c, &(struct compose_disk){ draft_read, draft_list, (void *)r },
-		     r->compose->cwd);
+	struct dom *stand_ins = r->stand_ins ? dom_copy(r->stand_ins) : dom_new(r->arena, DOM_MAP);
+	d->original = r;
+	compose_init(c, &(struct compose_disk){ draft_read, draft_list, d }, r->compose->cwd);
 	c->collects = true;
 	dom_each(r->compose->variables, variable)
 		if (!variable->file && !(variable->marks & COMPOSE_STORED))
 			dom_put_text(c->variables, variable->key, variable->text);
 	dom_each(r->compose->stored, variable)
 		dom_put_text(c->stored, variable->key, variable->text);
+	dom_each(edits, edit) {
+		struct str value = str_of(dom_text(edit, "value", ""));
+		if (cstr_eq(dom_text(edit, "flag", ""), "--stand-in"))
+			dom_put_bool(stand_ins, arena_str(r->arena, str_cut(&value, '=')), true);
+		else if (cstr_eq(dom_text(edit, "flag", ""), "--generate") &&
+			 !dom_text(dom_find(c->stored, value.p), "", "")[0])
+			dom_put_text(c->stored, value.p,
+				     arena_printf(r->arena, REVIEW_GENERATED "%s-", value.p));
+	}
 	dom_put_text(c->variables, COMPOSE_CHANGES_VARIABLE, changes_of(r, edits));
 	d->edits = edits;
 	d->working = dom_new(r->arena, DOM_LIST);
 	d->review = *r;
 	d->review.compose = c;
+	d->review.disk = c->disk;
+	d->review.stand_ins = stand_ins;
 	d->review.request.files = lines_of(edits, "-f", r->request.files);
 	d->review.has_chosen_files |= lines_of(edits, "-f", NULL) != NULL;
 	d->review.domains = lines_of(edits, "--domain", r->domains);
@@ -155,7 +180,7 @@ static bool holds_data(const struct dom *mount)
 {
 	const char *target = dom_text(mount, "target", "");
 	if (cstr_eq(dom_text(mount, "type", ""), "volume"))
-		return !review_text_mentions(target, INSTALLED_CODE);
+		return !review_text_mentions(target, REVIEW_INSTALLED_CODE);
 	return !dom_true(mount, "read_only") && review_text_mentions(target, REVIEW_DATA_NAMES);
 }
 
@@ -192,7 +217,8 @@ static bool loses_program(const struct review *before, const struct dom *service
 	return (!review_has_command(successor) && !(restages && port.may_be_80) &&
 		is.program.command.len == 0 && is.program.entrypoint.len == 0) ||
 	       (restages && review_has_command(successor)) ||
-	       (port.port != 0 && !review_declares_port(successor, port.port)) ||
+	       (port.port != 0 && !review_declares_port(successor, port.port) &&
+		!dom_at(successor, "build.dockerfile_inline")) || /* a recipe follows PORT */
 	       (review_text_mentions(review_program_text(before, service), "migrate") &&
 		!review_text_mentions(review_program_text(after, successor), "migrate"));
 }
@@ -214,7 +240,7 @@ static bool loses_something(const struct review_draft *before, const struct revi
 		     !dom_lists(after->working, successor->key)) ||
 		    (dom_find(service, "build") && !review_image_of(new, successor).builder) ||
 		    loses_mount(old, service, new, successor) ||
-		    (!has_other_files && loses_program(old, service, new, successor)))
+		    (!has_other_files && !dom_true(remedy, "keepsProgram") && loses_program(old, service, new, successor)))
 			return true;
 	}
 	return false;
@@ -243,12 +269,25 @@ struct review_advice {
 	unsigned drafts;
 };
 
+/* The settings have one value for each key of --set. */
+static bool is_replaced(const struct dom *earlier, const struct dom *edit)
+{
+	const char *flag = dom_text(edit, "flag", ""), *value = dom_text(edit, "value", "");
+	const size_t len = cstr_eq(flag, "--set") ? strcspn(value, "=") : strlen(value);
+	return cstr_eq(dom_text(earlier, "flag", ""), flag) &&
+	       strncmp(dom_text(earlier, "value", ""), value, len + 1) == 0;
+}
+
 static bool try_remedy(struct review_advice *a, const struct dom *finding, const struct dom *remedy)
 {
 	struct dom *edits = dom_copy(a->present->edits);
 	dom_each(dom_find(remedy, "edits"), edit) {
-		if (strpbrk(dom_text(edit, "value", ""), "`\r\n")) /* it could not be pasted */
+		if (!cstr_eq(dom_text(edit, "flag", ""), "--stand-in") &&
+		    strpbrk(dom_text(edit, "value", ""), "`\r\n")) /* it could not be pasted */
 			return false;
+		dom_each(edits, earlier)
+			if (is_replaced(earlier, edit))
+				dom_remove(edits, earlier);
 		dom_put(edits, NULL, dom_copy(edit));
 	}
 	a->drafts++;
@@ -286,7 +325,8 @@ static void add_setting(struct dom *settings, const char *flag, const char *valu
 {
 	static const char *const lists[][2] = { { "-f", "files" },
 						{ "--domain", "domains" },
-						{ "--volume", "volumes" } };
+						{ "--volume", "volumes" },
+						{ "--generate", "generate" } };
 	struct str rest = str_of(value);
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
 		if (cstr_eq(flag, lists[i][0]))
@@ -294,10 +334,12 @@ static void add_setting(struct dom *settings, const char *flag, const char *valu
 				     value[0] ? value : NULL);
 	if (cstr_eq(flag, "--pre-start"))
 		dom_put_text(settings, "preStart", value);
-	if (!cstr_eq(flag, "--set"))
+	if (cstr_eq(flag, "--context") || cstr_eq(flag, "--dockerfile"))
+		dom_put_text(settings, flag + strlen("--"), value);
+	if (!cstr_eq(flag, "--set") && !cstr_eq(flag, "--stand-in"))
 		return;
 	const char *key = arena_str(settings->arena, str_cut(&rest, '='));
-	dom_put_text(dom_open(settings, "set", DOM_MAP), key, rest.p);
+	dom_put_text(dom_open(settings, cstr_eq(flag, "--set") ? "set" : "standIns", DOM_MAP), key, rest.p);
 }
 
 static struct dom *describe(const struct review_advice *a)
@@ -310,6 +352,17 @@ static struct dom *describe(const struct review_advice *a)
 		const char *flag = dom_text(edit, "flag", ""), *value = dom_text(edit, "value", "");
 		buf_printf(&command, " %s %s", flag, shell_quote(arena, value));
 		add_setting(dom_open(advice, "settings", DOM_MAP), flag, value);
+	}
+	uint8_t sum[32];
+	char id[2 * ID_BYTES + 1];
+	sha256(buf_cstr(&command), command.len, sum);
+	hex_encode(sum, ID_BYTES, id);
+	dom_put_text(advice, "id", arena_strdup(arena, id));
+	/* The cluster keeps a dry run's advice only for a new project. */
+	if (a->review->is_first &&
+	    (command.len > COMMAND_BYTES || dom_at(advice, "settings.standIns"))) {
+		buf_reset(&command);
+		buf_printf(&command, "%s remote --advice %s", a->review->command, id);
 	}
 	dom_put(advice, "effects", a->effects);
 	dom_put_text(advice, "command", arena_strdup(arena, buf_cstr(&command)));
@@ -329,10 +382,15 @@ static void note(const struct review *r, const struct dom *finding, const char *
 struct dom *review_repository(const struct review *r)
 {
 	struct review_advice a = { .review = r,
-				   .present = draft_new(r, dom_new(r->arena, DOM_LIST)),
+				   .present = draft_new(r, r->premise ? dom_copy(dom_find(r->premise, "edits"))
+								      : dom_new(r->arena, DOM_LIST)),
 				   .settled = dom_new(r->arena, DOM_LIST),
 				   .effects = dom_new(r->arena, DOM_LIST),
 				   .hopeless = dom_new(r->arena, DOM_LIST) };
+	if (r->premise) {
+		dom_put_bool(dom_put(a.settled, NULL, dom_copy(r->premise)), "fails", true);
+		dom_put_text(a.effects, NULL, dom_text(r->premise, "effect", ""));
+	}
 	while (settle_one(&a))
 		;
 	dom_each(a.settled, finding)

@@ -2,26 +2,16 @@
 #include "roles/compose/review/review_int.h"
 
 /* clang-format off */
-static const struct {
-	const char *file, *text, *package;
-} drivers[] = {
-	{ "config/database.yml",  "adapter: postgresql", "postgresql" },
-	{ "go.mod",               "/jackc/pgx",          "postgresql" },
-	{ "go.mod",               "/lib/pq",             "postgresql" },
-	{ "go.mod",               "/driver/postgres",    "postgresql" },
-	{ "go.mod",               "/go-sql-driver/mysql", "mysql" },
-	{ "package.json",         "\"mysql2\"",          "mysql" },
-	{ "package.json",         "\"mysql\"",           "mysql" },
-	{ "package.json",         "\"mongoose\"",        "mongodb" },
-	{ "requirements.txt",     "asyncpg",             "postgresql" },
-	{ "requirements.txt",     "mysqlclient",         "mysql" },
-	{ "mix.exs",              ":postgrex",           "postgresql" },
-	{ "package.json",         "\"pg\"",              "postgresql" },
-	{ "prisma/schema.prisma", "\"postgresql\"",      "postgresql" },
-	{ "prisma/schema.prisma", "\"mysql\"",           "mysql" },
-	{ "pyproject.toml",       "psycopg",             "postgresql" },
-	{ "requirements.txt",     "psycopg",             "postgresql" },
-	{ "Cargo.toml",           "\"postgres\"",        "postgresql" },
+/* The first row whose file has the text tells how a recipe's application migrates. */
+static const struct { const char *file, *text, *command; } migrations[] = {
+	{ "prisma/migrations/migration_lock.toml", "", "npx prisma migrate deploy" },
+	{ "prisma/schema.prisma",   "",                "npx prisma db push" },
+	{ "package.json",           "\"db:migrate\"",  "npm run db:migrate" },
+	{ "package.json",           "\"migrate\"",     "npm run migrate" },
+	{ "package.json",           "\"db:push\"",     "npm run db:push" },
+	{ "migrations/alembic.ini", "",                "flask db upgrade" },
+	{ "alembic.ini",            "",                "alembic upgrade head" },
+	{ "composer.json",          "doctrine-migrations-bundle", "php bin/console doctrine:migrations:migrate -n --allow-no-migration --env=prod" },
 };
 /* clang-format on */
 
@@ -42,31 +32,6 @@ static const char *value_in(const struct review *r, const char *file, const char
 	return found.len > 0 ? arena_str(r->arena, found) : NULL;
 }
 
-static bool names_database(const struct dom *web)
-{
-	dom_each(dom_find(web, "environment"), variable)
-		if (review_text_mentions(variable->key,
-					 "database db mongo mongodb mysql postgres") &&
-		    review_text_mentions(variable->key, "url uri host") &&
-		    !review_mentions(variable, "localhost 127.0.0.1"))
-			return true;
-	return false;
-}
-
-static void check_database(const struct review *r)
-{
-	for (size_t i = 0; i < ARRAY_LEN(drivers); i++) {
-		const char *text = review_read(r, drivers[i].file);
-		if (!text || !strstr(text, drivers[i].text))
-			continue;
-		review_find(r, NULL,
-			    "%s names a database, and web has no DATABASE_URL that leads to one; "
-			    "add %s as a service, as `dcos-node help git-production` shows",
-			    drivers[i].file, drivers[i].package);
-		return;
-	}
-}
-
 static void check_data(const struct review *r, const struct review_image *image)
 {
 	struct dom *directories = dom_new(r->arena, DOM_LIST);
@@ -75,7 +40,9 @@ static void check_data(const struct review *r, const struct review_image *image)
 	if (has_home && !directories->first && review_read(r, "config/storage.yml")) /* of Rails */
 		dom_put_text(directories, NULL, "storage");
 	dom_each(has_home ? review_upload_directories(r, image->context) : NULL, name)
-		dom_put_text(directories, NULL, name->text);
+		if (!strstr(arena_str(r->arena, image->dockerfile),
+			    arena_printf(r->arena, "VOLUME %s/%s\n", image->workdir, name->text)))
+			dom_put_text(directories, NULL, name->text);
 	if (!directories->first)
 		return;
 	struct dom *remedy = review_remedy(
@@ -88,35 +55,75 @@ static void check_data(const struct review *r, const struct review_image *image)
 			    compose_path(r->compose, image->workdir, directory->text));
 }
 
-static void check_step(const struct review *r)
+/* Another image may lack the tool, and a step would not share the file of SQLite. */
+static const char *migration_of(const struct review *r, const struct dom *web, const char *context)
+{
+	if (!dom_at(web, "build.dockerfile_inline") || !review_has_sql_server(web) ||
+	    review_text_mentions(review_program_text(r, web), "migrate upgrade push"))
+		return NULL;
+	for (size_t i = 0; i < ARRAY_LEN(migrations); i++) {
+		const char *text = review_read_in(r, context, migrations[i].file);
+		if (text[0] && strstr(text, migrations[i].text))
+			return migrations[i].command;
+	}
+	return NULL;
+}
+
+static void check_step(const struct review *r, const struct dom *web,
+		       const struct review_image *image)
 {
 	const char *step = value_in(r, "fly.toml", "release_command");
 	step = step ? step : value_in(r, "Procfile", "release");
+	step = step ? step : migration_of(r, web, image->context);
 	if (!step)
 		return;
 	struct dom *finding =
-		review_find(r, NULL, "the repository names a command to run before each release");
-	review_edit(review_remedy(finding, "run that command before each new version"),
+		review_find(r, NULL, "the repository has a command to run before each release");
+	review_edit(review_remedy(finding, "run this before each new version: %s", step),
 		    "--pre-start", "%s", step);
+}
+
+/* The port that fly.toml, the image's command or Spring's settings name; or NULL. */
+static const char *declared_port(const struct review *r, const struct review_image *image)
+{
+	static const char *const marks[] = { "--port", "0.0.0.0:" };
+	const char *command = arena_str(r->arena, image->program.command);
+	const char *port = value_in(r, "fly.toml", "internal_port");
+	for (size_t i = 0; !port && i < ARRAY_LEN(marks); i++)
+		if (strstr(command, marks[i])) {
+			const char *at = strstr(command, marks[i]) + strlen(marks[i]);
+			at += strspn(at, "=\", ");
+			port = arena_str(r->arena, str_n(at, strspn(at, "0123456789")));
+		}
+	if (!port && dom_find(review_names_of(r, image->builder), "SPRING_DATASOURCE_URL")) {
+		port = value_in(r, "src/main/resources/application.properties", "server.port");
+		port = port ? port : "8080";
+	}
+	return port && str_u64(str_of(port), &(uint64_t){ 0 }) ? port : NULL;
 }
 
 static void check_port(const struct review *r, const struct dom *web,
 		       const struct review_image *image)
 {
-	const char *port = value_in(r, "fly.toml", "internal_port");
-	if (dom_find(r->compose->variables, "PORT") ||
-	    !cstr_eq(dom_text(dom_first(dom_find(web, "expose")), "", ""), "80") ||
-	    exposed_read(image->dockerfile, dom_text(web, "build.target", NULL)).port != 0)
+	const char *port = declared_port(r, image);
+	const struct exposed_port exposed =
+		exposed_read(image->dockerfile, dom_text(web, "build.target", NULL));
+	if (dom_find(r->compose->variables, "PORT") || cstr_eq(port, "80") ||
+	    !cstr_eq(dom_text(web, "environment.PORT", ""), "80") || exposed.port != 0)
 		return;
-	if (port && str_u64(str_of(port), &(uint64_t){ 0 }))
-		review_find(r, NULL, "fly.toml names the program's port; run `%s env set PORT=%s`",
-			    r->command, port);
-	else
-		review_find(
-			r, NULL,
-			"the Dockerfile has no EXPOSE with a number. If the program has a fixed "
-			"port other than 80, export that as PORT, and run `%s env set PORT`",
-			r->command);
+	struct dom *finding = review_find(r, NULL, "the Dockerfile has no EXPOSE with a number");
+	dom_put_text(finding, "otherwise",
+		     arena_printf(r->arena,
+				  "if the program has a fixed port other than 80, export that as "
+				  "PORT, and run `%s env set PORT`",
+				  r->command));
+	if (!port)
+		return;
+	struct dom *remedy = review_remedy(finding, "expect web on port %s", port);
+	review_set_variable(remedy, "web", "PORT", port);
+	review_edit(remedy, "--set", "web.expose=!override [%s]", port);
+	if (dom_find(review_names_of(r, web), "SPRING_DATASOURCE_URL"))
+		review_set_variable(remedy, "web", "SERVER_PORT", port);
 }
 
 void review_dockerfile(const struct review *r, const struct dom *web)
@@ -124,20 +131,16 @@ void review_dockerfile(const struct review *r, const struct dom *web)
 	const struct review_image image = review_image_of(r, web);
 	if (!image.builder)
 		return;
-	if (!dom_at(web, "x-dcos.packages") && !names_database(web))
-		check_database(r);
 	if (!dom_find(web, "volumes"))
 		check_data(r, &image);
-	if (!dom_find(web, "depends_on"))
-		check_step(r);
-	if (value_in(r, "Procfile", "worker"))
+	unsigned programs = 0;
+	dom_each(review_services_of(r), service)
+		programs += !review_is_store(service) && !cstr_eq(service->key, "pre-start");
+	if (programs == 1 && !dom_find(review_services_of(r), "pre-start"))
+		check_step(r, web, &image);
+	if (programs == 1 && value_in(r, "Procfile", "worker"))
 		review_find(
 			r, NULL,
 			"the worker of the Procfile does not run; the production file can add it");
-	if (review_read(r, "artisan") && !dom_text(web, "environment.APP_KEY", "")[0])
-		review_find(r, NULL,
-			    "Laravel needs a key; run `%s env set APP_KEY=base64:$(openssl rand "
-			    "-base64 32)`",
-			    r->command);
 	check_port(r, web, &image);
 }

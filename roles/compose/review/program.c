@@ -7,6 +7,8 @@
 #define WORD_GAPS    " \t\r\n\"',[];&|"
 /* Files that an image may copy and still lack the program. */
 #define NO_CODE      "txt json lock toml yaml yml conf cfg ini sh mod sum Gemfile Pipfile npmrc"
+#define CAPITALS     "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+#define SPRING_NAMES "SPRING_DATASOURCE_URL SPRING_DATASOURCE_USERNAME SPRING_DATASOURCE_PASSWORD"
 #define UPLOADS      "uploads upload media mediafiles attachments"
 
 static const char *verb_of(const struct dom *instruction)
@@ -230,4 +232,63 @@ struct dom *review_upload_directories(const struct review *r, const char *contex
 			dom_put_text(found, NULL, path);
 	}
 	return found;
+}
+
+/* ---- variables that the code reads ---- */
+
+/*
+ * process.env.A, getenv("A"), environ.get("A"), config("A"), Spring's ${A}, Pydantic's `A: str`;
+ * and Django's helpers, which read DATABASE_URL.
+ */
+const char review_reading_regex[] =
+	"(([eE]nv(iron|::var)?|ENV)(\\.[a-z]+)?[.([]|[cC]onfig(Service)?(\\.get[A-Za-z]*(<[a-z]+>)?)?"
+	"\\(|\\$\\{)[\"']?[A-Z][A-Z0-9_]+|^ +[A-Z][A-Z0-9_]+: (str|int|[A-Za-z]+Dsn)|"
+	"dj_database_url\\.config|django_heroku\\.settings|env\\.db";
+
+struct str review_name_in(struct str match)
+{
+	const ssize_t colon = str_starts(match, STR(" ")) ? str_find(match, ':') : -1;
+	size_t end = colon < 0 ? match.len : (size_t)colon, start = end;
+	while (start > 0 && match.p[start - 1] && strchr(CAPITALS, match.p[start - 1]))
+		start--;
+	return start < end ? str_n(match.p + start, end - start) : STR("DATABASE_URL");
+}
+
+/* clang-format off */
+static const struct { const char *file, *text, *names; } frameworks[] = {
+	{ "artisan",          "",                "APP_KEY APP_URL" },
+	{ "config/database.yml", "",             "DATABASE_URL SECRET_KEY_BASE" },
+	{ "package.json",     "\"next-auth\"",   "AUTH_SECRET NEXTAUTH_SECRET NEXTAUTH_URL" },
+	{ "package.json",     "\"better-auth\"", "BETTER_AUTH_SECRET BETTER_AUTH_URL" },
+	{ "pom.xml",          "spring-boot",     SPRING_NAMES },
+	{ "build.gradle",     "spring-boot",     SPRING_NAMES },
+	{ "build.gradle.kts", "spring-boot",     SPRING_NAMES },
+};
+/* clang-format on */
+
+struct dom *review_names_of(const struct review *r, const struct dom *service)
+{
+	struct compose *c = r->compose;
+	const struct review_image image = review_image_of(r, service);
+	struct dom *names = dom_new(&c->arena, DOM_MAP);
+	if (!image.builder)
+		return names;
+	dom_each(r->read_names, file)
+		dom_each(review_is_within(compose_path(c, c->cwd, file->key), image.context) ? file
+											   : NULL,
+			 name)
+			dom_put_bool(names, name->key, true);
+	for (size_t i = 0; i < ARRAY_LEN(frameworks); i++) {
+		const char *text = review_read_in(r, image.context, frameworks[i].file);
+		for (struct str rest = str_of(frameworks[i].names);
+		     rest.p && text[0] && strstr(text, frameworks[i].text);)
+			dom_put_bool(names, arena_str(&c->arena, str_cut(&rest, ' ')), true);
+	}
+	/* The settings that a recipe adds to Django's. */
+	for (const char *at = dom_text(image.builder, "build.dockerfile_inline", "");
+	     (at = strstr(at, "getenv(\""));) {
+		at += strlen("getenv(\"");
+		dom_put_bool(names, arena_str(&c->arena, str_n(at, strspn(at, CAPITALS))), true);
+	}
+	return names;
 }

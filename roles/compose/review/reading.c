@@ -4,9 +4,14 @@
 #include <stdio.h>
 
 #include "net/base/shell.h"
+#include "net/base/text_file.h"
+#include "net/dom_json.h"
+#include "roles/compose/load/variables.h"
 #include "roles/compose/review/review_int.h"
 
-#define NAMES_BYTES 380
+#define NAMES_BYTES  380
+#define LINES_MAX    200
+#define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 
 struct dom *review_services_of(const struct review *r)
 {
@@ -53,14 +58,51 @@ bool review_is_within(const char *path, const char *directory)
 	       (cstr_starts(path, directory) && strchr("/", path[strlen(directory)]));
 }
 
-const char *review_env_template(const struct review *r)
+/* `pip freeze` in PowerShell writes UTF-16. */
+const char *review_read_in(const struct review *r, const char *directory, const char *path)
 {
-	static const char *const names[] = { ".env.example", ".env.sample",  ".env.template",
-					     ".env.dist",    ".example.env", "example.env" };
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (review_read(r, compose_path(r->compose, r->compose->directory, names[i])))
-			return names[i];
+	struct str text;
+	path = compose_path(r->compose, directory, path);
+	if (r->disk.read(r->disk.arg, r->arena, path, &text, &(struct err){ 0 }) != 0)
+		return "";
+	char *narrow = arena_array(&r->compose->arena, char, text.len + 1), *to = narrow;
+	for (size_t i = 0; i < text.len; i++)
+		if (text.p[i] != '\0')
+			*to++ = text.p[i];
+	return narrow;
+}
+
+const char *review_env_template(const struct review *r, const char *path)
+{
+	static const char *const endings[] = { ".example", ".sample", ".template", ".dist" };
+	static const char *const names[] = { ".env.example", ".env.sample", ".env.template",
+					     ".env.dist",    ".example.env", "example.env",
+					     "env.example",  ".env-example", ".env_example" };
+	for (size_t i = 0; i < ARRAY_LEN(endings) + ARRAY_LEN(names); i++) {
+		const char *other =
+			i < ARRAY_LEN(endings)
+				? arena_printf(r->arena, "%s%s", path, endings[i])
+				: arena_printf(r->arena, "%.*s/%s", (int)(strrchr(path, '/') - path),
+					       path, names[i - ARRAY_LEN(endings)]);
+		if (review_read(r, other))
+			return other;
+	}
 	return NULL;
+}
+
+struct dom *review_read_lines(const struct review *r, const char *path)
+{
+	struct dom *lines = dom_new(r->arena, DOM_MAP);
+	struct str rest = text_file_without_bom(str_of(path ? review_read(r, path) : NULL));
+	while (rest.len > 0 && lines->count < LINES_MAX) {
+		struct str value = str_cut(&rest, '\n');
+		value = str_trim(str_head(value, value.len - str_ends(value, STR("\r"))));
+		value = str_from(value, str_starts(value, STR("export ")) ? strlen("export ") : 0);
+		const char *name = arena_str(r->arena, str_trim(str_cut(&value, '=')));
+		if (value.p && name[0] && !name[strspn(name, NAME_LETTERS)] && str_is_text(value))
+			dom_put_text(lines, name, arena_str(r->arena, str_trim(value)));
+	}
+	return lines;
 }
 
 /* A backtick would end the command that the user copies. */
@@ -112,4 +154,30 @@ void review_edit(struct dom *remedy, const char *flag, const char *fmt, ...)
 	put_formatted(edit, "value", fmt, args);
 	va_end(args);
 	dom_put_text(edit, "flag", flag);
+}
+
+void review_set_variable(struct dom *remedy, const char *service, const char *name,
+			 const char *value)
+{
+	review_edit(remedy, "--set", "%s.environment.%s=%s", service, name,
+		    dom_json_text(remedy->arena, dom_from(remedy, DOM_TEXT, value)));
+}
+
+const char *review_expression(const struct review *r, const struct dom *value)
+{
+	AUTO_BUF struct buf literal = BUF_INIT;
+	const bool is_hidden = value->marks & COMPOSE_HIDDEN;
+	const struct dom *variables = is_hidden && value->text[0] ? r->compose->variables : NULL;
+	if (cstr_eq(dom_text(dom_find(variables, value->key), "", NULL), value->text))
+		return arena_printf(r->arena, "${%s}", value->key);
+	dom_each(variables, variable)
+		if (cstr_eq(variable->text, value->text) &&
+		    ((variable->marks & COMPOSE_ASKED) || cstr_starts(value->text, REVIEW_GENERATED)))
+			return arena_printf(r->arena, "${%s}", variable->key);
+	if (is_hidden && ((value->marks & COMPOSE_OF_STORED) ||
+			  review_text_mentions(value->key, "password secret key token")))
+		return NULL;
+	for (const char *at = value->text; *at; at++)
+		buf_printf(&literal, "%s%c", *at == '$' ? "$" : "", *at);
+	return arena_strdup(r->arena, buf_cstr(&literal));
 }

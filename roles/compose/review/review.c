@@ -9,9 +9,15 @@
 	"grafana prometheus elasticsearch kibana zookeeper kafka keycloak ollama qdrant "          \
 	"watchtower "                                                                              \
 	"cloudflared busybox alpine localstack meilisearch clickhouse neo4j influxdb nats "        \
-	"pgvector"
+	"pgvector mongo-express redis-commander consul selenium"
+
+/* Programs that others publish. A repository's Dockerfile is theirs only if it builds on them. */
+#define PRODUCTS                                                                                   \
+	"wordpress ghost nextcloud gitea forgejo drupal joomla redmine mediawiki odoo n8n "        \
+	"directus metabase jenkins sonarqube vaultwarden portainer matomo"
 
 #define PROXIES "nginx caddy traefik haproxy httpd"
+#define FRONTS  PROXIES " proxy gateway frontend front client ui"
 
 /* ---- which files ---- */
 
@@ -105,24 +111,45 @@ const char *review_unbuilt_dockerfile(const struct review *r, const struct dom *
 	return NULL;
 }
 
+/* The tag of node:22-alpine says nothing. */
+static bool runs_one_of(const struct dom *service, const char *names)
+{
+	const char *image = dom_text(service, "image", ""), *last = strrchr(image, '/');
+	const size_t len = last ? (size_t)(last - image) + strcspn(last, ":@") : strcspn(image, ":@");
+	return review_text_mentions(arena_str(service->arena, str_n(image, len)), names);
+}
+
 static bool is_companion(const struct dom *service)
 {
 	return review_is_store(service) || review_needs_docker(service) ||
-	       review_mentions(dom_find(service, "image"), COMPANIONS);
+	       runs_one_of(service, COMPANIONS);
+}
+
+static bool can_be_built_from(const struct dom *service, struct str dockerfile)
+{
+	const struct exposed_program program = exposed_read_program(dockerfile, NULL);
+	const unsigned port = exposed_read(dockerfile, NULL).port;
+	const char *image = dom_text(service, "image", "");
+	struct str base = program.base;
+	if (str_eq(str_cut(&base, ':'), str_n(image, strcspn(image, ":"))))
+		return true;
+	return program.copies && !review_text_mentions(image, PRODUCTS) &&
+	       (port == 0 || review_has_command(service) || review_declares_port(service, port));
 }
 
 /* Offers a build to the services whose image can only be the repository's own. */
 static void offer_build(const struct review *r, struct dom *finding)
 {
+	const char *dockerfile = review_read(r, "Dockerfile");
 	const struct dom *own = NULL;
-	dom_each(review_services_of(r), service) {
-		if (is_companion(service))
+	dom_each(dockerfile ? review_services_of(r) : NULL, service) {
+		if (is_companion(service) || !can_be_built_from(service, str_of(dockerfile)))
 			continue;
 		if (own && !cstr_eq(dom_text(own, "image", ""), dom_text(service, "image", "")))
 			return;
 		own = own ? own : service;
 	}
-	if (own && review_read(r, "Dockerfile"))
+	if (own)
 		review_edit(review_remedy(finding, "build the image of %s from the Dockerfile",
 					  own->key),
 			    "--set", "%s.build=%s", own->key,
@@ -166,43 +193,6 @@ static void check_code_is_built(const struct review *r)
 		offer_service(r, finding, service);
 }
 
-/* ---- variables ---- */
-
-static void check_unset(const struct review *r)
-{
-	AUTO_BUF struct buf names = BUF_INIT;
-	dom_each(r->compose->unset, name)
-		if (r->is_first || dom_true(name, ""))
-			review_add_name(r, &names, name->key);
-	if (names.len > 0)
-		review_find(r, NULL,
-			    "to store the variables that are not set, export them and run `%s env "
-			    "set%s`",
-			    r->command, buf_cstr(&names));
-}
-
-static void check_secrets(const struct review *r)
-{
-	AUTO_BUF struct buf names = BUF_INIT;
-	struct compose *c = r->compose;
-	const char *template = review_env_template(r);
-	dom_each(c->variables, variable)
-		if (variable->file && variable->text[0] &&
-		    !dom_find(r->stand_ins, compose_relative(c, c->cwd, variable->file)) &&
-		    review_mentions(dom_from(variable, DOM_TEXT, variable->key), "secret password"))
-			review_add_name(r, &names, variable->key);
-	if (names.len > 0)
-		review_find(r, NULL,
-			    "all readers of the repository know the secrets in its .env; export "
-			    "your own, and run `%s env set%s`",
-			    r->command, buf_cstr(&names));
-	if (template && !c->stored->first && !c->env_files->first && !c->is_obstructed)
-		review_find(r, NULL,
-			    "no variable is stored. Write production's .env after %s, and run `%s "
-			    "env set --env-file .env`",
-			    template, r->command);
-}
-
 /* ---- the domain ---- */
 
 static unsigned exposed_port_of(const struct review *r, const struct dom *service)
@@ -227,21 +217,22 @@ static unsigned rank_as_site(const struct review *r, const struct dom *service)
 	dom_each(review_services_of(r), other)
 		is_needed |= dom_find(dom_find(other, "depends_on"), service->key) &&
 			     !shares_code(other, service);
-	if (review_is_store(service) || review_needs_docker(service))
+	if (review_runs_store(r, service) || review_needs_docker(service))
 		return 0;
-	if (review_mentions(dom_find(service, "image"), COMPANIONS) &&
-	    !review_mentions(dom_find(service, "image"), PROXIES))
+	if (runs_one_of(service, COMPANIONS) &&
+	    !runs_one_of(service, PROXIES))
 		return 0;
 	const struct review_image image = review_image_of(r, service);
-	if (review_text_mentions(arena_str(r->arena, image.program.base), REVIEW_STORES))
-		return 0;
 	/* A pulled image that is no proxy is rather a tool, which a domain would open to all. */
 	if (!image.builder && builds_any(r) &&
-	    !review_mentions(dom_find(service, "image"), PROXIES))
+	    !runs_one_of(service, PROXIES))
 		return 0;
+	if (dom_find(service, "ports") && review_text_mentions(service->key, FRONTS))
+		return review_text_mentions(service->key, PROXIES " proxy gateway") ? 5 : 4;
 	if (dom_find(service, "ports"))
 		return is_needed ? 2 : 3;
-	return dom_find(service, "expose") || exposed_port_of(r, service) != 0;
+	return dom_find(service, "expose") || exposed_port_of(r, service) != 0 ||
+	       review_text_mentions(arena_str(r->arena, image.program.base), PROXIES);
 }
 
 /* Whether it is the repository's own code, and its port is as open as that of `site`. */
@@ -278,6 +269,15 @@ static void check_domain(const struct review *r)
 		site = rank > best ? service : site;
 		best = MAX(best, rank);
 	}
+	bool has_only_stores = true;
+	dom_each(review_services_of(r), service)
+		has_only_stores &= review_runs_store(r, service);
+	if (has_only_stores)
+		dom_put_bool(review_find(r, NULL,
+					 "the commit has only databases, and none can be the site of %s; "
+					 "add the application as a service",
+					 r->domains),
+			     "fails", true);
 	dom_each(site ? NULL : review_services_of(r), service)
 		if (review_mentions(dom_find(service, "labels"), "host")) {
 			struct dom *finding =
@@ -303,7 +303,7 @@ void review_collect(const struct review *r)
 {
 	if (r->is_first && !r->has_chosen_files)
 		check_production_file(r);
-	check_unset(r);
+	review_missing_variables(r);
 	if (r->compose->failed)
 		return;
 	const struct dom *services = review_services_of(r);
@@ -311,9 +311,9 @@ void review_collect(const struct review *r)
 	review_services(r);
 	if (!r->is_first)
 		return;
-	if (r->is_dockerfile && dom_find(services, "web") &&
-	    services->count == 1u + (dom_find(services, "pre-start") != NULL))
+	review_databases(r);
+	if (r->is_dockerfile && dom_find(services, "web"))
 		review_dockerfile(r, dom_find(services, "web"));
-	check_secrets(r);
+	review_variables(r);
 	check_domain(r);
 }

@@ -5,8 +5,11 @@
  * Each is tried on a copy, and advised only if it ends the finding and loses nothing.
  *
  *     advice.c      tries the remedies, and makes one command of those that pass
- *     review.c      which files to deploy; unbuilt code, variables and the domain
+ *     review.c      which files to deploy; unbuilt code and the domain
+ *     variables.c   env files that the commit lacks, keys, and modes for development
+ *     database.c    the database that a service's packages need
  *     services.c    mounts, commands and names that work only on a developer's machine
+ *     rebuild.c     a recipe in place of a Dockerfile for development; a stage for what git ignores
  *     dockerfile.c  what the service of a lone Dockerfile or recipe needs
  *     facts.c       what each new service will run
  *     program.c     what a service's image has of the commit, and what it starts
@@ -27,6 +30,10 @@ struct review {
 	const char *domains;          /* the lines of --domain, or NULL */
 	const struct dom *stand_ins;  /* its keys are the paths of files that are not committed */
 	const struct dom *candidates; /* the repository's Compose files and Dockerfiles, or NULL */
+	const struct dom *read_names; /* a file of code -> a map of the variables it reads; or NULL */
+	const struct dom *changed;    /* paths that differ from the deployed commit, or NULL */
+	/* {message, effect, edits: [{flag, value}]}: the load has assumed these edits; or NULL */
+	const struct dom *premise;
 	bool has_chosen_files, is_dockerfile;
 	bool takes_published; /* the user has said that commits need not be built */
 	bool is_first;        /* the project has never run; otherwise little is reported */
@@ -34,8 +41,12 @@ struct review {
 	struct dom *findings; /* set by advice.c */
 };
 
-/* Notes the findings. Returns {effects, command, settings} of the remedies that have passed, or NULL. */
+/* Notes the findings. Returns {effects, command, settings, id} of the remedies that have passed, or NULL. */
 struct dom *review_repository(const struct review *r);
+/* For `git grep -E -o`: a place where code reads a variable. */
+extern const char review_reading_regex[];
+/* The variable's name in such a match. */
+struct str review_name_in(struct str match);
 /* Whether its image is a well-known database, cache or queue. */
 bool review_is_store(const struct dom *service);
 /* A Dockerfile that no service builds, though some of the `changed` paths are its code; or NULL. */

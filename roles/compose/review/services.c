@@ -34,6 +34,13 @@ bool review_is_store(const struct dom *service)
 	       !review_mentions(dom_find(service, "image"), "express commander exporter");
 }
 
+bool review_runs_store(const struct review *r, const struct dom *service)
+{
+	return review_is_store(service) ||
+	       review_text_mentions(arena_str(r->arena, review_image_of(r, service).program.base),
+				    REVIEW_STORES);
+}
+
 bool review_needs_docker(const struct dom *service)
 {
 	return has_mount(service, "source", "/var/run/docker.sock") ||
@@ -63,7 +70,7 @@ static void add_unmount(const struct review *r, struct dom *remedy, const struct
 		const char *path = dom_text(mount, "target", "");
 		if (cstr_eq(dom_text(mount, "type", ""), "volume") &&
 		    review_is_within(path, target) &&
-		    review_text_mentions(strrchr(path, '/'), "node_modules vendor venv next nuxt"))
+		    review_text_mentions(strrchr(path, '/'), REVIEW_INSTALLED_CODE))
 			review_edit(remedy, "--set", "%s.volumes.%s=", service->key, path);
 	}
 	dom_each(review_upload_directories(r, review_image_of(r, service).context), name) {
@@ -102,12 +109,14 @@ static void check_source(const struct review *r, const struct dom *service, cons
 	dom_put_bool(finding, "blocks", true);
 	add_unmount(r, review_remedy(finding, "remove the mount of %s at %s", name, target),
 		    service, target);
-	if (!may_reset_command(r, service))
-		return;
-	struct dom *remedy = review_remedy(
-		finding, "remove the mount of %s at %s, and run its image's command", name, target);
-	add_unmount(r, remedy, service, target);
-	review_edit(remedy, "--set", "%s.command=", name);
+	if (may_reset_command(r, service)) {
+		struct dom *remedy = review_remedy(
+			finding, "remove the mount of %s at %s, and run its image's command", name,
+			target);
+		add_unmount(r, remedy, service, target);
+		review_edit(remedy, "--set", "%s.command=", name);
+	}
+	review_offer_recipe(r, finding, service);
 }
 
 /* Beside a Dockerfile.dev, the plain one is for production, and often has another port. */
@@ -134,9 +143,27 @@ static void offer_other_dockerfile(const struct review *r, struct dom *finding,
 	review_edit(remedy, "--set", "%s.expose=[%u]", name, port);
 }
 
+/* Flask's own server, which `python app.py` starts; or NULL. */
+static const char *flask_server_in(const struct review *r, const struct dom *service,
+				   const char *program)
+{
+	const char *context = review_image_of(r, service).context, *end = strstr(program, ".py");
+	if (!context || !end || !review_text_mentions(program, "python python3") ||
+	    review_text_mentions(program, "gunicorn uvicorn waitress uwsgi"))
+		return NULL;
+	const char *start = end;
+	while (start > program && !strchr(" \"'\n", start[-1]))
+		start--;
+	const char *code = review_read_in(
+		r, context, arena_printf(r->arena, "%.*s.py", (int)(end - start), start));
+	return strstr(code, "    app.run(") && strstr(code, "Flask(") ? "Flask's app.run()" : NULL;
+}
+
 static void check_server(const struct review *r, const struct dom *service)
 {
-	const char *name = service->key, *server = dev_server_in(review_program_text(r, service));
+	const char *name = service->key, *program = review_program_text(r, service);
+	const char *server = dev_server_in(program);
+	server = server ? server : flask_server_in(r, service, program);
 	if (!server)
 		return;
 	struct dom *finding = review_find(r, service, "%s starts a server for development", name);
@@ -151,13 +178,14 @@ static void check_server(const struct review *r, const struct dom *service)
 					  name, server),
 			    "--set", "%s.command=", name);
 	offer_other_dockerfile(r, finding, service, resets);
-	if (!dom_at(service, "build.target"))
-		return;
-	struct dom *remedy = review_remedy(finding, "run the Dockerfile's last stage in %s, not %s",
-					   name, server);
-	review_edit(remedy, "--set", "%s.build.target=", name);
-	if (resets)
-		review_edit(remedy, "--set", "%s.command=", name);
+	if (dom_at(service, "build.target")) {
+		struct dom *remedy = review_remedy(
+			finding, "run the Dockerfile's last stage in %s, not %s", name, server);
+		review_edit(remedy, "--set", "%s.build.target=", name);
+		if (resets)
+			review_edit(remedy, "--set", "%s.command=", name);
+	}
+	review_offer_recipe(r, finding, service);
 }
 
 static void check_git(const struct review *r, const struct dom *service)
@@ -183,32 +211,6 @@ static void check_git(const struct review *r, const struct dom *service)
 
 /* ---- settings for development ---- */
 
-static void check_debug_variables(const struct review *r, const struct dom *service)
-{
-	dom_each(dom_find(service, "environment"), variable) {
-		const char *name = variable->key, *value = dom_text(variable, "", "");
-		const bool debugs =
-			(cstr_eq(name, "DEBUG") || str_ends(str_of(name), STR("_DEBUG"))) &&
-			strlen(value) <= strlen("true") &&
-			review_text_mentions(value, "1 true on yes");
-		const bool develops = str_ends(str_of(name), STR("_ENV")) &&
-				      review_text_mentions(value, "dev development local");
-		if ((cstr_eq(name, "DB_HOST") || cstr_eq(name, "DATABASE_HOST")) &&
-		    review_text_mentions(value, "localhost 127.0.0.1"))
-			review_find(
-				r, service,
-				"%s of %s is the container itself, where no database runs; store "
-				"the name of a database's service in that variable",
-				name, service->key);
-		if (debugs || develops)
-			review_find(
-				r, service,
-				"the variable %.80s puts %s into a mode for development, which can "
-				"show visitors its code and secrets; change that variable",
-				name, service->key);
-	}
-}
-
 /* The path of the settings that manage.py names, or NULL. */
 static const char *django_settings(const struct review *r, const struct dom *service)
 {
@@ -232,12 +234,14 @@ static void check_django(const struct review *r, const struct dom *service)
 	const char *path = django_settings(r, service), *text = path ? review_read(r, path) : NULL;
 	if (!text)
 		return;
-	if (strstr(text, "\nDEBUG = True"))
+	const bool is_overridden = strstr(dom_text(service, "build.dockerfile_inline", ""),
+					  "DJANGO_SETTINGS_MODULE");
+	if (!is_overridden && strstr(text, "\nDEBUG = True"))
 		review_find(r, NULL,
 			    "%s has DEBUG = True, which shows visitors the code and the settings; "
 			    "take the value from a variable",
 			    path);
-	if (strstr(text, "\nALLOWED_HOSTS = []"))
+	if (!is_overridden && strstr(text, "\nALLOWED_HOSTS = []"))
 		review_find(
 			r, NULL,
 			"%s has no ALLOWED_HOSTS, so Django refuses all visitors; add the domain",
@@ -390,13 +394,13 @@ void review_services(const struct review *r)
 		}
 		dom_each(dom_find(service, "volumes"), mount)
 			check_mount(r, service, mount);
-		if (dom_find(service, "build"))
+		if (dom_find(service, "build")) {
 			check_git(r, service);
+			review_artifacts(r, service);
+		}
 		if (!r->is_first)
 			continue;
 		check_server(r, service);
-		if (!review_is_store(service))
-			check_debug_variables(r, service);
 		check_django(r, service);
 		if (!r->is_dockerfile)
 			check_dot_env(r, service);

@@ -149,7 +149,8 @@ static bool concerns_production(const struct git_change *c, const struct git_pro
 	static const char *const members[] = {
 		"domains",    "files",    "profiles", "volumes",    "repository.allow",
 		"dockerfile", "context",  "target",   "buildArgs",  "preStart",
-		"databases",  "standIns", "set",      "production", "images"
+		"databases",  "standIns", "set",      "production", "images",
+		"generate"
 	};
 	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		if (json_at(c->patch, members[i]))

@@ -11,6 +11,7 @@
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
 #include "net/base/shell.h"
+#include "roles/compose/review/review.h"
 #include "roles/master/git/job/job.h"
 #include "roles/node/machine/authorities.h"
 
@@ -18,6 +19,7 @@
 #define LINKS_MAX   40        /* in one path, as in Linux */
 #define LFS_POINTER "^version https://git-lfs\\.github\\.com/spec/"
 #define PATHS_SAID  5
+#define NAMES_FOUND 800
 #define PATHS_FOUND 12
 
 static const char *inside(struct git_job *j, const char *path)
@@ -201,6 +203,29 @@ struct dom *git_checkout_find(struct git_job *j, const char *const *patterns)
 		}
 	}
 	return found;
+}
+
+struct dom *git_checkout_read_names(struct git_job *j)
+{
+	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
+	struct dom *files = dom_new(&j->arena, DOM_MAP);
+	(void)git_run(j,
+		      GIT_WORDS("-C", inside(j, GIT_TREE), "--work-tree=.", "grep", "--threads=1",
+				"-IozE", review_reading_regex, "--", "*.js", "*.[cm]js", "*.ts",
+				"*.py", "*.php", "*.go", "*.rb", "*.rs", "*.java", "*.kt", "*.prisma",
+				"*application*.properties", "*application*.y*ml", ":!*node_modules/*",
+				":!*vendor/*", ":!*site-packages/*", ":!*.min.js", ":!*.test.*",
+				":!*.spec.*", ":(exclude,glob)**/test*/**"),
+		      &(struct git_io){ .out = &listing },
+		      &(struct err){ 0 }); /* only for advice; it also fails without a match */
+	size_t count = 0;
+	for (struct str rest = buf_view(&listing); rest.len > 0 && count < NAMES_FOUND;) {
+		struct dom *names = dom_open(files, shown_path(j, str_cut(&rest, '\0')), DOM_MAP);
+		const char *name = arena_str(&j->arena, review_name_in(str_cut(&rest, '\n')));
+		count += !dom_find(names, name);
+		dom_put_bool(names, name, true);
+	}
+	return files;
 }
 
 int git_checkout(struct git_job *j, const char *commit, struct dom *obstacles, struct err *e)

@@ -7,6 +7,8 @@
 
 #define COMMIT_SHOWN   8
 #define CHANGES_LISTED 200
+#define GENERATED_FILE "/generated.env"
+#define ADVICE_BYTES   (32 * KIB)
 #define PREVIEW_WAIT   "5m" /* other previews may be waiting for the turn */
 
 /* A preview's token covers only that preview, so a branch's files reach no other project. */
@@ -134,9 +136,12 @@ static const char *expand(const char *text, const struct dom *known)
 }
 
 /* The lines that a preview's .env gains. */
-static const char *preview_variables(struct git_job *j, const char *host, yyjson_val *production)
+static const char *preview_variables(struct git_job *j, const struct git_task *t,
+				     yyjson_val *production)
 {
 	AUTO_BUF struct buf lines = BUF_INIT;
+	const char *host = t->host;
+	buf_puts(&lines, git_generate_lines(j, production, t->project));
 	struct dom *address = dom_new(&j->arena, DOM_MAP);
 	dom_put_text(address, "DCOS_PREVIEW_HOST", host);
 	dom_put_text(address, "DCOS_PREVIEW_URL", arena_printf(&j->arena, "https://%s", host));
@@ -237,8 +242,12 @@ static int supply(struct git_job *j, const struct git_task *t, yyjson_val *produ
 		 file)
 		dom_put_text(dom_open(stand_ins, "files", DOM_MAP), file->key, file->text);
 	if (t->host)
-		dom_put_text(stand_ins, "variables", preview_variables(j, t->host, production));
+		dom_put_text(stand_ins, "variables", preview_variables(j, t, production));
 	if (!t->host) {
+		const char *unstored = git_generate_lines(j, production, NULL); /* in a dry run */
+		dom_put_text(stand_ins, "variables", unstored[0] ? unstored : NULL);
+		if (!dom_find(git_agenda_row(j->record, j->id), "deployed"))
+			dom_put(stand_ins, "readNames", git_checkout_read_names(j));
 		dom_put(stand_ins, "candidates",
 			git_checkout_find(j,
 					  GIT_WORDS("*compose*.y*ml", "*Dockerfile*",
@@ -304,7 +313,7 @@ static void take_advice(struct git_job *j, const struct git_task *t)
 	yyjson_val *json;
 	dom_remove(state, dom_find(state, "advice"));
 	if (disk.read(j, &j->arena, GIT_ADVICE, &text, &(struct err){ 0 }) != 0 ||
-	    text.len > LIMIT_GIT_LOG_BYTES || json_parse_in(&j->arena, text, &json, NULL) != 0)
+	    text.len > ADVICE_BYTES || json_parse_in(&j->arena, text, &json, NULL) != 0)
 		return;
 	struct dom *advice = dom_put(state, "advice", dom_json_read(&j->arena, json));
 	dom_put_text(advice, "commit", t->commit);
@@ -315,6 +324,22 @@ static void take_advice(struct git_job *j, const struct git_task *t)
 	git_leader_say(j, "To make them, run `%s`", dom_text(advice, "command", ""));
 }
 
+/* Before the release, since a database keeps its first password also if that release fails. */
+static int store_generated(struct git_job *j, yyjson_val **production, struct err *e)
+{
+	const char *lines = git_generate_lines(j, *production, NULL), *token = token_for(j, j->id);
+	struct dom *words =
+		command_of(j, GIT_WORDS("compose", "env", "set", "--env-file=" GENERATED_FILE));
+	if (!lines[0])
+		return 0;
+	add_project(words, j->id,
+		    json_str(*production, "name", dom_text(j->record, "settings.name", NULL)));
+	if (git_checkout_write(j, GENERATED_FILE, lines, e) != 0 ||
+	    git_run_client(j, words, NULL, token, false, e) != 0)
+		return e->code;
+	return git_deploy_read_project(j, j->id, token, production, e);
+}
+
 /* row NULL: a dry run. */
 static int deploy(struct git_job *j, const struct git_task *t, const struct dom *row, struct err *e)
 {
@@ -323,7 +348,8 @@ static int deploy(struct git_job *j, const struct git_task *t, const struct dom 
 	git_leader_say(j, "%s %.*s of %s to %s", row ? "Deploying" : "Planning to deploy",
 		       COMMIT_SHOWN, t->commit, t->branch, t->project);
 	if ((t->host && log_in_for_preview(j, t->project, e) != 0) ||
-	    git_deploy_read_project(j, j->id, token_to_read(j, t), &production, e) != 0)
+	    git_deploy_read_project(j, j->id, token_to_read(j, t), &production, e) != 0 ||
+	    (row && !t->host && store_generated(j, &production, e) != 0))
 		return e->code;
 	dom_put_text(variables, "DCOS_BUILDER", "cluster");
 	dom_put_text(variables, "DCOS_STAND_INS", GIT_STAND_INS);

@@ -10,6 +10,7 @@
  *   push.c      answers `git push`
  *   check.c     compares a followed repository with what runs, and ends old previews
  *   deploy.c    deploys a commit, or removes a preview
+ *   generate.c  random values for variables
  *   source.c    chooses among Compose files, Dockerfile and recipe, and supplies the production file
  *   inherit.c   what a push takes over from earlier releases
  *   checkout.c  the client's root directory
@@ -133,6 +134,8 @@ struct compose_disk git_checkout_disk(struct git_job *j);
 int git_checkout_write(struct git_job *j, const char *path, const char *text, struct err *e);
 /* The tree's paths that match these globs, outside of hidden directories; only the first few. */
 struct dom *git_checkout_find(struct git_job *j, const char *const *patterns);
+/* Maps the tree's files of code to the variables that they read; only the first few hundred. */
+struct dom *git_checkout_read_names(struct git_job *j);
 
 /* ---- inherit.c ---- */
 
@@ -161,6 +164,15 @@ struct git_call {
 /* Completes the call, after git_inherit. */
 int git_source_choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
 		      struct err *e);
+
+/* ---- generate.c ---- */
+
+/*
+ * The lines of an env file for the setting `generate`. Without `preview`, they have a new value for each
+ * variable that `production` has not stored. A preview's values are the same each time, and tell
+ * nothing of production's.
+ */
+const char *git_generate_lines(struct git_job *j, yyjson_val *production, const char *preview);
 
 /* ---- deploy.c ---- */
 

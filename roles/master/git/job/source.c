@@ -14,6 +14,7 @@
 
 #define USUAL_PORT    80
 #define WHOLE_NAME    "compose.yaml"
+#define MANIFESTS     "package.json requirements.txt pyproject.toml composer.json go.mod pom.xml Gemfile Cargo.toml"
 #define OVERRIDE_PATH "/production.yaml"
 
 static const char *find_in_tree(struct git_job *j, const char *path)
@@ -139,10 +140,54 @@ static const char *find_application(struct git_job *j, const struct git_estate *
 
 /* ---- choosing ---- */
 
-/* Names cannot tell which of several files is for production, so the user chooses. */
-static int refuse_empty_top(struct git_job *j, const struct git_estate *from, const char *command,
-			    struct err *e)
+static void add_edit(struct dom *premise, const char *flag, const char *value)
 {
+	struct dom *edit = dom_open(dom_open(premise, "edits", DOM_LIST), NULL, DOM_MAP);
+	dom_put_text(edit, "flag", flag);
+	dom_put_text(edit, "value", value);
+}
+
+/* A Dockerfile beside the manifest of its application is built in that directory. */
+static const char *context_beside(struct git_job *j, const char *dockerfile)
+{
+	const char *end = strrchr(dockerfile, '/');
+	const char *directory = end ? arena_str(&j->arena, str_n(dockerfile, (size_t)(end - dockerfile))) : NULL;
+	for (struct str rest = str_of(directory ? MANIFESTS : NULL); rest.p;) {
+		const struct str name = str_cut(&rest, ' ');
+		if (find_in_tree(j, arena_printf(&j->arena, "%s/" STR_FMT, directory, STR_ARG(name))))
+			return directory;
+	}
+	return NULL;
+}
+
+/*
+ * The commit has one source, but not at its top. The push is refused, and plans as if the user had chosen
+ * that source, so that one command has this choice and all further advice (compose/review/review.h).
+ */
+static void assume_source(struct git_job *j, const struct git_call *call, const char *file,
+			  const char *dockerfile, const char *directory)
+{
+	struct dom *settings = dom_open(j->record, "settings", DOM_MAP);
+	struct dom *premise = dom_open(call->stand_ins, "premise", DOM_MAP);
+	const char *source = file ? file : dockerfile ? dockerfile : directory;
+	dom_put_text(premise, "message", "the commit has no compose.yaml or Dockerfile at its top");
+	dom_put_text(premise, "effect", arena_printf(&j->arena, "deploy %s", source));
+	directory = dockerfile ? context_beside(j, dockerfile) : directory;
+	if (file) {
+		add_edit(premise, "-f", file);
+		dom_put_text(call->words, NULL, arena_printf(&j->arena, "--file=%s", file));
+	}
+	if (dom_put_text(settings, "dockerfile", dockerfile))
+		add_edit(premise, "--dockerfile", dockerfile);
+	if (dom_put_text(settings, "context", directory))
+		add_edit(premise, "--context", directory);
+}
+
+/* Names cannot tell which of several files is for production, so the user chooses. */
+static int refuse_empty_top(struct git_job *j, const struct git_estate *from,
+			    const struct git_call *call, struct err *e)
+{
+	const char *command = command_of(call);
 	const struct dom *files = git_checkout_find(j, GIT_WORDS("**/*compose*.y*ml")),
 			 *dockerfiles = git_checkout_find(j, GIT_WORDS("**/*Dockerfile*"));
 	const struct dom *only = files->count == 1                          ? files->first
@@ -150,6 +195,10 @@ static int refuse_empty_top(struct git_job *j, const struct git_estate *from, co
 									    : NULL;
 	const char *directory =
 		files->first || dockerfiles->first ? NULL : find_application(j, from);
+	if ((only || directory) && !from->is_preview && !from->pushed_at &&
+	    !dom_at(j->record, "settings.context"))
+		assume_source(j, call, only && files->first ? only->text : NULL,
+			      only && !files->first ? only->text : NULL, directory);
 	if (directory)
 		return err_set(e, E_INVALID,
 			       "the application is not at the top of the commit; run `%s remote "
@@ -229,7 +278,7 @@ static int choose_recipe(struct git_job *j, const struct git_estate *from,
 				 git_checkout_find(j, GIT_WORDS("**/*Dockerfile*"))->first;
 	/* Beside a Dockerfile in a directory, an index.html is rather a document than the product. */
 	if (rc == E_NOTFOUND || (has_own_way && (rc != 0 || recipe_publishes_files(*out))))
-		return refuse_empty_top(j, from, command_of(call), e);
+		return refuse_empty_top(j, from, call, e);
 	if (rc != 0)
 		return err_set(e, rc, "%s", why.text);
 	git_leader_say(
@@ -258,7 +307,7 @@ static int choose(struct git_job *j, const struct git_estate *from, const struct
 		rc = choose_recipe(j, from, call, recipe, e);
 	else if (continues_source(j, from) && from->had_dockerfile != *out_whole)
 		rc = settle_switch(j, call, file, out_whole, e);
-	return rc != 0 || from->is_preview ? rc : git_leader_save_recipe(j, *recipe, e);
+	return rc != 0 || from->is_preview || dom_find(call->stand_ins, "premise") ? rc : git_leader_save_recipe(j, *recipe, e);
 }
 
 static void note_source(struct git_job *j, const struct git_call *call, bool is_whole)
@@ -362,13 +411,22 @@ static bool has_rival(struct git_job *j)
 int git_source_choose(struct git_job *j, const struct git_estate *from, const struct git_call *call,
 		      struct err *e)
 {
+	const bool is_edited = dom_at(j->record, "settings.production");
+	const char *recipe = dom_text(j->record, "settings.recipe", NULL);
+	struct dom *chosen = dom_copy(dom_open(j->record, "settings", DOM_MAP));
+	bool is_whole = false;
+	int rc = choose(j, from, call, &is_whole, &recipe, e);
+	const bool assumes = dom_find(call->stand_ins, "premise");
+	if (assumes) {
+		*e = (struct err){ 0 };
+		rc = choose(j, from, call, &is_whole, &recipe, e);
+	}
 	struct dom *settings = dom_json_read(
 		&j->arena, dom_json_value(&j->arena, dom_find(j->record, "settings")));
-	const bool is_edited = dom_find(settings, "production");
-	const char *recipe = dom_text(settings, "recipe", NULL);
-	bool is_whole = false;
-	if (choose(j, from, call, &is_whole, &recipe, e) != 0)
-		return e->code;
+	if (assumes)
+		dom_put(j->record, "settings", chosen);
+	if (rc != 0)
+		return rc;
 	dom_remove(settings, dom_find(settings, "recipe"));
 	dom_put_text(settings, "recipe", recipe);
 	if (!is_whole && !from->had_dockerfile && continues_source(j, from) &&

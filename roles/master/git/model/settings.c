@@ -94,6 +94,7 @@ static const struct git_setting of_project[] = {
 	{ "buildArgs",   TEXT_LIST, is_variable, .what = "a list of names of variables; store their values with `dcos compose env set`" },
 	{ "preStart",    ONE_TEXT,  is_line,     .what = "a command on one line" },
 	{ "databases",   TEXT_LIST, is_database, .what = "a list of [VARIABLE=]NAME, where NAME is a package in the project's group" },
+	{ "generate",    TEXT_LIST, is_variable, .what = "a list of names of variables" },
 	{ "images",      ONE_TEXT,  is_origin,   .what = "published or built" },
 	{ "standIns",    VARIABLES, is_inside,   .what = "a map from paths below the top of the repository to a text or null" },
 	{ "set",         VARIABLES, is_key,      .what = "a map from keys such as web.command to a text or null" },

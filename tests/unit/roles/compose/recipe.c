@@ -8,11 +8,12 @@
 
 #define STARTS     "\"scripts\": {\"start\": \"node a\"}"
 #define FLASK      "app.py", "app = Flask(__name__)", "requirements.txt", "flask"
+#define DJANGO(settings) "manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "", "a/b.py", settings
 #define PHP(range) "index.php", "", "composer.json", ("{\"require\": {\"php\": \"" range "\"}}")
 
 /* clang-format off */
 static const struct {
-	const char *files[8]; /* paths and texts */
+	const char *files[12]; /* paths and texts */
 	const char *part;     /* of the recipe, or of the error */
 } rows[] = {
 	{ { "index.html", "" }, "compose.yaml . /srv/\n" },
@@ -48,6 +49,14 @@ static const struct {
 	{ { "app/__init__.py", "def create_app(config=None):", "Pipfile", "" }, "'app:create_app()'\n" },
 	{ { "main.py", "api = FastAPI(title='a')", "requirements.txt", "uvicorn[standard]" }, "requirements.txt\nCOPY" },
 	{ { "app.py", "app = Flask(__name__)" }, "pip freeze" },
+	{ { "package.json", "{" STARTS "}", "a.js", "app.listen(5000, done)" }, "EXPOSE 5000\n" },
+	{ { "package.json", "{\"scripts\": {\"dev\": \"tsx watch src/a.ts\"}, \"dependencies\": {\"tsx\": \"4\"}}" }, "CMD exec tsx src/a.ts\n" },
+	{ { FLASK, "package.json", "{\"scripts\": {\"build\": \"a\"}}" }, "--from=build /app ./\n" },
+	{ { FLASK, "db.py", "sqlite3.connect('shop.db')" }, "ln -s sqlite/shop.db .\nVOLUME /app/sqlite\n" },
+	{ { "app.py", "app = Flask(__name__)", "requirements.txt", "Flask==1.1.2\npywin32==300" }, "FROM python:3.8\n" },
+	{ { "manage.py", "", "package.json", "{\"scripts\": {\"build\": \"a\"}}" }, "how its Python application starts" },
+	{ { DJANGO("X = 1"), "requirements.txt", "-r base.txt", "base.txt", "whitenoise" }, "CMD python manage.py collectstatic" },
+	{ { DJANGO("DATABASES = {\n'HOST': 'localhost'"), "requirements.txt", "django" }, "HOST=getenv(\"DB_HOST\")" },
 	{ { PHP("^7.2.5") }, "FROM php:7.4-apache\n" },
 	{ { PHP("^7.3|^8.0"), "composer.lock", "{\"packages\": [{\"require\": {\"php\": \">=7.1 <8.2\"}}]}" }, "FROM php:8.1-apache\n" },
 	{ { PHP("8.0 - 8.2") }, "FROM php:8.2-apache\n" },

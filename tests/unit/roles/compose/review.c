@@ -11,7 +11,7 @@
 /* clang-format off */
 static const struct repository {
 	const char *services; /* NULL: a lone Dockerfile */
-	const char *files[6]; /* paths and texts */
+	const char *files[8]; /* paths and texts */
 	const char *note;     /* part of one */
 	const char *flags;    /* all that the command has; NULL: there is none */
 } repositories[] = {
@@ -31,7 +31,7 @@ static const struct repository {
 	{ "web: {build: {context: ., target: dev}, expose: [1], restart: always}", { "Dockerfile", "FROM a AS dev\nCMD next dev\n" CODE "\nEXPOSE 2" }, "next dev", NULL },
 	{ "web: {build: ., command: sh -c 'x migrate; flask run'}", { "Dockerfile", CODE }, "flask run", NULL },
 	{ "web: {build: .}", { "Dockerfile", "FROM a\nCOPY . /srv\nENTRYPOINT [\"/srv/begin.sh\"]", "begin.sh", "exec python manage.py runserver" }, "runserver", NULL },
-	{ "web: {build: ., environment: [APP_DEBUG=true]}", { "Dockerfile", CODE }, "APP_DEBUG", NULL },
+	{ "web: {build: ., environment: [APP_DEBUG=true]}", { "Dockerfile", CODE }, "APP_DEBUG", "--set 'web.environment.APP_DEBUG=\"false\"'" },
 	{ "web: {build: .}", { "manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/b.py", "\nDEBUG = True" }, "a/b.py has DEBUG", NULL },
 	{ "web: {build: .}, db: {image: postgres, restart: always}", { "manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/b.py", "django.db.backends.sqlite3" }, "only SQLite", NULL },
 	/* other mounts */
@@ -42,6 +42,8 @@ static const struct repository {
 	{ "web: {build: .}", { "Dockerfile", "FROM a\nCOPY .git /srv/.git" }, "copies .git", NULL },
 	/* unbuilt code */
 	{ "web: {image: shop}, db: {image: postgres}", { "Dockerfile", CODE }, "no image has the code", "--set 'web.build=.' --set 'db.restart=unless-stopped'" },
+	{ "blog: {image: ghost}", { "Dockerfile", CODE }, "--images published", NULL },
+	{ "a: {image: x, expose: [1], restart: always}, b: {image: b, expose: [2], restart: always}", { "Dockerfile", CODE "\nEXPOSE 2" }, "no image has the code", "--set 'b.build=.'" },
 	{ "a: {image: a}, b: {image: b}", { "Dockerfile", CODE }, "--images published", NULL },
 	{ "db: {image: postgres, restart: always}", { "ci/a.Dockerfile", "" }, "no image has the code", NULL },
 	{ "db: {image: postgres, restart: always}", { "Dockerfile", CODE "\nEXPOSE 81" }, "no image has the code",
@@ -56,8 +58,9 @@ static const struct repository {
 	{ "web: {build: .}, job: {image: a}", { "compose.prod.yml", "services: {web: {build: .}}" }, "seems meant", "-f compose.yaml -f compose.prod.yml" },
 	{ NULL, { "Procfile", "release: echo 'a'; b\n" }, "before each release", "--pre-start 'echo '\\''a'\\''; b'" },
 	{ NULL, { "fly.toml", " destination = \"/data\"" }, "directory for data", "--volume /data" },
-	{ NULL, { "mix.exs", "{:postgrex}" }, "add postgresql as a service", NULL },
-	{ NULL, { "go.mod", "require github.com/lib/pq v1" }, "add postgresql as a service", NULL },
+	{ NULL, { "Dockerfile", CODE, "app.js", "process.env.JWT_SECRET + process.env.STRIPE_SECRET_KEY" }, "not set: JWT_SECRET;", "--generate JWT_SECRET --set 'web.environment.JWT_SECRET=\"${JWT_SECRET}\"'" },
+	{ NULL, { "mix.exs", "{:postgrex}" }, "suggests PostgreSQL", NULL },
+	{ NULL, { "go.mod", "require github.com/lib/pq v1" }, "suggests PostgreSQL", NULL },
 };
 /* clang-format on */
 
@@ -68,13 +71,16 @@ static const struct dom *review_of(struct arena *a, const struct repository *r, 
 	AUTO_COMPOSE struct compose c;
 	struct compose_source source;
 	struct dom *sent = dom_new(a, DOM_MAP), *files = dom_open(sent, "files", DOM_MAP);
-	struct dom *candidates = dom_new(a, DOM_LIST);
+	struct dom *candidates = dom_new(a, DOM_LIST), *names = dom_new(a, DOM_MAP);
 	dom_put_text(
 		files, "compose.yaml",
 		arena_printf(a, "services: {%s}", r->services ? r->services : "web: {build: .}"));
 	for (size_t i = 0; i < ARRAY_LEN(r->files) && r->files[i]; i += 2) {
 		dom_put_text(files, r->files[i], r->files[i + 1]);
 		dom_put_text(candidates, NULL, r->files[i]);
+		for (const char *at = r->files[i + 1]; (at = strstr(at, "process.env.")); at++)
+			dom_put_bool(dom_open(names, r->files[i], DOM_MAP),
+				     arena_str(a, review_name_in(str_n(at, strcspn(at, " ")))), true);
 	}
 	compose_source_open(&c, &source, dom_json_value(a, sent));
 	c.collects = true;
@@ -84,6 +90,7 @@ static const struct dom *review_of(struct arena *a, const struct repository *r, 
 		review_repository(&(struct review){ .compose = &c,
 						    .request.name = "shop",
 						    .candidates = candidates,
+						    .read_names = names,
 						    .disk = c.disk,
 						    .arena = a,
 						    .command = "dcos compose",
@@ -107,6 +114,60 @@ TEST(compose_review, only_a_remedy_that_loses_nothing_is_in_the_command)
 		       arena_printf(&a, "%s: %s%s", r->note,
 				    r->flags ? "dcos compose remote " : "none",
 				    r->flags ? r->flags : ""));
+	}
+}
+
+#define PG      "package.json", "{\"dependencies\": {\"pg\": \"8\"}}"
+#define READS   "app.js", "process.env.DATABASE_URL"
+#define POSTGRES(variables) "db: {image: postgres, restart: always, environment: {" variables "}}"
+
+/* clang-format off */
+static const struct { struct repository repository; const char *has[3], *lacks; } needs[] = {
+	/* a new database; an address that is stored later still wins */
+	{ { "web: {build: .}", { "Dockerfile", CODE, PG, READS }, .note = "suggests PostgreSQL" },
+	  { "\"generate\":[\"DB_SERVICE_PASSWORD\"]", "db-data:/var/lib/postgresql/data", "${DATABASE_URL:-postgresql://app:${DB_SERVICE_PASSWORD:?}@db:5432/app}" }, NULL },
+	{ { "web: {build: .}", { "Dockerfile", CODE, "package.json", "\"mongoose\"", "a.js", "process.env.MONGO_URI process.env.TEST_MONGO_URI" }, .note = "MongoDB" },
+	  { "@db:27017/app?authSource=admin" }, "TEST_" },
+	{ { "web: {build: .}", { "Dockerfile", CODE, "package.json", "\"mysql2\"", "a.js", "process.env.DB_HOST process.env.DB_PASS process.env.MAIL_HOST" }, .note = "MySQL" },
+	  { "mariadb:", "${DB_HOST:-db}", "${DB_PASS:-${DB_SERVICE_PASSWORD:?}}" }, "MAIL_HOST" },
+	/* the project's own */
+	{ { "web: {build: ., environment: [DATABASE_URL=postgres://localhost/a]}, " POSTGRES("POSTGRES_PASSWORD: a1, POSTGRES_DB: b"), { "Dockerfile", CODE, PG }, .note = "suggests" },
+	  { "postgres://postgres:a1@db:5432/b" }, "image" },
+	/* none is needed, or nothing could lead to it */
+	{ { "web: {build: ., environment: [DATABASE_URL=postgres://u:p@far.internal/a]}", { "Dockerfile", CODE, PG }, .note = "[]" }, { NULL }, "db" },
+	{ { "web: {build: ., depends_on: [db]}, " POSTGRES("POSTGRES_PASSWORD: a1"), { "Dockerfile", CODE, PG, READS }, .note = "[]" }, { NULL }, "db" },
+	{ { NULL, { "Dockerfile", CODE, PG }, .note = "suggests PostgreSQL" }, { NULL }, "db" },
+	/* an env file after its example, without the example's secrets */
+	{ { "web: {build: ., env_file: .env}", { "Dockerfile", CODE, ".env.example", "\xef\xbb\xbf" "ADMIN_PASSWORD=known\r\nSTRIPE_KEY=known\r\nDEBUG=True\r\nTZ=UTC" }, .note = ".env" },
+	  { "\"generate\":[\"ADMIN_PASSWORD\"]", "DEBUG=False\\nTZ=UTC" }, "known" },
+	{ { "web: {build: ., env_file: a/.env}", { "Dockerfile", CODE, "a/.env.example", "POSTGRES_PASSWORD=known\nDB_PASS=known\nDB_URL=postgres://u:known@db/a" }, .note = ".env" },
+	  { "\"generate\":[\"POSTGRES_PASSWORD\"]", "DB_PASS=${POSTGRES_PASSWORD}", "u:${POSTGRES_PASSWORD}@db" }, "known" },
+	{ { "web: {build: ., env_file: .env}", { "Dockerfile", CODE }, .note = ".env" }, { NULL }, "standIns" },
+	/* a stage for what git ignores */
+	{ { "web: {build: .}", { "Dockerfile", "FROM a:14-jdk\r\nARG JAR=target/*.jar\r\nCOPY ${JAR} a.jar\r\nCMD b", "pom.xml", "<project>" }, .note = "copies target" },
+	  { "temurin-17 AS package", "COPY --from=package /src/target/*.jar a.jar" }, NULL },
+	/* a recipe for a server for development, unless that loses a tool or a proxy */
+	{ { "web: {build: ., expose: [5173], restart: always, volumes: ['./src:/a/src']}", { "Dockerfile", "FROM a\nCOPY . /a\nCMD vite", "package.json", "{\"scripts\": {\"build\": \"a\"}}" }, .note = "for development" },
+	  { "FROM caddy", "\"web.environment.PORT\":\"\\\"5173", "\"web.volumes./a/src\":\"\"" }, NULL },
+	{ { "web: {build: ., expose: [1], restart: always}", { "Dockerfile", "FROM a\nCOPY . /a\nCMD vite", "package.json", "{\"scripts\": {\"build\": \"a\"}}", "vite.config.js", "proxy" }, .note = "for development" }, { NULL }, "FROM" },
+	{ { "web: {build: ., expose: [1], restart: always}", { "Dockerfile", "FROM a\nRUN apk add curl ffmpeg\nCOPY . /a\nCMD nodemon a", "package.json", "{\"scripts\": {\"start\": \"node a\"}}" }, .note = "for development" }, { NULL }, "FROM" },
+};
+/* clang-format on */
+
+TEST(compose_review, the_advice_supplies_what_the_repository_needs_and_no_more)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(needs); i++) {
+		const char *notes;
+		const struct dom *advice = review_of(&a, &needs[i].repository, NULL, &notes);
+		const char *text = advice ? dom_json_text(&a, dom_find(advice, "settings")) : "";
+		if (!strstr(notes, needs[i].repository.note))
+			EQ_STR(notes, needs[i].repository.note);
+		for (size_t k = 0; k < ARRAY_LEN(needs[i].has) && needs[i].has[k]; k++)
+			if (!strstr(text, needs[i].has[k]))
+				EQ_STR(text, needs[i].has[k]);
+		if (needs[i].lacks && strstr(text, needs[i].lacks))
+			EQ_STR(text, "");
 	}
 }
 

@@ -1,0 +1,422 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A service's manifests name the driver of a database, and its code reads the variables that lead
+ * there. If those lead nowhere, the remedy sets them: to the project's database, or to a new one.
+ */
+#include <ctype.h>
+
+#include "roles/compose/review/review_int.h"
+
+#define ANY_DATABASE "db database sql datasource jawsdb cleardb connection direct"
+#define PYTHON       "requirements.txt pyproject.toml Pipfile"
+#define JAVA         "pom.xml build.gradle build.gradle.kts"
+#define ACCOUNT      "app" /* the user and the database of a new server */
+#define URL_LETTERS  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.~!*"
+
+enum database_part { DB_URL, DB_HOST, DB_PORT, DB_USER, DB_PASSWORD, DB_NAME, DB_PARTS };
+enum { POSTGRES, MYSQL, MONGO, REDIS };
+
+/* clang-format off */
+static const char *const endings[DB_PARTS] = {
+	"URL URI DSN STRING", "HOST HOSTNAME SERVER", "PORT", "USER USERNAME", "PASSWORD PASS PWD PW", "NAME DATABASE DB",
+};
+
+static const struct database_kind {
+	const char *title, *words, *images; /* words are of variables and of a URL's scheme */
+	const char *scheme, *port, *laravel;
+	const char *user, *password, *name; /* the variables of its images; a new one gets the first */
+	const char *image, *directory, *more;
+} kinds[] = {
+	[POSTGRES] = { "PostgreSQL", "postgres postgresql pg pgsql", "postgres postgis pgvector", "postgresql", "5432", "pgsql",
+		       "POSTGRES_USER", "POSTGRES_PASSWORD", "POSTGRES_DB",
+		       "postgres:17", "/var/lib/postgresql/data", "healthcheck: {test: pg_isready -h 127.0.0.1 -U " ACCOUNT },
+	[MYSQL]    = { "MariaDB", "mysql mariadb", "mysql mariadb", "mysql", "3306", "mysql",
+		       "MYSQL_USER MARIADB_USER", "MYSQL_PASSWORD MARIADB_PASSWORD", "MYSQL_DATABASE MARIADB_DATABASE",
+		       "mariadb:11.4", "/var/lib/mysql", "healthcheck: {test: mariadb-admin ping -h 127.0.0.1" },
+	[MONGO]    = { "MongoDB", "mongo mongodb mongolab atlas", "mongo", "mongodb", "27017", "mongodb",
+		       "MONGO_INITDB_ROOT_USERNAME", "MONGO_INITDB_ROOT_PASSWORD", "MONGO_INITDB_DATABASE",
+		       "mongo:7", "/data/db", "healthcheck: {test: mongosh --quiet --eval 1" },
+	[REDIS]    = { "Redis", "redis", "redis valkey", "redis", "6379", NULL, "", "", "",
+		       "redis:7", "/data", "healthcheck: {test: redis-cli ping" },
+};
+
+/* The first row of each family counts. A row with `if_read` is too weak for a warning of its own. */
+static const struct database_driver {
+	const char *files, *texts;
+	int kind;
+	const char *scheme, *query; /* of a URL, if not the kind's */
+	bool if_read;
+} drivers[] = {
+	{ "prisma/schema.prisma", "\"postgresql\"",                POSTGRES, .scheme = NULL },
+	{ "prisma/schema.prisma", "\"mysql\"",                     MYSQL,    .scheme = NULL },
+	{ "prisma/schema.prisma", "\"mongodb\"",                   MONGO,    .scheme = NULL },
+	{ "package.json",         "\"pg\" \"pg-promise\" \"postgres\"", POSTGRES, .scheme = NULL },
+	{ "package.json",         "\"mysql\" \"mysql2\" \"mariadb\"", MYSQL,  .scheme = NULL },
+	{ "package.json",         "\"mongoose\" \"mongodb\"",      MONGO,    .scheme = NULL },
+	{ "package.json",         "\"redis\" \"ioredis\"",         REDIS,    .if_read = true },
+	{ PYTHON,                 "psycopg2",                      POSTGRES, .scheme = NULL },
+	{ PYTHON,                 "asyncpg",                       POSTGRES, .scheme = "postgresql+asyncpg" },
+	{ PYTHON,                 "psycopg",                       POSTGRES, .scheme = "postgresql+psycopg" },
+	{ PYTHON,                 "mysqlclient",                   MYSQL,    .scheme = NULL },
+	{ PYTHON,                 "pymysql",                       MYSQL,    .scheme = "mysql+pymysql" },
+	{ PYTHON,                 "mysql-connector",               MYSQL,    .scheme = "mysql+mysqlconnector" },
+	{ PYTHON,                 "pymongo mongoengine",           MONGO,    .scheme = NULL },
+	{ PYTHON,                 "redis",                         REDIS,    .if_read = true },
+	{ JAVA,                   "org.postgresql",                POSTGRES, .scheme = "jdbc:postgresql" },
+	{ JAVA,                   "mysql-connector",               MYSQL,    .scheme = "jdbc:mysql" },
+	{ JAVA,                   "mariadb-java",                  MYSQL,    .scheme = "jdbc:mariadb" },
+	{ "go.mod",               "/jackc/pgx /lib/pq /driver/postgres", POSTGRES, .query = "?sslmode=disable" },
+	{ "go.mod",               "/go-sql-driver/mysql",          MYSQL,    .scheme = "" },
+	{ "go.mod",               "/mongo-driver",                 MONGO,    .scheme = NULL },
+	{ "config/database.yml",  "postgresql",                    POSTGRES, .scheme = NULL },
+	{ "mix.exs",              ":postgrex",                     POSTGRES, .scheme = NULL },
+	{ "Cargo.toml",           "\"postgres\"",                  POSTGRES, .scheme = NULL },
+	{ ".env.example .env",    "DB_CONNECTION=pgsql \nDATABASE_URL=\"postgres DB_PORT=5432", POSTGRES, .if_read = true },
+	{ "composer.json index.php public/index.php", "require <?", MYSQL,   .if_read = true },
+};
+/* clang-format on */
+
+/* ---- names of variables ---- */
+
+/* DB_PARTS if the name is of no such database. `is_main`: a name such as DB_HOST means this one. */
+static enum database_part part_of(const char *name, const struct database_kind *kind, bool is_main)
+{
+	char stem[64];
+	for (const struct database_kind *other = kinds; other < kinds + ARRAY_LEN(kinds); other++)
+		if (other != kind && review_text_mentions(name, other->words))
+			return DB_PARTS;
+	for (int part = 0; part < DB_PARTS && !review_text_mentions(name, "test testing"); part++)
+		for (struct str rest = str_of(endings[part]); rest.p;) {
+			const struct str ending = str_cut(&rest, ' ');
+			if (!str_ends(str_of(name), ending))
+				continue;
+			struct str start = str_n(name, strlen(name) - ending.len);
+			start.len -= str_ends(start, STR("_"));
+			if (!str_put(stem, sizeof(stem),
+				     str_from(start, (size_t)(str_rfind(start, '_') + 1))))
+				continue;
+			if (review_text_mentions(stem, kind->words) ||
+			    (review_text_mentions(stem, ANY_DATABASE) &&
+			     (is_main || review_text_mentions(name, kind->words))))
+				return (enum database_part)part;
+		}
+	return DB_PARTS;
+}
+
+const char *review_database_default(const char *name)
+{
+	for (int i = POSTGRES; i <= MONGO; i++) {
+		const enum database_part part = part_of(name, &kinds[i], true);
+		if (part == DB_USER || part == DB_NAME || cstr_eq(name, "MONGO_INITDB_ROOT_USERNAME"))
+			return ACCOUNT;
+		if (part == DB_PORT && review_text_mentions(name, kinds[i].words))
+			return kinds[i].port;
+	}
+	return NULL;
+}
+
+/* A developer's own machine, or an example's blank. */
+static bool leads_nowhere(const char *value)
+{
+	return !value[0] || review_text_mentions(value, REVIEW_LOCAL " your example hostname") ||
+	       strpbrk(value, "<*") || strstr(value, "@host") || strstr(value, "@:") ||
+	       cstr_eq(value, "host");
+}
+
+bool review_has_sql_server(const struct dom *service)
+{
+	dom_each(dom_find(service, "environment"), variable)
+		if ((part_of(variable->key, &kinds[POSTGRES], true) <= DB_HOST ||
+		     part_of(variable->key, &kinds[MYSQL], true) <= DB_HOST) &&
+		    !leads_nowhere(dom_text(variable, "", "")) &&
+		    !review_mentions(variable, "sqlite file mongodb"))
+			return true;
+	return false;
+}
+
+/* ---- one service and one kind ---- */
+
+struct database_need {
+	const struct review *review;
+	const struct dom *service;
+	const struct database_driver *driver;
+	const struct database_kind *kind;
+	const char *context, *file;
+	bool is_main;
+	struct dom *names;        /* that the service reads or has */
+	const struct dom *server; /* the project's only service of this kind, or NULL */
+};
+
+static const struct dom *variable_in(const struct review *r, const struct dom *service,
+				     const char *names)
+{
+	for (struct str rest = str_of(names); rest.p;) {
+		const struct dom *found = dom_find(dom_find(service, "environment"),
+						   arena_str(r->arena, str_cut(&rest, ' ')));
+		if (dom_text(found, "", "")[0])
+			return found;
+	}
+	return NULL;
+}
+
+/* MySQL's images have no other user than root, unless they are told one. */
+static const struct dom *password_of(const struct database_need *n, const char **out_user)
+{
+	const struct dom *password = variable_in(n->review, n->server, n->kind->password);
+	const struct dom *user = variable_in(n->review, n->server, n->kind->user);
+	if (n->kind == &kinds[MYSQL] && !(password && user)) {
+		*out_user = "root";
+		return variable_in(n->review, n->server, "MYSQL_ROOT_PASSWORD MARIADB_ROOT_PASSWORD");
+	}
+	*out_user = user                           ? review_expression(n->review, user)
+		    : n->kind == &kinds[POSTGRES] ? "postgres"
+						   : "";
+	return password;
+}
+
+static bool lacks_password(const struct database_need *n)
+{
+	bool has_other_way = n->kind >= &kinds[MONGO];
+	dom_each(dom_find(n->server, "environment"), variable)
+		has_other_way |= review_text_mentions(variable->key, "file method empty");
+	return !has_other_way && !password_of(n, &(const char *){ NULL });
+}
+
+static bool is_connected(const struct database_need *n)
+{
+	const char *secret = dom_text(password_of(n, &(const char *){ NULL }), "", "");
+	bool is_new = cstr_starts(secret, REVIEW_GENERATED);
+	bool has_place = false, has_dead_place = false, has_secret = false, is_local = false;
+	dom_each(dom_find(n->service, "environment"), variable) {
+		const char *value = dom_text(variable, "", "");
+		const enum database_part part = part_of(variable->key, n->kind, n->is_main);
+		const bool is_place = part <= DB_HOST || (strstr(value, "://") &&
+							  review_text_mentions(value, n->kind->words));
+		is_new |= part == DB_PASSWORD && cstr_starts(value, REVIEW_GENERATED);
+		has_place |= is_place && !leads_nowhere(value);
+		has_dead_place |= part <= DB_HOST && leads_nowhere(value);
+		is_local |= is_place && n->server && review_text_mentions(value, n->server->key);
+		has_secret |= (is_place || part == DB_PASSWORD) && strstr(value, secret);
+	}
+	if (has_place)
+		return !is_local || !((is_new && !has_secret) || lacks_password(n));
+	/* The code has the server's name. */
+	return n->server && !has_dead_place && !is_new && !lacks_password(n) &&
+	       (dom_find(dom_find(n->service, "depends_on"), n->server->key) ||
+		!dom_at(n->service, "build.dockerfile_inline"));
+}
+
+/* ---- the remedy ---- */
+
+static const char *first_word(const struct review *r, const char *words)
+{
+	return arena_str(r->arena, str_n(words, strcspn(words, " ")));
+}
+
+static const char *generate_password(const struct review *r, struct dom *remedy, const char *server)
+{
+	char *name = arena_printf(r->arena, "%s_SERVICE_PASSWORD", server);
+	for (char *at = name; *at; at++)
+		*at = isalnum((unsigned char)*at) ? (char)toupper((unsigned char)*at) : '_';
+	review_edit(remedy, "--generate", "%s", name);
+	return arena_printf(r->arena, "${%s:?}", name);
+}
+
+static void add_server(const struct database_need *n, struct dom *remedy, const char **values)
+{
+	const struct review *r = n->review;
+	const struct database_kind *kind = n->kind;
+	const char *name = values[DB_HOST], *variables = "";
+	if (kind->password[0]) {
+		values[DB_USER] = values[DB_NAME] = ACCOUNT;
+		values[DB_PASSWORD] = generate_password(r, remedy, name);
+		variables = arena_printf(
+			r->arena, "environment: {%s: " ACCOUNT ", %s: " ACCOUNT ", %s: \"%s\"%s}, ",
+			first_word(r, kind->user), first_word(r, kind->name),
+			first_word(r, kind->password), values[DB_PASSWORD],
+			kind == &kinds[MYSQL] ? arena_printf(r->arena, ", MYSQL_ROOT_PASSWORD: \"%s\"",
+							     values[DB_PASSWORD])
+					      : "");
+	}
+	review_edit(remedy, "--set", "volumes.%s-data={}", name);
+	review_edit(remedy, "--set",
+		    "%s={image: \"%s\", %svolumes: [\"%s-data:%s\"], %s, start_period: 2m}, "
+		    "restart: unless-stopped}",
+		    name, kind->image, variables, name, kind->directory, kind->more);
+}
+
+/* Returns false if a value could not be written down. */
+static bool use_server(const struct database_need *n, struct dom *remedy, const char **values)
+{
+	const struct review *r = n->review;
+	const struct dom *password = password_of(n, &values[DB_USER]);
+	const struct dom *name = variable_in(r, n->server, n->kind->name);
+	const bool is_mysql = n->kind == &kinds[MYSQL];
+	values[DB_PASSWORD] = password ? review_expression(r, password) : "";
+	values[DB_NAME] = name                           ? review_expression(r, name)
+			  : n->kind == &kinds[POSTGRES] ? values[DB_USER]
+			  : n->kind == &kinds[REDIS]    ? ""
+							 : ACCOUNT;
+	if (is_mysql && !name)
+		review_set_variable(remedy, n->server->key, "MYSQL_DATABASE", ACCOUNT);
+	if (lacks_password(n)) {
+		values[DB_PASSWORD] = generate_password(r, remedy, n->server->key);
+		review_set_variable(remedy, n->server->key,
+				    is_mysql ? "MYSQL_ROOT_PASSWORD" : n->kind->password,
+				    values[DB_PASSWORD]);
+	}
+	return values[DB_USER] && values[DB_PASSWORD] && values[DB_NAME] &&
+	       !review_mentions(dom_find(n->server, "command"), "requirepass") &&
+	       (!password || !password->text[strspn(password->text, URL_LETTERS)]);
+}
+
+static bool has_text(const struct review *r, const char *context, const char *files,
+		     const char *texts, const char **out_file)
+{
+	for (struct str names = str_of(files); names.p;) {
+		*out_file = arena_str(r->arena, str_cut(&names, ' '));
+		const char *content = review_read_in(r, context, *out_file);
+		for (struct str rest = str_of(texts); content[0] && rest.p;)
+			if (strcasestr(content, arena_str(r->arena, str_cut(&rest, ' '))))
+				return true;
+	}
+	return false;
+}
+
+/* NULL if the driver takes none. Only SQLAlchemy wants the driver's name in the scheme. */
+static const char *url_of(const struct database_need *n, const char *name, const char **values)
+{
+	struct arena *a = n->review->arena;
+	const char *scheme = n->driver->scheme ? n->driver->scheme : n->kind->scheme;
+	const char *given = dom_text(dom_find(dom_find(n->service, "environment"), name), "", "");
+	if (strchr(scheme, '+') && !has_text(n->review, n->context, PYTHON, "sqlalchemy sqlmodel",
+					     &(const char *){ NULL }))
+		scheme = n->kind->scheme;
+	if (strstr(given, "://") && cstr_starts(given, first_word(n->review, n->kind->words)))
+		scheme = arena_str(a, str_n(given, strcspn(given, ":")));
+	const bool has_login = values[DB_USER][0] && !cstr_starts(scheme, "jdbc:");
+	const char *login =
+		has_login ? arena_printf(a, "%s:%s@", values[DB_USER], values[DB_PASSWORD]) : "";
+	if (!scheme[0])
+		return NULL;
+	return arena_printf(a, "%s://%s%s:%s/%s%s", scheme, login, values[DB_HOST], values[DB_PORT],
+			    values[DB_NAME][0] ? values[DB_NAME] : "0",
+			    n->driver->query                        ? n->driver->query
+			    : has_login && n->kind == &kinds[MONGO] ? "?authSource=admin"
+								    : "");
+}
+
+/* A variable that the project lacks stays open, so that a value that is stored later wins. */
+static void set_variable(const struct database_need *n, struct dom *remedy, const char *name,
+			 const char *value)
+{
+	const struct review *r = n->review;
+	if (value && value[0])
+		review_set_variable(remedy, n->service->key, name,
+				    dom_find(r->compose->variables, name)
+					    ? value
+					    : arena_printf(r->arena, "${%s:-%s}", name, value));
+}
+
+static void offer_database(const struct database_need *n, struct dom *finding)
+{
+	const struct review *r = n->review;
+	const char *service = n->service->key;
+	const char *host = n->server                                         ? n->server->key
+			   : n->is_main && !dom_find(review_services_of(r), "db") ? "db"
+									     : first_word(r, n->kind->words);
+	const char *values[DB_PARTS] = { NULL, host, n->kind->port, "", "", "" };
+	if (!n->server && dom_find(review_services_of(r), host))
+		return;
+	struct dom *remedy =
+		n->server ? review_remedy(finding, "connect %s to the service %s", service, host)
+			  : review_remedy(finding, "add an empty %s as the service %s, and connect %s to it",
+					  n->kind->title, host, service);
+	if (!n->server) {
+		add_server(n, remedy, values);
+	} else if (!use_server(n, remedy, values)) {
+		dom_remove(dom_find(finding, "remedies"), remedy);
+		return;
+	}
+	dom_each(n->names, name) {
+		const enum database_part part = part_of(name->key, n->kind, n->is_main);
+		if (part != DB_PARTS)
+			set_variable(n, remedy, name->key,
+				     part == DB_URL ? url_of(n, name->key, values) : values[part]);
+	}
+	if (n->is_main && dom_find(n->names, "DB_CONNECTION"))
+		set_variable(n, remedy, "DB_CONNECTION", n->kind->laravel);
+	if (!dom_find(dom_find(n->service, "depends_on"), host))
+		review_edit(remedy, "--set", "%s.depends_on.%s.condition=%s", service, host,
+			    !n->server || dom_find(n->server, "healthcheck") ? "service_healthy"
+									     : "service_started");
+}
+
+/* ---- the review ---- */
+
+static void check_need(struct database_need *n)
+{
+	const struct review *r = n->review;
+	bool is_read = false;
+	dom_each(review_services_of(r), other)
+		if (review_runs_store(r, other) &&
+		    review_text_mentions(
+			    dom_find(other, "build")
+				    ? arena_str(r->arena, review_image_of(r, other).program.base)
+				    : dom_text(other, "image", ""),
+			    n->kind->images)) {
+			if (n->server)
+				return; /* their author has connected them */
+			n->server = other;
+		}
+	dom_each(n->names, name)
+		is_read |= part_of(name->key, n->kind, n->is_main) <= DB_HOST;
+	if (is_connected(n) || (!is_read && (n->driver->if_read || !r->is_dockerfile)))
+		return;
+	struct dom *finding =
+		review_find(r, NULL, "%s suggests %s, and no variable of %s leads to one", n->file,
+			    n->kind == &kinds[MYSQL] ? "MySQL" : n->kind->title, n->service->key);
+	dom_put_text(finding, "otherwise",
+		     "if it needs one, store its address, or add it as a service as `dcos-node help "
+		     "git-production` shows");
+	/* Neon's driver speaks only to Neon. */
+	if (is_read && !strstr(review_read_in(r, n->context, "package.json"), "@neondatabase/"))
+		offer_database(n, finding);
+}
+
+static bool chooses_sqlite(const struct review *r, const struct dom *service, const char *context)
+{
+	const char *chosen = dom_text(service, "environment.DB_CONNECTION", NULL);
+	if (chosen)
+		return cstr_eq(chosen, "sqlite");
+	return strstr(review_read_in(r, context, ".env.example"), "\nDB_CONNECTION=sqlite") ||
+	       strstr(dom_text(service, "build.dockerfile_inline", ""), "/sqlite/db.sqlite3");
+}
+
+static void check_service(const struct review *r, const struct dom *service)
+{
+	const struct review_image image = review_image_of(r, service);
+	if (!image.builder || review_runs_store(r, service) || dom_at(service, "x-dcos.packages") ||
+	    chooses_sqlite(r, service, image.context))
+		return;
+	struct dom *names = review_names_of(r, service);
+	dom_each(dom_find(service, "environment"), variable)
+		dom_put_bool(names, variable->key, true);
+	bool has_family[ARRAY_LEN(kinds)] = { false }, has_main = false;
+	for (const struct database_driver *d = drivers; d < drivers + ARRAY_LEN(drivers); d++) {
+		struct database_need n = { r, service, d, &kinds[d->kind], image.context,
+					   .is_main = !has_main && d->kind != REDIS, .names = names };
+		bool *is_done = &has_family[d->kind == MYSQL ? POSTGRES : d->kind];
+		if (*is_done || !has_text(r, image.context, d->files, d->texts, &n.file))
+			continue;
+		*is_done = true;
+		has_main |= n.is_main;
+		check_need(&n);
+	}
+}
+
+void review_databases(const struct review *r)
+{
+	dom_each(review_services_of(r), service)
+		check_service(r, service);
+}

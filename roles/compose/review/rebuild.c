@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <ctype.h>
+
+#include "net/dom_json.h"
+#include "roles/compose/recipe/recipe.h"
+#include "roles/compose/review/review_int.h"
+
+/* System packages that a recipe's image has too, or that only served the build or a script that waits. */
+#define USUAL_PACKAGES                                                                             \
+	"build essential base gcc g make musl libc libc6 libpq libffi libssl openssl jpeg libjpeg "  \
+	"zlib zlib1g python python3 py3 postgresql default libmysqlclient mariadb pkg config curl " \
+	"wget git bash vim nano netcat ca linux tzdata gettext procps"
+
+/* Whether the Dockerfile installs a tool that the program may call. */
+static bool installs_tools(const struct review_image *image)
+{
+	dom_each(image->instructions, instruction) {
+		bool is_manager = false, is_list = false;
+		dom_each(cstr_eq(instruction->first->text, "RUN") ? instruction : NULL, word) {
+			const char *text = word->text;
+			if (is_list && !strpbrk(text, "&|;\\") && !strchr("-.", text[0]) &&
+			    !review_text_mentions(text, USUAL_PACKAGES))
+				return true;
+			is_manager |= review_text_mentions(text, "apt apk yum dnf");
+			is_list |= is_manager && (cstr_eq(text, "install") || cstr_eq(text, "add"));
+			if (strpbrk(text, "&|;"))
+				is_manager = is_list = false;
+		}
+	}
+	return false;
+}
+
+/* A server for development may pass the browser's requests on to a backend; a site's files cannot. */
+static bool is_proxy(const struct review *r, const char *context)
+{
+	static const char *const files[][2] = {
+		{ "package.json", "\"proxy\"" }, { "package.json", "proxy-" },
+		{ "vite.config.js", "proxy" },   { "vite.config.ts", "proxy" },
+		{ "vue.config.js", "proxy" },    { "angular.json", "proxyConfig" },
+		{ "webpack.config.js", "proxy" },
+	};
+	for (size_t i = 0; i < ARRAY_LEN(files); i++)
+		if (strstr(review_read_in(r, context, files[i][0]), files[i][1]))
+			return true;
+	return false;
+}
+
+/* A recipe migrates and collects static files. Other commands of Django would be lost. */
+static bool has_own_steps(const char *program)
+{
+	for (const char *at = program; (at = strstr(at, "manage.py"));) {
+		char command[32];
+		at += strlen("manage.py");
+		at += strspn(at, " \"',");
+		if (!str_put(command, sizeof(command), str_n(at, strcspn(at, " \"',;&\r\n"))) ||
+		    !review_text_mentions(command, "runserver migrate makemigrations collectstatic wait"))
+			return true;
+	}
+	return false;
+}
+
+static bool is_code(const struct review_image *image, const struct dom *mount)
+{
+	const char *target = dom_text(mount, "target", "");
+	if (cstr_eq(dom_text(mount, "type", ""), "volume"))
+		return review_text_mentions(target, REVIEW_INSTALLED_CODE);
+	const char *source = dom_text(mount, "source", "");
+	return review_is_within(source, image->context) &&
+	       !review_text_mentions(source + strlen(image->context), REVIEW_DATA_NAMES);
+}
+
+static const char *port_of(const struct review *r, const struct dom *service,
+			   const struct review_image *image)
+{
+	const unsigned exposed =
+		exposed_read(image->dockerfile, dom_text(service, "build.target", NULL)).port;
+	return dom_text(dom_first(dom_find(service, "ports")), "target",
+			dom_text(dom_first(dom_find(service, "expose")), "",
+				 exposed != 0 ? arena_printf(r->arena, "%u", exposed) : NULL));
+}
+
+static void add_edits(const struct review *r, struct dom *remedy, const struct dom *service,
+		      const char *recipe)
+{
+	static const char *const replaced[] = { "build.dockerfile", "build.target", "command",
+						"entrypoint",       "working_dir",  "user" };
+	struct dom *build = dom_new(r->arena, DOM_MAP);
+	recipe_put_build(build, recipe);
+	for (size_t i = 0; i < ARRAY_LEN(replaced); i++)
+		if (dom_text(service, replaced[i], NULL) || dom_first(dom_at(service, replaced[i])))
+			review_edit(remedy, "--set", "%s.%s=", service->key, replaced[i]);
+	review_edit(remedy, "--set", "%s.build.dockerfile_inline=%s", service->key,
+		    dom_json_text(r->arena, dom_find(build, "dockerfile_inline")));
+	review_edit(remedy, "--set", "%s.init=true", service->key);
+	dom_each(dom_find(build, "args"), name) {
+		const struct dom *given = dom_find(dom_find(service, "environment"), name->text);
+		const char *value = given && given->text ? review_expression(r, given) : NULL;
+		if (value)
+			review_edit(remedy, "--set", "%s.build.args.%s=%s", service->key, name->text,
+				    dom_json_text(r->arena, dom_from(build, DOM_TEXT, value)));
+	}
+}
+
+/* The service keeps its port, so that its siblings and its domain still find it. */
+void review_offer_recipe(const struct review *r, struct dom *finding, const struct dom *service)
+{
+	const struct review_image image = review_image_of(r, service);
+	const struct recipe_request request = { r->disk, image.context,
+						dom_find(service, "environment") };
+	const char *port = port_of(r, service, &image), *recipe;
+	if (image.builder != service || !port || dom_at(service, "build.dockerfile_inline") ||
+	    installs_tools(&image) || has_own_steps(review_program_text(r, service)) ||
+	    recipe_write(r->arena, &request, &recipe, &(struct err){ 0 }) != 0)
+		return;
+	if (recipe_publishes_files(recipe) || cstr_starts(recipe, "FROM php:") ||
+	    (strstr(recipe, "FROM caddy:") &&
+	     (is_proxy(r, image.context) || dom_find(service, "healthcheck"))))
+		return;
+	/* A recipe's program runs in /app, and would miss data beside its earlier place. */
+	dom_each(cstr_eq(image.workdir, "/app") ? NULL : dom_find(service, "volumes"), mount)
+		if (!is_code(&image, mount) &&
+		    review_is_within(dom_text(mount, "target", ""), image.workdir))
+			return;
+	struct dom *remedy = review_remedy(
+		finding, "build %s by a recipe for production, in place of its Dockerfile",
+		service->key);
+	const char *migrates = strstr(recipe, "python manage.py migrate");
+	if (migrates && strstr(review_program_text(r, service), "makemigrations"))
+		recipe = arena_printf(r->arena, "%.*spython manage.py makemigrations --noinput && %s",
+				      (int)(migrates - recipe), recipe, migrates);
+	add_edits(r, remedy, service, recipe);
+	if (!cstr_eq(dom_text(service, "environment.PORT", ""), port))
+		review_set_variable(remedy, service->key, "PORT", port);
+	dom_each(dom_find(service, "volumes"), mount)
+		if (is_code(&image, mount))
+			review_edit(remedy, "--set", "%s.volumes.%s=", service->key,
+				    dom_text(mount, "target", ""));
+}
+
+/* ---- a Dockerfile that copies what a developer has built before ---- */
+
+/* clang-format off */
+static const struct artifact {
+	const char *directory, *manifest, *text;
+	const char *base, *base_end; /* with Java's version between them, if there is an end */
+	const char *command;
+} artifacts[] = {
+	{ "target",     "pom.xml",      "",          "maven:3-eclipse-temurin-", "",     "mvn -B -DskipTests package" },
+	{ "build/libs", "gradlew",      "",          "eclipse-temurin:",         "-jdk", "sh gradlew --no-daemon assemble && rm -f build/libs/*-plain.jar" },
+	{ "dist",       "package.json", "\"build\"", "node:22",                  NULL,   "npm install && npm run build" },
+	{ "build",      "package.json", "\"build\"", "node:22",                  NULL,   "npm install && npm run build" },
+};
+/* clang-format on */
+
+/* The line's only source, as a path from the context, if it is a plain COPY or ADD. */
+static const char *source_in(const struct review *r, struct str line, const struct dom *arguments)
+{
+	const struct str verb = str_cut(&line, ' ');
+	line = str_trim(line);
+	const char *source = arena_str(r->arena, str_cut(&line, ' '));
+	if ((!str_eq_c(verb, "COPY") && !str_eq_c(verb, "ADD")) || strchr("-[<", source[0]) ||
+	    str_find(str_trim(line), ' ') >= 0)
+		return NULL;
+	const char *name = source + strspn(source, "${");
+	if (source[0] == '$')
+		source = dom_text(
+			dom_find(arguments, arena_str(r->arena, str_n(name, strcspn(name, "}")))), "",
+			"");
+	return compose_path(r->compose, "/", source) + 1;
+}
+
+static const struct artifact *find_lacking(const struct review *r, const char *context,
+					   const char *source)
+{
+	for (const struct artifact *a = artifacts; source && a < artifacts + ARRAY_LEN(artifacts); a++) {
+		const char *manifest = review_read_in(r, context, a->manifest);
+		if (review_is_within(source, a->directory) && manifest[0] && strstr(manifest, a->text) &&
+		    r->disk.list(r->disk.arg, &r->compose->arena,
+				 compose_path(r->compose, context, a->directory),
+				 &(struct compose_entry *){ NULL }, &(struct err){ 0 }) == E_NOTFOUND)
+			return a;
+	}
+	return NULL;
+}
+
+/* The first release with long-term support that is as new as the image's Java. */
+static unsigned java_of(const struct review_image *image)
+{
+	static const unsigned versions[] = { 8, 11, 17, 21, 25 };
+	struct str tag = image->program.base;
+	(void)str_cut(&tag, ':');
+	unsigned named = 0;
+	for (size_t i = 0; i < tag.len && (named == 0 || isdigit((unsigned char)tag.p[i])); i++)
+		named = isdigit((unsigned char)tag.p[i]) ? named % 100 * 10 + (unsigned)(tag.p[i] - '0') : 0;
+	for (size_t i = 0; named > 0 && i < ARRAY_LEN(versions); i++)
+		if (versions[i] >= named)
+			return versions[i];
+	return 17;
+}
+
+/* Writes the Dockerfile with such lines copying from the stage `package`, which is still to be added. */
+static const struct artifact *redirect_copies(const struct review *r, const struct review_image *image,
+					      struct buf *head, struct buf *stages)
+{
+	const struct artifact *found = NULL;
+	struct dom *arguments = dom_new(r->arena, DOM_MAP);
+	for (struct str rest = image->dockerfile; rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n');
+		line.len -= str_ends(line, STR("\r"));
+		struct str value = str_from(line, str_starts(line, STR("ARG ")) ? strlen("ARG ") : line.len);
+		const char *name = arena_str(r->arena, str_cut(&value, '='));
+		dom_put_text(arguments, name, value.p ? arena_str(r->arena, value) : NULL);
+		const char *source = source_in(r, str_trim(line), arguments);
+		const struct artifact *lacking = find_lacking(r, image->context, source);
+		struct buf *out = stages->len > 0 || str_starts(line, STR("FROM ")) ? stages : head;
+		found = lacking ? lacking : found;
+		line = lacking ? str_trim(line) : line;
+		if (lacking)
+			buf_printf(out, "COPY --from=package /src/%s" STR_FMT "\n", source,
+				   STR_ARG(str_from(line, (size_t)str_rfind(line, ' '))));
+		else if (!str_starts(line, STR("#")) && line.len > 0)
+			buf_printf(out, STR_FMT "\n", STR_ARG(line));
+	}
+	return found;
+}
+
+void review_artifacts(const struct review *r, const struct dom *service)
+{
+	AUTO_BUF struct buf head = BUF_INIT, stages = BUF_INIT;
+	const struct review_image image = review_image_of(r, service);
+	const char *own = compose_relative(r->compose, r->compose->cwd,
+					   compose_path(r->compose, image.context, "Dockerfile"));
+	if (dom_at(service, "build.dockerfile_inline") && dom_lists(r->changed, own))
+		review_find(r, NULL,
+			    "this commit changes %s, but %s is built from dockerfile_inline; change "
+			    "that in the production file",
+			    own, service->key);
+	const struct artifact *a = r->is_first ? redirect_copies(r, &image, &head, &stages) : NULL;
+	if (!a)
+		return;
+	struct dom *finding = review_find(r, service, "the Dockerfile of %s copies %s, which the commit lacks",
+					  service->key, a->directory);
+	dom_put_text(finding, "otherwise", "add a stage that builds it to the Dockerfile");
+	const char *ignored = review_read_in(r, image.context, ".dockerignore");
+	if (cstr_starts(ignored, "*\n") || strstr(ignored, "\n*\n") || strstr(ignored, "src") ||
+	    strstr(buf_cstr(&stages), "--from=0") || !str_is_text(image.dockerfile))
+		return;
+	struct dom *build = dom_new(r->arena, DOM_MAP);
+	const char *version = a->base_end ? arena_printf(r->arena, "%u%s", java_of(&image), a->base_end) : "";
+	recipe_put_build(build, arena_printf(r->arena, "%sFROM %s%s AS package\nWORKDIR /src\nCOPY . .\nRUN %s\n%s",
+					     buf_cstr(&head), a->base, version, a->command, buf_cstr(&stages)));
+	struct dom *remedy = review_remedy(
+		finding, "build %s from a copy of its Dockerfile, with a stage that makes %s",
+		service->key, a->directory);
+	dom_put_bool(remedy, "keepsProgram", true);
+	review_edit(remedy, "--set", "%s.build.dockerfile=", service->key);
+	review_edit(remedy, "--set", "%s.build.dockerfile_inline=%s", service->key,
+		    dom_json_text(r->arena, dom_find(build, "dockerfile_inline")));
+}

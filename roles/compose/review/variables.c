@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "roles/compose/review/review_int.h"
+#include "roles/mesos/dev_servers.h"
+
+#define SECRET_WORDS "secret password pass salt key token"
+/* A secret whose name has only these words is the application's own, so any random text will do. */
+#define OWN_WORDS                                                                                  \
+	SECRET_WORDS " base jwt session cookie auth nextauth better app django flask access "      \
+		     "refresh reset csrf signing admin default superuser root user db database "   \
+		     "postgres postgresql pg mysql mariadb mongo mongodb initdb redis rabbitmq "   \
+		     "pgadmin minio grafana"
+#define STORE_WORDS  REVIEW_STORES " db database pg postgresql mongodb"
+#define OWN_KEYS     "APP_KEY JWT_KEY SESSION_KEY COOKIE_KEY ACCESS_TOKEN_KEY REFRESH_TOKEN_KEY"
+#define SITE_URLS    "APP_URL SITE_URL AUTH_URL NEXTAUTH_URL BETTER_AUTH_URL CSRF_TRUSTED_ORIGINS"
+
+/* ---- what a name means ---- */
+
+static bool is_one_of(const char *name, const char *names)
+{
+	for (struct str rest = str_of(names); rest.p;)
+		if (str_eq_c(str_cut(&rest, ' '), name))
+			return true;
+	return false;
+}
+
+/* JWT_ACCESS_TOKEN_EXPIRY is none. */
+static bool is_secret(const char *name)
+{
+	const char *last = strrchr(name, '_');
+	return review_text_mentions(last ? last : name, SECRET_WORDS) ||
+	       cstr_eq(name, "SECRET_KEY_BASE");
+}
+
+static bool is_own_secret(const struct review *r, const char *name)
+{
+	for (struct str rest = str_of(name); rest.p;)
+		if (!review_text_mentions(arena_str(r->arena, str_cut(&rest, '_')), OWN_WORDS))
+			return false;
+	return is_one_of(name, OWN_KEYS) ||
+	       (is_secret(name) && review_text_mentions(name, "secret password pass salt") &&
+		!cstr_eq(name, "SECRET_ACCESS_KEY"));
+}
+
+/* The value for production if `value` selects a mode for development, else NULL. */
+static const char *production_value(const char *name, const char *value)
+{
+	static const char *const switches[][2] = { { "1", "0" },       { "true", "false" },
+						   { "True", "False" }, { "TRUE", "FALSE" },
+						   { "on", "off" },     { "yes", "no" } };
+	if (str_ends(str_of(name), STR("_ENV")) &&
+	    review_text_mentions(value, "dev development local"))
+		return cstr_eq(name, "APP_ENV") && cstr_eq(value, "dev") ? "prod" : "production";
+	for (size_t i = 0; i < ARRAY_LEN(switches); i++)
+		if ((cstr_eq(name, "DEBUG") || str_ends(str_of(name), STR("_DEBUG"))) &&
+		    cstr_eq(value, switches[i][0]))
+			return switches[i][1];
+	return NULL;
+}
+
+/* ---- files and variables that git ignores ---- */
+
+struct review_supply {
+	const struct review *review;
+	struct dom *remedy;
+	const struct dom *examples;
+	struct buf lines, generated, foreign;
+};
+
+/* Whether the Compose file spells this out as the password of a database. */
+static bool is_fixed(const struct review *r, const char *example)
+{
+	dom_each(review_services_of(r), service)
+		dom_each(review_is_store(service) ? dom_find(service, "environment") : NULL, variable)
+			if (is_secret(variable->key ? variable->key : "") &&
+			    cstr_eq(variable->text, example) && !(variable->marks & COMPOSE_HIDDEN))
+				return true;
+	return false;
+}
+
+/* The first password of a database that has the same example. The two must stay the same. */
+static const struct dom *find_twin(const struct review_supply *s, const char *name,
+				   const char *example)
+{
+	dom_each(example && example[0] ? s->examples : NULL, other)
+		if (review_text_mentions(other->key, STORE_WORDS) &&
+		    review_text_mentions(name, STORE_WORDS) && is_own_secret(s->review, other->key) &&
+		    (is_secret(name) ? cstr_eq(other->text, example)
+				     : strstr(example, arena_printf(s->review->arena, ":%s@",
+								    other->text)) != NULL))
+			return cstr_eq(other->key, name) ? NULL : other;
+	return NULL;
+}
+
+/* An example's secret is known to all, so it is not used. `example` may be NULL. */
+static void supply_variable(struct review_supply *s, const char *name, const char *example)
+{
+	const struct review *r = s->review;
+	const struct dom *twin = find_twin(s, name, example);
+	const bool is_unused = cstr_eq(example, "null") ||
+			       (cstr_eq(name, "REDIS_PASSWORD") && !dom_find(r->compose->unset, name));
+	const char *value = example && example[0] ? example : review_database_default(name);
+	if (dom_text(dom_find(r->compose->stored, name), "", "")[0]) {
+		buf_printf(&s->lines, "%s\n", name); /* takes the stored value */
+	} else if (is_unused) {
+		buf_printf(&s->lines, "%s=\n", name);
+	} else if (twin && !is_fixed(r, twin->text)) {
+		const char *at = is_secret(name) ? example
+						 : strstr(example, arena_printf(r->arena, ":%s@", twin->text)) + 1;
+		buf_printf(&s->lines, "%s=%.*s${%s}%s\n", name, (int)(at - example), example,
+			   twin->key, at + strlen(twin->text));
+	} else if (is_secret(name) && !(example && is_fixed(r, example))) {
+		const bool is_own = is_own_secret(r, name);
+		review_add_name(r, is_own ? &s->generated : &s->foreign, name);
+		if (is_own)
+			review_edit(s->remedy, "--generate", "%s", name);
+		buf_printf(&s->lines, "%s\n", name);
+	} else if (value || example) {
+		const char *changed = value ? production_value(name, value) : "";
+		buf_printf(&s->lines, "%s=%s\n", name, changed ? changed : value);
+	}
+}
+
+static bool is_dot_env(struct compose *c, const char *path)
+{
+	return cstr_eq(path, compose_path(c, c->directory, ".env"));
+}
+
+/* Offers a stand-in for the env file, after its example and the variables that the files miss. */
+static void offer_file(const struct review *r, struct dom *finding, const char *path)
+{
+	struct compose *c = r->compose;
+	const char *template = review_env_template(r, path);
+	const char *shown = compose_relative(c, c->cwd, path);
+	/* Whoever has stored variables has chosen among those of the example. */
+	const struct dom *examples =
+		review_read_lines(r, is_dot_env(c, path) && c->stored->first ? NULL : template);
+	if (!review_is_within(path, c->cwd) || strchr(shown, '='))
+		return;
+	struct review_supply s = { r, review_remedy(finding, "%s", ""), examples, BUF_INIT, BUF_INIT,
+				   BUF_INIT };
+	dom_each(examples, example)
+		supply_variable(&s, example->key, example->text);
+	dom_each(is_dot_env(c, path) ? c->unset : NULL, name)
+		if (!dom_find(examples, name->key))
+			supply_variable(&s, name->key, NULL);
+	dom_each(examples->first ? NULL : r->read_names, file)
+		dom_each(file, name)
+			if (is_secret(name->key) && !is_own_secret(r, name->key) &&
+			    !review_text_mentions(buf_cstr(&s.foreign), name->key))
+				supply_variable(&s, name->key, NULL);
+	const bool is_missing = !review_read(r, path);
+	if (is_missing)
+		review_edit(s.remedy, "--stand-in", "%s=%s", shown, buf_cstr(&s.lines));
+	dom_put_text(
+		s.remedy, "effect",
+		arena_printf(r->arena, "%s%s%s%s%s%s%s%s", is_missing ? "supply " : "complete ",
+			     shown, is_missing && examples->first ? " after " : "",
+			     is_missing && examples->first ? compose_relative(c, c->cwd, template)
+							   : "",
+			     s.generated.len > 0 ? ", with random values for" : "",
+			     buf_cstr(&s.generated),
+			     s.foreign.len > 0 ? ". Store these yourself, if you need them:" : "",
+			     buf_cstr(&s.foreign)));
+	buf_fini(&s.lines);
+	buf_fini(&s.generated);
+	buf_fini(&s.foreign);
+}
+
+/* Without an example or code that shows what the file has, only its owner can supply it. */
+static void check_env_files(const struct review *r)
+{
+	struct compose *c = r->compose;
+	dom_each(c->missed_files, file)
+		if ((file->marks & COMPOSE_ASKED) &&
+		    (review_env_template(r, file->text) || dom_first(r->read_names))) {
+			struct dom *finding = review_find(r, NULL, "the commit lacks %s", file->text);
+			dom_put_bool(finding, "silent", true);
+			offer_file(r, finding, file->text);
+		}
+	const char *path = compose_path(c, c->directory, ".env");
+	const char *template = review_env_template(r, path);
+	if (!template || c->stored->first || c->env_files->first || c->is_obstructed)
+		return;
+	struct dom *finding = review_find(r, NULL, "no variable is stored, though %s lists some",
+					  compose_relative(c, c->cwd, template));
+	dom_put_text(finding, "otherwise",
+		     arena_printf(r->arena,
+				  "write production's .env after that file, and run `%s env set "
+				  "--env-file .env`",
+				  r->command));
+	offer_file(r, finding, path);
+}
+
+void review_missing_variables(const struct review *r)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	struct compose *c = r->compose;
+	if (r->is_first)
+		check_env_files(r);
+	dom_each(c->unset, name)
+		if (r->is_first || dom_true(name, ""))
+			review_add_name(r, &names, name->key);
+	if (names.len == 0)
+		return;
+	struct dom *finding =
+		review_find(r, NULL, "the files use variables that are not set:%s", buf_cstr(&names));
+	dom_put_text(finding, "otherwise",
+		     arena_printf(r->arena, "export them, and run `%s env set%s`", r->command,
+				  buf_cstr(&names)));
+	bool can_supply = false;
+	dom_each(c->unset, name)
+		can_supply |= is_own_secret(r, name->key) || review_database_default(name->key);
+	if (r->is_first && can_supply)
+		offer_file(r, finding, compose_path(c, c->directory, ".env"));
+}
+
+/* ---- the variables of a service ---- */
+
+static const char *value_of(const struct dom *service, const char *name)
+{
+	return dom_text(dom_find(dom_find(service, "environment"), name), "", "");
+}
+
+static void check_keys(const struct review *r, const struct dom *service, const struct dom *names)
+{
+	AUTO_BUF struct buf shown = BUF_INIT;
+	struct dom *keys = dom_new(r->arena, DOM_LIST);
+	/* Unless a recipe has built it, the program finds a committed .env in its image. */
+	const struct review_image image = review_image_of(r, service);
+	const struct dom *committed = review_read_lines(
+		r, dom_at(image.builder, "build.dockerfile_inline")
+			   ? NULL
+			   : compose_path(r->compose, image.context, ".env"));
+	dom_each(names, name)
+		if (is_own_secret(r, name->key) && !value_of(service, name->key)[0] &&
+		    !dom_text(dom_find(committed, name->key), "", "")[0] &&
+		    !review_text_mentions(name->key, STORE_WORDS " root user")) {
+			dom_put_text(keys, NULL, arena_strdup(r->arena, name->key));
+			review_add_name(r, &shown, name->key);
+		}
+	if (!keys->first)
+		return;
+	struct dom *finding = review_find(r, NULL, "the code of %s reads secrets that are not set:%s",
+					  service->key, buf_cstr(&shown));
+	for (int passes_on = 0; passes_on < 2; passes_on++) {
+		struct dom *remedy = review_remedy(finding, "give %s random values for%s",
+						   service->key, buf_cstr(&shown));
+		dom_each(keys, key) {
+			review_edit(remedy, "--generate", "%s", key->text);
+			if (passes_on)
+				review_set_variable(remedy, service->key, key->text,
+						    arena_printf(r->arena, "${%s}", key->text));
+		}
+	}
+}
+
+static void check_modes(const struct review *r, const struct dom *service)
+{
+	dom_each(dom_find(service, "environment"), variable) {
+		const char *name = variable->key;
+		const char *changed = production_value(name, dom_text(variable, "", ""));
+		if (!changed)
+			continue;
+		struct dom *finding = review_find(
+			r, service,
+			"the variable %.80s puts %s into a mode for development, which can show "
+			"visitors its code and secrets",
+			name, service->key);
+		dom_put_text(finding, "otherwise", "change that variable");
+		/* Other modes need more than a variable, such as built assets. */
+		if ((!str_ends(str_of(name), STR("_ENV")) ||
+		     is_one_of(name, "APP_ENV FLASK_ENV NODE_ENV")) &&
+		    !dev_server_in(review_program_text(r, service)))
+			review_set_variable(review_remedy(finding, "set %s of %s to %s", name,
+							  service->key, changed),
+					    service->key, name, changed);
+	}
+}
+
+/* The first public name that leads to the service, or may do so through a proxy; or NULL. */
+static const char *host_of(const struct review *r)
+{
+	struct str rest = str_of(r->domains), line = str_cut(&rest, '\n');
+	line = str_from(line, (size_t)(str_find(line, '=') + 1));
+	return line.len > 0 ? arena_str(r->arena, str_n(line.p, strcspn(line.p, ":/,\n"))) : NULL;
+}
+
+static void check_address(const struct review *r, const struct dom *service, const char *name)
+{
+	const char *value = value_of(service, name), *host = host_of(r);
+	const bool is_list = review_text_mentions(name, "ALLOWED_HOSTS ALLOWED_HOST");
+	if (!host || (!is_list && !is_one_of(name, SITE_URLS)) || strstr(value, host) ||
+	    strchr(value, '*') || (!is_list && value[0] && !review_text_mentions(value, REVIEW_LOCAL)))
+		return;
+	struct dom *finding =
+		review_find(r, service, "%s of %s does not name the site", name, service->key);
+	/* The edge passes on only the project's domains. */
+	review_set_variable(review_remedy(finding, "set %s of %s to the site's address", name,
+					  service->key),
+			    service->key, name,
+			    is_list ? "*"
+				    : arena_printf(r->arena, "${DCOS_PREVIEW_URL:-https://%s}", host));
+}
+
+static void check_committed_secrets(const struct review *r)
+{
+	AUTO_BUF struct buf names = BUF_INIT;
+	struct compose *c = r->compose;
+	dom_each(c->variables, variable)
+		if (variable->file && variable->text[0] &&
+		    !dom_find(r->stand_ins, compose_relative(c, c->cwd, variable->file)) &&
+		    review_text_mentions(variable->key, "secret password"))
+			review_add_name(r, &names, variable->key);
+	if (names.len > 0)
+		review_find(r, NULL,
+			    "all readers of the repository know the secrets in its .env; export "
+			    "your own, and run `%s env set%s`",
+			    r->command, buf_cstr(&names));
+}
+
+void review_variables(const struct review *r)
+{
+	dom_each(review_services_of(r), service) {
+		if (review_runs_store(r, service))
+			continue;
+		check_modes(r, service);
+		const struct dom *names = review_names_of(r, service);
+		if (names->first)
+			check_keys(r, service, names);
+		dom_each(names, name)
+			check_address(r, service, name->key);
+	}
+	check_committed_secrets(r);
+}
