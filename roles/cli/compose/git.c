@@ -317,15 +317,17 @@ static int add_advice(struct project *p, struct dom *patch, struct answer *a, st
 	if (!id)
 		return 0;
 	if (patch->first)
-		return err_set(e, E_USAGE, "--advice was tried without other settings; give it alone");
+		return err_set(e, E_USAGE,
+			       "--advice was tried without other settings; give it alone");
 	if (get(p, a, e) != 0)
 		return e->code;
 	const struct dom *advice = dom_json_read(&p->facts, json_at(answer_json(a), "advice"));
 	if (!cstr_eq(dom_text(advice, "id", ""), id))
-		return err_set(e, E_CONFLICT,
-			       "the advice %.20s is gone, because a push or a change of the settings "
-			       "came after it; push again for new advice",
-			       id);
+		return err_set(
+			e, E_CONFLICT,
+			"the advice %.20s is gone, because a push or a change of the settings "
+			"came after it; push again for new advice",
+			id);
 	dom_each(dom_find(advice, "settings"), setting)
 		dom_put(patch, arena_strdup(&p->facts, setting->key), dom_copy(setting));
 	return 0;

@@ -103,6 +103,7 @@ static struct review review_of(struct project *p)
 		.candidates = dom_find(p->stand_ins, "candidates"),
 		.read_names = dom_find(p->stand_ins, "readNames"),
 		.changed = dom_find(p->stand_ins, "changedCode"),
+		.generated = dom_find(p->stand_ins, "generated"),
 		.premise = dom_find(p->stand_ins, "premise"),
 		.has_chosen_files = f->compose.files ||
 				    dom_find(p->compose.variables, "COMPOSE_FILE") ||

@@ -169,9 +169,9 @@ static void put_value(struct compose *c, struct dom *services, const char *name,
 void override_set(struct compose *c, struct dom *file, bool is_whole, const char *key,
 		  const char *value)
 {
-	const bool is_entry =
-		(!value[0] || cstr_eq(value, "{}")) && (cstr_starts(key, "volumes.") || cstr_starts(key, "networks.")) &&
-		(!value[0] || strchr(key, '.') == strrchr(key, '.'));
+	const bool is_entry = (!value[0] || cstr_eq(value, "{}")) &&
+			      (cstr_starts(key, "volumes.") || cstr_starts(key, "networks.")) &&
+			      (!value[0] || strchr(key, '.') == strrchr(key, '.'));
 	struct str rest = str_of(key);
 	const struct compose_key *section =
 		member_of(&compose_file_key, is_entry ? str_cut(&rest, '.') : STR("services"));

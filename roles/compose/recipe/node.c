@@ -199,16 +199,19 @@ static const char *start_of(const struct recipe *r)
 	for (size_t i = 0; i < ARRAY_LEN(scripts); i++)
 		if (script_of(r, scripts[i]) && !is_for_development(r, script_of(r, scripts[i])))
 			return arena_printf(r->arena, "%s run %s", manager_of(r)->name, scripts[i]);
-	const char *watched = recipe_find(r, script_of(r, script_of(r, "start") ? "start" : "dev"),
-					  "^(?:npx )?(?:nodemon|node --watch)(?: .*)? (\\.?[\\w/][\\w./-]*)$");
+	const char *watched =
+		recipe_find(r, script_of(r, script_of(r, "start") ? "start" : "dev"),
+			    "^(?:npx )?(?:nodemon|node --watch)(?: .*)? (\\.?[\\w/][\\w./-]*)$");
 	if (watched && !str_ends(str_of(watched), STR(".ts")) &&
 	    !recipe_find(r, script_of(r, "start"), "(babel|ts-node|tsx|&)"))
 		return arena_printf(r->arena, "node %s", watched);
-	const char *typed = recipe_find(r, script_of(r, script_of(r, "start") ? "start" : "dev"),
-					"^(?:nodemon|ts-node-dev|tsx watch)[^&]* ([\\w./-]+\\.ts)\"?$");
+	const char *typed =
+		recipe_find(r, script_of(r, script_of(r, "start") ? "start" : "dev"),
+			    "^(?:nodemon|ts-node-dev|tsx watch)[^&]* ([\\w./-]+\\.ts)\"?$");
 	if (typed && depends_on(r, "tsx ts-node ts-node-dev"))
 		return arena_printf(r->arena, "%s %s",
-				    depends_on(r, "tsx") ? "tsx" : "ts-node --transpile-only", typed);
+				    depends_on(r, "tsx") ? "tsx" : "ts-node --transpile-only",
+				    typed);
 	for (size_t i = 0; script_of(r, "build") && i < ARRAY_LEN(frameworks); i++)
 		if (depends_on(r, frameworks[i].package))
 			return frameworks[i].start;

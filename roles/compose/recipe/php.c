@@ -87,19 +87,20 @@ int recipe_php(struct recipe *r, struct err *e)
 			"Wayfinder needs PHP and Node in one step of the build, which no recipe "
 			"has; add a Dockerfile");
 	dom_put_text(facts, "root", root);
+	const bool has_sqlite = strstr(recipe_read(r, ".env.example"), "\nDB_CONNECTION=sqlite");
 	/* Each Symfony project commits an .env with APP_ENV=dev, whose bundles are not installed. */
 	const char *apache = is_symfony ? "[\"env\", \"APP_ENV=prod\", \"apache2-foreground\"]"
-			     : is_laravel && !recipe_has_release(r)
+			     : is_laravel && (has_sqlite || !recipe_has_release(r))
 				     ? "php artisan migrate --force && exec apache2-foreground"
 				     : "[\"apache2-foreground\"]";
-	const bool has_sqlite = strstr(recipe_read(r, ".env.example"), "\nDB_CONNECTION=sqlite");
 	dom_put_text(facts, "laravel", is_laravel && cstr_eq(root, "public/") ? "" : NULL);
 	dom_put_text(facts, "sqlite", dom_find(facts, "laravel") && has_sqlite ? "" : NULL);
 	dom_put_text(facts, "composer", composer ? "" : NULL);
 	dom_put_text(facts, "hides_vendor", composer && !root[0] ? "" : NULL);
 	dom_put_text(facts, "has_router", composer && root[0] ? "" : NULL);
 	dom_put_text(facts, "environment", is_symfony ? "prod" : is_laravel ? "production" : NULL);
-	dom_put_text(facts, "needs_env_file", is_symfony || strstr(manifest, "/phpdotenv") ? "" : NULL);
+	dom_put_text(facts, "needs_env_file",
+		     is_symfony || strstr(manifest, "/phpdotenv") ? "" : NULL);
 	dom_put_text(facts, "assets",
 		     cstr_eq(root, "public/") && recipe_node_add_assets(r, needs_vendor) ? ""
 											 : NULL);

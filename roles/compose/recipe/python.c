@@ -8,9 +8,9 @@
 	"wsgi asgi app main server application run api app/main app/__init__ app/app src/main "    \
 	"src/app api/main api/index backend/main backend/app"
 #define WINDOWS_PACKAGES "pywin32|pypiwin32|pywinpty|twisted-iocpsupport"
-#define SETTINGS_MODULE "DJANGO_SETTINGS_MODULE['\"],\\s*['\"]([\\w.]+)"
-#define GUNICORN "gunicorn --bind 0.0.0.0:$PORT --threads 4"
-#define UVICORN  "uvicorn --host 0.0.0.0 --port $PORT"
+#define SETTINGS_MODULE  "DJANGO_SETTINGS_MODULE['\"],\\s*['\"]([\\w.]+)"
+#define GUNICORN         "gunicorn --bind 0.0.0.0:$PORT --threads 4"
+#define UVICORN          "uvicorn --host 0.0.0.0 --port $PORT"
 
 /* clang-format off */
 static const struct python_installer {
@@ -62,9 +62,15 @@ static const char *version_of(const struct recipe *r)
 	};
 	/* These releases do not run on a later Python, or have no wheel for it. */
 	static const char *const old[][2] = {
-		{ "^([Dd]jango==(2\\.|3\\.0)|[Ff]lask==[01]\\.|numpy==1\\.1|pandas==(0\\.|1\\.[0-2]\\.))", "3.8" },
-		{ "^([Dd]jango==(3\\.|4\\.0)|numpy==1\\.2[0-2]|pandas==1\\.[34]\\.|[Pp]illow==[89]\\.)", "3.10" },
-		{ "^(numpy==1\\.2[3-5]|pandas==(1\\.5|2\\.0)\\.|psycopg2(-binary)?==2\\.9\\.[1-7]$)", "3.11" },
+		{ "^([Dd]jango==(2\\.|3\\.0)|[Ff]lask==[01]\\.|numpy==1\\.1|pandas==(0\\.|1\\.[0-2]"
+		  "\\.))",
+		  "3.8" },
+		{ "^([Dd]jango==(3\\.|4\\.0)|numpy==1\\.2[0-2]|pandas==1\\.[34]\\.|[Pp]illow==[89]"
+		  "\\.)",
+		  "3.10" },
+		{ "^(numpy==1\\.2[3-5]|pandas==(1\\.5|2\\.0)\\.|psycopg2(-binary)?==2\\.9\\.[1-7]$"
+		  ")",
+		  "3.11" },
 	};
 	struct dom *constraints = dom_new(r->arena, DOM_LIST);
 	for (size_t i = 0; i < ARRAY_LEN(places) && !constraints->first; i++)
@@ -91,22 +97,31 @@ static const char *start_of_django(const struct recipe *r)
 {
 	const char *package = recipe_find(r, recipe_read(r, "manage.py"), SETTINGS_MODULE);
 	while ((package = recipe_find(r, package, "^(.+)\\.\\w+$")))
-		if (recipe_has(r, arena_printf(r->arena, "%s/wsgi.py", replaced(r, package, '.', '/'))))
+		if (recipe_has(r, arena_printf(r->arena, "%s/wsgi.py",
+					       replaced(r, package, '.', '/'))))
 			return arena_printf(r->arena, GUNICORN " %s.wsgi", package);
 	return NULL;
 }
 
-/* Many Flask programs create their tables just before app.run(), where no server would look. */
+/*
+ * Many Flask programs create their tables just before app.run(), where no server would look.
+ * That runs at each start, so not if it may also delete them, or lies in another file.
+ */
 static const char *set_up_of(const struct recipe *r, const char *text, const char *module)
 {
 	const char *main = strstr(text, "\nif __name__");
 	if (!main || !strstr(main, "app.run(") || strstr(main, "socketio") ||
-	    !recipe_find(r, main, "(create_all|create_tables?|init\\w*_?(db|database)|setup\\w*)\\("))
+	    recipe_find(
+		    r, text,
+		    "(drop_all|DROP |drop table|executescript|os\\.remove|import .*init\\w*db)") ||
+	    !recipe_find(r, main,
+			 "(create_all|create_tables?|init\\w*_?(db|database)|setup\\w*)\\("))
 		return "";
-	return arena_printf(r->arena,
-			    "python -c \"import flask, runpy; flask.Flask.run = lambda *a, **k: None; "
-			    "runpy.run_module('%s', run_name='__main__', alter_sys=True)\" && exec ",
-			    module);
+	return arena_printf(
+		r->arena,
+		"python -c \"import flask, runpy; flask.Flask.run = lambda *a, **k: None; "
+		"runpy.run_module('%s', run_name='__main__', alter_sys=True)\" && exec ",
+		module);
 }
 
 static const char *start_of_module(const struct recipe *r, const char *path)
@@ -151,8 +166,17 @@ static const char *read_settings(const struct recipe *r, struct dom *facts)
 {
 	const char *module = recipe_find(r, recipe_read(r, "manage.py"), SETTINGS_MODULE);
 	dom_put_text(facts, "settings", module);
-	return module ? recipe_read(r, arena_printf(r->arena, "%s.py", replaced(r, module, '.', '/')))
+	return module ? recipe_read(r,
+				    arena_printf(r->arena, "%s.py", replaced(r, module, '.', '/')))
 		      : "";
+}
+
+/* MEDIA_ROOT as a directory below the top, or NULL if it is anything else. */
+static const char *media_of(const struct recipe *r, const char *settings)
+{
+	return recipe_find(r, settings,
+			   "^MEDIA_ROOT *= *(?:os\\.path\\.join\\(BASE_DIR, *|BASE_DIR */ *)?"
+			   "['\"](\\w[\\w/]*?)/?['\"]\\)? *(#|$)");
 }
 
 /* Returns whether settings for production are needed on top of those that `startproject` wrote. */
@@ -164,15 +188,19 @@ static bool note_django(const struct recipe *r, const char *settings, struct dom
 		urls ? recipe_read(r, arena_printf(r->arena, "%s.py", replaced(r, urls, '.', '/')))
 		     : "";
 	if (recipe_find(r, settings, "^[^#]*(backends\\.sqlite3)") &&
-	    !recipe_find(r, settings, "^[^#]*(postgres|mysql|DATABASE_URL|dj_database_url|ENGINE.*env)"))
+	    !recipe_find(r, settings,
+			 "^[^#]*(postgres|mysql|DATABASE_URL|dj_database_url|ENGINE.*env)"))
 		dom_put_text(facts, "sqlite", "");
-	else if (recipe_find(r, settings, "^\\s*['\"]HOST['\"] *: *['\"](localhost|127\\.0\\.0\\.1)"))
+	else if (recipe_find(r, settings,
+			     "^\\s*['\"]HOST['\"] *: *['\"](localhost|127\\.0\\.0\\.1)"))
 		dom_put_text(facts, "local_server", "");
 	if (!strstr(settings, "WhiteNoiseMiddleware") && strstr(settings, "\nMIDDLEWARE =") &&
 	    strstr(settings, "\nSTATIC_URL"))
 		dom_put_text(facts, "serves_static", "");
 	/* Django serves uploads only while it debugs. */
-	if (debugs && recipe_find(r, routes, "^[^#]*(settings\\.MEDIA_ROOT)"))
+	if (debugs && media_of(r, settings) &&
+	    recipe_find(r, settings, "^(MEDIA_URL) *= *['\"]/?\\w") &&
+	    recipe_find(r, routes, "^[^#]*(settings\\.MEDIA_ROOT)"))
 		dom_put_text(facts, "urls", urls);
 	return debugs || strstr(settings, "\nALLOWED_HOSTS = []") || dom_find(facts, "sqlite") ||
 	       dom_find(facts, "local_server");
@@ -182,13 +210,14 @@ static bool note_django(const struct recipe *r, const char *settings, struct dom
 static const char *add_django(struct recipe *r, const char *settings, bool is_overridden,
 			      const struct dom *facts)
 {
-	const char *media = recipe_find(r, settings, "^MEDIA_ROOT *=.*['\"](\\w[\\w/]*?)/?['\"]");
+	const char *media = media_of(r, settings);
 	if (is_overridden)
 		recipe_add(r, "django", facts);
 	if (dom_find(facts, "urls"))
 		recipe_add(r, "django-media", facts);
 	if (dom_find(facts, "sqlite"))
-		recipe_add_volume(r, "sqlite", recipe_has(r, "db.sqlite3") ? " && cp db.sqlite3 sqlite" : "");
+		recipe_add_volume(r, "sqlite",
+				  recipe_has(r, "db.sqlite3") ? " && cp db.sqlite3 sqlite" : "");
 	if (media)
 		recipe_add_volume(r, media, "");
 	const bool has_database = !settings[0] || strstr(settings, "DATABASES");
@@ -207,6 +236,8 @@ static const char *add_django(struct recipe *r, const char *settings, bool is_ov
 static bool has_instance(const struct recipe *r)
 {
 	static const char *const files[] = { "app.py", "main.py", "config.py", "app/__init__.py" };
+	if (recipe_find(r, requirements_of(r), "^([Ff]lask.[SQLAsqla]{4}lchemy==[012])"))
+		return false;
 	for (size_t i = 0; i < ARRAY_LEN(files); i++)
 		if (recipe_find(r, recipe_read(r, files[i]), "^[^#]*['\"](sqlite:///\\w)"))
 			return requires_package(r, "flask-sqlalchemy") ||

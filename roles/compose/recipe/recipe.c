@@ -48,7 +48,8 @@ void recipe_keep_sqlite(struct recipe *r, const char *sources)
 	const char *file = NULL;
 	for (struct str rest = str_of(sources); rest.p && !file;)
 		file = recipe_find(r, recipe_read(r, arena_str(r->arena, str_cut(&rest, ' '))),
-				   "^[^#]*['\"](?:sqlite:///)?(?:\\./)?(\\w[\\w-]*\\.(db|sqlite3?))['\"]");
+				   "^(?:[^#'\"]*['\"]|[^#]*sqlite:///)(?:\\./"
+				   ")?(\\w[\\w-]*\\.(db|sqlite3?))['\"]");
 	if (file)
 		recipe_add_volume(r, "sqlite",
 				  arena_printf(r->arena,
@@ -126,7 +127,8 @@ static int choose(struct recipe *r, struct err *e)
 		     "Gemfile pom.xml build.gradle build.gradle.kts go.mod Cargo.toml mix.exs") &&
 	    !runs_node && !recipe_python_serves(r))
 		return err_set(e, E_NOTFOUND, "there is no recipe for this language");
-	if (has_python && !(r->package && runs_node) && (r->web || recipe_python_serves(r) || recipe_has(r, "manage.py")))
+	if (has_python && !(r->package && runs_node) &&
+	    (r->web || recipe_python_serves(r) || recipe_has(r, "manage.py")))
 		return recipe_python(r, e);
 	const int rc = r->package ? recipe_node(r, e) : E_NOTFOUND;
 	if (rc != E_NOTFOUND)

@@ -8,7 +8,8 @@
 #include "net/json.h"
 #include "roles/compose/recipe/recipe.h"
 
-#define FIXED_PORT "(?:0\\.0\\.0\\.0:| :|--port[ =]|\\.port[ =]| -p |PORT=)(\\d{2,5})" /* in a command */
+#define FIXED_PORT                                                                                 \
+	"(?:0\\.0\\.0\\.0:| :|--port[ =]|\\.port[ =]| -p |PORT=)(\\d{2,5})" /* in a command */
 
 struct recipe {
 	const struct recipe_request *request;

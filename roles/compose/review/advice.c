@@ -41,7 +41,8 @@ static int draft_read(void *draft, struct arena *a UNUSED, const char *path, str
 	dom_each(d->edits, edit) {
 		struct str text = str_of(dom_text(edit, "value", ""));
 		if (cstr_eq(dom_text(edit, "flag", ""), "--stand-in") &&
-		    str_eq_c(str_cut(&text, '='), compose_relative(&d->compose, d->compose.cwd, path))) {
+		    str_eq_c(str_cut(&text, '='),
+			     compose_relative(&d->compose, d->compose.cwd, path))) {
 			*out = text;
 			return 0;
 		}
@@ -240,7 +241,8 @@ static bool loses_something(const struct review_draft *before, const struct revi
 		     !dom_lists(after->working, successor->key)) ||
 		    (dom_find(service, "build") && !review_image_of(new, successor).builder) ||
 		    loses_mount(old, service, new, successor) ||
-		    (!has_other_files && !dom_true(remedy, "keepsProgram") && loses_program(old, service, new, successor)))
+		    (!has_other_files && !dom_true(remedy, "keepsProgram") &&
+		     loses_program(old, service, new, successor)))
 			return true;
 	}
 	return false;
@@ -339,7 +341,8 @@ static void add_setting(struct dom *settings, const char *flag, const char *valu
 	if (!cstr_eq(flag, "--set") && !cstr_eq(flag, "--stand-in"))
 		return;
 	const char *key = arena_str(settings->arena, str_cut(&rest, '='));
-	dom_put_text(dom_open(settings, cstr_eq(flag, "--set") ? "set" : "standIns", DOM_MAP), key, rest.p);
+	dom_put_text(dom_open(settings, cstr_eq(flag, "--set") ? "set" : "standIns", DOM_MAP), key,
+		     rest.p);
 }
 
 static struct dom *describe(const struct review_advice *a)
@@ -352,6 +355,10 @@ static struct dom *describe(const struct review_advice *a)
 		const char *flag = dom_text(edit, "flag", ""), *value = dom_text(edit, "value", "");
 		buf_printf(&command, " %s %s", flag, shell_quote(arena, value));
 		add_setting(dom_open(advice, "settings", DOM_MAP), flag, value);
+	}
+	dom_each(dom_at(advice, "settings.generate") ? a->review->generated : NULL, name) {
+		buf_printf(&command, " --generate %s", shell_quote(arena, name->text));
+		add_setting(dom_find(advice, "settings"), "--generate", name->text);
 	}
 	uint8_t sum[32];
 	char id[2 * ID_BYTES + 1];
@@ -382,8 +389,9 @@ static void note(const struct review *r, const struct dom *finding, const char *
 struct dom *review_repository(const struct review *r)
 {
 	struct review_advice a = { .review = r,
-				   .present = draft_new(r, r->premise ? dom_copy(dom_find(r->premise, "edits"))
-								      : dom_new(r->arena, DOM_LIST)),
+				   .present = draft_new(
+					   r, r->premise ? dom_copy(dom_find(r->premise, "edits"))
+							 : dom_new(r->arena, DOM_LIST)),
 				   .settled = dom_new(r->arena, DOM_LIST),
 				   .effects = dom_new(r->arena, DOM_LIST),
 				   .hopeless = dom_new(r->arena, DOM_LIST) };

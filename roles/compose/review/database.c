@@ -107,7 +107,8 @@ const char *review_database_default(const char *name)
 {
 	for (int i = POSTGRES; i <= MONGO; i++) {
 		const enum database_part part = part_of(name, &kinds[i], true);
-		if (part == DB_USER || part == DB_NAME || cstr_eq(name, "MONGO_INITDB_ROOT_USERNAME"))
+		if (part == DB_USER || part == DB_NAME ||
+		    cstr_eq(name, "MONGO_INITDB_ROOT_USERNAME"))
 			return ACCOUNT;
 		if (part == DB_PORT && review_text_mentions(name, kinds[i].words))
 			return kinds[i].port;
@@ -118,9 +119,27 @@ const char *review_database_default(const char *name)
 /* A developer's own machine, or an example's blank. */
 static bool leads_nowhere(const char *value)
 {
-	return !value[0] || review_text_mentions(value, REVIEW_LOCAL " your example hostname") ||
-	       strpbrk(value, "<*") || strstr(value, "@host") || strstr(value, "@:") ||
-	       cstr_eq(value, "host");
+	char host[64];
+	const char *at = strstr(value, "://") ? strstr(value, "://") + strlen("://") : value;
+	at = strrchr(at, '@') ? strrchr(at, '@') + 1 : at;
+	if (!str_put(host, sizeof(host), str_n(at, strcspn(at, ":/?"))))
+		return false;
+	return !host[0] || review_text_mentions(host, REVIEW_LOCAL " your example") ||
+	       strpbrk(host, "<*") || strstr(value, ":<") || cstr_eq(host, "host") ||
+	       cstr_eq(host, "hostname");
+}
+
+bool review_is_dead_setting(const struct review *r, const char *name, const char *example)
+{
+	bool has_server = !r->compose->model || !example;
+	dom_each(review_services_of(r), service)
+		has_server |= review_is_store(service);
+	for (int i = POSTGRES; example && !strstr(example, "sqlite") && i <= MONGO; i++) {
+		const enum database_part part = part_of(name, &kinds[i], true);
+		if (part <= DB_HOST ? leads_nowhere(example) : part != DB_PARTS && !has_server)
+			return part <= DB_HOST || !dom_find(r->compose->unset, name);
+	}
+	return false;
 }
 
 bool review_has_sql_server(const struct dom *service)
@@ -166,11 +185,12 @@ static const struct dom *password_of(const struct database_need *n, const char *
 	const struct dom *user = variable_in(n->review, n->server, n->kind->user);
 	if (n->kind == &kinds[MYSQL] && !(password && user)) {
 		*out_user = "root";
-		return variable_in(n->review, n->server, "MYSQL_ROOT_PASSWORD MARIADB_ROOT_PASSWORD");
+		return variable_in(n->review, n->server,
+				   "MYSQL_ROOT_PASSWORD MARIADB_ROOT_PASSWORD");
 	}
-	*out_user = user                           ? review_expression(n->review, user)
+	*out_user = user                          ? review_expression(n->review, user)
 		    : n->kind == &kinds[POSTGRES] ? "postgres"
-						   : "";
+						  : "";
 	return password;
 }
 
@@ -190,8 +210,9 @@ static bool is_connected(const struct database_need *n)
 	dom_each(dom_find(n->service, "environment"), variable) {
 		const char *value = dom_text(variable, "", "");
 		const enum database_part part = part_of(variable->key, n->kind, n->is_main);
-		const bool is_place = part <= DB_HOST || (strstr(value, "://") &&
-							  review_text_mentions(value, n->kind->words));
+		const bool is_place =
+			part <= DB_HOST ||
+			(strstr(value, "://") && review_text_mentions(value, n->kind->words));
 		is_new |= part == DB_PASSWORD && cstr_starts(value, REVIEW_GENERATED);
 		has_place |= is_place && !leads_nowhere(value);
 		has_dead_place |= part <= DB_HOST && leads_nowhere(value);
@@ -234,9 +255,10 @@ static void add_server(const struct database_need *n, struct dom *remedy, const 
 			r->arena, "environment: {%s: " ACCOUNT ", %s: " ACCOUNT ", %s: \"%s\"%s}, ",
 			first_word(r, kind->user), first_word(r, kind->name),
 			first_word(r, kind->password), values[DB_PASSWORD],
-			kind == &kinds[MYSQL] ? arena_printf(r->arena, ", MYSQL_ROOT_PASSWORD: \"%s\"",
-							     values[DB_PASSWORD])
-					      : "");
+			kind == &kinds[MYSQL]
+				? arena_printf(r->arena, ", MYSQL_ROOT_PASSWORD: \"%s\"",
+					       values[DB_PASSWORD])
+				: "");
 	}
 	review_edit(remedy, "--set", "volumes.%s-data={}", name);
 	review_edit(remedy, "--set",
@@ -253,10 +275,10 @@ static bool use_server(const struct database_need *n, struct dom *remedy, const 
 	const struct dom *name = variable_in(r, n->server, n->kind->name);
 	const bool is_mysql = n->kind == &kinds[MYSQL];
 	values[DB_PASSWORD] = password ? review_expression(r, password) : "";
-	values[DB_NAME] = name                           ? review_expression(r, name)
+	values[DB_NAME] = name                          ? review_expression(r, name)
 			  : n->kind == &kinds[POSTGRES] ? values[DB_USER]
 			  : n->kind == &kinds[REDIS]    ? ""
-							 : ACCOUNT;
+							: ACCOUNT;
 	if (is_mysql && !name)
 		review_set_variable(remedy, n->server->key, "MYSQL_DATABASE", ACCOUNT);
 	if (lacks_password(n)) {
@@ -313,7 +335,7 @@ static void set_variable(const struct database_need *n, struct dom *remedy, cons
 	const struct review *r = n->review;
 	if (value && value[0])
 		review_set_variable(remedy, n->service->key, name,
-				    dom_find(r->compose->variables, name)
+				    dom_text(dom_find(r->compose->variables, name), "", "")[0]
 					    ? value
 					    : arena_printf(r->arena, "${%s:-%s}", name, value));
 }
@@ -322,15 +344,17 @@ static void offer_database(const struct database_need *n, struct dom *finding)
 {
 	const struct review *r = n->review;
 	const char *service = n->service->key;
-	const char *host = n->server                                         ? n->server->key
-			   : n->is_main && !dom_find(review_services_of(r), "db") ? "db"
-									     : first_word(r, n->kind->words);
+	const char *host = n->server ? n->server->key
+			   : n->is_main && !dom_find(review_services_of(r), "db")
+				   ? "db"
+				   : first_word(r, n->kind->words);
 	const char *values[DB_PARTS] = { NULL, host, n->kind->port, "", "", "" };
 	if (!n->server && dom_find(review_services_of(r), host))
 		return;
 	struct dom *remedy =
 		n->server ? review_remedy(finding, "connect %s to the service %s", service, host)
-			  : review_remedy(finding, "add an empty %s as the service %s, and connect %s to it",
+			  : review_remedy(finding,
+					  "add an empty %s as the service %s, and connect %s to it",
 					  n->kind->title, host, service);
 	if (!n->server) {
 		add_server(n, remedy, values);
@@ -376,9 +400,10 @@ static void check_need(struct database_need *n)
 	struct dom *finding =
 		review_find(r, NULL, "%s suggests %s, and no variable of %s leads to one", n->file,
 			    n->kind == &kinds[MYSQL] ? "MySQL" : n->kind->title, n->service->key);
-	dom_put_text(finding, "otherwise",
-		     "if it needs one, store its address, or add it as a service as `dcos-node help "
-		     "git-production` shows");
+	dom_put_text(
+		finding, "otherwise",
+		"if it needs one, store its address, or add it as a service as `dcos-node help "
+		"git-production` shows");
 	/* Neon's driver speaks only to Neon. */
 	if (is_read && !strstr(review_read_in(r, n->context, "package.json"), "@neondatabase/"))
 		offer_database(n, finding);
@@ -404,8 +429,13 @@ static void check_service(const struct review *r, const struct dom *service)
 		dom_put_bool(names, variable->key, true);
 	bool has_family[ARRAY_LEN(kinds)] = { false }, has_main = false;
 	for (const struct database_driver *d = drivers; d < drivers + ARRAY_LEN(drivers); d++) {
-		struct database_need n = { r, service, d, &kinds[d->kind], image.context,
-					   .is_main = !has_main && d->kind != REDIS, .names = names };
+		struct database_need n = { r,
+					   service,
+					   d,
+					   &kinds[d->kind],
+					   image.context,
+					   .is_main = !has_main && d->kind != REDIS,
+					   .names = names };
 		bool *is_done = &has_family[d->kind == MYSQL ? POSTGRES : d->kind];
 		if (*is_done || !has_text(r, image.context, d->files, d->texts, &n.file))
 			continue;

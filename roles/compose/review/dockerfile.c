@@ -63,8 +63,13 @@ static const char *migration_of(const struct review *r, const struct dom *web, c
 		return NULL;
 	for (size_t i = 0; i < ARRAY_LEN(migrations); i++) {
 		const char *text = review_read_in(r, context, migrations[i].file);
-		if (text[0] && strstr(text, migrations[i].text))
-			return migrations[i].command;
+		const char *at = text[0] ? strstr(text, migrations[i].text) : NULL;
+		if (at)
+			return review_text_mentions(
+				       arena_str(r->arena, str_n(at, strcspn(at, "\n"))),
+				       "force reset drop undo rollback loss dev seed")
+				       ? NULL
+				       : migrations[i].command;
 	}
 	return NULL;
 }

@@ -241,7 +241,8 @@ struct dom *review_upload_directories(const struct review *r, const char *contex
  * and Django's helpers, which read DATABASE_URL.
  */
 const char review_reading_regex[] =
-	"(([eE]nv(iron|::var)?|ENV)(\\.[a-z]+)?[.([]|[cC]onfig(Service)?(\\.get[A-Za-z]*(<[a-z]+>)?)?"
+	"(([eE]nv(iron|::var)?|ENV)(\\.[a-z]+)?[.([]|[cC]onfig(Service)?(\\.get[A-Za-z]*(<[a-z]+>)?"
+	")?"
 	"\\(|\\$\\{)[\"']?[A-Z][A-Z0-9_]+|^ +[A-Z][A-Z0-9_]+: (str|int|[A-Za-z]+Dsn)|"
 	"dj_database_url\\.config|django_heroku\\.settings|env\\.db";
 
@@ -275,7 +276,7 @@ struct dom *review_names_of(const struct review *r, const struct dom *service)
 		return names;
 	dom_each(r->read_names, file)
 		dom_each(review_is_within(compose_path(c, c->cwd, file->key), image.context) ? file
-											   : NULL,
+											     : NULL,
 			 name)
 			dom_put_bool(names, name->key, true);
 	for (size_t i = 0; i < ARRAY_LEN(frameworks); i++) {

@@ -75,15 +75,15 @@ const char *review_read_in(const struct review *r, const char *directory, const 
 const char *review_env_template(const struct review *r, const char *path)
 {
 	static const char *const endings[] = { ".example", ".sample", ".template", ".dist" };
-	static const char *const names[] = { ".env.example", ".env.sample", ".env.template",
+	static const char *const names[] = { ".env.example", ".env.sample",  ".env.template",
 					     ".env.dist",    ".example.env", "example.env",
 					     "env.example",  ".env-example", ".env_example" };
 	for (size_t i = 0; i < ARRAY_LEN(endings) + ARRAY_LEN(names); i++) {
-		const char *other =
-			i < ARRAY_LEN(endings)
-				? arena_printf(r->arena, "%s%s", path, endings[i])
-				: arena_printf(r->arena, "%.*s/%s", (int)(strrchr(path, '/') - path),
-					       path, names[i - ARRAY_LEN(endings)]);
+		const char *other = i < ARRAY_LEN(endings)
+					    ? arena_printf(r->arena, "%s%s", path, endings[i])
+					    : arena_printf(r->arena, "%.*s/%s",
+							   (int)(strrchr(path, '/') - path), path,
+							   names[i - ARRAY_LEN(endings)]);
 		if (review_read(r, other))
 			return other;
 	}
@@ -172,7 +172,8 @@ const char *review_expression(const struct review *r, const struct dom *value)
 		return arena_printf(r->arena, "${%s}", value->key);
 	dom_each(variables, variable)
 		if (cstr_eq(variable->text, value->text) &&
-		    ((variable->marks & COMPOSE_ASKED) || cstr_starts(value->text, REVIEW_GENERATED)))
+		    ((variable->marks & COMPOSE_ASKED) ||
+		     cstr_starts(value->text, REVIEW_GENERATED)))
 			return arena_printf(r->arena, "${%s}", variable->key);
 	if (is_hidden && ((value->marks & COMPOSE_OF_STORED) ||
 			  review_text_mentions(value->key, "password secret key token")))

@@ -7,9 +7,12 @@
 
 /* System packages that a recipe's image has too, or that only served the build or a script that waits. */
 #define USUAL_PACKAGES                                                                             \
-	"build essential base gcc g make musl libc libc6 libpq libffi libssl openssl jpeg libjpeg "  \
-	"zlib zlib1g python python3 py3 postgresql default libmysqlclient mariadb pkg config curl " \
+	"build essential base gcc g make musl libc libc6 libpq libffi libssl openssl jpeg "        \
+	"libjpeg "                                                                                 \
+	"zlib zlib1g python python3 py3 postgresql default libmysqlclient mariadb pkg config "     \
+	"curl "                                                                                    \
 	"wget git bash vim nano netcat ca linux tzdata gettext procps"
+#define USUAL_VARIABLES "path port pip poetry npm node flask chokidar watchpack debian lang lc"
 
 /* Whether the Dockerfile installs a tool that the program may call. */
 static bool installs_tools(const struct review_image *image)
@@ -34,9 +37,9 @@ static bool installs_tools(const struct review_image *image)
 static bool is_proxy(const struct review *r, const char *context)
 {
 	static const char *const files[][2] = {
-		{ "package.json", "\"proxy\"" }, { "package.json", "proxy-" },
-		{ "vite.config.js", "proxy" },   { "vite.config.ts", "proxy" },
-		{ "vue.config.js", "proxy" },    { "angular.json", "proxyConfig" },
+		{ "package.json", "\"proxy\"" },  { "package.json", "proxy-" },
+		{ "vite.config.js", "proxy" },    { "vite.config.ts", "proxy" },
+		{ "vue.config.js", "proxy" },     { "angular.json", "proxyConfig" },
 		{ "webpack.config.js", "proxy" },
 	};
 	for (size_t i = 0; i < ARRAY_LEN(files); i++)
@@ -53,20 +56,39 @@ static bool has_own_steps(const char *program)
 		at += strlen("manage.py");
 		at += strspn(at, " \"',");
 		if (!str_put(command, sizeof(command), str_n(at, strcspn(at, " \"',;&\r\n"))) ||
-		    !review_text_mentions(command, "runserver migrate makemigrations collectstatic wait"))
+		    !review_text_mentions(command, "runserver migrate collectstatic wait"))
 			return true;
 	}
 	return false;
 }
 
-static bool is_code(const struct review_image *image, const struct dom *mount)
+/* Any other mount may hold data, and stays. */
+static bool is_code(const struct review *r, const struct dom *service, const struct dom *mount)
 {
-	const char *target = dom_text(mount, "target", "");
-	if (cstr_eq(dom_text(mount, "type", ""), "volume"))
-		return review_text_mentions(target, REVIEW_INSTALLED_CODE);
 	const char *source = dom_text(mount, "source", "");
-	return review_is_within(source, image->context) &&
-	       !review_text_mentions(source + strlen(image->context), REVIEW_DATA_NAMES);
+	const char *context = review_image_of(r, service).context;
+	if (cstr_eq(dom_text(mount, "type", ""), "volume"))
+		return review_text_mentions(dom_text(mount, "target", ""), REVIEW_INSTALLED_CODE);
+	return review_is_source(r, service, mount) ||
+	       cstr_eq(source, compose_path(r->compose, context, "src"));
+}
+
+/* Whether the Dockerfile declares data or settings, which a recipe would lack. */
+static bool declares_more(const struct review_image *image)
+{
+	dom_each(image->instructions, instruction) {
+		if (cstr_eq(instruction->first->text, "VOLUME"))
+			return true;
+		dom_each(cstr_eq(instruction->first->text, "ENV") ? instruction : NULL, word) {
+			const char *name =
+				arena_str(word->arena, str_n(word->text, strcspn(word->text, "=")));
+			if ((word == instruction->first->next || strchr(word->text, '=')) &&
+			    !cstr_starts(name, "PYTHON") &&
+			    !review_text_mentions(name, USUAL_VARIABLES))
+				return true;
+		}
+	}
+	return false;
 }
 
 static const char *port_of(const struct review *r, const struct dom *service,
@@ -96,7 +118,8 @@ static void add_edits(const struct review *r, struct dom *remedy, const struct d
 		const struct dom *given = dom_find(dom_find(service, "environment"), name->text);
 		const char *value = given && given->text ? review_expression(r, given) : NULL;
 		if (value)
-			review_edit(remedy, "--set", "%s.build.args.%s=%s", service->key, name->text,
+			review_edit(remedy, "--set", "%s.build.args.%s=%s", service->key,
+				    name->text,
 				    dom_json_text(r->arena, dom_from(build, DOM_TEXT, value)));
 	}
 }
@@ -109,7 +132,8 @@ void review_offer_recipe(const struct review *r, struct dom *finding, const stru
 						dom_find(service, "environment") };
 	const char *port = port_of(r, service, &image), *recipe;
 	if (image.builder != service || !port || dom_at(service, "build.dockerfile_inline") ||
-	    installs_tools(&image) || has_own_steps(review_program_text(r, service)) ||
+	    installs_tools(&image) || declares_more(&image) ||
+	    has_own_steps(review_program_text(r, service)) ||
 	    recipe_write(r->arena, &request, &recipe, &(struct err){ 0 }) != 0)
 		return;
 	if (recipe_publishes_files(recipe) || cstr_starts(recipe, "FROM php:") ||
@@ -118,21 +142,20 @@ void review_offer_recipe(const struct review *r, struct dom *finding, const stru
 		return;
 	/* A recipe's program runs in /app, and would miss data beside its earlier place. */
 	dom_each(cstr_eq(image.workdir, "/app") ? NULL : dom_find(service, "volumes"), mount)
-		if (!is_code(&image, mount) &&
-		    review_is_within(dom_text(mount, "target", ""), image.workdir))
+		if (is_code(r, service, mount)
+			    ? dom_first(review_upload_directories(r, image.context)) != NULL
+			    : review_is_within(dom_text(mount, "target", ""), image.workdir))
 			return;
 	struct dom *remedy = review_remedy(
 		finding, "build %s by a recipe for production, in place of its Dockerfile",
 		service->key);
-	const char *migrates = strstr(recipe, "python manage.py migrate");
-	if (migrates && strstr(review_program_text(r, service), "makemigrations"))
-		recipe = arena_printf(r->arena, "%.*spython manage.py makemigrations --noinput && %s",
-				      (int)(migrates - recipe), recipe, migrates);
 	add_edits(r, remedy, service, recipe);
 	if (!cstr_eq(dom_text(service, "environment.PORT", ""), port))
 		review_set_variable(remedy, service->key, "PORT", port);
 	dom_each(dom_find(service, "volumes"), mount)
-		if (is_code(&image, mount))
+		if (review_is_source(r, service, mount))
+			review_add_unmount(r, remedy, service, dom_text(mount, "target", ""));
+		else if (is_code(r, service, mount))
 			review_edit(remedy, "--set", "%s.volumes.%s=", service->key,
 				    dom_text(mount, "target", ""));
 }
@@ -164,20 +187,23 @@ static const char *source_in(const struct review *r, struct str line, const stru
 	const char *name = source + strspn(source, "${");
 	if (source[0] == '$')
 		source = dom_text(
-			dom_find(arguments, arena_str(r->arena, str_n(name, strcspn(name, "}")))), "",
-			"");
+			dom_find(arguments, arena_str(r->arena, str_n(name, strcspn(name, "}")))),
+			"", "");
 	return compose_path(r->compose, "/", source) + 1;
 }
 
 static const struct artifact *find_lacking(const struct review *r, const char *context,
 					   const char *source)
 {
-	for (const struct artifact *a = artifacts; source && a < artifacts + ARRAY_LEN(artifacts); a++) {
+	for (const struct artifact *a = artifacts; source && a < artifacts + ARRAY_LEN(artifacts);
+	     a++) {
 		const char *manifest = review_read_in(r, context, a->manifest);
-		if (review_is_within(source, a->directory) && manifest[0] && strstr(manifest, a->text) &&
+		if (review_is_within(source, a->directory) && manifest[0] &&
+		    strstr(manifest, a->text) &&
 		    r->disk.list(r->disk.arg, &r->compose->arena,
 				 compose_path(r->compose, context, a->directory),
-				 &(struct compose_entry *){ NULL }, &(struct err){ 0 }) == E_NOTFOUND)
+				 &(struct compose_entry *){ NULL },
+				 &(struct err){ 0 }) == E_NOTFOUND)
 			return a;
 	}
 	return NULL;
@@ -191,7 +217,9 @@ static unsigned java_of(const struct review_image *image)
 	(void)str_cut(&tag, ':');
 	unsigned named = 0;
 	for (size_t i = 0; i < tag.len && (named == 0 || isdigit((unsigned char)tag.p[i])); i++)
-		named = isdigit((unsigned char)tag.p[i]) ? named % 100 * 10 + (unsigned)(tag.p[i] - '0') : 0;
+		named = isdigit((unsigned char)tag.p[i])
+				? named % 100 * 10 + (unsigned)(tag.p[i] - '0')
+				: 0;
 	for (size_t i = 0; named > 0 && i < ARRAY_LEN(versions); i++)
 		if (versions[i] >= named)
 			return versions[i];
@@ -199,15 +227,17 @@ static unsigned java_of(const struct review_image *image)
 }
 
 /* Writes the Dockerfile with such lines copying from the stage `package`, which is still to be added. */
-static const struct artifact *redirect_copies(const struct review *r, const struct review_image *image,
-					      struct buf *head, struct buf *stages)
+static const struct artifact *redirect_copies(const struct review *r,
+					      const struct review_image *image, struct buf *head,
+					      struct buf *stages)
 {
 	const struct artifact *found = NULL;
 	struct dom *arguments = dom_new(r->arena, DOM_MAP);
 	for (struct str rest = image->dockerfile; rest.len > 0;) {
 		struct str line = str_cut(&rest, '\n');
 		line.len -= str_ends(line, STR("\r"));
-		struct str value = str_from(line, str_starts(line, STR("ARG ")) ? strlen("ARG ") : line.len);
+		struct str value =
+			str_from(line, str_starts(line, STR("ARG ")) ? strlen("ARG ") : line.len);
 		const char *name = arena_str(r->arena, str_cut(&value, '='));
 		dom_put_text(arguments, name, value.p ? arena_str(r->arena, value) : NULL);
 		const char *source = source_in(r, str_trim(line), arguments);
@@ -218,7 +248,7 @@ static const struct artifact *redirect_copies(const struct review *r, const stru
 		if (lacking)
 			buf_printf(out, "COPY --from=package /src/%s" STR_FMT "\n", source,
 				   STR_ARG(str_from(line, (size_t)str_rfind(line, ' '))));
-		else if (!str_starts(line, STR("#")) && line.len > 0)
+		else if (!str_starts(line, STR("#")) || str_find(line, '`') < 0)
 			buf_printf(out, STR_FMT "\n", STR_ARG(line));
 	}
 	return found;
@@ -231,24 +261,29 @@ void review_artifacts(const struct review *r, const struct dom *service)
 	const char *own = compose_relative(r->compose, r->compose->cwd,
 					   compose_path(r->compose, image.context, "Dockerfile"));
 	if (dom_at(service, "build.dockerfile_inline") && dom_lists(r->changed, own))
-		review_find(r, NULL,
-			    "this commit changes %s, but %s is built from dockerfile_inline; change "
-			    "that in the production file",
-			    own, service->key);
+		review_find(
+			r, NULL,
+			"this commit changes %s, but %s is built from dockerfile_inline; change "
+			"that in the production file",
+			own, service->key);
 	const struct artifact *a = r->is_first ? redirect_copies(r, &image, &head, &stages) : NULL;
 	if (!a)
 		return;
-	struct dom *finding = review_find(r, service, "the Dockerfile of %s copies %s, which the commit lacks",
-					  service->key, a->directory);
+	struct dom *finding =
+		review_find(r, service, "the Dockerfile of %s copies %s, which the commit lacks",
+			    service->key, a->directory);
 	dom_put_text(finding, "otherwise", "add a stage that builds it to the Dockerfile");
 	const char *ignored = review_read_in(r, image.context, ".dockerignore");
 	if (cstr_starts(ignored, "*\n") || strstr(ignored, "\n*\n") || strstr(ignored, "src") ||
 	    strstr(buf_cstr(&stages), "--from=0") || !str_is_text(image.dockerfile))
 		return;
 	struct dom *build = dom_new(r->arena, DOM_MAP);
-	const char *version = a->base_end ? arena_printf(r->arena, "%u%s", java_of(&image), a->base_end) : "";
-	recipe_put_build(build, arena_printf(r->arena, "%sFROM %s%s AS package\nWORKDIR /src\nCOPY . .\nRUN %s\n%s",
-					     buf_cstr(&head), a->base, version, a->command, buf_cstr(&stages)));
+	const char *version =
+		a->base_end ? arena_printf(r->arena, "%u%s", java_of(&image), a->base_end) : "";
+	recipe_put_build(
+		build,
+		arena_printf(r->arena, "%sFROM %s%s AS package\nWORKDIR /src\nCOPY . .\nRUN %s\n%s",
+			     buf_cstr(&head), a->base, version, a->command, buf_cstr(&stages)));
 	struct dom *remedy = review_remedy(
 		finding, "build %s from a copy of its Dockerfile, with a stage that makes %s",
 		service->key, a->directory);

@@ -115,7 +115,8 @@ const char *review_unbuilt_dockerfile(const struct review *r, const struct dom *
 static bool runs_one_of(const struct dom *service, const char *names)
 {
 	const char *image = dom_text(service, "image", ""), *last = strrchr(image, '/');
-	const size_t len = last ? (size_t)(last - image) + strcspn(last, ":@") : strcspn(image, ":@");
+	const size_t len =
+		last ? (size_t)(last - image) + strcspn(last, ":@") : strcspn(image, ":@");
 	return review_text_mentions(arena_str(service->arena, str_n(image, len)), names);
 }
 
@@ -219,13 +220,11 @@ static unsigned rank_as_site(const struct review *r, const struct dom *service)
 			     !shares_code(other, service);
 	if (review_runs_store(r, service) || review_needs_docker(service))
 		return 0;
-	if (runs_one_of(service, COMPANIONS) &&
-	    !runs_one_of(service, PROXIES))
+	if (runs_one_of(service, COMPANIONS) && !runs_one_of(service, PROXIES))
 		return 0;
 	const struct review_image image = review_image_of(r, service);
 	/* A pulled image that is no proxy is rather a tool, which a domain would open to all. */
-	if (!image.builder && builds_any(r) &&
-	    !runs_one_of(service, PROXIES))
+	if (!image.builder && builds_any(r) && !runs_one_of(service, PROXIES))
 		return 0;
 	if (dom_find(service, "ports") && review_text_mentions(service->key, FRONTS))
 		return review_text_mentions(service->key, PROXIES " proxy gateway") ? 5 : 4;
@@ -271,13 +270,17 @@ static void check_domain(const struct review *r)
 	}
 	bool has_only_stores = true;
 	dom_each(review_services_of(r), service)
-		has_only_stores &= review_runs_store(r, service);
+		has_only_stores &= review_is_store(service) &&
+				   !runs_one_of(service, "minio rabbitmq") &&
+				   !strchr(dom_text(service, "image", ""), '/');
 	if (has_only_stores)
-		dom_put_bool(review_find(r, NULL,
-					 "the commit has only databases, and none can be the site of %s; "
-					 "add the application as a service",
-					 r->domains),
-			     "fails", true);
+		dom_put_bool(
+			review_find(
+				r, NULL,
+				"the commit has only databases, and none can be the site of %s; "
+				"add the application as a service",
+				r->domains),
+			"fails", true);
 	dom_each(site ? NULL : review_services_of(r), service)
 		if (review_mentions(dom_find(service, "labels"), "host")) {
 			struct dom *finding =

@@ -30,8 +30,10 @@ struct review {
 	const char *domains;          /* the lines of --domain, or NULL */
 	const struct dom *stand_ins;  /* its keys are the paths of files that are not committed */
 	const struct dom *candidates; /* the repository's Compose files and Dockerfiles, or NULL */
-	const struct dom *read_names; /* a file of code -> a map of the variables it reads; or NULL */
-	const struct dom *changed;    /* paths that differ from the deployed commit, or NULL */
+	const struct dom
+		*read_names;       /* a file of code -> a map of the variables it reads; or NULL */
+	const struct dom *changed; /* paths that differ from the deployed commit, or NULL */
+	const struct dom *generated; /* the names of --generate so far, or NULL */
 	/* {message, effect, edits: [{flag, value}]}: the load has assumed these edits; or NULL */
 	const struct dom *premise;
 	bool has_chosen_files, is_dockerfile;

@@ -22,8 +22,8 @@
 #define REVIEW_STORES     REVIEW_SQL_STORES " mongo redis valkey memcached rabbitmq minio"
 
 #define REVIEW_INSTALLED_CODE "node_modules vendor venv next nuxt"
-#define REVIEW_GENERATED  "generated-" /* begins a draft's value of a variable of --generate */
-#define REVIEW_LOCAL      "localhost 127.0.0.1 host.docker.internal"
+#define REVIEW_GENERATED      "generated-" /* begins a draft's value of a variable of --generate */
+#define REVIEW_LOCAL          "localhost 127.0.0.1 host.docker.internal"
 
 /* reading.c */
 struct dom *review_services_of(const struct review *r);
@@ -77,6 +77,9 @@ struct dom *review_upload_directories(const struct review *r, const char *contex
 bool review_declares_port(const struct dom *service, unsigned port); /* or declares none */
 bool review_needs_docker(const struct dom *service);
 bool review_runs_store(const struct review *r, const struct dom *service); /* also a built one */
+/* Adds the edits that remove a mounted source, and keep the uploads below it. */
+void review_add_unmount(const struct review *r, struct dom *remedy, const struct dom *service,
+			const char *target);
 void review_services(const struct review *r);
 
 /* rebuild.c */
@@ -90,6 +93,8 @@ void review_variables(const struct review *r);
 /* database.c */
 /* A value for a variable such as DB_USER or DB_PORT that nothing sets, or NULL. */
 const char *review_database_default(const char *name);
+/* Whether an example's value for a database is of no use, and must not hide the one that a remedy sets. */
+bool review_is_dead_setting(const struct review *r, const char *name, const char *example);
 bool review_has_sql_server(const struct dom *service); /* in its variables */
 void review_databases(const struct review *r);
 

@@ -62,7 +62,7 @@ static bool may_reset_command(const struct review *r, const struct dom *service)
 }
 
 /* Under Docker, the mount has kept the uploads. A volume over installed packages would keep old ones. */
-static void add_unmount(const struct review *r, struct dom *remedy, const struct dom *service,
+void review_add_unmount(const struct review *r, struct dom *remedy, const struct dom *service,
 			const char *target)
 {
 	review_edit(remedy, "--set", "%s.volumes.%s=", service->key, target);
@@ -107,13 +107,13 @@ static void check_source(const struct review *r, const struct dom *service, cons
 	if (!r->is_first)
 		return;
 	dom_put_bool(finding, "blocks", true);
-	add_unmount(r, review_remedy(finding, "remove the mount of %s at %s", name, target),
-		    service, target);
+	review_add_unmount(r, review_remedy(finding, "remove the mount of %s at %s", name, target),
+			   service, target);
 	if (may_reset_command(r, service)) {
 		struct dom *remedy = review_remedy(
 			finding, "remove the mount of %s at %s, and run its image's command", name,
 			target);
-		add_unmount(r, remedy, service, target);
+		review_add_unmount(r, remedy, service, target);
 		review_edit(remedy, "--set", "%s.command=", name);
 	}
 	review_offer_recipe(r, finding, service);
@@ -234,8 +234,8 @@ static void check_django(const struct review *r, const struct dom *service)
 	const char *path = django_settings(r, service), *text = path ? review_read(r, path) : NULL;
 	if (!text)
 		return;
-	const bool is_overridden = strstr(dom_text(service, "build.dockerfile_inline", ""),
-					  "DJANGO_SETTINGS_MODULE");
+	const bool is_overridden =
+		strstr(dom_text(service, "build.dockerfile_inline", ""), "DJANGO_SETTINGS_MODULE");
 	if (!is_overridden && strstr(text, "\nDEBUG = True"))
 		review_find(r, NULL,
 			    "%s has DEBUG = True, which shows visitors the code and the settings; "

@@ -2,16 +2,24 @@
 #include "roles/compose/review/review_int.h"
 #include "roles/mesos/dev_servers.h"
 
-#define SECRET_WORDS "secret password pass salt key token"
+#define SECRET_WORDS "secret secretkey password pass pwd salt"
+#define ABOUT_SECRETS                                                                              \
+	"expiry expire expires expiration exp ttl lifetime time timeout age minutes hours days "   \
+	"seconds length rounds algorithm url uri host port path file header prefix name id realm " \
+	"tokens bypass"
 /* A secret whose name has only these words is the application's own, so any random text will do. */
 #define OWN_WORDS                                                                                  \
-	SECRET_WORDS " base jwt session cookie auth nextauth better app django flask access "      \
-		     "refresh reset csrf signing admin default superuser root user db database "   \
-		     "postgres postgresql pg mysql mariadb mongo mongodb initdb redis rabbitmq "   \
-		     "pgadmin minio grafana"
-#define STORE_WORDS  REVIEW_STORES " db database pg postgresql mongodb"
-#define OWN_KEYS     "APP_KEY JWT_KEY SESSION_KEY COOKIE_KEY ACCESS_TOKEN_KEY REFRESH_TOKEN_KEY"
-#define SITE_URLS    "APP_URL SITE_URL AUTH_URL NEXTAUTH_URL BETTER_AUTH_URL CSRF_TRUSTED_ORIGINS"
+	SECRET_WORDS                                                                               \
+	" key token base jwt session cookie auth nextauth better app django flask access "         \
+	"refresh reset csrf signing admin default superuser root user db database "                \
+	"postgres postgresql pg mysql mariadb mongo mongodb initdb redis rabbitmq "                \
+	"pgadmin minio grafana"
+#define STORE_WORDS REVIEW_STORES " db database pg postgresql mongodb"
+#define OWN_KEYS    "APP_KEY JWT_KEY SESSION_KEY COOKIE_KEY ACCESS_TOKEN_KEY REFRESH_TOKEN_KEY"
+#define FOREIGN_KEYS                                                                               \
+	"SECRET_ACCESS_KEY PASS PWD PASSWORD APP_PASS APP_PASSWORD USER_PASS USER_PASSWORD"
+#define HOST_LISTS "ALLOWED_HOSTS ALLOWED_HOST DJANGO_ALLOWED_HOSTS DJANGO__ALLOWED_HOSTS"
+#define SITE_URLS  "APP_URL SITE_URL AUTH_URL NEXTAUTH_URL BETTER_AUTH_URL CSRF_TRUSTED_ORIGINS"
 
 /* ---- what a name means ---- */
 
@@ -26,9 +34,11 @@ static bool is_one_of(const char *name, const char *names)
 /* JWT_ACCESS_TOKEN_EXPIRY is none. */
 static bool is_secret(const char *name)
 {
-	const char *last = strrchr(name, '_');
-	return review_text_mentions(last ? last : name, SECRET_WORDS) ||
-	       cstr_eq(name, "SECRET_KEY_BASE");
+	static const char *const parts[] = { "secret", "pass", "pwd", "salt", "key", "token" };
+	for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+		if (strcasestr(name, parts[i]))
+			return !review_text_mentions(name, ABOUT_SECRETS);
+	return false;
 }
 
 static bool is_own_secret(const struct review *r, const char *name)
@@ -37,14 +47,13 @@ static bool is_own_secret(const struct review *r, const char *name)
 		if (!review_text_mentions(arena_str(r->arena, str_cut(&rest, '_')), OWN_WORDS))
 			return false;
 	return is_one_of(name, OWN_KEYS) ||
-	       (is_secret(name) && review_text_mentions(name, "secret password pass salt") &&
-		!cstr_eq(name, "SECRET_ACCESS_KEY"));
+	       (review_text_mentions(name, SECRET_WORDS) && !is_one_of(name, FOREIGN_KEYS));
 }
 
 /* The value for production if `value` selects a mode for development, else NULL. */
 static const char *production_value(const char *name, const char *value)
 {
-	static const char *const switches[][2] = { { "1", "0" },       { "true", "false" },
+	static const char *const switches[][2] = { { "1", "0" },        { "true", "false" },
 						   { "True", "False" }, { "TRUE", "FALSE" },
 						   { "on", "off" },     { "yes", "no" } };
 	if (str_ends(str_of(name), STR("_ENV")) &&
@@ -70,7 +79,8 @@ struct review_supply {
 static bool is_fixed(const struct review *r, const char *example)
 {
 	dom_each(review_services_of(r), service)
-		dom_each(review_is_store(service) ? dom_find(service, "environment") : NULL, variable)
+		dom_each(review_is_store(service) ? dom_find(service, "environment") : NULL,
+			 variable)
 			if (is_secret(variable->key ? variable->key : "") &&
 			    cstr_eq(variable->text, example) && !(variable->marks & COMPOSE_HIDDEN))
 				return true;
@@ -81,9 +91,10 @@ static bool is_fixed(const struct review *r, const char *example)
 static const struct dom *find_twin(const struct review_supply *s, const char *name,
 				   const char *example)
 {
-	dom_each(example && example[0] ? s->examples : NULL, other)
+	dom_each(example &&example[0] ? s->examples : NULL, other)
 		if (review_text_mentions(other->key, STORE_WORDS) &&
-		    review_text_mentions(name, STORE_WORDS) && is_own_secret(s->review, other->key) &&
+		    review_text_mentions(name, STORE_WORDS) &&
+		    is_own_secret(s->review, other->key) &&
 		    (is_secret(name) ? cstr_eq(other->text, example)
 				     : strstr(example, arena_printf(s->review->arena, ":%s@",
 								    other->text)) != NULL))
@@ -96,16 +107,19 @@ static void supply_variable(struct review_supply *s, const char *name, const cha
 {
 	const struct review *r = s->review;
 	const struct dom *twin = find_twin(s, name, example);
-	const bool is_unused = cstr_eq(example, "null") ||
-			       (cstr_eq(name, "REDIS_PASSWORD") && !dom_find(r->compose->unset, name));
+	const bool is_unused =
+		cstr_eq(example, "null") || review_is_dead_setting(r, name, example) ||
+		(cstr_eq(name, "REDIS_PASSWORD") && !dom_find(r->compose->unset, name));
 	const char *value = example && example[0] ? example : review_database_default(name);
-	if (dom_text(dom_find(r->compose->stored, name), "", "")[0]) {
-		buf_printf(&s->lines, "%s\n", name); /* takes the stored value */
+	if (dom_text(dom_find(r->compose->variables, name), "", "")[0]) {
+		buf_printf(&s->lines, "%s\n", name); /* takes the project's value */
 	} else if (is_unused) {
 		buf_printf(&s->lines, "%s=\n", name);
 	} else if (twin && !is_fixed(r, twin->text)) {
-		const char *at = is_secret(name) ? example
-						 : strstr(example, arena_printf(r->arena, ":%s@", twin->text)) + 1;
+		const char *at =
+			is_secret(name)
+				? example
+				: strstr(example, arena_printf(r->arena, ":%s@", twin->text)) + 1;
 		buf_printf(&s->lines, "%s=%.*s${%s}%s\n", name, (int)(at - example), example,
 			   twin->key, at + strlen(twin->text));
 	} else if (is_secret(name) && !(example && is_fixed(r, example))) {
@@ -136,8 +150,9 @@ static void offer_file(const struct review *r, struct dom *finding, const char *
 		review_read_lines(r, is_dot_env(c, path) && c->stored->first ? NULL : template);
 	if (!review_is_within(path, c->cwd) || strchr(shown, '='))
 		return;
-	struct review_supply s = { r, review_remedy(finding, "%s", ""), examples, BUF_INIT, BUF_INIT,
-				   BUF_INIT };
+	struct review_supply s = { r,        review_remedy(finding, "%s", ""),
+				   examples, BUF_INIT,
+				   BUF_INIT, BUF_INIT };
 	dom_each(examples, example)
 		supply_variable(&s, example->key, example->text);
 	dom_each(is_dot_env(c, path) ? c->unset : NULL, name)
@@ -173,7 +188,8 @@ static void check_env_files(const struct review *r)
 	dom_each(c->missed_files, file)
 		if ((file->marks & COMPOSE_ASKED) &&
 		    (review_env_template(r, file->text) || dom_first(r->read_names))) {
-			struct dom *finding = review_find(r, NULL, "the commit lacks %s", file->text);
+			struct dom *finding =
+				review_find(r, NULL, "the commit lacks %s", file->text);
 			dom_put_bool(finding, "silent", true);
 			offer_file(r, finding, file->text);
 		}
@@ -202,8 +218,8 @@ void review_missing_variables(const struct review *r)
 			review_add_name(r, &names, name->key);
 	if (names.len == 0)
 		return;
-	struct dom *finding =
-		review_find(r, NULL, "the files use variables that are not set:%s", buf_cstr(&names));
+	struct dom *finding = review_find(r, NULL, "the files use variables that are not set:%s",
+					  buf_cstr(&names));
 	dom_put_text(finding, "otherwise",
 		     arena_printf(r->arena, "export them, and run `%s env set%s`", r->command,
 				  buf_cstr(&names)));
@@ -227,10 +243,10 @@ static void check_keys(const struct review *r, const struct dom *service, const 
 	struct dom *keys = dom_new(r->arena, DOM_LIST);
 	/* Unless a recipe has built it, the program finds a committed .env in its image. */
 	const struct review_image image = review_image_of(r, service);
-	const struct dom *committed = review_read_lines(
-		r, dom_at(image.builder, "build.dockerfile_inline")
-			   ? NULL
-			   : compose_path(r->compose, image.context, ".env"));
+	const struct dom *committed =
+		review_read_lines(r, dom_at(image.builder, "build.dockerfile_inline")
+					     ? NULL
+					     : compose_path(r->compose, image.context, ".env"));
 	dom_each(names, name)
 		if (is_own_secret(r, name->key) && !value_of(service, name->key)[0] &&
 		    !dom_text(dom_find(committed, name->key), "", "")[0] &&
@@ -240,13 +256,15 @@ static void check_keys(const struct review *r, const struct dom *service, const 
 		}
 	if (!keys->first)
 		return;
-	struct dom *finding = review_find(r, NULL, "the code of %s reads secrets that are not set:%s",
-					  service->key, buf_cstr(&shown));
+	struct dom *finding =
+		review_find(r, NULL, "the code of %s reads secrets that are not set:%s",
+			    service->key, buf_cstr(&shown));
 	for (int passes_on = 0; passes_on < 2; passes_on++) {
 		struct dom *remedy = review_remedy(finding, "give %s random values for%s",
 						   service->key, buf_cstr(&shown));
 		dom_each(keys, key) {
-			review_edit(remedy, "--generate", "%s", key->text);
+			if (!dom_text(dom_find(r->compose->variables, key->text), "", "")[0])
+				review_edit(remedy, "--generate", "%s", key->text);
 			if (passes_on)
 				review_set_variable(remedy, service->key, key->text,
 						    arena_printf(r->arena, "${%s}", key->text));
@@ -288,18 +306,18 @@ static const char *host_of(const struct review *r)
 static void check_address(const struct review *r, const struct dom *service, const char *name)
 {
 	const char *value = value_of(service, name), *host = host_of(r);
-	const bool is_list = review_text_mentions(name, "ALLOWED_HOSTS ALLOWED_HOST");
+	const bool is_list = is_one_of(name, HOST_LISTS);
 	if (!host || (!is_list && !is_one_of(name, SITE_URLS)) || strstr(value, host) ||
-	    strchr(value, '*') || (!is_list && value[0] && !review_text_mentions(value, REVIEW_LOCAL)))
+	    strchr(value, '*') ||
+	    (!is_list && value[0] && !review_text_mentions(value, REVIEW_LOCAL)))
 		return;
 	struct dom *finding =
 		review_find(r, service, "%s of %s does not name the site", name, service->key);
 	/* The edge passes on only the project's domains. */
-	review_set_variable(review_remedy(finding, "set %s of %s to the site's address", name,
-					  service->key),
-			    service->key, name,
-			    is_list ? "*"
-				    : arena_printf(r->arena, "${DCOS_PREVIEW_URL:-https://%s}", host));
+	review_set_variable(
+		review_remedy(finding, "set %s of %s to the site's address", name, service->key),
+		service->key, name,
+		is_list ? "*" : arena_printf(r->arena, "${DCOS_PREVIEW_URL:-https://%s}", host));
 }
 
 static void check_committed_secrets(const struct review *r)

@@ -147,10 +147,9 @@ static void change_on_stored(void *arg, const struct err *e)
 static bool concerns_production(const struct git_change *c, const struct git_project *p)
 {
 	static const char *const members[] = {
-		"domains",    "files",    "profiles", "volumes",    "repository.allow",
-		"dockerfile", "context",  "target",   "buildArgs",  "preStart",
-		"databases",  "standIns", "set",      "production", "images",
-		"generate"
+		"domains", "files",      "profiles",  "volumes",  "repository.allow", "dockerfile",
+		"context", "target",     "buildArgs", "preStart", "databases",        "standIns",
+		"set",     "production", "images",    "generate"
 	};
 	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		if (json_at(c->patch, members[i]))

@@ -212,10 +212,11 @@ struct dom *git_checkout_read_names(struct git_job *j)
 	(void)git_run(j,
 		      GIT_WORDS("-C", inside(j, GIT_TREE), "--work-tree=.", "grep", "--threads=1",
 				"-IozE", review_reading_regex, "--", "*.js", "*.[cm]js", "*.ts",
-				"*.py", "*.php", "*.go", "*.rb", "*.rs", "*.java", "*.kt", "*.prisma",
-				"*application*.properties", "*application*.y*ml", ":!*node_modules/*",
-				":!*vendor/*", ":!*site-packages/*", ":!*.min.js", ":!*.test.*",
-				":!*.spec.*", ":(exclude,glob)**/test*/**"),
+				"*.py", "*.php", "*.go", "*.rb", "*.rs", "*.java", "*.kt",
+				"*.prisma", "*application*.properties", "*application*.y*ml",
+				":!*node_modules/*", ":!*vendor/*", ":!*site-packages/*",
+				":!*.min.js", ":!*.test.*", ":!*.spec.*",
+				":(exclude,glob)**/test*/**"),
 		      &(struct git_io){ .out = &listing },
 		      &(struct err){ 0 }); /* only for advice; it also fails without a match */
 	size_t count = 0;

@@ -252,6 +252,8 @@ static int supply(struct git_job *j, const struct git_task *t, yyjson_val *produ
 			git_checkout_find(j,
 					  GIT_WORDS("*compose*.y*ml", "*Dockerfile*",
 						    "*/**/*compose*.y*ml", "*/**/*Dockerfile*")));
+		dom_each(dom_at(j->record, "settings.generate"), name)
+			dom_put_text(dom_open(stand_ins, "generated", DOM_LIST), NULL, name->text);
 		dom_put_text(stand_ins, "adviceFile", GIT_ADVICE);
 		dom_put_bool(stand_ins, "publishedImages",
 			     cstr_eq(dom_text(j->record, "settings.images", ""), "published"));

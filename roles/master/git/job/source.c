@@ -12,9 +12,11 @@
 #include "roles/master/git/job/job.h"
 #include "roles/master/git/model/production.h"
 
-#define USUAL_PORT    80
-#define WHOLE_NAME    "compose.yaml"
-#define MANIFESTS     "package.json requirements.txt pyproject.toml composer.json go.mod pom.xml Gemfile Cargo.toml"
+#define USUAL_PORT 80
+#define WHOLE_NAME "compose.yaml"
+#define MANIFESTS                                                                                  \
+	"package.json requirements.txt pyproject.toml composer.json go.mod pom.xml Gemfile "       \
+	"Cargo.toml"
 #define OVERRIDE_PATH "/production.yaml"
 
 static const char *find_in_tree(struct git_job *j, const char *path)
@@ -151,10 +153,12 @@ static void add_edit(struct dom *premise, const char *flag, const char *value)
 static const char *context_beside(struct git_job *j, const char *dockerfile)
 {
 	const char *end = strrchr(dockerfile, '/');
-	const char *directory = end ? arena_str(&j->arena, str_n(dockerfile, (size_t)(end - dockerfile))) : NULL;
+	const char *directory =
+		end ? arena_str(&j->arena, str_n(dockerfile, (size_t)(end - dockerfile))) : NULL;
 	for (struct str rest = str_of(directory ? MANIFESTS : NULL); rest.p;) {
 		const struct str name = str_cut(&rest, ' ');
-		if (find_in_tree(j, arena_printf(&j->arena, "%s/" STR_FMT, directory, STR_ARG(name))))
+		if (find_in_tree(j,
+				 arena_printf(&j->arena, "%s/" STR_FMT, directory, STR_ARG(name))))
 			return directory;
 	}
 	return NULL;
@@ -195,8 +199,8 @@ static int refuse_empty_top(struct git_job *j, const struct git_estate *from,
 									    : NULL;
 	const char *directory =
 		files->first || dockerfiles->first ? NULL : find_application(j, from);
-	if ((only || directory) && !from->is_preview && !from->pushed_at &&
-	    !dom_at(j->record, "settings.context"))
+	if ((only ? find_in_tree(j, only->text) : directory) && !from->is_preview &&
+	    !from->pushed_at && !dom_at(j->record, "settings.context"))
 		assume_source(j, call, only && files->first ? only->text : NULL,
 			      only && !files->first ? only->text : NULL, directory);
 	if (directory)
@@ -307,7 +311,9 @@ static int choose(struct git_job *j, const struct git_estate *from, const struct
 		rc = choose_recipe(j, from, call, recipe, e);
 	else if (continues_source(j, from) && from->had_dockerfile != *out_whole)
 		rc = settle_switch(j, call, file, out_whole, e);
-	return rc != 0 || from->is_preview || dom_find(call->stand_ins, "premise") ? rc : git_leader_save_recipe(j, *recipe, e);
+	return rc != 0 || from->is_preview || dom_find(call->stand_ins, "premise")
+		       ? rc
+		       : git_leader_save_recipe(j, *recipe, e);
 }
 
 static void note_source(struct git_job *j, const struct git_call *call, bool is_whole)

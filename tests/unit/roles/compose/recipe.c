@@ -6,9 +6,10 @@
 #include "roles/compose/load/source.h"
 #include "tests/lib/test.h"
 
-#define STARTS     "\"scripts\": {\"start\": \"node a\"}"
-#define FLASK      "app.py", "app = Flask(__name__)", "requirements.txt", "flask"
-#define DJANGO(settings) "manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "", "a/b.py", settings
+#define STARTS "\"scripts\": {\"start\": \"node a\"}"
+#define FLASK  "app.py", "app = Flask(__name__)", "requirements.txt", "flask"
+#define DJANGO(settings)                                                                           \
+	"manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "", "a/b.py", settings
 #define PHP(range) "index.php", "", "composer.json", ("{\"require\": {\"php\": \"" range "\"}}")
 
 /* clang-format off */
@@ -55,6 +56,8 @@ static const struct {
 	{ { FLASK, "db.py", "sqlite3.connect('shop.db')" }, "ln -s sqlite/shop.db .\nVOLUME /app/sqlite\n" },
 	{ { "app.py", "app = Flask(__name__)", "requirements.txt", "Flask==1.1.2\npywin32==300" }, "FROM python:3.8\n" },
 	{ { "manage.py", "", "package.json", "{\"scripts\": {\"build\": \"a\"}}" }, "how its Python application starts" },
+	{ { DJANGO("MEDIA_ROOT = os.path.join(BASE_DIR, 'a', 'b')"), "requirements.txt", "" }, "USER 1000:1000\nEXPOSE" },
+	{ { "app.py", "app = Flask(__name__)\nif __name__ == '__main__':\n db.drop_all(); db.create_all()\n app.run()", "requirements.txt", "" }, "CMD exec gunicorn" },
 	{ { DJANGO("X = 1"), "requirements.txt", "-r base.txt", "base.txt", "whitenoise" }, "CMD python manage.py collectstatic" },
 	{ { DJANGO("DATABASES = {\n'HOST': 'localhost'"), "requirements.txt", "django" }, "HOST=getenv(\"DB_HOST\")" },
 	{ { PHP("^7.2.5") }, "FROM php:7.4-apache\n" },

@@ -80,7 +80,8 @@ static const struct dom *review_of(struct arena *a, const struct repository *r, 
 		dom_put_text(candidates, NULL, r->files[i]);
 		for (const char *at = r->files[i + 1]; (at = strstr(at, "process.env.")); at++)
 			dom_put_bool(dom_open(names, r->files[i], DOM_MAP),
-				     arena_str(a, review_name_in(str_n(at, strcspn(at, " ")))), true);
+				     arena_str(a, review_name_in(str_n(at, strcspn(at, " ")))),
+				     true);
 	}
 	compose_source_open(&c, &source, dom_json_value(a, sent));
 	c.collects = true;
@@ -117,8 +118,8 @@ TEST(compose_review, only_a_remedy_that_loses_nothing_is_in_the_command)
 	}
 }
 
-#define PG      "package.json", "{\"dependencies\": {\"pg\": \"8\"}}"
-#define READS   "app.js", "process.env.DATABASE_URL"
+#define PG                  "package.json", "{\"dependencies\": {\"pg\": \"8\"}}"
+#define READS               "app.js", "process.env.DATABASE_URL"
 #define POSTGRES(variables) "db: {image: postgres, restart: always, environment: {" variables "}}"
 
 /* clang-format off */
@@ -134,21 +135,23 @@ static const struct { struct repository repository; const char *has[3], *lacks; 
 	{ { "web: {build: ., environment: [DATABASE_URL=postgres://localhost/a]}, " POSTGRES("POSTGRES_PASSWORD: a1, POSTGRES_DB: b"), { "Dockerfile", CODE, PG }, .note = "suggests" },
 	  { "postgres://postgres:a1@db:5432/b" }, "image" },
 	/* none is needed, or nothing could lead to it */
-	{ { "web: {build: ., environment: [DATABASE_URL=postgres://u:p@far.internal/a]}", { "Dockerfile", CODE, PG }, .note = "[]" }, { NULL }, "db" },
+	{ { "web: {build: ., environment: [DATABASE_URL=postgres://u:*p@far.internal/a]}", { "Dockerfile", CODE, PG }, .note = "[]" }, { NULL }, "db" },
 	{ { "web: {build: ., depends_on: [db]}, " POSTGRES("POSTGRES_PASSWORD: a1"), { "Dockerfile", CODE, PG, READS }, .note = "[]" }, { NULL }, "db" },
 	{ { NULL, { "Dockerfile", CODE, PG }, .note = "suggests PostgreSQL" }, { NULL }, "db" },
 	/* an env file after its example, without the example's secrets */
-	{ { "web: {build: ., env_file: .env}", { "Dockerfile", CODE, ".env.example", "\xef\xbb\xbf" "ADMIN_PASSWORD=known\r\nSTRIPE_KEY=known\r\nDEBUG=True\r\nTZ=UTC" }, .note = ".env" },
+	{ { "web: {build: ., env_file: .env}", { "Dockerfile", CODE, ".env.example", "\xef\xbb\xbf" "ADMIN_PASSWORD=known\r\nSTRIPE_KEY=known\r\nMAILPWD_2=known\r\nDEBUG=True\r\nTZ=UTC" }, .note = ".env" },
 	  { "\"generate\":[\"ADMIN_PASSWORD\"]", "DEBUG=False\\nTZ=UTC" }, "known" },
-	{ { "web: {build: ., env_file: a/.env}", { "Dockerfile", CODE, "a/.env.example", "POSTGRES_PASSWORD=known\nDB_PASS=known\nDB_URL=postgres://u:known@db/a" }, .note = ".env" },
+	{ { "web: {build: ., env_file: .env}", { "Dockerfile", CODE, PG, ".env.example", "DB_HOST=localhost\nDB_USER=me\nDB_PASS=me" }, .note = ".env" },
+	  { "${DB_HOST:-db}", "${DB_USER:-app}" }, "localhost" },
+	{ { "web: {build: ., env_file: a/.env}, db: {image: postgres, restart: always}", { "Dockerfile", CODE, "a/.env.example", "POSTGRES_PASSWORD=known\nDB_PASS=known\nDB_URL=postgres://u:known@db/a" }, .note = ".env" },
 	  { "\"generate\":[\"POSTGRES_PASSWORD\"]", "DB_PASS=${POSTGRES_PASSWORD}", "u:${POSTGRES_PASSWORD}@db" }, "known" },
 	{ { "web: {build: ., env_file: .env}", { "Dockerfile", CODE }, .note = ".env" }, { NULL }, "standIns" },
 	/* a stage for what git ignores */
 	{ { "web: {build: .}", { "Dockerfile", "FROM a:14-jdk\r\nARG JAR=target/*.jar\r\nCOPY ${JAR} a.jar\r\nCMD b", "pom.xml", "<project>" }, .note = "copies target" },
 	  { "temurin-17 AS package", "COPY --from=package /src/target/*.jar a.jar" }, NULL },
 	/* a recipe for a server for development, unless that loses a tool or a proxy */
-	{ { "web: {build: ., expose: [5173], restart: always, volumes: ['./src:/a/src']}", { "Dockerfile", "FROM a\nCOPY . /a\nCMD vite", "package.json", "{\"scripts\": {\"build\": \"a\"}}" }, .note = "for development" },
-	  { "FROM caddy", "\"web.environment.PORT\":\"\\\"5173", "\"web.volumes./a/src\":\"\"" }, NULL },
+	{ { "web: {build: ., expose: [5173], restart: always, volumes: ['./src:/a/src', './files:/files']}", { "Dockerfile", "FROM a\nWORKDIR /a\nCOPY . /a\nCMD vite", "package.json", "{\"scripts\": {\"build\": \"a\"}}" }, .note = "for development" },
+	  { "FROM caddy", "\"web.environment.PORT\":\"\\\"5173", "\"web.volumes./a/src\":\"\"" }, "/files" },
 	{ { "web: {build: ., expose: [1], restart: always}", { "Dockerfile", "FROM a\nCOPY . /a\nCMD vite", "package.json", "{\"scripts\": {\"build\": \"a\"}}", "vite.config.js", "proxy" }, .note = "for development" }, { NULL }, "FROM" },
 	{ { "web: {build: ., expose: [1], restart: always}", { "Dockerfile", "FROM a\nRUN apk add curl ffmpeg\nCOPY . /a\nCMD nodemon a", "package.json", "{\"scripts\": {\"start\": \"node a\"}}" }, .note = "for development" }, { NULL }, "FROM" },
 };
