@@ -6,8 +6,10 @@
 #define PROOFS_KEY_WEEKLY   "dcos/proofs/weekly"
 #define PROOFS_KEY_CURSOR   "dcos/proofs/cursor" /* the last project of this week's proofs so far */
 #define PROOFS_KEY_PROJECTS "dcos/proofs/projects" /* and its id: {verdict, reason, backup, time} */
-#define PROOFS_KEY_PASSED   "dcos/proofs/passed"   /* and a project's id: {backup, contents} */
-#define PROOFS_KEY_DAMAGE   "dcos/proofs/damage"   /* why a recovery from off site would fail */
+/* And /BACKUP: its files are damaged. And /BACKUP and a project's id: it has failed that proof. */
+#define PROOFS_KEY_FLAWS    "dcos/proofs/flaws"
+#define PROOFS_KEY_PASSED   "dcos/proofs/passed" /* and a project's id: {backup, contents} */
+#define PROOFS_KEY_DAMAGE   "dcos/proofs/damage" /* why a recovery from off site would fail */
 /* And a project's id: its last pass or else when it became due, in Unix seconds; or PROOFS_OFF. */
 #define PROOFS_KEY_SINCE    "dcos/proofs/since"
 #define PROOFS_OFF          "off"

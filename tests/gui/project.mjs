@@ -221,7 +221,9 @@ task('variables change, by keyboard alone', 'projects', async ({ page, look, see
 		assert.ok(env.includes(line), line);
 });
 
-task('a new project is strict', 'projects/shop/settings', async ({ press, confirm, see }) => {
+task('strict releases have a switch', 'projects/shop/settings', async ({ press, confirm, see }) => {
+	await press('Turn on…'); // the tests' clusters begin without the safeguards
+	await confirm('Turn on');
 	assert.match(dcos('compose', '-p', 'shop', 'strict'), /is strict/);
 	await press('Turn off…');
 	await confirm('Turn off');

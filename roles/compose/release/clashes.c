@@ -166,9 +166,8 @@ void plan_check_sites(struct release_plan *p, yyjson_val *exposed)
 				compose_fail(&p->compose, NULL,
 					     "the service %s has the name %s already; %s",
 					     name_of(p, app), taken->key,
-					     p->to.clone
-						     ? "give the clone another domain"
-						     : "take it from that service, or add --force");
+					     p->to.clone ? "give the clone another domain"
+							 : "remove it from that service first");
 	}
 	if (!json_at(p->in->order, "inherited")) /* pushed.c has refused that */
 		check_orphaned_domains(p);

@@ -118,11 +118,13 @@ static void check_lost_env_file(struct release_plan *p)
 	if (lost->first)
 		plan_take_away(
 			p,
-			(struct plan_loss){ LOSS_KEY, plan_list_keys(p, lost),
-					    arena_printf(&c->arena,
-							 "to keep that, run `dcos compose -p %s "
-							 "env set --env-file .env` beside the file",
-							 p->in->name) },
+			(struct plan_loss){
+				LOSS_KEY, plan_list_keys(p, lost),
+				arena_printf(
+					&c->arena,
+					"to keep that, store the file with `dcos compose -p %s "
+					"env set --env-file .env`",
+					p->in->name) },
 			"this release drops what the last `up` took from .env: %s",
 			plan_list_keys(p, lost));
 }

@@ -169,9 +169,9 @@ static void note_data(struct release_plan *p, const struct dom *app, yyjson_val 
 				     "there stays",
 				     dom_text(row, "containerPath", ""), plan_service_in(app));
 		else
-			compose_warn(&p->compose, NULL,
-				     "%s%s keeps its contents; only the code returns",
-				     dom_find(row, "external") ? "the volume " : "", place);
+			compose_warn(&p->compose, NULL, "%s%s %s; only the code returns",
+				     dom_find(row, "external") ? "the volume " : "", place,
+				     running ? "keeps its contents" : "is not restored");
 		if (may_be_converted)
 			compose_warn(
 				&p->compose, NULL,

@@ -69,7 +69,7 @@ static const struct {
 	{ "state",   "TASK_RUNNING",          "runs" },
 	{ "state",   "TASK_FINISHED",         "finished" },
 	{ "state",   "TASK_FAILED",           "failed" },
-	{ "state",   "TASK_KILLED",           "was killed" },
+	{ "state",   "TASK_KILLED",           "was stopped" },
 	{ "state",   "TASK_ERROR",            "could not be launched" },
 	{ "state",   "TASK_LOST",             "is lost" },
 	{ "state",   "TASK_DROPPED",          "was dropped" },

@@ -122,6 +122,23 @@ static void note_old_data(struct install *in)
 		option_note(&in->notes, yyjson_get_str(warning));
 }
 
+static void on_password_removed(struct http_req *r, void *refusal, const struct marathon_answer *a UNUSED)
+{
+	marathon_refused(r, refusal);
+}
+
+/* No app has used the password that this request has generated. */
+static void remove_password(struct http_req *r, const struct install *in, const struct marathon_answer *a)
+{
+	AUTO_BUF struct buf path = BUF_INIT;
+	struct marathon_answer *refusal = arena_new(&r->arena, struct marathon_answer);
+	*refusal = *a;
+	refusal->text = str_of(arena_str(&r->arena, a->text));
+	buf_puts(&path, "/secrets/v1/secret/default/");
+	url_encode_path(&path, str_of(in->password.secret));
+	adminrouter_ask(r, DELETE, arena_strdup(&r->arena, buf_cstr(&path)), STR(""), on_password_removed, refusal);
+}
+
 static void on_created(struct http_req *r, void *arg, const struct marathon_answer *a)
 {
 	struct install *in = arg;
@@ -135,6 +152,10 @@ static void on_created(struct http_req *r, void *arg, const struct marathon_answ
 	}
 	if (a->status == 409) {
 		ask_fail(r, COSMOS_PACKAGE_ALREADY_INSTALLED, NULL, "Package is already installed");
+		return;
+	}
+	if (a->status / 100 == 4 && in->password.generate) {
+		remove_password(r, in, a);
 		return;
 	}
 	if (a->status != 201) {

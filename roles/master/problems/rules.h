@@ -103,6 +103,7 @@ enum severity { SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITY_C
 	X(STANDBY_BEHIND,    "standby-behind",     CLUSTER, "standby",  WARNING,  30 * SEC, "until it has caught up, the loss of one [node|server] stops its services or loses writes; see `dcos-node help protect`") \
 	X(TAKEOVER_LOSES,    "takeover-loses",     CLUSTER, "losses",   NOTICE,   0,        "drains and new images switch over too; `dcos volume protect --no-standby {}` does without takeovers") \
 	X(LOG_BEHIND,        "log-behind",         CLUSTER, "log",      WARNING,  15 * SEC, "remove the cause, or choose another store: `dcos backup schedule --store NODE:DIRECTORY`") \
+	X(LOG_BEGINS,        "log-begins",         CLUSTER, "log",      NOTICE,   15 * SEC, "the cluster makes that backup by itself") \
 	X(LOG_NOT_OFF_SITE,  "log-not-off-site",   CLUSTER, "off-site", WARNING,  2 * MINUTE, "remove the cause; the upload is tried again each minute") \
 	X(BACKUP_FREEZES,    "backup-freezes",     CLUSTER, "freeze",   NOTICE,   0,        "`dcos volume protect {}` saves it without a pause") \
 	X(TRASH_FILLS_DISK,  "trash-fills-disk",   NODE,    "trash",    WARNING,  0,        "see `dcos volume list`; `dcos volume remove --purge ID` deletes one early") \

@@ -60,10 +60,10 @@ static bool check_grants(void *arg, struct str rid, struct str value)
 	for (const iam_Grant *g = row.grants; g && g < row.grants + row.grants_count; g++) {
 		if (!(g->actions & (MAY_CREATE | MAY_FULL)))
 			continue;
-		(void)problems_add(
-			s->list, PROBLEM_GROUP_UNCONFINED, group,
-			"%s may start [apps|services] in it that reach those of all other groups",
-			g->uid ? g->uid : g->gid);
+		(void)problems_add(s->list, PROBLEM_GROUP_UNCONFINED, group,
+				   "the %s %s may start [apps|services] in it that reach those of "
+				   "all other groups",
+				   g->uid ? "user" : "group", g->uid ? g->uid : g->gid);
 		break;
 	}
 	return true;

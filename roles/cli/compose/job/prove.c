@@ -396,6 +396,16 @@ static bool fails_on_present_data(struct project *p, const struct proved_backup 
 	return control.verdict != TRIAL_PASSED;
 }
 
+/* `id` is a project's, or NULL. Without a value, deletes the key. */
+static int put_key(struct cli *c, const char *key, const char *id, const char *value, struct err *e)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	AUTO_FREE char *base = xasprintf(KEYS_PATH "%s", key);
+	AUTO_FREE char *path = id ? client_path(base, id, "") : xstrdup(base);
+	return client_call(c, value ? PUT : DELETE, path, value,
+			   value ? NULL : (const int[]){ 404, 0 }, &a, e);
+}
+
 /* Only a pass ends the problem of a failure. */
 static int store_verdict(const struct project_trial *t, const struct proved_backup *b,
 			 bool has_good_volumes, const char *unread, struct err *e)
@@ -411,6 +421,11 @@ static int store_verdict(const struct project_trial *t, const struct proved_back
 	if (t->verdict == TRIAL_NOT_JUDGED && !has_good_volumes &&
 	    cstr_eq(json_str(answer_json(&last), "verdict", ""), PROOFS_FAILED))
 		return 0;
+	/* The backup keeps its mark when a later proof replaces this verdict. */
+	if (t->verdict != TRIAL_NOT_JUDGED && b->id &&
+	    put_key(c, arena_printf(t->arena, PROOFS_KEY_FLAWS "/%s", b->id), t->original->to.group,
+		    t->verdict == TRIAL_PASSED ? NULL : PROOFS_FAILED, e) != 0)
+		return e->code;
 	time_iso(time_unix_us(), now);
 	dom_put_text(proof, "verdict", trial_verdict_name(t->verdict));
 	dom_put_text(proof, "backup", b->id);
@@ -419,16 +434,6 @@ static int store_verdict(const struct project_trial *t, const struct proved_back
 		dom_put_text(proof, "unread", unread + strlen("; "));
 	dom_put_text(proof, "time", arena_strdup(t->arena, now));
 	return client_call(c, PUT, path, project_json(proof), NULL, &stored, e);
-}
-
-/* `id` is a project's, or NULL. Without a value, deletes the key. */
-static int put_key(struct cli *c, const char *key, const char *id, const char *value, struct err *e)
-{
-	AUTO_ANSWER struct answer a = { 0 };
-	AUTO_FREE char *base = xasprintf(KEYS_PATH "%s", key);
-	AUTO_FREE char *path = id ? client_path(base, id, "") : xstrdup(base);
-	return client_call(c, value ? PUT : DELETE, path, value,
-			   value ? NULL : (const int[]){ 404, 0 }, &a, e);
 }
 
 static int put_now(struct cli *c, const char *key, const char *id, struct err *e)

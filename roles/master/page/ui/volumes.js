@@ -30,6 +30,8 @@ import { keepWarnings } from './warnings.js';
  * @property {string} [follows]
  * @property {string} [point]
  * @property {number} [snapshots_us]
+ * @property {number} [log_us] in a backup, with `log_until_us`: the times that its log reaches
+ * @property {number} [log_until_us]
  * @property {string} [standby_of]
  * @property {Replica[]} [replicas]
  */

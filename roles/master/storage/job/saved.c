@@ -3,6 +3,7 @@
 #include "roles/master/storage/job/saved.h"
 
 #include "net/base/time.h"
+#include "roles/data/proofs.h"
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
@@ -148,21 +149,35 @@ int saved_list(struct volume_job *j)
 
 /* ---- verifying ---- */
 
+/* A verification reports its own result, also if the mark cannot be stored. */
+static void mark(struct volume_job *j, const volume_Backup *b, bool is_damaged)
+{
+	keyval_Op op = { .key = arena_printf(j->arena, PROOFS_KEY_FLAWS "/%s", b->id),
+			 .kind = is_damaged ? keyval_OpKind_PUT : keyval_OpKind_DELETE,
+			 .value = is_damaged ? pb_bytes_put(j->arena, STR("damaged")) : NULL };
+	keyval_Change change = { .ops = &op, .ops_count = 1 };
+	(void)master_client_kv(&j->client, &(keyval_Call){ .change = &change }, j->arena,
+			       &(keyval_Answer){ 0 }, &(struct err){ 0 });
+}
+
 static int verify(const struct shelf *shelf, const volume_Backup *b)
 {
 	const int rc = shelf_check_files(shelf, b);
+	if (shelf->scheduled && (rc == 0 || rc == E_CORRUPT || rc == E_NOTFOUND))
+		mark(shelf->job, b, rc != 0);
 	if (rc == 0 && b->lacking_count > 0)
 		return err_set(&shelf->job->err, E_IO, "the backup %s is incomplete: %s", b->id,
 			       b->lacking[0]);
 	return rc;
 }
 
-/* Makes the error a problem of the cluster until the next good backup. */
-static int report_damage(struct volume_job *j)
+/* The newest backup's damage is a problem of the cluster until the next good backup. */
+static int report_damage(struct volume_job *j, const volume_Backup *b)
 {
 	struct err damage = j->err;
 	volume_Status status = { 0 };
-	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) == 0) {
+	if (schedule_load(j, VOLUME_KEY_STATUS, volume_Status_fields, &status) == 0 &&
+	    (!j->operation->backup || b->unix_us == status.good_us)) {
 		status.error = damage.text;
 		(void)schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
 	}
@@ -178,8 +193,7 @@ int saved_verify(struct volume_job *j)
 		return rc;
 	if (rc != 0 || verify(&all.shelf, all.rows) != 0 ||
 	    (!j->operation->backup && pg_reach_verify(&all.shelf, all.rows, all.count) != 0))
-		return all.shelf.scheduled && !j->operation->backup ? report_damage(j)
-								    : j->err.code;
+		return all.shelf.scheduled ? report_damage(j, all.rows) : j->err.code;
 	leader_say(j, "Backup %s is intact", all.rows->id);
 	return 0;
 }

@@ -3,12 +3,9 @@
 import { html } from '../lib.js';
 import { groupOf } from '../live.js';
 import { Snippet, Tell } from '../parts.js';
-import { isPostgres } from './dump.js';
+import { isPostgres, quoted } from './dump.js';
 
 const PSQL = 'psql -U "${POSTGRES_USER:-postgres}" $POSTGRES_DB';
-
-/** Labels may hold any text, and these commands are pasted into a shell. @param {string} text */
-const quoted = (text) => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /** @param {{ service: import('./model.js').Service, close: () => void }} props */
 export function Connect({ service: { id, project, service, image = '' }, close }) {

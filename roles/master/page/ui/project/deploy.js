@@ -9,7 +9,6 @@ import { renamed } from '../ways.js';
 import { Check, Choice } from '../form.js';
 import { Diff } from '../diff.js';
 import { COMPOSE, addressOf, loadRecord } from './model.js';
-import { beginStrict } from './strict.js';
 import { isProject, shownName } from '../names.js';
 
 /** @typedef {{ level: string, message: string, file?: string, line?: number, always?: boolean }} Note */
@@ -43,7 +42,6 @@ export async function dryRun(request) {
 /** Stores a release, and returns its project's id. @param {Record<string, unknown>} request */
 async function deploy(request) {
 	const { id, release } = await call('POST', RELEASES, request);
-	if (release?.number === 1 && !release.ended && request.source) await beginStrict(request);
 	if (release && !release.ended) toast(`Release ${release.number} of ${id.slice(1)} has begun`);
 	refresh();
 	return id;

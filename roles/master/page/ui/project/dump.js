@@ -11,6 +11,10 @@ const POSTGRES = 'pg_dumpall -U "${POSTGRES_USER:-postgres}"';
 
 export const isPostgres = (image = '') => /(^|\/)(postgres|postgis|pgvector)([:@]|$)/.test(image);
 
+/** As one word of a shell. @param {string} text */
+export const quoted = (text) =>
+	/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+
 class Output {
 	saved = new Blob([], { type: 'application/octet-stream' });
 	/** @type {BlobPart[]} */
@@ -30,12 +34,10 @@ class Output {
 	}
 }
 
-/** @param {{ service: import('./model.js').Service, task: object, close: () => void }} props */
-export function Dump({ service: { project, service, image = '' }, task, close }) {
-	const [{ command, file }, bind] = useFields({
-		command: isPostgres(image) ? POSTGRES : '',
-		file: `${project}-${service}.${isPostgres(image) ? 'sql' : 'dump'}`,
-	});
+/** @typedef {{ service: import('./model.js').Service, task: object, close: () => void }} Props */
+
+/** @param {{ task: object, command: string, file: string, mayBeEmpty?: boolean, children: unknown }} props */
+function Download({ task, command, file, mayBeEmpty, children, ...question }) {
 	const [size, setSize] = useState(0);
 	const session = useRef();
 	useEffect(() => () => session.current?.close(), []);
@@ -51,12 +53,30 @@ export function Dump({ service: { project, service, image = '' }, task, close })
 		const status = await mine.runCommand(command).finally(() => mine.close());
 		if (status !== 0)
 			throw new Error(`The command did not succeed, so nothing was saved. ${output.complaint}`);
-		if (output.whole().size === 0)
+		if (output.whole().size === 0 && !mayBeEmpty)
 			throw new Error(`The command has printed nothing, so nothing was saved. ${output.complaint}`);
 		saveFile(file, output.whole());
 	}
-	return html`<${Ask} title="Download a dump of ${service}" yes="Download" fields close=${close} run=${run}
+	return html`<${Ask} ...${question} yes="Download" fields run=${run}>${children}
+		${size > 0 && html`<p class="quiet">Received ${bytes(size)}</p>`}<//>`;
+}
+
+/** @param {Props} props */
+export function Dump({ service: { project, service, image = '' }, task, close }) {
+	const [typed, bind] = useFields({
+		command: isPostgres(image) ? POSTGRES : '',
+		file: `${project}-${service}.${isPostgres(image) ? 'sql' : 'dump'}`,
+	});
+	return html`<${Download} title="Download a dump of ${service}" ...${typed} task=${task} close=${close}
 			text="The command runs in the service's container, and your browser saves what it prints.">
 		<${Field} label="Command" class="mono" required autofocus ...${bind('command')} placeholder="tar -cz /uploads" />
-		<${Field} label="File name" required ...${bind('file')} hint=${size > 0 && `Received ${bytes(size)}`} /><//>`;
+		<${Field} label="File name" required ...${bind('file')} /><//>`;
+}
+
+/** @param {Props} props */
+export function File({ service: { service }, task, close }) {
+	const [{ path }, bind] = useFields({ path: '' });
+	return html`<${Download} title="Download a file of ${service}" task=${task} close=${close} mayBeEmpty
+			command=${`cat <${quoted(path.trim())}`} file=${path.trim().split('/').at(-1)}>
+		<${Field} label="Path in the container" class="mono" required autofocus ...${bind('path')} placeholder="/uploads/photo.jpg" /><//>`;
 }

@@ -15,10 +15,11 @@ import {
 	openDialog,
 	refresh,
 	toast,
+	useLoad,
 } from '../parts.js';
 import { mayNotDo } from '../access.js';
 import { Choice, Field, FileField, useFields } from '../form.js';
-import { GIT, hasFailed, mayNotChange, plainly, wordsOf } from './model.js';
+import { COMPOSE, GIT, getIfAny, hasFailed, mayNotChange, plainly, wordsOf } from './model.js';
 
 /** @typedef {Record<'branch' | 'project' | 'state' | 'time', string> & { preview?: boolean, commit?: string, deployed?: string, host?: string, message?: string, reason?: string, missingPermission?: string, log?: string }} Deployment */
 /**
@@ -118,8 +119,16 @@ function Allow({ project: { id, git }, right }) {
 	return html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(Ask, question)}>${name}…<//>`;
 }
 
-/** As `dcos compose follow --force`. @param {Props} props */
-function Force({ project }) {
+/** As `dcos compose follow --force`, which mends no build. @param {Props & { attempt: Deployment }} props */
+function Force({ project, attempt }) {
+	const builds = useLoad(
+		async () => (await getIfAny(`${COMPOSE}/builds${project.id}`))?.builds ?? [],
+		[attempt.time],
+	).value;
+	/** @param {{ state: string, created: string }} build */
+	const hasStopped = (build) =>
+		build.state === 'failed' && Date.parse(build.created) >= Date.parse(attempt.time);
+	if (!builds || builds.some(hasStopped)) return null;
 	const question = {
 		title: 'Deploy the commit anyway?',
 		text: 'The commit then takes away whatever its refusal names, such as variables, domains or data.',
@@ -168,7 +177,7 @@ export function GitNews({ project, recalls }) {
 			last.missingPermission?.startsWith('dcos:host:')
 				? refusalOfCommit(last.missingPermission)
 				: last.reason,
-			html`${git?.repository && project.services.length === 0 && correct}<${Allow} project=${project} right=${last.missingPermission ?? ''} />${git?.repository && !made && !last.missingPermission && html`<${Force} project=${project} />`}${logs}`,
+			html`${git?.repository && project.services.length === 0 && correct}<${Allow} project=${project} right=${last.missingPermission ?? ''} />${git?.repository && !made && !last.missingPermission && html`<${Force} project=${project} attempt=${last} />`}${logs}`,
 		);
 	if (last ? last.state !== 'deploying' : !git?.checking) return null;
 	return html`<div class="card pad deployment" role="status">

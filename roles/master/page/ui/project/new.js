@@ -10,7 +10,6 @@ import { HttpsOff } from './domains.js';
 import { RepositoryFields, saveGit, settingsOf } from './git.js';
 import { COMPOSE, GIT, NAME_RULE, addressOf, getIfAny, refuseTaken, wordsOf } from './model.js';
 import { Starts } from './starts.js';
-import { beginStrict } from './strict.js';
 import { Upload } from './upload.js';
 
 const nameIn = (url = '') =>
@@ -32,7 +31,6 @@ function FromRepository() {
 				variables,
 			});
 		await saveGit(id, settings);
-		await beginStrict(addressOf({ id, name }));
 	}
 	const change = useChange(create, () => go('projects', id.slice(1)), {});
 	return html`<form onSubmit=${change.submit}>

@@ -50,6 +50,12 @@ export function containerActions(s) {
 			run: lazy('./project/dump.js', 'Dump', { service: s, task }),
 		},
 		{
+			name: 'Download a file…',
+			also: 'copy cp volume upload',
+			why,
+			run: lazy('./project/dump.js', 'File', { service: s, task }),
+		},
+		{
 			name: 'Connect or import…',
 			also: 'laptop tunnel port-forward',
 			why,

@@ -26,6 +26,7 @@ import { NAME_RULE, addressOf, mayNotChange } from './model.js';
 
 /** @typedef {import('./model.js').Service} Service */
 
+const IN_COPY = 'A copy runs no schedules, so that it sends no nightly mails.';
 const POLL_MS = 2000;
 /* The key `services`, comments below it, and the indentation of the first service. */
 const SERVICES = /^\uFEFF?services: *(?:#.*)?(\r?\n)(?=(?: *(?:#.*)?\r?\n)*( +)[^ #\r\n])/m;
@@ -147,7 +148,7 @@ export default function Schedules({ project }) {
 		},
 	];
 	return html`<${Section} title="Schedules" note="A run has the image and the variables of the current release."
-			actions=${html`<${Act} why=${mayNotChange(project)} run=${() => openDialog(Add, { project })}>Add a schedule…<//>`}>
+			actions=${html`<${Act} why=${(project.cloneOf && IN_COPY) || mayNotChange(project)} run=${() => openDialog(Add, { project })}>Add a schedule…<//>`}>
 		<${Table} label="Schedules" columns=${columns} rows=${project.services.filter((s) => s.schedule)}
-			empty=${{ icon: 'jobs', title: 'No schedules yet' }} none="Run a command each night, or at any other times." /><//>`;
+			empty=${{ icon: 'jobs', title: 'No schedules yet' }} none=${project.cloneOf ? IN_COPY : 'Run a command each night, or at any other times.'} /><//>`;
 }

@@ -27,7 +27,7 @@ import { agentAt } from '../remedies.js';
 import { Table } from '../table.js';
 import { isOriginal, listBackups, listVolumes, operate, reworded, safetyOf } from '../volumes.js';
 import { Operate, protectionActions } from './protection.js';
-import { Proofs, flawOf, loadVerdicts } from './proofs.js';
+import { Proofs, flawOf, loadFlaws } from './proofs.js';
 import { shownName } from '../names.js';
 
 /** @typedef {{ store: string, cron: string, keep: number, restic?: string, paused?: boolean }} Plan */
@@ -201,7 +201,7 @@ const BACKUP_COLUMNS = [
 				: count(b.volumes?.length ?? 0, 'volume');
 		},
 	},
-	{ name: 'Proof', hidden: true, cell: (b) => b.flaw && html`<${State} of=${['bad', b.flaw]} />` },
+	{ name: 'Flaw', hidden: true, cell: (b) => b.flaw && html`<${State} of=${['bad', b.flaw]} />` },
 	{ name: 'Size', cell: (b) => bytes(b.bytes) },
 	{
 		name: 'Actions',
@@ -229,11 +229,11 @@ const VOLUME_COLUMNS = [
 /** @param {Overview & { schedule: Plan }} props */
 function Scheduled({ schedule, status, next_us: next }) {
 	const list = useLoad(listBackups, [status.tried_us, status.good_us]);
-	const verdicts = usePoll(loadVerdicts, POLL_MS).value;
+	const flaws = usePoll(loadFlaws, POLL_MS).value;
 	/** @type {(import('../volumes.js').Backup & { flaw?: string })[]} */
 	const all = list.value?.map((/** @type {{ id: string }} */ b) => ({
 		...b,
-		flaw: flawOf(b, verdicts),
+		flaw: flawOf(b, flaws),
 	}));
 	const flaw = all?.find((b) => b.unix_us === status.good_us)?.flaw;
 	const oldest = all?.findLast((b) => !b.base_only && !b.lacking?.length);

@@ -105,7 +105,7 @@ function entriesOf(stored, volumes) {
 /** @param {Entry} entry */
 function addressOf({ services }) {
 	const [first, ...more] = addressesOf(services);
-	if (!first) return html`<span class="quiet">No public address</span>`;
+	if (!first) return html`<span class="quiet">No domain or published port</span>`;
 	return html`${first}${more.length > 0 && html`<span class="quiet"> +${more.length}</span>`}`;
 }
 

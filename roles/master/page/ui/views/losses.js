@@ -5,6 +5,8 @@ import { get } from '../api.js';
 import { Loaded, Tell, Words, useLoad } from '../parts.js';
 import { placeName } from '../live.js';
 import { shownName } from '../names.js';
+import { isOriginal, listVolumes } from '../volumes.js';
+import { fateOf } from './protection.js';
 
 /** @typedef {{ node: string, object: string, effect: string, message: string, breaksPromise: boolean }} Outcome */
 
@@ -29,8 +31,17 @@ const byServer = ({ outcomes }) =>
 			html`<h3>If ${placeName(node)} is lost</h3><ul class="plan">${own.map(line)}</ul>`,
 	);
 
+/** The cluster foresees only the next loss. A silent server's data is at risk already. */
+async function loadOutcomes() {
+	const [{ outcomes }, volumes] = await Promise.all([get('/dcos/v1/if-lost'), listVolumes()]);
+	const stranded = volumes
+		.filter((v) => v.state === 'UNREACHABLE' && isOriginal(v))
+		.map((v) => ({ node: v.node, object: v.name, message: `Its server is silent. ${fateOf(v)}` }));
+	return { outcomes: [...stranded, ...outcomes] };
+}
+
 /** @param {{ close: () => void }} props */
 export function Losses({ close }) {
-	const answer = useLoad(() => get('/dcos/v1/if-lost'));
+	const answer = useLoad(loadOutcomes);
 	return html`<${Tell} title="If a server is lost" close=${close}><${Loaded} from=${answer}>${byServer}<//><//>`;
 }

@@ -13,6 +13,7 @@ import { begin, isRunning } from '../operations.js';
 
 const POLL_MS = 3000;
 const WEEKLY = 'dcos/proofs/weekly';
+const FLAWS = 'dcos/proofs/flaws';
 const PROJECTS = 'dcos/proofs/projects';
 /** @type {Record<string, string>} */
 const COLOURS = { passed: 'good', failed: 'bad' };
@@ -27,12 +28,20 @@ const verdictsIn = (keys) =>
 		.filter(({ key }) => key.startsWith(`${PROJECTS}/`))
 		.map(({ key, text }) => ({ ...JSON.parse(text), project: key.slice(PROJECTS.length) }));
 
-export const loadVerdicts = async () => verdictsIn(await keysBelow(PROJECTS));
+/** Without a project, the backup's files are damaged. @typedef {{ backup: string, project: string }} Flaw */
 
-/** The mark of a backup that has failed a proof. @type {(backup?: { id: string }, verdicts?: Verdict[]) => string | undefined} */
-export function flawOf(backup, verdicts = []) {
-	const failed = verdicts.filter((v) => v.verdict === 'failed' && v.backup === backup?.id);
-	return failed[0] && `failed the proof of ${failed.map((v) => v.project.slice(1)).join(', ')}`;
+/** @returns {Promise<Flaw[]>} */
+export const loadFlaws = async () =>
+	(await keysBelow(FLAWS)).map(({ key }) => {
+		const [, backup, project] = /^\/([^/]*)(.*)/.exec(key.slice(FLAWS.length)) ?? [];
+		return { backup, project };
+	});
+
+/** The mark of a backup that has failed a verification or a proof. @type {(backup: { id: string }, flaws?: Flaw[]) => string | undefined} */
+export function flawOf({ id }, flaws = []) {
+	const projects = flaws.filter((f) => f.backup === id).map((f) => f.project.slice(1));
+	if (projects.includes('')) return 'damaged';
+	return projects[0] && `failed the proof of ${projects.join(', ')}`;
 }
 
 /** @param {{ close: () => void }} props */

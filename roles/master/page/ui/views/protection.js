@@ -30,7 +30,7 @@ import {
 	safetyOf,
 } from '../volumes.js';
 import { isProject, knownVolumes, projectInView, shownName, withNames } from '../names.js';
-import { flawOf, loadVerdicts } from './proofs.js';
+import { flawOf, loadFlaws } from './proofs.js';
 import { warningLine } from '../warnings.js';
 
 /** @typedef {import('../volumes.js').Volume} Volume */
@@ -113,6 +113,12 @@ const isCutOff = (v) => ['UNREACHABLE', 'MISSING'].includes(v.state);
 const localTime = (ms) =>
 	new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toISOString().slice(0, 19);
 
+/** The earliest time to which the log can return, or 0. @param {Volume} volume */
+async function logBegins({ name }) {
+	const bases = (await listBackups()).flatMap((b) => b.volumes ?? []);
+	return (bases.findLast((v) => v.name === name && v.log_until_us)?.log_us ?? 0) / 1000;
+}
+
 /** In a project's view, a plain name means a volume of that project. @param {string} typed */
 function targetOf(typed) {
 	const project = projectInView();
@@ -125,9 +131,9 @@ function targetOf(typed) {
  * @param {string} [project]
  */
 async function backupsOf(volumes, project) {
-	const [all, verdicts] = await Promise.all([listBackups(), loadVerdicts()]);
+	const [all, flaws] = await Promise.all([listBackups(), loadFlaws()]);
 	const projects = [project, ...volumes.flatMap((v) => v.projects ?? [])];
-	const own = verdicts.filter((v) => projects.includes(v.project));
+	const own = flaws.filter((f) => !f.project || projects.includes(f.project));
 	return all
 		.filter((b) => volumes.every(({ name }) => b.volumes?.some((v) => v.name === name)))
 		.map((b) => {
@@ -161,6 +167,7 @@ export function Restore({ volume, volumes = volume ? [volume] : [], project, clo
 		],
 		...older.map(([id, name]) => [id, `The backup of ${name}`]),
 	];
+	const begins = useLoad(() => hasLog && logBegins(volumes[0])).value;
 	const target = to.trim() && targetOf(to.trim());
 	/** @type {Volume[]} */
 	const existing = useLoad(listVolumes).value ?? [];
@@ -186,7 +193,7 @@ export function Restore({ volume, volumes = volume ? [volume] : [], project, clo
 	}, [backup, at, !target]);
 	return html`<${Operate} title="Restore ${names}" yes="Restore" danger close=${close} operation=${start}>
 		<${Choice} label="Return to" ...${bind('backup')} options=${options} hint=${inWords(error?.message)} />
-		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}. That is ${new Date(Date.parse(at) || 0).toISOString().slice(11, 19)} UTC." />`}
+		${backup === 'time' && html`<${Field} label="Time" type="datetime-local" step="1" required ...${bind('at')} hint="In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}. That is ${new Date(Date.parse(at) || 0).toISOString().slice(11, 19)} UTC.${begins ? ` The log reaches back to ${when(begins)}.` : ''}" />`}
 		${volume && html`<${Field} label="Into another volume" ...${bind('to')} hint="Optional, such as ${names.split(':')[0]}-before" />`}
 		${isTaken && html`<${Check} label="The volume ${to.trim()} exists. Replace its files" required ...${bind('replaces')} />`}
 		${warned.value?.length > 0 && html`<div class="problem">${warned.value.map(warningLine)}</div>`}
@@ -261,7 +268,7 @@ function copyFact(copy) {
 }
 
 /** @param {Volume} v */
-function fateOf(v) {
+export function fateOf(v) {
 	if (v.follows) return `The copy follows ${shownName(v.follows)}, without the newest writes.`;
 	const copy = v.replicas?.find((c) => c.kind === 'STANDBY' && keepsUp(c));
 	if (copy?.state === 'IN_SYNC') return 'The copy takes over by itself.';

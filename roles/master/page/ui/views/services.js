@@ -4,6 +4,7 @@ import { html, useMemo, byText, amount, memory, count, when } from '../lib.js';
 import { useLive, appState, failingWhy, answering, changes, cluster } from '../live.js';
 import { link, amend, route } from '../router.js';
 import { Page, State, Bar, Menu, Act, Icon, Filter, Empty, Later, fits, inWords } from '../parts.js';
+import { In } from '../reasons.js';
 import { Table } from '../table.js';
 import { appActions, groupActions, manyActions } from '../actions.js';
 import { mayNotCreate, mayNotSee } from '../access.js';
@@ -68,7 +69,7 @@ const nameCell = a => html`<span class="twig" style=${{ marginLeft: 1.4 * a.dept
 const columns = [
 	{ name: 'Name', kind: 'first', width: '28%', by: byName, cell: nameCell },
 	{ name: 'Status', width: '32%', by: (a, b) => byText(stateOf(a)[0], stateOf(b)[0]),
-		cell: a => { const why = !a.group && failingWhy(a) || inWords(a.waitingFor) || release(a); return html`<${State} of=${stateOf(a)} />${why && html`<span class="why" title=${why}>${why}</span>`}`; } },
+		cell: a => { const why = !a.group && failingWhy(a) || inWords(a.waitingFor) || release(a); return html`<${State} of=${stateOf(a)} />${why && html`<span class="why" title=${why}>${a.replacedAt ? html`replaced on another server<${In} at=${a.replacedAt} />` : why}</span>`}`; } },
 	{ name: 'Instances', kind: 'num', width: '14%', by: (a, b) => a.instances - b.instances, cell: a => html`${a.group ? a.tasksRunning : answering(a)} / ${a.instances}
 		<${Bar} whole=${Math.max(a.instances, a.tasksRunning)} parts=${[[a.tasksRunning - a.tasksUnhealthy, 'good'], [a.tasksUnhealthy, 'bad']]} />` },
 	{ name: 'CPU', kind: 'num rare', width: '9%', by: (a, b) => total(a, 'cpus') - total(b, 'cpus'), cell: a => amount(total(a, 'cpus')) },
