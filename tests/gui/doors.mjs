@@ -217,8 +217,20 @@ const leaving = (script, before = () => {}) => ({
 
 situation('a release', 'plain', { doors: editing({ word: 'two' }), runs: 'two paid' });
 
+const moved = { word: 'two', site: 'new-' };
 situation('a release that loses a domain', 'domain', {
-	doors: editing({ word: 'two', site: 'new-' }, '--yes', '-o yes'),
+	doors: {
+		...editing(moved, '--yes', '-o yes'),
+		// A folder may be another application's, unlike an edit.
+		page: (p, hands) =>
+			onPage(hands, `projects/${p}/files/upload`, async (say) => {
+				write(p, moved);
+				await hands.page.locator('#folder').setInputFiles(`${WORK}/${p}`);
+				await hands.see('Using the folder as of');
+				await hands.press('Review…');
+				await say('Deploy');
+			}),
+	},
 	runs: 'two paid',
 	items: ['site P.test'],
 });
@@ -370,11 +382,12 @@ const UNTESTED = /has not passed its test/;
 const repository = () => JSON.parse(dcos('backup', 'schedule', '--json')).schedule.restic;
 situation('a new schedule whose repository fails its test', 'schedule', {
 	shared: true,
+	setUp: (p) => must(p, `dcos backup schedule --restic ${WORK}/off-site --now`),
 	doors: {
 		async command(p) {
 			const result = await run(p, `dcos backup schedule --restic ${WORK}/pass/below`);
 			assert.match(result.said, UNTESTED);
-			assert.equal(repository(), undefined);
+			assert.equal(repository(), `${WORK}/off-site`);
 			return result;
 		},
 		page: (_p, hands) =>
@@ -383,7 +396,7 @@ situation('a new schedule whose repository fails its test', 'schedule', {
 				await hands.fill({ 'Copy off site': `${WORK}/pass/below` });
 				await hands.press('Save');
 				await hands.see(UNTESTED);
-				assert.equal(repository(), undefined);
+				assert.equal(repository(), `${WORK}/off-site`);
 				await hands.press('Cancel');
 				return false;
 			}),
