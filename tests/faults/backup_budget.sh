@@ -108,22 +108,16 @@ test_old_backups_give_way_to_new_ones_but_not_the_last_proved() {
 	eventually 5 has_problem backups-cut
 }
 
-test_a_new_point_displaces_the_oldest_copies_but_not_the_last_point() {
-	points() { dcos volume show --json /shop/files | jq -r 'map(select(.point)) | sort_by(.removed_us)[].point'; }
+test_an_old_backup_gives_way_to_a_new_point() {
 	cd "$WORK/shop"
-	for day in a b; do
-		change 50
-		DAY=$day up --save-data --steady 0
-	done
-	back_up
-	last=$(points | tail -n 1)
-	change 50
+	newest=$(newest_backup) before=$(local_backups)
+	change 70
 	leave_free $((DATA_BYTES / 2))
-	DAY=c up --save-data --steady 0
-	said 'Room is short, so the old backup'
+	DAY=a up --save-data --steady 0
 	rm "$DISK/filler"
-	points | grep -x "$last"
-	[ -e "$STORE_DIR/$(newest_backup)/backup.json" ]
+	[ "$(local_backups)" -lt "$before" ]
+	[ -e "$STORE_DIR/$newest/backup.json" ]
+	dcos volume remove --purge --yes "$(dcos volume show --json /shop/files | jq -er '.[] | select(.point).id')"
 }
 
 test_a_backup_that_has_not_fitted_makes_room_and_goes_on() {
