@@ -471,6 +471,19 @@ static int skip_check(struct rollout *r, const char *cause)
 	return enter(r, STEP);
 }
 
+/* Of what the copy has done beyond the project. */
+static void pass_on_warnings(struct rollout *r)
+{
+	yyjson_val *w;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(r->answer, "warnings"), i, n, w) {
+		const char *kind = json_str(w, "kind", "");
+		if (cstr_eq(kind, "no-revert") || cstr_eq(kind, "deleted"))
+			dom_put_text(dom_open(r->state, "warnings", DOM_LIST), NULL,
+				     arena_strdup(&r->arena, json_str(w, "text", "")));
+	}
+}
+
 /* Nothing is saved before the copy is done, so a new leader plans and copies again. */
 static int in_copy(struct rollout *r)
 {
@@ -488,9 +501,7 @@ static int in_copy(struct rollout *r)
 			with_names(r, json_str(yyjson_arr_get_last(json_at(r->answer, "lines")), "",
 					       step->is_check ? "checking the data"
 							      : "copying the data")));
-	if (cstr_eq(json_str(r->answer, "warnings.0.kind", ""), "no-revert"))
-		dom_put_text(dom_open(r->state, "warnings", DOM_LIST), NULL,
-			     arena_strdup(&r->arena, json_str(r->answer, "warnings.0.text", "")));
+	pass_on_warnings(r);
 	dom_put_text(r->state, "leaves", arena_strdup(&r->arena, step->leaves));
 	dom_put_bool(r->state, "copied", dom_find(r->state, "leaves"));
 	r->steps = step->next;

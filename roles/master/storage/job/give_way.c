@@ -313,8 +313,9 @@ static int delete_point(struct volume_job *j, struct volume_list *all, const vol
 		if (remote_ask(j, job_node_of(v), purge) != 0)
 			return j->err.code;
 		v->may_go = false;
-		leader_say(j, "Room is short, so the restore point of %s from %s was deleted",
-			   v->name, pg_time(j->arena, v->removed_us));
+		leader_warn(j, (volume_Warning){ .kind = "deleted", .subject = v->name },
+			    "Room is short, so the restore point of %s from %s was deleted",
+			    v->name, pg_time(j->arena, v->removed_us));
 	}
 	return 0;
 }
@@ -367,7 +368,8 @@ static int delete_oldest(const struct shelf *s, int64_t bytes, size_t *out_count
 		if (c->point)
 			continue;
 		gone[(*out_count)++] = c->id;
-		leader_say(j, "Room is short, so the old backup %s was deleted", c->id);
+		leader_warn(j, (volume_Warning){ .kind = "deleted", .subject = c->id },
+			    "Room is short, so the old backup %s was deleted", c->id);
 	}
 	if (has_purged)
 		await_room(s, &going.disk);
