@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/agent/volume_report.h"
 
-#include <sys/statvfs.h>
-
 #include "net/base/file.h"
 #include "net/base/log.h"
 #include "net/base/time.h"
@@ -16,8 +14,7 @@
 
 #define SOON_US     (2 * SEC)
 #define USUAL_US    (30 * SEC)
-#define REST_FACTOR 50 /* measuring takes at most this part of the time, */
-#define CHANGE_PART 20 /* unless the disk's free space changes by this part of its size */
+#define REST_FACTOR 50 /* measuring takes at most this part of the time */
 
 struct volume_reporter {
 	struct agent *agent;
@@ -27,7 +24,6 @@ struct volume_reporter {
 	struct map measuring; /* the next `sizes`; the worker has it while the timer is stopped */
 	struct map reported;  /* dir -> int64_t, owned: the bytes in the last report */
 	int64_t begun_us, rested_us;
-	int64_t measured_free_bytes;
 	struct supply_watch *supplies; /* owned */
 };
 
@@ -69,11 +65,9 @@ int64_t volume_report_bytes_of(const struct agent *a, const mesos_v1_TaskInfo *t
 	int64_t sum = 0;
 	if (!a->volume_reporter)
 		return 0; /* still recovering */
-	AUTO_ARENA struct arena arena = ARENA_INIT;
-	for (const char **dir = volume_dirs_of_task(&arena, task); *dir; dir++) {
-		const int64_t *bytes = map_find_c(&a->volume_reporter->reported, *dir);
-		sum += bytes ? *bytes : 0;
-	}
+	map_each(&a->volume_reporter->reported, row)
+		if (volume_is_used_by(row->key, task))
+			sum += *(const int64_t *)row->value;
 	return sum;
 }
 
@@ -154,7 +148,7 @@ static void reporter_on_measured(struct work *w)
 	r->sizes = r->measuring;
 	r->measuring = (struct map){ 0 };
 	r->rested_us = loop_now_us(l) + rest_us;
-	loop_timer_start_lazy(l, &r->timer, USUAL_US, reporter_on_due);
+	loop_timer_start_lazy(l, &r->timer, MAX(rest_us, (int64_t)USUAL_US), reporter_on_due);
 	trim_layers(r);
 	send_report(r);
 }
@@ -167,16 +161,6 @@ static bool has_expired(const struct volume_reporter *r, const volume_Copy *c)
 	       time_now_us() > HOUR;
 }
 
-/* A disk that has stalled once must not leave releases and backups with wrong sizes for minutes. */
-static bool may_rest(const struct volume_reporter *r)
-{
-	struct statvfs disk = { 0 };
-	(void)statvfs(r->agent->config.work_dir, &disk); /* then it is measured */
-	return loop_now_us(r->agent->node.loop) < r->rested_us &&
-	       llabs((int64_t)(disk.f_bavail * disk.f_frsize) - r->measured_free_bytes) <
-		       (int64_t)(disk.f_blocks * disk.f_frsize) / CHANGE_PART;
-}
-
 static void reporter_on_due(struct loop_timer *t)
 {
 	struct volume_reporter *r = container_of(t, struct volume_reporter, timer);
@@ -184,12 +168,7 @@ static void reporter_on_due(struct loop_timer *t)
 	AUTO_ARENA struct arena arena = ARENA_INIT;
 	struct volume_files f = volume_report_files(r->agent, &arena);
 	volume_Report report;
-	if (may_rest(r)) {
-		loop_timer_start_lazy(l, t, USUAL_US, reporter_on_due);
-		return;
-	}
 	volume_files_list(&f, &report);
-	r->measured_free_bytes = report.free_bytes;
 	for (size_t i = 0; i < report.copies_count; i++) {
 		const volume_Copy *c = &report.copies[i];
 		struct err e = { 0 };
@@ -216,7 +195,10 @@ void volume_report_send(struct agent *a)
 	if (!r)
 		return; /* still recovering */
 	send_report(r);
-	if (loop_timer_active(&r->timer) && loop_now_us(a->node.loop) >= r->rested_us)
+	/* Only ever earlier, or frequent reports would put the measuring off for good. */
+	const int64_t now_us = loop_now_us(a->node.loop);
+	if (loop_timer_active(&r->timer) && now_us >= r->rested_us &&
+	    r->timer.node.due_us > now_us + SOON_US)
 		loop_timer_start(a->node.loop, &r->timer, SOON_US, reporter_on_due);
 }
 
