@@ -65,9 +65,11 @@ int64_t volume_report_bytes_of(const struct agent *a, const mesos_v1_TaskInfo *t
 	int64_t sum = 0;
 	if (!a->volume_reporter)
 		return 0; /* still recovering */
-	map_each(&a->volume_reporter->reported, row)
-		if (volume_is_used_by(row->key, task))
-			sum += *(const int64_t *)row->value;
+	AUTO_ARENA struct arena arena = ARENA_INIT;
+	for (const char **dir = volume_dirs_of_task(&arena, task); *dir; dir++) {
+		const int64_t *bytes = map_find_c(&a->volume_reporter->reported, *dir);
+		sum += bytes ? *bytes : 0;
+	}
 	return sum;
 }
 
