@@ -308,7 +308,7 @@ static int check_room(const struct project_ops *all, const struct project_op_ord
 	{
 		const bool counts = !op->progress.result && op->progress.type == order->wanted.type;
 		pending += counts;
-		alike += counts && str_eq(str_of(op->progress.project), str_of(order->project));
+		alike += counts && order->project && cstr_eq(op->progress.project, order->project);
 	}
 	if (pending >= PENDING_MAX || alike >= ALIKE_MAX)
 		return err_set(
