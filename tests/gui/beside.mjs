@@ -128,6 +128,7 @@ task('a path is restored, and what a backup leaves out is named', 'projects', as
 	const web = { image: BOX, init: true, volumes: [`${WORK}/photos:/photos`, `${WORK}/db:/db`] };
 	fs.writeFileSync(`${WORK}/db`, '');
 	fs.writeFileSync(`${WORK}/album.json`, JSON.stringify({ services: { web } }));
+	dcos('volume', 'create', '/album/project.node.host-path', '--node', 'a1');
 	dcos('compose', '-p', 'album', '-f', `${WORK}/album.json`, 'up', '-d');
 	inWeb('echo old >/photos/one', 'album');
 	assert.throws(() => dcos('backup', 'create'));

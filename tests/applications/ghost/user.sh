@@ -3,6 +3,7 @@
 # shellcheck disable=SC2034,SC2016
 # Ghost with MySQL. Its uploads and its database are both below ./data, and it redirects to its own address.
 IMAGES='ghost mysql' SERVICE=ghost DATABASE=db OWN_STAGES=export VISITED=/ghost/api/admin/site/
+CLONE_FLAGS=(--env DOMAIN=staging.example.com) # Ghost takes logins only from its own address
 PASSWORD=Quiet-lantern-47
 
 api() { browse "/ghost/api/admin/$1" -H "Origin: https://$SITE" "${@:2}"; }

@@ -48,6 +48,13 @@ test_a_registry_deletes_a_running_image_and_a_password_changes() {
 	END
 	up
 	inside web sh -c 'echo anna >/users/list'
+	late=$(publish report own)
+	project report <<-END
+		services:
+		  step: {image: "$OUTSIDE/report:1", command: env}
+		  web: {image: $BOX, stop_signal: SIGKILL, depends_on: {step: {condition: service_completed_successfully}}}
+	END
+	up
 	project thumbs <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, labels: {DCOS_NO_DATA: /cache}, volumes: ['$WORK/cache:/cache']}}}"
 	up
 	mkdir "$WORK/photos"
@@ -63,6 +70,7 @@ test_a_registry_deletes_a_running_image_and_a_password_changes() {
 	said "Saved the image $OUTSIDE/login"
 	said "Saved the image $OUTSIDE/migrate"
 	dcos backup prove /login
+	replace_image report "$late"
 	dcos compose env set WORD=new
 	eventually 50 has_state_after "$(date -u +%Y%m%dT%H%M%SZ)"
 }
@@ -83,17 +91,12 @@ test_the_recovery_returns_all_of_it() {
 }
 
 test_an_image_that_is_gone_everywhere_names_the_way_to_its_tag() {
-	digest=$(publish report own)
-	project report <<<"{services: {web: {image: '$OUTSIDE/report:1', stop_signal: SIGKILL}}}"
-	up
-	dcos compose stop
-	replace_image report "$digest"
-	dcos-node image rm --store-dir "$WORK/state/a1/slave/store" "$OUTSIDE/report:1"
+	cd "$WORK/report"
 	eventually 20 dcos backup create 2>&1 | tee "$WORK/said"
 	said "neither its registry nor a node has the image $OUTSIDE/report"
-	refused 'dcos compose up -d --pull always' up --wait-timeout 20s
+	refused 'dcos compose up -d --pull always' dcos compose run -T step
 	eval "$(grep -m1 -oP '`\Kdcos compose up -d --pull[^`]*' "$WORK/said")"
-	[ "$(in_web report 'echo $EDITION')" = second ]
+	dcos compose run -T step | grep -x EDITION=second
 }
 
 run_tests
