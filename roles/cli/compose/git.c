@@ -723,7 +723,10 @@ static int cmd_previews_list(struct cli *c, struct err *e)
 
 static const struct flag project_flags[] = { PROJECT, FLAG_END };
 static const struct flag list_flags[] = { FLAG_JSON, PROJECT, FLAG_END };
-static const struct flag remote_flags[] = { VALUE("advice", git.advice, "make the edits that the last push has listed under this id"), SETTINGS, PROJECT, FLAG_END };
+static const struct flag remote_flags[] = {
+	VALUE("advice", git.advice, "make the edits that the last push has listed under this id"),
+	SETTINGS, PROJECT, FLAG_END,
+};
 static const struct flag source_flags[] = {
 	VALUES("file", git.files, "Compose file of the repository that it applies to (repeat)"), VALUES("f", git.files, NULL),
 	VALUES("profile", compose.profiles, "also the services of this profile (repeat)"),
