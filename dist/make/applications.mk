@@ -82,5 +82,4 @@ test-releases: export SERVERS_MEMORY_MB = 1950
 test-releases: test-applications                ## ten ordinary releases of each application from a script, on a server with 2 GB
 test-deep: test-applications
 .PHONY: test-applications test-releases
-deep-inputs test-apps: $(D)/servers/mongo/index.json $(D)/servers/mongo4/index.json
 bench bench-applications: $(APP_IMAGES) $(D)/servers/postgres/index.json

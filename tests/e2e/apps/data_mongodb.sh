@@ -3,6 +3,7 @@
 # Copies of MongoDB hold their documents, or do not pass. Version 4 has the shell `mongo`, and version 8 `mongosh`.
 # deep: it starts a dozen databases
 # shellcheck disable=SC2016
+[ -n "${E2E_INSIDE:-}" ] || MAKEFLAGS='' make -s build/deps/servers/mongo{,4}/index.json || exit 1
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
 . tests/lib/volumes.sh

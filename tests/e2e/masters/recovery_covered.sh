@@ -95,6 +95,7 @@ test_an_image_that_is_gone_everywhere_names_the_way_to_its_tag() {
 	eventually 20 dcos backup create 2>&1 | tee "$WORK/said"
 	said "neither its registry nor a node has the image $OUTSIDE/report"
 	refused 'dcos compose up -d --pull always' dcos compose run -T step
+	export DCOS_INSECURE_REGISTRY=$OUTSIDE
 	eval "$(grep -m1 -oP '`\Kdcos compose up -d --pull[^`]*' "$WORK/said")"
 	dcos compose run -T step | grep -x EDITION=second
 }
