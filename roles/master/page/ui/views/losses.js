@@ -33,6 +33,7 @@ const byServer = ({ outcomes }) =>
 
 /** The cluster foresees only the next loss. A silent server's data is at risk already. */
 async function loadOutcomes() {
+	/** @type {[{ outcomes: Outcome[] }, import('../volumes.js').Volume[]]} */
 	const [{ outcomes }, volumes] = await Promise.all([get('/dcos/v1/if-lost'), listVolumes()]);
 	const stranded = volumes
 		.filter((v) => v.state === 'UNREACHABLE' && isOriginal(v))
