@@ -152,7 +152,7 @@ test_no_backup_goes_for_one_that_can_never_fit() {
 	before=$(dcos backup list --json | jq -r '.[].id')
 	dcos volume create /huge --node a2
 	head -c "${DISK_MB}M" /dev/urandom >"$(files_of /huge)/data"
-	eventually 60 eval '[ "$(volume /huge READY used_bytes)" -gt $DATA_BYTES ]'
+	eventually 60 eval '[ "$(volume /huge READY used_bytes)" -ge $((DISK_MB << 20)) ]'
 	refused 'is incomplete: /huge' dcos backup create
 	for id in $before; do [ -e "$STORE_DIR/$id/backup.json" ]; done
 }
