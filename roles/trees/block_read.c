@@ -351,6 +351,10 @@ static int patch_tree(struct block_patch *p, struct map *unseen, struct block_da
 		      struct err *e)
 {
 	const struct block_index *x = &p->reader->index;
+	/* Only a walk gives inodes, and spells each path in one way. An archive may have "././a/". */
+	if (x->file_count == 0 || x->files[0]->head.inode == 0)
+		return err_set(e, E_UNSUPPORTED,
+			       "a copy of an archive is restored only as a whole");
 	AUTO_FREE const struct block_file **olds = xcalloc(x->file_count + 1, sizeof(*olds));
 	for (size_t i = 0; i < x->file_count; i++)
 		olds[i] = map_remove_c(unseen, block_index_path(x->files[i]));

@@ -41,11 +41,12 @@ struct store_test {
 	char *tree;
 	const char *store;
 	int64_t unix_us;
-	int packs_left; /* until the disk is full */
+	bool is_of_archive; /* the last copy */
+	int packs_left;     /* until the disk is full */
 	bool is_live; /* otherwise a pass takes each file for minutes old, and may skip it later */
 	struct test_copy {
 		char *path, *model;
-		bool may_be_damaged;
+		bool may_be_damaged, is_of_archive;
 	} copies[COPIES_MAX + 1];
 	size_t count, made;
 	char *paths[256]; /* that the tree has had */
@@ -167,7 +168,8 @@ static struct block_summary end_copy(struct store_test *t, char *path)
 {
 	struct block_summary done;
 	OK(block_dir_end(path, &done, &t->err));
-	t->copies[t->count++] = (struct test_copy){ path, describe(t, t->tree), false };
+	t->copies[t->count++] =
+		(struct test_copy){ path, describe(t, t->tree), false, t->is_of_archive };
 	return done;
 }
 
@@ -281,7 +283,7 @@ static int64_t roll_back(struct store_test *t, const struct test_copy *c)
 	OK(!s || pass(t, s, true) || block_save_finish(s, &t->err) ||
 	   block_dir_end(path, &(struct block_summary){ 0 }, &t->err));
 	block_save_free(s);
-	const struct test_copy today = { path, describe(t, t->tree), false };
+	const struct test_copy today = { path, describe(t, t->tree), false, t->is_of_archive };
 	OK(block_index_open(dir, &now, &t->err) ||
 	   block_read_difference(c->path, &now, NULL, &expected, &d, &t->err) ||
 	   tree_writer_reopen(&w, t->tree, &t->err) ||
@@ -613,7 +615,8 @@ static bool fill_somehow(struct store_test *t, const char *path)
 		OK(pass(t, s, false));
 		change_tree(t);
 	}
-	OK(below(t, 4) == 0 ? fill_from_tar(t, s) : pass(t, s, below(t, 2)));
+	t->is_of_archive = below(t, 4) == 0;
+	OK(t->is_of_archive ? fill_from_tar(t, s) : pass(t, s, below(t, 2)));
 	const int rc = block_save_finish(s, &t->err);
 	block_save_free(s);
 	TRUE(rc == 0 || rc == E_NOSPACE);
@@ -685,7 +688,12 @@ static void use_some_copy(struct store_test *t)
 {
 	const struct test_copy *c = &t->copies[below(t, t->count)];
 	const uint64_t kind = below(t, 6);
-	if (kind == 0 && !c->may_be_damaged)
+	if (kind == 0 && c->is_of_archive)
+		EQ_INT(block_read_difference(c->path, &(struct block_index){ 0 }, NULL,
+					     &(struct block_difference){ 0 },
+					     &(struct block_damage){ 0 }, &t->err),
+		       E_UNSUPPORTED);
+	else if (kind == 0 && !c->may_be_damaged)
 		(void)roll_back(t, c);
 	else if (kind == 1)
 		(void)move_onto(t, c);
@@ -783,7 +791,8 @@ static void save_and_cut_power(struct store_test *t)
 	shell(t, "umount ../store");
 	mount_store(t);
 	if (access(path, F_OK) == 0)
-		t->copies[t->count++] = (struct test_copy){ path, describe(t, t->tree), false };
+		t->copies[t->count++] =
+			(struct test_copy){ path, describe(t, t->tree), false, t->is_of_archive };
 	else
 		FALSE(has_finished);
 	for (size_t i = 0; i < t->count; i++) {
