@@ -50,10 +50,20 @@ class Team(Project):
         site = self.fresh("web") if self.one_in(6) else self.now.commit.site
         return self.commit(site, self.one_in(5) and not self.now.is_down)
 
+    def consent(self, words: list[str], mishap: Mishap | None) -> Result:
+        """A refusal for a loss names it and changes nothing. Its user then adds the flag."""
+        result = self.run(words, mishap)
+        if result.is_ok or "would take away what the warnings name" not in result.said:
+            return result
+        must("Warning: " in result.said, "nothing vanishes", "the refusal names no loss")
+        self.judge(result, [])
+        flag = ["-o", "yes"] if words[0] == "git" else ["--yes"]
+        return self.run([*words, *flag], None if mishap and mishap.struck_at else mishap)
+
     def change(
         self, words: list[str], wanted: list[Version], mishap: Mishap | None
     ) -> tuple[Result, bool]:
-        result = self.run(words, mishap)
+        result = self.consent(words, mishap)
         return result, self.expect(result, wanted)
 
     def expect(self, result: Result, wanted: list[Version]) -> bool:
@@ -99,14 +109,14 @@ class Team(Project):
         before, mishap = self.now, self.mishap("revoke", "revoke", "interrupt")
         had_domain = self.had_domain if before.is_down else self.has_domain
         words = ["git", "push", self.push_url(), f"{commit.sha}:refs/heads/main"]
-        result = self.run(words, mishap)
+        result = self.consent(words, mishap)
         remedies = (
             [] if result.is_ok or result.is_unsure else result.remedies("env set|remote --domain")
         )
         for remedy in remedies:
             self.insist(remedy)
         if remedies:  # one round has to be enough
-            result = self.run(words, mishap)
+            result = self.consent(words, mishap)
         if "non-fast-forward" in result.said and commit.number < before.commit.number:
             self.judge(result, [])
         else:
