@@ -93,6 +93,9 @@ test_snapshots_outlast_a_deletion_but_not_their_bound() {
 	eventually 20 is_on_btrfs /shop/files
 	dcos volume protect --yes --no-standby /shop/files
 	pool=$(pool_of /shop/files) dir=$(files_of /shop/files)
+	empty_the_trash # the point and the replaced files are in this pool too, and raise its bound
+	has_one_subvolume() { [ "$(compgen -G "$pool/top/live-*" | wc -l)" = 1 ]; }
+	eventually 60 has_one_subvolume
 	for round in 1 2 3; do
 		rm -f "$dir/large"
 		eventually 10 fallocate -l 600M "$dir/large"
