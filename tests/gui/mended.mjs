@@ -15,6 +15,11 @@ const inWeb = (project, script) =>
 const listed = (...words) => JSON.parse(dcos(...words, '--json'));
 const read = async (page, path) => (await page.request.get(base + path)).json();
 const isIdle = async (page) => !(await read(page, '/dcos/v1/git/projects/blog')).checking;
+/** Waits until the forge has this status for the newest commit. @param {string} status */
+function reported(status) {
+	const line = `${String(sh('git rev-parse HEAD')).trim()} dcos/blog ${status}`;
+	return wait(line, () => String(sh('cat ../statuses')).includes(line), 300);
+}
 const picture = (page, name) => page.screenshot({ path: `${WORK}/pictures/${name}.png` });
 
 task(
@@ -43,6 +48,7 @@ task(
 		await press('Correct it…');
 		await fill({ Domains: 'web=blog.example.test' });
 		await confirm('Save and deploy');
+		await reported('success');
 		await row(/web running/);
 		await released('blog');
 		assert.match(inWeb('blog', 'echo $URL $SESSION_SECRET'), /^\/\/a\$b@db [0-9a-f]{64}$/);
@@ -57,14 +63,7 @@ task(
 		await wait('the first commit has ended', () => isIdle(page), 120);
 		ship('echo two >page');
 		await press('Check now');
-		await wait(
-			'it is deployed',
-			() =>
-				dcos('compose', '-p', 'blog', 'follow').includes(
-					String(sh('git rev-parse --short=8 HEAD')).trim(),
-				),
-			120,
-		);
+		await reported('success');
 		await wait('the commit has ended', () => isIdle(page), 300);
 		assert.equal(inWeb('blog', 'cat /page; echo $SESSION_SECRET'), `two\n${key}`);
 		await follow('Overview');
@@ -81,6 +80,7 @@ task(
 
 		ship('rm page');
 		await press('Check now');
+		await reported('failure');
 		await Promise.all([page.waitForResponse(/compose\/builds\/blog/), follow('Overview')]);
 		await see(/Commit \w+ was not deployed/);
 		await picture(page, 'build-failed');
@@ -147,7 +147,7 @@ task(
 		);
 		await press('Start db…: shop/web');
 		await page.getByRole('dialog').locator('.primary').click();
-		dcos('compose', '-p', 'shop', 'run', 'web', 'rm', '/uploads/ill');
+		dcos('compose', '-p', 'shop', 'run', 'web', 'busybox', 'rm', '/uploads/ill');
 		dcos('compose', '-p', 'shop', 'restart', 'web');
 		await show(page, 'projects/shop/usage');
 		await see('a deployment begins');
