@@ -330,8 +330,8 @@ static void take_advice(struct git_job *j, const struct git_task *t)
 static int store_generated(struct git_job *j, yyjson_val **production, struct err *e)
 {
 	const char *lines = git_generate_lines(j, *production, NULL), *token = token_for(j, j->id);
-	struct dom *words =
-		command_of(j, GIT_WORDS("compose", "env", "set", "--env-file=" GENERATED_FILE));
+	struct dom *words = command_of(j, GIT_WORDS("compose", "env", "set"));
+	add_flag(words, "env-file", GENERATED_FILE);
 	if (!lines[0])
 		return 0;
 	add_project(words, j->id,
