@@ -163,6 +163,8 @@ static void note_data(struct release_plan *p, const struct dom *app, yyjson_val 
 		const char *place = dom_text(row, "external.name", dom_text(row, "hostPath", NULL));
 		if (!place || !cstr_eq(dom_text(row, "mode", ""), "RW"))
 			continue;
+		const bool exists =
+			running || !dom_find(row, "external") || compose_has_volume(&p->to, place);
 		if (has_project_files(app, row))
 			compose_warn(&p->compose, NULL,
 				     "the project's files at %s return, but what %s has written "
@@ -171,7 +173,7 @@ static void note_data(struct release_plan *p, const struct dom *app, yyjson_val 
 		else
 			compose_warn(&p->compose, NULL, "%s%s %s; only the code returns",
 				     dom_find(row, "external") ? "the volume " : "", place,
-				     running ? "keeps its contents" : "is not restored");
+				     exists ? "keeps its contents" : "is not restored");
 		if (may_be_converted)
 			compose_warn(
 				&p->compose, NULL,
