@@ -305,7 +305,6 @@ int restic_log_upload(const char *store, const volume_Ask *ask, struct log_round
 int restic_log_forget(const char *store, const volume_Ask *ask, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	AUTO_BUF struct buf ids = BUF_INIT;
 	const struct log_repository r = whole_repository(&a);
 	yyjson_val *all, *snapshot;
 	size_t i, n;
