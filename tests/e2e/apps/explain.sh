@@ -110,7 +110,7 @@ test_case 'what happened, to an app, on a node and in the cluster' '
 	eventually 20 since db "$host +db\.[-a-z0-9]* runs$"
 	since small "192\.168\.65\.[0-9]+ +small\.[-a-z0-9]* failed: Memory limit exceeded"
 	since db "master +deployment [-0-9a-f]* begins and changes /db$"
-	since sick "was killed, unhealthy: .* answered 404"
+	since sick "was stopped, unhealthy: .* answered 404"
 	since "$host" "node [ap][0-9] at $host registered, with 0 tasks"
 	since "" "the master at 192.168.65.90 leads"
 	not eval "dcos explain --since 1h db | grep small"
