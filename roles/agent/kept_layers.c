@@ -38,18 +38,6 @@ static void layer_free(struct kept_layer *l)
 	free(l);
 }
 
-static void layers_on_report(struct loop_timer *t)
-{
-	volume_report_send(container_of(t, struct kept_layers, report)->agent);
-}
-
-void kept_layers_report_within(struct agent *a, int64_t delay_us)
-{
-	struct loop_timer *t = &a->layers->report;
-	if (!loop_timer_active(t) || t->node.due_us > loop_now_us(a->node.loop) + delay_us)
-		loop_timer_start(a->node.loop, t, delay_us, layers_on_report);
-}
-
 /* Copies `about`, so that a layer that changes hands for years does not grow. */
 static struct kept_layer *add_layer(struct agent *a, const char *id, volume_Layer about)
 {
@@ -62,7 +50,7 @@ static struct kept_layer *add_layer(struct agent *a, const char *id, volume_Laye
 	assert(copy); /* it is part of a task that has been decoded */
 	l->about = *copy;
 	(void)map_put_c(&a->layers->by_id, id, l);
-	kept_layers_report_within(a, REPORT_US);
+	volume_report_within(a, REPORT_US);
 	return l;
 }
 
@@ -72,7 +60,7 @@ void kept_layers_give_up(struct agent *a, const char *id)
 	if (!l)
 		return;
 	l->about.generation = NULL;
-	kept_layers_report_within(a, REPORT_US);
+	volume_report_within(a, REPORT_US);
 }
 
 static char *about_path(const struct agent *a, const char *id)
@@ -88,7 +76,7 @@ void kept_layers_forget(struct agent *a, const char *id)
 		return;
 	(void)unlink(about); /* or the next agent process finds the layer again */
 	layer_free(map_remove_c(&a->layers->by_id, id));
-	kept_layers_report_within(a, REPORT_US);
+	volume_report_within(a, REPORT_US);
 }
 
 volume_Layer kept_layers_describe(const struct agent *a, struct arena *arena,
@@ -336,14 +324,12 @@ bool kept_layers_recover(struct agent *a, const char *id)
 void kept_layers_start(struct agent *a)
 {
 	a->layers = xcalloc(1, sizeof(*a->layers));
-	a->layers->agent = a;
 }
 
 void kept_layers_stop(struct agent *a)
 {
 	if (!a->layers)
 		return;
-	loop_timer_stop(&a->layers->report);
 	map_each(&a->layers->by_id, row)
 		layer_free(row->value);
 	map_fini(&a->layers->by_id);

@@ -29,9 +29,7 @@ struct kept_layer {
 };
 
 struct kept_layers {
-	struct agent *agent; /* borrowed */
-	struct map by_id;    /* container id -> struct kept_layer, owned */
-	struct loop_timer report;
+	struct map by_id; /* container id -> struct kept_layer, owned */
 };
 
 void kept_layers_start(struct agent *a);
@@ -52,4 +50,3 @@ void kept_layers_forget(struct agent *a, const char *id);
 volume_Layer kept_layers_describe(const struct agent *a, struct arena *arena,
 				  const struct kept_layer *l);
 void kept_layers_list(const struct agent *a, struct arena *arena, volume_Report *out);
-void kept_layers_report_within(struct agent *a, int64_t delay_us);

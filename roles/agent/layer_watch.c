@@ -90,7 +90,7 @@ static void note_findings(struct layer_look *k, struct kept_layer *l)
 		return;
 	buf_reset(&l->findings);
 	buf_str(&l->findings, buf_view(&bytes));
-	kept_layers_report_within(a, k->survey ? 0 : TICK_US);
+	volume_report_within(a, k->survey ? 0 : TICK_US);
 }
 
 /* If the trash cannot take the files, the layer stays, and the leader asks again. */

@@ -279,7 +279,7 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 		return copiers_open(&f, &ask, req, e);
 	int rc = change(&f, &ask, e);
 	/* Before the answer, so that the job's next list shows the change. */
-	if (ask.verb != volume_Ask_Verb_CLOSE || !ask.session)
+	if (ask.verb != volume_Ask_Verb_CLOSE || !(ask.session || ask.background))
 		volume_report_send(a);
 	if (rc == 0 && req)
 		rpc_reply(req, STR(""));

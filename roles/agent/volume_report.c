@@ -18,7 +18,7 @@
 
 struct volume_reporter {
 	struct agent *agent;
-	struct loop_timer timer;
+	struct loop_timer timer, pending; /* of the next measuring, and of a report */
 	struct work work;
 	struct map sizes;     /* path -> struct dir_tree_usage, owned */
 	struct map measuring; /* the next `sizes`; the worker has it while the timer is stopped */
@@ -121,6 +121,7 @@ static void send_report(struct volume_reporter *r)
 	struct rpc_peer *leader = r->agent->registered ? leader_peer(r->agent->leader) : NULL;
 	struct volume_files f = volume_report_files(r->agent, &arena);
 	volume_Report report;
+	loop_timer_stop(&r->pending);
 	list_with_sizes(r, &f, &report);
 	kept_layers_list(r->agent, &arena, &report);
 	remember_sizes(r, &report);
@@ -202,6 +203,18 @@ void volume_report_send(struct agent *a)
 	if (loop_timer_active(&r->timer) && now_us >= r->rested_us &&
 	    r->timer.node.due_us > now_us + SOON_US)
 		loop_timer_start(a->node.loop, &r->timer, SOON_US, reporter_on_due);
+}
+
+static void reporter_on_pending(struct loop_timer *t)
+{
+	volume_report_send(container_of(t, struct volume_reporter, pending)->agent);
+}
+
+void volume_report_within(struct agent *a, int64_t delay_us)
+{
+	struct loop_timer *t = a->volume_reporter ? &a->volume_reporter->pending : NULL;
+	if (t && (!loop_timer_active(t) || t->node.due_us > loop_now_us(a->node.loop) + delay_us))
+		loop_timer_start(a->node.loop, t, delay_us, reporter_on_pending);
 }
 
 void volume_report_space(struct agent *a)

@@ -7,6 +7,8 @@
 struct volume_reporter *volume_report_start(struct agent *a);
 /* Call after registering and whenever the volumes change. */
 void volume_report_send(struct agent *a);
+/* The same for a change that nobody waits for. Many of these cost one report. */
+void volume_report_within(struct agent *a, int64_t delay_us);
 /* Reports if a supply has run out or is back, so that a task is replaced elsewhere. */
 void volume_report_space(struct agent *a);
 /* What the task's volumes held when they were last measured. Touches no disk. */

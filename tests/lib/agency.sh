@@ -5,7 +5,7 @@
 #
 #   agency_start [FLAG...]
 #   agency_add FIRST LAST [WORKERS]   the projects pFIRST to pLAST. Each has a site with a volume, two of five have
-#                                     PostgreSQL, and workers make up four containers unless WORKERS is 0
+#                                     PostgreSQL unless AGENCY_DATABASES is 0, and workers make up four containers unless WORKERS is 0
 #   agency_has_logs COUNT             whether so many databases save their WAL, and have a base backup
 #   release_anew PROJECT              changes its site, which takes a restore point
 #   pid_of ROLE
@@ -41,7 +41,7 @@ agency_start() {
 }
 
 write_project() { # NUMBER WORKERS
-	local has_database=$(($1 % 5 == 2 || $1 % 5 == 3))
+	local has_database=$((${AGENCY_DATABASES:-1} && ($1 % 5 == 2 || $1 % 5 == 3)))
 	mkdir "$WORK/p$1"
 	echo first >"$WORK/p$1/code"
 	jq -n --argjson n "$1" --argjson db $has_database --argjson workers "$2" --arg image $DATABASE_IMAGE '

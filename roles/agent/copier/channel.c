@@ -4,6 +4,20 @@
 #include "net/base/file.h"
 #include "net/limits.h"
 
+#define SMALL_BYTES  (16 * KIB)
+#define IDLE_ANSWERS 8
+
+/* The copiers of a WAL live for weeks, and most are idle. Those return the memory of large pieces. */
+static void note_answer(struct copier_channel *c)
+{
+	c->small_answers = c->in.len < SMALL_BYTES ? c->small_answers + 1 : 0;
+	if (c->small_answers != IDLE_ANSWERS)
+		return;
+	buf_fini(&c->in);
+	buf_keep_spares(false);
+	buf_keep_spares(true);
+}
+
 int channel_await(struct copier_channel *c, struct err *e)
 {
 	struct str rest = { 0 }, frame;
@@ -19,6 +33,7 @@ int channel_await(struct copier_channel *c, struct err *e)
 		rest = buf_view(&c->in);
 	}
 	c->asked = true;
+	c->small_answers = frame.len < SMALL_BYTES ? c->small_answers : 0;
 	arena_reset(&c->arena);
 	return pb_read(&c->arena, volume_Ask_fields, frame, &c->ask, e);
 }
@@ -31,8 +46,10 @@ int channel_answer(struct copier_channel *c, const volume_Piece *piece, struct e
 	if (frame_put(&c->in, volume_Piece_fields, piece, e) != 0)
 		return e->code;
 	c->asked = false;
-	return file_write_all(STDIN_FILENO, buf_view(&c->in)) != 0 ? err_sys(e, "answer the agent")
-								   : 0;
+	if (file_write_all(STDIN_FILENO, buf_view(&c->in)) != 0)
+		return err_sys(e, "answer the agent");
+	note_answer(c);
+	return 0;
 }
 
 int channel_confirm(struct copier_channel *c, struct err *e)

@@ -15,6 +15,7 @@ struct copier_channel {
 	bool asked;     /* it is not answered yet */
 	struct arena arena;
 	struct buf in, out;
+	unsigned small_answers; /* since the last large ask or answer */
 };
 
 /* Blocks until there is an unanswered ask. E_CLOSED: the agent has ended the session. */

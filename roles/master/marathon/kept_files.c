@@ -18,21 +18,28 @@ struct layer_range {
 	const volume_Layer *first, *end;
 };
 
-static struct layer_range layers_of(const volume_Report *r, const char *app_id)
+/* With `is_prefix`, those of all apps whose ids begin so. */
+static struct layer_range find_layers(const volume_Report *r, const char *id, bool is_prefix)
 {
 	size_t low = 0, high = r->layers_count;
 	if (high == 0)
 		return (struct layer_range){ 0 };
 	while (low < high) {
 		const size_t middle = (low + high) / 2;
-		if (strcmp(r->layers[middle].app, app_id) < 0)
+		if (strcmp(r->layers[middle].app, id) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	while (high < r->layers_count && cstr_eq(r->layers[high].app, app_id))
+	while (high < r->layers_count &&
+	       strncmp(r->layers[high].app, id, strlen(id) + !is_prefix) == 0)
 		high++;
 	return (struct layer_range){ r->layers + low, r->layers + high };
+}
+
+static struct layer_range layers_of(const volume_Report *r, const char *app_id)
+{
+	return find_layers(r, app_id, false);
 }
 
 static const volume_Report *report_of(const struct marathon *ma, const char *agent_id)
@@ -317,16 +324,18 @@ bool kept_files_are_left(struct marathon *ma, const char *agent_id, const volume
 	       !is_being_deployed(ma, layer->app);
 }
 
-static void visit(struct marathon *ma, bool left,
+static void visit(struct marathon *ma, const char *prefix, bool left,
 		  void (*fn)(void *arg, const char *agent_id, const volume_Layer *layer), void *arg)
 {
 	if (!ma->loaded || !ma->master->volumes)
 		return;
 	map_each(&ma->master->volumes->reports, row) {
 		const volume_Report *r = report_of(ma, row->key);
-		for (size_t i = 0; r && i < r->layers_count; i++)
-			if (kept_files_are_left(ma, row->key, &r->layers[i]) == left)
-				fn(arg, row->key, &r->layers[i]);
+		const struct layer_range some =
+			r ? find_layers(r, prefix, true) : (struct layer_range){ 0 };
+		for (const volume_Layer *l = some.first; l != some.end; l++)
+			if (kept_files_are_left(ma, row->key, l) == left)
+				fn(arg, row->key, l);
 	}
 }
 
@@ -344,12 +353,13 @@ static void retire(void *marathon, const char *agent_id, const volume_Layer *lay
 
 void kept_files_retire(struct marathon *ma)
 {
-	visit(ma, true, retire, ma);
+	visit(ma, "", true, retire, ma);
 }
 
-void kept_files_each(struct marathon *ma,
+void kept_files_each(struct marathon *ma, const char *group,
 		     void (*fn)(void *arg, const char *agent_id, const volume_Layer *layer),
 		     void *arg)
 {
-	visit(ma, false, fn, arg);
+	AUTO_FREE char *prefix = xasprintf("%s/", group);
+	visit(ma, prefix, false, fn, arg);
 }

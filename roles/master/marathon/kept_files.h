@@ -23,7 +23,7 @@ void kept_files_resume(struct marathon *ma, yyjson_mut_doc *doc, yyjson_mut_val 
 bool kept_files_are_left(struct marathon *ma, const char *agent_id, const volume_Layer *layer);
 /* Sends all such layers to the trash. */
 void kept_files_retire(struct marathon *ma);
-/* Visits the other layers of connected agents, as of their last reports. */
-void kept_files_each(struct marathon *ma,
+/* Visits the other layers within a group ("": all), as connected agents have last reported them. */
+void kept_files_each(struct marathon *ma, const char *group,
 		     void (*fn)(void *arg, const char *agent_id, const volume_Layer *layer),
 		     void *arg);

@@ -44,21 +44,6 @@ static struct dom *list_services(struct master *m, struct arena *a, const char *
 	return services;
 }
 
-const struct dom *data_places_volumes(struct master *m, struct http_req *r)
-{
-	AUTO_BUF struct buf volumes = BUF_INIT;
-	storage_write_volumes(m->storage, r, str_n(NULL, 0), &volumes);
-	return dom_json_read(&r->arena, json_at(parse(&r->arena, buf_view(&volumes)), "volumes"));
-}
-
-const struct data_entry *data_places_list(struct master *m, struct arena *a, const char *project,
-					  const struct dom *volumes)
-{
-	return data_list(project, list_services(m, a, project), volumes);
-}
-
-/* ---- for backups ---- */
-
 static struct dom *describe_volumes(struct arena *a, const struct volume_list *volumes)
 {
 	struct dom *rows = dom_new(a, DOM_LIST);
@@ -69,6 +54,14 @@ static struct dom *describe_volumes(struct arena *a, const struct volume_list *v
 	}
 	return rows;
 }
+
+struct data_entry *data_places_list(struct master *m, struct arena *a, const char *project,
+				    const struct volume_list *volumes)
+{
+	return data_list(project, list_services(m, a, project), describe_volumes(a, volumes));
+}
+
+/* ---- for backups ---- */
 
 static char *volume_of_path(struct arena *a, const char *project, const char *path)
 {
@@ -117,12 +110,12 @@ static const struct data_entry *list_disclaimed(struct master *m, struct arena *
 volume_Places data_places_of_backups(struct master *m, const struct volume_list *volumes,
 				     struct arena *a)
 {
-	const struct dom *rows = describe_volumes(a, volumes);
+	struct map by_project = summary_by_project(volumes, a);
 	volume_Places all = { 0 };
 	pb_size_t cap = 0;
 	for (const struct project_record **p = guarding_projects(m, a); *p; p++) {
 		struct data_entry *list =
-			(struct data_entry *)data_places_list(m, a, (*p)->id, rows);
+			data_places_list(m, a, (*p)->id, summary_of_project(&by_project, (*p)->id));
 		struct dom *strays = dom_new(a, DOM_LIST);
 		written_list_databases(m, (*p)->id, strays);
 		dom_each(strays, name)
@@ -138,6 +131,7 @@ volume_Places data_places_of_backups(struct master *m, const struct volume_list 
 			all.places[all.places_count++].skipped = true;
 		}
 	}
+	map_fini(&by_project);
 	return all;
 }
 
@@ -158,8 +152,13 @@ void data_places_reply(struct master *m, struct http_req *r, const char *project
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
-	const struct data_entry *list =
-		data_places_list(m, &r->arena, project, data_places_volumes(m, r));
+	const struct volume_list all = summary_volumes(m, &r->arena);
+	struct volume_list shown = { 0 };
+	volume_each(&all, v)
+		if (volume_projects_have(select_projects(&r->arena, v), project) &&
+		    storage_shows(m->storage, r, v->name))
+			(void)select_add(&r->arena, &shown, v);
+	const struct data_entry *list = data_places_list(m, &r->arena, project, &shown);
 	const volume_Status *status = summary_backups(m, &r->arena).status;
 	jw_obj(&w, NULL);
 	jw_arr(&w, "data");

@@ -9,10 +9,9 @@
 
 /* All are for the leader. */
 
-/* The volumes that r's user may see, in r's arena. */
-const struct dom *data_places_volumes(struct master *m, struct http_req *r);
-const struct data_entry *data_places_list(struct master *m, struct arena *a, const char *project,
-					  const struct dom *volumes);
+/* `volumes` has at least those that the project has or uses. */
+struct data_entry *data_places_list(struct master *m, struct arena *a, const char *project,
+				    const struct volume_list *volumes);
 /* The lists of all projects; a storage_places_fn. */
 volume_Places data_places_of_backups(struct master *m, const struct volume_list *volumes,
 				     struct arena *a);

@@ -106,8 +106,8 @@ static int64_t bytes_for_point(const struct volume_list *all, const volume_Volum
 	return 2 * v->used_bytes;
 }
 
-static const char *find_misfit(const struct master *m, struct arena *a,
-			       const struct volume_list *all, const char *id)
+const char *guarding_misfit(const struct master *m, struct arena *a, const struct volume_list *all,
+			    const char *id)
 {
 	volume_each(all, v) {
 		const struct agent_volumes *node =
@@ -140,13 +140,13 @@ static bool is_room_short(const struct master *m)
 	return false;
 }
 
-const char *guarding_misfit(const struct master *m, struct arena *a, const char *id)
+static const char *find_misfit(const struct master *m, struct arena *a, const char *id)
 {
 	AUTO_ARENA struct arena scratch = ARENA_INIT;
 	if (!m->storage || !is_room_short(m))
 		return NULL;
 	const struct volume_list all = summary_volumes(m, &scratch);
-	return find_misfit(m, a, &all, id);
+	return guarding_misfit(m, a, &all, id);
 }
 
 void guarding_tell_plan(const struct master *m, const char *id, const struct project_record *record,
@@ -157,7 +157,7 @@ void guarding_tell_plan(const struct master *m, const char *id, const struct pro
 	guarding_resolve(m, now);
 	const bool is_by_default =
 		record && now->guards.saves_points && choice_of(now, GUARD_POINTS) == CHOSE_NOTHING;
-	const char *misfit = is_by_default ? guarding_misfit(m, facts->arena, id) : NULL;
+	const char *misfit = is_by_default ? find_misfit(m, facts->arena, id) : NULL;
 	dom_put_bool(facts, "strict", now->guards.is_strict);
 	dom_put_bool(facts, "saveData", choice_of(now, GUARD_POINTS) == CHOSE_ON);
 	dom_put_bool(facts, "pointsByDefault", is_by_default && !misfit);
@@ -200,10 +200,12 @@ void guarding_find_problems(struct master *m, struct problem_list *l)
 	if (!m->projects || !m->storage || !is_room_short(m))
 		return;
 	const struct volume_list all = summary_volumes(m, &a);
+	struct map by_project = summary_by_project(&all, &a);
 	struct dom *ids = dom_new(&a, DOM_LIST);
 	(void)stored_list(m->projects, false, ids, &(struct err){ 0 }); /* else there are none */
 	dom_each(ids, id) {
-		const char *misfit = find_misfit(m, &a, &all, id->text);
+		const char *misfit =
+			guarding_misfit(m, &a, summary_of_project(&by_project, id->text), id->text);
 		const struct project_record *record =
 			misfit ? projects_record(m->projects, id->text, &a) : NULL;
 		if (record && record->guards.saves_points &&
@@ -211,6 +213,7 @@ void guarding_find_problems(struct master *m, struct problem_list *l)
 			problems_add(l, PROBLEM_POINT_UNFIT, id->text,
 				     "its releases save no restore point: %s", misfit);
 	}
+	map_fini(&by_project);
 }
 
 const struct project_record **guarding_projects(struct master *m, struct arena *a)

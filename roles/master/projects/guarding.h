@@ -13,6 +13,7 @@
 #include "roles/compose/release/record.h"
 #include "roles/master/problems/problems.h"
 #include "roles/master/safeguards/defaults.h"
+#include "roles/master/storage/job/select.h"
 
 bool guarding_holds(const struct safeguard_choices *c, const struct project_record *record,
 		    enum safeguard_id id);
@@ -27,7 +28,8 @@ void guarding_note_choices(const struct master *m, struct project_record *record
 void guarding_tell_plan(const struct master *m, const char *id, const struct project_record *record,
 			struct dom *facts);
 /* Why restore points do not fit the project; or NULL. */
-const char *guarding_misfit(const struct master *m, struct arena *a, const char *id);
+const char *guarding_misfit(const struct master *m, struct arena *a, const struct volume_list *all,
+			    const char *id);
 
 /* The records of the projects that have services and are no clones. The list ends with NULL. */
 const struct project_record **guarding_projects(struct master *m, struct arena *a);

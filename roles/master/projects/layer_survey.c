@@ -86,7 +86,7 @@ static void survey_on_deadline(struct loop_timer *t)
 	AUTO_BUF struct buf out = BUF_INIT;
 	survey_stop(s->req);
 	s->req->gone = NULL;
-	kept_files_each(s->master->marathon, survey_on_reported, s);
+	kept_files_each(s->master->marathon, s->project, survey_on_reported, s);
 	dom_write_json(s->answer, &out);
 	http_reply_json(s->req, 200, &out);
 }
@@ -166,7 +166,7 @@ void layer_survey_reply(struct master *m, struct http_req *r, const char *projec
 	dom_open(s->answer, "layers", DOM_LIST);
 	dom_open(s->answer, "unseen", DOM_MAP);
 	list_init(&s->calls);
-	kept_files_each(m->marathon, survey_on_layer, s);
+	kept_files_each(m->marathon, project, survey_on_layer, s);
 	/* The newest layers are in no report yet, and an agent of 0.6.0 reports none. */
 	size_t count;
 	struct app **apps = apps_within(m->marathon, &r->arena, project, &count);

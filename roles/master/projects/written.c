@@ -133,7 +133,8 @@ static void search_on_layer(void *search, const char *agent_id UNUSED, const vol
 
 void written_list_databases(struct master *m, const char *project, struct dom *out)
 {
-	kept_files_each(m->marathon, search_on_layer, &(struct database_search){ m, project, out });
+	kept_files_each(m->marathon, project, search_on_layer,
+			&(struct database_search){ m, project, out });
 }
 
 /* ---- notices ---- */
@@ -273,5 +274,5 @@ static void notices_on_layer(void *search, const char *agent_id UNUSED, const vo
 void written_find_problems(struct master *m, struct problem_list *l)
 {
 	if (m->projects)
-		kept_files_each(m->marathon, notices_on_layer, &(struct notice_search){ m, l });
+		kept_files_each(m->marathon, "", notices_on_layer, &(struct notice_search){ m, l });
 }

@@ -20,8 +20,8 @@ struct guard_survey {
 	const char *uid;
 	struct safeguard_choices choices;
 	const struct project_record **projects;
-	const struct dom *volumes_json;
 	struct volume_list volumes;
+	struct map by_project;
 	volume_Overview backups;
 	size_t servers;
 	const char *first_server;
@@ -56,11 +56,17 @@ static void count(struct guard_tally *t, bool is_on)
 	t->off += !is_on;
 }
 
+static const struct volume_list *volumes_of(const struct guard_survey *s,
+					    const struct project_record *p)
+{
+	return summary_of_project(&s->by_project, p->id);
+}
+
 static void name_left_out(const struct guard_survey *s, const struct project_record *p,
 			  bool (*covers)(enum data_place place), struct guard_tally *t)
 {
 	const char *names = data_list_left_out(
-		s->arena, data_places_list(s->master, s->arena, p->id, s->volumes_json), covers);
+		s->arena, data_places_list(s->master, s->arena, p->id, volumes_of(s, p)), covers);
 	if (!names)
 		return;
 	lacks(t, "%s: it leaves out %s", p->id, names);
@@ -185,7 +191,7 @@ static void judge_wal(const struct guard_survey *s, const struct project_record 
 	}
 	if (dom_find(wal, "error"))
 		lacks(t, "%s: %s", p->id, dom_text(wal, "error", ""));
-	volume_each(&s->volumes, v) {
+	volume_each(volumes_of(s, p), v) {
 		const struct dom *left = dom_find(dom_find(wal, "left"), v->name);
 		if (!summary_is_of_project(v, p->id))
 			continue;
@@ -207,8 +213,9 @@ static void judge_project(const struct guard_survey *s, const struct project_rec
 {
 	const bool holds = safeguards_hold(&s->choices, t->id, p->id);
 	const bool is_on = guarding_holds(&s->choices, p, t->id);
-	const char *misfit =
-		is_on && t->id == GUARD_POINTS ? guarding_misfit(s->master, s->arena, p->id) : NULL;
+	const char *misfit = is_on && t->id == GUARD_POINTS
+				     ? guarding_misfit(s->master, s->arena, volumes_of(s, p), p->id)
+				     : NULL;
 	if (is_on && t->id == GUARD_WAL) {
 		judge_wal(s, p, t);
 	} else if (is_on && t->id == GUARD_IMAGES && dom_at(p->settings, "updates.error")) {
@@ -268,7 +275,7 @@ static void find_standby(const struct guard_survey *s, struct guard_tally *t)
 		return;
 	}
 	for (const struct project_record **p = s->projects; *p; p++)
-		volume_each(&s->volumes, v) {
+		volume_each(volumes_of(s, *p), v) {
 			if (!summary_is_of_project(v, (*p)->id))
 				continue;
 			if (has_second_copy(v)) {
@@ -393,12 +400,12 @@ void safeguard_states_write(struct master *m, struct alerts *al, struct http_req
 				  .arena = &a,
 				  .alerts = al,
 				  .uid = r->uid,
-				  .volumes_json = data_places_volumes(m, r),
 				  .choices = safeguards_read(m, &a),
 				  .projects = guarding_projects(m, &a),
 				  .volumes = summary_volumes(m, &a),
 				  .backups = summary_backups(m, &a) };
 	struct jw w = jw_start(out);
+	s.by_project = summary_by_project(&s.volumes, &a);
 	mesos_each_standing(m->mesos, count_server, &s);
 	const struct str wanted = http_query(r, "store");
 	const char *proposed =
@@ -423,4 +430,5 @@ void safeguard_states_write(struct master *m, struct alerts *al, struct http_req
 	if (proposed)
 		jw_str(&w, "proposedStore", proposed);
 	jw_end(&w);
+	map_fini(&s.by_project);
 }

@@ -58,7 +58,7 @@ static void reply(struct http_req *r, int status, const struct pb_json_type *typ
 	http_reply_json(r, status, &out);
 }
 
-void storage_write_volumes(struct storage *s, struct http_req *r, struct str word, struct buf *out)
+static void write_volumes(struct storage *s, struct http_req *r, struct str word, struct buf *out)
 {
 	const char *comma = "";
 	struct volume_list all = inventory_list(s, &r->arena);
@@ -84,7 +84,7 @@ static void get_volumes(struct http_req *r)
 	AUTO_BUF struct buf out = BUF_INIT;
 	if (!at_leader(s->master, r, get_volumes))
 		return;
-	storage_write_volumes(s, r, http_query(r, "volume"), &out);
+	write_volumes(s, r, http_query(r, "volume"), &out);
 	http_reply_json(r, 200, &out);
 }
 

@@ -77,15 +77,20 @@ static volume_Volume *add_recorded(struct volume_census *c, const char *name, co
 	return v;
 }
 
+static void add_home(struct volume_census *c, const char *name, const volume_Home *home)
+{
+	if (home)
+		add_recorded(c, name, home->agent_id, home->dir)->size_mb = home->size_mb;
+}
+
 static void add_homes(struct volume_census *c)
 {
 	struct map by_name = { .borrows = true };
-	map_each(&c->storage->index.homes, row) {
-		const volume_Home *home = row->value;
-		if (!c->only || cstr_eq(row->key, c->only))
-			add_recorded(c, row->key, home->agent_id, home->dir)->size_mb =
-				home->size_mb;
-	}
+	if (c->only)
+		add_home(c, c->only, map_find_c(&c->storage->index.homes, c->only));
+	else
+		map_each(&c->storage->index.homes, row)
+			add_home(c, row->key, row->value);
 	if (c->list.count == 0)
 		return;
 	volume_each(&c->list, v)

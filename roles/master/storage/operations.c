@@ -140,9 +140,13 @@ void storage_op_resume(struct storage_op *op)
 static void close_copiers(struct storage_op *op)
 {
 	volume_Ask ask = { .verb = volume_Ask_Verb_CLOSE, .job = op->progress.id };
+	/* A backup closes after each project, and changes no volume. Its agents report at its end. */
+	ask.background =
+		!op->progress.done && op->operation->type == volume_Operation_Type_BACKUP_CREATE;
 	map_each(&op->agents, row)
 		volume_index_tell(&op->storage->index, row->key, &ask);
-	map_clear(&op->agents);
+	if (!ask.background)
+		map_clear(&op->agents);
 }
 
 void storage_op_unlock(struct storage_op *op)

@@ -564,11 +564,18 @@ static void follow_rest(struct storage_op *op, struct protected_volume *p, const
 	p->keeper_saw = xstrdup(seen);
 }
 
-/* The log's keeper needs only its own volume. The others decide by all copies and followers. */
+/* The log's keeper and a backup need only the database's volume. Others decide by all copies and followers. */
+static bool watches_one_volume(const struct storage_op *op, const struct protected_volume *p)
+{
+	return p && !select_copies_files(p->record) &&
+	       (op->operation->type == volume_Operation_Type_KEEP_LOG ||
+		op->operation->type == volume_Operation_Type_BACKUP_CREATE);
+}
+
 static struct volume_list list_for_watch(struct storage_op *op, struct protected_volume *p)
 {
 	struct storage *s = op->storage;
-	if (p && op->operation->type == volume_Operation_Type_KEEP_LOG && !p->record->database)
+	if (watches_one_volume(op, p))
 		return inventory_named(s, &op->call_arena, p->record->name);
 	publish(s);
 	const struct volume_list all = inventory_list(s, &op->call_arena);
@@ -586,7 +593,7 @@ int protection_watch(struct storage_op *op, volume_Answer *out, struct err *e)
 	if (!op->call.text)
 		return err_set(e, E_MALFORMED, "the job names no volume");
 	struct protected_volume *p = inventory_protected(s, op->call.text);
-	if (!p || op->operation->type != volume_Operation_Type_KEEP_LOG || !is_current(s, p)) {
+	if (!watches_one_volume(op, p) || !is_current(s, p)) {
 		(void)protection_refresh(s);
 		p = inventory_protected(s, op->call.text);
 	}

@@ -67,7 +67,5 @@ void storage_find_problems(struct master *m, struct problem_list *l);
 unsigned storage_score_missed(struct storage *s, const char *ip);
 /* Whether the request's user may know of the volume with this name. */
 bool storage_shows(const struct storage *s, struct http_req *r, const char *volume);
-/* Appends {"volumes": […]} with those that the user may know of. `word` selects some, if word.p is set. */
-void storage_write_volumes(struct storage *s, struct http_req *r, struct str word, struct buf *out);
 
 extern const struct route storage_routes[]; /* arg: struct storage */

@@ -28,3 +28,23 @@ bool summary_is_of_project(const volume_Volume *v, const char *project)
 	       !volume_is_anchor(v->name) && v->users_count > 0 &&
 	       volume_is_in(v->users[0], project);
 }
+
+struct map summary_by_project(const struct volume_list *all, struct arena *a)
+{
+	struct map by_project = { .borrows = true };
+	volume_each(all, v)
+		for (char **project = select_projects(a, v); *project; project++) {
+			if (!map_find_c(&by_project, *project))
+				(void)map_put_c(&by_project, *project,
+						arena_new(a, struct volume_list));
+			(void)select_add(a, map_find_c(&by_project, *project), v);
+		}
+	return by_project;
+}
+
+const struct volume_list *summary_of_project(const struct map *by_project, const char *project)
+{
+	static const struct volume_list none;
+	const struct volume_list *own = map_find_c(by_project, project);
+	return own ? own : &none;
+}

@@ -28,7 +28,18 @@ test_each_database_saves_its_wal_with_one_keeper() {
 	eventually 20 keepers_are_few
 }
 
+# It stays until the status is clean.
+visit_all_the_time() { # PROJECT'S NUMBER
+	local url
+	url=http://$(dcos node --json | jq -r '.[0].ip'):$((20000 + $1))/
+	until [ -e "$WORK/visitor.ends" ]; do
+		curl -fsS -m 10 "$url" || :
+		sleep 0.5
+	done >"$WORK/visits" 2>&1
+}
+
 test_a_release_gets_its_restore_point() {
+	visit_all_the_time 3 &
 	release_anew p2 2>&1 | tee "$WORK/said"
 	said 'restore point'
 	[ "$(visit 2)" = p2 ]
@@ -56,8 +67,11 @@ test_the_weekly_proofs_go_on_where_they_have_stopped() {
 	expect 200 GET $PROOFS/cursor
 }
 
-test_status_is_clean() {
+test_status_is_clean_and_the_visitor_has_seen_no_failure() {
 	eventually 20 dcos status
+	dcos safeguards --json | jq -e '.safeguards[] | select(.name == "wal") | .state == "on"'
+	touch "$WORK/visitor.ends"
+	[ "$(sort -u "$WORK/visits")" = p3 ]
 }
 
 test_a_backup_waits_for_the_agent_after_the_master_has_restarted() {

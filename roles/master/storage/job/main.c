@@ -77,6 +77,9 @@ static int begin(struct volume_job *j, struct node *n, char *id)
 /* A job that has waited for a move is planned again. */
 static int run(struct volume_job *j)
 {
+	if (j->operation->type == volume_Operation_Type_KEEP_LOG)
+		return pg_keep_log(
+			j); /* hundreds of these would each hold the list of all volumes */
 	for (;; leader_unlock(j)) {
 		const int rc =
 			leader_list(j) != 0 ? j->err.code : operations[j->operation->type](j);
