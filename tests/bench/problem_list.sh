@@ -23,11 +23,13 @@ kill $pager
 wait $pager
 
 cpu_ns() { cut -d' ' -f1 "/proc/$master/schedstat"; }
+lists_all() { expect 200 GET /dcos/v1/problems && json '.problems | length >= 10000' || { sleep 1 && false; }; }
 measure() { # INSTANCES WHAT
 	local before
 	jq -n "[range(10000) | {id: \"/g\(. % 100)/a\(.)\", cmd: \"true\", cpus: 999, instances: $1}]" >"$WORK/apps"
 	expect 200 PUT '/service/marathon/v2/apps?partialUpdate=false&force=true' "@$WORK/apps" >&2
 	sleep 15
+	[ "$1" = 0 ] || eventually 300 lists_all >&2
 	before=$(cpu_ns)
 	sleep 20
 	figure "the whole leader with 10,000 apps, $2" "$(awk "BEGIN { printf \"%.2f\", ($(cpu_ns) - $before) / 2e8 }")" '% of a core' - - '<= 1'

@@ -38,9 +38,12 @@ has_no_deployment() { [ "$(curl -fsS "$DCOS_URL:8080/v2/deployments" | wc -c)" -
 has_tasks() { curl -fsS "$DCOS_URL:5050/metrics/snapshot" | jq -e ".\"master/tasks_running\" >= $1"; }
 
 large_deploy() { # GROUP APPS INSTANCES
-	jq -cn --argjson apps "$2" --argjson n "$3" '{apps: [range($apps) |
-		{id: "a\(.)", cmd: "sleep 100000", cpus: 0.1, mem: 32, instances: $n, portDefinitions: []}]}' >"$WORK/group.json"
-	curl -fsS -o /dev/null -X PUT -H 'Content-Type: application/json' --data-binary "@$WORK/group.json" "$DCOS_URL:8080/v2/groups/$1"
+	local first
+	for first in $(seq 0 2000 $(($2 - 1))); do # see limits.md for larger requests
+		jq -cn --arg group "$1" --argjson first "$first" --argjson apps "$2" --argjson n "$3" '[range($first; [$first + 2000, $apps] | min) |
+			{id: "/\($group)/a\(.)", cmd: "sleep 100000", cpus: 0.1, mem: 32, instances: $n, portDefinitions: []}]' >"$WORK/apps.json"
+		curl -fsS -o /dev/null -X PUT -H 'Content-Type: application/json' --data-binary "@$WORK/apps.json" "$DCOS_URL:8080/v2/apps"
+	done
 	for _ in $(seq 900); do
 		if has_tasks $(($2 * $3)) >/dev/null; then break; fi
 		sleep 1

@@ -15,6 +15,8 @@
 
 /* An explanation may test every agent, so further apps get only their counts. */
 #define EXPLAINED_MAX 100
+/* Thousands of apps that start at once have mostly started before all of them would be listed. */
+#define STARTING_MAX  1000
 #define MOVING_US     (5 * MINUTE)
 #define ARRIVING_US   (3 * MINUTE) /* for a replacement to pull its image and become ready */
 
@@ -192,7 +194,7 @@ void marathon_advise_on_reports(struct master *m, struct problem_list *l)
 void marathon_find_problems(struct master *m, struct problem_list *l)
 {
 	struct map absent_nodes = { 0 };
-	size_t found = 0;
+	size_t found = 0, starting = 0;
 	find_absent_nodes(m->marathon, &absent_nodes);
 	map_each(&m->marathon->apps, entry) {
 		const struct app *app = entry->value;
@@ -213,6 +215,9 @@ void marathon_find_problems(struct master *m, struct problem_list *l)
 		if (code == PROBLEM_NONE || is_moving(app, l->unix_us) ||
 		    strstr(app->spec->json, "\"" COMPOSE_TRIAL_LABEL "\":"))
 			continue;
+		if (code == PROBLEM_APP_UNPLACED && !problems_had(l, code, app->id) &&
+		    starting++ >= STARTING_MAX)
+			continue; /* until the next look */
 		struct problem *p = add_problem(l, app, &c, found++ < EXPLAINED_MAX);
 		advise_for_project(l, p, app);
 		if (c.fails)

@@ -33,8 +33,9 @@
 
 #define KILL_RETRY_US (30 * SEC)      /* --kill_retry_timeout */
 #define ACTIONS_AT_ONCE 100           /* a larger deployment lets other clients in between steps */
-#define APPS_AT_ONCE 200              /* more dirty apps wait for the next turn, if this one is older than TURN_US */
-#define TURN_US (25 * MSEC)
+#define SIZE_AT_ONCE 2000             /* apps and instances; more wait for the next turn, if this one is older than TURN_US */
+#define TURN_US (15 * MSEC)
+#define PUT_OFF_US (200 * MSEC)       /* then the first app goes ahead, however large it is */
 #define STEPS_AT_ONCE 100             /* if it has more steps, they are cheap: see events_say.c */
 
 static void on_wake(struct loop_timer *t) { app_touch(container_of(t, struct app_timer, timer)->app); }
@@ -329,10 +330,18 @@ static bool step_deployment(const struct cluster_facts *f, struct marathon *ma, 
 /* Returns whether no app is left. */
 static bool step_apps(const struct cluster_facts *f, struct marathon *ma)
 {
-	for (size_t done = 0; !list_empty(&ma->dirty); done++) {
-		if (done >= APPS_AT_ONCE && time_now_us() - loop_now_us(ma->loop) > TURN_US)
+	size_t size = 0;
+	while (!list_empty(&ma->dirty)) {
+		struct app *app = list_entry(ma->dirty.next, struct app, dirty);
+		const bool is_overdue = size == 0 && ma->put_off_us != 0 && loop_now_us(ma->loop) - ma->put_off_us > PUT_OFF_US;
+		size += 1 + app->instance_count;
+		if (size > SIZE_AT_ONCE && !is_overdue && time_now_us() - loop_now_us(ma->loop) > TURN_US) {
+			ma->put_off_us = ma->put_off_us != 0 ? ma->put_off_us : loop_now_us(ma->loop);
 			return false;
-		step_app(f, list_entry(list_pop(&ma->dirty), struct app, dirty));
+		}
+		ma->put_off_us = 0;
+		(void)list_pop(&ma->dirty);
+		step_app(f, app);
 	}
 	return true;
 }

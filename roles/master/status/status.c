@@ -31,6 +31,7 @@
 /* A long list costs more, so it is built less often. */
 #define PER_PROBLEM_US 600
 #define LOOK_MAX_US    (8 * SEC)
+#define TURN_US        (10 * MSEC)
 #define SETTLING_US    (35 * SEC) /* longer than the patience with a disconnected node */
 #define CALM_US        SEC        /* for the news of an agent to reach its apps */
 
@@ -46,6 +47,7 @@ struct cluster_status {
 	struct visitors visitors;
 	struct no_majority no_majority;
 	int64_t looked_us, cost_us; /* of the last look */
+	int64_t stepped_us;         /* the last look of the timer */
 	int64_t led_us;             /* since when it leads; 0 once the list has settled */
 	int64_t doubted_us;         /* the last look that suspected an outage; 0: none */
 	uint64_t looked_index;      /* of the replicated state then */
@@ -106,9 +108,22 @@ static bool is_stale(const struct cluster_status *s)
 	       (s->looked_index != store_applied(s->master->store) && age_us > 5 * s->cost_us);
 }
 
+/* A long look waits for a turn of the loop that has done little else. */
+static bool puts_look_off(const struct cluster_status *s)
+{
+	const int64_t now_us = loop_now_us(s->master->node.loop);
+	return s->cost_us > TURN_US && time_now_us() - now_us > TURN_US &&
+	       now_us - s->stepped_us < LOOK_MAX_US + LOOK_US;
+}
+
 static void status_on_time(struct loop_timer *t)
 {
 	struct cluster_status *s = container_of(t, struct cluster_status, timer);
+	if (puts_look_off(s)) {
+		loop_timer_start(t->loop, t, TURN_US, status_on_time);
+		return;
+	}
+	s->stepped_us = loop_now_us(t->loop);
 	spare_nodes_step(&s->spare_nodes, s->master);
 	safeguard_timers_step(&s->timers, s->master);
 	look(s);

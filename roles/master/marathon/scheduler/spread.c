@@ -95,6 +95,8 @@ static void count_level(struct arena *a, struct spread *sp, enum level level, co
 	AUTO_ARENA struct arena scratch = ARENA_INIT;
 	sp->of[level] = v->of;
 	sp->counts[level] = arena_array(a, int64_t, v->count + 1);
+	if (level != BY_AGENT && v->count < 2)      /* all spots are alike there */
+		return;
 	for (size_t i = 0; i < placed.count; i++) {
 		const struct instance *in = placed.instances[i];
 		struct place at = { .hostname = in->host, .attributes = in->attributes, .attribute_count = in->attribute_count };
