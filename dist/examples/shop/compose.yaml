@@ -29,7 +29,7 @@ services:
     deploy:
       replicas: 1
       resources:
-        reservations: { cpus: 0.1, memory: 128m }
+        reservations: { cpus: 0.1, memory: 96m }
 
   worker:
     <<: *app

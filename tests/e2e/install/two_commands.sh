@@ -67,7 +67,8 @@ test_the_second_command_gives_a_safe_site() {
 	eventually 60 all_but_the_choices_are_on
 	dcos status
 	dcos backup create
-	dcos backup prove /shop | grep 'Proof of /shop passed'
+	dcos backup prove /shop | tee "$WORK/said"
+	said 'Proof of /shop passed'
 }
 
 test_one_command_undoes_a_bad_migration() {
