@@ -56,6 +56,18 @@ static bool has_volume(const struct upgraded *u)
 	return any_app_has(u, "container.volumes.0");
 }
 
+static bool has_nfs_alone(const struct upgraded *u)
+{
+	yyjson_val *app, *row;
+	size_t i, n, k, m;
+	yyjson_arr_foreach(u->apps, i, n, app)
+		yyjson_arr_foreach(json_at(app, "container.volumes"), k, m, row)
+			if (cstr_eq(json_str(row, "external.provider", ""), "nfs") &&
+			    !json_bool(row, "external.shared", true))
+				return true;
+	return false;
+}
+
 static bool gets_registry_logins(const struct upgraded *u)
 {
 	return any_app_has(u, "env.DOCKER_AUTH_CONFIG");
@@ -117,6 +129,8 @@ const struct upgrade_change cluster_changes[] = {
 const struct upgrade_change project_changes[] = {
 	{ 8, NULL,                 "`compose restart` keeps a container's files, so it stops the old instance first",
 	                           "Run `up --force-recreate` where a restart must start from the image" },
+	{ 8, has_nfs_alone,        "The only writer of an NFS volume restarts at the next `up`, and from then on waits for a lost server",
+	                           "Give it `deploy.update_config.order: start-first` if two writers do no harm" },
 	{ 8, is_from_git,          "A push fails if it changes only code whose Dockerfile no service builds; a project that builds nothing is exempt",
 	                           "Run `dcos compose remote --images published` where that is meant" },
 	{ 8, is_lenient,           "A script or push that would take away data, a key, a site or somebody's work is refused, and a release that breaks a site fails",

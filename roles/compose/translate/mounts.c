@@ -527,10 +527,11 @@ static void add_nfs(struct compose_service *s, const struct dom *mount, const ch
 		else if (device[0] == ':' && value.len > 0)
 			device = arena_printf(a, STR_FMT "%s", STR_ARG(value), device);
 	}
-	dom_put(dom_find(add_external(s, mount, "nfs", device,
-				      others_mount(s, dom_text(mount, "source", ""), NULL)),
-			 "external"),
-		"options", given);
+	struct dom *row = add_external(s, mount, "nfs", device,
+				       others_mount(s, dom_text(mount, "source", ""), NULL));
+	dom_put(dom_find(row, "external"), "options", given);
+	if (!dom_true(row, "external.shared")) /* a server that is only cut off goes on writing */
+		dom_put_text(s->app, "unreachableStrategy", "disabled");
 	compose_inform(s->compose, mount, "%s: %s is %s, by NFS", s->name, target_of(s, mount),
 		       device);
 }

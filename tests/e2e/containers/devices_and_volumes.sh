@@ -248,7 +248,7 @@ test_case 'a Compose service gets NFS, a GPU and its node' '
 	node=$(jq -r ".slaves[1].hostname" "$WORK/body")
 	NODE=$node dcos compose -p lab -f "$WORK/compose.yaml" up -d
 	expect 200 GET $M/apps/lab/model
-	json ".app.tasks[0].host == \"$node\""
+	json ".app.tasks[0].host == \"$node\" and .app.unreachableStrategy == \"disabled\""
 	eventually 20 grep -x "[01]" "$WORK/export/seen"
 	dcos compose -p lab down -t 0
 	grep "^nas.example:/export .*vers=4.1" "$WORK/nfs.log"
