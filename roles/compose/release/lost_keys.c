@@ -82,23 +82,37 @@ static bool runs_on_database(const struct release_plan *p, const struct dom *app
 	return false;
 }
 
-static void check_passwords(struct release_plan *p, const struct compose *standing,
-			    const char *service)
+/* Returns "" if only the old password works, another text if only the new one does, and else NULL. */
+static yyjson_val *ask_database(struct release_plan *p, const char *service, const char *name,
+				const char *old, const char *now)
 {
-	for (size_t i = 0; i < ARRAY_LEN(first_passwords); i++) {
-		const char *name = first_passwords[i];
-		const char *old = value_in(environment_of(standing, service), name),
-			   *now = value_in(environment_of(&p->compose, service), name);
-		if (old[0] && now[0] && !cstr_eq(old, now))
-			plan_take_away(
-				p,
-				(struct plan_loss){ LOSS_KEY, name,
-						    "keep the old value, or accept this once the "
-						    "database itself has the new one" },
-				"the database %s was created with another %s, and does not "
-				"take the new one, so its clients may be locked out",
-				service, name);
-	}
+	const char *login = arena_printf(&p->compose.arena, "%s.%s", service, name);
+	struct dom *question = dom_open(p->new_passwords, login, DOM_MAP);
+	dom_put_text(question, "service", service);
+	dom_put_text(question, "user", strstr(name, "_ROOT_") ? "root" : "");
+	dom_put_text(question, "old", arena_strdup(question->arena, old));
+	dom_put_text(question, "new", now);
+	return yyjson_obj_get(json_at(p->in->order, "databaseLogins"), login);
+}
+
+static void check_password(struct release_plan *p, const struct compose *standing,
+			   const char *service, const char *name)
+{
+	const char *old = value_in(environment_of(standing, service), name),
+		   *now = value_in(environment_of(&p->compose, service), name);
+	if (!old[0] || !now[0] || cstr_eq(old, now))
+		return;
+	yyjson_val *answer = ask_database(p, service, name, old, now);
+	if (yyjson_get_len(answer) > 0)
+		return;
+	const char *remedy =
+		answer ? "keep the old value, or first change the password in the database itself"
+		       : "keep the old value, or accept this once the database itself has the new "
+			 "one";
+	plan_take_away(p, (struct plan_loss){ LOSS_KEY, name, remedy },
+		       "the database %s was created with another %s, and does not take the new "
+		       "one, so its clients may be locked out",
+		       service, name);
 }
 
 static bool may_lose_keys(struct release_plan *p)
@@ -120,7 +134,7 @@ void lost_keys_check(struct release_plan *p)
 	lost_keys_load_standing(p, &standing, &files);
 	dom_each(p->apps, app) {
 		check_env_files(p, &standing, plan_service_in(app));
-		if (runs_on_database(p, app))
-			check_passwords(p, &standing, plan_service_in(app));
+		for (size_t i = 0; i < ARRAY_LEN(first_passwords) && runs_on_database(p, app); i++)
+			check_password(p, &standing, plan_service_in(app), first_passwords[i]);
 	}
 }

@@ -96,6 +96,7 @@ void release_plan_open(struct release_plan *p, const struct release_input *in)
 	p->sites = dom_new(a, DOM_MAP);
 	p->names = dom_new(a, DOM_MAP);
 	p->kept_passwords = dom_new(a, DOM_LIST);
+	p->new_passwords = dom_new(a, DOM_MAP);
 	p->losses = dom_new(a, DOM_LIST);
 	p->restarts = dom_new(a, DOM_LIST);
 	if (in->kind == RELEASE_ROLLBACK)

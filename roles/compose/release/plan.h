@@ -59,6 +59,7 @@ struct release_plan {
 	yyjson_val *written;  /* the answer to written_ask, or NULL */
 	yyjson_val *changes;  /* as Marathon's dry run lists them */
 	struct dom *kept_passwords;       /* the variables that a rollback keeps unasked */
+	struct dom *new_passwords;        /* see lost_keys.h; never shown */
 	struct dom *losses;               /* [{kind, subject, text, remedy}]; see losses.h */
 	struct dom *point;                /* that it saves, or NULL */
 	const struct dom *restored_point; /* or NULL */

@@ -402,7 +402,7 @@ static bool find_base(struct release_request *request, struct project_record *re
 static void release_post(struct http_req *r)
 {
 	AUTO_JSON yyjson_doc *body = NULL;
-	struct release_request request = { .req = r };
+	struct release_request request = { .req = r, .again = release_post };
 	struct project_record *record = NULL;
 	struct err e = { 0 };
 	if (!serves(r, release_post))
@@ -432,7 +432,7 @@ static void release_post(struct http_req *r)
 		http_reply_err(r, &e);
 		return;
 	}
-	if (login_check_defers(&request, record, release_post))
+	if (login_check_defers(&request, record))
 		return;
 	body = NULL;
 	driver_submit(r->arg, &request, record);

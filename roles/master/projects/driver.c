@@ -22,6 +22,7 @@
 #include "roles/compose/release/spans.h"
 #include "roles/master/marathon/observe.h"
 #include "roles/master/metronome/of_apps.h"
+#include "roles/master/projects/login_check.h"
 #include "roles/master/projects/original_hosts.h"
 #include "roles/master/projects/package_apps.h"
 #include "roles/master/projects/driver_int.h"
@@ -704,6 +705,18 @@ static void admit(struct release_driver *d)
 		slot_save(s);
 }
 
+/* The request is planned anew with the answers. */
+static void try_passwords(struct release_driver *d)
+{
+	const struct release_request request = { .req = take_request(d),
+						 .again = d->again,
+						 .body = d->body,
+						 .id = d->in.group,
+						 .name = d->in.name };
+	login_check_passwords(&request, d->rollout->plan->new_passwords);
+	driver_stop(d);
+}
+
 static void on_planned(struct release_driver *d)
 {
 	const struct release_plan *plan = d->rollout->plan;
@@ -711,7 +724,9 @@ static void on_planned(struct release_driver *d)
 	struct err e = { 0 };
 	(void)check_schedules(d, &e);
 	sealing_announce(d->projects->master, d->rollout->plan);
-	if (d->req && plan->compose.failed) {
+	if (d->req && plan->new_passwords->first && login_check_is_open(d->body)) {
+		try_passwords(d);
+	} else if (d->req && plan->compose.failed) {
 		answer_only(d, d->rollout->refusal ? d->rollout->refusal : 422, NULL, NULL);
 	} else if (d->req && d->is_dry_run && !(d->admits_idle && is_idle)) {
 		answer_only(d, 200, NULL, NULL);
@@ -861,6 +876,7 @@ void driver_submit(struct projects *ps, const struct release_request *request,
 	struct http_req *r = d->req = request->req;
 	struct err e = { 0 };
 	bool by_cookie;
+	d->again = request->again;
 	d->body = request->body;
 	d->in.kind = request->kind;
 	d->restores = request->restores;

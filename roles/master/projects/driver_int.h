@@ -26,6 +26,7 @@ struct release_driver {
 	struct list link;          /* in projects->drivers, until it is stopped */
 	struct projects *projects; /* NULL: it was stopped while the worker had it */
 	struct http_req *req;      /* until it is answered */
+	void (*again)(struct http_req *r);
 	struct project_slot *slot; /* these two from its turn on */
 	struct release *release;
 	int64_t last, standing, restores; /* numbers of releases, as of its plan */

@@ -2,6 +2,7 @@
 #include "roles/master/projects/login_check.h"
 
 #include "net/dom_json.h"
+#include "roles/master/marathon/definition/ids.h"
 #include "roles/master/projects/job.h"
 #include "roles/node/access/access.h"
 
@@ -23,7 +24,7 @@ static void check_on_gone(struct http_req *r)
 	project_job_cancel(((struct login_check *)r->user)->job);
 }
 
-/* A job that has failed knows no login, and must not hold up the rollback. */
+/* A job that has failed knows no login, and must not hold up the release. */
 static void check_on_done(void *arg, const project_Result *result UNUSED, const struct dom *found)
 {
 	const struct login_check *c = arg;
@@ -36,31 +37,23 @@ static void check_on_done(void *arg, const project_Result *result UNUSED, const 
 	c->again(c->req);
 }
 
-static bool is_needed(const struct release_request *request, const struct project_record *record)
+bool login_check_is_open(yyjson_doc *body)
 {
-	yyjson_val *order = yyjson_doc_get_root(request->body);
-	if (request->kind != RELEASE_ROLLBACK || json_at(order, "databaseLogins") ||
-	    json_at(order, "keepVariables") || json_bool(order, "restoreData", false))
-		return false;
-	const struct release *today = project_record_standing(record),
-			     *earlier = project_record_find(record, request->restores);
-	return today && !cstr_eq(today->parts[PART_VARIABLES], earlier->parts[PART_VARIABLES]);
+	return running_count < LIMIT_RELEASE_PLANS &&
+	       !json_at(yyjson_doc_get_root(body), "databaseLogins");
 }
 
-bool login_check_defers(const struct release_request *request, const struct project_record *record,
-			void (*again)(struct http_req *r))
+static void start_check(const struct release_request *request, const char *input)
 {
 	struct http_req *r = request->req;
-	if (!is_needed(request, record) || running_count >= LIMIT_RELEASE_PLANS)
-		return false;
 	const struct str token = access_token(r, &(bool){ false });
 	struct login_check *c = arena_new(&r->arena, struct login_check);
 	const struct project_job_order order = {
-		.record = record,
-		.wanted.type = project_Operation_Type_LOGINS,
+		.wanted = { .type = project_Operation_Type_LOGINS,
+			    .name = (char *)request->name,
+			    .group = path_parent(&r->arena, request->id),
+			    .input = (char *)input },
 		.token = token.p ? arena_str(&r->arena, token) : NULL,
-		.wanted.input = arena_printf(&r->arena, "{\"restores\":%lld}",
-					     (long long)request->restores),
 		.timeout_us = CHECK_US,
 		.done = check_on_done,
 		.arg = c,
@@ -69,10 +62,35 @@ bool login_check_defers(const struct release_request *request, const struct proj
 		.req = r,
 		.job = project_job_start(((struct projects *)r->arg)->master, &order),
 		.order = dom_json_read(&r->arena, yyjson_doc_get_root(request->body)),
-		.again = again
+		.again = request->again
 	};
 	running_count++;
 	r->user = c;
 	r->gone = check_on_gone;
+}
+
+static bool is_needed(const struct release_request *request, const struct project_record *record)
+{
+	yyjson_val *order = yyjson_doc_get_root(request->body);
+	if (request->kind != RELEASE_ROLLBACK || json_at(order, "keepVariables") ||
+	    json_bool(order, "restoreData", false))
+		return false;
+	const struct release *today = project_record_standing(record),
+			     *earlier = project_record_find(record, request->restores);
+	return today && !cstr_eq(today->parts[PART_VARIABLES], earlier->parts[PART_VARIABLES]);
+}
+
+bool login_check_defers(const struct release_request *request, const struct project_record *record)
+{
+	if (!login_check_is_open(request->body) || !is_needed(request, record))
+		return false;
+	start_check(request, arena_printf(&request->req->arena, "{\"restores\":%lld}",
+					  (long long)request->restores));
 	return true;
+}
+
+void login_check_passwords(const struct release_request *request, const struct dom *passwords)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	start_check(request, arena_printf(&a, "{\"passwords\":%s}", dom_json_text(&a, passwords)));
 }

@@ -186,7 +186,8 @@ void digests_cancel(struct digest_search *s);             /* NULL ok */
 /* A request for a release, whose members have been checked. */
 struct release_request {
 	struct http_req *req;
-	yyjson_doc *body; /* the driver takes it */
+	void (*again)(struct http_req *r); /* the handler, for login_check.h */
+	yyjson_doc *body;                  /* the driver takes it */
 	enum release_kind kind;
 	const char *id, *name;
 	int64_t restores; /* the release of a rollback; else 0 */

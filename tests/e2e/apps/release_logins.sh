@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A rollback returns a database's login whole or keeps it whole, and takes the one that works.
+# A new password needs consent only while the database does not have it.
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
 . tests/lib/postgres.sh
@@ -63,6 +64,24 @@ test_the_present_login_stays_until_the_next_files_if_the_earlier_one_is_refused(
 	runs five shop
 }
 
+test_a_password_that_the_database_has_needs_no_consent() {
+	cd "$WORK/shop"
+	set_password() { sed -i "s/POSTGRES_PASSWORD: [a-z]*/POSTGRES_PASSWORD: $1/" compose.yaml; }
+	dcos compose strict on
+	set_password third # which the last case gave the database
+	up
+	eventually 30 ask 'SELECT 1'
+	set_password wrong
+	refused 'first change the password in the database' up
+	up --yes
+	eventually 30 ask 'SELECT 1'
+	set_password third
+	up
+	eventually 30 ask 'SELECT 1'
+	set_password first # as in a colleague's old checkout
+	refused 'db was created with another POSTGRES_PASSWORD' up
+}
+
 test_mariadb_is_asked_too() {
 	local user='inside web sh -c "mariadb -hdb -u\$DB_USER -p\$DB_PASSWORD -Ne \"SELECT current_user\""'
 	push_real mariadb
@@ -90,6 +109,11 @@ END
 	ship_wiki three web second
 	dcos compose rollback 1
 	[ "$(inside web cat /code) $(eval "$user")" = 'one web@%' ]
+	dcos compose strict on
+	sed -i 's/ROOT_PASSWORD: other/ROOT_PASSWORD: newer/' compose.yaml
+	refused 'db was created with another MYSQL_ROOT_PASSWORD' up
+	inside db mariadb -uroot -pother -e "CREATE USER root@'%' IDENTIFIED BY 'newer'"
+	up
 }
 
 run_tests

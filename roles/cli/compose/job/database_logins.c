@@ -99,11 +99,38 @@ static const char *choose(struct project *p, const struct database_login *old,
 	return cstr_eq(old->account, today->account) ? NULL : "?";
 }
 
+static const char *try_password(struct project *p, const struct dom *question, const char *which)
+{
+	const char *parts =
+		arena_printf(&p->facts, "%s\n\n\n\n%s\n", dom_text(question, "user", ""),
+			     dom_text(question, which, ""));
+	for (const struct service_instance *one = instances_running(p); one; one = one->next)
+		if (one->number == 1 && cstr_eq(one->service, dom_text(question, "service", "")))
+			return try_in(p, one, str_of(parts));
+	return "";
+}
+
+static int try_passwords(struct project *p, const struct dom *questions, struct dom *logins,
+			 struct err *e)
+{
+	if (project_fetch(p, e) != 0)
+		return e->code;
+	dom_each(questions, question) {
+		const char *of_old = try_password(p, question, "old"),
+			   *of_new = try_password(p, question, "new");
+		if (of_old[0] && of_new[0] && !cstr_eq(of_old, of_new))
+			dom_put_text(logins, question->key, cstr_eq(of_new, WORKS) ? WORKS : "");
+	}
+	return 0;
+}
+
 int database_logins_job(struct project *p, struct dom *input, struct dom *result, struct err *e)
 {
 	const struct database_login *earlier = NULL, *current = NULL;
 	struct dom *logins = dom_open(result, "logins", DOM_MAP),
 		   *known = dom_new(&p->facts, DOM_MAP);
+	if (dom_find(input, "passwords"))
+		return try_passwords(p, dom_find(input, "passwords"), logins, e);
 	if (read_logins(p, dom_number(input, "restores", 0), &earlier, e) != 0 ||
 	    read_logins(p, json_num(answer_json(&p->stored), "current", 0), &current, e) != 0 ||
 	    project_fetch(p, e) != 0)
