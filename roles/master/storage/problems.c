@@ -5,6 +5,7 @@
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/default_backups.h"
 #include "roles/master/storage/job/fallbacks.h"
+#include "roles/master/storage/recovery.h"
 #include "roles/master/storage/shortages.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/terminal/amounts.h"
@@ -327,6 +328,21 @@ static void check_left_out(struct storage *s, struct problem_list *l,
 		}
 }
 
+/* Without its passphrase, a copy off site is lost together with the server. */
+static void check_passphrase(struct storage *s, struct problem_list *l,
+			     const volume_Schedule *schedule)
+{
+	const char *place = schedule->passphrase_place;
+	if (!place || cstr_eq(place, BACKUP_PASSPHRASE_OF_ROOT) || recovery_file_was_given(s))
+		return;
+	struct problem *p =
+		problems_add(l, PROBLEM_BACKUP_PASSPHRASE, "backups",
+			     "their passphrase is only in %s, and a recovery needs it", place);
+	if (schedule->restic)
+		p->remedy = "run `dcos backup recovery-file ~/recovery`, and keep that file "
+			    "outside the cluster";
+}
+
 static void check_backups(struct storage *s, struct problem_list *l, const volume_Overview *o,
 			  const struct volume_list *all)
 {
@@ -361,11 +377,8 @@ static void check_backups(struct storage *s, struct problem_list *l, const volum
 			     live->name);
 	else if (o->schedule && o->schedule->by_default)
 		check_left_out(s, l, o->schedule, all);
-	if (o->schedule && o->schedule->passphrase_place && !o->schedule->restic &&
-	    !cstr_eq(o->schedule->passphrase_place, BACKUP_PASSPHRASE_OF_ROOT))
-		problems_add(l, PROBLEM_BACKUP_PASSPHRASE, "backups",
-			     "their passphrase is only in %s, and a recovery needs it",
-			     o->schedule->passphrase_place);
+	if (o->schedule)
+		check_passphrase(s, l, o->schedule);
 	check_beside(l, all);
 }
 

@@ -3,12 +3,15 @@
 
 #include "net/protobuf/pb_util.h"
 #include "net/tls/seal.h"
+#include "proto/records.pb.h"
 #include "roles/data/recovery_file.h"
 #include "roles/master/iam/iam.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/quorum/at_leader.h"
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/storage_int.h"
+
+#define KEY_FILE_GIVEN "dcos/proofs/recovery-file-given"
 
 static volume_Schedule read_schedule(struct storage *s, struct arena *a)
 {
@@ -42,6 +45,27 @@ static int make_file(struct storage *s, struct arena *a, struct recovery_file *o
 	return 0;
 }
 
+bool recovery_file_was_given(struct storage *s)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_TXN struct kv_txn *txn = NULL;
+	struct err e = { 0 };
+	keyval_Item item;
+	return store_read(s->master->store, &txn, &e) == 0 &&
+	       table_get(txn, &a, KEY_FILE_GIVEN, &item, &e) == 0;
+}
+
+/* If the change is lost, a notice stays. */
+static void note_file_given(struct storage *s)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	keyval_Op put = { .has_kind = true, .kind = keyval_OpKind_PUT, .key = KEY_FILE_GIVEN };
+	const keyval_Change change = { .ops = &put, .ops_count = 1 };
+	if (!recovery_file_was_given(s) &&
+	    pb_write(keyval_Change_fields, &change, &bytes, &(struct err){ 0 }) == 0)
+		store_propose_forget(s->master->store, rec_Op_OP_KV, buf_view(&bytes));
+}
+
 /* The file opens every secret, so the right to read all settings is not enough. */
 void recovery_get_file(struct http_req *r)
 {
@@ -57,6 +81,7 @@ void recovery_get_file(struct http_req *r)
 		http_reply_err(r, &e);
 		return;
 	}
+	note_file_given(s);
 	recovery_file_write(&file, &text);
 	http_set_header(r, "Cache-Control", "no-store");
 	http_reply(r, 200, "text/plain; charset=utf-8", buf_view(&text));

@@ -17,5 +17,7 @@ struct storage;
 /* Handlers of storage_routes. */
 void recovery_get_file(struct http_req *r);
 void recovery_get_progress(struct http_req *r);
+/* Whether anybody has ever fetched the recovery file, and with it the passphrase of that time. */
+bool recovery_file_was_given(struct storage *s);
 /* Whether an administrator has said that the servers from before the last restore are gone. */
 bool recovery_is_confirmed(struct storage *s);
