@@ -107,7 +107,7 @@ stage_dump() {
 }
 
 stage_restore() {
-	dcos backup schedule --store /var/backups/dcos --passphrase-file ../passphrase --now
+	dcos backup create
 	app_write after_the_backup
 	dcos backup restore --yes /shop
 }
@@ -167,7 +167,6 @@ stage_emptied_update() {
 stage_emptied_backup() {
 	local good
 	[ -n "${DATABASE:-}" ] || return 0
-	dcos backup list >/dev/null || schedule_backups
 	dcos backup create
 	good=$(dcos backup list --json | jq -er 'map(.id) | max')
 	dcos compose exec -T "$DATABASE" sh -c "$(emptying)"
