@@ -7,13 +7,18 @@
 
 #define VERDICTS_PATH "/dcos/v1/compose/verdicts"
 #define LOOK_US       (250 * MSEC)
-#define WAIT_US       (20 * SEC)   /* enough for a probe's timeout, or to confirm a bad answer */
+#define QUIET_US      (10 * SEC)   /* a longer wait is announced */
 #define HANG_US       (40 * SEC)   /* enough for the two timeouts that confirm a hang */
 #define START_US      (6 * MINUTE) /* by then, a site that answers 502 has a verdict */
 
 bool verdicts_row_is(const struct dom *row, const char *verdict)
 {
 	return cstr_eq(dom_text(row, "verdict", ""), verdict);
+}
+
+static bool has_evidence(const struct dom *row, const char *evidence)
+{
+	return cstr_eq(dom_text(row, "evidence", ""), evidence);
 }
 
 static int fetch(struct cli *c, const struct verdicts_wait *w, bool probes, struct arena *a,
@@ -36,7 +41,7 @@ static int64_t patience_with(const struct verdicts_wait *w, const struct dom *ro
 {
 	if (!verdicts_row_is(row, "failing"))
 		return INT64_MAX;
-	if (!cstr_eq(dom_text(row, "evidence", ""), "probe"))
+	if (!has_evidence(row, "probe"))
 		return w->mend_us;
 	return rows->count > 1 ? w->support_us : 0;
 }
@@ -47,15 +52,17 @@ int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a
 	const int64_t end_us = loop_now_us(c->loop) + w->timeout_us;
 	int64_t failed_us = 0;
 	for (bool is_first = true; !c->interrupted; is_first = false, client_pause(c, LOOK_US)) {
-		bool is_pending = false, fails = false, is_confirmed = false;
+		bool is_pending = false, fails = false, is_confirmed = false, starts = false;
 		if (fetch(c, w, is_first, a, out, e) != 0)
 			return e->code;
 		dom_each(*out, row) {
 			is_pending |= dom_true(row, "pending");
 			fails |= verdicts_row_is(row, "failing");
+			starts |=
+				has_evidence(row, "missing") && dom_number(row, "starting", 0) > 0;
 			is_confirmed |= failed_us >= patience_with(w, *out, row);
 		}
-		failed_us += fails ? LOOK_US : 0;
+		failed_us += fails && !(starts && w->awaits_starts) ? LOOK_US : 0;
 		const bool is_settled = fails ? is_confirmed : !is_pending;
 		if ((is_settled && !(is_first && fails)) || loop_now_us(c->loop) >= end_us)
 			return 0;
@@ -63,46 +70,46 @@ int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a
 	return err_set(e, E_CLOSED, "the command was interrupted");
 }
 
-static bool has_evidence(const struct dom *rows, const char *evidence)
+/* A service that only lacks some of its replicas works. */
+static bool is_down(const struct dom *row)
+{
+	return verdicts_row_is(row, "failing") &&
+	       !(has_evidence(row, "missing") && dom_number(row, "ready", 1) > 0);
+}
+
+static const struct dom *find_unsettled(const struct dom *rows)
 {
 	dom_each(rows, row)
-		if (cstr_eq(dom_text(row, "evidence", ""), evidence))
-			return true;
-	return false;
+		if (is_down(row) || dom_true(row, "pending"))
+			return row;
+	return NULL;
 }
 
-static bool has_lasting_failure(const struct dom *rows)
-{
-	return has_evidence(rows, "probe") || has_evidence(rows, "crashes") ||
-	       has_evidence(rows, "visitors");
-}
-
-void verdicts_warn_after_restore(struct cli *c, const char *name)
+/* The restore itself has succeeded, so a leader that does not answer is no failure. */
+void verdicts_check_restored(struct cli *c, const char *project)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	const char *slash = strrchr(name, '/');
-	struct verdicts_wait w = { .project = name, .mend_us = WAIT_US, .timeout_us = WAIT_US };
+	struct verdicts_wait w = { .project = project,
+				   .mend_us = MINUTE,
+				   .support_us = MINUTE, /* its database may still be recovering */
+				   .timeout_us = QUIET_US,
+				   .awaits_starts = true };
 	struct dom *rows = NULL;
-	struct err ignored = { 0 }; /* the restore has succeeded */
-	if (verdicts_await(c, &w, &a, &rows, &ignored) != 0 || !dom_first(rows)) {
-		w.project = arena_str(&a, str_n(name, slash ? (size_t)(slash - name) : 0));
-		if (!w.project[0] || verdicts_await(c, &w, &a, &rows, &ignored) != 0)
-			return;
-	}
-	const bool is_open = has_evidence(rows, "starting") || has_evidence(rows, "doubtful");
-	w.mend_us = w.support_us = HANG_US; /* the site's database may still be recovering */
-	w.timeout_us = is_open ? START_US : HANG_US;
-	if ((is_open || has_lasting_failure(rows)) &&
-	    verdicts_await(c, &w, &a, &rows, &ignored) != 0)
+	struct err ignored = { 0 };
+	if (verdicts_await(c, &w, &a, &rows, &ignored) != 0 || !find_unsettled(rows))
 		return;
-	c->exit_code |= has_lasting_failure(rows);
+	(void)fflush(stdout);
+	(void)fprintf(stderr, "Waiting for %s, at most six minutes\n",
+		      dom_text(find_unsettled(rows), "app", ""));
+	w.timeout_us = START_US;
+	if (verdicts_await(c, &w, &a, &rows, &ignored) != 0)
+		return;
 	dom_each(rows, row) {
-		const bool may_start = dom_true(row, "pending") ||
-				       cstr_eq(dom_text(row, "evidence", ""), "missing");
-		if (may_start || verdicts_row_is(row, "failing"))
+		c->exit_code |= is_down(row);
+		if (is_down(row) || dom_true(row, "pending"))
 			(void)fprintf(stderr, "%s%s does not work %s: %s; see `dcos explain %s`\n",
-				      may_start ? "" : "Warning: ", row->key,
-				      may_start ? "yet" : "after the restore",
+				      is_down(row) ? "Warning: " : "", row->key,
+				      is_down(row) ? "after the restore" : "yet",
 				      dom_text(row, "reason", ""), dom_text(row, "app", ""));
 	}
 }
@@ -121,8 +128,7 @@ int verdicts_print(struct cli *c, const char *project, struct err *e)
 	dom_each(rows, row) {
 		table_add(t, (const char *[]){ row->key, dom_text(row, "verdict", ""),
 					       dom_text(row, "reason", "") });
-		c->exit_code |= !verdicts_row_is(row, "working") &&
-				!cstr_eq(dom_text(row, "evidence", ""), "idle");
+		c->exit_code |= !verdicts_row_is(row, "working") && !has_evidence(row, "idle");
 	}
 	table_print(t);
 	table_free(t);

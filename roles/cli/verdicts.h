@@ -11,6 +11,7 @@ struct verdicts_wait {
 	int64_t mend_us;    /* for how long instances may be missing or crash, as after a restore */
 	int64_t support_us; /* for how long a site may fail while other services may be starting */
 	int64_t timeout_us; /* after that, verdicts may still be pending */
+	bool awaits_starts; /* no failure counts while a container of a missing service starts */
 };
 
 /*
@@ -20,7 +21,7 @@ struct verdicts_wait {
 int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a, struct dom **out,
 		   struct err *e);
 bool verdicts_row_is(const struct dom *row, const char *verdict);
-/* Warns of the services that fail after a restore. `name` is a project's id, or a volume in one. */
-void verdicts_warn_after_restore(struct cli *c, const char *name);
+/* Names the project's services that fail after a restore, and then sets the exit code. */
+void verdicts_check_restored(struct cli *c, const char *project);
 /* `dcos compose probe` without an argument. */
 int verdicts_print(struct cli *c, const char *project, struct err *e);

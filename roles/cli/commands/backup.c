@@ -8,6 +8,7 @@
 #include "net/base/parse.h"
 #include "net/base/text_file.h"
 #include "net/base/time.h"
+#include "net/dom_json.h"
 #include "roles/cli/commands/timeline.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
@@ -456,12 +457,46 @@ static int read_time(const char *text, volume_Operation *o, struct err *e)
 	return 0;
 }
 
+/* The set of projects with a volume that `word` names; without a word, with a lost volume. */
+static struct dom *find_projects(struct cli *c, struct arena *a, const char *word)
+{
+	AUTO_ANSWER struct answer listed = { 0 };
+	struct dom *projects = dom_new(a, DOM_MAP);
+	if (cli_volumes_get(c, word, &listed, &(struct err){ 0 }) != 0)
+		return projects;
+	dom_each(dom_json_read(a, json_at(answer_json(&listed), "volumes")), v) {
+		const char *state = dom_text(v, "state", "");
+		if (dom_find(v, "standby_of") ||
+		    !(word || cstr_eq(state, "MISSING") || cstr_eq(state, "UNREACHABLE")))
+			continue;
+		dom_each(dom_find(v, "projects"), project)
+			dom_put_bool(projects, project->text, true);
+	}
+	return projects;
+}
+
+/* A script may restore a project's lost volumes one by one, so only the last has to mend its site. */
 static int run_restore(struct cli *c, volume_Operation o, struct err *e)
 {
-	if (run(c, o, NULL, e) != 0)
-		return e->code;
-	for (int i = 0; i < c->argc && !o.to; i++)
-		verdicts_warn_after_restore(c, c->args[i]);
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct dom *projects = c->argc == 0 ? find_projects(c, &a, NULL) : dom_new(&a, DOM_MAP);
+	const int rc = run(c, o, NULL, e);
+	if (rc != 0 || o.to)
+		return rc;
+	struct dom *incomplete = find_projects(c, &a, NULL);
+	for (int i = 0; i < c->argc; i++) {
+		dom_each(find_projects(c, &a, c->args[i]), project)
+			dom_put_bool(projects, project->key, true);
+		dom_put_bool(projects, c->args[i], true); /* it may be a project itself */
+		dom_remove(incomplete, dom_find(incomplete, c->args[i]));
+	}
+	dom_each(projects, project) {
+		if (dom_find(incomplete, project->key))
+			(void)fprintf(stderr, "%s has another lost volume; see `dcos status`\n",
+				      project->key);
+		else
+			verdicts_check_restored(c, project->key);
+	}
 	return 0;
 }
 

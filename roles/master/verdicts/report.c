@@ -122,6 +122,17 @@ static void write_sites(struct jw *w, const struct verdict_facts *f)
 	jw_end(w);
 }
 
+/* Those that have a server, and are not ready. */
+static int64_t count_starting(const struct app *app)
+{
+	int64_t count = 0;
+	for (size_t k = 0; app && k < app->instance_count; k++) {
+		const struct instance *i = app->instances[k];
+		count += !instance_ready(i) && i->state != mesos_v1_TaskState_TASK_UNREACHABLE;
+	}
+	return count;
+}
+
 static void write_service(struct jw *w, const char *name, struct watched_service *s,
 			  int64_t watched_us)
 {
@@ -136,6 +147,8 @@ static void write_service(struct jw *w, const char *name, struct watched_service
 	write_verdict(w, &a, &f, v);
 	jw_bool(w, "pending",
 		v.is_pending || (v.state != SERVICE_FAILING && watched_service_is_asking(s)));
+	jw_int(w, "ready", f.instances.ready);
+	jw_int(w, "starting", count_starting(watched_app(s)));
 	write_sites(w, &f);
 	jw_end(w);
 }

@@ -1,12 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A way back that does not work is no success: a restore that leaves the site failing, and an undo that may not end.
-# deep: two backups and two restores, for rare failures
+# deep: its restores wait for their services for minutes
 # shellcheck disable=SC2016
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
 . tests/lib/probed_site.sh
+. tests/lib/volumes.sh
 exec </dev/null
 export DCOS_SAFEGUARDS=on
 
@@ -24,6 +25,36 @@ test_a_restore_that_leaves_the_site_failing_exits_with_1() {
 	inside web sh -c 'echo 200 >/state/status'
 	eventually 30 dcos backup create
 	dcos backup restore --yes /blog
+}
+
+# Without a restart policy, a container that has ended stays away.
+test_a_restore_waits_for_a_slow_service_and_fails_if_it_stays_away() {
+	project slow <<END
+services:
+  db:
+    image: $BOX
+    command: sh -c 'busybox rm -f /tmp/up; sleep \$\$(cat /state/seconds || echo 0) && busybox touch /tmp/up && exec sleep 100000'
+    stop_signal: SIGKILL
+    healthcheck: {test: 'test -e /tmp/up', interval: 1s, start_period: 5m}
+    volumes: ['state:/state']
+volumes: {state: }
+END
+	up
+	inside db sh -c 'echo 80 >/state/seconds'
+	eventually 30 dcos backup create
+	dcos backup restore --yes /slow/state 2>&1 | grep 'Waiting for /slow/db'
+	inside db test -e /tmp/up
+	inside db sh -c 'echo never >/state/seconds'
+	eventually 30 dcos backup create
+	refused 'db does not work after the restore: its container is not ready' dcos backup restore --yes /slow/state
+	dcos compose down -v
+}
+
+test_a_repository_is_no_way_back_until_somebody_has_its_passphrase() {
+	dcos backup schedule --restic "$WORK/repository"
+	{ dcos status || true; } | tee "$WORK/said"
+	eval "$(said 'dcos backup recovery-file' | cut -d'`' -f2)"
+	eventually 10 not has_problem backup-passphrase
 }
 
 # Only an administrator may mount a path of the server, so the colleague could remove the service, but not add it again.
