@@ -71,6 +71,9 @@ static void check_env_files(struct release_plan *p, struct compose *standing, co
 
 static bool runs_on_database(const struct release_plan *p, const struct dom *app)
 {
+	AUTO_FREE char *of_image = xasprintf("%s" COMPOSE_IMAGE_VOLUME, dom_text(app, "id", ""));
+	if (migrations_database_of(app) != DATABASE_NONE && compose_has_volume(&p->to, of_image))
+		return true;
 	dom_each(dom_at(app, "container.volumes"), row)
 		if ((migrations_database_of(app) != DATABASE_NONE ||
 		     cstr_eq(dom_text(row, "containerPath", ""), "/data/db")) &&
