@@ -27,8 +27,9 @@ test_a_restore_that_leaves_the_site_failing_exits_with_1() {
 	dcos backup restore --yes /blog
 }
 
-# Without a restart policy, a container that has ended stays away.
+# As after the loss of its volume, the service does not serve before the restore.
 test_a_restore_waits_for_a_slow_service_and_fails_if_it_stays_away() {
+	stop_serving() { inside db busybox rm /tmp/up && eventually 20 not dcos compose probe; }
 	project slow <<END
 services:
   db:
@@ -40,13 +41,15 @@ services:
 volumes: {state: }
 END
 	up
-	inside db sh -c 'echo 80 >/state/seconds'
+	inside db sh -c 'echo 75 >/state/seconds'
 	eventually 30 dcos backup create
-	dcos backup restore --yes /slow/state 2>&1 | grep 'Waiting for /slow/db'
+	stop_serving
+	dcos backup restore --yes /slow/state
 	inside db test -e /tmp/up
-	inside db sh -c 'echo never >/state/seconds'
-	eventually 30 dcos backup create
+	stop_serving
+	dcos node deactivate 192.168.65.111
 	refused 'db does not work after the restore: its container is not ready' dcos backup restore --yes /slow/state
+	dcos node reactivate 192.168.65.111
 	dcos compose down -v
 }
 
