@@ -20,7 +20,7 @@ e2e_before_end() {
 log_catches_up() { eventually 30 log_is_after "${EPOCHREALTIME/./}"; }
 write_log() { # NUMBER: an order, and a segment
 	sql "INSERT INTO orders VALUES ($1)"
-	sql 'SELECT pg_switch_wal()'
+	sql "SELECT pg_logical_emit_message(false, 'filler', repeat('x', 16000000)), pg_switch_wal()"
 	sql CHECKPOINT
 	log_catches_up
 }
@@ -95,7 +95,7 @@ test_a_log_gives_way_only_to_a_base_backup_that_is_off_site() {
 	write_log 27
 	write_log 28
 	[ -e "$oldest" ]
-	leave_free $((270 << 20))
+	leave_free $((240 << 20))
 	eventually 20 dcos backup create
 	[ ! -e "$oldest" ]
 	rm "$DISK/filler"

@@ -4,10 +4,8 @@
  * fetched from off site, or PostgreSQL's data directory in a volume. A console is the latter with
  * psql. Each exchange is one volume.Ask.Step. An error ends the session.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -56,32 +54,56 @@ static int step_read(struct file_session *s, const volume_Ask *ask, struct err *
 	return s->answer.absent ? 0 : rc;
 }
 
+/* Zeros at the file's end become a hole. PostgreSQL fills a segment with them at each base backup. */
+static int write_at(int fd, struct str bytes, int64_t offset, const char *path, struct err *e)
+{
+	const int64_t size = lseek(fd, 0, SEEK_END), end = offset + (int64_t)bytes.len;
+	while (bytes.len > 0 && offset + (int64_t)bytes.len > size && bytes.p[bytes.len - 1] == 0)
+		bytes.len--;
+	if (size < 0 || lseek(fd, offset, SEEK_SET) < 0 || file_write_all(fd, bytes) != 0 ||
+	    (offset + (int64_t)bytes.len < end && ftruncate(fd, end) != 0))
+		return err_sys(e, "write '%s'", path);
+	return 0;
+}
+
 static int step_write(struct file_session *s, const volume_Ask *ask, struct err *e)
 {
 	const struct str bytes = pb_bytes_view(ask->data);
 	AUTO_FD int fd = -1;
 	if (room_check(s->root, (int64_t)bytes.len, e) != 0 ||
-	    data_dir_file(s->root, ask->path, O_WRONLY | O_CREAT, &fd, e) != 0)
+	    data_dir_file(s->root, ask->path, O_WRONLY | O_CREAT, &fd, e) != 0 ||
+	    write_at(fd, bytes, ask->offset, ask->path, e) != 0)
 		return e->code;
-	if (lseek(fd, ask->offset, SEEK_SET) < 0 || file_write_all(fd, bytes) != 0 ||
-	    (ask->last && fdatasync(fd) != 0))
-		return err_sys(e, "write '%s'", ask->path);
-	return 0;
+	return ask->last && fdatasync(fd) != 0 ? err_sys(e, "write '%s'", ask->path) : 0;
 }
 
 static int step_take(struct file_session *s, const volume_Ask *ask, struct err *e)
 {
-	AUTO_FD int from = open(ask->archive ? ask->archive : "", O_RDONLY | O_CLOEXEC), to = -1;
-	struct stat st;
-	s->answer.absent = from < 0 && errno == ENOENT;
-	if (from < 0 || fstat(from, &st) != 0)
-		return s->answer.absent ? 0 : err_sys(e, "read the saved '%s'", ask->path);
-	if (room_check(s->root, st.st_size, e) != 0 ||
+	AUTO_FREE char *chunk = xmalloc(LIMIT_VOLUME_PIECE_BYTES);
+	AUTO_FD int dir = open(ask->store ? ask->store : "", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	AUTO_FD int from = -1, to = -1;
+	struct err cause = { 0 };
+	if (dir < 0)
+		return err_sys(e, "open the directory of '%s'", ask->path);
+	if (data_dir_file(dir, ask->archive ? ask->archive : "", O_RDONLY, &from, &cause) != 0 &&
+	    cause.code != E_NOTFOUND)
+		return err_set(e, cause.code, "%s", cause.text);
+	const int64_t size = lseek(from, 0, SEEK_END);
+	const int64_t end = ask->bytes > 0 ? ask->offset + ask->bytes : size;
+	s->answer.absent = from < 0 || size < end;
+	if (s->answer.absent)
+		return 0;
+	if (room_check(s->root, end - ask->offset, e) != 0 ||
 	    data_dir_file(s->root, ask->path, O_WRONLY | O_CREAT, &to, e) != 0)
 		return e->code;
-	for (off_t at = 0; at < st.st_size;)
-		if (sendfile(to, from, &at, (size_t)(st.st_size - at)) <= 0)
-			return err_sys(e, "write '%s'", ask->path);
+	for (int64_t at = ask->offset, n; at < end; at += n) {
+		n = pread(from, chunk, (size_t)MIN(end - at, (int64_t)LIMIT_VOLUME_PIECE_BYTES),
+			  at);
+		if (n <= 0)
+			return err_sys(e, "read '%s'", ask->archive);
+		if (write_at(to, str_n(chunk, (size_t)n), at, ask->path, e) != 0)
+			return e->code;
+	}
 	return 0;
 }
 
@@ -245,9 +267,11 @@ static int serve_database(struct copier_channel *c, const volume_Ask *work,
 		return err_set(e, E_UNSUPPORTED,
 			       "the database keeps its log, pg_wal, outside of the volume");
 	struct file_session s = { .work = work, .root = dir, .psql = psql, .data = BUF_INIT };
-	const volume_Piece first = {
-		.data_dir = path, .owner = owner, .lists_user_files = true, .takes_shortcuts = true
-	};
+	const volume_Piece first = { .path = work->paths[0],
+				     .data_dir = path,
+				     .owner = owner,
+				     .lists_user_files = true,
+				     .takes_shortcuts = true };
 	return serve(c, &s, &first, e);
 }
 

@@ -394,8 +394,8 @@ static int take_file(struct pg_replay *r, struct remote_copier *stage, const cha
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const volume_Ask take = { .step = volume_Ask_Step_TAKE,
 				  .path = arena_printf(&a, "pg_wal/%s", name),
-				  .archive = arena_printf(&a, "%s/%s/%s", r->store.first.path,
-							  r->path, name) };
+				  .store = r->store.first.path,
+				  .archive = arena_printf(&a, "%s/%s", r->path, name) };
 	volume_Piece done;
 	if (remote_step(stage, take, &a, &done) != 0)
 		return stage->job->err.code;

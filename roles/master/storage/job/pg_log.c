@@ -239,23 +239,51 @@ static int load_history(struct log_keeper *k)
 
 /* ---- copying ---- */
 
+/* The store's copier reads the range from the volume by itself. May return GAP. */
+static int take_log(struct log_keeper *k, const char *name, uint64_t offset, uint64_t len,
+		    struct arena *a)
+{
+	const volume_Piece *volume = &k->database.files.first;
+	const volume_Ask take = { .step = volume_Ask_Step_TAKE,
+				  .path = stored_path(k, a, name),
+				  .store = volume->path,
+				  .archive =
+					  arena_printf(a, "%s/pg_wal/%s", volume->data_dir, name),
+				  .offset = (int64_t)offset,
+				  .bytes = (int64_t)len };
+	volume_Piece done;
+	if (remote_step(&k->store, take, a, &done) != 0)
+		return k->job->err.code;
+	return done.absent ? GAP : 0;
+}
+
+/*
+ * On one node, only the tail passes through here. The console reads it last, which shows that the
+ * segment was not recycled meanwhile, and that no restore has replaced the volume.
+ */
 static int copy_piece(struct log_keeper *k, struct wal_history h, uint64_t batch_end_lsn)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct remote_copier *files = &k->database.files;
 	protect_Head *head = &k->head;
 	const uint64_t lsn = head->end.lsn, offset = lsn % head->end.segment_bytes;
 	const uint64_t left = MIN(batch_end_lsn - lsn, head->end.segment_bytes - offset);
-	const size_t len = MIN(left, (uint64_t)LIMIT_VOLUME_PIECE_BYTES);
+	const bool is_near = files->first.takes_shortcuts &&
+			     cstr_eq(files->node.agent_id, k->store.node.agent_id);
+	const uint64_t taken = is_near ? left - MIN(left, (uint64_t)TAIL_BYTES) : 0;
+	const size_t len = MIN(left - taken, (uint64_t)LIMIT_VOLUME_PIECE_BYTES);
 	char name[WAL_NAME_BYTES];
 	struct str piece;
 	name_segment(k, h, lsn, name);
-	int rc = read_log(k, h, lsn, len, &a, &piece);
+	int rc = taken > 0 ? take_log(k, name, offset, taken, &a) : 0;
 	if (rc == 0)
-		rc = remote_file_write(&k->store, stored_path(k, &a, name), (int64_t)offset, piece,
-				       len == left);
+		rc = read_log(k, h, lsn + taken, len, &a, &piece);
+	if (rc == 0)
+		rc = remote_file_write(&k->store, stored_path(k, &a, name),
+				       (int64_t)(offset + taken), piece, taken + len == left);
 	if (rc != 0)
 		return rc;
-	head->end.lsn += len;
+	head->end.lsn += taken + len;
 	head->tail_bytes = (uint32_t)MIN(len, (size_t)TAIL_BYTES);
 	head->tail_crc = crc32c(0, piece.p + len - head->tail_bytes, head->tail_bytes);
 	return 0;
