@@ -58,7 +58,8 @@ struct block_save {
 
 	struct block_pass pass;
 	bool may_settle, may_clone;
-	char *chunk; /* of READ_BYTES */
+	int64_t looked_us; /* when the walk has asked whether it must open the current file */
+	char *chunk;       /* of READ_BYTES */
 	struct cloned_file clones[CLONES_MAX];
 	size_t clone_count;
 	struct arena clone_arena;
@@ -344,12 +345,18 @@ static struct block_file *find_unchanged(const struct block_save *s, const char 
 					 const struct stat *st)
 {
 	struct block_file *f = map_find_c(&s->by_path, path);
-	return looks_same(f, st) && f->head.flags == BLOCK_FILE_SETTLED && !f->is_kept ? f : NULL;
+	if (!f || !f->has_data || f->is_kept)
+		return NULL;
+	if (s->pass.skips_young && scan_is_young(st, s->looked_us))
+		return f;
+	return looks_same(f, st) && f->head.flags == BLOCK_FILE_SETTLED ? f : NULL;
 }
 
 static bool save_knows(void *save, const char *path, const struct stat *st)
 {
-	return find_unchanged(save, path, st) != NULL;
+	struct block_save *s = save;
+	s->looked_us = time_unix_us();
+	return find_unchanged(s, path, st) != NULL;
 }
 
 static bool reads_same(const struct block_save *s)

@@ -28,6 +28,8 @@ struct block_pass {
 	 * large files into this directory, and leaves reading them to block_save_end_pass.
 	 */
 	const char *clones;
+	/* A known file that has just changed stays as it was, since the next pass must read it anyway. */
+	bool skips_young;
 };
 
 /* A pass is one call of block_save_tree, or any number of records, and then its end. */

@@ -194,12 +194,16 @@ static int send_data(struct scan_pass *p, const struct walk_entry *entry,
 
 /* ---- entries ---- */
 
+bool scan_is_young(const struct stat *st, int64_t unix_us)
+{
+	return st->st_ctim.tv_sec + SETTLE_S > unix_us / SEC;
+}
+
 bool scan_settle(const struct walk_entry *entry, int64_t unix_us)
 {
 	const unsigned all =
 		SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-	return entry->st.st_ctim.tv_sec + SETTLE_S <= unix_us / SEC &&
-	       sync_file_range(entry->fd, 0, 0, all) == 0;
+	return !scan_is_young(&entry->st, unix_us) && sync_file_range(entry->fd, 0, 0, all) == 0;
 }
 
 bool scan_is_old(const struct stat *st, int64_t unix_us)
@@ -266,7 +270,8 @@ static int send_entry(struct scan_pass *p, struct walk_entry *entry, const struc
 		   (old->imported || now.inode == old->inode) &&
 		   map_find_c(&p->scan->written, r->path) != &replaced;
 	const struct scanned_file *before = r->patch ? old : &nothing;
-	if (is_unchanged(p->scan, before, &entry->st))
+	if (is_unchanged(p->scan, before, &entry->st) ||
+	    (p->scan->skips_young && r->patch && scan_is_young(&entry->st, time_unix_us())))
 		return 0;
 	bool is_old = scan_is_old(&entry->st, time_unix_us());
 	now.aged = now.has_data && p->may_settle && scan_settle(entry, time_unix_us());
@@ -351,6 +356,7 @@ bool scan_has_reliable_ctime(const char *path)
 
 int tree_scan_pass(struct tree_scan *s, bool last, struct err *e)
 {
+	assert(!last || !s->skips_young);
 	AUTO_FREE pb_bytes_array_t *block = xmalloc(PB_BYTES_ARRAY_T_ALLOCSIZE(SCAN_BLOCK_BYTES));
 	struct scan_pass p = { .scan = s,
 			       .may_settle = !last && !s->own && scan_has_reliable_ctime(s->root),

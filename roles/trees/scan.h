@@ -22,6 +22,7 @@ struct tree_scan {
 	/* Optional, and faster: AEAD_KEY_BYTES of a secret. Only digests of one key compare. */
 	const uint8_t *key;
 	bool own;           /* the tree changes only by the records given to tree_scan_note */
+	bool skips_young;   /* as in struct block_pass; never in the last pass */
 	uint8_t digest[32]; /* of names, contents and metadata, as of the last pass */
 
 	struct scanned_file *files; /* owned; a list in the order of the walk */
@@ -39,6 +40,7 @@ void tree_scan_fini(struct tree_scan *s);
 
 /* The conditions under which a file may be skipped later; see scan.c. Call the first before reading. */
 bool scan_settle(const struct walk_entry *entry, int64_t unix_us);
+bool scan_is_young(const struct stat *st, int64_t unix_us); /* so it cannot be settled now */
 bool scan_is_old(const struct stat *st, int64_t unix_us);
 bool scan_has_reliable_ctime(const char *path);
 int64_t scan_ctime_ns(const struct stat *st);

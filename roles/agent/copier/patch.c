@@ -55,8 +55,11 @@ static int save(struct volume_patch *p, const char *path, char *earlier, struct 
 	AUTO_FD int dir = block_dir_open_begun(path, e);
 	struct block_save *s = dir < 0 ? NULL : block_save_new(dir, make_room, p->work, e);
 	bool failed = !s;
-	for (int left = pass.clones ? 1 : 2; left > 0; left--) /* the second settles young files */
+	for (int left = pass.clones ? 1 : 2; left > 0;
+	     left--) { /* the second settles recent files */
 		failed = failed || block_save_tree(s, pass, e) || block_save_end_pass(s, e);
+		pass.skips_young = true;
+	}
 	failed = failed || block_save_finish(s, e) || block_dir_end(path, &done, e);
 	block_save_free(s);
 	return failed ? e->code : block_index_open(dir, &p->now, e);

@@ -119,8 +119,15 @@ int staging_freeze(struct staging *s, const volume_Ask *ask, struct err *e)
 
 int staging_warm(struct staging *s, struct err *e)
 {
+	int rc = staging_pass(s, false, e);
 	/* The second catches up with a long first one. */
-	return staging_pass(s, false, e) != 0 ? e->code : staging_pass(s, false, e);
+	for (struct staged_volume *v = s->volumes; rc == 0 && v < s->volumes + s->count; v++) {
+		v->scan.skips_young = true;
+		rc = tree_scan_pass(&v->scan, false, e) != 0 ? e->code
+							     : tree_writer_finish(&v->writer, e);
+		v->scan.skips_young = false;
+	}
+	return rc;
 }
 
 static bool reflink(void *volume, int fd)

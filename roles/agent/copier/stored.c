@@ -205,7 +205,8 @@ static int warm(struct volume_saves *all, struct err *e)
 {
 	for (int pass = 0; pass < 2; pass++) {
 		for (size_t i = 0; i < all->count; i++) {
-			const struct block_pass live = { .root = all->work->paths[i] };
+			const struct block_pass live = { .root = all->work->paths[i],
+							 .skips_young = pass > 0 };
 			if ((pass == 0 || scan_has_reliable_ctime(live.root)) &&
 			    (block_save_tree(all->rows[i].save, live, e) != 0 ||
 			     block_save_end_pass(all->rows[i].save, e) != 0))

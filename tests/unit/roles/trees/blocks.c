@@ -44,6 +44,7 @@ struct store_test {
 	bool is_of_archive; /* the last copy */
 	int packs_left;     /* until the disk is full */
 	bool is_live; /* otherwise a pass takes each file for minutes old, and may skip it later */
+	bool skips_young;
 	struct test_copy {
 		char *path, *model;
 		bool may_be_damaged, is_of_archive;
@@ -157,7 +158,8 @@ static int pass(struct store_test *t, struct block_save *s, bool is_last)
 {
 	const struct block_pass p = { .root = t->tree,
 				      .as_of_us = t->is_live ? 0 : time_unix_us() + HOUR,
-				      .clones = is_last ? test_dir() : NULL };
+				      .clones = is_last ? test_dir() : NULL,
+				      .skips_young = t->skips_young };
 	const bool failed = block_save_tree(s, p, &t->err) || block_save_end_pass(s, &t->err);
 	if (!t->is_live)
 		(void)usleep(TICK_US);
@@ -612,9 +614,11 @@ static bool fill_somehow(struct store_test *t, const char *path)
 	if (t->count > 0 && below(t, 5) == 0)
 		remove_copy(t, t->count - 1);
 	for (uint64_t i = below(t, 3); i > 0; i--) {
+		t->skips_young = below(t, 2);
 		OK(pass(t, s, false));
 		change_tree(t);
 	}
+	t->skips_young = false;
 	t->is_of_archive = below(t, 4) == 0;
 	OK(t->is_of_archive ? fill_from_tar(t, s) : pass(t, s, below(t, 2)));
 	const int rc = block_save_finish(s, &t->err);
