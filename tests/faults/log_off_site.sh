@@ -61,6 +61,20 @@ test_the_minutes_go_to_a_tail_which_each_night_empties() {
 	all_comes_back
 }
 
+test_the_last_round_is_forgotten_although_another_upload_was_in_the_way() {
+	start_uploader "$WORK/shared"
+	append 1
+	ask minute
+	exec {other}<"$WORK/by-hand"
+	flock --shared $other
+	ask night
+	[ "$(count)" = 2 ]
+	exec {other}<&-
+	ask minute
+	[ "$(count)" = 1 ]
+	all_comes_back
+}
+
 test_an_append_only_server_without_room_for_subdirectories_gets_the_tail_beside() {
 	python3 tests/lib/restic_rest.py 127.0.0.1 8000 user:word >/dev/null 2>&1 &
 	echo $! >"$WORK/rest.pid"

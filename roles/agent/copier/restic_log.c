@@ -140,23 +140,43 @@ static bool has_tag(yyjson_val *snapshot, const char *wanted)
 	return false;
 }
 
-/* Deletes all but the snapshots of `kept_round`. A refusal is reported for the backups. */
-static void empty_tail(struct arena *a, const struct log_tail *t, const char *kept_round)
+/* Appends a line for each snapshot of another round. Returns false if the tail does not answer. */
+static bool list_others(struct log_repository r, const char *round, struct buf *ids)
 {
-	AUTO_BUF struct buf ids = BUF_INIT;
-	struct err ignored = { 0 };
 	yyjson_val *all, *snapshot;
 	size_t i, n;
+	if (list_all(r, &all, &(struct err){ 0 }) != 0)
+		return false;
+	yyjson_arr_foreach(all, i, n, snapshot)
+		if (!has_tag(snapshot, round))
+			buf_printf(ids, "%s\n", json_str(snapshot, "id", ""));
+	return true;
+}
+
+static bool forget_first(struct log_repository r, struct str ids)
+{
+	const char *id = arena_str(r.arena, str_cut(&ids, '\n'));
+	struct err ignored = { 0 };
+	return restic_run(CALL(r, RESTIC_ANSWER_MS, "unlock"), &ignored) == 0 &&
+	       restic_run(CALL(r, RESTIC_ANSWER_MS, "forget", id), &ignored) == 0;
+}
+
+/*
+ * Deletes all but the snapshots of `kept_round`. One goes first, because an append-only server takes long
+ * to refuse them all, and not every restic then fails. A refusal is reported for the backups.
+ */
+static void empty_tail(struct arena *a, const struct log_tail *t, const char *kept_round)
+{
+	AUTO_BUF struct buf before = BUF_INIT, ids = BUF_INIT;
+	struct err ignored = { 0 };
 	if (!t->name[0])
 		return;
 	const struct log_repository r = tail_repository(a, t);
-	if (list_all(r, &all, &ignored) == 0 &&
-	    restic_run(CALL(r, RESTIC_ANSWER_MS, "unlock"), &ignored) == 0) {
-		yyjson_arr_foreach(all, i, n, snapshot)
-			if (!has_tag(snapshot, kept_round))
-				buf_printf(&ids, "%s\n", json_str(snapshot, "id", ""));
-		(void)restic_run_on(a, CALL(r, UPLOAD_MS, "forget", "--prune"), &ids, &ignored);
-	}
+	if (list_others(r, kept_round, &before) && before.len > 0 &&
+	    forget_first(r, buf_view(&before)) && list_others(r, kept_round, &ids) &&
+	    ids.len < before.len &&
+	    restic_run_on(a, CALL(r, UPLOAD_MS, "forget"), &ids, &ignored) == 0)
+		(void)restic_run(CALL(r, UPLOAD_MS, "prune"), &ignored);
 	(void)dir_tree_remove(cache_of(a, t), &ignored);
 }
 
@@ -245,17 +265,22 @@ static int forget_oldest(struct log_repository r, const char *tag, struct err *e
 			  e);
 }
 
-static int send_whole(struct arena *a, const volume_Ask *ask, bool forgets, struct err *e)
+static int send_whole(struct arena *a, const volume_Ask *ask, struct err *e)
 {
 	AUTO_BUF struct buf options = BUF_INIT;
 	AUTO_FD int lock = restic_lock_store(".", LOCK_SH);
 	buf_printf(&options, "--tag=%s\n", ask->tag);
-	if (back_up(whole_repository(a), ask->path, &options, e) != 0)
-		return e->code;
-	if (forgets &&
-	    flock(lock, LOCK_EX | LOCK_NB) == 0) /* a refusal is reported for the backups */
-		(void)forget_oldest(whole_repository(a), ask->tag, &(struct err){ 0 });
-	return 0;
+	return back_up(whole_repository(a), ask->path, &options, e);
+}
+
+/* It waits for no other upload, so a later minute tries again. A refusal is reported for the backups. */
+static void forget_if_due(struct arena *a, const volume_Ask *ask, struct log_round *r)
+{
+	AUTO_FD int lock = r->forgets ? restic_lock_store(".", LOCK_EX | LOCK_NB) : -1;
+	if (lock < 0)
+		return;
+	r->forgets = false;
+	(void)forget_oldest(whole_repository(a), ask->tag, &(struct err){ 0 });
 }
 
 /* Until the whole snapshot is there, the earlier round is what a reader gets. */
@@ -263,7 +288,7 @@ static int begin_round(struct arena *a, const volume_Ask *ask, struct log_round 
 {
 	const char *file = tail_file(a, ask->path);
 	const struct log_tail before = read_tail(file);
-	struct log_round r = { .begun_us = time_unix_us() };
+	struct log_round r = { .begun_us = time_unix_us(), .forgets = true };
 	/* With a missing mount, a tail would be created on the disk beneath. */
 	if (restic_run(CALL(whole_repository(a), RESTIC_ANSWER_MS, "cat", "config", "--no-lock"),
 		       e) != 0)
@@ -276,7 +301,7 @@ static int begin_round(struct arena *a, const volume_Ask *ask, struct log_round 
 		r.tail = (struct log_tail){ 0 };
 	if (write_tail(file, &r.tail, e) != 0)
 		return e->code;
-	if (send_whole(a, ask, true, e) != 0) {
+	if (send_whole(a, ask, e) != 0) {
 		if (!r.tail.name[0]) /* so that the next round empties it */
 			(void)write_tail(file, &before, &(struct err){ 0 });
 		return e->code;
@@ -286,20 +311,30 @@ static int begin_round(struct arena *a, const volume_Ask *ask, struct log_round 
 	return 0;
 }
 
+static int send_log(struct arena *a, const volume_Ask *ask, struct log_round *r, struct err *e)
+{
+	if (cstr_eq(r->history, ask->tag) && llabs(time_unix_us() - r->begun_us) < DAY) {
+		if (!r->tail.name[0]) {
+			r->forgets |= ask->keep > 0;
+			return send_whole(a, ask, e);
+		}
+		if (send_tail(a, ask, r))
+			return 0;
+	}
+	*r = (struct log_round){ 0 };
+	return begin_round(a, ask, r, e);
+}
+
 int restic_log_upload(const char *store, const volume_Ask *ask, struct log_round *r, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	restic_prepare(ask);
 	if (chdir(store) != 0)
 		return err_sys(e, "open '%s'", store);
-	if (cstr_eq(r->history, ask->tag) && llabs(time_unix_us() - r->begun_us) < DAY) {
-		if (!r->tail.name[0])
-			return send_whole(&a, ask, ask->keep > 0, e);
-		if (send_tail(&a, ask, r))
-			return 0;
-	}
-	*r = (struct log_round){ 0 };
-	return begin_round(&a, ask, r, e);
+	if (send_log(&a, ask, r, e) != 0)
+		return e->code;
+	forget_if_due(&a, ask, r);
+	return 0;
 }
 
 int restic_log_forget(const char *store, const volume_Ask *ask, struct err *e)

@@ -30,6 +30,7 @@ struct log_round {
 	uint32_t count;            /* of the tail's snapshots */
 	char from[WAL_NAME_BYTES]; /* the first segment that the whole snapshot may lack parts of */
 	struct log_tail tail;
+	bool forgets; /* earlier whole snapshots have yet to be deleted */
 };
 
 /* ask->path: the history's directory in the store; ask->tag: its id. */
