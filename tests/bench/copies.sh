@@ -18,6 +18,7 @@ export RESTIC_REPOSITORY=$PEER/restic RESTIC_PASSWORD=made-up RESTIC_CACHE_DIR=$
 e2e_before_end() {
 	kill "$(<"$WORK/sshd.pid")"
 	stop_cluster
+	e2e_cluster=
 	umount --lazy "$DISK"
 	rm -f "$WORK/disk"
 }
@@ -30,6 +31,7 @@ timed() {
 	sync -f "$DISK"
 	figures=$($HELPER time "$(node_of "$volume")" "$port" "$@")
 	read -r seconds pause <<<"$figures"
+	echo "$seconds s, with a pause of $pause s: $*"
 }
 by_peer() { timed bash -ec "$1; sync -f $DISK"; } # SCRIPT: it ends with the copy on the disk, as ours does
 least() { printf '%s\n' "$@" | sort -g | head -n 1; }
@@ -86,12 +88,6 @@ change() {
 	fi
 }
 release() { VERSION=$EPOCHREALTIME timed dcos compose up -d --steady 0 "$@"; }
-end_project() {
-	dcos compose down -v --purge
-	cd "$WORK" || return
-	rm -rf "$WORK/shop" "$PEER"
-	for id in $(dcos volume list --json | jq -r '.[] | select(.state == "TRASH").id'); do dcos volume remove --purge --yes "$id"; done
-}
 
 # ---- the parts ----
 
@@ -109,8 +105,9 @@ peers_after_change() {
 part_backups() {
 	local ours before far
 	timed dcos backup create
-	ours=$seconds
 	if [ "$who" = ours ]; then
+		[ "$kind" != postgres ] || timed dcos backup create --store "a1:$PEER/empty" # the other has a base backup
+		ours=$seconds
 		restic -q init
 		by_peer "restic -q backup $data"
 		row 'first backup' "$ours" s restic "$seconds" '<= 0.5'
@@ -131,12 +128,13 @@ part_backups() {
 	row 'backup after 1 %' "$ours" s 'the best peer' "$best" '<= 0.5'
 }
 part_point() {
-	local without
+	local without asks=(--save-data) # as 0.6.0 makes no point for a variable
+	[ "$who $kind" != 'ours postgres' ] || asks=()
 	dcos compose save-data on
 	release --no-save-data
 	without=$seconds
 	change
-	release
+	release "${asks[@]}"
 	pause_row 'a point'
 	row 'point after 1 %' "$(minus "$seconds" "$without")" s 'the best peer' "${best:-0}" '<= 0.5'
 }
@@ -175,23 +173,20 @@ part_moves() {
 
 # ---- the run ----
 
-measure() { # WHO EXECUTABLE
-	who=$1
-	ln -sfn "$2" "$WORK/bin/dcos-node"
-	ln -sfn "$2" "$WORK/bin/dcos"
+# Each project has a cluster of its own, so that no backup has the images of another.
+measure() {
+	stop_cluster || true # there is none at first
+	rm -rf --one-file-system "$WORK"/{box,shop,postgres-image} "$PEER" "$DISK"/{a1,a2,m1,store}
+	find "$DISK" -maxdepth 1 -type f -delete
+	ln -sfn "$1" "$WORK/bin/dcos-node"
+	ln -sfn "$1" "$WORK/bin/dcos"
 	start_cluster --agents 2 --public-agents 0
 	push_box
-	[[ $KINDS != *postgres* ]] || { rm -rf "$WORK/postgres-image" && push_postgres; }
-	for kind in $KINDS; do
-		rm -rf "$DISK/store"
-		mkdir "$PEER"
-		dcos backup schedule --store "a1:$DISK/store" --passphrase-file "$WORK/pass" --cron '0 0 1 1 * 2150'
-		start_project
-		for part in backups point rollback clone moves; do "part_$part"; done
-		end_project
-	done
-	stop_cluster
-	rm -rf --one-file-system "$WORK/box" "$DISK"/{a1,a2,m1,store} && find "$DISK" -maxdepth 1 -type f -delete
+	[ "$kind" != postgres ] || push_postgres
+	mkdir "$PEER"
+	dcos backup schedule --store "a1:$DISK/store" --passphrase-file "$WORK/pass" --cron '0 0 1 1 * 2150'
+	start_project
+	for part in backups point rollback clone moves; do "part_$part"; done
 }
 
 prepare() {
@@ -213,5 +208,7 @@ prepare() {
 }
 
 test_case 'the data is made' prepare
-[ -z "${RELEASED:-}" ] || test_case 'the previous release is measured' 'measure released "$RELEASED"'
-test_case 'this build is measured' 'measure ours "$E2E_BIN"'
+for kind in $KINDS; do
+	[ -z "${RELEASED:-}" ] || who=released test_case "the previous release is measured with $kind" 'measure "$RELEASED"'
+	who=ours test_case "this build is measured with $kind" 'measure "$E2E_BIN"'
+done
