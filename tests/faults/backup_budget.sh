@@ -32,10 +32,15 @@ for block in random.sample(range(blocks), blocks * int(sys.argv[2]) // 100):
 END
 }
 sum() { sha256sum <"$(files_of "$1")/data"; }
-back_up() {
+back_up() { # [DAY]: nobody asks for the sums of those that --keep deletes
 	dcos backup create
-	sum /shop/files >"$WORK/sum-$(newest_backup)"
+	[ "${1:-$NIGHTS}" -le $((NIGHTS - 7)) ] || sum /shop/files >"$WORK/sum-$(newest_backup)"
 	[ "$(disk avail)" -gt $(($(disk size) / 10)) ]
+}
+empty_trash() {
+	local id
+	for id in $(dcos volume list --json | jq -r '.[] | select(.state == "TRASH").id'); do dcos volume remove --purge --yes "$id"; done
+	eventually 20 not compgen -G "$DISK/removed/*"
 }
 oldest_is_right() {
 	local id
@@ -59,12 +64,12 @@ END
 	head -c $DATA_BYTES /dev/urandom >"$(files_of /shop/files)/data"
 	dcos backup schedule --store "a1:$STORE_DIR" --passphrase-file "$WORK/pass" --cron '0 0 1 1 * 2150'
 	dcos backup prove --weekly off
-	back_up
+	back_up 0
 	for day in $(seq "$NIGHTS"); do
 		set_days "$day"
 		change 5
 		[ $((day % 3)) != 0 ] || DAY=$day up --save-data --steady 0
-		back_up
+		back_up "$day"
 		[ $((day % 7)) != 0 ] || dcos backup prove shop
 		echo "night $day: $(disk used) bytes are used" >>"${FIGURES:-/dev/null}"
 	done
@@ -92,7 +97,7 @@ test_a_rollback_has_its_files_ready_before_the_services_stop() {
 	[ "$(sum /shop/files)" = "$saved" ]
 	not compgen -G "$DISK/trash/*/ready"
 	not compgen -G "$DISK/trash/*/today"
-	for id in $(dcos volume list --json | jq -r '.[] | select(.state == "TRASH").id'); do dcos volume remove --purge --yes "$id"; done
+	empty_trash
 }
 
 test_old_backups_give_way_to_new_ones_but_not_the_last_proved() {
@@ -108,6 +113,36 @@ test_old_backups_give_way_to_new_ones_but_not_the_last_proved() {
 	eventually 5 has_problem backups-cut
 }
 
+test_old_backups_give_way_to_a_restore_but_not_the_one_that_it_reads() {
+	dcos backup schedule --keep 20
+	dcos backup remove --yes "$(dcos backup list --json | jq -er '.[-1].id')" # the proved one
+	change 100
+	back_up
+	read=$(dcos backup list --json | jq -er '.[-1].id') before=$(local_backups)
+	leave_free $DATA_BYTES
+	dcos backup restore --yes /shop/files --backup "$read" 2>&1 | grep 'Room is short, so the old backup'
+	rm "$DISK/filler"
+	sum /shop/files | cmp - "$WORK/sum-$read"
+	[ "$(local_backups)" -lt "$before" ]
+	[ -e "$STORE_DIR/$read/backup.json" ]
+	empty_trash
+}
+
+test_an_old_backup_gives_way_to_a_move() {
+	dcos volume create /guest --node a2
+	head -c $DATA_BYTES /dev/urandom | tee "$(files_of /guest)/data" | sha256sum >"$WORK/guest"
+	leave_free $DATA_BYTES
+	dcos volume move /guest a1 2>&1 | grep 'Room is short, so the old backup'
+	rm "$DISK/filler"
+	sum /guest | cmp - "$WORK/guest"
+	dcos volume remove --yes /guest
+	empty_trash
+	for _ in 1 2; do
+		change 100
+		back_up
+	done
+}
+
 test_an_old_backup_gives_way_to_a_new_point() {
 	cd "$WORK/shop"
 	newest=$(newest_backup) before=$(local_backups)
@@ -121,7 +156,6 @@ test_an_old_backup_gives_way_to_a_new_point() {
 }
 
 test_a_backup_that_has_not_fitted_makes_room_and_goes_on() {
-	dcos backup schedule --keep 20
 	change 50
 	for _ in 1 2; do back_up; done # so the next one is expected to be as small
 	change 100

@@ -16,6 +16,7 @@ describe() { (cd "$(files_of /site/files)" && find . -type f -exec sha256sum {} 
 change() { head -c 4096 /dev/urandom | dd of="$(file large)" bs=4096 seek="$1" conv=notrunc status=none; }
 undo() { dcos compose rollback --with-data --yes --wait-timeout 300s 2>&1 | tee "$WORK/said"; }
 release() { VERSION=$1 up --save-data --steady 0; }
+remedy_of() { { dcos status --json || :; } | jq -er ".[] | select(.code == \"$1\").remedies[0].steps[0].run"; }
 in_trash() { dcos volume show --json /site/files | jq -er 'map(select(.state == "TRASH" and .point == null)) | max_by(.removed_us).id'; }
 
 test_a_rollback_keeps_the_files_that_are_the_same_and_the_trash_gets_the_others() {
@@ -79,9 +80,13 @@ END
 	pgrep -f '^dcos-node agent-copier' | xargs kill -KILL # the test has a pid namespace of its own
 	not wait $!
 	kill $holder
-	again=$(grep -o 'to finish, run `[^`]*' "$WORK/said" | cut -d'`' -f2)
-	$again --yes
+	said 'to finish, run `dcos compose'
+	eventually 30 eval "{ dcos status --json || :; } | grep 'has ended before the volume had its files'"
+	not remedy_of volume-lost
+	remedy_of project-left-down | sh -ex
 	describe | diff - "$WORK/then"
+	eventually 10 not has_problem volume-lost
+	eventually 10 not has_problem restore-unfinished
 }
 
 test_a_move_sends_only_what_the_backups_or_the_trash_of_its_target_lack() {

@@ -200,16 +200,15 @@ struct freed_room {
 	int64_t bytes;
 };
 
-/* A backup has files, and directories of files. Each is freed with its last name. */
-static void count_freed(struct freed_room *f, const char *path, int depth)
+/* A file is freed with its last name. Paths that are too long end the recursion. */
+static void count_freed(struct freed_room *f, const char *path)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct stat st;
 	if (lstat(path, &st) != 0)
 		return;
-	for (char **name = S_ISDIR(st.st_mode) && depth < 2 ? pool_names(&a, path) : NULL;
-	     name && *name; name++)
-		count_freed(f, arena_printf(&a, "%s/%s", path, *name), depth + 1);
+	for (char **name = S_ISDIR(st.st_mode) ? pool_names(&a, path) : NULL; name && *name; name++)
+		count_freed(f, arena_printf(&a, "%s/%s", path, *name));
 	const struct str inode = str_n((const char *)&st.st_ino, sizeof(st.st_ino));
 	const uintptr_t names = (uintptr_t)map_find(&f->links, inode) + 1;
 	(void)map_put(&f->links, inode, (void *)names); /* NOLINT(performance-no-int-to-ptr) */
@@ -222,7 +221,7 @@ static void list_freed(const volume_Ask *work, struct buf *lines)
 	for (size_t i = 0; i < work->copies_count; i++) {
 		const char *copy = work->copies[i];
 		AUTO_FREE char *point = copy[0] == '/' ? NULL : xasprintf("%s/%s", work->top, copy);
-		count_freed(&f, point ? point : copy, 0);
+		count_freed(&f, point ? point : copy);
 		buf_printf(lines, "%lld\n", (long long)f.bytes);
 	}
 	map_fini(&f.links);

@@ -117,7 +117,8 @@ bool points_may_go(const struct project_record *record, const char *id)
 		    (project_record_is_pending(release) || !release->next))
 			return false;
 	}
-	return is_superseded && !(failed && own == migrations_saved_by(record, failed));
+	return is_superseded && !dom_find(own->point, "converts") &&
+	       !(failed && own == migrations_saved_by(record, failed));
 }
 
 void points_record(struct project_record *record, struct release *release,

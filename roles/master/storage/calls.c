@@ -234,7 +234,12 @@ static void note_points(struct storage_op *op, struct volume_list *all)
 {
 	const struct storage *s = op->storage;
 	volume_each(all, v) {
-		if (v->point ? !v->stored : !select_is_live(v) || !select_is_database(v))
+		const struct storage_op *owner = map_find_c(&s->locks, select_key(v));
+		const bool is_read =
+			owner && owner->operation->type == volume_Operation_Type_RESTORE;
+		/* Nobody knows how much room a snapshot frees. */
+		if (v->point ? v->subvolume || is_read
+			     : !select_is_live(v) || !select_is_database(v))
 			continue;
 		for (char **project = select_projects(&op->call_arena, v); *project; project++)
 			s->add_points(s->master, *project, v, &op->call_arena);

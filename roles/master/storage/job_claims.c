@@ -173,7 +173,8 @@ void job_claims_ask_store(struct storage_op *op, volume_Answer *out)
 /* It never waits: a backup that has the store may itself wait for this job's project. */
 int job_claims_take_store(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
-	const struct claim wanted = claim_of(op, CLAIMS_BACKUPS);
+	struct claim wanted = claim_of(op, CLAIMS_BACKUPS);
+	wanted.kind = rules[volume_Operation_Type_MAKE_ROOM].kind;
 	op->makes_room = true;
 	if (op->storage->master->node.rehearsal ||
 	    board_obstacle(board_of(op), &wanted, now_of(op)))
@@ -187,7 +188,7 @@ int job_claims_may_prune(struct storage_op *op, volume_Answer *out UNUSED, struc
 	map_each(&op->storage->operations, row) {
 		const struct storage_op *other = row->value;
 		const volume_Operation *o = other->operation;
-		if (!other->progress.done &&
+		if (other != op && !other->progress.done &&
 		    ((o->type == volume_Operation_Type_BACKUP_RESTORE && !o->dry_run) ||
 		     (o->type == volume_Operation_Type_DUPLICATE && o->backup)))
 			return err_set(e, E_CONFLICT, "a restore may need them");

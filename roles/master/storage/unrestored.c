@@ -36,7 +36,16 @@ static const char *remedy_of(struct storage *s, struct arena *a, const char *nam
 	keyval_Item item;
 	if (store_read(s->master->store, &txn, &e) != 0 || table_get(txn, a, key, &item, &e) != 0)
 		return "";
-	return arena_str(a, pb_bytes_view(item.value));
+	return arena_printf(a, STR_FMT, STR_ARG(pb_bytes_view(item.value)));
+}
+
+/* A backup of the volume would not fit the others. A rollback's mark has no command, but its project has. */
+static void explain_loss(struct problem_list *l, struct problem *p, const char *run)
+{
+	problems_restate(l, p, "a restore or rollback has ended before the volume had its files");
+	p->remedy = run[0] ? arena_printf(&l->arena, "to finish it, run `%s`", run)
+			   : "repeat `rollback --with-data`; see `dcos-node help operations`";
+	p->remedies = NULL;
 }
 
 void unrestored_find_problems(struct storage *s, struct problem_list *l)
@@ -45,11 +54,15 @@ void unrestored_find_problems(struct storage *s, struct problem_list *l)
 		if (map_find_c(&s->locks, row->key))
 			continue;
 		const char *run = remedy_of(s, &l->arena, row->key);
-		struct problem *p = problems_add(
-			l, PROBLEM_RESTORE_UNFINISHED, row->key,
-			"a restore of several volumes has ended before this volume, so its "
-			"services stay down");
-		if (run && run[0])
+		struct problem *p = problems_find(l, PROBLEM_VOLUME_LOST, row->key);
+		if (p && p->rule == &problem_rules[PROBLEM_VOLUME_LOST])
+			explain_loss(l, p, run);
+		else
+			p = problems_add(
+				l, PROBLEM_RESTORE_UNFINISHED, row->key,
+				"a restore of several volumes has ended before this volume, "
+				"so its services stay down");
+		if (run[0])
 			problems_offer(l, p,
 				       (struct remedy){ .summary = "finish the restore",
 							.steps = { { .run = run } } });

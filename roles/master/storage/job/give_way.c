@@ -5,6 +5,7 @@
 #include "net/base/time.h"
 #include "net/json.h"
 #include "roles/data/proofs.h"
+#include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/mesos/disk_space.h"
@@ -26,6 +27,13 @@ struct store_survey {
 static bool is_whole(const volume_Backup *b)
 {
 	return b->lacking_count == 0 && !b->base_only;
+}
+
+static bool is_among(char *const *ids, const char *id)
+{
+	while (ids && *ids && !cstr_eq(*ids, id))
+		ids++;
+	return ids && *ids;
 }
 
 static bool is_sent(const struct store_survey *v, const char *id)
@@ -76,6 +84,8 @@ static int let_go(const struct store_survey *v, const struct stored_copy *copy)
 	volume_Backup b;
 	if (copy->worth == COPY_UNFINISHED)
 		return shelf_delete(v->shelf, copy->id);
+	if (is_among(j->restored, copy->id))
+		return 0;
 	if (shelf_read(v->shelf, copy->id, &b) != 0)
 		return j->err.code;
 	if (shelf_check_files(&v->far, &b) != 0)
@@ -186,13 +196,6 @@ int give_way_list_proved(struct volume_job *j, char ***out_ids)
 	return 0;
 }
 
-static bool is_among(char *const *ids, const char *id)
-{
-	while (*ids && !cstr_eq(*ids, id))
-		ids++;
-	return *ids != NULL;
-}
-
 struct old_copy {
 	char *id; /* of a backup, or "trash/ID" */
 	int64_t unix_us;
@@ -223,7 +226,7 @@ static int add_backups(const struct shelf *s, struct going_copies *g)
 	for (size_t i = 0; i < g->backup_count; i++) {
 		const volume_Backup *b = &g->backups[i];
 		unix_us = MIN(unix_us - 1, b->unix_us);
-		if (!b->off_site && !is_among(proved, b->id) &&
+		if (!b->off_site && !is_among(proved, b->id) && !is_among(j->restored, b->id) &&
 		    !store_rules_is_needed(g->backups, i, &live, time_unix_us()))
 			g->rows[g->count++] = (struct old_copy){ b->id, unix_us, NULL };
 	}
@@ -300,10 +303,16 @@ static int note_reach(const struct shelf *s, const struct going_copies *g, char 
 	return schedule_store(s->job, VOLUME_KEY_STATUS, volume_Status_fields, &status);
 }
 
-/* A point is of no use without one of its copies, so all go. */
-static int delete_point(struct volume_job *j, struct volume_list *all, const volume_Volume *copy)
+/* A point is of no use without one of its copies, so all go. A rollback may have come to need it. */
+static int delete_point(struct volume_job *j, const volume_Volume *copy)
 {
-	volume_each(all, v) {
+	struct volume_list all;
+	if (leader_list_aside(j, &all) != 0)
+		return j->err.code;
+	volume_each(&all, v)
+		if (cstr_eq(v->id, copy->id) && !v->may_go)
+			return 0;
+	volume_each(&all, v) {
 		char *source = select_source(j->arena, v);
 		const volume_Ask purge = { .verb = volume_Ask_Verb_PURGE,
 					   .sources = &source,
@@ -312,7 +321,6 @@ static int delete_point(struct volume_job *j, struct volume_list *all, const vol
 			continue;
 		if (remote_ask(j, job_node_of(v), purge) != 0)
 			return j->err.code;
-		v->may_go = false;
 		leader_warn(j, (volume_Warning){ .kind = "deleted", .subject = v->name },
 			    "Room is short, so the restore point of %s from %s was deleted",
 			    v->name, pg_time(j->arena, v->removed_us));
@@ -361,8 +369,7 @@ static int delete_oldest(const struct shelf *s, int64_t bytes, size_t *out_count
 	char **gone = arena_array(j->arena, char *, going.count + 1);
 	for (size_t i = 0; i < going.count && (!s->dir || schedule_may_delete(s)); i++) {
 		const struct old_copy *c = &going.rows[i];
-		if ((c->point ? delete_point(j, &going.volumes, c->point)
-			      : shelf_delete(s, c->id)) != 0)
+		if ((c->point ? delete_point(j, c->point) : shelf_delete(s, c->id)) != 0)
 			return j->err.code;
 		has_purged |= c->point != NULL;
 		if (c->point)
@@ -522,7 +529,7 @@ int give_way_to_repository(const struct shelf *s)
 	return s->schedule.history ? make_room(&v, UNLIMITED_BYTES, SHORTAGE_LITTLE) : 0;
 }
 
-/* ---- points and production ---- */
+/* ---- points, restores, moves and production ---- */
 
 /* Step by step as in give_way.h. The job holds the store's claim. */
 static int clear_store(const struct shelf *s, int64_t bytes)
@@ -535,16 +542,18 @@ static int clear_store(const struct shelf *s, int64_t bytes)
 	const bool failed = lacks_room_after_reclaim(s, bytes) &&
 			    (survey(s, &v) != 0 || make_room(&v, bytes, SHORTAGE_LITTLE) != 0);
 	const struct err copies = failed ? j->err : (struct err){ 0 };
-	if (pg_room_make(s, 0) == 0 && delete_oldest(s, bytes, &gone) == 0 &&
+	/* A restore may be about to replay the oldest WAL. */
+	if ((j->restored || pg_room_make(s, 0) == 0) && delete_oldest(s, bytes, &gone) == 0 &&
 	    (gone == 0 || pg_room_sweep(s) == 0))
 		j->err = copies;
 	return j->err.code;
 }
 
-bool give_way_to_point(struct volume_job *j, struct job_node node, int64_t bytes)
+bool give_way_to_copy(struct volume_job *j, struct job_node node, int64_t bytes)
 {
 	const struct shelf of_volumes = { .job = j, .node = node };
 	const struct err cause = j->err;
+	const struct volume_list listed = j->all;
 	const bool has_store = leader_order(j, volume_Call_Verb_TAKE_STORE, NULL, NULL) == 0;
 	struct store_disk before = { 0 }, of_store = { 0 };
 	struct shelf store;
@@ -562,7 +571,17 @@ bool give_way_to_point(struct volume_job *j, struct job_node node, int64_t bytes
 	}
 	const bool has_made = free_bytes_of(&of_volumes) > before.free_bytes + MIB;
 	j->err = cause;
+	j->all = listed;
 	return has_made;
+}
+
+void give_way_to_files(struct volume_job *j, struct job_node node, int64_t bytes)
+{
+	const struct err before = j->err;
+	if (!j->background && point_check_room(j, node, bytes) == E_NOSPACE)
+		(void)give_way_to_copy(j, node,
+				       bytes); /* or writing the files says what they lack */
+	j->err = before;
 }
 
 int give_way_to_production(struct volume_job *j)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The budget of a disk. Backups, restore points and production make room on it in this order:
+ * The budget of a disk. Backups, restore points, restores, moves and production make room on it in this order:
  *
  *   1. Unused images and build caches.
  *   2. Local copies of backups that are off site, in the order of store_rules.h. Such a copy goes only
@@ -33,6 +33,8 @@ int64_t give_way_find_oldest(const struct shelf *s);
 int give_way_list_proved(struct volume_job *j, char ***out_ids);
 /* After an upload: follows the repository's thinning. With a history, only the newest stays local. */
 int give_way_to_repository(const struct shelf *s);
-/* After a point has not fitted on that node. Returns whether anything has gone, and keeps the job's error. */
-bool give_way_to_point(struct volume_job *j, struct job_node node, int64_t bytes);
+/* After a copy has not fitted on that node. Returns whether anything has gone, and keeps the job's error. */
+bool give_way_to_copy(struct volume_job *j, struct job_node node, int64_t bytes);
+/* The same before files are restored or moved there, if they would not fit. Nothing goes for a proof. */
+void give_way_to_files(struct volume_job *j, struct job_node node, int64_t bytes);
 job_fn give_way_to_production; /* while a disk with copies is filling */

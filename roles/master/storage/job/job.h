@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "net/base/map.h"
 #include "roles/node/masters/master_client.h"
 #include "roles/master/storage/job/select.h"
 
@@ -18,12 +19,14 @@ struct volume_job {
 	char *id, *cluster_id;
 	int64_t recovered_us;
 	uint16_t registry_port;
-	bool found_rot;         /* in a copy that a new one was to build on */
-	bool background;        /* its copiers give way to tasks */
-	bool is_proof;          /* the proof judges the restored databases itself */
-	bool outdated;          /* another job had changed the record of the last watch_store */
-	bool has_waited;        /* for other work, since the last leader_list */
-	bool is_overtaken;      /* that work has moved a volume before this job could lock it */
+	bool found_rot;    /* in a copy that a new one was to build on */
+	bool background;   /* its copiers give way to tasks */
+	bool is_proof;     /* the proof judges the restored databases itself */
+	bool outdated;     /* another job had changed the record of the last watch_store */
+	bool has_waited;   /* for other work, since the last leader_list */
+	bool is_overtaken; /* that work has moved a volume before this job could lock it */
+	char **restored;   /* NULL, or the ids of the backups that it reads, and a final NULL */
+	struct map lists;  /* path -> the text of a backup's list that it has read; see shelf.c */
 	struct volume_list all; /* as of the last leader_list */
 };
 
@@ -137,6 +140,7 @@ struct replacement {
 	const char *again;             /* the command that makes only this replacement, or NULL */
 	bool moves;                    /* they are the volumes' present files */
 	bool fenced;                   /* an unreachable node has no writers any more */
+	bool is_half_done;             /* a volume may be neither old nor new; see unfinished.h */
 	struct remote_copier *patches; /* for each volume; see point_open_patch */
 	/* Brings the files there, while the users run. */
 	int (*fill)(struct volume_job *j, struct replacement *r);

@@ -106,5 +106,6 @@ int master_job_main(int argc, char **argv)
 			    .any = rc == E_CORRUPT };
 	(void)leader_call(&j, &end, &arena, &answer); /* it answers "ended" */
 	master_client_fini(&j.client);
+	map_fini(&j.lists);
 	return rc != 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creates and removes volumes, and brings them back from the trash. */
 #include "net/base/time.h"
-#include "roles/master/storage/job/job.h"
+#include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/unfinished.h"
@@ -300,6 +300,7 @@ static bool restores_in_place(struct volume_job *j, const volume_Volume *copy,
 	    !point_open_patch(j, r, v, copy, false, &r->patches[index]))
 		return false;
 	r->sources[index] = remote_stage(&r->patches[index]);
+	r->again = arena_printf(j->arena, "dcos volume restore --yes %s", copy->id);
 	return true;
 }
 
@@ -315,8 +316,11 @@ static int restore_fill(struct volume_job *j, struct replacement *r)
 			    !copy->point && !copy->stored && !r->volumes.rows[i].own_disk &&
 			    !replace_must_arrange(copy, &r->volumes.rows[i]);
 		r->sources[i] = select_source(j->arena, copy);
-		if (!near && !r->volumes.rows[i].server_path && !restores_in_place(j, copy, r, i) &&
-		    (manage_send_copy(j, copy, r, i) != 0 || replace_arrange(j, copy, r, i) != 0))
+		if (near || r->volumes.rows[i].server_path || restores_in_place(j, copy, r, i))
+			continue;
+		if (!r->volumes.rows[i].own_disk)
+			give_way_to_files(j, r->to, copy->used_bytes);
+		if (manage_send_copy(j, copy, r, i) != 0 || replace_arrange(j, copy, r, i) != 0)
 			return j->err.code;
 	}
 	for (size_t i = copies->count; i < r->volumes.count; i++) /* an anchor keeps its files */

@@ -2,6 +2,7 @@
 /* Moves volumes to another node, and empties a node of its data. */
 #include "net/base/time.h"
 #include "roles/data/anchor_volume.h"
+#include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/second_copy.h"
@@ -57,7 +58,8 @@ static int compare_with_earlier(struct volume_job *j, struct volume_pipe *p)
 		       : remote_step(&p->to, (volume_Ask){ 0 }, j->arena, &ready);
 }
 
-static int open_pipes(struct volume_job *j, struct replacement *r)
+/* They measure the volumes, for which the new node then makes room. */
+static int open_senders(struct volume_job *j, struct replacement *r)
 {
 	struct volume_pipe *pipes = r->arg =
 		arena_array(j->arena, struct volume_pipe, r->volumes.count);
@@ -71,6 +73,20 @@ static int open_pipes(struct volume_job *j, struct replacement *r)
 			continue;
 		if (remote_open(j, job_node_of(v), send, &pipes[i].from) != 0)
 			return j->err.code;
+		bytes += v->own_disk ? 0 : pipes[i].from.bytes;
+	}
+	give_way_to_files(j, r->to, bytes);
+	return 0;
+}
+
+static int open_receivers(struct volume_job *j, struct replacement *r)
+{
+	struct volume_pipe *pipes = r->arg;
+	int64_t bytes = 0;
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		volume_Volume *v = &r->volumes.rows[i];
+		if (replace_repeats(r, i))
+			continue;
 		bytes += pipes[i].from.bytes;
 		volume_Ask receive = { .verb = volume_Ask_Verb_RECEIVE,
 				       .dirs = &v->dir,
@@ -107,7 +123,7 @@ static int move_fill(struct volume_job *j, struct replacement *r)
 	if (leader_await_images(j, &r->volumes, r->to) != 0)
 		return j->err.code;
 	/* A second pass follows in any case: it spares the last one from reading recent files. */
-	if (open_pipes(j, r) != 0 || copy_pass(j, r, false) != 0)
+	if (open_senders(j, r) != 0 || open_receivers(j, r) != 0 || copy_pass(j, r, false) != 0)
 		return j->err.code;
 	for (int pass = 1; pass < WARM_PASSES_MAX; pass++) {
 		int64_t begun_us = time_now_us();

@@ -5,6 +5,7 @@
 #include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/stored.h"
+#include "roles/master/storage/job/unfinished.h"
 #include "roles/master/volume_index/volume_index.h"
 
 #define PACKAGE_START_US (5 * MINUTE)
@@ -53,6 +54,18 @@ int point_check_room(struct volume_job *j, struct job_node node, int64_t bytes)
 {
 	const volume_Ask look = { .verb = volume_Ask_Verb_LOOK, .copy_id = j->id, .bytes = bytes };
 	return remote_ask(j, node, look);
+}
+
+/* Nobody knows how much has changed. The usual free room mostly serves; else `all_bytes` must fit. */
+static int try_with_room(struct volume_job *j, struct job_node node, int64_t all_bytes,
+			 int (*attempt)(struct volume_job *j, const void *arg), const void *arg)
+{
+	const int64_t wanted_bytes[] = { 0, all_bytes };
+	int rc = attempt(j, arg);
+	for (size_t i = 0; rc == E_NOSPACE && i < ARRAY_LEN(wanted_bytes); i++)
+		if (give_way_to_copy(j, node, wanted_bytes[i]))
+			rc = attempt(j, arg);
+	return rc;
 }
 
 /* ---- saving ---- */
@@ -167,21 +180,19 @@ static int keep_copies(struct volume_job *j, const struct volume_list *volumes)
 	return 0;
 }
 
-/* Nobody knows how much has changed. The usual free room mostly serves; else all of the volumes must fit. */
+static int try_to_keep(struct volume_job *j, const void *volumes)
+{
+	const int rc = keep_copies(j, volumes);
+	leader_unlock(j); /* or no standby could take over while the others are copied */
+	return rc;
+}
+
 static int keep_copies_with_room(struct volume_job *j, const struct volume_list *volumes)
 {
-	int64_t wanted_bytes[] = { 0, 0 };
+	int64_t bytes = 0;
 	volume_each(volumes, v)
-		wanted_bytes[1] += v->used_bytes;
-	int rc = keep_copies(j, volumes);
-	leader_unlock(j); /* or no standby could take over while the others are copied */
-	for (size_t i = 0; rc == E_NOSPACE && i < ARRAY_LEN(wanted_bytes); i++) {
-		if (!give_way_to_point(j, job_node_of(volumes->rows), wanted_bytes[i]))
-			continue;
-		rc = keep_copies(j, volumes);
-		leader_unlock(j);
-	}
-	return rc;
+		bytes += v->used_bytes;
+	return try_with_room(j, job_node_of(volumes->rows), bytes, try_to_keep, volumes);
 }
 
 static int keep_all_copies(struct volume_job *j, const struct volume_list *volumes)
@@ -416,7 +427,8 @@ int point_finish(struct volume_job *j, struct replacement *r)
 			return j->err.code;
 	}
 	for (size_t i = 0; i < r->volumes.count; i++)
-		if (patches[i].session && remote_step(&patches[i], next, j->arena, &done) != 0)
+		if (patches[i].session && (unfinished_mark_change(j, r, i) != 0 ||
+					   remote_step(&patches[i], next, j->arena, &done) != 0))
 			return j->err.code;
 	return 0;
 }
@@ -445,12 +457,14 @@ static int add_to_parts(struct volume_job *j, const char *word, struct replaceme
 	if (select_matching(j->arena, &r->volumes, v.name, NULL).count > 0)
 		return 0;
 	(void)select_add(j->arena, &r->volumes, &v);
+	r->bytes += copy->used_bytes;
 	return 0;
 }
 
 /* While the services still run. An agent of 0.6.0 copies later, as does one that lacks the copy. */
-static int prepare(struct volume_job *j, const struct replacement *r)
+static int prepare(struct volume_job *j, const void *replacement)
 {
+	const struct replacement *r = replacement;
 	bool *is_served = arena_array(j->arena, bool, r->volumes.count);
 	struct volume_list copied = { 0 };
 	int64_t bytes = 0;
@@ -518,7 +532,8 @@ int point_restore(struct volume_job *j)
 			return j->err.code;
 	for (size_t i = 0; i < count; i++)
 		if (leader_order(j, volume_Call_Verb_LOCK, &parts[i].volumes, NULL) != 0 ||
-		    (o->dry_run && prepare(j, &parts[i]) != 0))
+		    (o->dry_run &&
+		     try_with_room(j, parts[i].to, parts[i].bytes, prepare, &parts[i]) != 0))
 			return j->err.code;
 	if (o->dry_run)
 		return 0;

@@ -278,7 +278,8 @@ static int install_part(struct volume_job *j, struct replacement *all, size_t co
 	int rc = unfinished_mark(j, all, count, index, &marked);
 	if (rc == 0)
 		rc = exchange_files(j, &all[index]);
-	if (rc != 0 && rc != E_CLOSED) /* a node that has gone may have installed the files */
+	/* A node that has gone may have installed the files. */
+	if (rc != 0 && rc != E_CLOSED && !all[index].is_half_done)
 		(void)unfinished_clear(j, &marked); /* or `status` names them */
 	return rc;
 }

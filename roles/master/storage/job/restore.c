@@ -8,6 +8,7 @@
 #include "roles/data/snapshot_room.h"
 #include "roles/master/storage/job/examine.h"
 #include "roles/master/storage/job/fallbacks.h"
+#include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
@@ -38,9 +39,22 @@ static void add_copy(struct arena *a, struct saved_copies *to, const volume_Volu
 	(void)select_add(a, &to->volumes, v);
 }
 
+/* What the files will take on the disk of their node's volumes. */
+static int64_t count_staged_bytes(const struct replacement *r, const struct saved_copies *from)
+{
+	int64_t bytes = 0;
+	for (size_t i = 0; i < r->volumes.count; i++) {
+		const volume_Volume *v = &r->volumes.rows[i];
+		if (!replace_repeats(r, i) && !v->own_disk && !v->server_path)
+			bytes += from->volumes.rows[i].used_bytes;
+	}
+	return bytes;
+}
+
 static int saved_fill(struct volume_job *j, struct replacement *r)
 {
 	struct saved_copies *from = r->arg;
+	give_way_to_files(j, r->to, count_staged_bytes(r, from));
 	for (size_t i = 0; i < r->volumes.count; i++) {
 		const volume_Volume *copy = &from->volumes.rows[i];
 		struct remote_copier stage;
@@ -640,6 +654,16 @@ static void warn_of_code(struct volume_job *j, const struct saved_copies *from)
 		saved_warn_of_code(j, from->volumes.rows[i], from->origins[i]->unix_us, true);
 }
 
+static char **list_origins(struct volume_job *j, const struct restore_plan *p)
+{
+	char **ids = arena_array(j->arena, char *, p->taken.count + 1), **next = ids;
+	for (const struct saved_copies *from = p->copies; from < p->copies + p->count; from++)
+		for (size_t i = 0; i < from->volumes.count; i++)
+			if (from->origins[i]->id)
+				*next++ = from->origins[i]->id;
+	return ids;
+}
+
 int restore_words(struct volume_job *j, const struct saved_backups *all, char *const *words,
 		  size_t count)
 {
@@ -658,6 +682,7 @@ int restore_words(struct volume_job *j, const struct saved_backups *all, char *c
 			places_announce(j, saved);
 	if (o->dry_run)
 		return 0;
+	j->restored = list_origins(j, &p);
 	if (place_parts(j, &p) != 0)
 		return j->err.code;
 	if (o->only_replays) { /* of one volume */

@@ -6,7 +6,7 @@
 #include "roles/data/proofs.h"
 #include "roles/master/volume_index/volume_index.h"
 
-#define EARLIER_MAX 100 /* base backups of single databases may lie between two whole backups */
+#define EARLIER_MAX 300 /* base backups of single databases may lie between two whole backups */
 
 /* A machine that was installed anew has another id, so the store's address counts as well. */
 static int find_node(struct shelf *s, char *word)
@@ -212,9 +212,10 @@ bool shelf_lacks_room(const struct shelf *s, int64_t bytes, enum shortage shorta
 				  .path = s->dir,
 				  .bytes = MAX(bytes, (int64_t)1) };
 	struct remote_copier c;
+	const bool was_background = s->job->background;
 	s->job->background = shortage == SHORTAGE_LITTLE; /* then the room must be ample */
 	const int rc = remote_open(s->job, s->node, list, &c);
-	s->job->background = false;
+	s->job->background = was_background;
 	if (rc == 0)
 		remote_close(&c);
 	return rc == E_NOSPACE;
@@ -263,6 +264,28 @@ static bool is_complete(const volume_Backup *b)
 	return ok;
 }
 
+/* Each reading starts a copier. A backup reads all lists often, and nobody else changes them meanwhile. */
+static int fetch_list(const struct shelf *s, volume_Ask get, struct buf *out)
+{
+	struct volume_job *j = s->job;
+	const bool keeps =
+		j->operation->type == volume_Operation_Type_BACKUP_CREATE && !s->off_site;
+	const char *known = keeps ? map_find_c(&j->lists, get.path) : NULL;
+	if (known)
+		buf_puts(out, known);
+	else if (fetch(s, get, out) != 0)
+		return j->err.code;
+	else if (keeps)
+		(void)map_put_c(&j->lists, get.path, arena_strdup(j->arena, buf_cstr(out)));
+	return 0;
+}
+
+static void forget_lists(const struct shelf *s, const char *backup)
+{
+	(void)map_remove_c(&s->job->lists, shelf_path(s, backup, BACKUP_MANIFEST_FILE));
+	(void)map_remove_c(&s->job->lists, shelf_path(s, backup, BACKUP_OFF_SITE_FILE));
+}
+
 int shelf_read(const struct shelf *s, const char *id, volume_Backup *out)
 {
 	AUTO_BUF struct buf json = BUF_INIT;
@@ -271,12 +294,13 @@ int shelf_read(const struct shelf *s, const char *id, volume_Backup *out)
 	const volume_Ask get_far = { .verb = volume_Ask_Verb_GET,
 				     .path = shelf_path(s, id, BACKUP_OFF_SITE_FILE) };
 	const bool was_far = is_far(s, id);
-	int rc = was_far ? E_NOTFOUND
-			 : fetch(s, shelf_ask(s, volume_Ask_Verb_GET, id, BACKUP_MANIFEST_FILE),
-				 &json);
+	int rc =
+		was_far ? E_NOTFOUND
+			: fetch_list(s, shelf_ask(s, volume_Ask_Verb_GET, id, BACKUP_MANIFEST_FILE),
+				     &json);
 	const bool may_be_far = rc == E_NOTFOUND && s->far && !s->off_site;
 	if (may_be_far)
-		rc = fetch(s, get_far, &json);
+		rc = fetch_list(s, get_far, &json);
 	if (rc != 0)
 		return rc;
 	if (pb_json_parse(j->arena, &volume_Backup_json, buf_cstr(&json), json.len, out, &j->err) !=
@@ -377,6 +401,7 @@ int shelf_check_files(const struct shelf *s, const volume_Backup *b)
 
 int shelf_keep_only_list(const struct shelf *s, const char *backup)
 {
+	forget_lists(s, backup);
 	return remote_ask(s->job, s->node,
 			  (volume_Ask){ .verb = volume_Ask_Verb_DELETE,
 					.path = shelf_path(s, backup, NULL),
@@ -385,6 +410,7 @@ int shelf_keep_only_list(const struct shelf *s, const char *backup)
 
 int shelf_delete(const struct shelf *s, const char *backup)
 {
+	forget_lists(s, backup);
 	return remote_ask(s->job, s->node,
 			  (volume_Ask){ .verb = volume_Ask_Verb_DELETE,
 					.path = shelf_path(s, backup, NULL) });

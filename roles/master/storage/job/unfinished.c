@@ -18,6 +18,21 @@ static int change(struct volume_job *j, keyval_Op op, keyval_Answer *out)
 	return e.code;
 }
 
+static int mark(struct volume_job *j, const struct replacement *r, const volume_Volume *v,
+		bool *out_is_new)
+{
+	const keyval_Op unless_marked = {
+		.key = key_of(j, v),
+		.value = pb_bytes_put(j->arena, str_of(r->again ? r->again : "")),
+		.has_if_revision = true,
+	};
+	keyval_Answer answer;
+	if (change(j, unless_marked, &answer) != 0)
+		return j->err.code;
+	*out_is_new = answer.changed && answer.changed->done;
+	return 0;
+}
+
 static struct str group_of(const volume_Volume *v)
 {
 	return v->kind == volume_Volume_Kind_NAMED
@@ -46,21 +61,23 @@ int unfinished_mark(struct volume_job *j, const struct replacement *all, size_t 
 {
 	for (const struct replacement *r = all + next; r < all + count; r++)
 		volume_each(&r->volumes, v) {
-			const keyval_Op unless_marked = {
-				.key = key_of(j, v),
-				.value = pb_bytes_put(j->arena, str_of(r->again ? r->again : "")),
-				.has_if_revision = true,
-			};
-			keyval_Answer answer;
+			bool is_new;
 			if (!shares_group(&all[next], v) ||
 			    !spans_parts(all + next + 1, count - next - 1, v))
 				continue;
-			if (change(j, unless_marked, &answer) != 0)
+			if (mark(j, r, v, &is_new) != 0)
 				return j->err.code;
-			if (answer.changed && answer.changed->done)
+			if (is_new)
 				(void)select_add(j->arena, out_marked, v);
 		}
 	return 0;
+}
+
+int unfinished_mark_change(struct volume_job *j, struct replacement *r, size_t index)
+{
+	const volume_Volume *v = &r->volumes.rows[index];
+	r->is_half_done = true;
+	return group_of(v).len > 0 ? mark(j, r, v, &(bool){ false }) : 0;
 }
 
 int unfinished_clear(struct volume_job *j, const struct volume_list *volumes)
