@@ -241,6 +241,7 @@ static int build(struct standby_keeper *k)
 		report(k, protect_Replica_State_STARTING,
 		       arena_printf(j->arena, "the database is being copied to %s", node.name));
 		k->report.as_of_us = 0;
+		j->outdated = false;
 		/* The copy must be of the server that runs now. */
 		rc = take_watch(k, &seen) || pg_standby_build(j, w, &k->primary, node);
 		pg_console_close(&k->primary);
@@ -248,6 +249,8 @@ static int build(struct standby_keeper *k)
 		     take_watch(k, &seen);
 		if (rc == 0 && seen.record && seen.record->epoch == w->record->epoch)
 			rc = pg_record_step(j, &seen, FAILOVER_BUILD, &k->facts);
+		if (j->outdated) /* the log's keeper has merely written first */
+			rc = 0;
 		k->build_after_us = rc != 0 ? time_now_us() + REBUILD_US : 0;
 	}
 	k->build_failure = rc != 0 ? j->err : (struct err){ 0 };
