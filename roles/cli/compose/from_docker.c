@@ -2,7 +2,7 @@
 /*
  * `dcos compose up --from-docker`:
  *
- *     look -> check -> send images -> stop Docker's containers -> copy -> up
+ *     look -> check -> send images -> stop Docker's containers -> copy -> up -> is all seen?
  *                                     `------ on failure: remove ours, start Docker's ------'
  *
  * Whatever can be refused comes before the stop. Docker's volumes and the project's directories are
@@ -11,11 +11,13 @@
 #include <signal.h>
 
 #include "roles/cli/compose/docker.h"
+#include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/piped.h"
 #include "roles/cli/compose/prepare.h"
 #include "roles/cli/image_build.h"
 #include "roles/cli/volumes.h"
 #include "roles/data/anchor_volume.h"
+#include "roles/data/volume_names.h"
 
 struct docker_container {
 	yyjson_val *facts; /* of `docker inspect` */
@@ -30,12 +32,20 @@ struct docker_copy {
 	struct docker_copy *next;
 };
 
+/* A service must find the copied files of `volume` at `target`. */
+struct docker_view {
+	const char *service, *target;
+	const char *volume, *place; /* place: "." or a relative path */
+	struct docker_view *next;
+};
+
 struct docker_move {
 	struct project *project;
 	struct arena *arena;
 	struct docker_container *containers; /* in the order of their starts */
 	size_t count;
 	struct docker_copy *copies;
+	struct docker_view *views;
 	struct dom *earlier_volumes; /* the cluster's, which a failure must leave alone */
 };
 
@@ -195,6 +205,13 @@ static const struct docker_source *add_source(struct docker_move *m, const char 
 	return *end;
 }
 
+static void add_view(struct docker_move *m, struct docker_view view)
+{
+	view.next = m->views;
+	m->views = arena_new(m->arena, struct docker_view);
+	*m->views = view;
+}
+
 /* RabbitMQ and others name their files after the host, which in Docker is the container's id. */
 static void keep_host_name(struct docker_move *m, const struct dom *service)
 {
@@ -256,8 +273,13 @@ static void plan_mount(struct docker_move *m, const struct dom *service, const s
 		actual ||
 		(source.path ? access(source.path, F_OK) == 0
 			     : source.volume && docker_inspect(m->arena, "volume", source.volume));
-	if (exists && !travels)
+	if (exists && !travels) {
 		(void)add_source(m, volume, source);
+		add_view(m, (struct docker_view){ .service = service->key,
+						  .target = target,
+						  .volume = volume,
+						  .place = dom_text(row, "subPath", ".") });
+	}
 	if (exists && !cstr_eq(dom_text(row, "mode", ""), "RO"))
 		keep_host_name(m, service);
 }
@@ -334,6 +356,10 @@ static int plan_other_volume(struct docker_move *m, const struct dom *service,
 			       "%s has its %s in Docker's volume %s, and would not see those files "
 			       "here; add the line '- %s' to its volumes",
 			       service->key, target, source.volume, target);
+	add_view(m, (struct docker_view){ .service = service->key,
+					  .target = target,
+					  .volume = volume,
+					  .place = source.place });
 	keep_host_name(m, service);
 	return 0;
 }
@@ -616,6 +642,44 @@ static bool is_copied(const struct docker_move *m, const char *volume)
 	return false;
 }
 
+/* The plan rests on Docker's images, so the kernel is asked what each new container really has. */
+static int check_view(struct docker_move *m, const struct service_instance *one,
+		      const struct docker_view *v, struct err *e)
+{
+	struct project *p = m->project;
+	const struct tool_call call = { .words = { "origin", v->target } };
+	const char *origin = "";
+	struct err why = { 0 };
+	if (instances_run_tool(p, one, &call, &origin, &why) != 0) {
+		(void)fprintf(stderr,
+			      "Warning: it is unknown whether %s sees the files that were copied "
+			      "for its %s (%s); look before you delete Docker's\n",
+			      v->service, v->target, why.text);
+		return 0;
+	}
+	const char *dir = strchr(volume_dir_of_name(m->arena, v->volume), '/');
+	const char *wanted = compose_path(&p->compose, dir, v->place);
+	if (str_ends(str_of(origin), str_of(wanted)))
+		return 0;
+	return err_set(e, E_CONFLICT,
+		       "%s does not see the files that were copied for its %s; add the line '- %s' "
+		       "to its volumes",
+		       v->service, v->target, v->target);
+}
+
+static int check_views(struct docker_move *m, struct err *e)
+{
+	if (project_fetch(m->project, e) != 0)
+		return e->code;
+	for (const struct service_instance *one = instances_running(m->project); one;
+	     one = one->next)
+		for (const struct docker_view *v = m->views; v && one->number == 1; v = v->next)
+			if (cstr_eq(v->service, one->service) && is_copied(m, v->volume) &&
+			    check_view(m, one, v, e) != 0)
+				return e->code;
+	return 0;
+}
+
 /* A release that is still on its way would bring the services back. */
 static int cancel_release(struct project *p, struct err *e)
 {
@@ -711,6 +775,8 @@ static int move(struct docker_move *m, const struct dom *apps, struct err *e)
 		rc = copy_volumes(m, apps, e);
 	if (rc == 0 && !c->interrupted)
 		rc = project_up(p, e);
+	if (rc == 0 && !c->interrupted && c->exit_code == 0)
+		rc = check_views(m, e);
 	if (rc != 0 || c->interrupted || c->exit_code != 0)
 		return go_back(m, e);
 	keep_stopped(m);

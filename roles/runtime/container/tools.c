@@ -50,6 +50,47 @@ static int tool_id(const dcos_ContainerSpec *s UNUSED, char *const *args UNUSED,
 	return dprintf(STDOUT_FILENO, "%u:%u\n", getuid(), getgid()) < 0 ? err_sys(e, "print") : 0;
 }
 
+/* mountinfo writes a space, a tab, a newline and a backslash as \ooo. */
+static char *read_mount_path(struct arena *a, struct str field)
+{
+	char *path = arena_str(a, field), *end = path;
+	for (size_t i = 0; i < field.len; i++) {
+		const char *c = field.p + i;
+		const bool is_escape = c[0] == '\\' && i + 3 < field.len;
+		*end++ = (char)(is_escape ? (c[1] - '0') * 64 + (c[2] - '0') * 8 + (c[3] - '0')
+					  : c[0]);
+		i += is_escape ? 3 : 0;
+	}
+	*end = '\0';
+	return path;
+}
+
+static int tool_origin(const dcos_ContainerSpec *s UNUSED, char *const *args, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_FREE char *mounts = NULL;
+	AUTO_FREE char *path = realpath(args[0], NULL);
+	const char *origin = path;
+	size_t longest = 0;
+	if (!path)
+		return errno == ENOENT ? 0 : err_sys(e, "find '%s'", args[0]);
+	if (file_read("/proc/self/mountinfo", &mounts, e) != 0)
+		return e->code;
+	for (struct str rest = str_of(mounts); rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n');
+		for (int field = 0; field < 3; field++)
+			(void)str_cut(&line, ' ');
+		const char *root = read_mount_path(&a, str_cut(&line, ' '));
+		const char *point = read_mount_path(&a, str_cut(&line, ' '));
+		const size_t length = strlen(point);
+		if (length < longest || !cstr_starts(path, point) || !strchr("/", path[length]))
+			continue;
+		longest = length;
+		origin = arena_printf(&a, "%s%s", root, path + length);
+	}
+	return dprintf(STDOUT_FILENO, "%s\n", origin) < 0 ? err_sys(e, "print") : 0;
+}
+
 /* ---- processes ---- */
 
 /* The numbers of fields in /proc/PID/stat, see proc(5). */
@@ -211,6 +252,7 @@ static const struct {
 } tools[] = {
 	{ "front-page", 2, tool_pass },
 	{ "id",     0, tool_id },
+	{ "origin", 1, tool_origin },
 	{ "pack",   2, tool_pack },
 	{ "ps",     0, tool_ps },
 	{ "signal", 1, tool_signal },

@@ -7,6 +7,7 @@
  *   pack follow|plain PATH                 writes a tar stream, see parcel.h
  *   unpack file|archive packed|UID:GID PATH  reads one
  *   id                                     prints UID:GID
+ *   origin PATH                            prints where PATH is in its file system; nothing if it is missing
  *   ps                                     prints a line of JSON for each process
  *   signal NUMBER                          signals the container's program
  *
