@@ -26,7 +26,7 @@ ROWS = {
         *"export restore proof reboot recovery".split(),
     ),
     "trouble": ("none", *HTTP_TROUBLES, "crashes", "crashes-later", *MIGRATIONS, *LOSSES),
-    "settings": ("off", "defaults"),
+    "settings": ("defaults", "off"),
 }
 
 
