@@ -232,7 +232,7 @@ static int take_step(struct copier_channel *c, struct file_session *s, struct er
 		return e->code;
 	if (ask->step >= ARRAY_LEN(steps) || (steps[ask->step].needs_path && !ask->path))
 		return err_set(e, E_UNSUPPORTED, "this agent is older than the master; upgrade it");
-	buf_reset(&s->data);
+	buf_fini(&s->data); /* an idle keeper needs no megabyte */
 	s->answer = (volume_Piece){ 0 };
 	if (steps[ask->step].fn(s, ask, e) != 0)
 		return e->code;
