@@ -9,7 +9,7 @@ from typing import NamedTuple
 HTTP_TROUBLES = ("500", "500-front", "500-behind", "hangs")
 MIGRATIONS = ("migrates-slowly", "migrates-crashes")
 LOSSES = ("empty", "damaged")
-# In each row, the values that cost the least processor time come first.
+# Most runs get the first value of a row. That is the cheapest, or the default.
 ROWS = {
     "service": ("plain", "login", "401", "404", "hostname", "polls", "slow", "worker"),
     "check": ("none", "real", "passes"),

@@ -237,7 +237,14 @@ class Project:
         update.join()
 
     def by_trial(self) -> None:
-        self.type_in(self.write(2, self.run.trouble) + " --try")
+        """Some places cannot be in a copy. The user hears of that first, and then accepts it."""
+        command = self.write(2, self.run.trouble) + " --try"
+        if self.run.place == "absolute" or (self.run.place, self.run.data) == ("layer", "sqlite"):
+            is_ok, said = self.call(f"{command}-only")
+            if is_ok or not re.search(UNCOVERED, said):
+                raise Stuck(f"a trial does not stop at data that it lacks: {said[-400:]}")
+            command += " --partial"
+        self.type_in(command)
 
     def by_auto(self) -> None:
         self.publish(1, 2, self.run.trouble)

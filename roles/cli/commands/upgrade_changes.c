@@ -79,6 +79,8 @@ const struct upgrade_change cluster_changes[] = {
 	                 "Run `dcos backup skip PROJECT PLACE` for data that needs no backup" },
 	{ 8, has_backups, "A proof or trial fails if a volume has lost most of its files",
 	                 "List the path of a cache or a queue in the label DCOS_NO_DATA" },
+	{ 8, NULL,       "A trial is not judged if its copy lacks some data, such as a path of the server",
+	                 "Add --partial, or give the project `x-dcos: {trial: {partial: true}}`" },
 	{ 8, NULL,       "The first `compose up` that changes a service with variables or files seals them, and then `--revert` refuses",
 	                 "Release only when the upgrade is to stay" },
 	{ 8, NULL,       "Nightly backups, saved WALs, weekly proofs, the regular probe and rebalancing begin a day after all nodes are upgraded",

@@ -86,6 +86,7 @@ static const struct flag up_flags[] = {
 	VALUES("scale", compose.scale, "SERVICE=NUMBER of instances (repeat)"),
 	SWITCH("try", try_now, "first try the update on a sealed copy of the data"),
 	SWITCH("try-only", compose.stop, "the same, but stop after the report"),
+	SWITCH("partial", abandon_volumes, "try it although the copy cannot have all data"),
 	SWITCH("force-recreate", compose.recreate, "also restart what has not changed"),
 	SWITCH("no-recreate", compose.no_recreate, "only start what is missing"),
 	SWITCH("save-data", compose.save_data, "first copy the volumes, for `rollback --with-data`"),

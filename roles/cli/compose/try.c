@@ -73,6 +73,8 @@ int try_and_release(struct project *p, struct project *test, struct dom *order, 
 	if (project_require_stored(p, e) != 0 || project_release(p, order, true, e) != 0 ||
 	    c->interrupted || (test->cli && add_test(p, test, order, e) != 0))
 		return e->code;
+	if (c->flags.abandon_volumes)
+		dom_put_bool(order, "partial", true);
 	const project_Operation o = {
 		.type = project_Operation_Type_TRIAL,
 		.name = (char *)p->name,
@@ -83,6 +85,7 @@ int try_and_release(struct project *p, struct project *test, struct dom *order, 
 	};
 	if (operation_run(c, &o, &p->facts, &result, e) != 0)
 		return cli_wait_result(c, e->code);
+	dom_remove(order, dom_find(order, "partial"));
 	if (result.falls_short) /* its lines have said why */
 		return cli_wait_result(c, err_set(e, E_CONFLICT, "%s", ""));
 	if (result.release > 0)

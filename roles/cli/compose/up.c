@@ -201,6 +201,8 @@ int compose_cmd_up(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE,
 			       "a trial runs an update on the project's present data; leave out "
 			       "--dry-run, --renew-anon-volumes, --from-docker and --clone-of");
+	if (f->abandon_volumes && !f->try_now && !f->compose.stop)
+		return err_set(e, E_USAGE, "--partial is for a trial; add --try");
 	c->flags.compose.detach |= f->compose.stop;
 	if (!f->compose.from_docker)
 		goes_on_note("cancelled before anything was deployed");

@@ -172,7 +172,7 @@ static const struct compose_key content[] = {
 static const struct compose_key include[] = {
 	KEY("path", AS_PATH, IS_LIST), KEY("env_file", AS_PATH, IS_LIST), KEY("project_directory", AS_PATH), END,
 };
-static const struct compose_key trial[] = { TEXT("test"), BOOL("pushes"), END };
+static const struct compose_key trial[] = { TEXT("test"), BOOL("pushes"), BOOL("partial"), END };
 static const struct compose_key x_dcos_of_project[] = { LABELS("edge"), OBJECT("trial", 0, trial), END };
 static const struct compose_key top[] = {
 	TEXT("name"), TEXT("version"), OBJECT("include", IS_LIST | IS_SHORT, include),

@@ -60,7 +60,7 @@ static const struct order_member of_release[] = {
 	{ "scale",         MAP,    is_count,        LIMIT_COMPOSE_SERVICES, 0,                  "a map from services to numbers" },
 	{ "hostNames",     MAP,    is_host,         LIMIT_COMPOSE_SERVICES, HOST_BYTES,         "a map from services to host names" },
 	{ "steadySeconds", SINGLE, is_amount,       0,                      0,                  "a number, not below 0" },
-	COUNT("stopSeconds"),
+	COUNT("stopSeconds"), SWITCH("partial"), /* only a trial reads that */
 	SWITCH("saveData"), SWITCH("restoreData"), SWITCH("allData"), COUNT("before"), SWITCH("upgradePostgres"), SWITCH("stopFirst"), SWITCH("onlyImages"),
 	TEXT("commit", LIMIT_RELEASE_TEXT_BYTES), TEXT("author", LIMIT_RELEASE_TEXT_BYTES), TEXT("message", LIMIT_RELEASE_TEXT_BYTES),
 	SWITCH("force"), SWITCH("noDeps"), SWITCH("recreate"), SWITCH("noRecreate"), SWITCH("removeOrphans"),

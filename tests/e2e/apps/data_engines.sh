@@ -55,6 +55,20 @@ test_a_small_database_hides_no_loss_of_its_neighbour() {
 	dcos compose down -v
 }
 
+test_a_first_proof_notices_that_only_the_first_table_is_back() {
+	project first <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
+	up
+	file=$(files_of /first/data)/main.db
+	sqlite3 "$file" 'CREATE TABLE migrations AS SELECT 1'
+	dcos backup create
+	sqlite3 "$file" "$(printf 'CREATE TABLE %s AS SELECT value FROM generate_series(1, 5);' users orders)"
+	refused 'not judged: this backup lacks most of the rows that the volume data has today (counted: 1, today 11)' prove /first
+	dcos backup create
+	sqlite3 "$file" 'INSERT INTO orders SELECT value FROM generate_series(6, 30)'
+	prove /first
+	dcos compose down -v
+}
+
 test_the_lists_of_migrations_hide_no_loss_and_a_queue_may_empty() {
 	project rails <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
 	up
@@ -164,7 +178,8 @@ END
 	up
 	eventually 10 redis rpush jobs first
 	echo "services: {web: {image: '$BOX', stop_signal: SIGKILL}}" >compose.override.yaml
-	up --try
+	refused "Trial not judged, so jobs is unchanged: the copy would lack $WORK/spool" up --try
+	up --try --partial
 	said "Trial passed, but was tried without $WORK/spool"
 	redis rpush jobs second
 	dcos compose rollback --with-data --yes

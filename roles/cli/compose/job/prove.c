@@ -300,6 +300,7 @@ static bool compare_with_last_pass(struct project_trial *t, const struct proved_
 		return trial_give_up(t, &e);
 	const struct dom *passed = dom_json_read(t->arena, answer_json(&last));
 	const bool is_older = !is_recorded(b) && strcmp(b->id, dom_text(passed, "backup", "")) < 0;
+	const bool is_old = is_older || is_of_earlier_release(t->original, b);
 	const struct dom *before =
 		is_older || b->wanted->accept_loss ? NULL : dom_find(passed, "contents");
 	const char *when =
@@ -312,7 +313,7 @@ static bool compare_with_last_pass(struct project_trial *t, const struct proved_
 	       trial_data_compare(t, b->wanted->accept_loss ? contents : before, contents, when,
 				  advice) &&
 	       (b->wanted->accept_loss ||
-		trial_data_check_empty(t, before, contents, PROVE_ANEW)) &&
+		trial_data_compare_with_original(t, before, contents, is_old, PROVE_ANEW)) &&
 	       (b->wanted->partial ||
 		trial_data_require_counts(
 			t, contents, arena_printf(t->arena, "dcos backup prove %s --partial", id)));

@@ -176,33 +176,6 @@ bool trial_data_count(struct project_trial *t, struct project *p, const struct d
 	return true;
 }
 
-static bool is_empty_database(const struct dom *row)
-{
-	return dom_find(row, "filled") && size_of(row).filled == 0;
-}
-
-static bool is_first_count(const struct dom *before, const struct dom *row)
-{
-	return is_empty_database(row) && !dom_find(dom_find(before, row->key), "filled");
-}
-
-bool trial_data_check_empty(struct project_trial *t, const struct dom *before,
-			    const struct dom *now, const char *advice)
-{
-	struct dom *live = dom_new(t->arena, DOM_MAP);
-	bool has_empty = false;
-	dom_each(now, row)
-		has_empty |= is_first_count(before, row);
-	if (has_empty && !trial_data_count(t, t->original, NULL, live))
-		return false;
-	dom_each(live, row)
-		if (size_of(row).filled > 0 && is_first_count(before, dom_find(now, row->key)))
-			return trial_stop(t, TRIAL_NOT_JUDGED,
-					  "%s has rows, but had none at this backup; %s", row->key,
-					  advice);
-	return true;
-}
-
 /* ---- comparing ---- */
 
 /* The key of the volume, or of the database's server. */
@@ -372,6 +345,51 @@ bool trial_data_compare(struct project_trial *t, const struct dom *before, const
 					  "label " DATA_LIST_LABEL,
 					  old->key, describe_files(dom_find(now, old->key)), when,
 					  describe_files(old), advice);
+	}
+	return true;
+}
+
+/* ---- a copy that has no forerunner ---- */
+
+static bool is_counted(const struct dom *row)
+{
+	return dom_find(row, "filled") != NULL;
+}
+
+/* MongoDB lists no database without documents, so a new server counts even if it has none. */
+static bool is_first_count(const struct dom *before, const struct dom *row)
+{
+	const struct dom *old = dom_find(before, row->key);
+	const bool is_volume = dom_find(row, "files") != NULL;
+	return is_counted(row) ? !is_counted(old)
+			       : !old && !is_volume && !dom_find(row, "unchecked");
+}
+
+bool trial_data_compare_with_original(struct project_trial *t, const struct dom *before,
+				      const struct dom *now, bool is_old, const char *advice)
+{
+	struct dom *live = dom_new(t->arena, DOM_MAP);
+	bool is_needed = false;
+	dom_each(now, row)
+		is_needed |= is_first_count(before, row);
+	if (is_needed && !trial_data_count(t, t->original, NULL, live))
+		return false;
+	dom_each(live, today) {
+		const struct database_size saved = size_of(dom_find(now, today->key));
+		const struct dom *whole = dom_find(now, whole_of(t->arena, today->key));
+		if (size_of(today).filled == 0 || is_counted(dom_find(before, today->key)) ||
+		    !whole || dom_find(whole, "unchecked"))
+			continue;
+		if (saved.filled == 0 && (!is_old || is_counted(dom_find(now, today->key))))
+			return trial_stop(t, TRIAL_NOT_JUDGED,
+					  "%s has rows, but had none at this backup; %s",
+					  today->key, advice);
+		if (!is_old && databases_have_vanished(size_of(today), saved))
+			return trial_stop(t, TRIAL_NOT_JUDGED,
+					  "this backup lacks most of the rows that %s has today "
+					  "(counted: %lld, today %lld); %s",
+					  today->key, (long long)saved.rows,
+					  (long long)size_of(today).rows, advice);
 	}
 	return true;
 }

@@ -21,9 +21,12 @@ const struct data_entry *trial_data_list(struct project *p);
 bool trial_data_count(struct project_trial *t, struct project *p, const struct dom *before,
 		      struct dom *out);
 bool trial_data_has_volume(const struct dom *counted, const char *name); /* in any group */
-/* Stops if a database without a count in `before` is empty, and that of the original is not. */
-bool trial_data_check_empty(struct project_trial *t, const struct dom *before,
-			    const struct dom *now, const char *advice);
+/*
+ * Stops if a database without a count in `before` lacks most of the original's rows. A copy that
+ * `is_old` may have any number of rows but none.
+ */
+bool trial_data_compare_with_original(struct project_trial *t, const struct dom *before,
+				      const struct dom *now, bool is_old, const char *advice);
 /* The end of a verdict, which names the parts that were not counted or not read; or "". */
 const char *trial_data_unchecked(const struct dom *now);
 /* Stops if a SQL database was found, but not counted. `instead` is the command that accepts that. */

@@ -26,6 +26,7 @@ struct update_trial {
 	struct project_trial trial;
 	const struct dom *order;
 	bool must_count;        /* nobody reads its report, so it may not pass with a remark */
+	bool is_partial;        /* the copy may lack some places of data */
 	yyjson_val *running;    /* the original's release */
 	struct dom *collations; /* of the copy's databases before the update */
 	struct dom *contents;   /* of the copy before the update */
@@ -312,6 +313,7 @@ static int prepare(struct update_trial *u, struct dom *order, struct err *e)
 	     (complete_update(p, order, e) != 0 || check_only_images_change(p, order, e) != 0)) ||
 	    (is_automatic && check_all_is_saved(p, is_partial, e) != 0))
 		return e->code;
+	u->is_partial = is_partial || dom_true(p->compose.model, "x-dcos.trial.partial");
 	const char *test = dom_text(p->compose.model, "x-dcos.trial.test", NULL);
 	if (test && !dom_find(p->compose.inactive, test))
 		return err_set(e, E_INVALID,
@@ -325,6 +327,16 @@ static int prepare(struct update_trial *u, struct dom *order, struct err *e)
 
 /* ---- the trial, and its release ---- */
 
+static bool check_all_is_copied(struct update_trial *u, const char *left_out)
+{
+	return !left_out || u->is_partial ||
+	       trial_stop(&u->trial, TRIAL_NOT_JUDGED,
+			  "the copy would lack %s; " TRIAL_DATA_ADVICE
+			  ". To try the other data alone, add --partial, or give the project "
+			  "`x-dcos: {trial: {partial: true}}`",
+			  left_out);
+}
+
 static void judge(struct update_trial *u)
 {
 	struct project_trial *t = &u->trial;
@@ -333,8 +345,9 @@ static void judge(struct update_trial *u)
 	const struct data_entry *data = trial_data_list(p);
 	const char *left_out = data_list_left_out(&p->facts, data, data_is_in_clones);
 	if (trial_open(t, arena_printf(&p->facts, "%s-trial", p->to.group)) &&
-	    check_original_unchanged(u) && start_running_release(u) && update_copy(u) &&
-	    check_contents(u) && check_no_new_database(u, data) && check_collations(u) &&
+	    check_all_is_copied(u, left_out) && check_original_unchanged(u) &&
+	    start_running_release(u) && update_copy(u) && check_contents(u) &&
+	    check_no_new_database(u, data) && check_collations(u) &&
 	    (!test || trial_run_test(t, test, u->order)))
 		report_way_back(u);
 	trial_close(t);
