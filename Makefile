@@ -5,22 +5,22 @@
 
 VERSION = 0.7.0
 
-# Debian packages: to build, to test, to analyse (make lint, san, fuzz-*).
-PACKAGES_build += gcc libc6-dev clang bpftool libbpf-dev linux-libc-dev protobuf-compiler python3-protobuf \
+# Debian packages: to build, to test, to analyse (make lint, san, fuzz-*). GCC 16 and Node.js 26 are the machine's own.
+PACKAGES_build += binutils libc6-dev clang bpftool libbpf-dev linux-libc-dev protobuf-compiler python3-protobuf \
 	python3 perl patch bzip2 xz-utils
 PACKAGES_quick += busybox-static curl jq iproute2 bind9-dnsutils procps util-linux openssl nftables ca-certificates netbase
 PACKAGES_test += $(PACKAGES_quick) chromium zsh fish \
 	default-jre-headless libzookeeper-java libslf4j-java zookeeper-bin python3-kazoo \
 	docker-registry skopeo iptables tcpdump containernetworking-plugins python3-pyftpdlib docker.io runc crun \
 	nghttp2-client python3-grpcio \
-	$(if $(shell command -v sudo),,sudo) \
-	$(if $(shell command -v npm),,nodejs npm)    # some nodejs packages have npm in them and conflict with Debian's
+	$(if $(shell command -v sudo),,sudo)
 # Clients of others from npm, for tests/e2e/mesos/frameworks.sh and zookeeper.sh.
 mesos-framework_NPM = 0.5.3
 node-zookeeper-client_NPM = 1.1.3
 PACKAGES_vm += qemu-system-x86 debootstrap wireguard-tools
-PACKAGES_check += clang-tidy clang-format shellcheck shfmt mypy
-PACKAGES_san += libclang-rt-dev lld
+LLVM = 22
+PACKAGES_check += clang-tidy-$(LLVM) clang-format shellcheck shfmt mypy
+PACKAGES_san += clang-$(LLVM) libclang-rt-$(LLVM)-dev lld-$(LLVM)
 
 # ---- Where things are ----
 B = build
@@ -48,14 +48,14 @@ NO_TABLES = -fno-asynchronous-unwind-tables  # 0.4 MB that only C++ reads; debug
 NO_PADDING = -falign-jumps=1                 # 57 kB of no-ops before the targets of jumps
 HARDEN = -fPIE -fstack-protector-strong -fstack-clash-protection
 DEBUG = -g1                                  # line numbers; -g adds variables, and a fifth to the time
-FLAGS = -std=gnu11 -O2 $(DEBUG) -pipe -ffunction-sections -fdata-sections $(NO_TABLES) -fno-omit-frame-pointer $(HARDEN) $(DEFS)
+FLAGS = -std=gnu23 -O2 $(DEBUG) -pipe -ffunction-sections -fdata-sections $(NO_TABLES) -fno-omit-frame-pointer $(HARDEN) $(DEFS)
 # $(call musl,DEPS,TOP): compile and link against the musl that we build, not the machine's libc
 musl = -nostdinc -isystem $(2)/dist/fortify -isystem $(1)/musl/libc/include -idirafter $(1)/musl/system/compiler \
 	-idirafter $(1)/musl/system -B $(1)/musl/libc/lib -static-pie
 GCC ?= gcc
 CC_musl = $(GCC)
-CC_san  = clang
-CC_fuzz = clang
+CC_san  = clang-$(LLVM)
+CC_fuzz = $(CC_san)
 SANITIZE = -fsanitize=address,undefined -fno-sanitize-recover=undefined
 FLAGS_musl = $(FLAGS) $(call musl,$(D),.) $(NO_PADDING)
 # This code mostly waits for people, the network or other programs. With -O1 it compiles in three quarters of the time.
@@ -103,7 +103,7 @@ stale = $(if $(filter-out $(file <$(1)),$(2)),FORCE)
 FORCE:
 define packages
 $(D)/.packages-$(1): $(call stale,$(D)/.packages-$(1),$(PACKAGES_$(1)))
-	$$(Q)mkdir -p $$(@D) && dist/scripts/install-packages $$(PACKAGES_$(1)) $(if $(filter build,$(1)),&& dist/scripts/check-tools) && echo '$$(PACKAGES_$(1))' > $$@
+	$$(Q)mkdir -p $$(@D) && dist/scripts/install-packages $$(PACKAGES_$(1)) $(if $(filter build,$(1)),&& dist/scripts/check-tools '$$(GCC)') && echo '$$(PACKAGES_$(1))' > $$@
 endef
 $(foreach set,build run quick test servers vm check san release,$(eval $(call packages,$(set))))
 

@@ -18,7 +18,7 @@
 #define TIGHT_PERCENT 75
 #define SPENT_PERCENT 88
 
-static _Thread_local struct {
+static thread_local struct {
 	size_t limit; /* 0: none */
 	unsigned processes;
 	size_t counts[BUDGET_USERS];

@@ -84,7 +84,7 @@ struct stream {
 	struct err *err;                 /* owned; why it broke */
 };
 
-static _Thread_local struct list orphans;
+static thread_local struct list orphans;
 
 static void stream_on_notify(struct loop_defer *d);
 static void stream_on_flush(struct loop_hook *h);

@@ -110,7 +110,7 @@ static void wake_event(struct view *v, const struct inotify_event *ev)
 static void wake_readable(struct loop_fd *w, int events)
 {
 	struct view *v = loop_fd_arg(w);
-	_Alignas(struct inotify_event) char bytes[2048];
+	alignas(struct inotify_event) char bytes[2048];
 	ssize_t len;
 	(void)events;
 	while ((len = read(v->inotify_fd, bytes, sizeof(bytes))) > 0)

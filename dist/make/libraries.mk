@@ -169,7 +169,7 @@ $(LIBC_musl): $(call src,musl)/.unpacked $(LIB_RECIPES) | $(D)/.warned
 	$(Q)rm $(D)/musl/libc/include/crypt.h        # it would hide libxcrypt's
 
 LIBCC_musl = $(GCC) $(call musl,$(abspath $(D)),$(CURDIR))
-LIBCC_san = clang
+LIBCC_san = $(CC_san)
 LIBFLAGS_musl = -O2 -pipe -ffunction-sections -fdata-sections $(NO_TABLES) $(HARDEN) -w
 LIBFLAGS_san = -O1 -g -fsanitize=address -fno-omit-frame-pointer -w   # undefined behaviour is looked for in our own code only
 # $(call library,flavour,name): its objects, archive and headers under build/deps/FLAVOUR

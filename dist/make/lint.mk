@@ -7,7 +7,7 @@ SCRIPTS = $(wildcard tests/*.sh tests/*/*.sh tests/e2e/*/*.sh tests/lint/files t
 $(D)/lint/node_modules: | $(D)/.packages-build
 	@$(call say,FETCH,linters)
 	$(Q)mkdir -p $(@D) && npm install --loglevel error --no-fund --no-audit --ignore-scripts --prefix $(@D) \
-		prettier@3.10.3 eslint@9.9.1 globals@17.15.1 typescript@5.9.3
+		prettier@3.10.3 eslint@10.17.0 @eslint/js@10 globals@17.16.0 typescript@7.1.2
 $(D)/lint/conda:                             # Debian 12 has no ruff
 	$(Q)command -v ruff >/dev/null || micromamba create -qy -p $(abspath $@) -c conda-forge ruff=0.16.9 || \
 		{ echo "ruff is missing: put ruff 0.16 or micromamba on PATH."; exit 1; }
@@ -31,7 +31,7 @@ NEW_FILES = $(if $(filter lint lint-tidy,$(MAKECMDGOALS)),$(shell tests/lint/new
 lint-tidy: $(patsubst %.c,$(B)/tidy/%.ok,$(filter $(CHECKED:.h=.c),$(CSRC) $(TESTS) $(filter $(NEW_FILES),$(LINTED))))
 $(B)/tidy/%.ok: $(O)/%.o .clang-tidy | $(D)/.packages-check
 	@$(call say,TIDY,$*.c)
-	$(Q)mkdir -p $(@D) && clang-tidy --quiet --warnings-as-errors='*' $(if $(DEEP),,--checks=-clang-analyzer-*) $*.c -- $(FLAGS) $(INCLUDES_musl) $(TIDY_LIBC) \
+	$(Q)mkdir -p $(@D) && clang-tidy-$(LLVM) --quiet --warnings-as-errors='*' $(if $(DEEP),,--checks=-clang-analyzer-*) $*.c -- $(FLAGS) $(INCLUDES_musl) $(TIDY_LIBC) \
 		$(if $(filter net/base/err.c,$*.c),,-include tests/lint/analyzer.h) 2>$(@:.ok=.err) || { cat $(@:.ok=.err) >&2; exit 1; }
 	$(Q)touch $@
 TIDY_LIBC = --target=x86_64-linux-musl -nostdlibinc -isystem $(D)/musl/libc/include -idirafter $(D)/musl/system

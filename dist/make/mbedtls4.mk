@@ -12,7 +12,7 @@ $(MBEDTLS4)/include/mbedtls/ssl.h:
 	$(Q)micromamba create -qy -p $(abspath $(MBEDTLS4)) -c conda-forge mbedtls=4.1
 $(B)/mbedtls4/%.o: %.c | $(MBEDTLS4)/include/mbedtls/ssl.h $(D)/src/cmocka/.unpacked
 	@$(call say,CC,$<)
-	$(Q)mkdir -p $(@D) && $(GCC) -std=gnu11 -O2 -g1 -D_GNU_SOURCE -ffunction-sections -fdata-sections $(WARN) -Werror=implicit -I. \
+	$(Q)mkdir -p $(@D) && $(GCC) -std=gnu23 -O2 -g1 -D_GNU_SOURCE -ffunction-sections -fdata-sections $(WARN) -Werror=implicit -I. \
 		-isystem $(MBEDTLS4)/include -isystem $(call src,cmocka)/include -MMD -MP -c $< -o $@
 $(B)/mbedtls4/cmocka.o: $(D)/src/cmocka/.unpacked
 	$(Q)mkdir -p $(@D) && cd $(<D) && $(GCC) -w $(cmocka_CFLAGS) -c $(cmocka_SRC) -o $(abspath $@)

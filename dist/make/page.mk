@@ -23,7 +23,7 @@ EMBEDDED += page_bundle=$(B)/gen/page.bundle
 
 # For tests/e2e/gui*.sh
 playwright-core_NPM = 1.66.1
-axe-core_NPM = 4.14.1
+axe-core_NPM = 4.14.2
 
 .PHONY: screenshots
 screenshots: all $(B)/npm/node_modules/playwright-core $(B)/npm/node_modules/axe-core ## pictures of every view of the web page: light, dark, 390 pixels wide

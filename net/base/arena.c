@@ -29,7 +29,7 @@
 struct arena_block {
 	struct arena_block *next;
 	size_t size, used;
-	_Alignas(ARENA_ALIGN) uint8_t data[];
+	alignas(ARENA_ALIGN) uint8_t data[];
 };
 
 /*
@@ -43,11 +43,11 @@ static const size_t spare_sizes[] = { ARENA_BLOCK_MAX, ARENA_BLOCK_FIRST, ARENA_
 #define SPARE_SIZES ARRAY_LEN(spare_sizes)
 #endif
 
-static _Thread_local struct arena_spares {
+static thread_local struct arena_spares {
 	struct arena_block *head;
 	size_t count;
 } spares[SPARE_SIZES];
-static _Thread_local size_t spares_max;
+static thread_local size_t spares_max;
 
 /* NULL: blocks of this size are not cached. */
 static struct arena_spares *spares_of(size_t size)
@@ -117,7 +117,7 @@ void arena_reset(struct arena *a)
 static bool round_up(size_t size, size_t *out)
 {
 	size_t n;
-	if (__builtin_add_overflow(size, (size_t)ARENA_ALIGN - 1, &n))
+	if (ckd_add(&n, size, (size_t)ARENA_ALIGN - 1))
 		return false;
 	*out = n & ~(size_t)(ARENA_ALIGN - 1);
 	return true;

@@ -11,8 +11,8 @@
 #define ARRAY_GROW(v, count, cap, first) \
 	do { \
 		if ((count) == (cap)) { \
-			(cap) = MAX(2 * (cap), (__typeof__(cap))(first)); \
-			(v) = xrealloc((v), (size_t)(cap) * sizeof(__typeof__(*(v)))); \
+			(cap) = MAX(2 * (cap), (typeof(cap))(first)); \
+			(v) = xrealloc((v), (size_t)(cap) * sizeof(typeof(*(v)))); \
 		} \
 	} while (0)
 
@@ -20,12 +20,12 @@
 #define ARRAY_GROW_IN(arena, v, count, cap, first) \
 	do { \
 		if ((count) == (cap)) { \
-			const size_t size_ = sizeof(__typeof__(*(v))); \
-			(cap) = MAX(2 * (cap), (__typeof__(cap))(first)); \
+			const size_t size_ = sizeof(typeof(*(v))); \
+			(cap) = MAX(2 * (cap), (typeof(cap))(first)); \
 			(v) = arena_resize((arena), (v), (count) * size_, (cap) * size_); \
 		} \
 	} while (0)
 
 /* Make room for v[count] and no more. For short arrays, which then need no capacity. */
 #define ARRAY_GROW_ONE(v, count) \
-	((v) = xrealloc((v), ((size_t)(count) + 1) * sizeof(__typeof__(*(v)))))
+	((v) = xrealloc((v), ((size_t)(count) + 1) * sizeof(typeof(*(v)))))

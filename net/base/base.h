@@ -3,7 +3,7 @@
 #pragma once
 
 #include <assert.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -27,8 +27,8 @@
 #define PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
 #define UNUSED __attribute__((unused))
 
-#define MIN(a, b) ({ __typeof__(a) min_a_ = (a); __typeof__(b) min_b_ = (b); min_a_ < min_b_ ? min_a_ : min_b_; })
-#define MAX(a, b) ({ __typeof__(a) max_a_ = (a); __typeof__(b) max_b_ = (b); max_a_ > max_b_ ? max_a_ : max_b_; })
+#define MIN(a, b) ({ typeof(a) min_a_ = (a); typeof(b) min_b_ = (b); min_a_ < min_b_ ? min_a_ : min_b_; })
+#define MAX(a, b) ({ typeof(a) max_a_ = (a); typeof(b) max_b_ = (b); max_a_ > max_b_ ? max_a_ : max_b_; })
 
 static inline void auto_free_(void *p) { free(*(void **)p); }
 static inline void auto_fd_(int *fd) { if (*fd >= 0) (void)close(*fd); }
@@ -36,7 +36,7 @@ static inline void auto_fd_(int *fd) { if (*fd >= 0) (void)close(*fd); }
 /* An owning local variable, released when it goes out of scope unless moved out. */
 #define AUTO_FREE __attribute__((cleanup(auto_free_)))
 #define AUTO_FD __attribute__((cleanup(auto_fd_)))
-#define MOVE(p) ({ __typeof__(p) moved_ = (p); (p) = NULL; moved_; })
+#define MOVE(p) ({ typeof(p) moved_ = (p); (p) = NULL; moved_; })
 #define MOVE_FD(fd) ({ int moved_ = (fd); (fd) = -1; moved_; })
 
 /* Allocators that abort instead of returning NULL. For small objects of fixed size. */

@@ -14,11 +14,11 @@
 #define SPARE_BYTES ((size_t)(512 * KIB))      /* of each size: a turn may hold many buffers until its end */
 
 /* Cached blocks, by size. musl would often unmap a freed block and map a new one for the next buffer. */
-static _Thread_local struct buf_spares {
+static thread_local struct buf_spares {
 	void **head;                     /* each block starts with the address of the next */
 	size_t count;
 } spares[SPARE_SIZES];
-static _Thread_local bool keeps_spares;
+static thread_local bool keeps_spares;
 
 /* NULL: blocks of this size are not cached. */
 static struct buf_spares *spares_of(size_t cap)
@@ -92,7 +92,7 @@ void buf_reset(struct buf *b)
 uint8_t *buf_room(struct buf *b, size_t len)
 {
 	size_t want;
-	if (b->failed || __builtin_add_overflow(b->len, len, &want) || want > b->max) {
+	if (b->failed || ckd_add(&want, b->len, len) || want > b->max) {
 		b->failed = true;
 		return NULL;
 	}

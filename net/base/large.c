@@ -7,10 +7,10 @@
 #define LARGE_BYTES     ((size_t)(1280 * KIB)) /* of each cached block; untouched pages are free */
 #define LARGE_SPARES    6
 
-static _Thread_local void *spares[LARGE_SPARES];
-static _Thread_local size_t spare_count;
-static _Thread_local bool keeps_spares;
-static _Thread_local size_t bytes_min = LARGE_BYTES_MIN;
+static thread_local void *spares[LARGE_SPARES];
+static thread_local size_t spare_count;
+static thread_local bool keeps_spares;
+static thread_local size_t bytes_min = LARGE_BYTES_MIN;
 
 static bool is_cached(size_t size)
 {

@@ -64,8 +64,8 @@ bool str_u64(struct str s, uint64_t *out)
 	for (size_t i = 0; i < s.len; i++) {
 		if (s.p[i] < '0' || s.p[i] > '9')
 			return false;
-		if (__builtin_mul_overflow(n, (uint64_t)10, &n) ||
-		    __builtin_add_overflow(n, (uint64_t)(s.p[i] - '0'), &n))
+		if (ckd_mul(&n, n, (uint64_t)10) ||
+		    ckd_add(&n, n, (uint64_t)(s.p[i] - '0')))
 			return false;
 	}
 	*out = n;

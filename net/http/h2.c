@@ -91,7 +91,7 @@ struct h2 {
 /* ---- exchanges ---- */
 
 static const struct stream_events end_events;
-static _Thread_local size_t pairs_served;        /* by all connections */
+static thread_local size_t pairs_served;        /* by all connections */
 
 static size_t pairs_ample(void) { return budget_bytes() / STARTED_BYTES; }
 

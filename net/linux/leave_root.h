@@ -2,7 +2,6 @@
 /* Turns a process of root into one of an ordinary user who may still listen on low ports. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

@@ -13,7 +13,7 @@ struct nft_watch {
 	const char *table;
 	void (*fn)(void *arg);
 	void *arg;
-	_Alignas(struct nlmsghdr) char bytes[8192]; /* the most that the kernel sends at once */
+	alignas(struct nlmsghdr) char bytes[8192]; /* the most that the kernel sends at once */
 };
 
 static bool is_about(const struct nlmsghdr *h, const char *table)

@@ -17,7 +17,7 @@ struct nl_msg {
 };
 /* Declare a local message buffer of `size` bytes. */
 #define NL_MSG(name, size) \
-	_Alignas(struct nlmsghdr) char name##_bytes[size]; \
+	alignas(struct nlmsghdr) char name##_bytes[size]; \
 	struct nl_msg name = { .bytes = name##_bytes, .max = (size) }
 
 /* Begin a message and return its zeroed body. */

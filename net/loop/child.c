@@ -123,7 +123,7 @@ void child_watches_free(struct loop *l)
 enum child_step { STEP_CGROUP, STEP_NETNS, STEP_MNTNS, STEP_STDIO, STEP_KEEP, STEP_EXEC };
 struct child_failure { int step, error; size_t index; };
 
-static _Noreturn void child_fail(int report_fd, enum child_step step, size_t index)
+[[noreturn]] static void child_fail(int report_fd, enum child_step step, size_t index)
 {
 	struct child_failure f = { .step = (int)step, .error = errno, .index = index };
 	(void)!write(report_fd, &f, sizeof f);       /* a failure cannot be reported */

@@ -6,14 +6,13 @@
 #pragma once
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
 /* The arena of this thread's current decoding, or NULL. Only pb_read sets it. */
 struct arena;
-extern _Thread_local struct arena *pb_arena;
+extern thread_local struct arena *pb_arena;
 
 /* Returns NULL over the arena's limit, or outside pb_read. `p` is NULL or an earlier result. */
 void *arena_pb_realloc(void *p, size_t size);

@@ -70,7 +70,7 @@ static void missing(struct json_reader *r, const struct json_place *at)
 static void *alloc(struct json_reader *r, const struct json_place *at, size_t n, size_t size)
 {
 	size_t bytes;
-	void *p = __builtin_mul_overflow(n, size, &bytes) ? NULL : arena_try(r->arena, bytes);
+	void *p = ckd_mul(&bytes, n, size) ? NULL : arena_try(r->arena, bytes);
 	if (!p)
 		(void)wrong(r, at, E_TOOBIG, "needs more memory than a request may use");
 	return p;

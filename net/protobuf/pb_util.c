@@ -15,11 +15,11 @@
 #define FIELD_BYTES 32
 #define FIELDS_MIN 1000000
 
-_Thread_local struct arena *pb_arena;
+thread_local struct arena *pb_arena;
 
 struct pb_block {
-	_Alignas(16) size_t cap;
-	_Alignas(16) uint8_t data[];
+	alignas(16) size_t cap;
+	alignas(16) uint8_t data[];
 };
 
 void *arena_pb_realloc(void *p, size_t size)
@@ -32,7 +32,7 @@ void *arena_pb_realloc(void *p, size_t size)
 		return p;
 	if (old && size < old->cap + old->cap / 2)
 		cap = old->cap + old->cap / 2;
-	if (__builtin_add_overflow(cap, sizeof(struct pb_block), &bytes))
+	if (ckd_add(&bytes, cap, sizeof(struct pb_block)))
 		return NULL;
 	struct pb_block *b = old ? arena_grow(pb_arena, old, sizeof(*old) + old->cap, bytes) : arena_try(pb_arena, bytes);
 	if (!b)

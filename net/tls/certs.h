@@ -2,7 +2,5 @@
 /* What a certificate is valid for. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Whether the first certificate of `pem` has an IP address among its names. */
 bool tls_cert_has_address(const char *pem);

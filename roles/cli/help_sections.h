@@ -5,8 +5,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 struct help_section {
 	const char *of; /* the command or group whose help has the section; "" for `dcos help` */
 	const char *title;

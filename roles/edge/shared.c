@@ -33,7 +33,7 @@ struct edge_memory {
 	bool warned_full;
 	uint32_t buckets[BUCKETS];       /* first slot of each bucket; 1-based */
 	struct client clients[(1 << CLIENT_BITS) + CLIENT_PLACES];
-	_Alignas(struct edge_slot) char slots[];
+	alignas(struct edge_slot) char slots[];
 };
 
 static size_t slot_bytes(const struct edge_shared *s)
@@ -138,7 +138,7 @@ static struct edge_slot *slot_new(const struct edge_shared *s, uint32_t *link)
 		if (!m->warned_full)
 			LOG(WARN, "too many servers: statistics of new ones cover one worker only", "max=%d", SLOTS_MAX);
 		m->warned_full = true;
-		struct edge_slot *own = aligned_alloc(_Alignof(struct edge_slot), slot_bytes(s));
+		struct edge_slot *own = aligned_alloc(alignof(struct edge_slot), slot_bytes(s));
 		assert(own);
 		return memset(own, 0, slot_bytes(s));
 	}

@@ -18,7 +18,7 @@ struct edge_traffic { uint64_t answers, errors, wait_us, doubtful, unanswered, r
 
 /* One worker's counters. Only that worker writes them, so they need no atomic instructions. */
 struct edge_counts {
-	_Alignas(64) uint64_t sessions;
+	alignas(64) uint64_t sessions;
 	uint64_t requests, bytes_in, bytes_out;
 	uint64_t answers[6];             /* by status class: [2] is 2xx, [0] is other */
 	uint64_t connect_errors, answer_errors, retries, redispatches, refused;

@@ -2,8 +2,6 @@
 /* Marathon-LB's templates for the whole edge: variables HAPROXY_*, and such files in ./templates. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "net/base/err.h"
 
 /*

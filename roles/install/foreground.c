@@ -49,7 +49,7 @@ static void on_stop_signal(int signo UNUSED)
 	_exit(0);
 }
 
-static _Noreturn void become_supervisor(void)
+[[noreturn]] static void become_supervisor(void)
 {
 	(void)setsid(); /* the terminal's signals go to the command alone */
 	(void)prctl(PR_SET_PDEATHSIG, SIGTERM);

@@ -37,7 +37,7 @@ static void *append(struct arena *a, void **rows, pb_size_t *count, size_t size)
 	(*count)++;
 	return row;
 }
-#define APPEND(a, rows, count) ((__typeof__(rows))append((a), (void **)&(rows), &(count), sizeof(*(rows))))
+#define APPEND(a, rows, count) ((typeof(rows))append((a), (void **)&(rows), &(count), sizeof(*(rows))))
 
 /* ---- simple values ---- */
 

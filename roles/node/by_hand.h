@@ -2,7 +2,6 @@
 /* For a role that a person has started: keeps its address, and names the roles that are missing. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct node;

@@ -109,7 +109,7 @@ static void serve_job(const struct keeper_rights *rights, const struct keeper_re
 	_exit(0);
 }
 
-static _Noreturn void serve(const struct keeper_rights *rights, int from)
+[[noreturn]] static void serve(const struct keeper_rights *rights, int from)
 {
 	(void)prctl(PR_SET_NAME, "dcos-keeper");
 	set_signals(SIG_IGN);

@@ -145,7 +145,7 @@ static void call(void **state)
 }
 
 /* In the child: the one test, as a cmocka group of one. */
-static _Noreturn void run_child(struct test *t, int out)
+[[noreturn]] static void run_child(struct test *t, int out)
 {
 	setpgid(0, 0);
 	snprintf(dir, sizeof dir, "/tmp/dcos-test.%d", getpid());

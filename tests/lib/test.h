@@ -44,7 +44,7 @@ void test_eq_mem(const void *got, const void *want, size_t n, const char *expr, 
 void test_near(double got, double want, double eps, const char *expr, const char *file, int line);
 void test_true(bool holds, const char *expr, const char *file, int line);
 void test_has(const char *got, const char *part, const char *expr, const char *file, int line);
-_Noreturn void test_fail(const char *file, int line, const char *fmt, ...) PRINTF(3, 4);
+[[noreturn]] void test_fail(const char *file, int line, const char *fmt, ...) PRINTF(3, 4);
 
 /* A copy of n bytes that ends where an unmapped page begins: reading one byte too far ends the test. Lives as long as the test. */
 void *test_edge(const void *bytes, size_t n);

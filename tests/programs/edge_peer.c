@@ -13,7 +13,6 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,7 +65,7 @@ static size_t head(struct in *in)
 
 static const char *header(const char *text, const char *name)
 {
-	static _Thread_local char value[256];
+	static thread_local char value[256];
 	for (const char *line = strstr(text, "\r\n"); line && line[2] != '\r'; line = strstr(line + 2, "\r\n")) {
 		size_t n = strlen(name);
 		if (strncasecmp(line + 2, name, n) != 0 || line[2 + n] != ':')

@@ -134,7 +134,7 @@ struct cluster {
 
 void cluster_open(struct cluster *c, uint64_t seed);
 void cluster_say(struct cluster *c, const char *fmt, ...) PRINTF(2, 3);
-_Noreturn void cluster_fail(struct cluster *c, const char *fmt, ...) PRINTF(2, 3);
+[[noreturn]] void cluster_fail(struct cluster *c, const char *fmt, ...) PRINTF(2, 3);
 #define CLUSTER_MUST(c, holds) ((holds) ? (void)0 : cluster_fail((c), "%s:%d: %s does not hold", __FILE__, __LINE__, #holds))
 static inline uint64_t below(struct cluster *c, uint64_t n) { return rnd_below(&c->rnd, n); }
 /* The caller may fill in `n` and `bytes`. */

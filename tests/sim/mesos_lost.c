@@ -127,7 +127,7 @@ struct lost_sim {
 	struct readers *readers;
 };
 
-static _Noreturn void fail(const struct lost_sim *s, const struct host *n, const char *what)
+[[noreturn]] static void fail(const struct lost_sim *s, const struct host *n, const char *what)
 {
 	printf("seed %llu: '%s', %d machines: after %lld ms: %s%s%s\nreplay: make sim SIM=lost SEEDS=%llu-%llu V=1\n", (unsigned long long)s->seed,
 	       s->way->name, s->count, (long long)((s->now_us - s->begin_us) / MSEC), n ? n->id : "", n ? ": " : "", what, (unsigned long long)s->seed,

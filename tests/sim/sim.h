@@ -132,7 +132,7 @@ struct sim *sim_new(const struct sim_kind *kind, uint64_t seed, size_t count);
 void sim_free(struct sim *s);
 void sim_clear_dirs(pid_t pid);      /* what the process `pid` keeps on disk, or a killed one of the same number has left */
 void sim_say(struct sim *s, int member, const char *fmt, ...) PRINTF(3, 4);  /* into the story; member 0: none */
-_Noreturn void sim_fail(struct sim *s, const char *fmt, ...) PRINTF(2, 3);
+[[noreturn]] void sim_fail(struct sim *s, const char *fmt, ...) PRINTF(2, 3);
 void sim_run(struct sim *s, int64_t us);             /* so much time passes */
 /* Until it holds, at most so long; false: it does not. */
 bool sim_run_until(struct sim *s, bool (*holds)(struct sim *s), int64_t us);

@@ -51,7 +51,7 @@ struct files {
 static void on_inotify(struct loop_fd *w, int events UNUSED)
 {
 	struct files *f = loop_fd_arg(w);
-	_Alignas(struct inotify_event) char buf[4096];
+	alignas(struct inotify_event) char buf[4096];
 	ssize_t n;
 	while ((n = read(f->fd, buf, sizeof(buf))) > 0)
 		for (char *at = buf; at < buf + n; ) {

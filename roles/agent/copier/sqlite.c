@@ -194,7 +194,7 @@ static void note_failure(struct arena *a, volume_Finding *f, const struct err *e
 }
 
 /* Writes a volume.Finding to `report`, which is the only descriptor that it keeps. */
-static _Noreturn void read_confined(const char *scratch, int report)
+[[noreturn]] static void read_confined(const char *scratch, int report)
 {
 	struct arena a = ARENA_INIT;
 	struct buf bytes = BUF_INIT;

@@ -20,7 +20,7 @@
 #define COPY_BYTES (1 << 30)
 #define NOT_FOUND 127                        /* the shell's status for "command not found" */
 
-static _Noreturn void run_client(const char *program, const char *uri, const char *to, int out_fd)
+[[noreturn]] static void run_client(const char *program, const char *uri, const char *to, int out_fd)
 {
 	char *const argv[] = { (char *)program, "fs", "-copyToLocal", (char *)uri, (char *)to, NULL };
 	int null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);

@@ -387,7 +387,7 @@ static void on_changed(struct journal *j, const struct inotify_event *ev)
 static void on_inotify(struct loop_fd *w, int events UNUSED)
 {
 	struct journal *j = loop_fd_arg(w);
-	_Alignas(struct inotify_event) char buf[4096];
+	alignas(struct inotify_event) char buf[4096];
 	ssize_t n;
 	while ((n = read(j->fd, buf, sizeof(buf))) > 0)
 		for (char *at = buf; at < buf + n;) {

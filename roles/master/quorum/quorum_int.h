@@ -122,7 +122,7 @@ ssize_t sums_majority(const struct str *said, size_t count, size_t voters);
 /* ---- forget.c ---- */
 
 /* Record that this master's state is wrong, and restart the process, which then discards it. */
-_Noreturn void quorum_start_over(struct quorum *q, const char *reason);
+[[noreturn]] void quorum_start_over(struct quorum *q, const char *reason);
 
 /* ---- api.c ---- */
 

@@ -152,7 +152,7 @@ static int start_one(const struct name_options *how UNUSED, struct local_contain
 	return c->running ? 0 : local_start(c, e);
 }
 
-static int stop_by(__typeof__(local_stop) *stop, const struct name_options *how, struct local_container *c, struct err *e)
+static int stop_by(typeof(local_stop) *stop, const struct name_options *how, struct local_container *c, struct err *e)
 {
 	uint64_t seconds = (uint64_t)(c->row.stop_us / SEC);
 	int signo = how->signal ? word_signal(how->signal) : c->row.stop_signal;

@@ -257,7 +257,7 @@ static int monitor(struct local_container *c, bool here, int told_fd, struct err
 int local_run(struct local_container *c, struct err *e) { return monitor(c, true, -1, e); }
 
 /* Runs the monitor as a daemon, detached from the terminal's session and descriptors. */
-static _Noreturn void leave(struct local_container *c, int told_fd)
+[[noreturn]] static void leave(struct local_container *c, int told_fd)
 {
 	struct err e = { 0 };
 	int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC);

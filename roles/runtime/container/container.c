@@ -356,7 +356,7 @@ static int child_steps(const dcos_ContainerSpec *s, const struct cgroup_host *h,
 
 enum { PIPE_SPEC, PIPE_STDOUT, PIPE_STDERR, PIPE_REPORT, PIPES };
 
-static _Noreturn void child_main(const struct cgroup_host *h, const char *cgroup, const struct container_join *join, int pipes[PIPES][2])
+[[noreturn]] static void child_main(const struct cgroup_host *h, const char *cgroup, const struct container_join *join, int pipes[PIPES][2])
 {
 	int spec_fd = pipes[PIPE_SPEC][0], report_fd = pipes[PIPE_REPORT][1];
 	struct err e = { 0 };
@@ -469,7 +469,7 @@ static int exec_steps(const struct container_place *place, const dcos_ContainerC
 /*
  * setns moves only children into a PID namespace, so this forks again and relays the exit status.
  */
-static _Noreturn void exec_main(const struct container_place *place, const dcos_ContainerCheck *what, int out_fd)
+[[noreturn]] static void exec_main(const struct container_place *place, const dcos_ContainerCheck *what, int out_fd)
 {
 	struct err e = { 0 };
 	int pid_fd = -1;

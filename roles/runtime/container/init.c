@@ -31,7 +31,7 @@ INLINE long call(long number, uintptr_t a, uintptr_t b, uintptr_t c)
 	return number;
 }
 
-INLINE _Noreturn void leave(int status)
+[[noreturn]] INLINE void leave(int status)
 {
 	(void)call(SYS_exit_group, status, 0, 0);
 	for (;;)
@@ -82,7 +82,7 @@ INLINE int reap_until(pid_t child)
 	return status;
 }
 
-_Noreturn void init_reap(pid_t program, int stop_signal)
+[[noreturn]] void init_reap(pid_t program, int stop_signal)
 {
 	uint64_t pending = 0;
 	shed();
@@ -98,7 +98,7 @@ static void init_on_term(int signo UNUSED)
 	leave(0);
 }
 
-_Noreturn void init_hold(void)
+[[noreturn]] void init_hold(void)
 {
 	(void)signal(SIGTERM, init_on_term);
 	(void)signal(SIGCHLD, SIG_IGN); /* the kernel reaps orphans */

@@ -13,6 +13,6 @@
  * the processes below it. After stop_signal, which the caller has blocked, it waits for all of
  * them, since a shell dies before the program it started.
  */
-_Noreturn void init_reap(pid_t program, int stop_signal);
+[[noreturn]] void init_reap(pid_t program, int stop_signal);
 /* Runs no program; just waits for SIGTERM. */
-_Noreturn void init_hold(void);
+[[noreturn]] void init_hold(void);

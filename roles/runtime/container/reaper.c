@@ -40,12 +40,12 @@ static int await_child(pid_t child, int on_cancel)
 	}
 }
 
-static _Noreturn void exit_like(int status)
+[[noreturn]] static void exit_like(int status)
 {
 	_exit(WIFEXITED(status) ? WEXITSTATUS(status) : SIGNALLED + WTERMSIG(status));
 }
 
-_Noreturn void reaper_relay(pid_t child)
+[[noreturn]] void reaper_relay(pid_t child)
 {
 	exit_like(await_child(child, REAPER_CANCEL));
 }
@@ -95,7 +95,7 @@ static void die_of(int signo)
 	(void)sigprocmask(SIG_UNBLOCK, &only, NULL);
 }
 
-static _Noreturn void reap(pid_t command, enum reaper_leftovers leftovers)
+[[noreturn]] static void reap(pid_t command, enum reaper_leftovers leftovers)
 {
 	/* No exec takes the capabilities and descriptors away. The command may change its user. */
 	(void)rights_keep_only(CAPABILITY(KILL));

@@ -33,7 +33,7 @@ enum reaper_leftovers {
 /* Blocks all signals. Call before forking the relay, so that no cancellation is missed. */
 void reaper_block_signals(sigset_t *out_before);
 /* Passes signals on to the child, and exits with the status that a shell would report for it. */
-_Noreturn void reaper_relay(pid_t child);
+[[noreturn]] void reaper_relay(pid_t child);
 /*
  * Returns in a new child, which leads a session, and stays behind as its reaper. Where the
  * container may not fork, it returns in the caller.

@@ -285,7 +285,7 @@ static int run_tool(const dcos_ContainerSpec *s, struct err *e)
 	return err_set(e, E_UNSUPPORTED, "this node does not know the request; upgrade it");
 }
 
-_Noreturn void tools_run(const dcos_ContainerSpec *spec)
+[[noreturn]] void tools_run(const dcos_ContainerSpec *spec)
 {
 	struct err e = { 0 };
 	if (run_tool(spec, &e) == 0)

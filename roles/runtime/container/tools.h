@@ -20,4 +20,4 @@
 #define TOOLS_PROGRAM "dcos-builtin-tool"
 
 /* Takes the place of exec for a session in a container: ends the process. */
-_Noreturn void tools_run(const dcos_ContainerSpec *spec);
+[[noreturn]] void tools_run(const dcos_ContainerSpec *spec);

@@ -29,7 +29,7 @@ struct namespace_init {
 	int dir_fd;
 };
 
-static _Noreturn int first_main(void *arg)
+[[noreturn]] static int first_main(void *arg)
 {
 	struct namespace_init *f = arg;
 	f->dir_fd = open("/proc/self", O_PATH | O_DIRECTORY | O_CLOEXEC);

@@ -77,7 +77,7 @@ static int unpack(const struct image_place *from, const struct layer_job *j, con
 	return rc;
 }
 
-static _Noreturn void work(const struct image_place *from, const struct layer_job *j, int fd)
+[[noreturn]] static void work(const struct image_place *from, const struct layer_job *j, int fd)
 {
 	struct layer_outcome out = { .size = 0 };
 	struct err ignored = { 0 };

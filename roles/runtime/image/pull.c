@@ -363,7 +363,7 @@ static int pull_all(struct puller *p, struct registry_list *list, struct err *e)
 	return p->err.code == 0 ? 0 : registry_failed(p->registry, &p->err, e);
 }
 
-static _Noreturn void pull_main(const dcos_ImageJob *job, const char *dir, const char *stored, int claims, int events)
+[[noreturn]] static void pull_main(const dcos_ImageJob *job, const char *dir, const char *stored, int claims, int events)
 {
 	struct puller p = { .job = job, .arena = ARENA_INIT, .events = events, .claims = claims, .stored = stored };
 	struct registry_list list = { .count = 0 };

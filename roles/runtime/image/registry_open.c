@@ -130,7 +130,7 @@ static yyjson_val *read_task_config(struct arena *a, const char *login, const ch
 	return NULL;
 }
 
-static _Noreturn void run_helper(const char *program, int in, int out)
+[[noreturn]] static void run_helper(const char *program, int in, int out)
 {
 	if (dup2(in, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0) {
 		(void)alarm(HELPER_SECONDS);     /* survives the exec */

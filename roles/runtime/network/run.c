@@ -43,7 +43,7 @@ struct plugin_program {
 	struct buf out, err;
 };
 
-static _Noreturn void become(const char *path, char *const *env, int in_fd, int out_fd, int err_fd)
+[[noreturn]] static void become(const char *path, char *const *env, int in_fd, int out_fd, int err_fd)
 {
 	char *argv[] = { (char *)path, NULL };
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -6,7 +6,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Drops those below a process that handles `signo`, other than `init`. Returns how many are left. */

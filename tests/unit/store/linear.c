@@ -121,7 +121,7 @@ static size_t make_history(struct rnd *r, struct linear_op *ops, size_t count, s
 	}
 	for (size_t i = 1; i < count; i++)               /* few and nearly sorted */
 		for (size_t j = i; j > 0 && steps[j].at < steps[j - 1].at; j--) {
-			__typeof__(steps[0]) swap = steps[j];
+			typeof(steps[0]) swap = steps[j];
 			steps[j] = steps[j - 1];
 			steps[j - 1] = swap;
 		}

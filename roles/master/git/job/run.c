@@ -62,7 +62,7 @@ static bool confine(const struct git_program *p)
 	       leave_root(GIT_USER_ID, 0) && prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0;
 }
 
-static _Noreturn void become(const struct git_program *p, int out_fd, int err_fd)
+[[noreturn]] static void become(const struct git_program *p, int out_fd, int err_fd)
 {
 	const int in_fd = p->io.in_fd > 0 ? p->io.in_fd : open("/dev/null", O_RDONLY | O_CLOEXEC);
 	(void)signal(SIGXFSZ, SIG_IGN); /* the program then names the cause */

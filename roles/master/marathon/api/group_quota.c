@@ -25,7 +25,7 @@ static struct quota_usage limits_of(const struct group_quota *q) { return (struc
 static void add_times(int64_t *sum, int64_t count, int64_t each)
 {
 	int64_t all;
-	if (__builtin_mul_overflow(count, each, &all) || __builtin_add_overflow(*sum, all, sum))
+	if (ckd_mul(&all, count, each) || ckd_add(sum, *sum, all))
 		*sum = INT64_MAX;
 }
 

@@ -19,7 +19,7 @@ static struct instance sample_instance(struct arena *a, const struct spec *s)
 		.version = (char *)s->version, .agent_id = "", .host = "", .agent_ip = "",
 		.ports = arena_array(a, uint32_t, s->port_count + 1), .port_count = s->port_count,
 	};
-	in.members = arena_array(a, __typeof__(*in.members), s->member_count + 1);
+	in.members = arena_array(a, typeof(*in.members), s->member_count + 1);
 	for (size_t i = 0; i < s->member_count; i++)
 		in.members[i].task_id = in.task_id;
 	return in;
