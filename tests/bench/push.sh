@@ -37,7 +37,7 @@ replace_buildah() ( # ARCHIVE
 	tar -xf "$1"
 	tar -xf layer.tar -C root --exclude ./lib64 --exclude ./usr/lib
 	cp "$PEERS/buildah/bin/buildah" root/usr/bin
-	ldd root/usr/bin/buildah | grep -o '/[^ ]*' | xargs cp -L --parents -t root
+	libraries_of root/usr/bin/buildah | xargs cp -L --parents -t root
 	tar -cf layer.tar -C root .
 	sed -i "s/sha256:[0-9a-f]*/sha256:$(sha256sum layer.tar | cut -c-64)/" config.json
 	tar -cf "$1" manifest.json config.json layer.tar

@@ -33,7 +33,7 @@ app_root() { # DATA [CLIENT]
 	install -D -t "$root/app/cgi-bin" tests/grid/app/*
 	echo root:x:0:0::/:/bin/sh >"$root/etc/passwd"
 	[ $# = 2 ] || return 0
-	{ echo "$2" && ldd "$2" | grep -oE '/[^ ]+'; } | xargs realpath -s | xargs cp -L --parents -t "$root"
+	{ echo "$2" && libraries_of "$2"; } | xargs realpath -s | xargs cp -L --parents -t "$root"
 	ln -s "$2" "$root/bin"
 }
 

@@ -248,6 +248,9 @@ jq() {
 	command jq "$@"
 }
 
+# The shared libraries that a stand-in image needs. It has no ld.so.cache, so it finds only those of the distribution.
+libraries_of() { LD_LIBRARY_PATH=/lib/$(uname -m)-linux-gnu ldd "$@" | grep -oP '/\S+(?= \()' | sort -u; } # PROGRAM...
+
 not() { ! "$@"; }                            # unlike a bare `!`, which `set -e` overlooks, this fails the test
 
 refused() {                                  # WORDS COMMAND...

@@ -21,7 +21,7 @@ copy_postgres() { # [FURTHER-PROGRAM...]
 	cp -r "$POSTGRES_ENTRY/." "$tree"
 	cp /bin/busybox "$tree/bin"
 	for file in sh cat chmod chown id mkdir rm sleep touch; do ln -s busybox "$tree/bin/$file"; done
-	for file in "${programs[@]}" $(ldd "${programs[@]}" | grep -oE '/[^ :]+ \(' | tr -d '(' | sort -u) \
+	for file in "${programs[@]}" $(libraries_of "${programs[@]}") \
 		"$POSTGRES_PREFIX"/lib/{plpgsql,dict_snowball,libpqwalreceiver,amcheck}.so; do
 		cp -L --parents "$(realpath -s "$file")" "$tree"
 	done

@@ -119,7 +119,7 @@ test_sqlite_needs_no_program() {
 
 test_a_mongodb_that_cannot_be_counted_is_not_passed_unseen() {
 	cp /bin/sleep "$WORK/box/bin/mongod"
-	ldd /bin/sleep | grep -oE '/[^ ]+' | xargs cp -L --parents -t "$WORK/box"
+	libraries_of /bin/sleep | xargs cp -L --parents -t "$WORK/box"
 	publish() { dcos-node image build -t "${BOX}m" -e "EDITION=$1" --cmd '["mongod", "1000"]' --push --own-registry 192.168.65.90:5000 "$WORK/box"; }
 	publish 1
 	project forms <<<"{services: {db: {image: '${BOX}m', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
