@@ -40,6 +40,7 @@
 #define FILES_WAIT_US (2 * SEC)       /* for the offer of an agent that answers, and has an instance's files */
 #define INSTANCES_PER_OFFER 100       /* --max_instances_per_offer of DC/OS */
 #define ROUND_COST (300 * KIB)        /* about 20 ms, and one command; the rest waits for the next offers */
+#define SERVED_AT_ONCE 8              /* instances of an app, in a large cluster: each app of a round costs a pass over its instances */
 #define PAUSE_US (10 * MSEC)          /* until those are revived */
 #define EXACT_TRIES 20000             /* apps times offers, up to which the statistics name each offer's own reason */
 #define PAUSE_MAX_SECONDS 1.0         /* they return by themselves after this */
@@ -469,7 +470,7 @@ static size_t add_seekers(struct marathon *ma, bool copies, struct seeker *out)
 	return count;
 }
 
-/* Places instances round-robin, one per app, until nothing fits or the round is full. */
+/* Places instances round-robin among the apps, until nothing fits or the round is full. */
 static void serve_all(struct launch *l, struct spot *spots, struct seeker *seekers, size_t count)
 {
 	l->most_cpus = l->most_mem = INT64_MAX;
@@ -478,7 +479,7 @@ static void serve_all(struct launch *l, struct spot *spots, struct seeker *seeke
 	for (size_t left = count; left > 0 && l->cost < ROUND_COST; ) {
 		left = 0;
 		for (size_t i = 0; i < count && l->cost < ROUND_COST; i++) {
-			if (seekers[i].app)
+			for (int n = l->is_partial ? SERVED_AT_ONCE : 1; n > 0 && seekers[i].app && l->cost < ROUND_COST; n--)
 				serve(l, spots, &seekers[i]);
 			left += seekers[i].app != NULL;
 			if (l->cost >= ROUND_COST)
