@@ -5,15 +5,18 @@
 #include <fnmatch.h>
 #include <sys/stat.h>
 
+#include "net/base/log.h"
 #include "net/base/time.h"
 #include "roles/compose/release/data_list.h"
 #include "roles/data/databases.h"
+#include "roles/data/kept_files.h"
 #include "roles/runtime/container/paths.h"
 
 #define WAL_SUFFIX  "-wal"
 #define WAL_MAGIC   "\x37\x7f\x06"
 #define DEPTH_MAX   64
 #define CLOCK_US    SEC /* file systems round their times */
+#define HEAD_BYTES  1024
 #define PILE_FILES  3
 #define BLOCK_BYTES 512 /* of st_blocks */
 
@@ -28,10 +31,13 @@ static const char *const transient[] = {
 	"*/tmp/*", "*/temp/*", "*/cache/*", "*/log/*", "*/logs/*", "*.log", "*.log.*", "*/sessions/*",
 	"*/storage/framework/*", "*/node_modules/*", "*/.ipython/*", NULL,
 };
-/* Not any *.log, since some databases name their files so. */
+/* Some databases name their files *.log, so one of the second list is a log only if it is text. */
 static const char *const logs[] = {
 	"/var/log/*", "*/log/*.log", "*/logs/*.log", "*/log/*.log.*", "*/logs/*.log.*", "*debug.log", "*error.log",
 	"*/error_log", "*access.log", "*/nohup.out", "*/core.[0-9]*[0-9]", NULL,
+};
+static const char *const maybe_logs[] = {
+	"*.log", "*.log[.-]*", "*[_-]log", "*/log", "*.out", "*.err", "*/log/*", "*/logs/*", "*/log.txt", NULL,
 };
 /* Each directory in these is a row of its own, even where the image leaves them empty. */
 static const char *const standard[] = {
@@ -102,15 +108,20 @@ static bool has_code(const volume_Layer *layer, const char *path)
 /* ---- databases ---- */
 
 /* The container may put a device in the file's place at any time, and opening that has effects. */
-static bool starts_with(int dir_fd, const char *name, const char *magic)
+static int open_regular(int dir_fd, const char *name, int flags)
 {
 	AUTO_FD int place_fd = openat(dir_fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	AUTO_FREE char *link = xasprintf("/proc/self/fd/%d", place_fd);
-	char head[sizeof(SQLITE_MAGIC) - 1];
 	struct stat st;
 	if (fstat(place_fd, &st) != 0 || !S_ISREG(st.st_mode))
-		return false;
-	AUTO_FD int fd = open(link, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+		return -1;
+	return open(link, flags | O_NONBLOCK | O_CLOEXEC);
+}
+
+static bool starts_with(int dir_fd, const char *name, const char *magic)
+{
+	AUTO_FD int fd = open_regular(dir_fd, name, O_RDONLY);
+	char head[sizeof(SQLITE_MAGIC) - 1];
 	return fd >= 0 && read(fd, head, sizeof(head)) == sizeof(head) &&
 	       memcmp(head, magic, strlen(magic)) == 0;
 }
@@ -170,13 +181,13 @@ static void add_directory(struct layer_walk *w, const struct layer_place *place)
 	size_t at = l->directories_count;
 	for (; at > 0 && l->directories[at - 1].bytes < place->sum.bytes; at--)
 		l->directories[at] = l->directories[at - 1]; /* the array has one row to spare */
-	if (at == LAYER_SCAN_DIRECTORIES_MAX)
+	if (at == KEPT_DIRECTORIES_MAX)
 		return;
 	const char *path = place->sum.path[0] ? place->sum.path : "/";
 	l->directories[at] = place->sum;
 	l->directories[at].path = arena_strdup(w->arena, path);
 	l->directories[at].piles_up = place->late_files >= PILE_FILES;
-	l->directories_count += l->directories_count < LAYER_SCAN_DIRECTORIES_MAX;
+	l->directories_count += l->directories_count < KEPT_DIRECTORIES_MAX;
 }
 
 /* `outer` is the row of the directory above, or NULL. */
@@ -212,7 +223,7 @@ static void walk(struct layer_walk *w, int parent_fd, const char *directory,
 void layer_scan(struct arena *a, struct layer_scan how, volume_Layer *layer)
 {
 	struct layer_walk w = { a, how, layer, time_now_us() + how.patience_us };
-	layer->directories = arena_array(a, volume_Written, LAYER_SCAN_DIRECTORIES_MAX + 1);
+	layer->directories = arena_array(a, volume_Written, KEPT_DIRECTORIES_MAX + 1);
 	layer->databases = arena_array(a, volume_Written, LAYER_SCAN_DATABASES_MAX);
 	layer->directories_count = layer->databases_count = 0;
 	layer->partial = false;
@@ -221,6 +232,32 @@ void layer_scan(struct arena *a, struct layer_scan how, volume_Layer *layer)
 }
 
 /* ---- waste ---- */
+
+/* A writer keeps its offset in a log that was emptied, so that may begin with a hole. */
+static bool is_text_file(int dir_fd, const char *name, const struct stat *st)
+{
+	AUTO_FD int fd = open_regular(dir_fd, name, O_RDONLY);
+	char text[HEAD_BYTES];
+	const off_t first = lseek(fd, 0, SEEK_DATA);
+	const off_t places[] = { first > 0 ? first + st->st_blksize : 0, st->st_size - HEAD_BYTES };
+	for (size_t i = 0; i < ARRAY_LEN(places); i++)
+		if (pread(fd, text, sizeof(text), places[i]) != sizeof(text) ||
+		    memchr(text, '\0', sizeof(text)))
+			return false;
+	return true;
+}
+
+/* A log is emptied, and not deleted: its writer has it open, and so would keep the space. */
+static void empty_log(int dir_fd, const char *path, const struct stat *st)
+{
+	const char *name = strrchr(path, '/') + 1;
+	if (!matches(logs, path) && !(matches(maybe_logs, path) && is_text_file(dir_fd, name, st)))
+		return;
+	AUTO_FD int fd = open_regular(dir_fd, name, O_WRONLY | O_TRUNC);
+	if (fd >= 0)
+		LOG(WARN, "emptied a container's log on a full disk", "bytes=%lld",
+		    (long long)st->st_size);
+}
 
 static int64_t sweep(struct layer_sweep how, int parent_fd, const char *directory, bool is_waste,
 		     int depth)
@@ -238,8 +275,11 @@ static int64_t sweep(struct layer_sweep how, int parent_fd, const char *director
 				  data_list_label_excludes(how.no_data, path);
 		if (S_ISDIR(st.st_mode))
 			bytes += sweep(how, dirfd(d), path, goes, depth + 1);
-		else if (S_ISREG(st.st_mode) && st.st_size > 0 && (goes || matches(logs, path)) &&
-			 (!how.deletes || unlinkat(dirfd(d), de->d_name, 0) == 0))
+		else if (!S_ISREG(st.st_mode) || st.st_size == 0)
+			continue;
+		else if (!goes && st.st_blocks * BLOCK_BYTES >= how.log_bytes)
+			empty_log(dirfd(d), path, &st);
+		else if (goes && (!how.deletes || unlinkat(dirfd(d), de->d_name, 0) == 0))
 			bytes += st.st_blocks * BLOCK_BYTES;
 	}
 	if (d)

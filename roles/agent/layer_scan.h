@@ -9,8 +9,7 @@
 #include "net/base/arena.h"
 #include "proto/volume.pb.h"
 
-#define LAYER_SCAN_DIRECTORIES_MAX 8
-#define LAYER_SCAN_DATABASES_MAX   16
+#define LAYER_SCAN_DATABASES_MAX 16
 
 struct layer_scan {
 	int upper_fd;          /* borrowed */
@@ -26,8 +25,9 @@ void layer_scan(struct arena *a, struct layer_scan how, volume_Layer *layer);
 
 struct layer_sweep {
 	const char *no_data; /* the label DCOS_NO_DATA, or NULL */
+	int64_t log_bytes;   /* logs from this size are emptied */
 	bool deletes;
 };
 
-/* Returns the bytes of the files that do not count, and of logs: what may go when the disk is full. */
+/* For a full disk: empties large logs, and returns the bytes of the files that do not count. */
 int64_t layer_scan_waste(const char *upper, struct layer_sweep how);

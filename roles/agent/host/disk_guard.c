@@ -14,6 +14,8 @@
 
 #define SPARED_BYTES (5 * GIB) /* as much as is not offered */
 #define SPARED_PART  10        /* of a smaller disk */
+#define STEP_PART    16        /* of that: a further loss of so much ends a pause */
+#define LOG_BYTES    (16 * MIB)
 #define LOOK_US      SEC
 
 struct disk_user {
@@ -31,6 +33,9 @@ struct disk_guard {
 	struct disk_user *users;
 	size_t count;
 	int64_t spared_bytes;
+	int64_t paused_until_us, most_free_bytes; /* the latter since the last measuring */
+	int64_t kills_from_us;
+	bool may_kill;
 };
 
 static void guard_on_look(struct loop_timer *t);
@@ -40,7 +45,7 @@ static const struct disk_user *find_worst(const struct disk_guard *g)
 {
 	const struct disk_user *worst = NULL;
 	int64_t excess = g->spared_bytes / 4;
-	for (const struct disk_user *u = g->users; u < g->users + g->count; u++) {
+	for (const struct disk_user *u = g->users; g->may_kill && u < g->users + g->count; u++) {
 		if (u->bytes - u->allowed_bytes <= excess)
 			continue;
 		excess = u->bytes - u->allowed_bytes;
@@ -51,7 +56,7 @@ static const struct disk_user *find_worst(const struct disk_guard *g)
 
 static int64_t waste_of(const struct disk_user *u, bool deletes)
 {
-	return layer_scan_waste(u->root, (struct layer_sweep){ u->no_data, deletes });
+	return layer_scan_waste(u->root, (struct layer_sweep){ u->no_data, LOG_BYTES, deletes });
 }
 
 /* A kill does not free a kept layer, so its waste is deleted first. */
@@ -70,6 +75,7 @@ static void guard_on_measured(struct work *w)
 {
 	struct disk_guard *g = container_of(w, struct disk_guard, work);
 	const struct disk_user *worst = find_worst(g);
+	g->paused_until_us = loop_now_us(g->agent->node.loop) + 2 * g->agent->config.disk_watch_us;
 	struct container *c = worst ? container_find(g->agent, worst->container_id) : NULL;
 	if (c) {
 		LOG(WARN, "task fills the master's disk", "task=%s bytes=%lld", c->task_id,
@@ -77,11 +83,11 @@ static void guard_on_measured(struct work *w)
 		if (!worst->keeps_files) /* a trial's layer is to end with its container */
 			kept_layers_forget(g->agent, c->id);
 		container_kill_for_disk(c, worst->bytes, worst->allowed_bytes);
+		/* Its files have to be collected first, or the next one would be killed for them. */
+		g->kills_from_us = g->paused_until_us;
 	}
 	arena_fini(&g->arena);
-	/* Its files have to be collected first, or the next one would be killed for them. */
-	loop_timer_start(g->agent->node.loop, &g->timer, 2 * g->agent->config.disk_watch_us,
-			 guard_on_look);
+	guard_on_look(&g->timer);
 }
 
 static void list_users(struct disk_guard *g)
@@ -112,10 +118,16 @@ static void guard_on_look(struct loop_timer *t)
 	struct statvfs fs = { 0 };
 	(void)statvfs(g->agent->config.work_dir, &fs); /* on failure nothing is spared */
 	g->spared_bytes = MIN(SPARED_BYTES, (int64_t)(fs.f_blocks * fs.f_frsize) / SPARED_PART);
-	if ((int64_t)(fs.f_bavail * fs.f_frsize) >= g->spared_bytes) {
+	const int64_t free_bytes = (int64_t)(fs.f_bavail * fs.f_frsize);
+	g->most_free_bytes = MAX(g->most_free_bytes, free_bytes);
+	if (free_bytes >= g->spared_bytes ||
+	    (loop_now_us(g->agent->node.loop) < g->paused_until_us &&
+	     g->most_free_bytes - free_bytes < g->spared_bytes / STEP_PART)) {
 		loop_timer_start_lazy(g->agent->node.loop, t, LOOK_US, guard_on_look);
 		return;
 	}
+	g->most_free_bytes = free_bytes;
+	g->may_kill = loop_now_us(g->agent->node.loop) >= g->kills_from_us;
 	list_users(g);
 	work_submit(g->agent->node.loop, &g->work, guard_measure, guard_on_measured);
 }

@@ -151,8 +151,8 @@ test_a_point_that_does_not_fit_is_named_and_releases_go_on() {
 	not said 'has to'
 }
 
-# The upload fills most of the disk, and the log takes it below a tenth free.
-test_a_full_disk_takes_a_log_and_leaves_the_files_of_its_container() {
+# The upload fills most of the disk. A log takes it below a tenth free, and then a temporary file does.
+test_a_full_disk_takes_logs_and_leaves_the_files_of_its_container() {
 	local file='services: {web: {image: "python:3.13-slim", command: sleep 100000, stop_signal: SIGKILL, restart: always}}'
 	in_web() { dcos compose -p full exec -T web "$@"; }
 	allocate() { in_web python3 -c "import os; os.posix_fallocate(os.open('$1', os.O_CREAT | os.O_WRONLY), 0, $2 << 20)"; } # FILE MB
@@ -160,8 +160,12 @@ test_a_full_disk_takes_a_log_and_leaves_the_files_of_its_container() {
 	dcos compose -p full -f - up -d <<<"$file"
 	in_web mkdir -p /app/uploads /app/logs
 	allocate /app/uploads/film $(($(type_in df -m --output=avail /var/lib/dcos | tail -n 1) - 2600))
-	allocate /app/logs/web.log 1000 || : # the session may end with its container
-	eventually 30 in_web sh -c 'test -s /app/uploads/film && ! test -e /app/logs/web.log'
+	in_web python3 -c "open('/app/server.log', 'w').write('a line of text\n' * 2000000)"
+	allocate /app/logs/web.log 1000
+	eventually 30 in_web sh -c 'test -s /app/uploads/film && ! test -s /app/logs/web.log && ! test -s /app/server.log'
+	not was_killed
+	allocate /tmp/scratch 1000 || : # the session may end with its container
+	eventually 30 in_web sh -c 'test -s /app/uploads/film && ! test -e /tmp/scratch'
 	eventually 10 was_killed
 }
 

@@ -122,16 +122,22 @@ TEST(layer_scan, a_full_disk_takes_only_logs_and_temporary_files)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *upper = arena_printf(&a, "%s/upper", test_dir());
-	struct layer_sweep how = { .no_data = "/app/thumbnails" };
+	struct layer_sweep how = { .no_data = "/app/thumbnails", .log_bytes = 1 };
+	char *text = memset(arena_array(&a, char, 4001), 'a', 4000);
 	put("/image/app/main.py", "code");
 	put("/upper/app/db/000003.log", "rows");
+	EQ_INT(truncate(arena_printf(&a, "%s/app/db/000003.log", upper), 2000), 0);
+	put("/upper/app/export.csv", text);
 	put("/upper/app/uploads/one", "picture");
 	EQ_INT(layer_scan_waste(upper, how), 0);
 	put("/upper/app/logs/web.log", "a line");
+	put("/upper/app/server.log", text);
+	put("/upper/app/log/current", text);
 	put("/upper/app/thumbnails/a/one", "no data");
 	put("/upper/tmp/a/b", "temporary");
 	how.deletes = true;
 	(void)layer_scan_waste(upper, how);
 	EQ_INT(access(arena_printf(&a, "%s/tmp/a/b", upper), F_OK), -1);
-	EQ_STR(scan(&a, 0, (volume_Layer){ 0 }), "/app/uploads 1 7\n/app/db 1 4\n");
+	EQ_STR(scan(&a, 0, (volume_Layer){ 0 }),
+	       "/app 1 4000 code\n/app/db 1 2000\n/app/uploads 1 7\n");
 }
