@@ -25,9 +25,10 @@ static int fetch(struct cli *c, const struct verdicts_wait *w, bool probes, stru
 		 struct dom **out, struct err *e)
 {
 	AUTO_ANSWER struct answer answer = { 0 };
-	AUTO_FREE char *query =
-		xasprintf("?steadySeconds=%lld&probe=%s", (long long)(w->steady_us / SEC),
-			  probes ? "true" : "false");
+	const int64_t since_us = w->began_us ? loop_now_us(c->loop) - w->began_us + SEC : 0;
+	AUTO_FREE char *query = xasprintf(
+		"?steadySeconds=%lld&sinceSeconds=%lld&probe=%s", (long long)(w->steady_us / SEC),
+		(long long)(MIN(since_us, HOUR) / SEC), probes ? "true" : "false");
 	AUTO_FREE char *path = client_path(VERDICTS_PATH, w->project, query);
 	if (client_call(c, GET, path, NULL, NULL, &answer, e) != 0)
 		return e->code;
@@ -90,9 +91,11 @@ void verdicts_check_restored(struct cli *c, const char *project)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct verdicts_wait w = { .project = project,
+				   .steady_us = c->flags.steady_us,
+				   .began_us = loop_now_us(c->loop),
 				   .mend_us = MINUTE,
 				   .support_us = MINUTE, /* its database may still be recovering */
-				   .timeout_us = QUIET_US,
+				   .timeout_us = QUIET_US + c->flags.steady_us,
 				   .awaits_starts = true };
 	struct dom *rows = NULL;
 	struct err ignored = { 0 };

@@ -8,6 +8,7 @@
 struct verdicts_wait {
 	const char *project; /* its id */
 	int64_t steady_us;   /* for how long each service must have run without a crash */
+	int64_t began_us;    /* of the loop: earlier crashes do not count; 0: all do */
 	int64_t mend_us;    /* for how long instances may be missing or crash, as after a restore */
 	int64_t support_us; /* for how long a site may fail while other services may be starting */
 	int64_t timeout_us; /* after that, verdicts may still be pending */

@@ -675,6 +675,7 @@ static const struct flag restore_flags[] = {
 	{ "force",  FLAG_BOOL,   FLAG_AT(force),  "false", 0, 0, NULL, "deliver the files even if the backup is damaged" },
 	{ "restic-env",  FLAG_STRING, FLAG_AT(restic_env),  NULL, 0, 0, NULL, "file with a newer key for the repository" },
 	{ "without-log", FLAG_BOOL,   FLAG_AT(without_log), NULL, 0, 0, NULL, "a lost database does without its commits since the backup" },
+	{ "steady", FLAG_DURATION, FLAG_AT(steady_us), "10s", 0, 5 * MINUTE, "DCOS_STEADY", "uptime required of a project's services afterwards (default 10s)" },
 	FLAG_STORE, FLAG_VOLUME_NODE, FLAG_VOLUME_TO, FLAG_YES, FLAG_END,
 };
 static const struct flag schedule_flags[] = {

@@ -133,12 +133,27 @@ static int64_t count_starting(const struct app *app)
 	return count;
 }
 
+/* After a restore, a service runs on other data, so only what it has done since then counts. */
+static void forget_before(const struct app *app, int64_t since_us, struct verdict_facts *f)
+{
+	const int64_t unix_us = loop_unix_us(app->ma->loop);
+	int64_t lived_us = 0;
+	for (size_t k = 0; k < app->instance_count; k++)
+		if (instance_ready(app->instances[k]))
+			lived_us = MAX(lived_us, unix_us - app->instances[k]->started_us);
+	f->steady_us = lived_us;
+	if (unix_us - app->failure.unix_us > since_us)
+		f->instances.fails = f->instances.relapses = false;
+}
+
 static void write_service(struct jw *w, const char *name, struct watched_service *s,
-			  int64_t watched_us)
+			  int64_t watched_us, int64_t since_us)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct verdict_facts f = facts_with_visits(s, &a);
 	f.watched_us = watched_us;
+	if (since_us > 0 && watched_app(s))
+		forget_before(watched_app(s), since_us, &f);
 	const struct service_verdict v = verdict_of(&f);
 	if (v.evidence == EVIDENCE_UNASKED)
 		watched_service_ask(s, SEC);
@@ -153,18 +168,28 @@ static void write_service(struct jw *w, const char *name, struct watched_service
 	jw_end(w);
 }
 
+static bool read_seconds(struct http_req *r, const char *name, int64_t *out_us)
+{
+	const struct str text = http_query(r, name);
+	uint64_t seconds = 0;
+	if (text.p && (!str_u64(text, &seconds) || seconds > HOUR / SEC)) {
+		http_reply_message(r, 400, "%s must be a whole number from 0 to 3600", name);
+		return false;
+	}
+	*out_us = (int64_t)seconds * SEC;
+	return true;
+}
+
 void verdicts_reply(struct verdicts *v, struct http_req *r, const char *project)
 {
 	AUTO_BUF struct buf out = BUF_INIT;
 	struct jw w = jw_start(&out);
 	const struct watched_project *p = map_find_c(&v->projects, project);
 	const struct map none = { 0 }, *services = p ? &p->services : &none;
-	const struct str steady = http_query(r, "steadySeconds");
-	uint64_t seconds = 0;
-	if (steady.p && (!str_u64(steady, &seconds) || seconds > HOUR / SEC)) {
-		http_reply_message(r, 400, "steadySeconds must be a whole number from 0 to 3600");
+	int64_t steady_us, since_us;
+	if (!read_seconds(r, "steadySeconds", &steady_us) ||
+	    !read_seconds(r, "sinceSeconds", &since_us))
 		return;
-	}
 	jw_obj(&w, NULL);
 	jw_str(&w, "id", project);
 	jw_obj(&w, "services");
@@ -173,7 +198,7 @@ void verdicts_reply(struct verdicts *v, struct http_req *r, const char *project)
 			watched_service_ask(entry->value, 0);
 		else
 			watched_service_step(entry->value);
-		write_service(&w, entry->key, entry->value, (int64_t)seconds * SEC);
+		write_service(&w, entry->key, entry->value, steady_us, since_us);
 	}
 	jw_end(&w);
 	jw_end(&w);
