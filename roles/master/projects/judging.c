@@ -2,7 +2,6 @@
 #include "roles/master/projects/judging.h"
 
 #include "net/base/time.h"
-#include "net/dom_json.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/data/proofs.h"
 #include "roles/master/marathon/failing.h"
@@ -349,20 +348,30 @@ static bool warn_of_sites(struct project_slot *slot, struct release *release, in
 
 /* ---- the evidence for a strict release ---- */
 
-/* Whether this release keeps a version of the service that only a failed release has run. */
+/* A release of some services may have run beside the release of the others. */
+static bool vouches_for(const struct release *release, const char *id)
+{
+	return release->state == RELEASE_SUCCEEDED &&
+	       (!release->is_partial || dom_lists(release->replaced, id));
+}
+
+/*
+ * Whether this release keeps a version of the service that only a failed release has run. A rollback
+ * returns to all services of a good release, so it does not matter which of them the user has named.
+ */
 static bool is_unproven(const struct project_slot *slot, const struct release *release,
-			const struct dom *named, const struct dom *row)
+			const struct dom *row)
 {
 	const char *id = dom_text(row, "app", "");
 	const struct app *app = app_find(slot->projects->master->marathon, id);
 	bool has_failed = false;
 	for (const struct release *r = slot->record->oldest; r != release; r = r->next)
 		if (r->state == RELEASE_SUCCEEDED)
-			has_failed &= r->is_partial && !dom_lists(r->replaced, id);
+			has_failed &= !vouches_for(r, id);
 		else if (r->parts[PART_RESULT] && !project_record_is_pending(r))
 			has_failed |= dom_lists(r->replaced, id);
 	return has_failed && !dom_lists(release->replaced, id) && app && app->spec &&
-	       !app->spec->run_once && (!named->first || dom_lists(named, row->key));
+	       !app->spec->run_once;
 }
 
 /* The cause of earlier crashes may have been mended, so only those from now on count. */
@@ -384,10 +393,11 @@ static struct verdict_facts facts_of_unproven(struct watched_service *s, struct 
 
 /* The probe has nothing to compare such a site with. A release that has succeeded with it accepts it. */
 static bool has_never_worked(const struct project_slot *slot, const struct release *release,
-			     const char *name, struct service_verdict v)
+			     const struct dom *row, struct service_verdict v)
 {
 	release_each(slot->record, earlier)
-		if (earlier->state == RELEASE_SUCCEEDED && dom_find(earlier->services, name))
+		if (dom_find(earlier->services, row->key) &&
+		    vouches_for(earlier, dom_text(row, "app", "")))
 			return false;
 	return v.evidence == EVIDENCE_INCOMPARABLE && v.site->answer.status >= 500 &&
 	       release->kind != RELEASE_ROLLBACK;
@@ -422,15 +432,14 @@ static const char *say_failure(struct arena *a, const struct project_slot *slot,
 
 /* A later release may be the correction, so it is not kept waiting for long. */
 static struct judging_result weigh_evidence(struct project_slot *slot, struct release *release,
-					    const struct dom *named, int64_t waited_us)
+					    struct arena *a, int64_t waited_us)
 {
-	struct arena *a = named->arena;
 	struct judging_result j = { .is_done = true };
 	const bool is_in_way =
 		release->next && release->next->state == RELEASE_WAITING && waited_us > MEND_US;
 	dom_each(release->services, row) {
 		struct watched_service *s = watch_of(slot->projects, row);
-		const bool is_old = s && is_unproven(slot, release, named, row);
+		const bool is_old = s && is_unproven(slot, release, row);
 		const bool is_new = s && dom_lists(release->replaced, s->app);
 		if (!is_old && !is_new && !expected_to_work(slot, release, row))
 			continue;
@@ -438,7 +447,7 @@ static struct judging_result weigh_evidence(struct project_slot *slot, struct re
 			is_old ? facts_of_unproven(s, a, waited_us) : facts_of_sites(s, a);
 		const struct service_verdict v = verdict_of(&f);
 		if (!v.is_pending && v.state != SERVICE_FAILING &&
-		    !has_never_worked(slot, release, row->key, v)) {
+		    !has_never_worked(slot, release, row, v)) {
 			j.is_done &= !watched_service_is_asking(s) ||
 				     waited_us > (s->usual[0] != 0 ? STRICT_WAIT_US : 0);
 			continue;
@@ -457,16 +466,15 @@ static struct judging_result weigh_evidence(struct project_slot *slot, struct re
 struct judging_result judging_after(struct project_slot *slot, struct release *release,
 				    yyjson_val *order, struct arena *a, int64_t *since_us)
 {
-	const struct dom *named = dom_json_read(a, json_at(order, "services"));
 	const bool is_strict = slot->record->guards.is_strict && !json_bool(order, "force", false);
 	bool has_work = dom_first(release->replaced);
 	dom_each(is_strict ? release->services : NULL, row)
-		has_work |= is_unproven(slot, release, named, row);
+		has_work |= is_unproven(slot, release, row);
 	if (!has_work)
 		return (struct judging_result){ .is_done = true };
 	const int64_t waited_us = ask_once(slot, release, since_us);
 	const struct judging_result j =
-		is_strict ? weigh_evidence(slot, release, named, waited_us)
+		is_strict ? weigh_evidence(slot, release, a, waited_us)
 			  : (struct judging_result){ .is_done = warn_of_sites(slot, release,
 									      waited_us) };
 	if (j.is_done)

@@ -27,6 +27,42 @@ test_a_restore_that_leaves_the_site_failing_exits_with_1() {
 	dcos backup restore --yes /blog
 }
 
+test_a_restore_fails_by_a_late_crash_and_not_by_an_earlier_one() {
+	was_killed() { dcos marathon app show /late/web | jq -e '.lastTaskFailure.message | test("(?i)memory")'; }
+	project late <<END
+services:
+  web:
+    image: $BOX
+    command: sh -c 'test -e /state/bad && sleep 4 && exit 1; until busybox rm /state/grow 2>&-; do sleep 0.3; done; exec busybox tail /dev/zero'
+    stop_signal: SIGKILL
+    restart: always
+    mem_limit: 32m
+    volumes: ['state:/state']
+volumes: {state: }
+END
+	up
+	eventually 30 dcos backup create
+	inside web sh -c ': >/state/grow' || : # the session may end with its container
+	eventually 30 was_killed
+	env -u DCOS_STEADY dcos backup restore --yes /late
+	inside web sh -c ': >/state/bad'
+	eventually 30 dcos backup create
+	refused 'web does not work after the restore' env -u DCOS_STEADY dcos backup restore --yes /late
+	dcos compose down -v
+}
+
+test_a_release_of_another_service_makes_no_failing_site_good() {
+	project partly <<<"services: {db: {image: '$BOX', stop_signal: SIGKILL, environment: [V]}, web: {image: '$BOX',
+		command: httpd -f -h /site, stop_signal: SIGKILL, expose: [80], volumes: ['./site:/site:ro', /state], x-dcos: partly.test}}"
+	script index.cgi 'printf "Status: $(cat /state/status || echo 500) Said\r\n\r\n"'
+	V=1 refused 'web fails after this release' up --wait-timeout 300s
+	V=2 up db &
+	eventually 20 progress_is 'checking web: partly.test/ answers 500'
+	inside web sh -c 'echo 200 >/state/status'
+	wait $!
+	dcos compose down -v
+}
+
 # As after the loss of its volume, the service does not serve before the restore.
 test_a_restore_waits_for_a_slow_service_and_fails_if_it_stays_away() {
 	stop_serving() { inside db busybox rm /tmp/up && eventually 20 not dcos compose probe; }
