@@ -48,8 +48,7 @@ struct data_entry *data_list_add(struct arena *a, struct data_entry **list, enum
 	return *list;
 }
 
-/* Sockets, devices, and what every server has by itself. */
-static bool is_of_system(const char *path)
+bool data_list_is_of_system(const char *path)
 {
 	static const char *const places[] = {
 		"/dev",  "/etc/localtime", "/etc/ssl/certs", "/etc/timezone",       "/lib/modules",
@@ -79,7 +78,7 @@ bool data_list_is_system_directory(const char *path)
 	for (size_t i = 0; i < ARRAY_LEN(trees); i++)
 		if (is_within(path, str_of(trees[i])))
 			return true;
-	return is_of_system(path);
+	return data_list_is_of_system(path);
 }
 
 static const char *source_of(const struct dom *mount)
@@ -146,7 +145,7 @@ static void add_mount(struct data_entry **list, const char *group, const struct 
 {
 	const char *name = source_of(mount);
 	if (!dom_find(mount, "external")) {
-		if (name[0] == '/' && !is_of_system(name))
+		if (name[0] == '/' && !data_list_is_of_system(name))
 			data_list_add(mount->arena, list, DATA_SERVER_PATH, name)->app =
 				dom_text(app, "id", "");
 	} else if (!cstr_eq(dom_text(mount, "external.provider", "dcos"), "dcos")) {

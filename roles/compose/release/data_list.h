@@ -61,6 +61,8 @@ static inline bool data_is_in_backups(enum data_place place)
 	return data_is_in_clones(place) || place == DATA_OTHER_APP || place == DATA_SERVER_PATH;
 }
 
+/* Whether the server's path is a socket, a device, or something that every server has by itself. */
+bool data_list_is_of_system(const char *path);
 /* Whether the path belongs to the operating system, so that no backup reads or replaces it. */
 bool data_list_is_system_directory(const char *path);
 

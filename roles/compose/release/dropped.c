@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/dropped.h"
 
-#include <strings.h>
-
 #include "net/dom_json.h"
 #include "roles/compose/load/variables.h"
-#include "roles/compose/release/data_list.h"
 #include "roles/compose/release/losses.h"
 #include "roles/compose/release/lost_keys.h"
-#include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/data/anchor_volume.h"
 
@@ -43,117 +39,18 @@ static bool is_mounted(const struct dom *apps, const char *volume)
 	return false;
 }
 
-/* Others keep the volume, but what this service writes there would end with its container. */
-static void check_shared_volume(struct release_plan *p, const struct dom *old,
-				const struct dom *row)
+static void guard_volumes(struct release_plan *p, const struct dom *old, const struct dom *staying)
 {
-	const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
-	const char *name = dom_text(row, "external.name", "");
-	if (planned && !mounts(planned, name) && !cstr_eq(dom_text(row, "mode", ""), "RO"))
-		plan_take_away(p, (struct plan_loss){ LOSS_DATA, name, NULL },
-			       "%s would no longer mount the volume %s at %s", plan_service_in(old),
-			       name, dom_text(row, "containerPath", ""));
-}
-
-static void check_volumes(struct release_plan *p, const struct dom *old, const struct dom *staying)
-{
-	dom_each(dom_at(old, "container.volumes"), row) {
+	dom_each(is_guarded(p) ? dom_at(old, "container.volumes") : NULL, row) {
 		const char *name = dom_text(row, "external.name", NULL);
-		if (!name || volume_is_anchor(name))
-			continue;
-		if (is_mounted(p->apps, name) || is_mounted(staying, name))
-			check_shared_volume(p, old, row);
-		else if (is_guarded(p))
+		if (name && !volume_is_anchor(name) && !is_mounted(p->apps, name) &&
+		    !is_mounted(staying, name))
 			compose_obstruct(
 				&p->compose, NULL,
 				"with the chosen Dockerfile, no service would mount %s; `dcos "
 				"volume export` and `import` copy its data" OR_FORCE,
 				name);
-		else if (!plan_definition(p, dom_text(old, "id", "")))
-			plan_take_with_service(p, dom_text(old, "id", ""),
-					       (struct plan_loss){ LOSS_DATA, name, NULL },
-					       "no service would mount the volume %s of the "
-					       "removed service %s",
-					       name, plan_service_in(old));
-		else
-			plan_take_away(p, (struct plan_loss){ LOSS_DATA, name, NULL },
-				       "no service would mount the volume %s, which %s has at %s",
-				       name, plan_service_in(old),
-				       dom_text(row, "containerPath", ""));
 	}
-}
-
-static bool is_declared(const struct release_plan *p, const char *volume)
-{
-	const char *slash = strrchr(volume, '/');
-	dom_each(slash ? p->compose.declared_volumes : NULL, declared)
-		if (strcasecmp(dom_text(declared, "name", declared->key), slash + 1) == 0)
-			return true;
-	return false;
-}
-
-static bool is_within(const char *path, const char *directory)
-{
-	return cstr_starts(path, directory) && strchr("/", path[strlen(directory)]);
-}
-
-/* The path at which the app mounts the volume, unless that lies along `target`; else NULL. */
-static const char *moved_to(const struct dom *app, const char *volume, const char *target)
-{
-	const char *moved = NULL;
-	dom_each(dom_at(app, "container.volumes"), row) {
-		const char *path = dom_text(row, "containerPath", "");
-		if (is_within(path, target) || is_within(target, path))
-			return NULL;
-		if (cstr_eq(dom_text(row, "external.name", ""), volume))
-			moved = path;
-	}
-	return moved;
-}
-
-/* A volume that the files still declare has not been visibly removed. */
-static void check_declared_volumes(struct release_plan *p, const struct dom *old,
-				   const struct dom *staying)
-{
-	const struct dom *planned = plan_definition(p, dom_text(old, "id", ""));
-	dom_each(planned ? dom_at(old, "container.volumes") : NULL, row) {
-		const char *name = dom_text(row, "external.name", NULL);
-		const char *target = dom_text(row, "containerPath", "");
-		if (!name || !cstr_eq(dom_text(row, "mode", ""), "RW") || !is_declared(p, name))
-			continue;
-		const char *moved = moved_to(planned, name, target);
-		if (moved && migrations_is_data_directory(target))
-			plan_take_away(
-				p, (struct plan_loss){ LOSS_DATA, name, "correct the path" },
-				"%s would no longer find its database in %s, as %s would be at %s",
-				plan_service_in(old), target, name, moved);
-		else if (moved)
-			compose_warn(&p->compose, NULL, "%s gets %s at %s, and no longer at %s",
-				     plan_service_in(old), name, moved, target);
-		else if (!json_at(p->in->order, "inherited") && !is_mounted(p->apps, name) &&
-			 !is_mounted(staying, name))
-			plan_take_away(p,
-				       (struct plan_loss){
-					       LOSS_DATA, name,
-					       "mount it again, or delete it under `volumes` too" },
-				       "no service would mount the volume %s, which %s has at %s",
-				       name, plan_service_in(old), target);
-	}
-}
-
-static void check_server_paths(struct release_plan *p, const struct dom *old,
-			       const struct dom *staying)
-{
-	struct dom *alone = dom_new(old->arena, DOM_LIST);
-	dom_put(alone, NULL, dom_copy(old));
-	for (const struct data_entry *d = data_list(p->to.group, alone, NULL); d; d = d->next)
-		if (d->place == DATA_SERVER_PATH &&
-		    !data_list_find(data_list(p->to.group, p->apps, NULL), d->name) &&
-		    !data_list_find(data_list(p->to.group, staying, NULL), d->name))
-			plan_take_with_service(p, dom_text(old, "id", ""),
-					       (struct plan_loss){ LOSS_DATA, d->name, NULL },
-					       "no service would mount the server's path %s",
-					       d->name);
 }
 
 static bool takes_stored(const struct compose *c, const char *service, const char *variable)
@@ -295,13 +192,9 @@ void dropped_check(struct release_plan *p)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct dom *replaced = dom_new(&a, DOM_LIST), *staying = dom_new(&a, DOM_LIST);
-	const bool has_new_files = p->in->kind == RELEASE_FILES && !p->to.clone;
-	if (has_new_files || json_at(p->in->order, "inherited"))
-		read_running(p, replaced, staying);
-	dom_each(has_new_files ? replaced : NULL, old)
-		check_declared_volumes(p, old, staying);
 	if (!json_at(p->in->order, "inherited"))
 		return;
+	read_running(p, replaced, staying);
 	const char *added = json_str(p->in->order, "inherited.addedFile", NULL);
 	if (added)
 		plan_take_away(
@@ -324,8 +217,7 @@ void dropped_check(struct release_plan *p)
 				"the chosen Dockerfile would end the service %s; return to the "
 				"Compose files with `%s remote --dockerfile ''`" OR_FORCE,
 				plan_service_in(old), command_of(p));
-		check_volumes(p, old, staying);
-		check_server_paths(p, old, staying);
+		guard_volumes(p, old, staying);
 		check_variables(p, &standing, old, planned);
 	}
 	dom_each(plan_sites_of(replaced), site)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What runs now and would be missing after a push: volumes, stored variables, sites, and its source. */
+/* What runs now and would be missing after a push: stored variables, sites, and its source. */
 #pragma once
 
 #include "roles/compose/release/plan.h"

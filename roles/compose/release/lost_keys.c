@@ -5,11 +5,16 @@
 #include "roles/compose/release/losses.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
+#include "roles/compose/translate/translate.h"
 
-/* The usual images read these only when they create the database. */
-static const char *const first_passwords[] = {
-	"POSTGRES_PASSWORD", "MARIADB_PASSWORD",    "MARIADB_ROOT_PASSWORD",
-	"MYSQL_PASSWORD",    "MYSQL_ROOT_PASSWORD", "MONGO_INITDB_ROOT_PASSWORD",
+/* The usual images read these only when they create the database. Each may end with _FILE. */
+static const struct first_password {
+	const char *user, *variables[2];
+} first_passwords[] = {
+	{ "", { "POSTGRES_PASSWORD" } },
+	{ "", { "MARIADB_PASSWORD", "MYSQL_PASSWORD" } },
+	{ "root", { "MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD" } },
+	{ "root", { "MONGO_INITDB_ROOT_PASSWORD" } },
 };
 
 /* What a rollback has kept ends with the next files. */
@@ -85,59 +90,87 @@ static bool runs_on_database(const struct release_plan *p, const struct dom *app
 	return false;
 }
 
-/* Returns "" if only the old password works, another text if only the new one does, and else NULL. */
-static yyjson_val *ask_database(struct release_plan *p, const char *service, const char *name,
-				const char *old, const char *now)
+/* Returns "" if the files do not show it. *out_name is the variable that gives it. */
+static const char *password_of(struct compose *c, const char *service,
+			       const struct first_password *which, const char **out_name)
+{
+	const struct dom *environment = environment_of(c, service);
+	for (size_t i = 0; i < ARRAY_LEN(which->variables) && which->variables[i]; i++) {
+		*out_name = which->variables[i];
+		if (value_in(environment, *out_name)[0])
+			return value_in(environment, *out_name);
+		*out_name = arena_printf(&c->arena, "%s_FILE", *out_name);
+		const char *path = value_in(environment, *out_name);
+		struct str text = path[0] ? compose_read_mounted(c, service, path) : STR("");
+		while (str_ends(text, STR("\n"))) /* as the images' shells read it */
+			text.len--;
+		if (text.len > 0)
+			return arena_str(&c->arena, text);
+	}
+	return "";
+}
+
+static bool database_takes(struct release_plan *p, const char *service, const char *name,
+			   const char *user, const char *password)
 {
 	const char *login = arena_printf(&p->compose.arena, "%s.%s", service, name);
 	struct dom *question = dom_open(p->new_passwords, login, DOM_MAP);
 	dom_put_text(question, "service", service);
-	dom_put_text(question, "user", strstr(name, "_ROOT_") ? "root" : "");
-	dom_put_text(question, "old", arena_strdup(question->arena, old));
-	dom_put_text(question, "new", now);
-	return yyjson_obj_get(json_at(p->in->order, "databaseLogins"), login);
+	dom_put_text(question, "user", user);
+	dom_put_text(question, "new", password);
+	return yyjson_get_len(yyjson_obj_get(json_at(p->in->order, "databaseLogins"), login)) > 0;
 }
 
-static void check_password(struct release_plan *p, const struct compose *standing,
-			   const char *service, const char *name)
+static void check_password(struct release_plan *p, struct compose *standing, const char *service,
+			   const struct first_password *which)
 {
-	const char *old = value_in(environment_of(standing, service), name),
-		   *now = value_in(environment_of(&p->compose, service), name);
-	if (!old[0] || !now[0] || cstr_eq(old, now))
+	const char *name = NULL, *old = password_of(standing, service, which, &name);
+	const char *now = password_of(&p->compose, service, which, &name);
+	if (!old[0] || !now[0] || cstr_eq(old, now) ||
+	    database_takes(p, service, name, which->user, now))
 		return;
-	yyjson_val *answer = ask_database(p, service, name, old, now);
-	if (yyjson_get_len(answer) > 0)
-		return;
-	const char *remedy =
-		answer ? "keep the old value, or first change the password in the database itself"
-		       : "keep the old value, or accept this once the database itself has the new "
-			 "one";
-	plan_take_away(p, (struct plan_loss){ LOSS_KEY, name, remedy },
+	plan_take_away(p,
+		       (struct plan_loss){ LOSS_KEY, name,
+					   "keep the old value, or first change the password in "
+					   "the database itself" },
 		       "the database %s was created with another %s, and does not take the new "
 		       "one, so its clients may be locked out",
 		       service, name);
 }
 
-static bool may_lose_keys(struct release_plan *p)
+/*
+ * The services of the files that run or will, with whether each has a database. A release of only
+ * some services stores the new files of all, so no later release could see their change.
+ */
+static struct dom *list_services(struct release_plan *p)
 {
-	dom_each(p->apps, app)
-		if (plan_touches(p, dom_text(app, "id", ""), "") &&
-		    (p->compose.missed_files->first || runs_on_database(p, app)))
-			return true;
-	return false;
+	struct dom *services = dom_new(&p->compose.arena, DOM_MAP);
+	dom_each(dom_find(p->compose.model, "services"), service) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		const char *id = compose_id(&p->compose, p->to.group, service->key);
+		const struct dom *app = plan_definition(p, id);
+		if (!app && plan_present_app(p, id))
+			app = dom_json_read(&a, plan_present_app(p, id));
+		const bool is_database = app && runs_on_database(p, app);
+		if (is_database || (app && p->compose.missed_files->first))
+			dom_put_bool(services, service->key, is_database);
+	}
+	return services;
 }
 
 void lost_keys_check(struct release_plan *p)
 {
-	if (p->in->kind == RELEASE_ROLLBACK || p->to.clone || !p->in->standing.head ||
-	    !may_lose_keys(p))
+	if (p->in->kind == RELEASE_ROLLBACK || p->to.clone || !p->in->standing.head)
+		return;
+	const struct dom *services = list_services(p);
+	if (!services->first)
 		return;
 	AUTO_COMPOSE struct compose standing;
 	struct compose_source files;
 	lost_keys_load_standing(p, &standing, &files);
-	dom_each(p->apps, app) {
-		check_env_files(p, &standing, plan_service_in(app));
-		for (size_t i = 0; i < ARRAY_LEN(first_passwords) && runs_on_database(p, app); i++)
-			check_password(p, &standing, plan_service_in(app), first_passwords[i]);
+	dom_each(services, service) {
+		check_env_files(p, &standing, service->key);
+		for (size_t i = 0; i < ARRAY_LEN(first_passwords) && dom_true(service, ""); i++)
+			check_password(p, &standing, service->key, &first_passwords[i]);
 	}
 }

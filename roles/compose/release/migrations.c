@@ -38,7 +38,8 @@ bool migrations_is_data_directory(const char *path)
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		if (cstr_eq(path, kinds[i].directory))
 			return true;
-	return cstr_eq(path, "/var/lib/postgresql/data"); /* before PostgreSQL 18 */
+	return cstr_eq(path, "/var/lib/postgresql/data") /* before PostgreSQL 18 */ ||
+	       cstr_eq(path, "/data/db") /* MongoDB */;
 }
 
 /* ---- the plan ---- */

@@ -8,7 +8,7 @@ enum database_kind { DATABASE_NONE, DATABASE_POSTGRES, DATABASE_MYSQL };
 
 /* Judges a definition by its image and mounts. */
 enum database_kind migrations_database_of(const struct dom *app);
-/* Whether the usual images of those databases keep their files at this path of a container. */
+/* Whether the usual images of databases keep their files at this path of a container. */
 bool migrations_is_data_directory(const char *path);
 /* Whether the plan changes an image or a mounted file. */
 bool migrations_have_new_code(const struct release_plan *p);

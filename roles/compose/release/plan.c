@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/dom_json.h"
 #include "roles/compose/release/changed_keys.h"
+#include "roles/compose/release/data_list.h"
 #include "roles/compose/release/internal_ports.h"
 #include "roles/compose/release/kept_defaults.h"
 #include "roles/compose/release/losses.h"
+#include "roles/compose/release/lost_data.h"
 #include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/wording.h"
@@ -40,6 +42,25 @@ struct dom *plan_definition(const struct release_plan *p, const char *id)
 		if (cstr_eq(dom_text(app, "id", ""), id))
 			return app;
 	return NULL;
+}
+
+yyjson_val *plan_present_app(const struct release_plan *p, const char *id)
+{
+	const struct compose_target released = { .apps = json_at(p->in->standing.result, "apps") };
+	yyjson_val *running = compose_find_app(&p->to, id);
+	return running ? running : compose_find_app(&released, id);
+}
+
+const struct dom *plan_mount_around(const struct dom *app, const char *path)
+{
+	const struct dom *found = NULL;
+	dom_each(dom_at(app, "container.volumes"), row) {
+		const char *target = dom_text(row, "containerPath", "");
+		if (data_list_is_within(path, target) &&
+		    strlen(target) > strlen(dom_text(found, "containerPath", "")))
+			found = row;
+	}
+	return found;
 }
 
 yyjson_val *plan_change_of(yyjson_val *changes, const char *id)
@@ -239,6 +260,7 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 	plan_warn_of_differences(p);
 	plan_check_losses(p);
 	plan_find_upgrades(p);
+	lost_data_check(p);
 	plan_choose_point(p);
 	plan_warn_of_clients(p, exposed);
 	losses_decide(p);

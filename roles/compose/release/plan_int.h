@@ -12,6 +12,10 @@ const char *plan_service_of(const struct release_plan *p, yyjson_val *app);
 yyjson_val *plan_app_of(struct release_plan *p, const char *service);
 const char *plan_service_in(const struct dom *definition);
 struct dom *plan_definition(const struct release_plan *p, const char *id);
+/* The definition that runs, or else the last released one; or NULL. */
+yyjson_val *plan_present_app(const struct release_plan *p, const char *id);
+/* The innermost row of the app's volumes that holds the path, or NULL. */
+const struct dom *plan_mount_around(const struct dom *app, const char *path);
 /* The row of this app in a dry run's `changes`, or NULL. */
 yyjson_val *plan_change_of(yyjson_val *changes, const char *id);
 /* Whether the plan creates the app, or changes a field whose name begins with `field`. */

@@ -53,22 +53,16 @@ static const struct dom *image_mount(const struct dom *app)
 	return row;
 }
 
-/* The innermost mount that holds the app's usual data directory, or NULL. */
+const char *postgres_usual_directory(const struct dom *app)
+{
+	return major_of(app) < MOVED_MAJOR
+		       ? "/var/lib/postgresql/data"
+		       : arena_printf(app->arena, "/var/lib/postgresql/%u/docker", major_of(app));
+}
+
 static const struct dom *data_mount(const struct dom *app)
 {
-	const char *usual =
-		major_of(app) < MOVED_MAJOR
-			? "/var/lib/postgresql/data"
-			: arena_printf(app->arena, "/var/lib/postgresql/%u/docker", major_of(app));
-	const char *data = dom_text(app, "env.PGDATA", usual);
-	const struct dom *found = NULL;
-	dom_each(dom_at(app, "container.volumes"), row) {
-		const char *path = dom_text(row, "containerPath", "");
-		if (cstr_starts(data, path) && strchr("/", data[strlen(path)]) &&
-		    strlen(path) > strlen(dom_text(found, "containerPath", "")))
-			found = row;
-	}
-	return found;
+	return plan_mount_around(app, dom_text(app, "env.PGDATA", postgres_usual_directory(app)));
 }
 
 /* NULL unless that volume exists. */
@@ -106,13 +100,9 @@ static struct dom *describe(const struct dom *old, const struct dom *app, const 
 	return upgrade;
 }
 
-/* The definition that runs, or else the last released one. */
 static struct dom *present_definition(const struct release_plan *p, const struct dom *app)
 {
-	const struct compose_target released = { .apps = json_at(p->in->standing.result, "apps") };
-	const char *id = dom_text(app, "id", "");
-	yyjson_val *running = compose_find_app(&p->to, id);
-	return dom_json_read(app->arena, running ? running : compose_find_app(&released, id));
+	return dom_json_read(app->arena, plan_present_app(p, dom_text(app, "id", "")));
 }
 
 /* Where a new image may write to this volume of the old one; or NULL. */

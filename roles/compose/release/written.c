@@ -122,12 +122,17 @@ void written_keep_mounts(struct release_plan *p)
 {
 	struct arena *a = &p->compose.arena;
 	dom_each(p->apps, app) {
-		yyjson_val *running = plan_app_of(p, plan_service_in(app));
+		yyjson_val *running = plan_present_app(p, dom_text(app, "id", ""));
 		dom_each(dom_json_read(a, json_at(running, "container.volumes")), row) {
 			const char *target = dom_text(row, "containerPath", "");
 			if (!outlasts_rollback(p, plan_service_in(app), target) ||
-			    mounts_at(app, target))
+			    mounts_at(app, target) ||
+			    !compose_has_volume(&p->to, dom_text(row, "external.name", "")))
 				continue;
+			compose_announce(&p->compose,
+					 "%s keeps its volume at %s, which has the newest files; "
+					 "nothing in that volume returns",
+					 plan_service_in(app), target);
 			dom_put(dom_open(dom_open(app, "container", DOM_MAP), "volumes", DOM_LIST),
 				NULL, dom_copy(row));
 			if (json_at(running, "upgradeStrategy"))
@@ -267,17 +272,28 @@ static const char *find_obstacle(const struct replaced_service *s, const struct 
 		     : NULL;
 }
 
-/* A volume that hides code must end with a rollback, like that code. */
 static void announce_takeover(const struct replaced_service *s, const struct dom *mount)
 {
 	const struct str target = str_of(dom_text(mount, "containerPath", ""));
 	const size_t ending =
 		str_ends(target, STR(KEPT_SQLITE_ENDING)) * strlen(KEPT_SQLITE_ENDING);
-	if (!dom_true(dom_find(s->directories, target.p), "has_code"))
-		note_takeover(s->plan, s->name, target.p);
+	note_takeover(s->plan, s->name, target.p);
 	compose_announce(&s->plan->compose, "%s: the new volume %s takes over what is in " STR_FMT,
 			 s->name, dom_text(mount, "external.name", ""),
 			 STR_ARG(str_head(target, target.len - ending)));
+}
+
+/* The agent also takes over files that the plan does not see: in a volume, or beyond its survey. */
+static void note_unseen_takeovers(const struct replaced_service *s, bool is_survey_cut)
+{
+	struct dom *old = dom_new(&s->plan->compose.arena, DOM_MAP);
+	dom_put(old, "container", dom_json_read(old->arena, json_at(s->running, "container")));
+	dom_each(dom_at(s->wanted, "container.volumes"), row) {
+		const char *path = dom_text(row, "containerPath", "");
+		if (is_new_mount(s->running, row) && !find_obstacle(s, row) &&
+		    (is_survey_cut || dom_find(plan_mount_around(old, path), "external")))
+			note_takeover(s->plan, s->name, path);
+	}
 }
 
 /* The usual images of databases declare a VOLUME, so their files are in no layer. */
@@ -488,10 +504,12 @@ static void check_service(struct release_plan *p, yyjson_val *app)
 	if (unseen)
 		compose_warn(&p->compose, NULL, "%s was not searched for a database: %s", s.name,
 			     unseen);
-	if (p->in->kind == RELEASE_ROLLBACK)
+	if (p->in->kind == RELEASE_ROLLBACK) {
 		point_to_trash(&s);
-	else
+	} else {
 		check_image_volume(&s);
+		note_unseen_takeovers(&s, unseen || s.directories->count >= KEPT_DIRECTORIES_MAX);
+	}
 	check_databases(&s);
 	check_directories(&s);
 }
@@ -503,11 +521,21 @@ static void check_returning(struct release_plan *p, const struct dom *app)
 		arena_printf(&p->compose.arena, "%s" COMPOSE_IMAGE_VOLUME, dom_text(app, "id", ""));
 	dom_each(find_volume(p, old) ? dom_at(app, "container.volumes") : NULL, row) {
 		const char *name = dom_text(row, "external.name", NULL);
-		if (name && !find_volume(p, name))
-			compose_warn(&p->compose, NULL,
+		if (!name || find_volume(p, name))
+			continue;
+		const char *text =
+			arena_printf(&p->compose.arena,
 				     "%s is new and starts empty; what %s has written to the "
 				     "VOLUMEs of its image stays in %s",
 				     name, plan_service_in(app), old);
+		if (migrations_is_data_directory(dom_text(row, "containerPath", "")))
+			plan_take_away(p,
+				       (struct plan_loss){ LOSS_DATA, old,
+							   "for a takeover, first start the "
+							   "service without the new volume" },
+				       "%s", text);
+		else
+			compose_warn(&p->compose, NULL, "%s", text);
 	}
 }
 

@@ -4,6 +4,7 @@
 
 #include "net/limits.h"
 #include "roles/compose/translate/service_int.h"
+#include "roles/compose/translate/translate.h"
 
 #define TOO_MUCH                                                                                   \
 	"COPY code into the image, `dcos volume import` data into a named volume, or name an "     \
@@ -295,14 +296,23 @@ static const char *default_mode(struct compose *c, const struct dom *declared)
 	return found && (f->mode & S_IXUSR) ? "0555" : "0444";
 }
 
+static const struct dom *declaration_of(struct compose *c, const struct dom *use, bool secret)
+{
+	return dom_find(dom_find(c->model, secret ? "secrets" : "configs"),
+			dom_text(use, "source", ""));
+}
+
+static const char *target_of_use(struct compose *c, const struct dom *use, bool secret)
+{
+	return compose_path(c, secret ? "/run/secrets" : "/",
+			    dom_text(use, "target", dom_text(use, "source", "")));
+}
+
 static void add_use(struct compose_service *s, const struct dom *use, bool secret)
 {
 	struct compose *c = s->compose;
-	const char *source = dom_text(use, "source", "");
-	const struct dom *declared =
-		dom_find(dom_find(c->model, secret ? "secrets" : "configs"), source);
-	const char *target =
-		compose_path(c, secret ? "/run/secrets" : "/", dom_text(use, "target", source));
+	const struct dom *declared = declaration_of(c, use, secret);
+	const char *target = target_of_use(c, use, secret);
 	struct compose_entry f = {
 		.path = "",
 		.mode = S_IFREG |
@@ -328,4 +338,47 @@ void compose_translate_configs(struct compose_service *s)
 	dom_each(dom_find(s->in, "secrets"), use)
 		if (compose_fits(s->compose))
 			add_use(s, use, true);
+}
+
+/* ---- what a service reads ---- */
+
+static struct str read_declared(struct compose *c, const struct dom *declared)
+{
+	const char *file = dom_text(declared, "file", NULL),
+		   *variable = dom_text(declared, "environment", NULL);
+	struct str text = str_of(variable ? dom_text(dom_find(c->variables, variable), "", "")
+					  : dom_text(declared, "content", ""));
+	if (file && c->disk.read(c->disk.arg, &c->arena, file, &text, &(struct err){ 0 }) != 0)
+		return STR("");
+	return text;
+}
+
+static const struct compose_entry *find_in_bind(struct compose *c, const struct dom *mount,
+						const char *path)
+{
+	const char *target = compose_path(c, "/", dom_text(mount, "target", ""));
+	struct compose_entry *f = NULL;
+	if (!cstr_eq(dom_text(mount, "type", ""), "bind") || !cstr_starts(path, target) ||
+	    c->disk.list(c->disk.arg, &c->arena,
+			 compose_path(c, "/", dom_text(mount, "source", "")), &f,
+			 &(struct err){ 0 }) != 0)
+		return NULL;
+	while (f && !cstr_eq(compose_path(c, target, f->path), path))
+		f = f->next;
+	return f;
+}
+
+struct str compose_read_mounted(struct compose *c, const char *service, const char *path)
+{
+	const struct dom *own = dom_find(dom_find(c->model, "services"), service);
+	for (int secret = 0; secret <= 1; secret++)
+		dom_each(dom_find(own, secret ? "secrets" : "configs"), use)
+			if (cstr_eq(target_of_use(c, use, secret), path))
+				return read_declared(c, declaration_of(c, use, secret));
+	dom_each(dom_find(own, "volumes"), mount) {
+		const struct compose_entry *f = find_in_bind(c, mount, path);
+		if (f)
+			return f->content;
+	}
+	return STR("");
 }

@@ -608,9 +608,6 @@ static void check_left_behind(struct compose_service *s, yyjson_val *old)
 		compose_fail(s->compose, dom_find(s->in, "volumes"),
 			     "%s has its %s in %s, and would now get %s; " COPY_FIRST, s->name,
 			     target, name, successor);
-	else
-		compose_warn(s->compose, s->in, "%s no longer mounts %s, which is kept", s->name,
-			     name);
 }
 
 void compose_translate_mounts(struct compose_service *s)

@@ -166,6 +166,22 @@ END
 	dcos compose down -v
 }
 
+test_a_rollback_keeps_a_takeover_beside_code_within_a_volume_and_after_down() {
+	has_newer_files() { [ "$(inside web cat /app/rows.db /data/inner/one | xargs)" = 'newer newer' ]; }
+	project mixed <<<"{services: {web: {$(box), volumes: ['data:/data']}}, volumes: {data: }}"
+	V=1 up
+	inside web sh -c 'echo SQLite format 3 >/app/rows.db; mkdir /data/inner; echo old >/data/inner/one'
+	echo '{services: {web: {volumes: ["app:/app", "inner:/data/inner"]}}, volumes: {app: , inner: }}' >compose.override.yaml
+	V=2 up
+	inside web sh -c 'echo newer >/app/rows.db; echo newer >/data/inner/one'
+	dcos compose rollback 1 2>&1 | grep 'web keeps its volume at /app, which has the newest files'
+	has_newer_files
+	dcos compose down
+	dcos compose rollback 1
+	has_newer_files
+	dcos compose down -v
+}
+
 test_an_undo_of_data_leaves_other_services_their_files() {
 	project undo <<<"{services: {web: {$(box), volumes: ['data:/data']}, other: {image: '$BOX', stop_signal: SIGKILL, ports: ['80'],
 		command: httpd -f, environment: [KEY=secret]}}, volumes: {data: }}"
@@ -179,8 +195,7 @@ test_an_undo_of_data_leaves_other_services_their_files() {
 	dcos compose strict on
 	sed -i "s/, volumes: \['data:.data'\]//" compose.yaml
 	V=1 refused 'no service would mount the volume /undo/data' up
-	sed -i 's/, volumes: {data: }//' compose.yaml
-	V=1 up
+	V=1 up --yes
 	dcos compose down -v
 }
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The one rule for losses: what a script must confirm, and what it need not.
+# shellcheck disable=SC2016
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
 . tests/lib/git.sh
@@ -73,6 +74,72 @@ END
 	dcos compose strict on
 	dcos compose rollback --with-variables
 	dcos compose down -v
+}
+
+test_a_password_is_checked_in_each_spelling_and_for_services_that_are_not_named() {
+	project keys <<END
+services:
+  db:
+    image: $BOX
+    stop_signal: SIGKILL
+    environment: {MYSQL_ROOT_PASSWORD_FILE: /run/secrets/root}
+    secrets: [root]
+    volumes: ['rows:/var/lib/mysql']
+  web: {$IDLE}
+secrets: {root: {file: root.txt}}
+volumes: {rows: }
+END
+	echo first >root.txt
+	up
+	echo second >root.txt
+	refused 'db was created with another MYSQL_ROOT_PASSWORD_FILE' up
+	refused 'db was created with another MYSQL_ROOT_PASSWORD_FILE' up web
+	sed -i 's,MYSQL_ROOT_PASSWORD_FILE: [a-z/]*,MARIADB_ROOT_PASSWORD: second,' compose.yaml
+	refused 'db was created with another MARIADB_ROOT_PASSWORD' up
+	sed -i 's,MARIADB_ROOT_PASSWORD: second,MARIADB_ROOT_PASSWORD_FILE: /key,; s,rows:/var/lib/mysql.,&\, "./root.txt:/key:ro",' compose.yaml
+	refused 'db was created with another MARIADB_ROOT_PASSWORD_FILE' up
+	printf first >root.txt
+	up
+	dcos compose down -v
+}
+
+test_each_path_of_data_leads_to_the_same_files_after_a_release() {
+	local data=/var/lib/postgresql/data
+	ship_db() { # SERVICE MOUNTS [KEYS [FLAG...]]
+		echo "{services: {$1: {image: '$BOX', stop_signal: SIGKILL, volumes: [$2], ${3:-}}}, volumes: {rows: , other: }}" >compose.yaml
+		up "${@:4}"
+	}
+	project places </dev/null
+	ship_db db rows:$data
+	refused "db would no longer find its data, which is at $data in the volume /places/rows" ship_db db rows:/var/lib/postgresql
+	refused 'would no longer find its data' ship_db db rows:$data "environment: {PGDATA: $data/inner}"
+	WHERE=$data/inner refused 'would no longer find its data' ship_db db rows:$data 'environment: {PGDATA: $WHERE}'
+	refused 'would no longer find its data' ship_db db "other:$data, rows:/old"
+	refused "no service would mount the volume /places/rows, which db has at $data" ship_db db ''
+	refused 'base would no longer mount the volume /places/rows' ship_db base other:$data
+	ship_db db rows:/pg 'environment: {PGDATA: /pg}'
+	ship_db base rows:/pg 'environment: {PGDATA: /pg}' --remove-orphans
+	dcos compose down
+	refused 'no service would mount the volume /places/rows' ship_db base other:/pg 'environment: {PGDATA: /pg}'
+	ship_db base other:/pg 'environment: {PGDATA: /pg}' --yes
+	dcos compose down -v
+	ship_db base '"./conf:/conf"'
+	mkdir conf && echo a >conf/a
+	up
+	ship_db base '"./conf:/conf:ro"'
+	dcos compose down -v
+}
+
+test_a_renamed_service_does_not_leave_the_VOLUME_of_its_image() {
+	CONFIG='{"Volumes": {"/var/lib/mysql": {}}}' tests/lib/mkimage.py docker "$WORK/db.tar" db:latest
+	skopeo copy --quiet --dest-tls-verify=false "docker-archive:$WORK/db.tar" docker://192.168.65.90:5000/db:1
+	project named <<<"services: {db: {image: 'master.mesos:5000/db:1', command: sleep 100000, stop_signal: SIGKILL}}"
+	up
+	sed -i 's/{db:/{mysql:/' compose.yaml
+	refused 'mysql would no longer find what db has written to the VOLUMEs of its image' up --remove-orphans
+	dcos compose down --remove-orphans
+	sed -i 's/{mysql: {/{db: {volumes: [\/var\/lib\/mysql], /' compose.yaml
+	refused 'is new and starts empty' up
 }
 
 test_a_push_deletes_a_service_or_a_variable_without_a_flag() {

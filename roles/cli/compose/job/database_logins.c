@@ -99,11 +99,11 @@ static const char *choose(struct project *p, const struct database_login *old,
 	return cstr_eq(old->account, today->account) ? NULL : "?";
 }
 
-static const char *try_password(struct project *p, const struct dom *question, const char *which)
+static const char *try_password(struct project *p, const struct dom *question)
 {
 	const char *parts =
 		arena_printf(&p->facts, "%s\n\n\n\n%s\n", dom_text(question, "user", ""),
-			     dom_text(question, which, ""));
+			     dom_text(question, "new", ""));
 	for (const struct service_instance *one = instances_running(p); one; one = one->next)
 		if (one->number == 1 && cstr_eq(one->service, dom_text(question, "service", "")))
 			return try_in(p, one, str_of(parts));
@@ -115,12 +115,9 @@ static int try_passwords(struct project *p, const struct dom *questions, struct 
 {
 	if (project_fetch(p, e) != 0)
 		return e->code;
-	dom_each(questions, question) {
-		const char *of_old = try_password(p, question, "old"),
-			   *of_new = try_password(p, question, "new");
-		if (of_old[0] && of_new[0] && !cstr_eq(of_old, of_new))
-			dom_put_text(logins, question->key, cstr_eq(of_new, WORKS) ? WORKS : "");
-	}
+	dom_each(questions, question)
+		if (cstr_eq(try_password(p, question), WORKS))
+			dom_put_text(logins, question->key, WORKS);
 	return 0;
 }
 
