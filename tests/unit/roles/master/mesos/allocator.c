@@ -207,7 +207,7 @@ TEST(allocator, two_roles_alternate_by_dominant_share)
 	uint32_t f = add_framework(a, "f", "one");
 	add_framework(a, "g", "two");
 	allocator_run(a, 0);
-	for (int i = 0; allocator_next(a, &o); i++) {
+	while (allocator_next(a, &o)) {
 		got[o.framework == f ? 0 : 1]++;
 		resource_set_fini(&o.r);
 	}
