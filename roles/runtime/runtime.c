@@ -246,7 +246,7 @@ static int set_limits(struct arena *arena, const struct docker_run *run, dcos_Co
 /*
  * The kernel kills the process with the highest use of memory plus this many thousandths of the
  * machine's. So tasks that may exceed their reservation go before all others, as in Mesos, and
- * among them the one that exceeds it most.
+ * among them the larger with the smaller reservation. Trials, proofs and builds have 1000, and go first.
  */
 static void set_oom_score(const struct docker_run *run, const dcos_ContainerSpec *s, dcos_ContainerRights *r)
 {
@@ -257,7 +257,7 @@ static void set_oom_score(const struct docker_run *run, const dcos_ContainerSpec
 		return;
 	double share = (double)s->mem_soft_bytes / ((double)machine.totalram * machine.mem_unit);
 	r->has_oom_score_adj = true;
-	r->oom_score_adj = (int32_t)MAX(1000 - 1000 * share, 1.0);
+	r->oom_score_adj = (int32_t)MAX(500 - 500 * share, 1.0);
 }
 
 /* ---- user namespaces ---- */
