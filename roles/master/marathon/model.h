@@ -102,7 +102,7 @@ struct marathon {
 	struct list bodies;                  /* large request bodies; a worker parses the first */
 	struct map pulls;                       /* see pull_ahead.h */
 	struct loop_timer step_later;           /* the next step of a large deployment */
-	int64_t put_off_us;                     /* loop time since the first dirty app waits for a short turn; 0: it does not */
+	int64_t put_off_us;                     /* loop time since a large dirty app waits for a short turn; 0: it does not */
 	bool deployment_has_ended;              /* since the last step */
 	struct loop_timer end_retry;            /* deployments whose end could not be stored */
 

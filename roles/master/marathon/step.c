@@ -35,7 +35,7 @@
 #define ACTIONS_AT_ONCE 100           /* a larger deployment lets other clients in between steps */
 #define SIZE_AT_ONCE 2000             /* apps and instances; more wait for the next turn, if this one is older than TURN_US */
 #define TURN_US (15 * MSEC)
-#define PUT_OFF_US (200 * MSEC)       /* then the first app goes ahead, however large it is */
+#define PUT_OFF_US (200 * MSEC)       /* for so long, a larger app waits for a turn that is younger */
 #define STEPS_AT_ONCE 100             /* if it has more steps, they are cheap: see events_say.c */
 
 static void on_wake(struct loop_timer *t) { app_touch(container_of(t, struct app_timer, timer)->app); }
@@ -330,20 +330,27 @@ static bool step_deployment(const struct cluster_facts *f, struct marathon *ma, 
 /* Returns whether no app is left. */
 static bool step_apps(const struct cluster_facts *f, struct marathon *ma)
 {
+	const int64_t now_us = loop_now_us(ma->loop);
+	const struct app *first_left = NULL;
 	size_t size = 0;
-	while (!list_empty(&ma->dirty)) {
-		struct app *app = list_entry(ma->dirty.next, struct app, dirty);
-		const bool is_overdue = size == 0 && ma->put_off_us != 0 && loop_now_us(ma->loop) - ma->put_off_us > PUT_OFF_US;
-		size += 1 + app->instance_count;
-		if (size > SIZE_AT_ONCE && !is_overdue && time_now_us() - loop_now_us(ma->loop) > TURN_US) {
-			ma->put_off_us = ma->put_off_us != 0 ? ma->put_off_us : loop_now_us(ma->loop);
-			return false;
-		}
-		ma->put_off_us = 0;
+	while (size < SIZE_AT_ONCE || time_now_us() - now_us <= TURN_US) {
+		struct app *app = list_empty(&ma->dirty) ? NULL : list_entry(ma->dirty.next, struct app, dirty);
+		if (!app || app == first_left)
+			break;
+		const bool is_large = app->instance_count > SIZE_AT_ONCE;
+		const bool is_overdue = ma->put_off_us != 0 && now_us - ma->put_off_us > PUT_OFF_US;
 		(void)list_pop(&ma->dirty);
+		if (is_large && !is_overdue && time_now_us() - now_us > TURN_US) {
+			list_push(&ma->dirty, &app->dirty);
+			first_left = first_left ? first_left : app;
+			ma->put_off_us = ma->put_off_us != 0 ? ma->put_off_us : now_us;
+			continue;
+		}
+		ma->put_off_us = is_large ? 0 : ma->put_off_us;
+		size += 1 + app->instance_count;
 		step_app(f, app);
 	}
-	return true;
+	return list_empty(&ma->dirty);
 }
 
 void step_take(struct loop_defer *d)

@@ -252,6 +252,8 @@ static void start_job(struct update_watch *w, enum update_job_kind kind, const c
 	struct master *m = w->updates->projects->master;
 	struct project_job_order order = orders[kind];
 	order.record = projects_record(w->updates->projects, w->id, &a);
+	if (kind == JOB_WAL)
+		w->wal_s = INT64_MAX; /* until the record has the result */
 	if (w->jobs[kind] || !order.record)
 		return;
 	AUTO_FREE char *root = own_client_root_token(m);
@@ -259,8 +261,6 @@ static void start_job(struct update_watch *w, enum update_job_kind kind, const c
 	order.wanted.input = (char *)input_of(w, kind, order.record, &a);
 	order.arg = w;
 	w->jobs[kind] = project_job_start(m, &order);
-	if (kind == JOB_WAL)
-		w->wal_s = INT64_MAX; /* until the record has the result */
 }
 
 static size_t count_jobs(struct project_updates *u, enum update_job_kind kind)
@@ -320,13 +320,18 @@ static bool is_due(const struct update_watch *w)
 	return !window_of(u, NULL);
 }
 
-/* The WAL goes to the store of the backups. */
-static bool wal_is_due(const struct update_watch *w)
+/* One project at a time, and those that were never looked at first. The WAL goes to the backups' store. */
+static void look_for_databases(struct project_updates *u)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
-	struct project_updates *u = w->updates;
-	return w->wal_s <= unix_s(u) && may_act(u) && count_jobs(u, JOB_WAL) == 0 &&
-	       summary_backups(u->projects->master, &a).schedule;
+	struct update_watch *first = NULL;
+	map_each(&u->watches, entry) {
+		struct update_watch *w = entry->value;
+		first = !first || w->wal_s < first->wal_s ? w : first;
+	}
+	if (first && first->wal_s <= unix_s(u) && may_act(u) && count_jobs(u, JOB_WAL) == 0 &&
+	    summary_backups(u->projects->master, &a).schedule)
+		start_job(first, JOB_WAL, NULL);
 }
 
 static bool awaits_time(const struct update_watch *w)
@@ -348,11 +353,10 @@ static void updates_on_look(struct loop_timer *t)
 			discard_copy(w);
 		if (w->compare_us != 0 && w->compare_us <= now_us)
 			start_job(w, JOB_SCHEMAS, NULL); /* the release's login has gone with it */
-		if (wal_is_due(w))
-			start_job(w, JOB_WAL, NULL);
 		if (is_due(w))
 			take_step(w);
 	}
+	look_for_databases(u);
 	if (any_awaits)
 		loop_timer_start(loop_of(u), t, LOOK_EVERY_US, updates_on_look);
 }

@@ -143,8 +143,11 @@ static void close_copiers(struct storage_op *op)
 	/* A backup closes after each project, and changes no volume. Its agents report at its end. */
 	ask.background =
 		!op->progress.done && op->operation->type == volume_Operation_Type_BACKUP_CREATE;
-	map_each(&op->agents, row)
-		volume_index_tell(&op->storage->index, row->key, &ask);
+	map_each(&op->agents, row) {
+		if (row->value || !ask.background)
+			volume_index_tell(&op->storage->index, row->key, &ask);
+		row->value = NULL;
+	}
 	if (!ask.background)
 		map_clear(&op->agents);
 }

@@ -143,7 +143,7 @@ struct storage_op {
 	bool running, cancelled;
 	int64_t takes_over_us; /* loop time since it holds volumes away from an absent node; 0: no */
 	const struct rpc_peer *peer; /* the job's connection; NULL: not yet, or no longer */
-	struct map agents;           /* ids of those that may have copiers of it */
+	struct map agents; /* ids of those that it has used -> NULL once their copiers are closed */
 
 	/* The job's current call. It has one at a time. */
 	struct rpc_req *req; /* NULL: answered */

@@ -32,13 +32,19 @@ bool summary_is_of_project(const volume_Volume *v, const char *project)
 struct map summary_by_project(const struct volume_list *all, struct arena *a)
 {
 	struct map by_project = { .borrows = true };
-	volume_each(all, v)
-		for (char **project = select_projects(a, v); *project; project++) {
+	const volume_Volume *live = NULL;
+	volume_each(all, v) {
+		/* The list is sorted by name and state, and a restore point's copy has no users. */
+		live = select_is_live(v) ? v : live;
+		const bool is_its_copy = v->stored && live && cstr_eq(live->name, v->name);
+		for (char **project = select_projects(a, is_its_copy ? live : v); *project;
+		     project++) {
 			if (!map_find_c(&by_project, *project))
 				(void)map_put_c(&by_project, *project,
 						arena_new(a, struct volume_list));
 			(void)select_add(a, map_find_c(&by_project, *project), v);
 		}
+	}
 	return by_project;
 }
 
