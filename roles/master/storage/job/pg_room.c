@@ -5,6 +5,7 @@
  * never goes; a new base backup ends it. With a repository, only a base backup that is there counts,
  * as the copy of a history off site follows the store's. Heads stay, for pg_backup.c's retention.
  */
+#include "net/base/array.h"
 #include "net/base/time.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/volume_index/volume_index.h"
@@ -111,36 +112,49 @@ static uint64_t first_used_lsn(const struct log_store *s, const char *history,
 	return lsn;
 }
 
-static int sweep_history(struct log_store *s, const char *history)
+/* Has segments before `used_lsn`. */
+struct slack_log {
+	const char *history;
+	struct stored_log log;
+	uint64_t used_lsn;
+};
+
+static int sweep_history(struct log_store *s, struct slack_log *l)
 {
 	struct volume_job *j = s->shelf->job;
-	struct stored_log log;
 	struct volume_watch w;
-	if (read_log(s, history, &log) != 0)
-		return j->err.code;
-	const uint64_t used_lsn = first_used_lsn(s, history, &log);
-	if (log.bytes == 0 || log.first_lsn + log.head.end.segment_bytes > used_lsn)
-		return 0;
-	/* A keeper records its history before the first segment, so this list knows it. */
-	if (leader_list(j) != 0)
-		return j->err.code;
-	const volume_Volume *v = find_writer(j, history);
+	const volume_Volume *v = find_writer(j, l->history);
 	if (!v)
-		return trim_log(s, &log, used_lsn);
+		return trim_log(s, &l->log, l->used_lsn);
 	if (watch_take(j, v->id, NULL, &w) != 0)
 		return j->err.code;
 	/* The repository may have a base backup that the store has not. */
-	if (s->shelf->schedule.restic && w.record && cstr_eq(w.record->based_history, history))
+	if (s->shelf->schedule.restic && w.record && cstr_eq(w.record->based_history, l->history))
 		return 0;
-	return trim_log(s, &log, MIN(used_lsn, log.head.end.lsn));
+	return trim_log(s, &l->log, MIN(l->used_lsn, l->log.head.end.lsn));
 }
 
 static int sweep(struct log_store *s)
 {
-	struct arena *a = s->shelf->job->arena;
-	int rc = open_logs(s);
-	for (struct str rest = s->histories; rc == 0 && rest.len > 0;)
-		rc = sweep_history(s, arena_str(a, str_cut(&rest, '\n')));
+	struct volume_job *j = s->shelf->job;
+	struct slack_log *all = NULL;
+	size_t count = 0, cap = 0;
+	if (open_logs(s) != 0)
+		return j->err.code;
+	for (struct str rest = s->histories; rest.len > 0;) {
+		ARRAY_GROW_IN(j->arena, all, count, cap, 8);
+		struct slack_log *l = &all[count];
+		l->history = arena_str(j->arena, str_cut(&rest, '\n'));
+		if (read_log(s, l->history, &l->log) != 0)
+			return j->err.code;
+		l->used_lsn = first_used_lsn(s, l->history, &l->log);
+		count += l->log.bytes > 0 &&
+			 l->log.first_lsn + l->log.head.end.segment_bytes <= l->used_lsn;
+	}
+	/* A keeper records its history before the first segment, so this list knows it. */
+	int rc = count > 0 ? leader_list(j) : 0;
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = sweep_history(s, &all[i]);
 	return rc;
 }
 
