@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # What points, backups, rollbacks, clones and moves cost, beside rsync, restic, pg_basebackup and cp, on an ext4 of their own.
 # The projects: 1 GB of uploads in 20,000 files, SQLite and PostgreSQL with 500 MB, 100,000 mails, and a log of 500 MB.
-# PERCENT scales them, and KINDS selects some. The previous release, $RELEASED, runs first, for its pauses.
+# PERCENT scales them, and KINDS and PARTS select some. The previous release, $RELEASED, runs first, for its pauses.
 # shellcheck disable=SC2016
 needs_static=1
 . tests/lib/e2e.sh
@@ -12,7 +12,7 @@ needs_static=1
 . tests/lib/postgres.sh
 exec </dev/null 3>&1 >&2
 e2e_cluster=1
-: "${PERCENT:=100}" "${KINDS:=uploads sqlite postgres mail log}" "${AGE_S:=300}"
+: "${PERCENT:=100}" "${KINDS:=uploads sqlite postgres mail log}" "${PARTS:=backups point rollback clone moves}"
 DISK=$WORK/state PEER=$WORK/state/peer HELPER="python3 -B $PWD/tests/bench/copies.py"
 export RESTIC_REPOSITORY=$PEER/restic RESTIC_PASSWORD=made-up RESTIC_CACHE_DIR=$PEER/cache
 e2e_before_end() {
@@ -37,6 +37,7 @@ by_peer() { timed bash -ec "$1; sync -f $DISK"; } # SCRIPT: it ends with the cop
 least() { printf '%s\n' "$@" | sort -g | head -n 1; }
 minus() { awk "BEGIN { print ($1 > $2 ? $1 - $2 : 0) }"; }
 kb_of() { du -sk "$@" | awk '{ sum += $1 } END { print sum }'; }
+warm() { tar -c -C "$data" . | wc -c; } # or whoever reads first would fill the cache for the others
 row() { [ "$who" = released ] || figure "$kind: $1" "${@:2}" >&3; }
 pause_row() { # WHAT
 	[ "$who" = released ] && echo "$pause" >"$WORK/pause-$kind-$1" && return
@@ -52,7 +53,9 @@ start_project() {
 		port=5432
 		start_shop
 		sql "CREATE TABLE t AS SELECT i id, repeat(md5(i::text) || md5((-i)::text), 16) v FROM generate_series(1, 4300 * $PERCENT) i;
-			CREATE UNIQUE INDEX ON t (id); CHECKPOINT"
+			CREATE UNIQUE INDEX ON t (id)"
+		sql 'VACUUM (FREEZE, ANALYZE)' # or autovacuum changes every page between two backups
+		sql CHECKPOINT
 		echo 'host replication all all md5' >>"$(files_of $volume)${POSTGRES_DATA#"$POSTGRES_MOUNT"}/pg_hba.conf"
 		sql 'SELECT pg_reload_conf()'
 		dcos volume protect --yes --no-standby $volume
@@ -104,6 +107,7 @@ peers_after_change() {
 }
 part_backups() {
 	local ours before far
+	[ "$kind" = postgres ] || warm
 	timed dcos backup create
 	if [ "$who" = ours ]; then
 		[ "$kind" != postgres ] || timed dcos backup create --store "a1:$PEER/empty" # the other has a base backup
@@ -121,6 +125,7 @@ part_backups() {
 	pause_row 'a backup'
 	[ "$who" = ours ] || return 0
 	ours=$seconds far=$(kb_of "$PEER/far")
+	du -kc "$DISK"/store/2* "$DISK"/store/[!2]* || true # for the log
 	row 'growth of the store after 1 %' $(($(kb_of "$DISK/store") - before)) kB 'changed blocks' "$changed_kb" '<= 2'
 	restic -q -r "$PEER/far" backup "$DISK/store/$(dcos backup list --json | jq -r '.[0].id')"
 	row 'growth of a repository after 1 %' $(($(kb_of "$PEER/far") - far)) kB 'changed blocks' "$changed_kb" '<= 2'
@@ -150,6 +155,7 @@ part_rollback() {
 }
 part_clone() {
 	local ours
+	[ "$kind" = postgres ] || warm
 	timed dcos compose clone shop staging --with-data --steady 0
 	pause_row 'a clone'
 	ours=$seconds
@@ -186,14 +192,24 @@ measure() {
 	mkdir "$PEER"
 	dcos backup schedule --store "a1:$DISK/store" --passphrase-file "$WORK/pass" --cron '0 0 1 1 * 2150'
 	start_project
-	for part in backups point rollback clone moves; do "part_$part"; done
+	for part in $PARTS; do "part_$part"; done
 }
 
+mount_disk() {
+	mount --mkdir -o loop,noinit_itable "$WORK/disk" "$DISK"
+	losetup --direct-io=on "$(findmnt -no SOURCE "$DISK")"
+}
+# A copy reads files twice that are only minutes old, and no system call sets a ctime.
+age_files() {
+	find "$DISK" -type f -printf 'set_inode_field <%i> ctime 20200101\n' >"$WORK/ages"
+	umount "$DISK"
+	debugfs -w -f "$WORK/ages" "$WORK/disk" >/dev/null
+	mount_disk
+}
 prepare() {
 	truncate -s $((1000 + 140 * PERCENT))M "$WORK/disk"
 	mke2fs -q -t ext4 -m 0 -i 8192 "$WORK/disk"
-	mount --mkdir -o loop,noinit_itable "$WORK/disk" "$DISK"
-	losetup --direct-io=on "$(findmnt -no SOURCE "$DISK")"
+	mount_disk
 	mkdir -p /run/sshd
 	ssh-keygen -q -t ed25519 -N '' -f "$WORK/key"
 	/usr/sbin/sshd -f /dev/null -h "$WORK/key" -o ListenAddress=127.0.0.1 -o "PidFile=$WORK/sshd.pid" \
@@ -204,7 +220,7 @@ prepare() {
 			$HELPER fill "$kind" "$DISK/seed/$who-$kind" "$PERCENT"
 		done
 	done
-	sleep "$AGE_S" # a copy reads younger files twice
+	age_files
 }
 
 test_case 'the data is made' prepare

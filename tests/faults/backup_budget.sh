@@ -53,6 +53,7 @@ test_every_night_succeeds_and_costs_what_has_changed() {
 	truncate -s "${DISK_MB}M" "$WORK/disk"
 	mke2fs -q -t ext4 -b 4096 -m 0 "$WORK/disk"
 	mount --mkdir -o loop "$WORK/disk" "$DISK"
+	losetup --direct-io=on "$(findmnt -no SOURCE "$DISK")" # or a large disk is cached twice
 	push_box
 	dcos volume create /shop/files --node a1
 	project shop <<'END'
