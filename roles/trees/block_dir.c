@@ -14,8 +14,9 @@
 #include "roles/runtime/host/dir_tree.h"
 
 #define SMALL_PACK_BYTES   (BLOCK_PACK_BYTES_MAX / 8)
-#define SMALL_PACKS_MAX    32 /* each copy adds one; beyond this, they are merged */
-#define COMPACTED_FRACTION 8  /* of a copy at a time, as packs tend to empty together */
+#define SMALL_PACKS_MAX    32        /* each copy adds one; beyond this, they are merged */
+#define COMPACTED_FRACTION 8         /* of a copy at a time, as packs tend to empty together */
+#define TRUST_ALL          INT64_MAX /* nor is anything compacted */
 
 static int open_dir(const char *path)
 {
@@ -89,12 +90,12 @@ static enum sharing share_pack(int from, int to, const struct block_pack *p, boo
 }
 
 /* Returns whether it has found damage. */
-static bool share_packs(int from, int to, struct block_index *x, int64_t unix_us, bool tidies)
+static bool share_packs(int from, int to, struct block_index *x, int64_t unix_us, int64_t trust_us)
 {
+	const bool tidies = trust_us != TRUST_ALL;
 	AUTO_BUF struct buf room = BUF_INIT;
 	AUTO_FREE bool *stays = choose_packs(x);
-	const bool rereads =
-		tidies && (x->read_us > unix_us || x->read_us <= unix_us - BLOCK_REREAD_US);
+	const bool rereads = tidies && (x->read_us > unix_us || x->read_us <= unix_us - trust_us);
 	bool has_damage = false;
 	for (size_t i = 0; i < x->pack_count; i++) {
 		const enum sharing outcome =
@@ -170,8 +171,8 @@ static int write_basis(int dir, const struct block_index *x, struct err *e)
 	return 0;
 }
 
-static int begin(const char *path, char *const *earlier, size_t count, int64_t unix_us, bool tidies,
-		 bool *out_found_damage, struct err *e)
+int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_t unix_us,
+		    int64_t trust_us, bool *out_found_damage, struct err *e)
 {
 	AUTO_FREE char *partial = xasprintf("%s" BLOCK_PARTIAL_ENDING, path);
 	AUTO_BLOCK_INDEX struct block_index x = { 0 };
@@ -181,21 +182,15 @@ static int begin(const char *path, char *const *earlier, size_t count, int64_t u
 	if (dir < 0)
 		return err_sys(e, "create '%s'", partial);
 	AUTO_FD int from = find_earlier(dir, earlier, count, &x);
-	*out_found_damage = share_packs(from, dir, &x, unix_us, tidies);
+	*out_found_damage = share_packs(from, dir, &x, unix_us, trust_us);
 	x.saved_us = unix_us;
 	return write_basis(dir, &x, e);
-}
-
-int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_t unix_us,
-		    bool *out_found_damage, struct err *e)
-{
-	return begin(path, earlier, count, unix_us, true, out_found_damage, e);
 }
 
 int block_dir_continue(const char *path, char *earlier, int64_t unix_us, struct err *e)
 {
 	bool found_damage; /* those blocks are taken from the volume again */
-	return begin(path, &earlier, 1, unix_us, false, &found_damage, e);
+	return block_dir_begin(path, &earlier, 1, unix_us, TRUST_ALL, &found_damage, e);
 }
 
 int block_dir_read_basis(int fd, struct block_index *out, int64_t *out_tables_at, struct err *e)

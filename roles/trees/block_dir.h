@@ -22,11 +22,13 @@
 
 #define BLOCK_BASIS_FILE     "basis"
 #define BLOCK_PARTIAL_ENDING ".partial"
-#define BLOCK_REREAD_US      WEEK /* then no file and no pack is taken on trust */
 
-/* Builds on the newest of the `earlier` copies that it can share with. Any of them may be missing. */
+/*
+ * Builds on the newest of the `earlier` copies that it can share with. Any of them may be missing.
+ * `trust_us` after the last complete reading, no file and no pack is taken on trust.
+ */
 int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_t unix_us,
-		    bool *out_found_damage, struct err *e);
+		    int64_t trust_us, bool *out_found_damage, struct err *e);
 /* Like block_dir_begin, but it shares every pack that is trusted, and reads none. */
 int block_dir_continue(const char *path, char *earlier, int64_t unix_us, struct err *e);
 /* Returns PATH.partial as an open directory, or -1. */

@@ -37,6 +37,13 @@ back_up() { # [DAY]: nobody asks for the sums of those that --keep deletes
 	[ "${1:-$NIGHTS}" -le $((NIGHTS - 7)) ] || sum /shop/files >"$WORK/sum-$(newest_backup)"
 	[ "$(disk avail)" -gt $(($(disk size) / 10)) ]
 }
+release() { # DAY: its point leaves the weekly reading of all files to the backup
+	local point saved_us read_us
+	DAY=$1 up --save-data --steady 0 --wait-timeout 20m
+	point=$(dcos volume show --json /shop/files | jq -er 'map(select(.point)) | max_by(.removed_us).id')
+	read -r saved_us read_us < <(od -An -td8 -j24 -N16 "$DISK/trash/$point/copy/index")
+	[ "$read_us" -lt "$saved_us" ]
+}
 empty_trash() {
 	local id
 	for id in $(dcos volume list --json | jq -r '.[] | select(.state == "TRASH").id'); do dcos volume remove --purge --yes "$id"; done
@@ -69,7 +76,7 @@ END
 	for day in $(seq "$NIGHTS"); do
 		set_days "$day"
 		change 5
-		[ $((day % 3)) != 0 ] || DAY=$day up --save-data --steady 0
+		[ $((day % 3)) != 1 ] || release "$day"
 		back_up "$day"
 		[ $((day % 7)) != 0 ] || dcos backup prove shop
 		echo "night $day: $(disk used) bytes are used" >>"${FIGURES:-/dev/null}"
@@ -84,7 +91,7 @@ END
 test_a_rollback_has_its_files_ready_before_the_services_stop() {
 	cd "$WORK/shop"
 	saved=$(sum /shop/files)
-	before=$((NIGHTS / 3 + 1))
+	before=$(((NIGHTS + 2) / 3 + 1))
 	DAY=last up --save-data --steady 0
 	change 5
 	task=$(dcos task -q web)

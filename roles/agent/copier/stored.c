@@ -28,6 +28,10 @@
 #include "roles/agent/copier/tree_snapshots.h"
 #include "roles/node/node.h"
 
+#define BACKUP_TRUST_US WEEK
+/* A release waits for its point, so that leaves the complete reading to the nightly backups. */
+#define POINT_TRUST_US  (BACKUP_TRUST_US + 2 * DAY)
+
 bool stored_is_copy(const char *path)
 {
 	return path && str_ends(str_of(path), STR(BACKUP_COPY_ENDING));
@@ -121,7 +125,8 @@ int copier_copy_begin(struct copier_channel *c, const volume_Ask *work, struct e
 		return err_set(e, E_IO, "'%s' exists; give each cluster a store of its own", path);
 	if (work->sweeps)
 		copier_remove_unfinished(parent);
-	if (block_dir_begin(path, earlier, count, time_unix_us(), &found_damage, e) != 0)
+	if (block_dir_begin(path, earlier, count, time_unix_us(),
+			    work->path ? BACKUP_TRUST_US : POINT_TRUST_US, &found_damage, e) != 0)
 		return e->code;
 	const volume_Piece first = { .path = path,
 				     .damage = found_damage ? "earlier copies are damaged" : NULL };

@@ -150,7 +150,7 @@ static char *begin_copy(struct store_test *t)
 	for (size_t i = 0; i < t->count; i++)
 		earlier[i] = t->copies[i].path;
 	t->unix_us += SEC;
-	OK(block_dir_begin(path, earlier, t->count, t->unix_us, &t->found_damage, &t->err));
+	OK(block_dir_begin(path, earlier, t->count, t->unix_us, WEEK, &t->found_damage, &t->err));
 	return path;
 }
 
@@ -479,7 +479,7 @@ TEST(blocks, damage_that_nobody_has_found_ends_with_the_weekly_reading)
 	struct store_test test, *t = &test;
 	begin_with_rot(t);
 	FALSE(t->found_damage);
-	t->unix_us += BLOCK_REREAD_US;
+	t->unix_us += WEEK;
 	(void)save(t);
 	TRUE(t->found_damage);
 	check_newest(t);
@@ -711,7 +711,7 @@ static void play_history(struct store_test *t, size_t rounds,
 	for (size_t round = 0; round < rounds; round++) {
 		change_tree(t);
 		save_tree(t);
-		t->unix_us += below(t, 10) == 0 ? BLOCK_REREAD_US : 0;
+		t->unix_us += below(t, 10) == 0 ? WEEK : 0;
 		if (t->count > 0 && below(t, 6) == 0)
 			damage_somehow(t);
 		if (t->count > 0)
@@ -742,7 +742,8 @@ static int save_traced(struct store_test *t, const char *path)
 	for (size_t i = 0; i < t->count; i++)
 		earlier[i] = t->copies[i].path;
 	if (ptrace(PTRACE_TRACEME, 0, NULL, NULL) != 0 || raise(SIGSTOP) != 0 ||
-	    block_dir_begin(path, earlier, t->count, t->unix_us, &t->found_damage, &t->err) != 0)
+	    block_dir_begin(path, earlier, t->count, t->unix_us, WEEK, &t->found_damage, &t->err) !=
+		    0)
 		return 1;
 	struct block_save *s =
 		block_save_new(block_dir_open_begun(path, &t->err), count_room, t, &t->err);
