@@ -131,7 +131,7 @@ test_old_backups_give_way_to_a_restore_but_not_the_one_that_it_reads() {
 	dcos backup restore --yes /shop/files --backup "$read" 2>&1 | grep 'Room is short, so the old backup'
 	rm "$DISK/filler"
 	sum /shop/files | cmp - "$WORK/sum-$read"
-	[ "$(local_backups)" -lt "$before" ]
+	[ "$(local_backups)" = $((before - 1)) ] # no more than it needs
 	[ -e "$STORE_DIR/$read/backup.json" ]
 	empty_trash
 }

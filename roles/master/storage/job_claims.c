@@ -175,7 +175,13 @@ int job_claims_take_store(struct storage_op *op, volume_Answer *out UNUSED, stru
 {
 	struct claim wanted = claim_of(op, CLAIMS_BACKUPS);
 	wanted.kind = rules[volume_Operation_Type_MAKE_ROOM].kind;
-	op->makes_room = true;
+	op->makes_room = op->call.wants_room;
+	if (!op->call.wants_room) {
+		claim_each(board_of(op), c)
+			if (c->owner == op && !is_on_project(op, c))
+				end_claim(op, c);
+		return 0;
+	}
 	if (op->storage->master->node.rehearsal ||
 	    board_obstacle(board_of(op), &wanted, now_of(op)))
 		return err_set(e, E_CONFLICT, "other work has the store");

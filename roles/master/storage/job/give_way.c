@@ -259,6 +259,24 @@ static int oldest_first(const void *left, const void *right)
 	return (a->unix_us > b->unix_us) - (a->unix_us < b->unix_us);
 }
 
+/* A restore, rollback or move, as opposed to a new copy or production. */
+static bool brings_files(const struct volume_job *j)
+{
+	const volume_Operation_Type type = j->operation->type;
+	return type != volume_Operation_Type_BACKUP_CREATE &&
+	       type != volume_Operation_Type_POINT_SAVE && type != volume_Operation_Type_MAKE_ROOM;
+}
+
+/* Whoever has just restored or removed a volume may find that an older copy is the right one. */
+static bool has_fresh_trash(const struct volume_list *all, struct job_node node)
+{
+	volume_each(all, v)
+		if (select_is_trash(v) && !v->point && cstr_eq(v->agent_id, node.agent_id) &&
+		    llabs(time_unix_us() - v->removed_us) < DAY)
+			return true;
+	return false;
+}
+
 /* A shelf without `dir` stands for the disk of its node's volumes, which has only points. */
 static int choose_going(const struct shelf *s, int64_t bytes, struct going_copies *out)
 {
@@ -274,6 +292,7 @@ static int choose_going(const struct shelf *s, int64_t bytes, struct going_copie
 	if (leader_list_aside(j, &out->volumes) != 0 ||
 	    (s->dir && shelf_read_own(s, &out->backups, &out->backup_count) != 0))
 		return j->err.code;
+	disk->spares = brings_files(j) || has_fresh_trash(&out->volumes, s->node);
 	out->rows =
 		arena_array(j->arena, struct old_copy, out->backup_count + out->volumes.count + 1);
 	if (s->dir && add_backups(s, out) != 0)
@@ -361,7 +380,7 @@ static int delete_oldest(const struct shelf *s, int64_t bytes, size_t *out_count
 	*out_count = 0;
 	if (choose_going(s, bytes, &going) != 0)
 		return j->err.code;
-	if (going.count > 0 && s->dir && !going.disk.keep_is_asked) {
+	if (going.count > 0 && s->dir && !going.disk.keep_is_asked && !going.disk.spares) {
 		clear_to_floor(s, &going.disk);
 		if (choose_going(s, bytes, &going) != 0)
 			return j->err.code;
@@ -543,10 +562,17 @@ static int clear_store(const struct shelf *s, int64_t bytes)
 			    (survey(s, &v) != 0 || make_room(&v, bytes, SHORTAGE_LITTLE) != 0);
 	const struct err copies = failed ? j->err : (struct err){ 0 };
 	/* A restore may be about to replay the oldest WAL. */
-	if ((j->restored || pg_room_make(s, 0) == 0) && delete_oldest(s, bytes, &gone) == 0 &&
+	if ((brings_files(j) || pg_room_make(s, 0) == 0) && delete_oldest(s, bytes, &gone) == 0 &&
 	    (gone == 0 || pg_room_sweep(s) == 0))
 		j->err = copies;
 	return j->err.code;
+}
+
+static bool hold_store(struct volume_job *j, bool holds)
+{
+	const volume_Call call = { .verb = volume_Call_Verb_TAKE_STORE, .wants_room = holds };
+	volume_Answer answer;
+	return leader_call(j, &call, j->arena, &answer) == 0;
 }
 
 bool give_way_to_copy(struct volume_job *j, struct job_node node, int64_t bytes)
@@ -554,7 +580,7 @@ bool give_way_to_copy(struct volume_job *j, struct job_node node, int64_t bytes)
 	const struct shelf of_volumes = { .job = j, .node = node };
 	const struct err cause = j->err;
 	const struct volume_list listed = j->all;
-	const bool has_store = leader_order(j, volume_Call_Verb_TAKE_STORE, NULL, NULL) == 0;
+	const bool has_store = hold_store(j, true);
 	struct store_disk before = { 0 }, of_store = { 0 };
 	struct shelf store;
 	for (int64_t last = -1, now; (now = free_bytes_of(&of_volumes)) > last; last = now)
@@ -570,6 +596,8 @@ bool give_way_to_copy(struct volume_job *j, struct job_node node, int64_t bytes)
 			leader_say(j, "Room is short, but %s", j->err.text);
 	}
 	const bool has_made = free_bytes_of(&of_volumes) > before.free_bytes + MIB;
+	if (has_store)
+		(void)hold_store(j, false); /* else the claim ends with the job */
 	j->err = cause;
 	j->all = listed;
 	return has_made;

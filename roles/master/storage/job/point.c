@@ -56,11 +56,11 @@ int point_check_room(struct volume_job *j, struct job_node node, int64_t bytes)
 	return remote_ask(j, node, look);
 }
 
-/* Nobody knows how much has changed. The usual free room mostly serves; else `all_bytes` must fit. */
+/* Nobody knows how much has changed, so the room grows in steps, until `all_bytes` fit. */
 static int try_with_room(struct volume_job *j, struct job_node node, int64_t all_bytes,
 			 int (*attempt)(struct volume_job *j, const void *arg), const void *arg)
 {
-	const int64_t wanted_bytes[] = { 0, all_bytes };
+	const int64_t wanted_bytes[] = { 0, all_bytes / 16, all_bytes / 4, all_bytes };
 	int rc = attempt(j, arg);
 	for (size_t i = 0; rc == E_NOSPACE && i < ARRAY_LEN(wanted_bytes); i++)
 		if (give_way_to_copy(j, node, wanted_bytes[i]))

@@ -47,6 +47,8 @@ size_t store_rules_give_way(struct stored_copy *copies, size_t count, enum short
 
 int64_t store_rules_floor(const struct store_disk *d)
 {
+	if (d->spares) /* files take more room than their sizes say */
+		return disk_space_reserve(d->total_bytes) + d->coming_bytes / 16;
 	return (d->keep_is_asked ? 1 : 2) * disk_space_low(d->total_bytes);
 }
 

@@ -41,6 +41,7 @@ struct store_disk {
 	int64_t coming_bytes; /* of the next backup */
 	bool keep_is_asked;   /* so backups yield only to a disk that is filling */
 	uint64_t device;
+	bool spares; /* old copies may be needed now, so they yield only until the next one fits */
 };
 
 /* The free room that backups leave to production and builds. */

@@ -38,7 +38,7 @@ TEST(store_rules, of_the_backups_off_site_the_newest_goes_last)
 /* Of a disk of 1,000 bytes, which is low below 100 and has a reserve of 50. */
 static size_t going(int64_t free_bytes, int64_t coming_bytes, bool is_asked, const int64_t freed[3])
 {
-	const struct store_disk d = { free_bytes, 1000, coming_bytes, is_asked, 0 };
+	const struct store_disk d = { free_bytes, 1000, coming_bytes, is_asked, 0, false };
 	return store_rules_count_going(&d, freed, 3);
 }
 
@@ -51,6 +51,17 @@ TEST(store_rules, the_oldest_backups_leave_room_and_an_asked_number_yields_later
 	EQ_INT(going(170, 40, true, freed), 0);
 	EQ_INT(going(130, 40, true, freed), 1);
 	EQ_INT(going(60, 40, false, freed), 3);
+}
+
+TEST(store_rules, spared_backups_yield_only_until_the_files_fit)
+{
+	struct store_disk d = { .free_bytes = 200, .total_bytes = 1000, .coming_bytes = 160 };
+	static const int64_t freed[] = { 20, 40, 60 };
+	EQ_INT(store_rules_count_going(&d, freed, 3), 3);
+	d.spares = true;
+	EQ_INT(store_rules_count_going(&d, freed, 3), 1);
+	d.coming_bytes = 220;
+	EQ_INT(store_rules_count_going(&d, freed, 3), 0);
 }
 
 TEST(store_rules, no_backup_goes_for_a_trifle_or_for_one_that_still_would_not_fit)
