@@ -17,19 +17,25 @@ static const struct first_password {
 	{ "root", { "MONGO_INITDB_ROOT_PASSWORD" } },
 };
 
-/* What a rollback has kept ends with the next files. */
-void lost_keys_load_standing(const struct release_plan *p, struct compose *c,
-			     struct compose_source *files)
+static void load_standing(const struct release_plan *p, struct compose *c,
+			  struct compose_source *files, bool with_kept)
 {
 	yyjson_val *source =
 		p->in->kind == RELEASE_VARIABLES ? p->in->source : p->in->standing_source;
 	compose_source_open(c, files, source);
 	struct dom *variables = dom_json_read(&c->arena, p->in->standing.variables);
 	struct dom *stored = dom_find(variables, "stored");
-	dom_each(dom_find(variables, "kept"), name)
+	dom_each(with_kept ? NULL : dom_find(variables, "kept"), name)
 		dom_remove(stored, dom_find(stored, name->key));
 	if (source)
 		(void)plan_load(c, files, p->in->name, variables);
+}
+
+/* What a rollback has kept ends with the next files. */
+void lost_keys_load_standing(const struct release_plan *p, struct compose *c,
+			     struct compose_source *files)
+{
+	load_standing(p, c, files, false);
 }
 
 static const struct dom *environment_of(const struct compose *c, const char *service)
@@ -138,39 +144,47 @@ static void check_password(struct release_plan *p, struct compose *standing, con
 		       service, name);
 }
 
-/*
- * The services of the files that run or will, with whether each has a database. A release of only
- * some services stores the new files of all, so no later release could see their change.
- */
-static struct dom *list_services(struct release_plan *p)
+static bool has_database(struct release_plan *p, const char *service)
 {
-	struct dom *services = dom_new(&p->compose.arena, DOM_MAP);
-	dom_each(dom_find(p->compose.model, "services"), service) {
-		AUTO_ARENA struct arena a = ARENA_INIT;
-		const char *id = compose_id(&p->compose, p->to.group, service->key);
-		const struct dom *app = plan_definition(p, id);
-		if (!app && plan_present_app(p, id))
-			app = dom_json_read(&a, plan_present_app(p, id));
-		const bool is_database = app && runs_on_database(p, app);
-		if (is_database || (app && p->compose.missed_files->first))
-			dom_put_bool(services, service->key, is_database);
-	}
-	return services;
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *id = compose_id(&p->compose, p->to.group, service);
+	const struct dom *planned = plan_definition(p, id);
+	return runs_on_database(p, planned ? planned : dom_json_read(&a, plan_present_app(p, id)));
 }
 
+/* The database has the password that a rollback has kept. */
+static void check_passwords(struct release_plan *p)
+{
+	struct dom *databases = dom_new(&p->compose.arena, DOM_LIST);
+	dom_each(dom_find(p->compose.model, "services"), service)
+		if (has_database(p, service->key))
+			dom_put_text(databases, NULL, service->key);
+	if (!databases->first)
+		return;
+	AUTO_COMPOSE struct compose standing;
+	struct compose_source files;
+	load_standing(p, &standing, &files, true);
+	dom_each(databases, service)
+		for (size_t i = 0; i < ARRAY_LEN(first_passwords); i++)
+			check_password(p, &standing, service->text, &first_passwords[i]);
+}
+
+static void check_missed_files(struct release_plan *p)
+{
+	AUTO_COMPOSE struct compose standing;
+	struct compose_source files;
+	lost_keys_load_standing(p, &standing, &files);
+	dom_each(dom_find(p->compose.model, "services"), service)
+		if (plan_present_app(p, compose_id(&p->compose, p->to.group, service->key)))
+			check_env_files(p, &standing, service->key);
+}
+
+/* A release of only some services stores the new files of all, so all are compared. */
 void lost_keys_check(struct release_plan *p)
 {
 	if (p->in->kind == RELEASE_ROLLBACK || p->to.clone || !p->in->standing.head)
 		return;
-	const struct dom *services = list_services(p);
-	if (!services->first)
-		return;
-	AUTO_COMPOSE struct compose standing;
-	struct compose_source files;
-	lost_keys_load_standing(p, &standing, &files);
-	dom_each(services, service) {
-		check_env_files(p, &standing, service->key);
-		for (size_t i = 0; i < ARRAY_LEN(first_passwords) && dom_true(service, ""); i++)
-			check_password(p, &standing, service->key, &first_passwords[i]);
-	}
+	if (p->compose.missed_files->first)
+		check_missed_files(p);
+	check_passwords(p);
 }

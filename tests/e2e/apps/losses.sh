@@ -76,6 +76,21 @@ END
 	dcos compose down -v
 }
 
+test_a_password_that_a_rollback_has_kept_is_the_one_to_compare_with() {
+	project kept <<<"{services: {db: {image: '$BOX', stop_signal: SIGKILL, environment: [POSTGRES_PASSWORD], volumes: [/var/lib/mysql]}}}"
+	echo POSTGRES_PASSWORD=first >.env
+	up
+	sed -i 's/stop_signal/command: sleep 99999, &/' compose.yaml
+	echo POSTGRES_PASSWORD=second >.env
+	up --yes
+	dcos compose rollback
+	inside db env | grep -x POSTGRES_PASSWORD=second
+	dcos compose env set OTHER=1
+	echo POSTGRES_PASSWORD=first >.env
+	refused 'db was created with another POSTGRES_PASSWORD' up
+	dcos compose down -v
+}
+
 test_a_password_is_checked_in_each_spelling_and_for_services_that_are_not_named() {
 	project keys <<END
 services:
