@@ -86,7 +86,7 @@ static const struct dom *find_unsettled(const struct dom *rows)
 	return NULL;
 }
 
-/* The restore itself has succeeded, so a leader that does not answer is no failure. */
+/* The restore itself has succeeded, so if the leader stops answering, its last answer counts. */
 void verdicts_check_restored(struct cli *c, const char *project)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -98,15 +98,15 @@ void verdicts_check_restored(struct cli *c, const char *project)
 				   .timeout_us = QUIET_US + c->flags.steady_us,
 				   .awaits_starts = true };
 	struct dom *rows = NULL;
-	struct err ignored = { 0 };
-	if (verdicts_await(c, &w, &a, &rows, &ignored) != 0 || !find_unsettled(rows))
+	struct err e = { 0 };
+	if (verdicts_await(c, &w, &a, &rows, &e) != 0 || !find_unsettled(rows))
 		return;
 	(void)fflush(stdout);
 	(void)fprintf(stderr, "Waiting for %s, at most six minutes\n",
 		      dom_text(find_unsettled(rows), "app", ""));
 	w.timeout_us = START_US;
-	if (verdicts_await(c, &w, &a, &rows, &ignored) != 0)
-		return;
+	if (verdicts_await(c, &w, &a, &rows, &e) != 0)
+		(void)fprintf(stderr, "Warning: the wait has ended early: %s\n", e.text);
 	dom_each(rows, row) {
 		c->exit_code |= is_down(row);
 		if (is_down(row) || dom_true(row, "pending"))

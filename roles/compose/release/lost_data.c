@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/release/lost_data.h"
 
+#include <strings.h>
+
 #include "net/dom_json.h"
 #include "roles/compose/release/data_list.h"
 #include "roles/compose/release/losses.h"
+#include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/postgres.h"
+#include "roles/compose/release/written.h"
 #include "roles/compose/translate/choices.h"
 #include "roles/data/anchor_volume.h"
 
@@ -61,6 +65,19 @@ static bool mounts(const struct dom *app, const char *source)
 	return false;
 }
 
+static struct str repository_of(const struct dom *app)
+{
+	const char *image = dom_text(app, IMAGE, ""), *slash = strrchr(image, '/');
+	const char *name = slash ? slash + 1 : image;
+	return str_n(name, strcspn(name, ":@"));
+}
+
+/* An agent's report lags behind, so it counts only for a service that cannot start. */
+static bool has_nothing(const struct dom *app, yyjson_val *volume)
+{
+	return !volume || (json_bool(volume, "empty", false) && dom_find(app, "failing"));
+}
+
 static bool holds_data(const struct release_plan *p, const struct dom *app, const struct dom *mount)
 {
 	const char *source = source_of(mount), *target = target_of(mount);
@@ -71,7 +88,7 @@ static bool holds_data(const struct release_plan *p, const struct dom *app, cons
 	if (dom_find(mount, "hostPath"))
 		return source[0] == '/' && !data_list_is_of_system(source);
 	return !cstr_eq(dom_text(mount, "external.provider", "dcos"), "dcos") ||
-	       compose_has_volume(&p->to, source);
+	       !has_nothing(app, written_find_volume(p, source));
 }
 
 /* ---- the directory of a database ---- */
@@ -143,18 +160,51 @@ static bool stays_mounted(const struct release_plan *p, const char *source)
 	return false;
 }
 
-/* The plan's notes suggest both changes: `:ro` for a project's files, and a volume for a path. */
-static bool is_advised(const struct service_change *c, const struct dom *mount)
+/* The plan's own note suggests that: the path becomes a volume whose files stay where they are. */
+static bool is_included(const struct service_change *c, const struct dom *mount)
 {
 	const struct dom *now = plan_mount_around(c->wanted, target_of(mount));
-	const bool is_same_path = cstr_eq(target_of(now), target_of(mount));
-	if (dom_find(mount, "hostPath"))
-		return is_same_path &&
-		       cstr_starts(dom_text(now, "external.name", ""),
-				   arena_printf(mount->arena, "%s/" COMPOSE_HOST_VOLUME ".",
-						c->plan->to.group));
-	return !is_same_path && has_row_at(dom_find(c->old, "files"), target_of(mount)) &&
-	       has_row_at(dom_find(c->wanted, "files"), target_of(mount));
+	return dom_find(mount, "hostPath") && cstr_eq(target_of(now), target_of(mount)) &&
+	       cstr_starts(dom_text(now, "external.name", ""),
+			   arena_printf(mount->arena, "%s/" COMPOSE_HOST_VOLUME ".",
+					c->plan->to.group));
+}
+
+static bool is_declared(const struct release_plan *p, const char *volume)
+{
+	const char *slash = strrchr(volume, '/');
+	dom_each(slash ? p->compose.declared_volumes : NULL, declared)
+		if (strcasecmp(dom_text(declared, "name", declared->key), slash + 1) == 0)
+			return true;
+	return false;
+}
+
+static bool has_database(const struct service_change *c, const struct dom *mount)
+{
+	return c->old_dir && plan_mount_around(c->old, c->old_dir) == mount;
+}
+
+/*
+ * Whether the user has deleted the mount, or has changed one of code or configuration. Nobody means a
+ * database to start empty, and a push may come from files that were written for development.
+ */
+static bool is_visible(const struct service_change *c, const struct dom *mount)
+{
+	const struct release_plan *p = c->plan;
+	const char *source = source_of(mount), *target = target_of(mount);
+	if (data_list_excludes(c->wanted, target))
+		return true;
+	if (has_database(c, mount) || migrations_is_data_directory(target))
+		return false;
+	if (has_row_at(dom_find(c->old, "files"), target) &&
+	    written_brings_files(c->wanted, target))
+		return true; /* as with :ro, which a note suggests */
+	if (json_at(p->in->order, "inherited"))
+		return false;
+	return written_brings_files(c->old, target) ||
+	       (!mounts(c->wanted, source) &&
+		!has_row_at(dom_at(c->wanted, "container.volumes"), target) &&
+		(stays_mounted(p, source) || !is_declared(p, source)));
 }
 
 static bool is_converted(const struct release_plan *p, const char *volume)
@@ -168,9 +218,8 @@ static void check_mount(const struct service_change *c, const struct dom *mount)
 	struct release_plan *p = c->plan;
 	struct arena *a = mount->arena;
 	const char *source = source_of(mount), *service = plan_service_in(c->old);
-	const bool has_database = c->old_dir && plan_mount_around(c->old, c->old_dir) == mount;
-	const char *from = has_database ? c->old_dir : target_of(mount);
-	const char *to = has_database ? c->new_dir : from;
+	const char *from = has_database(c, mount) ? c->old_dir : target_of(mount);
+	const char *to = has_database(c, mount) ? c->new_dir : from;
 	const char *what = arena_printf(
 		a, "the %s %s", dom_find(mount, "hostPath") ? "server's path" : "volume", source);
 	const struct plan_loss loss = { LOSS_DATA, source,
@@ -181,20 +230,23 @@ static void check_mount(const struct service_change *c, const struct dom *mount)
 				p, dom_text(c->old, "id", ""), loss,
 				"no service would mount %s of the removed service %s", what,
 				service);
-	} else if (cstr_eq(locate(a, c->old, from), locate(a, c->wanted, to)) ||
-		   data_list_excludes(c->wanted, from) || is_advised(c, mount) ||
-		   is_converted(p, source)) {
 		return;
-	} else if (mounts(c->wanted, source)) {
+	}
+	if (cstr_eq(locate(a, c->old, from), locate(a, c->wanted, to)) || is_included(c, mount) ||
+	    is_converted(p, source))
+		return;
+	if (is_visible(c, mount))
+		compose_warn(&p->compose, NULL, "%s no longer has %s at %s; its files are kept",
+			     plan_service_in(c->wanted), what, target_of(mount));
+	else if (mounts(c->wanted, source))
 		plan_take_away(p, loss, "%s would no longer find its data, which is at %s in %s",
 			       plan_service_in(c->wanted), from, what);
-	} else if (stays_mounted(p, source)) {
+	else if (stays_mounted(p, source))
 		plan_take_away(p, loss, "%s would no longer mount %s at %s",
 			       plan_service_in(c->wanted), what, target_of(mount));
-	} else {
+	else
 		plan_take_away(p, loss, "no service would mount %s, which %s has at %s", what,
 			       service, target_of(mount));
-	}
 }
 
 /* The volume for an image's VOLUMEs is named after the service, and only the image knows their paths. */
@@ -204,6 +256,7 @@ static void check_image_volume(const struct service_change *c)
 	const char *id = dom_text(c->old, "id", "");
 	const char *name = arena_printf(&p->compose.arena, "%s" COMPOSE_IMAGE_VOLUME, id);
 	if (compose_has_volume(&p->to, name) && !is_converted(p, name) &&
+	    !data_list_excludes(c->wanted, "/") &&
 	    !(cstr_eq(id, dom_text(c->wanted, "id", "")) && cstr_eq(c->old_dir, c->new_dir)))
 		plan_take_away(p,
 			       (struct plan_loss){ LOSS_DATA, name,
@@ -212,6 +265,18 @@ static void check_image_volume(const struct service_change *c)
 			       "%s would no longer find what %s has written to the VOLUMEs of its "
 			       "image, which stays in %s",
 			       plan_service_in(c->wanted), plan_service_in(c->old), name);
+}
+
+/* Whether the service's data is in this mount, so that the VOLUMEs of its image have only leftovers. */
+static bool replaces_image_volume(const struct service_change *c, const struct dom *mount)
+{
+	const char *target = target_of(mount);
+	if (migrations_database_of(c->old) == DATABASE_NONE &&
+	    !str_eq_c(repository_of(c->old), "mongo"))
+		return !written_brings_files(c->old, target);
+	/* Before PostgreSQL 18, the image has a VOLUME within that directory. */
+	return !cstr_eq(target, "/var/lib/postgresql") &&
+	       (has_database(c, mount) || migrations_is_data_directory(target));
 }
 
 static void check_service(struct service_change *c)
@@ -223,40 +288,38 @@ static void check_service(struct service_change *c)
 	dom_each(dom_at(c->old, "container.volumes"), mount) {
 		if (!holds_data(p, c->old, mount))
 			continue;
-		has_mount = true;
+		has_mount |= replaces_image_volume(c, mount);
 		check_mount(c, mount);
 	}
-	if (has_mount && cstr_eq(c->old_dir, UNKNOWN))
+	if (cstr_eq(c->old_dir, UNKNOWN) && migrations_database_of(c->old) == DATABASE_POSTGRES)
 		plan_take_away(p, (struct plan_loss){ LOSS_DATA, plan_service_in(c->old), NULL },
 			       "%s would get another PGDATA, and so may not find its data",
 			       plan_service_in(c->old));
-	if (!has_mount && c->wanted)
+	else if (!has_mount && c->wanted)
 		check_image_volume(c);
 }
 
 /* ---- the project ---- */
 
-static struct str repository_of(const struct dom *app)
-{
-	const char *image = dom_text(app, IMAGE, ""), *slash = strrchr(image, '/');
-	const char *name = slash ? slash + 1 : image;
-	return str_n(name, strcspn(name, ":@"));
-}
-
-/* A new service with a mount at a path of the old one's data, or else with its image; or NULL. */
+/* A new service with the old one's image; rather one with a mount at a path of its data. Or NULL. */
 static const struct dom *find_successor(const struct release_plan *p, const struct dom *old)
 {
 	const struct dom *found = NULL;
 	dom_each(p->apps, app) {
+		const bool is_alike = str_eq(repository_of(app), repository_of(old));
+		const bool is_built = dom_find(
+			dom_find(dom_find(p->compose.model, "services"), plan_service_in(app)),
+			"build"); /* so its image is named after it */
 		if (plan_present_app(p, dom_text(app, "id", "")) ||
 		    dom_true(app, "runOnce") != dom_true(old, "runOnce"))
 			continue;
 		dom_each(dom_at(old, "container.volumes"), mount)
 			if (holds_data(p, old, mount) &&
-			    has_row_at(dom_at(app, "container.volumes"), target_of(mount)))
+			    has_row_at(dom_at(app, "container.volumes"), target_of(mount)) &&
+			    (is_alike || is_built ||
+			     migrations_is_data_directory(target_of(mount))))
 				return app;
-		if (!found && str_eq(repository_of(app), repository_of(old)))
-			found = app;
+		found = !found && is_alike ? app : found;
 	}
 	return found;
 }
@@ -287,7 +350,9 @@ void lost_data_check(struct release_plan *p)
 		return;
 	yyjson_arr_foreach(p->to.apps, i, n, app)
 		check_app(p, app);
-	yyjson_arr_foreach(json_at(p->in->standing.result, "apps"), i, n, app)
-		if (!compose_find_app(&p->to, json_str(app, "id", "")))
-			check_app(p, app);
+	for (int is_down = 0; is_down <= 1; is_down++)
+		yyjson_arr_foreach(json_at(p->in->standing.result, is_down ? "down" : "apps"), i, n,
+				   app)
+			if (!compose_find_app(&p->to, json_str(app, "id", "")))
+				check_app(p, app);
 }

@@ -9,12 +9,13 @@
 
 /* The usual images read these only when they create the database. Each may end with _FILE. */
 static const struct first_password {
+	enum database_kind kind; /* DATABASE_NONE: MongoDB */
 	const char *user, *variables[2];
 } first_passwords[] = {
-	{ "", { "POSTGRES_PASSWORD" } },
-	{ "", { "MARIADB_PASSWORD", "MYSQL_PASSWORD" } },
-	{ "root", { "MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD" } },
-	{ "root", { "MONGO_INITDB_ROOT_PASSWORD" } },
+	{ DATABASE_POSTGRES, "", { "POSTGRES_PASSWORD" } },
+	{ DATABASE_MYSQL, "", { "MARIADB_PASSWORD", "MYSQL_PASSWORD" } },
+	{ DATABASE_MYSQL, "root", { "MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD" } },
+	{ DATABASE_NONE, "root", { "MONGO_INITDB_ROOT_PASSWORD" } },
 };
 
 static void load_standing(const struct release_plan *p, struct compose *c,
@@ -90,7 +91,7 @@ static bool runs_on_database(const struct release_plan *p, const struct dom *app
 		     cstr_eq(dom_text(row, "containerPath", ""), "/data/db")) &&
 		    cstr_eq(dom_text(row, "mode", ""), "RW") &&
 		    (dom_find(row, "hostPath")
-			     ? compose_find_app(&p->to, dom_text(app, "id", "")) != NULL
+			     ? plan_present_app(p, dom_text(app, "id", "")) != NULL
 			     : compose_has_volume(&p->to, dom_text(row, "external.name", ""))))
 			return true;
 	return false;
@@ -139,26 +140,29 @@ static void check_password(struct release_plan *p, struct compose *standing, con
 		       (struct plan_loss){ LOSS_KEY, name,
 					   "keep the old value, or first change the password in "
 					   "the database itself" },
-		       "the database %s was created with another %s, and does not take the new "
-		       "one, so its clients may be locked out",
+		       "the database %s was created with another %s, and was not seen to take "
+		       "the new one, so its clients may be locked out",
 		       service, name);
 }
 
-static bool has_database(struct release_plan *p, const char *service)
+/* Adds the service with its kind, if it has a database. */
+static void add_database(struct release_plan *p, const char *service, struct dom *databases)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *id = compose_id(&p->compose, p->to.group, service);
-	const struct dom *planned = plan_definition(p, id);
-	return runs_on_database(p, planned ? planned : dom_json_read(&a, plan_present_app(p, id)));
+	const struct dom *app = plan_definition(p, id);
+	if (!app)
+		app = dom_json_read(&a, plan_present_app(p, id));
+	if (runs_on_database(p, app))
+		dom_put_number(databases, service, migrations_database_of(app));
 }
 
 /* The database has the password that a rollback has kept. */
 static void check_passwords(struct release_plan *p)
 {
-	struct dom *databases = dom_new(&p->compose.arena, DOM_LIST);
+	struct dom *databases = dom_new(&p->compose.arena, DOM_MAP);
 	dom_each(dom_find(p->compose.model, "services"), service)
-		if (has_database(p, service->key))
-			dom_put_text(databases, NULL, service->key);
+		add_database(p, service->key, databases);
 	if (!databases->first)
 		return;
 	AUTO_COMPOSE struct compose standing;
@@ -166,7 +170,8 @@ static void check_passwords(struct release_plan *p)
 	load_standing(p, &standing, &files, true);
 	dom_each(databases, service)
 		for (size_t i = 0; i < ARRAY_LEN(first_passwords); i++)
-			check_password(p, &standing, service->text, &first_passwords[i]);
+			if ((int)dom_number(service, "", 0) == (int)first_passwords[i].kind)
+				check_password(p, &standing, service->key, &first_passwords[i]);
 }
 
 static void check_missed_files(struct release_plan *p)

@@ -46,9 +46,12 @@ struct dom *plan_definition(const struct release_plan *p, const char *id)
 
 yyjson_val *plan_present_app(const struct release_plan *p, const char *id)
 {
-	const struct compose_target released = { .apps = json_at(p->in->standing.result, "apps") };
-	yyjson_val *running = compose_find_app(&p->to, id);
-	return running ? running : compose_find_app(&released, id);
+	yyjson_val *lists[] = { p->to.apps, json_at(p->in->standing.result, "apps"),
+				json_at(p->in->standing.result, "down") };
+	yyjson_val *app = NULL;
+	for (size_t i = 0; !app && i < ARRAY_LEN(lists); i++)
+		app = compose_find_app(&(struct compose_target){ .apps = lists[i] }, id);
+	return app;
 }
 
 const struct dom *plan_mount_around(const struct dom *app, const char *path)

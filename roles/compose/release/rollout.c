@@ -370,6 +370,28 @@ static void write_definition(struct buf *out, yyjson_val *app)
 	buf_puts(out, text);
 }
 
+/* After `down`, a release that starts only some services or none passes on what the others were. */
+static void write_down(const struct rollout *r, yyjson_val *apps, struct buf *out)
+{
+	const char *before = ",\"down\":[";
+	yyjson_val *app;
+	size_t i, n;
+	if (r->in->kind != RELEASE_VARIABLES && !json_at(r->in->order, "services.0"))
+		return;
+	for (int is_down = 0; is_down <= 1; is_down++)
+		yyjson_arr_foreach(json_at(r->in->standing.result, is_down ? "down" : "apps"), i, n,
+				   app) {
+			if (compose_find_app(&(struct compose_target){ .apps = apps },
+					     json_str(app, "id", "")))
+				continue;
+			buf_puts(out, before);
+			json_write(out, app, false);
+			before = ",";
+		}
+	if (cstr_eq(before, ","))
+		buf_puts(out, "]");
+}
+
 /* With `only`, other apps keep their standing definitions, so that their differences stay visible. */
 static void write_apps(const struct rollout *r, yyjson_val *apps, const struct dom *only,
 		       struct buf *out)
@@ -389,7 +411,9 @@ static void write_apps(const struct rollout *r, yyjson_val *apps, const struct d
 		write_definition(out, released ? released : app);
 		comma = ",";
 	}
-	buf_puts(out, "]}");
+	buf_puts(out, "]");
+	write_down(r, apps, out);
+	buf_puts(out, "}");
 }
 
 void rollout_write_running(const struct rollout *r, struct buf *out)

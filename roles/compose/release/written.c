@@ -165,7 +165,7 @@ static const struct dom *new_mount_at(const struct replaced_service *s, const ch
 }
 
 /* Git cannot hold an empty directory, so users put a file such as .gitkeep there. */
-static bool brings_files(const struct dom *app, const char *target)
+bool written_brings_files(const struct dom *app, const char *target)
 {
 	dom_each(dom_find(app, "files"), row) {
 		if (!cstr_eq(dom_text(row, "containerPath", ""), target))
@@ -181,7 +181,7 @@ static bool brings_files(const struct dom *app, const char *target)
 	return false;
 }
 
-static yyjson_val *find_volume(const struct release_plan *p, const char *name)
+yyjson_val *written_find_volume(const struct release_plan *p, const char *name)
 {
 	yyjson_val *row;
 	size_t i, n;
@@ -195,7 +195,7 @@ static yyjson_val *find_volume(const struct release_plan *p, const char *name)
 /* Usually a release has failed after its takeover, and the old version has written since. */
 static bool is_left_over(const struct replaced_service *s, const struct dom *mount)
 {
-	yyjson_val *volume = find_volume(s->plan, dom_text(mount, "external.name", ""));
+	yyjson_val *volume = written_find_volume(s->plan, dom_text(mount, "external.name", ""));
 	return volume && !json_bool(volume, "empty", false) && !json_at(volume, "users.0");
 }
 
@@ -235,14 +235,14 @@ static const char *find_obstacle(const struct replaced_service *s, const struct 
 	struct arena *a = &s->plan->compose.arena;
 	const char *name = dom_text(mount, "external.name", ""),
 		   *target = dom_text(mount, "containerPath", "");
-	yyjson_val *volume = find_volume(s->plan, name);
+	yyjson_val *volume = written_find_volume(s->plan, name);
 	if (!cstr_eq(dom_text(mount, "external.provider", ""), VOLUME_PROVIDER) ||
 	    !cstr_eq(dom_text(mount, "mode", ""), "RW"))
 		return arena_printf(
 			a, "only a writable named volume at %s would take the files over", target);
 	if (!s->layer)
 		return "its server cannot take the files over now";
-	if (brings_files(s->wanted, target))
+	if (written_brings_files(s->wanted, target))
 		return arena_printf(
 			a,
 			"the mount at %s takes nothing over, as the project's directory "
@@ -519,9 +519,9 @@ static void check_returning(struct release_plan *p, const struct dom *app)
 {
 	const char *old =
 		arena_printf(&p->compose.arena, "%s" COMPOSE_IMAGE_VOLUME, dom_text(app, "id", ""));
-	dom_each(find_volume(p, old) ? dom_at(app, "container.volumes") : NULL, row) {
+	dom_each(written_find_volume(p, old) ? dom_at(app, "container.volumes") : NULL, row) {
 		const char *name = dom_text(row, "external.name", NULL);
-		if (!name || find_volume(p, name))
+		if (!name || written_find_volume(p, name))
 			continue;
 		const char *text =
 			arena_printf(&p->compose.arena,

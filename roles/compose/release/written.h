@@ -19,3 +19,7 @@ void written_keep_mounts(struct release_plan *p);
 bool written_is_recreated(struct release_plan *p, const char *service);
 /* Whether the definition has the volume of a stored choice, and the running service lacks it. */
 bool written_awaits_volume(struct release_plan *p, const struct dom *app);
+/* Whether the project has files of its own for the app's mount at that path. */
+bool written_brings_files(const struct dom *app, const char *target);
+/* The cluster's row of the volume, unless that is in the trash; or NULL. */
+yyjson_val *written_find_volume(const struct release_plan *p, const char *name);

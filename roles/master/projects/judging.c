@@ -348,11 +348,11 @@ static bool warn_of_sites(struct project_slot *slot, struct release *release, in
 
 /* ---- the evidence for a strict release ---- */
 
-/* A release of some services may have run beside the release of the others. */
+/* A release that began beside earlier ones could not judge their services. */
 static bool vouches_for(const struct release *release, const char *id)
 {
 	return release->state == RELEASE_SUCCEEDED &&
-	       (!release->is_partial || dom_lists(release->replaced, id));
+	       (!release->began || dom_lists(release->replaced, id));
 }
 
 /*

@@ -195,7 +195,8 @@ test_an_undo_of_data_leaves_other_services_their_files() {
 	dcos compose strict on
 	sed -i "s/, volumes: \['data:.data'\]//" compose.yaml
 	V=1 refused 'no service would mount the volume /undo/data' up
-	V=1 up --yes
+	sed -i 's/, volumes: {data: }//' compose.yaml
+	V=1 up
 	dcos compose down -v
 }
 

@@ -62,7 +62,7 @@ test_another_application_does_not_get_the_data_of_the_first() {
 test_the_first_password_of_a_database_changes_only_with_consent() {
 	project base <<END
 services:
-  db: {image: '$BOX', stop_signal: SIGKILL, environment: [POSTGRES_PASSWORD], volumes: ['rows:/var/lib/mysql']}
+  db: {image: '$BOX', stop_signal: SIGKILL, environment: [POSTGRES_PASSWORD], volumes: ['rows:/var/lib/postgresql/data']}
 volumes: {rows: }
 END
 	echo POSTGRES_PASSWORD=first >.env
@@ -77,7 +77,7 @@ END
 }
 
 test_a_password_that_a_rollback_has_kept_is_the_one_to_compare_with() {
-	project kept <<<"{services: {db: {image: '$BOX', stop_signal: SIGKILL, environment: [POSTGRES_PASSWORD], volumes: [/var/lib/mysql]}}}"
+	project kept <<<"{services: {db: {image: '$BOX', stop_signal: SIGKILL, environment: [POSTGRES_PASSWORD], volumes: [/var/lib/postgresql/data]}}}"
 	echo POSTGRES_PASSWORD=first >.env
 	up
 	sed -i 's/stop_signal/command: sleep 99999, &/' compose.yaml
@@ -135,25 +135,35 @@ test_each_path_of_data_leads_to_the_same_files_after_a_release() {
 	ship_db db rows:/pg 'environment: {PGDATA: /pg}'
 	ship_db base rows:/pg 'environment: {PGDATA: /pg}' --remove-orphans
 	dcos compose down
+	dcos compose env set UNUSED=1
 	refused 'no service would mount the volume /places/rows' ship_db base other:/pg 'environment: {PGDATA: /pg}'
 	ship_db base other:/pg 'environment: {PGDATA: /pg}' --yes
 	dcos compose down -v
-	ship_db base '"./conf:/conf"'
-	mkdir conf && echo a >conf/a
-	up
-	ship_db base '"./conf:/conf:ro"'
+}
+
+test_mounts_of_code_and_deleted_mounts_need_no_flag() {
+	ship_web() { echo "{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: [$1]}}, volumes: {${2:-}}}" >compose.yaml && up; }
+	project plain </dev/null
+	mkdir src conf
+	echo a | tee src/a conf/a site.conf
+	ship_web './src:/app, /app/node_modules, ./conf:/conf, ./site.conf:/a.conf, cache:/cache' 'cache: '
+	refused 'would no longer find its data' ship_web cache:/elsewhere 'cache: '
+	refused 'no service would mount the volume /plain/cache' ship_web '' 'cache: '
+	ship_web './conf:/conf:ro, ./site.conf:/b.conf'
+	said 'web no longer has the volume /plain/local.conf at /conf; its files are kept'
 	dcos compose down -v
 }
 
 test_a_renamed_service_does_not_leave_the_VOLUME_of_its_image() {
 	CONFIG='{"Volumes": {"/var/lib/mysql": {}}}' tests/lib/mkimage.py docker "$WORK/db.tar" db:latest
-	skopeo copy --quiet --dest-tls-verify=false "docker-archive:$WORK/db.tar" docker://192.168.65.90:5000/db:1
-	project named <<<"services: {db: {image: 'master.mesos:5000/db:1', command: sleep 100000, stop_signal: SIGKILL}}"
+	skopeo copy --quiet --dest-tls-verify=false "docker-archive:$WORK/db.tar" docker://192.168.65.90:5000/mysql:1
+	project named <<<"services: {db: {image: 'master.mesos:5000/mysql:1', command: sleep 100000, stop_signal: SIGKILL,
+		volumes: [./dumps:/dumps]}}"
 	up
 	sed -i 's/{db:/{mysql:/' compose.yaml
 	refused 'mysql would no longer find what db has written to the VOLUMEs of its image' up --remove-orphans
 	dcos compose down --remove-orphans
-	sed -i 's/{mysql: {/{db: {volumes: [\/var\/lib\/mysql], /' compose.yaml
+	sed -i 's/{mysql:/{db:/; s,./dumps:/dumps,/var/lib/mysql,' compose.yaml
 	refused 'is new and starts empty' up
 }
 
