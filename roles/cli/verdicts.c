@@ -36,6 +36,14 @@ static int fetch(struct cli *c, const struct verdicts_wait *w, bool probes, stru
 	return 0;
 }
 
+static bool has_bad_gateway(const struct dom *row)
+{
+	dom_each(dom_find(row, "sites"), site)
+		if (dom_number(site, "status", 0) >= 502 && dom_number(site, "status", 0) <= 504)
+			return true;
+	return false;
+}
+
 /* For how long the row's failure may still end by itself. */
 static int64_t patience_with(const struct verdicts_wait *w, const struct dom *rows,
 			     const struct dom *row)
@@ -44,7 +52,9 @@ static int64_t patience_with(const struct verdicts_wait *w, const struct dom *ro
 		return INT64_MAX;
 	if (!has_evidence(row, "probe"))
 		return w->mend_us;
-	return rows->count > 1 ? w->support_us : 0;
+	if (rows->count == 1)
+		return 0;
+	return has_bad_gateway(row) ? MAX(w->support_us, w->gateway_us) : w->support_us;
 }
 
 int verdicts_await(struct cli *c, const struct verdicts_wait *w, struct arena *a, struct dom **out,

@@ -11,6 +11,7 @@ struct verdicts_wait {
 	int64_t began_us;    /* of the loop: earlier crashes do not count; 0: all do */
 	int64_t mend_us;    /* for how long instances may be missing or crash, as after a restore */
 	int64_t support_us; /* for how long a site may fail while other services may be starting */
+	int64_t gateway_us; /* the same for 502 to 504, from a proxy before such a service */
 	int64_t timeout_us; /* after that, verdicts may still be pending */
 	bool awaits_starts; /* no failure counts while a container of a missing service starts */
 };

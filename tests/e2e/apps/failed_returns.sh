@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A way back that does not work is no success: a restore that leaves the site failing, and an undo that may not end.
+# A slow start is no such failure.
 # deep: its restores wait for their services for minutes
 # shellcheck disable=SC2016
 needs_static=1
@@ -61,6 +62,18 @@ test_a_release_of_another_service_makes_no_failing_site_good() {
 	inside web sh -c 'echo 200 >/state/status'
 	wait $!
 	dcos compose down -v
+}
+
+test_a_trial_waits_for_a_slow_program_behind_the_projects_own_proxy() {
+	site proxied
+	script page 'printf "Status: $(wget -qO- http://app/status || echo 502) Said\r\n\r\n"'
+	cat >compose.override.yaml <<'END'
+services:
+  app: {image: $BOX, stop_signal: SIGKILL, volumes: [/data], command: "sh -c 'sleep $SLOW; echo 200 >/tmp/status; exec httpd -f -h /tmp'"}
+END
+	SLOW=0 up
+	SLOW=25 dcos compose up -d --try-only 2>&1 | grep 'Trial passed'
+	SLOW=0 dcos compose down -v
 }
 
 # As after the loss of its volume, the service does not serve before the restore.

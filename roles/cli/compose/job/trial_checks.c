@@ -121,6 +121,7 @@ bool trial_check_services(struct project_trial *t, int64_t steady_us)
 					 .steady_us = steady_us,
 					 .mend_us = MEND_US,
 					 .support_us = is_first_start ? SUPPORT_US : 0,
+					 .gateway_us = SUPPORT_US,
 					 .timeout_us = VERDICT_US };
 	struct dom *rows = NULL;
 	struct err e = { 0 };
