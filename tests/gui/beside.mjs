@@ -72,7 +72,7 @@ task(
 task('a failed release removes no variable', 'projects/shop/files', async (hands) => {
 	const file = hands.field('compose.yaml');
 	await file.fill(
-		(await file.inputValue()).replace('init:', 'restart: always, command: cat /typo, init:'),
+		(await file.inputValue()).replace('init:', 'restart: always, entrypoint: typo, init:'),
 	);
 	await hands.press('Review…');
 	await hands.confirm('Deploy');

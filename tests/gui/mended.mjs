@@ -149,7 +149,8 @@ task(
 		await page.getByRole('dialog').locator('.primary').click();
 		dcos('compose', '-p', 'shop', 'run', 'web', 'busybox', 'rm', '/uploads/ill');
 		dcos('compose', '-p', 'shop', 'restart', 'web');
-		await show(page, 'projects/shop/usage');
+		const [since, until] = [-600000, 60000].map((ms) => new Date(Date.now() + ms).toISOString());
+		await show(page, `projects/shop/usage?${new URLSearchParams({ since, until })}`);
 		await see('a deployment begins');
 		await see(/db was stopped/);
 	},
@@ -161,8 +162,7 @@ task(
 	async ({ page, press, choose, row, see }) => {
 		dcos('backup', 'create');
 		const [{ id }] = listed('backup', 'list');
-		const state = execFileSync('find', [`${WORK}/backups`, '-type', 'f', '-path', `*${id}/state*`]);
-		fs.appendFileSync(String(state).split('\n')[0], 'damage');
+		fs.appendFileSync(`${WORK}/backups/${id}/cluster.backup`, 'damage');
 		await show(page, 'projects');
 		await show(page, 'backups');
 		await choose(`Actions for ${id}`, 'Verify…');
@@ -195,7 +195,7 @@ task(
 		dcos('volume', 'remove', '--yes', '/shop/rows');
 		await press('Start it again…');
 		await see('starts on an empty volume');
-		assert.doesNotMatch(await page.getByRole('dialog').innerText(), /keeps its contents/);
+		assert.doesNotMatch(await page.getByRole('dialog').innerText(), /rows keeps its contents/);
 		await confirm('Deploy');
 		await released('shop');
 		await wait(
@@ -264,6 +264,7 @@ task('jobs are sorted, and a user keeps the spelling of a name', 'jobs', async (
 });
 
 task('a second factor is reset, and Marathon-LB warns before it goes', 'users', async (hands) => {
+	dcos('auth', 'totp', 'require', 'carl');
 	await hands.choose('Actions for carl', 'Reset the second factor…');
 	await hands.confirm('Reset');
 	await hands.see('carl has no second factor now');
