@@ -4,9 +4,9 @@
 EMBEDDED += recipe_parts=roles/compose/recipe/parts.txt
 
 RECIPE_BASES = $(patsubst %,$(D)/recipes/%.tar,caddy node php python)
-caddy_BASE = caddy
+caddy_BASE = caddy findutils sed
 node_BASE = findutils
-node_SET_UP = $(D)/recipes/locks vite@6 @11ty/eleventy@3 express@5 fastify@5
+node_SET_UP = $(D)/recipes/locks vite@8 @11ty/eleventy@3 express@5 fastify@5
 php_BASE = apache2 libapache2-mod-php composer php-xml php-slim php-symfony-framework-bundle php-laravel-framework php-sqlite3
 python_SET_UP = $(D)/recipes/locks django whitenoise psycopg2 flask flask-sqlalchemy fastapi-core uvicorn gunicorn
 

@@ -96,7 +96,7 @@ test_a_folder_of_pages_by_up() {
 }
 
 test_Vite_and_Eleventy() {
-	builder_mirror_publish node library/node:22
+	builder_mirror_publish node library/node:26
 	repository built
 	with_package vite '{dev: "vite", start: "vite", build: "vite build"}'
 	echo '<title>%VITE_TITLE% %VITE_MODE%</title><script type="module" src="/main.js"></script>' >index.html
@@ -116,10 +116,10 @@ test_Vite_and_Eleventy() {
 }
 
 test_Express_and_Fastify() {
-	builder_mirror_publish node library/node:22
+	builder_mirror_publish node library/node:26
 	repository node
 	with_package express '{dev: "node index.js"}'
-	echo 'require("express")().get("/", (_, a) => a.send("Express " + process.env.NODE_ENV)).listen(process.env.PORT)' >index.js
+	echo 'require("express")().get("/", (_, a) => a.send("Express " + process.env.NODE_ENV))["listen"](process.env.PORT)' >index.js
 	refused 'add a file Procfile' ship
 	said 'Procfile' | head -1 | cut -d'`' -f2 >Procfile
 	ship
@@ -135,9 +135,31 @@ test_Express_and_Fastify() {
 	compose down
 }
 
+test_pages_and_their_API_share_a_domain_by_one_command() {
+	builder_mirror_publish node library/node:26
+	repository parts
+	mkdir client server
+	(cd server && with_package express '{start: "node index.js"}')
+	(cd client && with_package vite '{dev: "vite", build: "vite build"}')
+	echo GREETING=hello >server/.env.example
+	echo 'require("express")().all("/api/:a", (q, a) => a.send([process.env.GREETING, q.method, q.get("x-forwarded-proto")].join())).listen(process.env.PORT)' >server/index.js
+	echo '<title>Pages</title><script type="module" src="/main.js"></script>' >client/index.html
+	echo 'fetch(import.meta.env.VITE_API_URL + "/one"); fetch("http://localhost:5000/api/two")' >client/main.js
+	echo VITE_API_URL=http://localhost:5000/api >client/.env.example
+	refused 'no service has the pages in client' ship
+	take_advice
+	ship
+	eventually 20 has / '<title>Pages'
+	has "$(browse / | grep -o '/assets/[^"]*')" '(./api/one.).*(./api/two.)'
+	eventually 20 has /api/one hello,GET,https
+	browse /api/one -d a | grep -x hello,POST,https
+	compose exec frontend sh -c '[ "$(id -u)" != 0 ]'
+	compose down
+}
+
 test_pnpm_and_Yarn() {
 	local tool
-	builder_mirror_publish node library/node:22
+	builder_mirror_publish node library/node:26
 	repository managers
 	for tool in pnpm yarn; do
 		cp "$BASES/locks/$tool"/* .
@@ -151,11 +173,11 @@ test_pnpm_and_Yarn() {
 }
 
 test_a_Compose_file_for_development_gets_a_recipe() {
-	builder_mirror_publish node library/node:22
+	builder_mirror_publish node library/node:26
 	repository develop
 	with_package vite '{dev: "vite --host", build: "vite build"}'
 	echo '<title>%VITE_TITLE%</title>' >index.html
-	printf '%s\n' 'FROM node:22' 'WORKDIR /src' 'CMD npm run dev' >Dockerfile
+	printf '%s\n' 'FROM node:26' 'WORKDIR /src' 'CMD npm run dev' >Dockerfile
 	echo 'services: {web: {build: ., expose: [5173], environment: [VITE_TITLE=Built], volumes: [".:/src"]}}' >compose.yaml
 	refused 'mounts its source' ship
 	take_advice
@@ -169,7 +191,7 @@ test_a_Compose_file_for_development_gets_a_recipe() {
 
 test_uv_and_Poetry() {
 	local tool
-	builder_mirror_publish python library/python:3.12
+	builder_mirror_publish python library/python:3.15
 	repository locked
 	for tool in uv poetry; do
 		cp -r "$BASES/locks/$tool"/* .
@@ -223,7 +245,7 @@ keeps_its_rows() {
 }
 
 test_Django_as_it_is_generated_keeps_SQLite() {
-	builder_mirror_publish python library/python:3.12
+	builder_mirror_publish python library/python:3.15
 	repository tutorial
 	echo django >requirements.txt
 	django_project "'ENGINE': 'django.db.backends.sqlite3', 'NAME': 'db.sqlite3'"
@@ -235,8 +257,24 @@ test_Django_as_it_is_generated_keeps_SQLite() {
 	compose down
 }
 
+test_a_Dockerfile_for_runserver_gets_gunicorn_and_keeps_its_rows() {
+	builder_mirror_publish python library/python:3.15
+	repository amended
+	rm .env
+	echo django >requirements.txt
+	django_project "'ENGINE': 'django.db.backends.sqlite3', 'NAME': 'db.sqlite3'"
+	printf '%s\n' 'FROM python:3.15' 'COPY --chown=1000 . /app' 'WORKDIR /app' 'USER 1000' 'EXPOSE 8000' \
+		'CMD ["python", "manage.py", "runserver", "0.0.0.0:8000"]' >Dockerfile
+	commit
+	refused 'starts a server for development' push -o dry-run dcos main
+	take_advice
+	ship
+	keeps_its_rows
+	compose down
+}
+
 test_Django_in_a_directory_gets_PostgreSQL_by_one_command() {
-	builder_mirror_publish python library/python:3.12
+	builder_mirror_publish python library/python:3.15
 	skopeo --insecure-policy copy -q --dest-tls-verify=false "oci:$E2E_TOP/build/deps/servers/postgres:1" docker://192.168.65.90:5000/library/postgres:17
 	repository ledger
 	mkdir ledger
@@ -253,7 +291,7 @@ test_Django_in_a_directory_gets_PostgreSQL_by_one_command() {
 }
 
 test_Django_Flask_and_FastAPI() {
-	builder_mirror_publish python library/python:3.12
+	builder_mirror_publish python library/python:3.15
 	repository python
 	printf '%s\r\n' Django whitenoise | iconv -t UTF-16 >requirements.txt
 	mkdir -p shop assets
@@ -289,7 +327,7 @@ test_Django_Flask_and_FastAPI() {
 }
 
 test_Flask_creates_its_tables_and_keeps_them() {
-	builder_mirror_publish python library/python:3.12
+	builder_mirror_publish python library/python:3.15
 	repository tables
 	printf '%s\n' flask flask-sqlalchemy pywin32==306 >requirements.txt
 	cat >app.py <<-'END'

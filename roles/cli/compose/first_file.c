@@ -2,6 +2,7 @@
 #include "roles/cli/compose/first_file.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <stdio.h>
 
 #include "net/base/file.h"
@@ -13,11 +14,30 @@
 
 #define FILE_NAME "compose.yaml"
 
+/* A folder may be anything, even a home directory, so only its outer levels are listed. */
+static struct dom *index_folder(struct arena *a)
+{
+	static const char *const levels[] = { "*", "*/*", "*/*/*" };
+	AUTO_BUF struct buf paths = BUF_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(levels); i++) {
+		glob_t found;
+		if (glob(levels[i], GLOB_MARK, NULL, &found) != 0)
+			break;
+		for (size_t k = 0; k < found.gl_pathc; k++)
+			if (!str_ends(str_of(found.gl_pathv[k]), STR("/")))
+				buf_printf(&paths, "%s%c", found.gl_pathv[k], '\0');
+		globfree(&found);
+	}
+	return recipe_index(a, ".", buf_view(&paths));
+}
+
 /* *out is a service for the current directory. Errors as from recipe_write. */
 static int describe_folder(struct arena *a, struct dom **out, struct err *e)
 {
 	struct map cache = { 0 };
-	const struct recipe_request request = { .disk = compose_local_disk(&cache), .top = "." };
+	const struct recipe_request request = { .disk = compose_local_disk(&cache),
+						.top = ".",
+						.index = index_folder(a) };
 	const int rc = recipe_describe_service(a, &request, out, e);
 	map_fini(&cache);
 	return rc;

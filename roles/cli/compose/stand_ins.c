@@ -102,6 +102,7 @@ static struct review review_of(struct project *p)
 		.stand_ins = dom_find(p->stand_ins, "files"),
 		.candidates = dom_find(p->stand_ins, "candidates"),
 		.read_names = dom_find(p->stand_ins, "readNames"),
+		.index = dom_find(p->stand_ins, "index"),
 		.changed = dom_find(p->stand_ins, "changedCode"),
 		.generated = dom_find(p->stand_ins, "generated"),
 		.premise = dom_find(p->stand_ins, "premise"),

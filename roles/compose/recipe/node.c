@@ -2,8 +2,9 @@
 #include "roles/compose/recipe/recipe_int.h"
 #include "roles/mesos/dev_servers.h"
 
-#define VERSIONS        "22 24 20 18 16"
+#define VERSIONS        "26 24 22 20 18 16"
 #define ARGUMENTS_MAX   64
+#define SITE_PACKAGES   "react vue svelte @angular/core next nuxt astro solid-js preact vite"
 #define SERVER_PACKAGES "express fastify koa hono @hapi/hapi @nestjs/core restify socket.io"
 /* Frameworks copy variables with these prefixes into the code for browsers. */
 #define PUBLIC_NAME     "((VITE|NEXT_PUBLIC|NUXT_PUBLIC|REACT_APP|VUE_APP|GATSBY|PUBLIC)_\\w+)"
@@ -26,6 +27,19 @@ static const struct { const char *package, *start; } frameworks[] = {
 	{ "nuxt",                   "node .output/server/index.mjs" },
 	{ "@sveltejs/adapter-node", "node build" },
 	{ "@astrojs/node",          "node dist/server/entry.mjs" },
+};
+#define RELEASES(packages, majors) "\"(" packages ")\": *\"[~^]?(" majors ")[.\"]"
+/* Packages that do not run on a later Node. The first row that matches counts. */
+static const struct { const char *line, *node; } old_packages[] = {
+	/* webpack 4 needs a hash that OpenSSL 3 lacks */
+	{ RELEASES("react-scripts|webpack|@vue/cli-service", "[1-4]"), "16" },
+	{ RELEASES("@angular/core|next", "[2-9]|10|11"),               "16" },
+	{ RELEASES("nuxt|gatsby", "[12]"),                             "16" },
+	/* they are compiled against V8, or are no longer maintained */
+	{ RELEASES("node-sass", "[4-9]"),                              "16" },
+	{ RELEASES("better-sqlite3", "[7-9]"),                         "20" },
+	{ RELEASES("better-sqlite3|canvas", "2|10|11|12"),             "22" },
+	{ RELEASES("react-scripts|gatsby|@prisma/adapter-better-sqlite3", "[3-7]"), "22" },
 };
 /* clang-format on */
 
@@ -57,6 +71,23 @@ static const struct node_manager *manager_of(const struct recipe *r)
 	return m;
 }
 
+/* The newest Node on which the repository's packages run. */
+static const char *newest_for(const struct recipe *r)
+{
+	const char *manifests = arena_printf(r->arena, "%s%s%s", recipe_read(r, "package.json"),
+					     recipe_read(r, "client/package.json"),
+					     recipe_read(r, "frontend/package.json"));
+	for (size_t i = 0; i < ARRAY_LEN(old_packages); i++)
+		if (recipe_find(r, manifests, old_packages[i].line))
+			return old_packages[i].node;
+	/* These releases of what jsonwebtoken needs use SlowBuffer, which Node 25 has removed. */
+	const char *lock = manager_of(r)->lock ? recipe_read(r, manager_of(r)->lock) : "";
+	for (struct str rest = STR("jwa-1.4.1 jwa@1.4.1 jwa-2.0.0 jwa@2.0.0"); rest.p;)
+		if (strstr(lock, arena_str(r->arena, str_cut(&rest, ' '))))
+			return "24";
+	return "26";
+}
+
 static const char *version_of(const struct recipe *r)
 {
 	static const char *const files[] = { ".nvmrc", ".node-version" };
@@ -69,13 +100,8 @@ static const char *version_of(const struct recipe *r)
 	if (!constraints->first)
 		dom_put_text(constraints, NULL,
 			     recipe_find(r, recipe_read(r, "Dockerfile"), "^FROM node:(\\d+)"));
-	/* webpack 4 needs a hash that later versions lack. */
-	const bool is_old =
-		recipe_find(r, json_str(r->package, "dependencies.react-scripts", NULL),
-			    "^[~^]?([1-4])\\.") ||
-		recipe_find(r, json_str(r->package, "devDependencies.@vue/cli-service", NULL),
-			    "^[~^]?([34])\\.");
-	return recipe_choose_version(r, is_old ? "16 " VERSIONS : VERSIONS, constraints);
+	return recipe_choose_version(r, arena_printf(r->arena, "%s " VERSIONS, newest_for(r)),
+				     constraints);
 }
 
 static void note_manager(const struct recipe *r, const struct node_manager *m, struct dom *facts)
@@ -83,9 +109,14 @@ static void note_manager(const struct recipe *r, const struct node_manager *m, s
 	const char *declared =
 		recipe_find(r, json_str(r->package, "packageManager", NULL), "^\\w+@([0-9.]+)");
 	dom_put_text(facts, "install", m->install);
+	/* Images have Corepack up to Node 24, and Yarn 1 up to Node 25. */
+	const unsigned long node = strtoul(dom_text(facts, "node", ""), NULL, 10);
 	if (cstr_eq(m->name, "yarn") && declared && !cstr_starts(declared, "1.")) {
+		dom_put_text(facts, "manager", node > 24 ? "--force corepack" : NULL);
 		dom_put_text(facts, "corepack", "");
 		dom_put_text(facts, "install", "yarn install --immutable");
+	} else if (cstr_eq(m->name, "yarn")) {
+		dom_put_text(facts, "manager", node > 25 ? "yarn@1" : NULL);
 	} else if (cstr_eq(m->name, "pnpm")) {
 		const char *format =
 			recipe_find(r, recipe_read(r, m->lock), "^lockfileVersion: '?(\\d+)");
@@ -117,7 +148,9 @@ static const char *public_arguments(const struct recipe *r)
 	dom_each(r->request->variables, variable)
 		if (recipe_find(r, variable->key, "^" PUBLIC_NAME "$"))
 			dom_put_bool(names, variable->key, true);
-	for (struct str rest = str_of(recipe_read(r, ".env"));
+	for (struct str rest = str_of(arena_printf(
+		     r->arena, "%s%s%s%s", recipe_read(r, ".env"), recipe_read(r, ".env.example"),
+		     recipe_read(r, ".env.local.example"), recipe_read(r, ".env.sample")));
 	     rest.len > 0 && names->count < ARGUMENTS_MAX;) {
 		const char *line = arena_str(r->arena, str_cut(&rest, '\n'));
 		const char *name = strchr(line, '=') ? recipe_find(r, line, "^" PUBLIC_NAME) : NULL;
@@ -130,6 +163,43 @@ static const char *public_arguments(const struct recipe *r)
 	return lines.len > 0 ? arena_strdup(r->arena, buf_cstr(&lines)) : NULL;
 }
 
+/* The name of the script that builds, or NULL. */
+static const char *build_script(const struct recipe *r)
+{
+	static const char *const names[] = { "heroku-postbuild", "build", "build:prod",
+					     "build:production" };
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (script_of(r, names[i]))
+			return names[i];
+	return NULL;
+}
+
+/* A build reaches no database, so it leaves out a migration. That runs before each release. */
+static const char *build_of(const struct recipe *r)
+{
+	const char *name = build_script(r), *script = name ? script_of(r, name) : NULL;
+	const char *migration =
+		recipe_find(r, script, "((?:npx )?prisma (?:migrate deploy|db push)[^&]*&& *)");
+	if (migration && !strpbrk(script, "\r\n")) {
+		const char *at = strstr(script, migration);
+		return arena_printf(r->arena, "export PATH=/app/node_modules/.bin:$PATH && %.*s%s",
+				    (int)(at - script), script, at + strlen(migration));
+	}
+	return name ? arena_printf(r->arena, "%s run %s", manager_of(r)->name, name) : NULL;
+}
+
+/* Prisma and Next load the application's settings while they build, and those insist on an address. */
+static const char *placeholders_of(const struct recipe *r)
+{
+	if (recipe_has(r, "prisma.config.ts"))
+		return strstr(recipe_read(r, "prisma/schema.prisma"), "\"sqlite\"")
+			       ? "export DATABASE_URL=file:/tmp/build.db && "
+			       : "export DATABASE_URL=postgresql://localhost/build && ";
+	return depends_on(r, "next") && depends_on(r, "mongoose mongodb")
+		       ? "export MONGODB_URI=mongodb://localhost/build && "
+		       : "";
+}
+
 /* Adds the part that installs, and returns the facts for the part that builds. */
 static struct dom *add_install(struct recipe *r, bool is_stage)
 {
@@ -137,6 +207,7 @@ static struct dom *add_install(struct recipe *r, bool is_stage)
 	struct dom *facts = dom_new(r->arena, DOM_MAP);
 	dom_put_text(facts, "node", version_of(r));
 	dom_put_text(facts, "stage", is_stage ? " AS build" : "");
+	dom_put_text(facts, "placeholders", placeholders_of(r));
 	note_manager(r, m, facts);
 	if (!install_needs_code(r))
 		dom_put_text(facts, "manifests",
@@ -148,8 +219,8 @@ static struct dom *add_install(struct recipe *r, bool is_stage)
 		recipe_has(r, ".env.production")
 			? "--mount=type=bind,source=.env.production,target=/app/.env.production "
 			: "");
-	if (script_of(r, "build")) {
-		dom_put_text(facts, "build", arena_printf(r->arena, "%s run build", m->name));
+	if (build_of(r)) {
+		dom_put_text(facts, "build", build_of(r));
 		dom_put_text(facts, "arguments", public_arguments(r));
 	}
 	recipe_add(r, "node", facts);
@@ -158,7 +229,7 @@ static struct dom *add_install(struct recipe *r, bool is_stage)
 
 bool recipe_node_add_assets(struct recipe *r, bool needs_vendor)
 {
-	if (!script_of(r, "build"))
+	if (!build_script(r))
 		return false;
 	if (needs_vendor)
 		recipe_add(r, "php-packages", NULL);
@@ -188,7 +259,44 @@ static bool is_for_development(const struct recipe *r, const char *script)
 	       recipe_find(
 		       r, script,
 		       "^(?:npx "
-		       ")?(parcel|live-server|lite-server|browser-sync|expo|electron|gulp)( |$)");
+		       ")?(parcel|live-server|lite-server|browser-sync|expo|electron|gulp)( |$)") ||
+	       (script_of(r, "build") &&
+		recipe_find(r, script, "^(?:npx )?(serve|http-server) ")) ||
+	       recipe_find(r, script, "^(?:npx )?(concurrently|npm-run-all|run-p) .*(dev|client)");
+}
+
+/* The only file that starts a server, or else the outermost; or NULL. */
+static const char *find_listener(const struct recipe *r)
+{
+	dom_each(recipe_search(r->arena, r->request, ".listen(",
+			       "([aA]pp|[sS]erver|http|fastify|\\)|^\\s*)\\.listen\\("),
+		 hit)
+		if (recipe_find(r, dom_text(hit, "file", ""), "^([\\w./-]+(js|ts)|bin/www)$"))
+			return dom_text(hit, "file", "");
+	return NULL;
+}
+
+/* What runs the file without watching it, as `script` would; or NULL. */
+static const char *run_file(const struct recipe *r, const char *script, const char *file)
+{
+	const char *runner = recipe_find(r, script, "(babel-node)");
+	if (file && str_ends(str_of(file), STR(".ts")))
+		runner = depends_on(r, "tsx") ? "tsx"
+			 : depends_on(r, "ts-node ts-node-dev") ||
+					 recipe_find(r, script, "( ts-node )")
+				 ? "ts-node --transpile-only"
+				 : NULL;
+	else
+		runner = runner ? runner : "node";
+	return file && runner ? arena_printf(r->arena, "%s %s", runner, file) : NULL;
+}
+
+/* A site that a bundler builds, and that the server beside it does not serve. */
+static bool has_unserved_site(const struct recipe *r)
+{
+	return recipe_find(r, script_of(r, "build"), "(vite|react-scripts|ng) build") &&
+	       !recipe_first_hit(r, "static|Static|sendFile",
+				 "(\\.static|[sS]erveStatic|sendFile)\\(");
 }
 
 static const char *start_of(const struct recipe *r)
@@ -199,24 +307,22 @@ static const char *start_of(const struct recipe *r)
 	for (size_t i = 0; i < ARRAY_LEN(scripts); i++)
 		if (script_of(r, scripts[i]) && !is_for_development(r, script_of(r, scripts[i])))
 			return arena_printf(r->arena, "%s run %s", manager_of(r)->name, scripts[i]);
-	const char *watched =
-		recipe_find(r, script_of(r, script_of(r, "start") ? "start" : "dev"),
-			    "^(?:npx )?(?:nodemon|node --watch)(?: .*)? (\\.?[\\w/][\\w./-]*)$");
-	if (watched && !str_ends(str_of(watched), STR(".ts")) &&
-	    !recipe_find(r, script_of(r, "start"), "(babel|ts-node|tsx|&)"))
-		return arena_printf(r->arena, "node %s", watched);
-	const char *typed =
-		recipe_find(r, script_of(r, script_of(r, "start") ? "start" : "dev"),
-			    "^(?:nodemon|ts-node-dev|tsx watch)[^&]* ([\\w./-]+\\.ts)\"?$");
-	if (typed && depends_on(r, "tsx ts-node ts-node-dev"))
-		return arena_printf(r->arena, "%s %s",
-				    depends_on(r, "tsx") ? "tsx" : "ts-node --transpile-only",
-				    typed);
+	const char *script = script_of(r, script_of(r, "start") ? "start" : "dev");
+	const char *watched = recipe_find(
+		r, script,
+		"^(?:\\w+=\\w+ |npx |cross-env )*(?:nodemon|node --watch|ts-node-dev|tsx watch)"
+		"[^&]* (\\.?[\\w/][\\w./-]*(?:js|ts|www))[^&/.]*$");
+	if (run_file(r, script, watched) && !has_unserved_site(r))
+		return run_file(r, script, watched);
 	for (size_t i = 0; script_of(r, "build") && i < ARRAY_LEN(frameworks); i++)
 		if (depends_on(r, frameworks[i].package))
 			return frameworks[i].start;
-	if (!depends_on(r, SERVER_PACKAGES) && script_of(r, "build"))
+	if (!depends_on(r, SERVER_PACKAGES) && build_script(r))
 		return NULL;
+	if (has_unserved_site(r))
+		return NULL;
+	if (depends_on(r, SERVER_PACKAGES) && find_listener(r))
+		return run_file(r, script, find_listener(r));
 	const char *main = recipe_find(r, json_str(r->package, "main", NULL), "^([\\w./-]+js)$");
 	if (main && recipe_has(r, main) && depends_on(r, SERVER_PACKAGES))
 		return arena_printf(r->arena, "node %s", main);
@@ -228,19 +334,36 @@ bool recipe_node_starts(const struct recipe *r)
 	return r->package && start_of(r);
 }
 
+static const char *vite_config(const struct recipe *r)
+{
+	return arena_printf(r->arena, "%s%s", recipe_read(r, "vite.config.js"),
+			    recipe_read(r, "vite.config.ts"));
+}
+
 /* A site that was published below a path, as on GitHub Pages, has a domain of its own here. */
 static void drop_base_path(const struct recipe *r, struct dom *facts)
 {
 	const char *build = dom_text(facts, "build", ""), *script = script_of(r, "build");
-	const char *config = arena_printf(r->arena, "%s%s", recipe_read(r, "vite.config.js"),
-					  recipe_read(r, "vite.config.ts"));
 	if (str_ends(str_of(script), STR("vite build")) &&
-	    recipe_find(r, config, "^\\s*base: *['\"](/\\w|http)"))
+	    recipe_find(r, vite_config(r), "^\\s*base: *['\"](/\\w|http)"))
 		build = arena_printf(r->arena, "%s %s--base=/", build,
 				     cstr_starts(build, "npm") ? "-- " : "");
 	else if (json_at(r->package, "homepage") && depends_on(r, "react-scripts"))
 		build = arena_printf(r->arena, "PUBLIC_URL=/ %s", build);
 	dom_put_text(facts, "build", build);
+}
+
+/* A server for development may pass requests on to a sibling, which the site must then do too. */
+static void note_proxy(const struct recipe *r, struct dom *facts)
+{
+	const char *rules = strstr(vite_config(r), "proxy");
+	const char *backend = recipe_find(r, rules, "['\"]http://([a-zA-Z][\\w-]*:\\d+)/?['\"]");
+	if (!backend || cstr_starts(backend, "localhost"))
+		backend = r->request->backend;
+	dom_put_text(facts, "backend", backend);
+	if (backend)
+		dom_put_text(facts, "stripped",
+			     recipe_find(r, rules, "replace\\(/\\^.(/\\w+)/, *['\"]['\"]"));
 }
 
 static void add_built_site(struct recipe *r)
@@ -253,9 +376,10 @@ static void add_built_site(struct recipe *r)
 	dom_put_text(facts, "without_page",
 		     recipe_has(r, "index.html") ? "-." : "?the build has written no index.html");
 	drop_base_path(r, facts);
+	note_proxy(r, facts);
 	dom_put_text(facts, "fallback", has_router ? " /index.html" : "");
 	recipe_add(r, "node-site", facts);
-	recipe_add(r, "site", facts);
+	recipe_add_site(r, facts);
 }
 
 /* A program that ignores PORT names its own in the file that starts it. */
@@ -267,12 +391,106 @@ static const char *port_of(const struct recipe *r, const char *start)
 	const char *code = file ? recipe_read(r, file) : "";
 	if (file && !code[0])
 		code = recipe_read(r, arena_printf(r->arena, "%s.js", file));
+	if (!strstr(code, ".listen(") && find_listener(r))
+		code = recipe_read(r, find_listener(r));
 	const char *port = recipe_find(r, script ? script_of(r, script) : start, FIXED_PORT);
 	if (!port)
 		port = recipe_find(r, code, "^[^/]*\\.listen\\( *(\\d{2,5})");
 	if (!port && !strstr(code, "env.PORT"))
-		port = recipe_find(r, code, "^(?:const|let|var) (?:PORT|port) *= *(\\d{2,5})");
+		port = recipe_find(r, code,
+				   "^(?:const|let|var) \\w*(?:PORT|[pP]ort) "
+				   "*=(?:.*(?:\\|\\||\\?\\?))? *['\"]?(\\d{2,5})");
 	return port ? port : "3000";
+}
+
+/* A directory with a site of its own, whose build the server serves; or NULL. */
+static const char *client_of(const struct recipe *r)
+{
+	const char *own = script_of(r, build_script(r));
+	const char *name =
+		dom_text(recipe_first_hit(r, "client|frontend",
+					  "['\"/](client|frontend)(/|['\"], *['\"])(build|dist)"),
+			 "text", NULL);
+	return name && !(own && strstr(own, "install")) &&
+			       strstr(recipe_read(r,
+						  arena_printf(r->arena, "%s/package.json", name)),
+				      "\"build\"")
+		       ? name
+		       : NULL;
+}
+
+/* A directory with packages of its own, in which the server starts; or NULL. */
+static const char *server_directory(const struct recipe *r, const char *start)
+{
+	const char *script = recipe_find(r, start, "^\\w+ run (\\S+)$");
+	const char *name = recipe_find(r, script ? script_of(r, script) : start,
+				       "(?:^| |\\./)(server|backend|api)(?:/| |$)");
+	return name && !json_at(r->package, "workspaces") &&
+			       recipe_has(r, arena_printf(r->arena, "%s/package.json", name))
+		       ? name
+		       : NULL;
+}
+
+static void note_prisma(const struct recipe *r, struct dom *facts)
+{
+	if (recipe_has(r, "prisma/schema.prisma") &&
+	    !recipe_find(r, script_of(r, "postinstall"), "(prisma generate)"))
+		dom_put_text(facts, "prisma", "");
+}
+
+void recipe_node_add_step(struct recipe *r, const char *command)
+{
+	struct dom *facts = add_install(r, false);
+	note_prisma(r, facts);
+	dom_put_text(facts, "step", command);
+	recipe_add(r, "node-step", facts);
+}
+
+bool recipe_node_is_frontend(const struct recipe *r)
+{
+	return depends_on(r, SITE_PACKAGES) && !depends_on(r, "expo react-native electron") &&
+	       (!start_of(r) || !depends_on(r, SERVER_PACKAGES));
+}
+
+static void add_server(struct recipe *r, const char *start)
+{
+	struct dom *facts = add_install(r, false);
+	const char *manifest = recipe_read(r, "package.json");
+	const char *schema = recipe_read(r, "prisma/schema.prisma");
+	const bool has_file = strstr(schema, "\"sqlite\"");
+	const char *migration = !has_file || strstr(start, "prisma") ? ""
+				: recipe_has(r, "prisma/migrations/migration_lock.toml")
+					? "prisma migrate deploy && "
+					: "prisma db push && ";
+	dom_put_text(facts, "start",
+		     arena_printf(r->arena, "%s%s", migration, recipe_command(r, start)));
+	dom_put_text(facts, "port", port_of(r, start));
+	dom_put_text(facts, "client", client_of(r));
+	dom_put_text(facts, "server", server_directory(r, start));
+	note_prisma(r, facts);
+	dom_put_text(facts, "prisma_file", has_file ? "" : NULL);
+	dom_put_text(facts, "needs_env_file", strstr(manifest, "--env-file") ? "" : NULL);
+	recipe_add(r, "node-build", facts);
+	recipe_keep_sqlite(r);
+	recipe_add(r, "server", facts);
+}
+
+struct recipe_swap recipe_node_swap(struct recipe *r, const char *command)
+{
+	const char *old =
+		recipe_find(r, command,
+			    "^[^#]*?((?:npm|yarn|pnpm)(?: run)? (?:dev|start)[\\w:]*[^;&|\"']*|"
+			    "(?:npx )?nodemon[^;&|\"']*)");
+	const char *start = old && r->package ? start_of(r) : NULL;
+	if (!start)
+		return (struct recipe_swap){ 0 };
+	struct dom *facts = dom_new(r->arena, DOM_MAP);
+	dom_put_text(facts, "build", build_of(r));
+	recipe_add(r, "node-amended", facts);
+	const bool is_on_path = recipe_find(r, start, "^(node|npm|yarn|pnpm|bun) ");
+	return (struct recipe_swap){
+		old, arena_printf(r->arena, "%s%s ", is_on_path ? "" : "npx ", start), ""
+	};
 }
 
 int recipe_node(struct recipe *r, struct err *e)
@@ -280,18 +498,19 @@ int recipe_node(struct recipe *r, struct err *e)
 	const bool calls_start = recipe_find(r, r->web, "^(npm|yarn|pnpm)( run)? start$");
 	const char *start = r->web && !calls_start ? r->web : start_of(r);
 	if (start) {
-		struct dom *facts = add_install(r, false);
-		dom_put_text(facts, "start", recipe_command(r, start));
-		dom_put_text(facts, "port", port_of(r, start));
-		recipe_add(r, "node-build", facts);
-		if (depends_on(r, "sqlite3 better-sqlite3"))
-			recipe_keep_sqlite(r, "db.js database.js server.js app.js index.js");
-		recipe_add(r, "server", facts);
+		add_server(r, start);
 		return 0;
 	}
-	if (depends_on(r, SERVER_PACKAGES))
+	const bool is_only_site = has_unserved_site(r) && r->request->index && !find_listener(r);
+	if (has_unserved_site(r) && depends_on(r, SERVER_PACKAGES) && find_listener(r))
+		return err_set(
+			e, E_INVALID,
+			"the server in %s does not serve the site that `build` writes; let it "
+			"do so, or describe both as services in a compose.yaml",
+			find_listener(r));
+	if (depends_on(r, SERVER_PACKAGES) && !is_only_site)
 		return recipe_refuse_start("Node", "node index.js", e);
-	if (!script_of(r, "build"))
+	if (!build_script(r))
 		return E_NOTFOUND;
 	add_built_site(r);
 	return 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/compose/recipe/recipe_int.h"
 
-#define VERSIONS   "8.3 8.4 8.5 8.2 8.1 8.0 7.4"
+#define VERSIONS   "8.5 8.4 8.3 8.2 8.1 8.0 7.4"
 #define EXTENSIONS "mysqli opcache pdo_mysql pdo_pgsql zip" /* that programs use undeclared */
 #define BUILT_IN                                                                                   \
 	" ctype curl date dom fileinfo filter hash iconv json libxml mbstring mysqlnd openssl "    \
@@ -26,6 +26,17 @@ static void note_needs(const struct recipe *r, yyjson_val *needs, struct dom *ve
 	}
 }
 
+/* Those of a Dockerfile that the recipe replaces. */
+static void note_installed(const struct recipe *r, struct dom *extensions)
+{
+	const char *dockerfile = recipe_read(r, "Dockerfile");
+	for (struct str rest = STR("bcmath exif gd intl pcntl redis soap sockets"); rest.p;) {
+		const char *name = arena_str(r->arena, str_cut(&rest, ' '));
+		if (recipe_find(r, dockerfile, arena_printf(r->arena, " (%s)( |$)", name)))
+			dom_put_bool(extensions, name, true);
+	}
+}
+
 static int note_platform(const struct recipe *r, yyjson_val *composer, struct dom *facts,
 			 struct err *e)
 {
@@ -41,6 +52,7 @@ static int note_platform(const struct recipe *r, yyjson_val *composer, struct do
 	note_needs(r, json_at(composer, "require"), versions, extensions);
 	yyjson_arr_foreach(json_at(lock, "packages"), i, n, package)
 		note_needs(r, json_at(package, "require"), versions, extensions);
+	note_installed(r, extensions);
 	dom_sort(extensions);
 	dom_each(extensions, extension)
 		buf_printf(&names, "%s%s", extension->key, extension->next ? " " : "");
@@ -93,7 +105,7 @@ int recipe_php(struct recipe *r, struct err *e)
 			     : is_laravel && (has_sqlite || !recipe_has_release(r))
 				     ? "php artisan migrate --force && exec apache2-foreground"
 				     : "[\"apache2-foreground\"]";
-	dom_put_text(facts, "laravel", is_laravel && cstr_eq(root, "public/") ? "" : NULL);
+	dom_put_text(facts, "laravel", is_laravel ? "" : NULL);
 	dom_put_text(facts, "sqlite", dom_find(facts, "laravel") && has_sqlite ? "" : NULL);
 	dom_put_text(facts, "composer", composer ? "" : NULL);
 	dom_put_text(facts, "hides_vendor", composer && !root[0] ? "" : NULL);
@@ -107,5 +119,8 @@ int recipe_php(struct recipe *r, struct err *e)
 	dom_put_text(facts, "start",
 		     r->web && !strstr(r->web, "heroku-php-") ? recipe_command(r, r->web) : apache);
 	recipe_add(r, "php", facts);
+	r->home = "/var/www/app";
+	if (!is_laravel && !is_symfony)
+		recipe_keep_sqlite(r);
 	return 0;
 }

@@ -3,14 +3,22 @@
 
 #include "roles/compose/recipe/recipe_int.h"
 
-#define VERSIONS "3.12 3.13 3.14 3.11 3.10"
+#define VERSIONS "3.15 3.14 3.13 3.12 3.11 3.10"
+/* A release of these has wheels for, or runs on, only the Pythons of its time. */
+#define BOUND_PACKAGES                                                                             \
+	"aiohttp asyncpg cffi django fastapi gevent greenlet grpcio lxml matplotlib numpy pandas " \
+	"pillow "                                                                                  \
+	"protobuf psycopg psycopg2 psycopg2-binary pydantic scikit-learn scipy sqlalchemy "        \
+	"streamlit "                                                                               \
+	"tensorflow torch uvloop werkzeug"
 #define MODULES                                                                                    \
 	"wsgi asgi app main server application run api app/main app/__init__ app/app src/main "    \
 	"src/app api/main api/index backend/main backend/app"
-#define WINDOWS_PACKAGES "pywin32|pypiwin32|pywinpty|twisted-iocpsupport"
-#define SETTINGS_MODULE  "DJANGO_SETTINGS_MODULE['\"],\\s*['\"]([\\w.]+)"
-#define GUNICORN         "gunicorn --bind 0.0.0.0:$PORT --threads 4"
-#define UVICORN          "uvicorn --host 0.0.0.0 --port $PORT"
+#define WINDOWS_PACKAGES                                                                           \
+	"pywin32|pypiwin32|pywinpty|twisted-iocpsupport|windows-curses|pkg.resources"
+#define SCRIPT    "python[\\d.]*[\", \\[\\]]+(?:-u[\", ]+)?(?:\\./|/app/)?([\\w/]+)\\.py"
+#define ARGUMENTS "[^;&|\"'<>#]*"
+#define UVICORN   "uvicorn --host 0.0.0.0 --port $PORT"
 
 /* clang-format off */
 static const struct python_installer {
@@ -28,7 +36,8 @@ static const struct python_installer {
 static const struct { const char *line, *server, *call; } applications[] = {
 	{ "^(\\w+)(?:: \\w+)? *= *(?:fastapi\\.)?(?:FastAPI|Starlette|Quart|Litestar)\\(", UVICORN,  "" },
 	{ "^(\\w+)(?:: \\w+)? *= *(?:flask\\.|bottle\\.)?(?:Flask|Bottle)\\(",             GUNICORN, "" },
-	{ "^(app|application) *= *create_app\\(",                                          NULL,     "" },
+	{ "^from [\\w.]+ import (?:.*, *)?(app)(?:,| *#|$)",                               NULL,     "" },
+	{ "^(app|application)(?:: \\w+)? *= *(?:create|make|get|init)_app\\w*\\(",                                   NULL,     "" },
 	{ "^def (create_app)\\((?:\\w+ *=[^)]*)?\\)",                                      NULL,     "()" },
 };
 /* clang-format on */
@@ -42,7 +51,7 @@ static const char *requirements_of(const struct recipe *r)
 			    recipe_read(r, "pyproject.toml"), recipe_read(r, "Pipfile"));
 }
 
-static bool requires_package(const struct recipe *r, const char *name)
+bool recipe_python_requires(const struct recipe *r, const char *name)
 {
 	for (const char *at = requirements_of(r); (at = strcasestr(at, name)); at++)
 		if (strchr("\n\"'", at[-1]) && !isalnum((unsigned char)at[strlen(name)]) &&
@@ -51,15 +60,9 @@ static bool requires_package(const struct recipe *r, const char *name)
 	return false;
 }
 
-static const char *version_of(const struct recipe *r)
+/* The newest Python on which the repository's packages surely run. */
+static const char *newest_for(const struct recipe *r)
 {
-	static const char *const places[][2] = {
-		{ ".python-version", "(\\d+\\.\\d+)" },
-		{ "runtime.txt", "(\\d+\\.\\d+)" },
-		{ "Pipfile", "^python_version *= *[\"']([\\d.]+)" },
-		{ "pyproject.toml", "^(?:requires-)?python *= *[\"']([^\"']+)" },
-		{ "Dockerfile", "^FROM python:(\\d+\\.\\d+)" },
-	};
 	/* These releases do not run on a later Python, or have no wheel for it. */
 	static const char *const old[][2] = {
 		{ "^([Dd]jango==(2\\.|3\\.0)|[Ff]lask==[01]\\.|numpy==1\\.1|pandas==(0\\.|1\\.[0-2]"
@@ -71,15 +74,47 @@ static const char *version_of(const struct recipe *r)
 		{ "^(numpy==1\\.2[3-5]|pandas==(1\\.5|2\\.0)\\.|psycopg2(-binary)?==2\\.9\\.[1-7]$"
 		  ")",
 		  "3.11" },
+		{ "^(PyYAML==(5\\.|6\\.0$)|greenlet==[12]\\.|aiohttp==3\\.8|gunicorn==(19|20)\\.|"
+		  "scikit-learn==1\\.[12]\\.)",
+		  "3.11" },
+	};
+	const char *requirements = requirements_of(r);
+	for (size_t i = 0; i < ARRAY_LEN(old); i++)
+		if (recipe_find(r, requirements, old[i][0]))
+			return old[i][1];
+	const bool is_locked = recipe_has(r, "uv.lock") || recipe_has(r, "poetry.lock") ||
+			       recipe_has(r, "Pipfile.lock");
+	for (struct str rest = STR(BOUND_PACKAGES); rest.p;) {
+		const char *name = arena_str(r->arena, str_cut(&rest, ' '));
+		if (is_locked ? recipe_python_requires(r, name)
+			      : strcasestr(requirements, arena_printf(r->arena, "%s==", name)) !=
+					NULL)
+			return "3.12";
+	}
+	return "3.15";
+}
+
+static const char *version_of(const struct recipe *r)
+{
+	static const char *const places[][2] = {
+		{ ".python-version", "(\\d+\\.\\d+)" },
+		{ "runtime.txt", "(\\d+\\.\\d+)" },
+		{ "Pipfile", "^python_version *= *[\"']([\\d.]+)" },
+		{ "pyproject.toml", "^(?:requires-)?python *= *[\"']([^\"']+)" },
+		{ "Dockerfile", "^FROM python:(\\d+\\.\\d+)" },
 	};
 	struct dom *constraints = dom_new(r->arena, DOM_LIST);
 	for (size_t i = 0; i < ARRAY_LEN(places) && !constraints->first; i++)
 		dom_put_text(constraints, NULL,
 			     recipe_find(r, recipe_read(r, places[i][0]), places[i][1]));
-	for (size_t i = 0; i < ARRAY_LEN(old) && !constraints->first; i++)
-		if (recipe_find(r, requirements_of(r), old[i][0]))
-			dom_put_text(constraints, NULL, old[i][1]);
-	return recipe_choose_version(r, VERSIONS, constraints);
+	/* Old pins and a newer minimum: the oldest version that is allowed is nearest to the pins. */
+	const char *newest = newest_for(r);
+	return recipe_choose_version(
+		r,
+		cstr_starts(VERSIONS, newest)
+			? VERSIONS
+			: arena_printf(r->arena, "%s 3.10 3.11 3.12 3.13 3.14 3.15", newest),
+		constraints);
 }
 
 /* ---- starting ---- */
@@ -90,17 +125,6 @@ static char *replaced(const struct recipe *r, const char *text, char old, char n
 	for (char *at = copy; (at = strchr(at, old));)
 		*at = new;
 	return copy;
-}
-
-/* wsgi.py lies beside the settings, or beside their directory. */
-static const char *start_of_django(const struct recipe *r)
-{
-	const char *package = recipe_find(r, recipe_read(r, "manage.py"), SETTINGS_MODULE);
-	while ((package = recipe_find(r, package, "^(.+)\\.\\w+$")))
-		if (recipe_has(r, arena_printf(r->arena, "%s/wsgi.py",
-					       replaced(r, package, '.', '/'))))
-			return arena_printf(r->arena, GUNICORN " %s.wsgi", package);
-	return NULL;
 }
 
 /*
@@ -128,7 +152,7 @@ static const char *start_of_module(const struct recipe *r, const char *path)
 {
 	const char *text = recipe_read(r, arena_printf(r->arena, "%s.py", path));
 	const char *module = recipe_find(r, replaced(r, path, '/', '.'), "^(.*?)(\\.__init__)?$");
-	const bool is_async = requires_package(r, "fastapi");
+	const bool is_async = recipe_python_requires(r, "fastapi");
 	for (size_t i = 0; text[0] && i < ARRAY_LEN(applications); i++) {
 		const char *name = recipe_find(r, text, applications[i].line);
 		const char *server = applications[i].server, *call = applications[i].call;
@@ -139,6 +163,11 @@ static const char *start_of_module(const struct recipe *r, const char *path)
 			return arena_printf(r->arena, "%s%s '%s:%s%s'", set_up_of(r, text, module),
 					    server ? server : GUNICORN, module, name, call);
 	}
+	if (recipe_find(r, text, "^import (gradio)") && strstr(text, ".launch("))
+		return arena_printf(
+			r->arena,
+			"env GRADIO_SERVER_NAME=0.0.0.0 GRADIO_SERVER_PORT=$PORT python %s.py",
+			path);
 	if (recipe_find(r, text, "^import (streamlit)"))
 		return arena_printf(
 			r->arena, "streamlit run %s.py --server.port $PORT --server.headless true",
@@ -146,12 +175,33 @@ static const char *start_of_module(const struct recipe *r, const char *path)
 	return NULL;
 }
 
+/* The module that makes the application, as a path without its ending; or NULL. */
+static const char *module_of(const struct recipe *r)
+{
+	const char *first = NULL;
+	for (struct str rest = STR(MODULES " streamlit_app"); rest.p;) {
+		const char *path = arena_str(r->arena, str_cut(&rest, ' '));
+		if (!start_of_module(r, path))
+			continue;
+		/* The module that a developer runs may import routes which the first one lacks. */
+		if (strstr(path, "sgi") ||
+		    strstr(recipe_read(r, arena_printf(r->arena, "%s.py", path)), "app.run("))
+			return path;
+		first = first ? first : path;
+	}
+	if (first)
+		return first;
+	const struct dom *hits = recipe_search(r->arena, r->request, "Flask(|FastAPI(",
+					       "^(\\w+) *= *(Flask|FastAPI)\\(");
+	return hits->count == 1
+		       ? recipe_find(r, dom_text(hits->first, "file", ""), "^([\\w/]+)\\.py$")
+		       : NULL;
+}
+
 static const char *start_of(const struct recipe *r)
 {
-	const char *start = start_of_django(r);
-	for (struct str rest = STR(MODULES " streamlit_app"); !start && rest.p;)
-		start = start_of_module(r, arena_str(r->arena, str_cut(&rest, ' ')));
-	return start;
+	const char *django = recipe_django_start(r), *module = django ? NULL : module_of(r);
+	return module ? start_of_module(r, module) : django;
 }
 
 bool recipe_python_serves(const struct recipe *r)
@@ -159,91 +209,98 @@ bool recipe_python_serves(const struct recipe *r)
 	return start_of(r);
 }
 
-/* ---- data, and Django's settings ---- */
-
-/* The text of the settings that manage.py names; "" if they are no single file. */
-static const char *read_settings(const struct recipe *r, struct dom *facts)
+bool recipe_runs_flask(struct arena *a, const struct recipe_request *request, const char *command)
 {
-	const char *module = recipe_find(r, recipe_read(r, "manage.py"), SETTINGS_MODULE);
-	dom_put_text(facts, "settings", module);
-	return module ? recipe_read(r,
-				    arena_printf(r->arena, "%s.py", replaced(r, module, '.', '/')))
-		      : "";
+	const struct recipe r = { .request = request, .arena = a };
+	const char *module = recipe_find(&r, command, SCRIPT "[\"' \\]]*$");
+	const char *text = module ? recipe_read(&r, arena_printf(a, "%s.py", module)) : "";
+	return (strstr(text, "Flask(") || recipe_python_requires(&r, "flask")) &&
+	       recipe_find(&r, text, "^\\s+(app)\\.run\\(") && !strstr(text, "socketio.run(") &&
+	       !strstr(text, "waitress");
 }
 
-/* MEDIA_ROOT as a directory below the top, or NULL if it is anything else. */
-static const char *media_of(const struct recipe *r, const char *settings)
+/* The directory of a module that imports its siblings by their bare names, or NULL. */
+static const char *import_path_of(const struct recipe *r, const char *module)
 {
-	return recipe_find(r, settings,
-			   "^MEDIA_ROOT *= *(?:os\\.path\\.join\\(BASE_DIR, *|BASE_DIR */ *)?"
-			   "['\"](\\w[\\w/]*?)/?['\"]\\)? *(#|$)");
+	const char *directory = recipe_find(r, module, "^(.+)/");
+	struct str rest =
+		str_of(directory ? recipe_read(r, arena_printf(r->arena, "%s.py", module)) : NULL);
+	while (rest.len > 0) {
+		const char *name = recipe_find(r, arena_str(r->arena, str_cut(&rest, '\n')),
+					       "^(?:from|import) (\\w+)");
+		if (name && !cstr_eq(name, directory) &&
+		    (recipe_has(r, arena_printf(r->arena, "%s/%s.py", directory, name)) ||
+		     recipe_has_code_in(r->request,
+					arena_printf(r->arena, "%s/%s", directory, name))))
+			return directory;
+	}
+	return NULL;
 }
 
-/* Returns whether settings for production are needed on top of those that `startproject` wrote. */
-static bool note_django(const struct recipe *r, const char *settings, struct dom *facts)
+void recipe_python_add_packages(struct recipe *r, const char *packages,
+				const struct recipe_image *image)
 {
-	const bool debugs = strstr(settings, "\nDEBUG = True");
-	const char *urls = recipe_find(r, settings, "^ROOT_URLCONF = ['\"]([\\w.]+)");
-	const char *routes =
-		urls ? recipe_read(r, arena_printf(r->arena, "%s.py", replaced(r, urls, '.', '/')))
-		     : "";
-	if (recipe_find(r, settings, "^[^#]*(backends\\.sqlite3)") &&
-	    !recipe_find(r, settings,
-			 "^[^#]*(postgres|mysql|DATABASE_URL|dj_database_url|ENGINE.*env)"))
-		dom_put_text(facts, "sqlite", "");
-	else if (recipe_find(r, settings,
-			     "^\\s*['\"]HOST['\"] *: *['\"](localhost|127\\.0\\.0\\.1)"))
-		dom_put_text(facts, "local_server", "");
-	if (!strstr(settings, "WhiteNoiseMiddleware") && strstr(settings, "\nMIDDLEWARE =") &&
-	    strstr(settings, "\nSTATIC_URL"))
-		dom_put_text(facts, "serves_static", "");
-	/* Django serves uploads only while it debugs. */
-	if (debugs && media_of(r, settings) &&
-	    recipe_find(r, settings, "^(MEDIA_URL) *= *['\"]/?\\w") &&
-	    recipe_find(r, routes, "^[^#]*(settings\\.MEDIA_ROOT)"))
-		dom_put_text(facts, "urls", urls);
-	return debugs || strstr(settings, "\nALLOWED_HOSTS = []") || dom_find(facts, "sqlite") ||
-	       dom_find(facts, "local_server");
+	AUTO_BUF struct buf names = BUF_INIT;
+	struct dom *facts = dom_new(r->arena, DOM_MAP);
+	for (struct str rest = str_of(packages); rest.len > 0;) {
+		const char *name = arena_str(r->arena, str_cut(&rest, ' '));
+		if (name[0] && !recipe_python_requires(r, name))
+			buf_printf(&names, " %s", name);
+	}
+	dom_put_text(facts, "packages", buf_cstr(&names));
+	dom_put_text(facts, "pip", image ? image->pip : "pip");
+	dom_put_text(facts, "user", image && !strstr(image->pip, " run ") ? image->user : NULL);
+	if (names.len > 0)
+		recipe_add(r, "python-packages", facts);
 }
 
-/* Adds the parts after [python], and returns the commands that come before the server. */
-static const char *add_django(struct recipe *r, const char *settings, bool is_overridden,
-			      const struct dom *facts)
+/* ---- another server in the repository's own image ---- */
+
+static const char *with_port(const struct recipe *r, const char *start, const char *port)
 {
-	const char *media = media_of(r, settings);
-	if (is_overridden)
-		recipe_add(r, "django", facts);
-	if (dom_find(facts, "urls"))
-		recipe_add(r, "django-media", facts);
-	if (dom_find(facts, "sqlite"))
-		recipe_add_volume(r, "sqlite",
-				  recipe_has(r, "db.sqlite3") ? " && cp db.sqlite3 sqlite" : "");
-	if (media)
-		recipe_add_volume(r, media, "");
-	const bool has_database = !settings[0] || strstr(settings, "DATABASES");
-	/* collectstatic needs the variables, which a build lacks. */
-	return arena_printf(r->arena, "%s%s",
-			    has_database && (!recipe_has_release(r) || dom_find(facts, "sqlite"))
-				    ? "python manage.py migrate --noinput && "
-				    : "",
-			    requires_package(r, "whitenoise") &&
-					    (!is_overridden || !dom_find(facts, "serves_static"))
-				    ? "python manage.py collectstatic --noinput && "
-				    : "");
+	const char *at = strstr(start, "$PORT");
+	return at ? arena_printf(r->arena, "%.*s%s%s", (int)(at - start), start, port,
+				 at + strlen("$PORT"))
+		  : start;
 }
 
-/* Flask-SQLAlchemy 3 keeps a relative SQLite file in the directory `instance`. */
-static bool has_instance(const struct recipe *r)
+struct recipe_swap recipe_python_swap(struct recipe *r, const struct recipe_image *image,
+				      const char *command)
 {
-	static const char *const files[] = { "app.py", "main.py", "config.py", "app/__init__.py" };
-	if (recipe_find(r, requirements_of(r), "^([Ff]lask.[SQLAsqla]{4}lchemy==[012])"))
-		return false;
-	for (size_t i = 0; i < ARRAY_LEN(files); i++)
-		if (recipe_find(r, recipe_read(r, files[i]), "^[^#]*['\"](sqlite:///\\w)"))
-			return requires_package(r, "flask-sqlalchemy") ||
-			       requires_package(r, "flask_sqlalchemy");
-	return false;
+	const char *old =
+		recipe_find(r, command, "^[^#]*corn .*?((?: +--reload(?:-\\w+[ =]\\S+)?)+)");
+	if (old)
+		return (struct recipe_swap){ old, "", "" };
+	if (recipe_find(r, command, "^[^#]*(fastapi dev)"))
+		return (struct recipe_swap){ "fastapi dev", "fastapi run", "" };
+	const char *django = recipe_find(
+		r, command,
+		"^[^#]*?((?:python[\\d.]* +(?:-u +)?)?[\\w./]*manage\\.py runserver" ARGUMENTS ")");
+	const char *script =
+		recipe_find(r, command, "^[^#]*?(python[\\d.]* +(?:-u +)?[\\w./]+\\.py) *$");
+	const char *start = django ? recipe_django_start(r) : start_of(r);
+	old = django ? django
+		     : recipe_find(r, command,
+				   "^[^#]*?((?:python[\\d.]* +-m +)?flask (?:-" ARGUMENTS
+				   " )?run" ARGUMENTS ")");
+	if (!old && recipe_runs_flask(r->arena, r->request, script)) {
+		old = script;
+		start = start_of_module(r, recipe_find(r, script, SCRIPT));
+	}
+	if (!old || !start)
+		return (struct recipe_swap){ 0 };
+	const char *port = recipe_find(r, old, FIXED_PORT);
+	port = port ? port : image->port ? image->port : django ? "8000" : "5000";
+	const char *gunicorn = strstr(start, "gunicorn ");
+	if (gunicorn)
+		recipe_python_add_packages(r, "gunicorn", image);
+	if (gunicorn && django && !strstr(django, " manage.py"))
+		start = arena_printf(r->arena, "%s --chdir %s", start, image->home);
+	return (struct recipe_swap){ old, arena_printf(r->arena, "%s ", with_port(r, start, port)),
+				     "" };
 }
+
+/* ---- the recipe ---- */
 
 int recipe_python(struct recipe *r, struct err *e)
 {
@@ -270,24 +327,29 @@ int recipe_python(struct recipe *r, struct err *e)
 			     ? "tr -cd '\\n -~' <requirements.txt | grep -vE '^(" WINDOWS_PACKAGES
 			       ")==' >/tmp/packages && pip install -r /tmp/packages"
 			     : installer->install);
-	const char *settings = read_settings(r, facts), *before = "";
-	const bool is_overridden = settings[0] && note_django(r, settings, facts);
-	const bool adds_server = server && !requires_package(r, server),
-		   adds_whitenoise = is_overridden && dom_find(facts, "serves_static") &&
-				     !requires_package(r, "whitenoise");
-	if (adds_server || adds_whitenoise)
-		dom_put_text(facts, "server",
-			     arena_printf(r->arena, "%s%s%s", adds_server ? server : "",
-					  adds_server && adds_whitenoise ? " " : "",
-					  adds_whitenoise ? "whitenoise" : ""));
+	const char *django = recipe_django_start(r) ? recipe_django_directory(r->request) : NULL;
+	const char *imports = django ? NULL : import_path_of(r, module_of(r)), *before = "";
+	dom_put_text(facts, "libraries",
+		     recipe_python_requires(r, "opencv-python") ? "libgl1 libglib2.0-0" : NULL);
 	dom_put_text(facts, "assets", recipe_node_add_assets(r, false) ? "" : NULL);
+	dom_put_text(facts, "imports", imports);
+	if (django && django[0]) {
+		r->home = arena_printf(r->arena, "/app/%.*s", (int)strlen(django) - 1, django);
+		dom_put_text(facts, "home", r->web ? NULL : r->home);
+		dom_put_text(facts, "imports", django);
+	}
 	recipe_add(r, "python", facts);
-	if (dom_find(facts, "settings"))
-		before = add_django(r, settings, is_overridden, facts);
-	else if (has_instance(r))
-		recipe_add_volume(r, "instance", "");
+	recipe_python_add_packages(r,
+				   arena_printf(r->arena, "%s %s", server ? server : "",
+						django ? "django whitenoise" : ""),
+				   NULL);
+	recipe_add(r, "python-code", facts);
+	if (django)
+		before = recipe_django_add(r);
 	else
-		recipe_keep_sqlite(r, "app.py main.py db.py database.py config.py models.py");
+		recipe_keep_sqlite(r);
+	if (r->web && django && django[0] && before[0])
+		before = arena_printf(r->arena, "(cd %s && %strue) && ", r->home, before);
 	dom_put_text(facts, "start",
 		     arena_printf(r->arena, "%s%s", strstr(start, "manage.py") ? "" : before,
 				  recipe_command(r, start)));

@@ -37,25 +37,25 @@ void recipe_add(struct recipe *r, const char *part, const struct dom *facts)
 void recipe_add_volume(struct recipe *r, const char *name, const char *first)
 {
 	struct dom *facts = dom_new(r->arena, DOM_MAP);
-	dom_put_text(facts, "directory", arena_printf(r->arena, "/app/%s", name));
+	dom_put_text(facts, "directory", arena_printf(r->arena, "%s/%s", r->home, name));
 	dom_put_text(facts, "first", first);
 	recipe_add(r, "volume", facts);
 }
 
-/* A volume over the file's directory would hide new code. */
-void recipe_keep_sqlite(struct recipe *r, const char *sources)
+void recipe_add_site(struct recipe *r, struct dom *facts)
 {
-	const char *file = NULL;
-	for (struct str rest = str_of(sources); rest.p && !file;)
-		file = recipe_find(r, recipe_read(r, arena_str(r->arena, str_cut(&rest, ' '))),
-				   "^(?:[^#'\"]*['\"]|[^#]*sqlite:///)(?:\\./"
-				   ")?(\\w[\\w-]*\\.(db|sqlite3?))['\"]");
-	if (file)
-		recipe_add_volume(r, "sqlite",
-				  arena_printf(r->arena,
-					       " && if [ -e %s ]; then mv %s sqlite; fi && ln -s "
-					       "sqlite/%s .",
-					       file, file, file));
+	if (!dom_find(facts, "backend"))
+		dom_put_text(facts, "backend", r->request->backend);
+	recipe_add(r, "site", facts);
+	if (dom_find(facts, "backend"))
+		recipe_add(r, "site-origin", facts);
+}
+
+const char *recipe_finish(struct recipe *r)
+{
+	const char *text = arena_strdup(r->arena, buf_cstr(&r->text));
+	buf_fini(&r->text);
+	return text;
 }
 
 void recipe_put_build(struct dom *build, const char *recipe)
@@ -98,7 +98,7 @@ static const char *first_of(const struct recipe *r, const char *paths)
 static int add_plain_site(struct recipe *r, const char *page, struct err *e)
 {
 	struct dom *facts = dom_new(r->arena, DOM_MAP);
-	const int len = (int)(strlen(page) - strlen("index.html"));
+	const int len = (int)(str_rfind(str_of(page), '/') + 1);
 	if (cstr_starts(recipe_read(r, page), "\n---\n"))
 		return err_set(e, E_INVALID,
 			       "%s is a template for a generator such as Jekyll; add a Dockerfile "
@@ -106,44 +106,64 @@ static int add_plain_site(struct recipe *r, const char *page, struct err *e)
 			       page);
 	dom_put_text(facts, "files", len > 0 ? arena_printf(r->arena, "%.*s", len, page) : ".");
 	dom_put_text(facts, "fallback", "");
-	recipe_add(r, "site", facts);
+	dom_put_text(facts, "front", cstr_eq(page + len, "index.html") ? NULL : page + len);
+	recipe_add_site(r, facts);
 	return 0;
+}
+
+const char *recipe_find_program(struct arena *a, const struct recipe_request *request)
+{
+	const struct recipe r = { .request = request, .arena = a };
+	const char *file = first_of(&r, "api/package.json backend/package.json server/package.json "
+					"backend/requirements.txt");
+	file = file ? file : recipe_find_function(&r);
+	return file ? file
+		    : dom_text(
+			      recipe_first_hit(&r, "express|fastify|koa",
+					       "(require\\(|from )['\"](express|fastify|koa)['\"]"),
+			      "file", NULL);
 }
 
 /* A site would publish a program's source, so only a repository without any program is one. */
 static int choose(struct recipe *r, struct err *e)
 {
 	const char *page = first_of(r, "index.html public/index.html docs/index.html "
-				       "dist/index.html www/index.html site/index.html");
+				       "dist/index.html www/index.html site/index.html home.html "
+				       "homepage.html main.html Index.html");
 	const bool has_python = first_of(r, "requirements.txt pyproject.toml Pipfile manage.py "
 					    "app.py main.py server.py wsgi.py");
+	const bool runs_python = has_python && recipe_python_serves(r);
 	const bool runs_node =
 		r->web ? recipe_find(r, r->web, "^(node|npm|npx|yarn|pnpm|bun)( |$)") != NULL
-		       : recipe_node_starts(r) && !recipe_python_serves(r);
-	if (first_of(r, "index.php public/index.php contact.php mail.php forms/contact.php") ||
-	    (recipe_has(r, "composer.json") && !runs_node))
+		       : recipe_node_starts(r) && !runs_python;
+	const bool has_php = recipe_has(r, "composer.json") ||
+			     (page && !has_python && !json_at(r->package, "scripts.build") &&
+			      recipe_file_ending(r->request, ".php"));
+	if (first_of(r, "index.php public/index.php") || (has_php && !runs_node))
 		return recipe_php(r, e);
 	if (first_of(r,
 		     "Gemfile pom.xml build.gradle build.gradle.kts go.mod Cargo.toml mix.exs") &&
-	    !runs_node && !recipe_python_serves(r))
+	    !runs_node && !runs_python)
 		return err_set(e, E_NOTFOUND, "there is no recipe for this language");
 	if (has_python && !(r->package && runs_node) &&
-	    (r->web || recipe_python_serves(r) || recipe_has(r, "manage.py")))
+	    (r->web || runs_python || recipe_has(r, "manage.py")))
 		return recipe_python(r, e);
 	const int rc = r->package ? recipe_node(r, e) : E_NOTFOUND;
 	if (rc != E_NOTFOUND)
 		return rc;
 	if (has_python)
 		return recipe_python(r, e);
-	if (page && (recipe_find(r, recipe_read(r, "Procfile"), "^(web) ?:") ||
-		     first_of(r, "server.js api/index.js api/package.json backend/package.json "
-				 "server/package.json backend/requirements.txt")))
-		return err_set(
-			e, E_INVALID,
-			"the repository has a program beside %s, and a static site would publish "
-			"its source; add a Dockerfile, or name one directory with --context of "
-			"`dcos compose remote`",
-			page);
+	const char *program = !page                                                     ? NULL
+			      : recipe_find(r, recipe_read(r, "Procfile"), "^(web) ?:") ? "Procfile"
+			      : recipe_has(r, "server.js")
+				      ? "server.js"
+				      : recipe_find_program(r->arena, r->request);
+	if (program)
+		return err_set(e, E_INVALID,
+			       "%.200s belongs to a program, and a static site would publish its "
+			       "source; add a Dockerfile, or name one directory with --context of "
+			       "`dcos compose remote`",
+			       program);
 	if (page)
 		return add_plain_site(r, page, e);
 	return r->package ? recipe_refuse_start("Node", "node index.js", e)
@@ -153,19 +173,52 @@ static int choose(struct recipe *r, struct err *e)
 int recipe_write(struct arena *a, const struct recipe_request *request, const char **out,
 		 struct err *e)
 {
-	struct recipe r = { .request = request, .arena = a, .text = BUF_INIT };
+	struct recipe r = { .request = request, .arena = a, .home = "/app", .text = BUF_INIT };
 	const char *web = recipe_find(&r, recipe_read(&r, "Procfile"), "^web ?:[ \t]*(.*\\S)");
-	r.web = dev_server_in(web) ? NULL : web;
+	r.web = dev_server_in(web) || recipe_runs_flask(a, request, web) ? NULL : web;
 	if (r.web && (!str_is_text(str_of(r.web)) || str_ends(str_of(r.web), STR("\\"))))
 		return err_set(
 			e, E_INVALID,
 			"the command in Procfile is not one line of UTF-8; correct that file");
 	const int rc =
 		recipe_read_json(&r, "package.json", &r.package, e) != 0 ? e->code : choose(&r, e);
+	const char *text = recipe_finish(&r);
 	if (rc == 0)
-		*out = arena_strdup(a, buf_cstr(&r.text));
-	buf_fini(&r.text);
+		*out = text;
 	return rc;
+}
+
+bool recipe_is_frontend(struct arena *a, const struct recipe_request *request)
+{
+	struct recipe r = { .request = request, .arena = a };
+	const char *recipe = NULL;
+	if (recipe_write(a, request, &recipe, &(struct err){ 0 }) != 0 ||
+	    recipe_read_json(&r, "package.json", &r.package, &(struct err){ 0 }) != 0)
+		return false;
+	return recipe_publishes_files(recipe) ||
+	       (cstr_starts(recipe, "FROM node:") && !strstr(recipe, "FROM python:") &&
+		!strstr(recipe, "FROM php:") && recipe_node_is_frontend(&r));
+}
+
+const char *recipe_write_step(struct arena *a, const struct recipe_request *request,
+			      const char *command)
+{
+	struct recipe r = { .request = request, .arena = a, .home = "/app", .text = BUF_INIT };
+	if (recipe_read_json(&r, "package.json", &r.package, &(struct err){ 0 }) != 0 || !r.package)
+		return NULL;
+	recipe_node_add_step(&r, command);
+	return recipe_finish(&r);
+}
+
+struct recipe_swap recipe_swap_server(struct arena *a, const struct recipe_request *request,
+				      const struct recipe_image *image, const char *command)
+{
+	struct recipe r = { .request = request, .arena = a, .home = image->home, .text = BUF_INIT };
+	struct recipe_swap swap = recipe_python_swap(&r, image, command);
+	if (!swap.old && recipe_read_json(&r, "package.json", &r.package, &(struct err){ 0 }) == 0)
+		swap = recipe_node_swap(&r, command);
+	swap.lines = recipe_finish(&r);
+	return swap;
 }
 
 int recipe_describe_service(struct arena *a, const struct recipe_request *request, struct dom **out,
@@ -197,4 +250,9 @@ int recipe_describe_service(struct arena *a, const struct recipe_request *reques
 bool recipe_publishes_files(const char *recipe)
 {
 	return cstr_starts(recipe, "FROM caddy:");
+}
+
+bool recipe_is_one(const char *dockerfile)
+{
+	return strstr(dockerfile, "--exclude=**/.git --exclude=**/.env*");
 }

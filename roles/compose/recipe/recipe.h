@@ -6,6 +6,9 @@
  *     parts.txt   the text of all recipes
  *     recipe.c    chooses the kind, and fills in the parts
  *     node.c, python.c, php.c   the facts of one language
+ *     django.c    Django's settings for production
+ *     code.c      searches the repository's code
+ *     data.c      where that code keeps uploads and SQLite
  *     reading.c   reads files, versions and commands
  */
 #pragma once
@@ -15,8 +18,17 @@
 struct recipe_request {
 	struct compose_disk disk;
 	const char *top;             /* the repository's directory on that disk */
-	const struct dom *variables; /* the stored ones; only their names count. May be NULL */
+	const struct dom *variables; /* those that the application gets; may be NULL */
+	const struct dom *index;     /* of recipe_index; without it, no code is searched */
+	const char
+		*backend; /* "SERVICE:PORT", which answers what a site has no file for; or NULL */
 };
+
+/*
+ * Makes {files, code}, two lists of paths on the disk, the outermost first. `paths` are below `top`,
+ * and each ends with a NUL. Installed packages are left out, and so is the rest of a huge repository.
+ */
+struct dom *recipe_index(struct arena *a, const char *top, struct str paths);
 
 /*
  * *out is in the arena. E_NOTFOUND: the repository is of no known kind. E_INVALID: it does not say
@@ -31,5 +43,54 @@ int recipe_describe_service(struct arena *a, const struct recipe_request *reques
 void recipe_put_build(struct dom *build, const char *recipe);
 /* Whether it serves the repository's files as they are. */
 bool recipe_publishes_files(const char *recipe);
+/* Whether this Dockerfile is a recipe. */
+bool recipe_is_one(const char *dockerfile);
+/* Whether the directory has the part of an application that runs in browsers, and no API. */
+bool recipe_is_frontend(struct arena *a, const struct recipe_request *request);
+/* A Dockerfile that runs the command with all packages of a Node application; or NULL. */
+const char *recipe_write_step(struct arena *a, const struct recipe_request *request,
+			      const char *command);
 /* For a plan; without the last line break. */
 const char *recipe_indented(struct arena *a, const char *recipe);
+
+/* ---- for an application that has a Dockerfile of its own; paths are from the request's top ---- */
+
+/*
+ * The first lines of code that have one of the '|'-separated `words` and match `regex`, as a list of
+ * {file, line, text}. `text` is the first group.
+ */
+struct dom *recipe_search(struct arena *a, const struct recipe_request *request, const char *words,
+			  const char *regex);
+bool recipe_has_code_in(const struct recipe_request *request, const char *directory);
+/* A file of a server beside a site's pages, or NULL. */
+const char *recipe_find_program(struct arena *a, const struct recipe_request *request);
+/* The directories for visitors' files, as a list. */
+struct dom *recipe_upload_directories(struct arena *a, const struct recipe_request *request);
+/* The SQLite file that the code names, or Flask's directory for that; or NULL. */
+const char *recipe_find_sqlite(struct arena *a, const struct recipe_request *request);
+/* The directory of Django's manage.py: "" or with a slash at its end; or NULL. */
+const char *recipe_django_directory(const struct recipe_request *request);
+const char *recipe_django_settings(struct arena *a,
+				   const struct recipe_request *request); /* or NULL */
+
+struct recipe_image {
+	const char *home; /* the directory of manage.py in the image, or else of the code */
+	const char *user; /* of the last USER, or NULL */
+	const char *port; /* or NULL */
+	const char *pip; /* the command that reaches the application's packages, such as "uv pip" */
+};
+/* A server for production in place of one for development. */
+struct recipe_swap {
+	const char *old, *new; /* a part of the command, and what replaces that */
+	const char *lines;     /* for the end of the Dockerfile; may be "" */
+};
+/* Whether the command is `python FILE`, and that file starts Flask's own server. */
+bool recipe_runs_flask(struct arena *a, const struct recipe_request *request, const char *command);
+/* `old` is NULL if the command has no server that can be replaced. */
+struct recipe_swap recipe_swap_server(struct arena *a, const struct recipe_request *request,
+				      const struct recipe_image *image, const char *command);
+/* These return lines for the end of the Dockerfile, or "". */
+const char *recipe_amend_django(struct arena *a, const struct recipe_request *request,
+				const struct recipe_image *image);
+const char *recipe_amend_sqlite(struct arena *a, const struct recipe_request *request,
+				const struct recipe_image *image);

@@ -11,21 +11,25 @@
 #define FIXED_PORT                                                                                 \
 	"(?:0\\.0\\.0\\.0:| :|--port[ =]|\\.port[ =]| -p |PORT=)(\\d{2,5})" /* in a command */
 
+#define GUNICORN "gunicorn --bind 0.0.0.0:$PORT --threads 4"
+
 struct recipe {
 	const struct recipe_request *request;
 	struct arena *arena;
 	yyjson_val *package; /* package.json, or NULL */
 	const char *web;     /* the Procfile's command for production, or NULL */
+	const char *home;    /* the application's directory in the image */
 	struct buf text;
 };
 
 /* recipe.c */
 /* Appends a part. `facts` is a map of texts. */
 void recipe_add(struct recipe *r, const char *part, const struct dom *facts);
-/* A directory below /app. `first` is " && COMMAND" that fills it, or "". */
+/* A directory below r->home. `first` is " && COMMAND" that fills it, or "". */
 void recipe_add_volume(struct recipe *r, const char *name, const char *first);
-/* Links the first SQLite file that these space-separated files name into a volume. */
-void recipe_keep_sqlite(struct recipe *r, const char *sources);
+void recipe_add_site(struct recipe *r, struct dom *facts);
+/* Frees r->text, and returns a copy of it in the arena. */
+const char *recipe_finish(struct recipe *r);
 
 /* reading.c; paths are from the top */
 bool recipe_has(const struct recipe *r, const char *path);
@@ -46,13 +50,41 @@ const char *recipe_command(const struct recipe *r, const char *command);
 bool recipe_has_release(const struct recipe *r); /* a command of the Procfile, which migrates */
 int recipe_refuse_start(const char *kind, const char *example, struct err *e);
 
+/* code.c */
+/* An entry of the index as a path from the top, or NULL if it lies elsewhere. */
+const char *recipe_own_path(const struct recipe_request *request, const struct dom *file);
+/* The outermost file whose path ends so, or NULL. */
+const char *recipe_file_ending(const struct recipe_request *request, const char *ending);
+const char *recipe_find_function(const struct recipe *r); /* of Vercel or Netlify; or NULL */
+/* The first hit of recipe_search, or NULL. */
+const struct dom *recipe_first_hit(const struct recipe *r, const char *words, const char *regex);
+
+/* data.c */
+void recipe_keep_sqlite(struct recipe *r);
+
 /* node.c */
 bool recipe_node_starts(const struct recipe *r); /* whether package.json describes a server */
 /* Adds the stage `build`, if there is something to build. It may get Composer's packages. */
 bool recipe_node_add_assets(struct recipe *r, bool needs_vendor);
 int recipe_node(struct recipe *r, struct err *e); /* E_NOTFOUND: it neither serves nor builds */
+bool recipe_node_is_frontend(const struct recipe *r);
+void recipe_node_add_step(struct recipe *r, const char *command);
+struct recipe_swap recipe_node_swap(struct recipe *r, const char *command);
 
-/* python.c and php.c */
+/* python.c */
+bool recipe_python_requires(const struct recipe *r, const char *package);
 bool recipe_python_serves(const struct recipe *r);
 int recipe_python(struct recipe *r, struct err *e);
+struct recipe_swap recipe_python_swap(struct recipe *r, const struct recipe_image *image,
+				      const char *command);
+/* Installs those of the space-separated packages that the repository lacks. `image` may be NULL. */
+void recipe_python_add_packages(struct recipe *r, const char *packages,
+				const struct recipe_image *image);
+
+/* django.c */
+const char *recipe_django_start(const struct recipe *r); /* or NULL */
+/* Adds the settings and volumes, and returns the commands that come before the server. */
+const char *recipe_django_add(struct recipe *r);
+
+/* php.c */
 int recipe_php(struct recipe *r, struct err *e);

@@ -201,7 +201,7 @@ static bool loses_mount(const struct review *before, const struct dom *service,
 	return false;
 }
 
-/* Another command or stage must still start something, migrate, and listen on the service's port. */
+/* Another command or stage must still start something, and listen on the service's port. */
 static bool loses_program(const struct review *before, const struct dom *service,
 			  const struct review *after, const struct dom *successor)
 {
@@ -219,9 +219,23 @@ static bool loses_program(const struct review *before, const struct dom *service
 		is.program.command.len == 0 && is.program.entrypoint.len == 0) ||
 	       (restages && review_has_command(successor)) ||
 	       (port.port != 0 && !review_declares_port(successor, port.port) &&
-		!dom_at(successor, "build.dockerfile_inline")) || /* a recipe follows PORT */
-	       (review_text_mentions(review_program_text(before, service), "migrate") &&
-		!review_text_mentions(review_program_text(after, successor), "migrate"));
+		!review_has_recipe(successor)); /* which follows PORT */
+}
+
+static bool migrates(const struct review *r)
+{
+	dom_each(r->compose->failed ? NULL : review_services_of(r), service)
+		if (review_text_mentions(review_program_text(r, service), "migrate"))
+			return true;
+	return false;
+}
+
+static unsigned count_lacking_secrets(const struct review *r)
+{
+	unsigned count = 0;
+	dom_each(r->compose->failed ? NULL : dom_find(r->compose->model, "secrets"), secret)
+		count += dom_find(secret, "file") && !review_read(r, dom_text(secret, "file", ""));
+	return count;
 }
 
 static bool loses_something(const struct review_draft *before, const struct review_draft *after,
@@ -245,7 +259,8 @@ static bool loses_something(const struct review_draft *before, const struct revi
 		     loses_program(old, service, new, successor)))
 			return true;
 	}
-	return false;
+	return (migrates(old) && !migrates(new)) ||
+	       (has_other_files && count_lacking_secrets(new) > count_lacking_secrets(old));
 }
 
 /* ---- trying ---- */

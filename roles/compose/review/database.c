@@ -9,16 +9,25 @@
 
 #define ANY_DATABASE "db database sql datasource jawsdb cleardb connection direct"
 #define PYTHON       "requirements.txt pyproject.toml Pipfile"
+#define PRISMA       "prisma/schema.prisma src/prisma/schema.prisma"
 #define JAVA         "pom.xml build.gradle build.gradle.kts"
 #define ACCOUNT      "app" /* the user and the database of a new server */
-#define URL_LETTERS  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.~!*"
+#define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
+#define URL_LETTERS  NAME_LETTERS "-.~!*"
+/* For code that was written for a hosted database. The image has this certificate. */
+#define POSTGRES_WITH_TLS                                                                          \
+	"postgres -c ssl=on -c ssl_cert_file=/etc/ssl/certs/ssl-cert-snakeoil.pem "                \
+	"-c ssl_key_file=/etc/ssl/private/ssl-cert-snakeoil.key"
+#define CONNECTS                                                                                   \
+	"mongodb://|mongodb+srv://|mysqli_connect|new mysqli|new PDO|createConnection|createPool|" \
+	"new Pool|new Sequelize|connector.connect|psycopg2.connect|pymysql.connect"
 
 enum database_part { DB_URL, DB_HOST, DB_PORT, DB_USER, DB_PASSWORD, DB_NAME, DB_PARTS };
 enum { POSTGRES, MYSQL, MONGO, REDIS };
 
 /* clang-format off */
 static const char *const endings[DB_PARTS] = {
-	"URL URI DSN STRING", "HOST HOSTNAME SERVER", "PORT", "USER USERNAME", "PASSWORD PASS PWD PW", "NAME DATABASE DB",
+	"URL URI DSN STRING CONN CONNECT", "HOST HOSTNAME SERVER", "PORT", "USER USERNAME", "PASSWORD PASS PWD PW", "NAME DATABASE DB",
 };
 
 static const struct database_kind {
@@ -47,9 +56,9 @@ static const struct database_driver {
 	const char *scheme, *query; /* of a URL, if not the kind's */
 	bool if_read;
 } drivers[] = {
-	{ "prisma/schema.prisma", "\"postgresql\"",                POSTGRES, .scheme = NULL },
-	{ "prisma/schema.prisma", "\"mysql\"",                     MYSQL,    .scheme = NULL },
-	{ "prisma/schema.prisma", "\"mongodb\"",                   MONGO,    .scheme = NULL },
+	{ PRISMA,                 "\"postgresql\"",                POSTGRES, .scheme = NULL },
+	{ PRISMA,                 "\"mysql\"",                     MYSQL,    .scheme = NULL },
+	{ PRISMA,                 "\"mongodb\"",                   MONGO,    .scheme = NULL },
 	{ "package.json",         "\"pg\" \"pg-promise\" \"postgres\"", POSTGRES, .scheme = NULL },
 	{ "package.json",         "\"mysql\" \"mysql2\" \"mariadb\"", MYSQL,  .scheme = NULL },
 	{ "package.json",         "\"mongoose\" \"mongodb\"",      MONGO,    .scheme = NULL },
@@ -60,8 +69,9 @@ static const struct database_driver {
 	{ PYTHON,                 "mysqlclient",                   MYSQL,    .scheme = NULL },
 	{ PYTHON,                 "pymysql",                       MYSQL,    .scheme = "mysql+pymysql" },
 	{ PYTHON,                 "mysql-connector",               MYSQL,    .scheme = "mysql+mysqlconnector" },
-	{ PYTHON,                 "pymongo mongoengine",           MONGO,    .scheme = NULL },
+	{ PYTHON,                 "pymongo mongoengine motor",     MONGO,    .scheme = NULL },
 	{ PYTHON,                 "redis",                         REDIS,    .if_read = true },
+	{ JAVA,                   "data-mongodb",                  MONGO,    .scheme = NULL },
 	{ JAVA,                   "org.postgresql",                POSTGRES, .scheme = "jdbc:postgresql" },
 	{ JAVA,                   "mysql-connector",               MYSQL,    .scheme = "jdbc:mysql" },
 	{ JAVA,                   "mariadb-java",                  MYSQL,    .scheme = "jdbc:mariadb" },
@@ -85,7 +95,8 @@ static enum database_part part_of(const char *name, const struct database_kind *
 	for (const struct database_kind *other = kinds; other < kinds + ARRAY_LEN(kinds); other++)
 		if (other != kind && review_text_mentions(name, other->words))
 			return DB_PARTS;
-	for (int part = 0; part < DB_PARTS && !review_text_mentions(name, "test testing"); part++)
+	for (int part = 0; part < DB_PARTS && !review_text_mentions(name, "test testing shadow");
+	     part++)
 		for (struct str rest = str_of(endings[part]); rest.p;) {
 			const struct str ending = str_cut(&rest, ' ');
 			if (!str_ends(str_of(name), ending))
@@ -125,8 +136,21 @@ static bool leads_nowhere(const char *value)
 	if (!str_put(host, sizeof(host), str_n(at, strcspn(at, ":/?"))))
 		return false;
 	return !host[0] || review_text_mentions(host, REVIEW_LOCAL " your example") ||
-	       strpbrk(host, "<*") || strstr(value, ":<") || cstr_eq(host, "host") ||
-	       cstr_eq(host, "hostname");
+	       strpbrk(host, "<*") || strstr(value, ":<") || strcasecmp(host, "host") == 0 ||
+	       strcasecmp(host, "hostname") == 0;
+}
+
+/* Any other server of an example is its author's, or made up. */
+static bool names_service(const struct review *r, const char *example)
+{
+	dom_each(review_services_of(r), service)
+		if (review_text_mentions(
+			    strrchr(example, '@') ? strrchr(example, '@') : example,
+			    arena_printf(r->arena, "%s %s", service->key,
+					 dom_text(service, "container_name", service->key))) &&
+		    review_runs_store(r, service))
+			return !leads_nowhere(example);
+	return !r->compose->model || strchr(example, '$') || strstr(example, "file:");
 }
 
 bool review_is_dead_setting(const struct review *r, const char *name, const char *example)
@@ -134,9 +158,10 @@ bool review_is_dead_setting(const struct review *r, const char *name, const char
 	bool has_server = !r->compose->model || !example;
 	dom_each(review_services_of(r), service)
 		has_server |= review_is_store(service);
-	for (int i = POSTGRES; example && !strstr(example, "sqlite") && i <= MONGO; i++) {
+	for (int i = POSTGRES;
+	     example && !strstr(example, "sqlite") && !strstr(example, ".db") && i <= MONGO; i++) {
 		const enum database_part part = part_of(name, &kinds[i], true);
-		if (part <= DB_HOST ? leads_nowhere(example) : part != DB_PARTS && !has_server)
+		if (part <= DB_HOST ? !names_service(r, example) : part != DB_PARTS && !has_server)
 			return part <= DB_HOST || !dom_find(r->compose->unset, name);
 	}
 	return false;
@@ -148,7 +173,8 @@ bool review_has_sql_server(const struct dom *service)
 		if ((part_of(variable->key, &kinds[POSTGRES], true) <= DB_HOST ||
 		     part_of(variable->key, &kinds[MYSQL], true) <= DB_HOST) &&
 		    !leads_nowhere(dom_text(variable, "", "")) &&
-		    !review_mentions(variable, "sqlite file mongodb"))
+		    !review_mentions(variable, "sqlite file mongodb") &&
+		    !str_ends(str_of(dom_text(variable, "", "")), STR(".db")))
 			return true;
 	return false;
 }
@@ -202,6 +228,28 @@ static bool lacks_password(const struct database_need *n)
 	return !has_other_way && !password_of(n, &(const char *){ NULL });
 }
 
+static const struct dom *search_code(const struct database_need *n, const char *words,
+				     const char *regex)
+{
+	const struct recipe_request code = review_code_of(n->review, n->service);
+	return recipe_search(n->review->arena, &code, words, regex)->first;
+}
+
+static bool code_names_server(const struct database_need *n)
+{
+	const char *names[] = { n->server->key,
+				dom_text(n->server, "container_name", n->server->key) };
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (search_code(n,
+				arena_printf(n->review->arena,
+					     "//%s:|//%s/|@%s|:%s}|host=%s|host: %s|'%s'|\"%s\"",
+					     names[i], names[i], names[i], names[i], names[i],
+					     names[i], names[i], names[i]),
+				"(//|@|[hH]ost|HOST|[sS]erver)"))
+			return true;
+	return false;
+}
+
 static bool is_connected(const struct database_need *n)
 {
 	const char *secret = dom_text(password_of(n, &(const char *){ NULL }), "", "");
@@ -221,10 +269,8 @@ static bool is_connected(const struct database_need *n)
 	}
 	if (has_place)
 		return !is_local || !((is_new && !has_secret) || lacks_password(n));
-	/* The code has the server's name. */
 	return n->server && !has_dead_place && !is_new && !lacks_password(n) &&
-	       (dom_find(dom_find(n->service, "depends_on"), n->server->key) ||
-		!dom_at(n->service, "build.dockerfile_inline"));
+	       code_names_server(n);
 }
 
 /* ---- the remedy ---- */
@@ -243,17 +289,62 @@ static const char *generate_password(const struct review *r, struct dom *remedy,
 	return arena_printf(r->arena, "${%s:?}", name);
 }
 
+/* Whether a new, empty server of this kind would run the script without an error. */
+static bool fits_server(const struct database_need *n, const char *script)
+{
+	const bool is_mysql = strcasestr(script, "AUTO_INCREMENT") || strchr(script, '`');
+	if (!strcasestr(script, "CREATE TABLE") || is_mysql != (n->kind == &kinds[MYSQL]) ||
+	    review_text_mentions(script,
+				 "AUTOINCREMENT OWNER DEFINER GRANT auth.users utf8mb4_0900_ai_ci"))
+		return false;
+	return !strcasestr(script, "CREATE DATABASE") ||
+	       (is_mysql && (strcasestr(script, "CREATE DATABASE IF NOT") ||
+			     strcasestr(script, "DROP DATABASE IF")));
+}
+
+/* The commit's only script that creates tables, or NULL. *name becomes the database that it uses. */
+static const char *find_schema(const struct database_need *n, const char **name)
+{
+	const struct review *r = n->review;
+	const char *found = NULL, *script = NULL;
+	dom_each(n->kind <= &kinds[MYSQL] ? dom_find(r->index, "files") : NULL, file) {
+		if (review_text_mentions(file->text,
+					 "migrations migration drizzle alembic flyway prisma"))
+			return NULL;
+		const char *text = str_ends(str_of(file->text), STR(".sql"))
+					   ? review_read(r, file->text)
+					   : NULL;
+		if (!text || !strcasestr(text, "CREATE TABLE"))
+			continue;
+		if (found)
+			return NULL;
+		found = compose_relative(r->compose, r->compose->directory, file->text);
+		script = text;
+	}
+	if (!found || !fits_server(n, script) || strpbrk(found, "\"\\:$"))
+		return NULL;
+	const char *use = strcasestr(script, "\nUSE ");
+	use = use ? use + strlen("\nUSE ") + (use[strlen("\nUSE ")] == '`') : "";
+	*name = arena_str(r->arena, str_n(use, strspn(use, NAME_LETTERS)));
+	return found;
+}
+
 static void add_server(const struct database_need *n, struct dom *remedy, const char **values)
 {
 	const struct review *r = n->review;
 	const struct database_kind *kind = n->kind;
 	const char *name = values[DB_HOST], *variables = "";
+	const bool wants_tls = kind == &kinds[POSTGRES] &&
+			       search_code(n, "rejectUnauthorized|ssl",
+					   "(rejectUnauthorized|ssl\\w*\\W+(require|True))");
+	const char *schema = find_schema(n, &values[DB_NAME]);
 	if (kind->password[0]) {
-		values[DB_USER] = values[DB_NAME] = ACCOUNT;
+		values[DB_USER] = ACCOUNT;
+		values[DB_NAME] = values[DB_NAME][0] ? values[DB_NAME] : ACCOUNT;
 		values[DB_PASSWORD] = generate_password(r, remedy, name);
 		variables = arena_printf(
-			r->arena, "environment: {%s: " ACCOUNT ", %s: " ACCOUNT ", %s: \"%s\"%s}, ",
-			first_word(r, kind->user), first_word(r, kind->name),
+			r->arena, "environment: {%s: " ACCOUNT ", %s: %s, %s: \"%s\"%s}, ",
+			first_word(r, kind->user), first_word(r, kind->name), values[DB_NAME],
 			first_word(r, kind->password), values[DB_PASSWORD],
 			kind == &kinds[MYSQL]
 				? arena_printf(r->arena, ", MYSQL_ROOT_PASSWORD: \"%s\"",
@@ -262,9 +353,19 @@ static void add_server(const struct database_need *n, struct dom *remedy, const 
 	}
 	review_edit(remedy, "--set", "volumes.%s-data={}", name);
 	review_edit(remedy, "--set",
-		    "%s={image: \"%s\", %svolumes: [\"%s-data:%s\"], %s, start_period: 2m}, "
+		    "%s={image: \"%s\", %s%svolumes: [\"%s-data:%s\"%s], %s, start_period: 2m}, "
 		    "restart: unless-stopped}",
-		    name, kind->image, variables, name, kind->directory, kind->more);
+		    name, kind->image, wants_tls ? "command: " POSTGRES_WITH_TLS ", " : "",
+		    variables, name, kind->directory,
+		    schema ? arena_printf(r->arena,
+					  ", \"./%s:/docker-entrypoint-initdb.d/schema.sql:ro\"",
+					  schema)
+			   : "",
+		    kind->more);
+	if (schema)
+		dom_put_text(remedy, "effect",
+			     arena_printf(r->arena, "%s; %s creates its tables",
+					  dom_text(remedy, "effect", ""), schema));
 }
 
 /* Returns false if a value could not be written down. */
@@ -395,7 +496,20 @@ static void check_need(struct database_need *n)
 		}
 	dom_each(n->names, name)
 		is_read |= part_of(name->key, n->kind, n->is_main) <= DB_HOST;
-	if (is_connected(n) || (!is_read && (n->driver->if_read || !r->is_dockerfile)))
+	if (is_connected(n) || (!is_read && (n->server || !r->is_dockerfile)))
+		return;
+	const struct dom *fixed =
+		is_read || n->kind == &kinds[REDIS]
+			? NULL
+			: search_code(n, CONNECTS,
+				      "(mongodb|mysql|new Pool|create|Sequelize|connect)");
+	if (fixed)
+		review_find(r, NULL,
+			    "%s connects to a database whose address no variable can change, and "
+			    "none runs on localhost; let it read DB_HOST, DB_USER, DB_PASSWORD and "
+			    "DB_NAME, or DATABASE_URL, and the next push offers a database",
+			    dom_text(fixed, "file", ""));
+	if (fixed || (!is_read && n->driver->if_read))
 		return;
 	struct dom *finding =
 		review_find(r, NULL, "%s suggests %s, and no variable of %s leads to one", n->file,
@@ -418,15 +532,38 @@ static bool chooses_sqlite(const struct review *r, const struct dom *service, co
 	       strstr(dom_text(service, "build.dockerfile_inline", ""), "/sqlite/db.sqlite3");
 }
 
+/* An application may keep its server's packages in a directory of its image's context. */
+static const char *packages_of(const struct review *r, const char *context)
+{
+	for (struct str rest = STR("server backend api"); rest.p;) {
+		const char *directory =
+			compose_path(r->compose, context, arena_str(r->arena, str_cut(&rest, ' ')));
+		bool is_own = has_text(r, directory, "package.json requirements.txt go.mod pom.xml",
+				       "", &(const char *){ NULL });
+		dom_each(review_services_of(r), other)
+			is_own &= !cstr_eq(review_image_of(r, other).context, directory);
+		if (is_own)
+			return directory;
+	}
+	return context;
+}
+
 static void check_service(const struct review *r, const struct dom *service)
 {
 	const struct review_image image = review_image_of(r, service);
-	if (!image.builder || review_runs_store(r, service) || dom_at(service, "x-dcos.packages") ||
-	    chooses_sqlite(r, service, image.context))
+	if (!image.builder || review_runs_store(r, service) || review_serves_files(r, service) ||
+	    dom_at(service, "x-dcos.packages") || chooses_sqlite(r, service, image.context))
 		return;
+	dom_each(review_text_mentions(service->key, "frontend client ui") ? review_services_of(r)
+									  : NULL,
+		 other)
+		if (other != service && review_image_of(r, other).builder &&
+		    review_is_within(review_image_of(r, other).context, image.context))
+			return; /* the packages are the other one's */
 	struct dom *names = review_names_of(r, service);
 	dom_each(dom_find(service, "environment"), variable)
 		dom_put_bool(names, variable->key, true);
+	const char *inner = packages_of(r, image.context);
 	bool has_family[ARRAY_LEN(kinds)] = { false }, has_main = false;
 	for (const struct database_driver *d = drivers; d < drivers + ARRAY_LEN(drivers); d++) {
 		struct database_need n = { r,
@@ -437,7 +574,9 @@ static void check_service(const struct review *r, const struct dom *service)
 					   .is_main = !has_main && d->kind != REDIS,
 					   .names = names };
 		bool *is_done = &has_family[d->kind == MYSQL ? POSTGRES : d->kind];
-		if (*is_done || !has_text(r, image.context, d->files, d->texts, &n.file))
+		if (!has_text(r, n.context, d->files, d->texts, &n.file))
+			n.context = inner;
+		if (*is_done || !has_text(r, n.context, d->files, d->texts, &n.file))
 			continue;
 		*is_done = true;
 		has_main |= n.is_main;

@@ -5,10 +5,15 @@
 /* The first row whose file has the text tells how a recipe's application migrates. */
 static const struct { const char *file, *text, *command; } migrations[] = {
 	{ "prisma/migrations/migration_lock.toml", "", "npx prisma migrate deploy" },
+	{ "src/prisma/migrations/migration_lock.toml", "", "npx prisma migrate deploy" },
 	{ "prisma/schema.prisma",   "",                "npx prisma db push" },
 	{ "package.json",           "\"db:migrate\"",  "npm run db:migrate" },
 	{ "package.json",           "\"migrate\"",     "npm run migrate" },
 	{ "package.json",           "\"db:push\"",     "npm run db:push" },
+	{ "package.json",           "\"sequelize-cli\"", "npx sequelize-cli db:migrate" },
+	{ "drizzle/meta/_journal.json", "",            "npx drizzle-kit migrate" },
+	{ "drizzle.config.ts",      "",                "npx drizzle-kit push" },
+	{ "knexfile.js",            "migrations",      "npx knex migrate:latest" },
 	{ "migrations/alembic.ini", "",                "flask db upgrade" },
 	{ "alembic.ini",            "",                "alembic upgrade head" },
 	{ "composer.json",          "doctrine-migrations-bundle", "php bin/console doctrine:migrations:migrate -n --allow-no-migration --env=prod" },
@@ -39,10 +44,6 @@ static void check_data(const struct review *r, const struct review_image *image)
 	dom_put_text(directories, NULL, value_in(r, "fly.toml", "destination"));
 	if (has_home && !directories->first && review_read(r, "config/storage.yml")) /* of Rails */
 		dom_put_text(directories, NULL, "storage");
-	dom_each(has_home ? review_upload_directories(r, image->context) : NULL, name)
-		if (!strstr(arena_str(r->arena, image->dockerfile),
-			    arena_printf(r->arena, "VOLUME %s/%s\n", image->workdir, name->text)))
-			dom_put_text(directories, NULL, name->text);
 	if (!directories->first)
 		return;
 	struct dom *remedy = review_remedy(
@@ -55,12 +56,8 @@ static void check_data(const struct review *r, const struct review_image *image)
 			    compose_path(r->compose, image->workdir, directory->text));
 }
 
-/* Another image may lack the tool, and a step would not share the file of SQLite. */
-static const char *migration_of(const struct review *r, const struct dom *web, const char *context)
+const char *review_usual_migration(const struct review *r, const char *context)
 {
-	if (!dom_at(web, "build.dockerfile_inline") || !review_has_sql_server(web) ||
-	    review_text_mentions(review_program_text(r, web), "migrate upgrade push"))
-		return NULL;
 	for (size_t i = 0; i < ARRAY_LEN(migrations); i++) {
 		const char *text = review_read_in(r, context, migrations[i].file);
 		const char *at = text[0] ? strstr(text, migrations[i].text) : NULL;
@@ -79,7 +76,10 @@ static void check_step(const struct review *r, const struct dom *web,
 {
 	const char *step = value_in(r, "fly.toml", "release_command");
 	step = step ? step : value_in(r, "Procfile", "release");
-	step = step ? step : migration_of(r, web, image->context);
+	/* Another image may lack the tool, and a step would not share the file of SQLite. */
+	if (!step && review_has_recipe(web) && review_has_sql_server(web) &&
+	    !review_text_mentions(review_program_text(r, web), "migrate upgrade push"))
+		step = review_usual_migration(r, image->context);
 	if (!step)
 		return;
 	struct dom *finding =
@@ -88,7 +88,7 @@ static void check_step(const struct review *r, const struct dom *web,
 		    "--pre-start", "%s", step);
 }
 
-/* The port that fly.toml, the image's command or Spring's settings name; or NULL. */
+/* The port that fly.toml, the image's command, Spring's settings or the code name; or NULL. */
 static const char *declared_port(const struct review *r, const struct review_image *image)
 {
 	static const char *const marks[] = { "--port", "0.0.0.0:" };
@@ -104,17 +104,26 @@ static const char *declared_port(const struct review *r, const struct review_ima
 		port = value_in(r, "src/main/resources/application.properties", "server.port");
 		port = port ? port : "8080";
 	}
+	const struct recipe_request code = review_code_of(r, image->builder);
+	if (!port && !review_serves_files(r, image->builder))
+		port = dom_text(recipe_search(r->arena, &code, "isten|.run(|.Run(|.Start(",
+					      "(?:[lL]isten\\w*\\(|\\.[rR]un\\(|\\.Start\\()(?:.*"
+					      "port=|.*(?:\\|\\||\\?\\?) |\":)?(\\d{4,5})")
+					->first,
+				"text", NULL);
 	return port && str_u64(str_of(port), &(uint64_t){ 0 }) ? port : NULL;
 }
 
-static void check_port(const struct review *r, const struct dom *web,
-		       const struct review_image *image)
+/* Of a service that the cluster has described, and so given PORT. */
+void review_port(const struct review *r, const struct dom *service)
 {
-	const char *port = declared_port(r, image);
-	const struct exposed_port exposed =
-		exposed_read(image->dockerfile, dom_text(web, "build.target", NULL));
-	if (dom_find(r->compose->variables, "PORT") || cstr_eq(port, "80") ||
-	    !cstr_eq(dom_text(web, "environment.PORT", ""), "80") || exposed.port != 0)
+	const struct review_image image = review_image_of(r, service);
+	if (!image.builder || !cstr_eq(dom_text(service, "environment.PORT", ""), "80") ||
+	    !dom_find(service, "expose") || dom_find(r->compose->variables, "PORT") ||
+	    exposed_read(image.dockerfile, dom_text(service, "build.target", NULL)).port != 0)
+		return;
+	const char *port = declared_port(r, &image), *name = service->key;
+	if (cstr_eq(port, "80"))
 		return;
 	struct dom *finding = review_find(r, NULL, "the Dockerfile has no EXPOSE with a number");
 	dom_put_text(finding, "otherwise",
@@ -124,11 +133,11 @@ static void check_port(const struct review *r, const struct dom *web,
 				  r->command));
 	if (!port)
 		return;
-	struct dom *remedy = review_remedy(finding, "expect web on port %s", port);
-	review_set_variable(remedy, "web", "PORT", port);
-	review_edit(remedy, "--set", "web.expose=!override [%s]", port);
-	if (dom_find(review_names_of(r, web), "SPRING_DATASOURCE_URL"))
-		review_set_variable(remedy, "web", "SERVER_PORT", port);
+	struct dom *remedy = review_remedy(finding, "expect %s on port %s", name, port);
+	review_set_variable(remedy, name, "PORT", port);
+	review_edit(remedy, "--set", "%s.expose=!override [%s]", name, port);
+	if (dom_find(review_names_of(r, service), "SPRING_DATASOURCE_URL"))
+		review_set_variable(remedy, name, "SERVER_PORT", port);
 }
 
 void review_dockerfile(const struct review *r, const struct dom *web)
@@ -140,12 +149,22 @@ void review_dockerfile(const struct review *r, const struct dom *web)
 		check_data(r, &image);
 	unsigned programs = 0;
 	dom_each(review_services_of(r), service)
-		programs += !review_is_store(service) && !cstr_eq(service->key, "pre-start");
+		programs += !review_is_store(service) && !cstr_eq(service->key, "pre-start") &&
+			    !cstr_eq(service->key, REVIEW_FRONTEND);
 	if (programs == 1 && !dom_find(review_services_of(r), "pre-start"))
 		check_step(r, web, &image);
 	if (programs == 1 && value_in(r, "Procfile", "worker"))
 		review_find(
 			r, NULL,
 			"the worker of the Procfile does not run; the production file can add it");
-	check_port(r, web, &image);
+	const struct recipe_request code = review_code_of(r, web);
+	const char *program = review_has_recipe(web) && review_serves_files(r, web)
+				      ? recipe_find_program(r->arena, &code)
+				      : NULL;
+	if (program)
+		review_find(
+			r, NULL,
+			"%s belongs to a program, and only the site is deployed; the production "
+			"file can add a service for that program",
+			program);
 }

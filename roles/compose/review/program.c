@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <ctype.h>
+
 #include "net/json.h"
 #include "roles/compose/review/review_int.h"
 
 #define SCRIPT_DEPTH 3
 #define SCRIPTS_MAX  10
+#define PATH_BYTES   200
 #define WORD_GAPS    " \t\r\n\"',[];&|"
 /* Files that an image may copy and still lack the program. */
 #define NO_CODE      "txt json lock toml yaml yml conf cfg ini sh mod sum Gemfile Pipfile npmrc"
 #define CAPITALS     "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 #define SPRING_NAMES "SPRING_DATASOURCE_URL SPRING_DATASOURCE_USERNAME SPRING_DATASOURCE_PASSWORD"
-#define UPLOADS      "uploads upload media mediafiles attachments"
 
 static const char *verb_of(const struct dom *instruction)
 {
@@ -42,6 +44,39 @@ const char *review_dockerfile_path(const struct review *r, const struct dom *ser
 			    dom_text(service, "build.dockerfile", "."));
 }
 
+/* Replaces the first variable in the word, if the Dockerfile has given it a value. */
+static void expand(struct dom *word, const struct dom *variables)
+{
+	const char *sign = strchr(word->text, '$'), *name = sign ? sign + 1 + (sign[1] == '{') : "";
+	const size_t len = strspn(name, CAPITALS "abcdefghijklmnopqrstuvwxyz");
+	const struct dom *value = dom_find(variables, arena_str(word->arena, str_n(name, len)));
+	if (sign && value && strlen(value->text) < PATH_BYTES &&
+	    (sign[1] != '{' || name[len] == '}'))
+		word->text = arena_printf(word->arena, "%.*s%s%s", (int)(sign - word->text),
+					  word->text, value->text, name + len + (sign[1] == '{'));
+}
+
+/* Returns the values of ENV and ARG, and puts them into the later instructions. */
+static struct dom *expand_instructions(const struct dom *instructions)
+{
+	struct dom *variables = dom_new(instructions->arena, DOM_MAP);
+	dom_each(instructions, instruction) {
+		const bool defines = review_text_mentions(verb_of(instruction), "ENV ARG");
+		dom_each(instruction, word)
+			expand(word, variables);
+		for (const struct dom *word = instruction->first->next; defines && word;
+		     word = word->next) {
+			struct str value = str_of(word->text);
+			const char *name = arena_str(word->arena, str_cut(&value, '='));
+			const bool is_apart =
+				value.len == 0 && word->next && !strchr(word->next->text, '=');
+			word = is_apart ? word->next : word;
+			dom_put_text(variables, name, is_apart ? word->text : value.p);
+		}
+	}
+	return variables;
+}
+
 struct review_image review_image_of(const struct review *r, const struct dom *service)
 {
 	struct compose *c = r->compose;
@@ -56,6 +91,9 @@ struct review_image review_image_of(const struct review *r, const struct dom *se
 				review_read(r, review_dockerfile_path(r, image.builder))));
 	image.program = exposed_read_program(image.dockerfile, target);
 	image.instructions = exposed_read_instructions(&c->arena, image.dockerfile, target);
+	image.variables = expand_instructions(image.instructions);
+	if (str_starts(image.program.base, STR("php:")))
+		image.workdir = "/var/www/html";
 	dom_each(image.instructions, instruction)
 		if (cstr_eq(verb_of(instruction), "WORKDIR"))
 			image.workdir = compose_path(c, image.workdir, instruction->last->text);
@@ -90,6 +128,60 @@ static bool copies_code(const struct dom *instruction)
 			return true;
 	}
 	return false;
+}
+
+const char *review_path_in_image(const struct review *r, const struct review_image *image,
+				 const char *directory)
+{
+	struct compose *c = r->compose;
+	const char *workdir = str_starts(image->program.base, STR("php:")) ? "/var/www/html" : "/";
+	const char *found = NULL;
+	dom_each(image->instructions, instruction) {
+		const char *target = compose_path(c, workdir, instruction->last->text);
+		if (cstr_eq(verb_of(instruction), "WORKDIR"))
+			workdir = target;
+		for (const struct dom *word = instruction->first->next;
+		     is_copy(instruction) && word && word->next &&
+		     !cstr_starts(word->text, "--from");
+		     word = word->next) {
+			const char *source = compose_path(
+				c, image->context, arena_printf(&c->arena, "./%s", word->text));
+			if (review_is_within(directory, source))
+				found = compose_path(c, target,
+						     compose_relative(c, source, directory));
+		}
+	}
+	return found && !strchr(found, '$') ? found : NULL;
+}
+
+bool review_has_recipe(const struct dom *service)
+{
+	return recipe_is_one(dom_text(service, "build.dockerfile_inline", ""));
+}
+
+const char *review_port_variable(const struct review *r, const struct dom *service)
+{
+	const char *port = dom_text(service, "environment.PORT",
+				    dom_text(review_image_of(r, service).variables, "PORT", NULL));
+	return port && str_u64(str_of(port), &(uint64_t){ 0 }) ? port : NULL;
+}
+
+const char *review_port_of(const struct review *r, const struct dom *service)
+{
+	const struct review_image image = review_image_of(r, service);
+	const unsigned exposed =
+		exposed_read(image.dockerfile, dom_text(image.builder, "build.target", NULL)).port;
+	const char *first = NULL;
+	dom_each(dom_find(service, "ports"), port) {
+		const char *target = dom_text(port, "target", "");
+		if (cstr_eq(target, "80") || strtoul(target, NULL, 10) == exposed)
+			return target;
+		first = first ? first : target;
+	}
+	return first ? first
+		     : dom_text(dom_first(dom_find(service, "expose")), "",
+				exposed != 0 ? arena_printf(r->arena, "%u", exposed)
+					     : review_port_variable(r, service));
 }
 
 bool review_has_command(const struct dom *service)
@@ -169,6 +261,33 @@ static const char *find_script(const struct review *r, const struct review_image
 		       : NULL;
 }
 
+/* The script as the image has it, after a line `RUN sed -i 's|OLD|NEW|'` with plain texts. */
+static const char *as_edited(const struct review *r, const struct review_image *image,
+			     const char *script)
+{
+	const char *at = strstr(arena_str(&r->compose->arena, image->dockerfile), "RUN sed -i 's|");
+	struct str rest = str_of(at && script ? at + strlen("RUN sed -i 's|") : NULL);
+	const char *old = arena_str(&r->compose->arena, str_cut(&rest, '|'));
+	const struct str new = str_cut(&rest, '|');
+	at = old[0] && rest.p ? strstr(script, old) : NULL;
+	return at ? arena_printf(&r->compose->arena, "%.*s" STR_FMT "%s", (int)(at - script),
+				 script, STR_ARG(new), at + strlen(old))
+		  : script;
+}
+
+const char *review_script_with(const struct review *r, const struct dom *service, const char *text)
+{
+	const struct review_image image = review_image_of(r, service);
+	for (const char *at = command_line(r, service, &image); *(at += strspn(at, WORD_GAPS));) {
+		const char *word = arena_str(r->arena, str_n(at, strcspn(at, WORD_GAPS)));
+		const char *script = find_script(r, &image, word);
+		if (script && strstr(script, text))
+			return word;
+		at += strlen(word);
+	}
+	return NULL;
+}
+
 struct review_scripts {
 	const struct review *review;
 	const struct review_image *image;
@@ -187,7 +306,8 @@ static void add_called(struct review_scripts *s, const char *text, int depth)
 		const bool is_path = depth == 0 || str_ends(str_of(word), STR(".sh"));
 		const char *called = names_script
 					     ? yyjson_get_str(yyjson_obj_get(s->of_package, word))
-				     : is_path ? find_script(s->review, s->image, word)
+				     : is_path ? as_edited(s->review, s->image,
+							   find_script(s->review, s->image, word))
 					       : NULL;
 		text += strlen(word);
 		names_script = dom_lists(s->seen, word) ? false
@@ -218,41 +338,58 @@ const char *review_program_text(const struct review *r, const struct dom *servic
 	return line;
 }
 
-struct dom *review_upload_directories(const struct review *r, const char *context)
+struct recipe_request review_code_of(const struct review *r, const struct dom *service)
 {
-	struct dom *found = dom_new(r->arena, DOM_LIST);
-	for (struct str rest = str_of(read_in(r, context, ".gitignore"));
-	     rest.len > 0 && found->count < SCRIPTS_MAX;) {
-		struct str line = str_cut(&rest, '\n');
-		while (line.len > 0 && strchr("\r */", line.p[line.len - 1]))
-			line.len--;
-		const char *path = arena_str(r->arena, str_from(line, str_starts(line, STR("/"))));
-		if (!strpbrk(path, "#!*?[. :'\"\\$") && !strpbrk(name_of(path), "-_") &&
-		    review_text_mentions(name_of(path), UPLOADS) && !dom_lists(found, path))
-			dom_put_text(found, NULL, path);
-	}
-	return found;
+	const struct review_image image = review_image_of(r, service);
+	struct dom *variables = dom_new(&r->compose->arena, DOM_MAP);
+	dom_put_text(variables, "DJANGO_SETTINGS_MODULE",
+		     dom_text(image.variables, "DJANGO_SETTINGS_MODULE", NULL));
+	dom_each(dom_find(service, "environment"), variable)
+		dom_put_text(variables, variable->key, dom_text(variable, "", ""));
+	return (struct recipe_request){ .disk = r->disk,
+					.top = image.builder ? image.context : "?",
+					.variables = variables,
+					.index = r->index };
+}
+
+struct dom *review_upload_directories(const struct review *r, const struct dom *service)
+{
+	const struct recipe_request code = review_code_of(r, service);
+	return recipe_upload_directories(r->arena, &code);
 }
 
 /* ---- variables that the code reads ---- */
 
 /*
  * process.env.A, getenv("A"), environ.get("A"), config("A"), Spring's ${A}, Pydantic's `A: str`;
+ * `{ A, B } = process.env`; the usual names of a database's address, however they are read;
  * and Django's helpers, which read DATABASE_URL.
  */
 const char review_reading_regex[] =
 	"(([eE]nv(iron|::var)?|ENV)(\\.[a-z]+)?[.([]|[cC]onfig(Service)?(\\.get[A-Za-z]*(<[a-z]+>)?"
 	")?"
 	"\\(|\\$\\{)[\"']?[A-Z][A-Z0-9_]+|^ +[A-Z][A-Z0-9_]+: (str|int|[A-Za-z]+Dsn)|"
-	"dj_database_url\\.config|django_heroku\\.settings|env\\.db";
+	"^ +(database|db|postgres|mysql|mongo|mongodb|redis|jwt|secret)_[a-z_]+: "
+	"([sS][a-zA-Z]*tr|int|"
+	"[A-Za-z]+Dsn)|[A-Z][A-Z0-9_, ]+\\} *= *process\\.env|"
+	"DATABASE_URL|MONGO(DB)?_UR[IL]|dj_database_url\\.config|django_heroku\\.settings|env\\.db";
 
-struct str review_name_in(struct str match)
+void review_note_names(struct dom *names, struct str match)
 {
-	const ssize_t colon = str_starts(match, STR(" ")) ? str_find(match, ':') : -1;
-	size_t end = colon < 0 ? match.len : (size_t)colon, start = end;
-	while (start > 0 && match.p[start - 1] && strchr(CAPITALS, match.p[start - 1]))
+	if (str_ends(match, STR("process.env"))) {
+		for (struct str list = str_cut(&match, '}'); list.len > 0;)
+			dom_put_bool(names, arena_str(names->arena, str_trim(str_cut(&list, ','))),
+				     true);
+		return;
+	}
+	const bool is_field = str_starts(match, STR(" "));
+	char *text = arena_str(names->arena, is_field ? str_cut(&match, ':') : match);
+	for (char *at = text; is_field && *at; at++) /* Pydantic ignores the case */
+		*at = (char)toupper((unsigned char)*at);
+	const char *start = text + strlen(text);
+	while (start > text && strchr(CAPITALS, start[-1]))
 		start--;
-	return start < end ? str_n(match.p + start, end - start) : STR("DATABASE_URL");
+	dom_put_bool(names, *start ? start : "DATABASE_URL", true);
 }
 
 /* clang-format off */
@@ -260,7 +397,9 @@ static const struct { const char *file, *text, *names; } frameworks[] = {
 	{ "artisan",          "",                "APP_KEY APP_URL" },
 	{ "config/database.yml", "",             "DATABASE_URL SECRET_KEY_BASE" },
 	{ "package.json",     "\"next-auth\"",   "AUTH_SECRET NEXTAUTH_SECRET NEXTAUTH_URL" },
+	{ "package.json",     "/adapter-node\"", "ORIGIN" },
 	{ "package.json",     "\"better-auth\"", "BETTER_AUTH_SECRET BETTER_AUTH_URL" },
+	{ "pom.xml",          "data-mongodb",    "SPRING_DATA_MONGODB_URI" },
 	{ "pom.xml",          "spring-boot",     SPRING_NAMES },
 	{ "build.gradle",     "spring-boot",     SPRING_NAMES },
 	{ "build.gradle.kts", "spring-boot",     SPRING_NAMES },

@@ -75,9 +75,13 @@ const char *review_read_in(const struct review *r, const char *directory, const 
 const char *review_env_template(const struct review *r, const char *path)
 {
 	static const char *const endings[] = { ".example", ".sample", ".template", ".dist" };
-	static const char *const names[] = { ".env.example", ".env.sample",  ".env.template",
-					     ".env.dist",    ".example.env", "example.env",
-					     "env.example",  ".env-example", ".env_example" };
+	static const char *const names[] = { ".env.example",  ".env.sample",
+					     ".env.template", ".env.dist",
+					     ".example.env",  "example.env",
+					     "env.example",   ".env-example",
+					     ".env_example",  ".env.local.example",
+					     "sample.env",    "env.sample",
+					     ".env-sample",   ".env.production.example" };
 	for (size_t i = 0; i < ARRAY_LEN(endings) + ARRAY_LEN(names); i++) {
 		const char *other = i < ARRAY_LEN(endings)
 					    ? arena_printf(r->arena, "%s%s", path, endings[i])
@@ -99,8 +103,11 @@ struct dom *review_read_lines(const struct review *r, const char *path)
 		value = str_trim(str_head(value, value.len - str_ends(value, STR("\r"))));
 		value = str_from(value, str_starts(value, STR("export ")) ? strlen("export ") : 0);
 		const char *name = arena_str(r->arena, str_trim(str_cut(&value, '=')));
-		if (value.p && name[0] && !name[strspn(name, NAME_LETTERS)] && str_is_text(value))
+		if (value.p && name[0] && !name[strspn(name, NAME_LETTERS)] && str_is_text(value)) {
+			dom_remove(lines,
+				   dom_find(lines, name)); /* a later line may use those between */
 			dom_put_text(lines, name, arena_str(r->arena, str_trim(value)));
+		}
 	}
 	return lines;
 }
@@ -161,6 +168,32 @@ void review_set_variable(struct dom *remedy, const char *service, const char *na
 {
 	review_edit(remedy, "--set", "%s.environment.%s=%s", service, name,
 		    dom_json_text(remedy->arena, dom_from(remedy, DOM_TEXT, value)));
+}
+
+/* As a value of --set. A backtick would end the command that the user copies. */
+static const char *quoted(struct arena *a, const char *text)
+{
+	AUTO_BUF struct buf out = BUF_INIT;
+	for (const char *at = dom_json_text(a, dom_from(dom_new(a, DOM_MAP), DOM_TEXT, text)); *at;
+	     at++)
+		if (strchr("$`", *at))
+			buf_puts(&out, *at == '$' ? "$$" : "\\u0060");
+		else
+			buf_putc(&out, *at);
+	return arena_strdup(a, buf_cstr(&out));
+}
+
+void review_set_script(struct dom *remedy, const char *service, const char *key, const char *script)
+{
+	review_edit(remedy, "--set", "%s.%s=[sh, -c, %s]", service, key,
+		    quoted(remedy->arena, script));
+}
+
+void review_set_dockerfile(struct dom *remedy, const struct dom *service, const char *text)
+{
+	review_edit(remedy, "--set", "%s.build.dockerfile=", service->key);
+	review_edit(remedy, "--set", "%s.build.dockerfile_inline=%s", service->key,
+		    quoted(remedy->arena, text));
 }
 
 const char *review_expression(const struct review *r, const struct dom *value)

@@ -4,6 +4,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/recipe/recipe.h"
 #include "roles/compose/review/review_int.h"
+#include "roles/mesos/dev_servers.h"
 
 /* System packages that a recipe's image has too, or that only served the build or a script that waits. */
 #define USUAL_PACKAGES                                                                             \
@@ -11,8 +12,13 @@
 	"libjpeg "                                                                                 \
 	"zlib zlib1g python python3 py3 postgresql default libmysqlclient mariadb pkg config "     \
 	"curl "                                                                                    \
-	"wget git bash vim nano netcat ca linux tzdata gettext procps"
-#define USUAL_VARIABLES "path port pip poetry npm node flask chokidar watchpack debian lang lc"
+	"wget git bash vim nano netcat ca linux tzdata gettext procps zip unzip libzip libpng "    \
+	"libonig libxml2 libicu libfreetype6 libjpeg62 libwebp oniguruma icu freetype nodejs npm " \
+	"sqlite3 libsqlite3 sqlite gnupg locales jpegoptim optipng pngquant gifsicle libonig5 "    \
+	"libxslt libcurl4"
+#define USUAL_VARIABLES                                                                            \
+	"path port pip poetry npm node flask chokidar watchpack debian lang lc composer host "     \
+	"hostname user folder dir home ci next tz"
 
 /* Whether the Dockerfile installs a tool that the program may call. */
 static bool installs_tools(const struct review_image *image)
@@ -91,28 +97,17 @@ static bool declares_more(const struct review_image *image)
 	return false;
 }
 
-static const char *port_of(const struct review *r, const struct dom *service,
-			   const struct review_image *image)
-{
-	const unsigned exposed =
-		exposed_read(image->dockerfile, dom_text(service, "build.target", NULL)).port;
-	return dom_text(dom_first(dom_find(service, "ports")), "target",
-			dom_text(dom_first(dom_find(service, "expose")), "",
-				 exposed != 0 ? arena_printf(r->arena, "%u", exposed) : NULL));
-}
-
 static void add_edits(const struct review *r, struct dom *remedy, const struct dom *service,
 		      const char *recipe)
 {
-	static const char *const replaced[] = { "build.dockerfile", "build.target", "command",
-						"entrypoint",       "working_dir",  "user" };
+	static const char *const replaced[] = { "build.target", "command", "entrypoint",
+						"working_dir", "user" };
 	struct dom *build = dom_new(r->arena, DOM_MAP);
 	recipe_put_build(build, recipe);
 	for (size_t i = 0; i < ARRAY_LEN(replaced); i++)
 		if (dom_text(service, replaced[i], NULL) || dom_first(dom_at(service, replaced[i])))
 			review_edit(remedy, "--set", "%s.%s=", service->key, replaced[i]);
-	review_edit(remedy, "--set", "%s.build.dockerfile_inline=%s", service->key,
-		    dom_json_text(r->arena, dom_find(build, "dockerfile_inline")));
+	review_set_dockerfile(remedy, service, recipe);
 	review_edit(remedy, "--set", "%s.init=true", service->key);
 	dom_each(dom_find(build, "args"), name) {
 		const struct dom *given = dom_find(dom_find(service, "environment"), name->text);
@@ -124,32 +119,59 @@ static void add_edits(const struct review *r, struct dom *remedy, const struct d
 	}
 }
 
+/* The pulled web server that passes requests on to the service's PHP-FPM, or NULL. */
+static const struct dom *front_of(const struct review *r, const struct review_image *image)
+{
+	dom_each(strstr(arena_str(r->arena, image->program.base), "-fpm") ? review_services_of(r)
+									  : NULL,
+		 other)
+		dom_each(review_runs_one_of(other, "nginx") ? dom_find(other, "volumes") : NULL,
+			 mount)
+			if (cstr_eq(compose_path(r->compose, "/", dom_text(mount, "source", "")),
+				    image->context))
+				return other;
+	return NULL;
+}
+
 /* The service keeps its port, so that its siblings and its domain still find it. */
 void review_offer_recipe(const struct review *r, struct dom *finding, const struct dom *service)
 {
 	const struct review_image image = review_image_of(r, service);
-	const struct recipe_request request = { r->disk, image.context,
-						dom_find(service, "environment") };
-	const char *port = port_of(r, service, &image), *recipe;
+	struct recipe_request request = review_code_of(r, service);
+	request.backend = review_backend_of(r, service);
+	const struct dom *front = front_of(r, &image); /* a recipe has Apache in its place */
+	const char *port = front ? "8080" : review_port_of(r, service), *recipe;
 	if (image.builder != service || !port || dom_at(service, "build.dockerfile_inline") ||
 	    installs_tools(&image) || declares_more(&image) ||
 	    has_own_steps(review_program_text(r, service)) ||
 	    recipe_write(r->arena, &request, &recipe, &(struct err){ 0 }) != 0)
 		return;
-	if (recipe_publishes_files(recipe) || cstr_starts(recipe, "FROM php:") ||
+	if (recipe_publishes_files(recipe) ||
+	    (strstr(recipe, "FROM php:") && !front &&
+	     !dev_server_in(review_program_text(r, service))) ||
 	    (strstr(recipe, "FROM caddy:") &&
-	     (is_proxy(r, image.context) || dom_find(service, "healthcheck"))))
+	     ((is_proxy(r, image.context) && !strstr(recipe, "reverse_proxy")) ||
+	      dom_find(service, "healthcheck"))))
 		return;
 	/* A recipe's program runs in /app, and would miss data beside its earlier place. */
 	dom_each(cstr_eq(image.workdir, "/app") ? NULL : dom_find(service, "volumes"), mount)
 		if (is_code(r, service, mount)
-			    ? dom_first(review_upload_directories(r, image.context)) != NULL
+			    ? dom_first(review_upload_directories(r, service)) != NULL
 			    : review_is_within(dom_text(mount, "target", ""), image.workdir))
 			return;
 	struct dom *remedy = review_remedy(
 		finding, "build %s by a recipe for production, in place of its Dockerfile",
 		service->key);
 	add_edits(r, remedy, service, recipe);
+	if (front) {
+		dom_put_text(remedy, "drops", arena_strdup(r->arena, front->key));
+		dom_put_text(remedy, "effect",
+			     arena_printf(r->arena, "%s and of %s", dom_text(remedy, "effect", ""),
+					  front->key));
+		review_edit(remedy, "--set", "%s=", front->key);
+		review_edit(remedy, "--set", "%s.ports=", service->key);
+		review_edit(remedy, "--set", "%s.expose=!override [%s]", service->key, port);
+	}
 	if (!cstr_eq(dom_text(service, "environment.PORT", ""), port))
 		review_set_variable(remedy, service->key, "PORT", port);
 	dom_each(dom_find(service, "volumes"), mount)
@@ -170,8 +192,8 @@ static const struct artifact {
 } artifacts[] = {
 	{ "target",     "pom.xml",      "",          "maven:3-eclipse-temurin-", "",     "mvn -B -DskipTests package" },
 	{ "build/libs", "gradlew",      "",          "eclipse-temurin:",         "-jdk", "sh gradlew --no-daemon assemble && rm -f build/libs/*-plain.jar" },
-	{ "dist",       "package.json", "\"build\"", "node:22",                  NULL,   "npm install && npm run build" },
-	{ "build",      "package.json", "\"build\"", "node:22",                  NULL,   "npm install && npm run build" },
+	{ "dist",       "package.json", "\"build\"", "node:26",                  NULL,   "npm install && npm run build" },
+	{ "build",      "package.json", "\"build\"", "node:26",                  NULL,   "npm install && npm run build" },
 };
 /* clang-format on */
 
@@ -248,10 +270,70 @@ static const struct artifact *redirect_copies(const struct review *r,
 		if (lacking)
 			buf_printf(out, "COPY --from=package /src/%s" STR_FMT "\n", source,
 				   STR_ARG(str_from(line, (size_t)str_rfind(line, ' '))));
-		else if (!str_starts(line, STR("#")) || str_find(line, '`') < 0)
+		else
 			buf_printf(out, STR_FMT "\n", STR_ARG(line));
 	}
 	return found;
+}
+
+/* Git ignores these files, and the image does not need them. */
+static void check_env_copies(const struct review *r, const struct dom *service,
+			     const struct review_image *image)
+{
+	AUTO_BUF struct buf kept = BUF_INIT;
+	const char *lacking = NULL;
+	for (struct str rest = image->dockerfile; rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n');
+		line.len -= str_ends(line, STR("\r"));
+		const char *source = source_in(r, str_trim(line), NULL);
+		if (source && (cstr_starts(source, ".env") || cstr_eq(source, "next-env.d.ts")) &&
+		    !strpbrk(source, "*?") &&
+		    !dom_lists(dom_find(r->index, "files"),
+			       compose_path(r->compose, image->context, source)))
+			lacking = source;
+		else
+			buf_printf(&kept, STR_FMT "\n", STR_ARG(line));
+	}
+	if (!lacking || !str_is_text(image->dockerfile))
+		return;
+	struct dom *remedy = review_remedy(
+		review_find(r, service, "the Dockerfile of %s copies %s, which the commit lacks",
+			    service->key, lacking),
+		"build %s without the line that copies %s", service->key, lacking);
+	dom_put_bool(remedy, "keepsProgram", true);
+	review_set_dockerfile(remedy, service, arena_strdup(r->arena, buf_cstr(&kept)));
+}
+
+/* The developer has run the build before `docker build`, and `COPY . .` has taken its result. */
+static void check_unbuilt_start(const struct review *r, const struct dom *service,
+				const struct review_image *image)
+{
+	const char *text = arena_str(r->arena, image->dockerfile);
+	if (!strstr(review_program_text(r, service), "dist/") || strstr(text, "--from") ||
+	    review_text_mentions(
+		    arena_printf(r->arena, "%s %s", text, review_program_text(r, service)),
+		    "build tsc compile") ||
+	    strstr(review_read_in(r, image->context, "package.json"), "install\":") ||
+	    !find_lacking(r, image->context, "dist"))
+		return;
+	struct dom *finding = review_find(
+		r, service, "%s starts a program in dist, which nothing builds", service->key);
+	dom_put_text(finding, "otherwise",
+		     "add `RUN npm install && npm run build` to its Dockerfile");
+	review_offer_recipe(r, finding, service);
+}
+
+/* These images start an interpreter's prompt, which ends at once. */
+static void check_command(const struct review *r, const struct dom *service,
+			  const struct review_image *image)
+{
+	const char *program = review_program_text(r, service);
+	if (program[strspn(program, " \n")] || (!str_starts(image->program.base, STR("node:")) &&
+						!str_starts(image->program.base, STR("python:"))))
+		return;
+	struct dom *finding = review_find(r, service, "%s has no command", service->key);
+	dom_put_bool(finding, "silent", true); /* facts.c has the warning */
+	review_offer_recipe(r, finding, service);
 }
 
 void review_artifacts(const struct review *r, const struct dom *service)
@@ -266,6 +348,11 @@ void review_artifacts(const struct review *r, const struct dom *service)
 			"this commit changes %s, but %s is built from dockerfile_inline; change "
 			"that in the production file",
 			own, service->key);
+	if (r->is_first && r->index) {
+		check_env_copies(r, service, &image);
+		check_unbuilt_start(r, service, &image);
+		check_command(r, service, &image);
+	}
 	const struct artifact *a = r->is_first ? redirect_copies(r, &image, &head, &stages) : NULL;
 	if (!a)
 		return;
@@ -277,18 +364,14 @@ void review_artifacts(const struct review *r, const struct dom *service)
 	if (cstr_starts(ignored, "*\n") || strstr(ignored, "\n*\n") || strstr(ignored, "src") ||
 	    strstr(buf_cstr(&stages), "--from=0") || !str_is_text(image.dockerfile))
 		return;
-	struct dom *build = dom_new(r->arena, DOM_MAP);
 	const char *version =
 		a->base_end ? arena_printf(r->arena, "%u%s", java_of(&image), a->base_end) : "";
-	recipe_put_build(
-		build,
-		arena_printf(r->arena, "%sFROM %s%s AS package\nWORKDIR /src\nCOPY . .\nRUN %s\n%s",
-			     buf_cstr(&head), a->base, version, a->command, buf_cstr(&stages)));
 	struct dom *remedy = review_remedy(
 		finding, "build %s from a copy of its Dockerfile, with a stage that makes %s",
 		service->key, a->directory);
 	dom_put_bool(remedy, "keepsProgram", true);
-	review_edit(remedy, "--set", "%s.build.dockerfile=", service->key);
-	review_edit(remedy, "--set", "%s.build.dockerfile_inline=%s", service->key,
-		    dom_json_text(r->arena, dom_find(build, "dockerfile_inline")));
+	review_set_dockerfile(
+		remedy, service,
+		arena_printf(r->arena, "%sFROM %s%s AS package\nWORKDIR /src\nCOPY . .\nRUN %s\n%s",
+			     buf_cstr(&head), a->base, version, a->command, buf_cstr(&stages)));
 }

@@ -9,15 +9,12 @@
 	"grafana prometheus elasticsearch kibana zookeeper kafka keycloak ollama qdrant "          \
 	"watchtower "                                                                              \
 	"cloudflared busybox alpine localstack meilisearch clickhouse neo4j influxdb nats "        \
-	"pgvector mongo-express redis-commander consul selenium"
+	"pgvector mongo-express redis-commander consul selenium exporter jaeger zipkin loki"
 
 /* Programs that others publish. A repository's Dockerfile is theirs only if it builds on them. */
 #define PRODUCTS                                                                                   \
 	"wordpress ghost nextcloud gitea forgejo drupal joomla redmine mediawiki odoo n8n "        \
 	"directus metabase jenkins sonarqube vaultwarden portainer matomo"
-
-#define PROXIES "nginx caddy traefik haproxy httpd"
-#define FRONTS  PROXIES " proxy gateway frontend front client ui"
 
 /* ---- which files ---- */
 
@@ -37,7 +34,8 @@ static const char *find_compose_file(const struct review *r, const char *infix)
 
 static void check_production_file(const struct review *r)
 {
-	static const char *const infixes[] = { ".prod", ".production", "-prod", ".deploy" };
+	static const char *const infixes[] = { ".prod", ".production", "-prod", "-production",
+					       ".deploy" };
 	const char *base = find_compose_file(r, ""), *own = NULL;
 	for (size_t i = 0; !own && i < ARRAY_LEN(infixes); i++)
 		own = find_compose_file(r, infixes[i]);
@@ -56,6 +54,9 @@ static void check_production_file(const struct review *r)
 	struct dom *both = review_remedy(finding, "deploy %s on top of %s", own, base);
 	review_edit(both, "-f", "%s", base);
 	review_edit(both, "-f", "%s", own);
+	review_edit(review_remedy(finding, "deploy %s, because %s fails or would lose a part of it",
+				  base, own),
+		    "-f", "%s", base);
 }
 
 /* ---- code that nothing builds ---- */
@@ -66,14 +67,14 @@ static bool is_shipped(const struct review *r, const char *path)
 	dom_each(review_services_of(r), service) {
 		if (review_is_within(path, dom_text(service, "build.context", "?")))
 			return true;
-		dom_each(dom_find(service, "volumes"), mount)
+		dom_each(review_is_store(service) ? NULL : dom_find(service, "volumes"), mount)
 			if (review_is_within(path, dom_text(mount, "source", "?")))
 				return true;
 	}
 	return false;
 }
 
-static bool builds_any(const struct review *r)
+bool review_builds_any(const struct review *r)
 {
 	dom_each(review_services_of(r), service)
 		if (review_image_of(r, service).builder)
@@ -96,11 +97,11 @@ static bool builds_in(const struct review *r, const char *directory)
 const char *review_unbuilt_dockerfile(const struct review *r, const struct dom *changed)
 {
 	struct compose *c = r->compose;
-	const bool is_any = !builds_any(r);
+	const bool is_any = !review_builds_any(r);
 	dom_each(r->takes_published ? NULL : r->candidates, file) {
 		const char *directory = compose_path(c, compose_path(c, c->cwd, file->text), "..");
-		dom_each(strstr(file->text, "Dockerfile") && !builds_in(r, directory) ? changed
-										      : NULL,
+		dom_each(strstr(file->text, "ockerfile") && !builds_in(r, directory) ? changed
+										     : NULL,
 			 name) {
 			const char *path = compose_path(c, c->cwd, name->text);
 			if (!is_shipped(r, path) && (is_any || (review_is_within(path, directory) &&
@@ -112,7 +113,7 @@ const char *review_unbuilt_dockerfile(const struct review *r, const struct dom *
 }
 
 /* The tag of node:22-alpine says nothing. */
-static bool runs_one_of(const struct dom *service, const char *names)
+bool review_runs_one_of(const struct dom *service, const char *names)
 {
 	const char *image = dom_text(service, "image", ""), *last = strrchr(image, '/');
 	const size_t len =
@@ -120,10 +121,10 @@ static bool runs_one_of(const struct dom *service, const char *names)
 	return review_text_mentions(arena_str(service->arena, str_n(image, len)), names);
 }
 
-static bool is_companion(const struct dom *service)
+bool review_is_companion(const struct dom *service)
 {
 	return review_is_store(service) || review_needs_docker(service) ||
-	       runs_one_of(service, COMPANIONS);
+	       review_runs_one_of(service, COMPANIONS);
 }
 
 static bool can_be_built_from(const struct dom *service, struct str dockerfile)
@@ -138,46 +139,112 @@ static bool can_be_built_from(const struct dom *service, struct str dockerfile)
 	       (port == 0 || review_has_command(service) || review_declares_port(service, port));
 }
 
-/* Offers a build to the services whose image can only be the repository's own. */
-static void offer_build(const struct review *r, struct dom *finding)
+/* A Dockerfile in a directory, or with a name such as Dockerfile.api, is that of the service with that name. */
+static unsigned rank_as_owner(const struct review *r, const struct dom *service, const char *path)
 {
-	const char *dockerfile = review_read(r, "Dockerfile");
+	const char *directory = compose_path(r->compose, path, ".."),
+		   *name = strrchr(path, '/') + 1;
+	const struct str dockerfile = str_of(review_read(r, path));
+	if (review_is_companion(service) || !can_be_built_from(service, dockerfile))
+		return 0;
+	const char *names =
+		arena_printf(r->arena, "%s %s", service->key, dom_text(service, "image", ""));
+	if (strcasecmp(name, "Dockerfile") != 0)
+		return review_text_mentions(name, service->key);
+	if (!cstr_eq(directory, r->compose->cwd) && !cstr_eq(directory, r->compose->directory))
+		return review_text_mentions(names, strrchr(directory, '/') + 1);
+	const char *base = arena_str(r->arena, exposed_read_program(dockerfile, NULL).base);
+	return 1 + (review_text_mentions(names, REVIEW_FRONTS) ==
+		    review_text_mentions(base, REVIEW_PROXIES));
+}
+
+/* The service whose image can only be that of this Dockerfile, or NULL. */
+static const struct dom *owner_of(const struct review *r, const char *path, const struct dom *taken)
+{
 	const struct dom *own = NULL;
-	dom_each(dockerfile ? review_services_of(r) : NULL, service) {
-		if (is_companion(service) || !can_be_built_from(service, str_of(dockerfile)))
-			continue;
-		if (own && !cstr_eq(dom_text(own, "image", ""), dom_text(service, "image", "")))
-			return;
-		own = own ? own : service;
+	unsigned best = 0;
+	bool is_clear = false;
+	dom_each(review_services_of(r), service) {
+		const unsigned rank =
+			dom_find(taken, service->key) ? 0 : rank_as_owner(r, service, path);
+		if (rank == best &&
+		    !cstr_eq(dom_text(own, "image", ""), dom_text(service, "image", "")))
+			is_clear = false;
+		if (rank > best) {
+			own = service;
+			best = rank;
+			is_clear = true;
+		}
 	}
-	if (own)
-		review_edit(review_remedy(finding, "build the image of %s from the Dockerfile",
-					  own->key),
-			    "--set", "%s.build=%s", own->key,
-			    compose_relative(r->compose, r->compose->directory, r->compose->cwd));
+	return is_clear ? own : NULL;
+}
+
+static void offer_builds(const struct review *r, struct dom *finding)
+{
+	struct compose *c = r->compose;
+	struct dom *remedy = review_remedy(finding, "%s", ""), *owners = dom_new(r->arena, DOM_MAP);
+	AUTO_BUF struct buf effect = BUF_INIT;
+	struct dom *files =
+		dom_new(r->arena, DOM_LIST); /* those that name their service come first */
+	for (int is_plain = 0; is_plain < 2; is_plain++)
+		dom_each(r->candidates, file)
+			if (strstr(file->text, "ockerfile") &&
+			    !review_text_mentions(file->text, "dev test local") &&
+			    (strcasecmp(file->text, "Dockerfile") == 0) == is_plain)
+				dom_put_text(files, NULL, file->text);
+	dom_each(files, file) {
+		const char *path = compose_path(c, c->cwd, file->text),
+			   *name = strrchr(path, '/') + 1;
+		const char *directory = compose_path(c, path, "..");
+		const struct dom *own = owner_of(r, path, owners);
+		if (!own)
+			continue;
+		dom_put_bool(owners, own->key, true);
+		buf_printf(&effect, "%s %s from %s",
+			   effect.len > 0 ? ", and of" : "build the image of", own->key,
+			   file->text);
+		review_edit(remedy, "--set", "%s.build=%s", own->key,
+			    compose_relative(c, c->directory, directory));
+		if (!cstr_eq(name, "Dockerfile"))
+			review_edit(remedy, "--set", "%s.build.dockerfile=%s", own->key, name);
+	}
+	dom_put_text(remedy, "effect", arena_strdup(r->arena, buf_cstr(&effect)));
+	if (!owners->first)
+		dom_remove(dom_find(finding, "remedies"), remedy);
 }
 
 /* The Compose file has only what a developer runs beside the application. */
-static void offer_service(const struct review *r, struct dom *finding, const struct dom *service)
+static struct dom *offer_service(const struct review *r, struct dom *finding,
+				 const struct dom *service)
 {
 	const char *name = dom_find(review_services_of(r), "web") ? "app" : "web";
-	review_edit(review_remedy(finding, "add the service %s, which builds this commit", name),
-		    "--set", "%s=%s", name, dom_json_text(r->arena, service));
+	struct dom *remedy =
+		review_remedy(finding, "add the service %s, which builds this commit", name);
+	review_edit(remedy, "--set", "%s=%s", name, dom_json_text(r->arena, service));
+	return remedy;
 }
 
 static void check_code_is_built(const struct review *r)
 {
 	struct compose *c = r->compose;
-	const struct recipe_request request = { r->disk, c->cwd, c->stored };
+	const struct recipe_request request = {
+		.disk = r->disk, .top = c->cwd, .variables = c->stored, .index = r->index
+	};
 	struct dom *top = dom_new(r->arena, DOM_LIST), *service = NULL;
-	if (builds_any(r) || r->takes_published)
+	if (review_builds_any(r) || r->takes_published)
 		return;
 	dom_put_text(top, NULL, ".");
 	const char *file = review_unbuilt_dockerfile(r, top);
-	bool has_application = false;
-	dom_each(review_services_of(r), one)
-		has_application |= !is_companion(one);
-	if (!has_application && !is_shipped(r, c->cwd) && cstr_eq(c->directory, c->cwd))
+	bool has_application = false, has_store = false, has_product = false;
+	dom_each(review_services_of(r), one) {
+		has_application |= !review_is_companion(one);
+		has_store |= review_is_store(one);
+		has_product |= review_runs_one_of(one, PRODUCTS) ||
+			       (!review_is_companion(one) && dom_find(one, "depends_on"));
+	}
+	/* An unknown image that uses no other service is rather a tool than the application. */
+	if ((!has_application || (file && has_store && !has_product)) && !is_shipped(r, c->cwd) &&
+	    cstr_eq(c->directory, c->cwd))
 		(void)recipe_describe_service(r->arena, &request, &service,
 					      &(struct err){ 0 }); /* then there is no remedy */
 	if (!file && (!service || !r->is_first))
@@ -188,117 +255,71 @@ static void check_code_is_built(const struct review *r)
 	dom_put_text(finding, "otherwise",
 		     "give a service 'build:' in the production file. If you deploy only published "
 		     "images, say so once with --images published of `dcos compose remote`");
+	dom_each(c->inactive, one)
+		if (dom_find(one, "build") && dom_find(one, "ports") &&
+		    !review_mentions(dom_find(one, "profiles"), "dev development test debug"))
+			review_edit(
+				review_remedy(finding, "run %s, whatever its profile", one->key),
+				"--set", "%s.profiles=", one->key);
 	if (has_application)
-		offer_build(r, finding);
-	else if (service)
-		offer_service(r, finding, service);
+		offer_builds(r, finding);
+	if (service)
+		(void)offer_service(r, finding, service);
 }
 
-/* ---- the domain ---- */
-
-static unsigned exposed_port_of(const struct review *r, const struct dom *service)
+/* Laravel's Sail builds and mounts files of vendor/, which git ignores. */
+static void check_dockerfile(const struct review *r, const struct dom *service)
 {
-	return exposed_read(review_image_of(r, service).dockerfile,
-			    dom_text(service, "build.target", NULL))
-		.port;
-}
-
-/* Such a service is a worker or a dashboard of the other, and no proxy in front of it. */
-static bool shares_code(const struct dom *a, const struct dom *b)
-{
-	return dom_find(a, "build") &&
-	       cstr_eq(dom_text(a, "build.context", ""), dom_text(b, "build.context", "")) &&
-	       cstr_eq(dom_text(a, "build.dockerfile", ""), dom_text(b, "build.dockerfile", ""));
-}
-
-/* How likely visitors enter there; 0: not at all. */
-static unsigned rank_as_site(const struct review *r, const struct dom *service)
-{
-	bool is_needed = false;
-	dom_each(review_services_of(r), other)
-		is_needed |= dom_find(dom_find(other, "depends_on"), service->key) &&
-			     !shares_code(other, service);
-	if (review_runs_store(r, service) || review_needs_docker(service))
-		return 0;
-	if (runs_one_of(service, COMPANIONS) && !runs_one_of(service, PROXIES))
-		return 0;
-	const struct review_image image = review_image_of(r, service);
-	/* A pulled image that is no proxy is rather a tool, which a domain would open to all. */
-	if (!image.builder && builds_any(r) && !runs_one_of(service, PROXIES))
-		return 0;
-	if (dom_find(service, "ports") && review_text_mentions(service->key, FRONTS))
-		return review_text_mentions(service->key, PROXIES " proxy gateway") ? 5 : 4;
-	if (dom_find(service, "ports"))
-		return is_needed ? 2 : 3;
-	return dom_find(service, "expose") || exposed_port_of(r, service) != 0 ||
-	       review_text_mentions(arena_str(r->arena, image.program.base), PROXIES);
-}
-
-/* Whether it is the repository's own code, and its port is as open as that of `site`. */
-static bool is_public(const struct dom *service, const struct dom *site)
-{
-	const struct dom *port = dom_first(dom_find(service, "ports"));
-	return dom_find(service, "build") && port && !shares_code(service, site) &&
-	       (!dom_find(port, "host_ip") ||
-		dom_find(dom_first(dom_find(site, "ports")), "host_ip"));
-}
-
-static void add_domain(struct dom *remedy, const struct dom *service, const char *host)
-{
-	const char *port = dom_text(dom_first(dom_find(service, "ports")), "target", "");
-	dom_each(dom_find(service, "ports"), other)
-		port = cstr_eq(dom_text(other, "target", ""), "443") ? "443" : port;
-	if (cstr_eq(port, "443")) /* it has certificates of its own */
-		review_edit(remedy, "--set", "%s.x-dcos.edge.TLS_PASSTHROUGH=true", service->key);
-	review_edit(remedy, "--domain", "%s=%s%s%s", service->key, host, port[0] ? ":" : "", port);
-}
-
-/* --domain HOST is enough only if the project has a single port. */
-static void check_domain(const struct review *r)
-{
-	const struct dom *site = NULL;
-	unsigned best = 0, ports = 0;
-	if (!r->domains || !r->domains[0] || strpbrk(r->domains, "=:/,\n"))
+	struct compose *c = r->compose;
+	const struct recipe_request request = {
+		.disk = r->disk, .top = c->cwd, .variables = c->stored, .index = r->index
+	};
+	const char *path = review_dockerfile_path(r, service),
+		   *vendor = compose_path(c, c->cwd, "vendor");
+	struct dom *other = NULL;
+	if (!dom_at(service, "build.dockerfile") ||
+	    strstr(dom_text(service, "build.context", ""), "://") || !r->index ||
+	    review_read(r, path))
 		return;
-	dom_each(review_services_of(r), service) {
-		const unsigned rank = rank_as_site(r, service);
-		dom_each(dom_find(service, "ports"), port)
-			ports += dom_find(port, "host_ip") || rank == 0 ? 2 : 1;
-		ports += dom_find(service, "expose") != NULL;
-		site = rank > best ? service : site;
-		best = MAX(best, rank);
-	}
-	bool has_only_stores = true;
+	struct dom *finding = review_find(r, service, "%s is built from %s, which the commit lacks",
+					  service->key, compose_relative(c, c->cwd, path));
+	if (review_read(r, compose_path(c, path, "../dockerfile")))
+		review_edit(review_remedy(finding, "build %s from its dockerfile", service->key),
+			    "--set", "%s.build.dockerfile=dockerfile", service->key);
+	if (!review_is_within(path, vendor) ||
+	    recipe_describe_service(r->arena, &request, &other, &(struct err){ 0 }) != 0)
+		return;
+	struct dom *remedy = offer_service(r, finding, other);
+	dom_put_text(remedy, "drops", arena_strdup(r->arena, service->key));
+	dom_put_text(remedy, "effect",
+		     arena_printf(r->arena, "%s, in place of %s", dom_text(remedy, "effect", ""),
+				  service->key));
+	review_edit(remedy, "--set", "%s=", service->key);
+	dom_each(review_services_of(r), one)
+		dom_each(one != service ? dom_find(one, "volumes") : NULL, mount)
+			if (review_is_within(dom_text(mount, "source", ""), vendor))
+				review_edit(remedy, "--set", "%s.volumes.%s=", one->key,
+					    dom_text(mount, "target", ""));
+}
+
+/* The load has the complaint. */
+static void check_profiles(const struct review *r)
+{
+	struct dom *remedy = NULL;
 	dom_each(review_services_of(r), service)
-		has_only_stores &= review_is_store(service) &&
-				   !runs_one_of(service, "minio rabbitmq") &&
-				   !strchr(dom_text(service, "image", ""), '/');
-	if (has_only_stores)
-		dom_put_bool(
-			review_find(
-				r, NULL,
-				"the commit has only databases, and none can be the site of %s; "
-				"add the application as a service",
-				r->domains),
-			"fails", true);
-	dom_each(site ? NULL : review_services_of(r), service)
-		if (review_mentions(dom_find(service, "labels"), "host")) {
-			struct dom *finding =
-				review_find(r, NULL, "Traefik's labels name the sites already");
-			review_edit(review_remedy(finding, "drop the domain"), "--domain", "%s",
-				    "");
-			return;
+		dom_each(dom_find(service, "depends_on"), on) {
+			if (!dom_find(r->compose->inactive, on->key) || !dom_true(on, "required"))
+				continue;
+			if (!remedy) {
+				struct dom *finding =
+					review_find(r, NULL, "a needed profile is off");
+				dom_put_bool(finding, "silent", true);
+				remedy = review_remedy(finding,
+						       "run the services that others depend on, "
+						       "whatever their profile");
+			}
+			review_edit(remedy, "--set", "%s.profiles=", on->key);
 		}
-	if (!site || ports == 1 || (ports == 0 && review_services_of(r)->count == 1))
-		return;
-	struct dom *remedy = review_remedy(
-		review_find(r, NULL, "the domain names no service and port"),
-		"lead %s to %s, which seems to be the main site", r->domains, site->key);
-	add_domain(remedy, site, r->domains);
-	dom_each(review_services_of(r), other)
-		if (other != site && is_public(other, site) && rank_as_site(r, other) > 0)
-			add_domain(remedy, other,
-				   arena_printf(r->arena, "%s.%s", other->key, r->domains));
 }
 
 /* Remedies are tried in this order, so those that change the most come first. */
@@ -306,17 +327,27 @@ void review_collect(const struct review *r)
 {
 	if (r->is_first && !r->has_chosen_files)
 		check_production_file(r);
+	if (r->is_first)
+		check_profiles(r);
 	review_missing_variables(r);
 	if (r->compose->failed)
 		return;
 	const struct dom *services = review_services_of(r);
 	check_code_is_built(r);
+	dom_each(services, service)
+		check_dockerfile(r, service);
 	review_services(r);
 	if (!r->is_first)
 		return;
+	review_frontend(r);
 	review_databases(r);
 	if (r->is_dockerfile && dom_find(services, "web"))
 		review_dockerfile(r, dom_find(services, "web"));
+	dom_each(services, service) {
+		review_port(r, service);
+		review_data(r, service);
+		review_migrations(r, service);
+	}
 	review_variables(r);
-	check_domain(r);
+	review_sites(r);
 }

@@ -5,11 +5,14 @@
  * Each is tried on a copy, and advised only if it ends the finding and loses nothing.
  *
  *     advice.c      tries the remedies, and makes one command of those that pass
- *     review.c      which files to deploy; unbuilt code and the domain
+ *     review.c      which files to deploy; unbuilt code
  *     variables.c   env files that the commit lacks, keys, and modes for development
  *     database.c    the database that a service's packages need
  *     services.c    mounts, commands and names that work only on a developer's machine
  *     rebuild.c     a recipe in place of a Dockerfile for development; a stage for what git ignores
+ *     amend.c       lines at the end of a Dockerfile: a server, settings and data for production
+ *     frontend.c    a service for the pages that lie beside an API
+ *     sites.c       the domain, and addresses on localhost
  *     dockerfile.c  what the service of a lone Dockerfile or recipe needs
  *     facts.c       what each new service will run
  *     program.c     what a service's image has of the commit, and what it starts
@@ -32,6 +35,7 @@ struct review {
 	const struct dom *candidates; /* the repository's Compose files and Dockerfiles, or NULL */
 	const struct dom
 		*read_names;       /* a file of code -> a map of the variables it reads; or NULL */
+	const struct dom *index;   /* of recipe_index, before the first release; or NULL */
 	const struct dom *changed; /* paths that differ from the deployed commit, or NULL */
 	const struct dom *generated; /* the names of --generate so far, or NULL */
 	/* {message, effect, edits: [{flag, value}]}: the load has assumed these edits; or NULL */
@@ -47,8 +51,8 @@ struct review {
 struct dom *review_repository(const struct review *r);
 /* For `git grep -E -o`: a place where code reads a variable. */
 extern const char review_reading_regex[];
-/* The variable's name in such a match. */
-struct str review_name_in(struct str match);
+/* Adds the variables of such a match to the map `names`. */
+void review_note_names(struct dom *names, struct str match);
 /* Whether its image is a well-known database, cache or queue. */
 bool review_is_store(const struct dom *service);
 /* A Dockerfile that no service builds, though some of the `changed` paths are its code; or NULL. */

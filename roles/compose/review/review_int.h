@@ -14,12 +14,18 @@
 #pragma once
 
 #include "roles/compose/load/exposed.h"
+#include "roles/compose/recipe/recipe.h"
 #include "roles/compose/review/review.h"
 
 #define REVIEW_DATA_NAMES                                                                          \
 	"data db database uploads upload media mediafiles attachments storage backups"
 #define REVIEW_SQL_STORES "postgres postgis pgvector mysql mariadb"
 #define REVIEW_STORES     REVIEW_SQL_STORES " mongo redis valkey memcached rabbitmq minio"
+
+#define REVIEW_PROXIES "nginx caddy traefik haproxy httpd"
+#define REVIEW_FRONTS  REVIEW_PROXIES " proxy gateway frontend front client ui angular react vue"
+
+#define REVIEW_FRONTEND "frontend" /* the service that frontend.c adds */
 
 #define REVIEW_INSTALLED_CODE "node_modules vendor venv next nuxt"
 #define REVIEW_GENERATED      "generated-" /* begins a draft's value of a variable of --generate */
@@ -49,6 +55,11 @@ void review_edit(struct dom *remedy, const char *flag, const char *fmt, ...) PRI
 /* Adds the edit that gives the service this variable. `value` may have ${NAME}. */
 void review_set_variable(struct dom *remedy, const char *service, const char *name,
 			 const char *value);
+/* Adds the edit that gives the service's key, such as "command", a script for the shell. */
+void review_set_script(struct dom *remedy, const char *service, const char *key,
+		       const char *script);
+/* Adds the edits that build the service from this text. */
+void review_set_dockerfile(struct dom *remedy, const struct dom *service, const char *text);
 /* What yields a value of the model again in a Compose file; NULL if that would show a secret. */
 const char *review_expression(const struct review *r, const struct dom *value);
 
@@ -58,7 +69,7 @@ struct review_image {
 	const char *context, *workdir;
 	struct str dockerfile;
 	struct exposed_program program;
-	const struct dom *instructions;
+	const struct dom *instructions, *variables;
 };
 struct review_image review_image_of(const struct review *r, const struct dom *service);
 const char *review_dockerfile_path(const struct review *r, const struct dom *service);
@@ -70,13 +81,23 @@ bool review_has_program(const struct review *r, const struct dom *service, const
 const char *review_program_text(const struct review *r, const struct dom *service);
 /* A map of the variables that the code of a built service reads, as far as its text shows. */
 struct dom *review_names_of(const struct review *r, const struct dom *service);
-/* The directories for visitors' files that the .gitignore of `context` names, as a list. */
-struct dom *review_upload_directories(const struct review *r, const char *context);
+/* For searches in the code of a service that is built. */
+struct recipe_request review_code_of(const struct review *r, const struct dom *service);
+struct dom *review_upload_directories(const struct review *r, const struct dom *service);
+/* Where the image has a directory of its context, by its path on the disk; or NULL. */
+const char *review_path_in_image(const struct review *r, const struct review_image *image,
+				 const char *directory);
+/* The word of its command that names a committed script with this text in it, or NULL. */
+const char *review_script_with(const struct review *r, const struct dom *service, const char *text);
+bool review_has_recipe(const struct dom *service);
+const char *review_port_variable(const struct review *r, const struct dom *service); /* or NULL */
+const char *review_port_of(const struct review *r, const struct dom *service);       /* or NULL */
 
 /* services.c */
 bool review_declares_port(const struct dom *service, unsigned port); /* or declares none */
 bool review_needs_docker(const struct dom *service);
-bool review_runs_store(const struct review *r, const struct dom *service); /* also a built one */
+bool review_serves_files(const struct review *r, const struct dom *service); /* and runs no code */
+bool review_runs_store(const struct review *r, const struct dom *service);   /* also a built one */
 /* Adds the edits that remove a mounted source, and keep the uploads below it. */
 void review_add_unmount(const struct review *r, struct dom *remedy, const struct dom *service,
 			const char *target);
@@ -86,9 +107,26 @@ void review_services(const struct review *r);
 void review_artifacts(const struct review *r, const struct dom *service);
 void review_offer_recipe(const struct review *r, struct dom *finding, const struct dom *service);
 
+/* amend.c */
+void review_offer_server(const struct review *r, struct dom *finding, const struct dom *service);
+void review_offer_copy(const struct review *r, struct dom *finding, const struct dom *service,
+		       const char *target);
+void review_offer_django(const struct review *r, struct dom *finding, const struct dom *service);
+void review_data(const struct review *r, const struct dom *service);
+void review_migrations(const struct review *r, const struct dom *service);
+
+/* frontend.c */
+/* "SERVICE:PORT" of the project's only program with a port, other than `site`; or NULL. */
+const char *review_backend_of(const struct review *r, const struct dom *site);
+void review_frontend(const struct review *r);
+
+/* sites.c */
+void review_sites(const struct review *r);
+
 /* variables.c */
 void review_missing_variables(const struct review *r); /* also after a load that has failed */
 void review_variables(const struct review *r);
+const char *review_first_host(const struct review *r); /* of --domain, or NULL */
 
 /* database.c */
 /* A value for a variable such as DB_USER or DB_PORT that nothing sets, or NULL. */
@@ -99,7 +137,13 @@ bool review_has_sql_server(const struct dom *service); /* in its variables */
 void review_databases(const struct review *r);
 
 /* dockerfile.c */
+/* The command by which the application in `context` usually migrates, or NULL. */
+const char *review_usual_migration(const struct review *r, const char *context);
+void review_port(const struct review *r, const struct dom *service);
 void review_dockerfile(const struct review *r, const struct dom *web);
 
 /* review.c */
+bool review_runs_one_of(const struct dom *service, const char *images);
+bool review_is_companion(const struct dom *service);
+bool review_builds_any(const struct review *r);
 void review_collect(const struct review *r); /* fills r->findings */

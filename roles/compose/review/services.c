@@ -41,6 +41,12 @@ bool review_runs_store(const struct review *r, const struct dom *service)
 				    REVIEW_STORES);
 }
 
+bool review_serves_files(const struct review *r, const struct dom *service)
+{
+	return review_text_mentions(arena_str(r->arena, review_image_of(r, service).program.base),
+				    REVIEW_PROXIES);
+}
+
 bool review_needs_docker(const struct dom *service)
 {
 	return has_mount(service, "source", "/var/run/docker.sock") ||
@@ -73,7 +79,7 @@ void review_add_unmount(const struct review *r, struct dom *remedy, const struct
 		    review_text_mentions(strrchr(path, '/'), REVIEW_INSTALLED_CODE))
 			review_edit(remedy, "--set", "%s.volumes.%s=", service->key, path);
 	}
-	dom_each(review_upload_directories(r, review_image_of(r, service).context), name) {
+	dom_each(review_upload_directories(r, service), name) {
 		const char *path = compose_path(r->compose, target, name->text);
 		if (has_mount(service, "target", path))
 			continue;
@@ -117,6 +123,7 @@ static void check_source(const struct review *r, const struct dom *service, cons
 		review_edit(remedy, "--set", "%s.command=", name);
 	}
 	review_offer_recipe(r, finding, service);
+	review_offer_copy(r, finding, service, target);
 }
 
 /* Beside a Dockerfile.dev, the plain one is for production, and often has another port. */
@@ -143,27 +150,13 @@ static void offer_other_dockerfile(const struct review *r, struct dom *finding,
 	review_edit(remedy, "--set", "%s.expose=[%u]", name, port);
 }
 
-/* Flask's own server, which `python app.py` starts; or NULL. */
-static const char *flask_server_in(const struct review *r, const struct dom *service,
-				   const char *program)
-{
-	const char *context = review_image_of(r, service).context, *end = strstr(program, ".py");
-	if (!context || !end || !review_text_mentions(program, "python python3") ||
-	    review_text_mentions(program, "gunicorn uvicorn waitress uwsgi"))
-		return NULL;
-	const char *start = end;
-	while (start > program && !strchr(" \"'\n", start[-1]))
-		start--;
-	const char *code = review_read_in(
-		r, context, arena_printf(r->arena, "%.*s.py", (int)(end - start), start));
-	return strstr(code, "    app.run(") && strstr(code, "Flask(") ? "Flask's app.run()" : NULL;
-}
-
 static void check_server(const struct review *r, const struct dom *service)
 {
 	const char *name = service->key, *program = review_program_text(r, service);
+	const struct recipe_request code = review_code_of(r, service);
 	const char *server = dev_server_in(program);
-	server = server ? server : flask_server_in(r, service, program);
+	server = server || !recipe_runs_flask(r->arena, &code, program) ? server
+									: "Flask's app.run()";
 	if (!server)
 		return;
 	struct dom *finding = review_find(r, service, "%s starts a server for development", name);
@@ -185,6 +178,7 @@ static void check_server(const struct review *r, const struct dom *service)
 		if (resets)
 			review_edit(remedy, "--set", "%s.command=", name);
 	}
+	review_offer_server(r, finding, service);
 	review_offer_recipe(r, finding, service);
 }
 
@@ -211,45 +205,34 @@ static void check_git(const struct review *r, const struct dom *service)
 
 /* ---- settings for development ---- */
 
-/* The path of the settings that manage.py names, or NULL. */
-static const char *django_settings(const struct review *r, const struct dom *service)
-{
-	const char *context = review_image_of(r, service).context;
-	const char *text =
-		context ? review_read(r, compose_path(r->compose, context, "manage.py")) : NULL;
-	const char *at = text ? strstr(text, "DJANGO_SETTINGS_MODULE") : NULL;
-	if (!at || dom_at(service, "environment.DJANGO_SETTINGS_MODULE"))
-		return NULL;
-	at += strlen("DJANGO_SETTINGS_MODULE");
-	at += strspn(at, "\"', \r\n");
-	char *module = arena_str(r->arena, str_n(at, strcspn(at, "\"'")));
-	for (char *dot = module; (dot = strchr(dot, '.'));)
-		*dot = '/';
-	return compose_relative(r->compose, r->compose->cwd,
-				arena_printf(r->arena, "%s/%s.py", context, module));
-}
-
 static void check_django(const struct review *r, const struct dom *service)
 {
-	const char *path = django_settings(r, service), *text = path ? review_read(r, path) : NULL;
-	if (!text)
+	const struct recipe_request code = review_code_of(r, service);
+	if (!dom_find(service, "build") || review_serves_files(r, service) ||
+	    !recipe_django_directory(&code))
 		return;
-	const bool is_overridden =
-		strstr(dom_text(service, "build.dockerfile_inline", ""), "DJANGO_SETTINGS_MODULE");
-	if (!is_overridden && strstr(text, "\nDEBUG = True"))
-		review_find(r, NULL,
-			    "%s has DEBUG = True, which shows visitors the code and the settings; "
-			    "take the value from a variable",
-			    path);
-	if (!is_overridden && strstr(text, "\nALLOWED_HOSTS = []"))
-		review_find(
-			r, NULL,
-			"%s has no ALLOWED_HOSTS, so Django refuses all visitors; add the domain",
-			path);
-	if (!strstr(text, "backends.sqlite3") ||
-	    review_text_mentions(text, "postgresql mysql postgis DATABASE_URL dj_database_url"))
-		return;
-	dom_each(review_services_of(r), other)
+	const char *path = recipe_django_settings(r->arena, &code);
+	const char *text = path ? review_read_in(r, code.top, path) : "";
+	const char *hosts = strstr(text, "\nALLOWED_HOSTS = [");
+	const char *line = hosts ? arena_str(r->arena, str_n(hosts, strcspn(hosts, "]"))) : "*";
+	const bool has_only_sqlite =
+		strstr(text, "backends.sqlite3") &&
+		!review_text_mentions(text,
+				      "postgresql mysql postgis DATABASE_URL dj_database_url");
+	const char *fault =
+		strstr(text, "\nDEBUG = True")
+			? "has DEBUG = True, which shows visitors the code and the settings"
+		: !strpbrk(line, "*(") && !(r->domains && strstr(line, r->domains))
+			? "lacks the domain in ALLOWED_HOSTS, so Django refuses all visitors"
+		: has_only_sqlite && !dom_find(service, "volumes") ? "keeps SQLite in no volume"
+								   : NULL;
+	if (fault &&
+	    !strstr(dom_text(service, "build.dockerfile_inline", ""), "production_settings")) {
+		struct dom *finding = review_find(r, NULL, "%s %s", path, fault);
+		dom_put_text(finding, "otherwise", "change that file");
+		review_offer_django(r, finding, service);
+	}
+	dom_each(has_only_sqlite ? review_services_of(r) : NULL, other)
 		if (review_mentions(dom_find(other, "image"), REVIEW_SQL_STORES))
 			review_find(
 				r, NULL,
@@ -291,7 +274,8 @@ static void check_restart(const struct review *r)
 	dom_each(review_services_of(r), service) {
 		if (dom_find(service, "restart") || dom_at(service, "deploy.restart_policy") ||
 		    dom_at(service, "x-dcos.schedule") ||
-		    !(has_port(service) || review_is_store(service)))
+		    !(has_port(service) || review_port_variable(r, service) ||
+		      review_is_store(service)))
 			continue;
 		if (!remedy) {
 			struct dom *finding = review_find(r, NULL, "nothing restarts a server");
@@ -346,6 +330,25 @@ static void check_lacking(const struct review *r, const struct dom *service,
 		shown, service->key, target);
 }
 
+/* A mount of a part of the code serves a developer's edits. A large one cannot be sent. */
+static void check_copied(const struct review *r, const struct dom *service, const struct dom *mount)
+{
+	const struct review_image image = review_image_of(r, service);
+	const struct recipe_request code = review_code_of(r, service);
+	const char *source = dom_text(mount, "source", ""), *target = dom_text(mount, "target", "");
+	if (!image.builder || !cstr_eq(review_path_in_image(r, &image, source), target) ||
+	    review_text_mentions(strrchr(target, '/'), MADE_NAMES) ||
+	    !recipe_has_code_in(&code, compose_relative(r->compose, image.context, source)))
+		return;
+	dom_each(review_services_of(r), other)
+		if (has_mount(other, "source", source) && !review_image_of(r, other).builder)
+			return;
+	struct dom *finding = review_find(r, service, "%s mounts code at %s that its image has too",
+					  service->key, target);
+	review_edit(review_remedy(finding, "remove the mount of %s at %s", service->key, target),
+		    "--set", "%s.volumes.%s=", service->key, target);
+}
+
 static void check_mount(const struct review *r, const struct dom *service, const struct dom *mount)
 {
 	const struct dom *source = dom_find(mount, "source");
@@ -357,6 +360,8 @@ static void check_mount(const struct review *r, const struct dom *service, const
 		check_source(r, service, dom_text(mount, "target", ""));
 	else if (r->is_first)
 		(is_local ? check_lacking : check_server_path)(r, service, mount);
+	if (r->is_first && is_local && !review_is_source(r, service, mount))
+		check_copied(r, service, mount);
 }
 
 static void check_shared_names(const struct review *r, const char *section)
@@ -402,7 +407,7 @@ void review_services(const struct review *r)
 			continue;
 		check_server(r, service);
 		check_django(r, service);
-		if (!r->is_dockerfile)
+		if (!r->is_dockerfile && !review_serves_files(r, service))
 			check_dot_env(r, service);
 	}
 	if (!r->is_first)

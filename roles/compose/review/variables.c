@@ -13,13 +13,18 @@
 	" key token base jwt session cookie auth nextauth better app django flask access "         \
 	"refresh reset csrf signing admin default superuser root user db database "                \
 	"postgres postgresql pg mysql mariadb mongo mongodb initdb redis rabbitmq "                \
-	"pgadmin minio grafana"
+	"pgadmin minio grafana cron"
 #define STORE_WORDS REVIEW_STORES " db database pg postgresql mongodb"
 #define OWN_KEYS    "APP_KEY JWT_KEY SESSION_KEY COOKIE_KEY ACCESS_TOKEN_KEY REFRESH_TOKEN_KEY"
 #define FOREIGN_KEYS                                                                               \
 	"SECRET_ACCESS_KEY PASS PWD PASSWORD APP_PASS APP_PASSWORD USER_PASS USER_PASSWORD"
 #define HOST_LISTS "ALLOWED_HOSTS ALLOWED_HOST DJANGO_ALLOWED_HOSTS DJANGO__ALLOWED_HOSTS"
-#define SITE_URLS  "APP_URL SITE_URL AUTH_URL NEXTAUTH_URL BETTER_AUTH_URL CSRF_TRUSTED_ORIGINS"
+#define SITE_URLS                                                                                  \
+	"APP_URL SITE_URL AUTH_URL NEXTAUTH_URL BETTER_AUTH_URL CSRF_TRUSTED_ORIGINS ORIGIN "      \
+	"FRONTEND_URL FRONTEND_ORIGIN CLIENT_URL CLIENT_ORIGIN CORS_ORIGIN CORS_ORIGINS"
+#define LISTEN_HOSTS "HOST HTTP_HOST SERVER_HOST APP_HOST API_HOST BIND_HOST"
+#define LISTEN_PORTS "HTTP_PORT SERVER_PORT APP_PORT API_PORT BACKEND_PORT"
+#define PLACEHOLDERS "your xxx xxxx xxxxx changeme replace placeholder"
 
 /* ---- what a name means ---- */
 
@@ -43,6 +48,10 @@ static bool is_secret(const char *name)
 
 static bool is_own_secret(const struct review *r, const char *name)
 {
+	if (review_text_mentions(name, "jwt session cookie django flask") &&
+	    review_text_mentions(name, "secret") && is_secret(name) &&
+	    !review_text_mentions(name, "supabase clerk auth0 aws client"))
+		return true;
 	for (struct str rest = str_of(name); rest.p;)
 		if (!review_text_mentions(arena_str(r->arena, str_cut(&rest, '_')), OWN_WORDS))
 			return false;
@@ -102,6 +111,26 @@ static const struct dom *find_twin(const struct review_supply *s, const char *na
 	return NULL;
 }
 
+/* What an example's value means on the cluster. */
+static const char *adapted(const struct review *r, const char *name, const char *value)
+{
+	const char *host = review_first_host(r), *mode = production_value(name, value);
+	if (is_one_of(name, LISTEN_HOSTS) && review_text_mentions(value, REVIEW_LOCAL))
+		return "0.0.0.0";
+	if (!value[0] && is_one_of(name, "NODE_ENV APP_ENV FLASK_ENV"))
+		return "production";
+	/* An example names its author's site. */
+	const char *public = strstr(name, "PUBLIC_");
+	if (host && is_one_of(public ? public + strlen("PUBLIC_") : name, SITE_URLS))
+		return arena_printf(r->arena, "https://%s", host);
+	if (host && review_text_mentions(name, "url origin origins") &&
+	    review_text_mentions(name, "site app frontend client public allowed cors") &&
+	    !review_text_mentions(name, "api backend server supabase") &&
+	    cstr_starts(value + (value[0] == '"'), "http://localhost"))
+		return arena_printf(r->arena, "https://%s", host);
+	return mode ? mode : value;
+}
+
 /* An example's secret is known to all, so it is not used. `example` may be NULL. */
 static void supply_variable(struct review_supply *s, const char *name, const char *example)
 {
@@ -110,9 +139,16 @@ static void supply_variable(struct review_supply *s, const char *name, const cha
 	const bool is_unused =
 		cstr_eq(example, "null") || review_is_dead_setting(r, name, example) ||
 		(cstr_eq(name, "REDIS_PASSWORD") && !dom_find(r->compose->unset, name));
+	const bool is_count = example && example[0] && strlen(example) <= 2 && /* BCRYPT_SALT=10 */
+			      !example[strspn(example, "0123456789")] && !is_own_secret(r, name);
+	const bool is_blank = review_text_mentions(example, PLACEHOLDERS) &&
+			      !is_one_of(name, SITE_URLS) && !review_database_default(name) &&
+			      !dom_find(r->compose->unset, name);
 	const char *value = example && example[0] ? example : review_database_default(name);
 	if (dom_text(dom_find(r->compose->variables, name), "", "")[0]) {
 		buf_printf(&s->lines, "%s\n", name); /* takes the project's value */
+	} else if (r->is_dockerfile && cstr_eq(name, "PORT")) {
+		return; /* the image says on which it listens */
 	} else if (is_unused) {
 		buf_printf(&s->lines, "%s=\n", name);
 	} else if (twin && !is_fixed(r, twin->text)) {
@@ -122,15 +158,14 @@ static void supply_variable(struct review_supply *s, const char *name, const cha
 				: strstr(example, arena_printf(r->arena, ":%s@", twin->text)) + 1;
 		buf_printf(&s->lines, "%s=%.*s${%s}%s\n", name, (int)(at - example), example,
 			   twin->key, at + strlen(twin->text));
-	} else if (is_secret(name) && !(example && is_fixed(r, example))) {
+	} else if (is_secret(name) ? !(example && (is_fixed(r, example) || is_count)) : is_blank) {
 		const bool is_own = is_own_secret(r, name);
 		review_add_name(r, is_own ? &s->generated : &s->foreign, name);
 		if (is_own)
 			review_edit(s->remedy, "--generate", "%s", name);
 		buf_printf(&s->lines, "%s\n", name);
 	} else if (value || example) {
-		const char *changed = value ? production_value(name, value) : "";
-		buf_printf(&s->lines, "%s=%s\n", name, changed ? changed : value);
+		buf_printf(&s->lines, "%s=%s\n", name, adapted(r, name, value ? value : ""));
 	}
 }
 
@@ -139,11 +174,24 @@ static bool is_dot_env(struct compose *c, const char *path)
 	return cstr_eq(path, compose_path(c, c->directory, ".env"));
 }
 
+/* The application in a directory has its example there, or even a committed .env. */
+static const char *template_of(const struct review *r, const char *path)
+{
+	const char *context = dom_text(review_services_of(r), "web.build.context", NULL);
+	const char *inner = context && r->is_dockerfile && is_dot_env(r->compose, path)
+				    ? compose_path(r->compose, context, ".env")
+				    : path;
+	if (review_env_template(r, inner))
+		return review_env_template(r, inner);
+	return !cstr_eq(inner, path) && review_read(r, inner) ? inner
+							      : review_env_template(r, path);
+}
+
 /* Offers a stand-in for the env file, after its example and the variables that the files miss. */
 static void offer_file(const struct review *r, struct dom *finding, const char *path)
 {
 	struct compose *c = r->compose;
-	const char *template = review_env_template(r, path);
+	const char *template = template_of(r, path);
 	const char *shown = compose_relative(c, c->cwd, path);
 	/* Whoever has stored variables has chosen among those of the example. */
 	const struct dom *examples =
@@ -194,7 +242,7 @@ static void check_env_files(const struct review *r)
 			offer_file(r, finding, file->text);
 		}
 	const char *path = compose_path(c, c->directory, ".env");
-	const char *template = review_env_template(r, path);
+	const char *template = template_of(r, path);
 	if (!template || c->stored->first || c->env_files->first || c->is_obstructed)
 		return;
 	struct dom *finding = review_find(r, NULL, "no variable is stored, though %s lists some",
@@ -244,7 +292,7 @@ static void check_keys(const struct review *r, const struct dom *service, const 
 	/* Unless a recipe has built it, the program finds a committed .env in its image. */
 	const struct review_image image = review_image_of(r, service);
 	const struct dom *committed =
-		review_read_lines(r, dom_at(image.builder, "build.dockerfile_inline")
+		review_read_lines(r, review_has_recipe(image.builder)
 					     ? NULL
 					     : compose_path(r->compose, image.context, ".env"));
 	dom_each(names, name)
@@ -295,8 +343,7 @@ static void check_modes(const struct review *r, const struct dom *service)
 	}
 }
 
-/* The first public name that leads to the service, or may do so through a proxy; or NULL. */
-static const char *host_of(const struct review *r)
+const char *review_first_host(const struct review *r)
 {
 	struct str rest = str_of(r->domains), line = str_cut(&rest, '\n');
 	line = str_from(line, (size_t)(str_find(line, '=') + 1));
@@ -305,7 +352,7 @@ static const char *host_of(const struct review *r)
 
 static void check_address(const struct review *r, const struct dom *service, const char *name)
 {
-	const char *value = value_of(service, name), *host = host_of(r);
+	const char *value = value_of(service, name), *host = review_first_host(r);
 	const bool is_list = is_one_of(name, HOST_LISTS);
 	if (!host || (!is_list && !is_one_of(name, SITE_URLS)) || strstr(value, host) ||
 	    strchr(value, '*') ||
@@ -318,6 +365,18 @@ static void check_address(const struct review *r, const struct dom *service, con
 		review_remedy(finding, "set %s of %s to the site's address", name, service->key),
 		service->key, name,
 		is_list ? "*" : arena_printf(r->arena, "${DCOS_PREVIEW_URL:-https://%s}", host));
+}
+
+/* A program that the cluster has described gets PORT, and may read another name. */
+static void check_listener(const struct review *r, const struct dom *service, const char *name)
+{
+	const char *port = review_port_variable(r, service);
+	if (!r->is_dockerfile || !port || !dom_find(service, "expose") ||
+	    !is_one_of(name, LISTEN_PORTS) || cstr_eq(value_of(service, name), port))
+		return;
+	struct dom *finding = review_find(r, NULL, "%s reads its port from %s", service->key, name);
+	review_set_variable(review_remedy(finding, "set %s of %s to %s", name, service->key, port),
+			    service->key, name, port);
 }
 
 static void check_committed_secrets(const struct review *r)
@@ -339,7 +398,7 @@ static void check_committed_secrets(const struct review *r)
 void review_variables(const struct review *r)
 {
 	dom_each(review_services_of(r), service) {
-		if (review_runs_store(r, service))
+		if (review_runs_store(r, service) || review_serves_files(r, service))
 			continue;
 		check_modes(r, service);
 		const struct dom *names = review_names_of(r, service);
@@ -347,6 +406,12 @@ void review_variables(const struct review *r)
 			check_keys(r, service, names);
 		dom_each(names, name)
 			check_address(r, service, name->key);
+		/* Pydantic and Zod read names that the search misses. */
+		dom_each(dom_find(service, "environment"), variable)
+			if (!dom_find(names, variable->key))
+				check_listener(r, service, variable->key);
+		dom_each(dom_find(names, "PORT") ? NULL : names, name)
+			check_listener(r, service, name->key);
 	}
 	check_committed_secrets(r);
 }

@@ -11,6 +11,7 @@
 #include "net/base/file.h"
 #include "net/base/read_whole.h"
 #include "net/base/shell.h"
+#include "roles/compose/recipe/recipe.h"
 #include "roles/compose/review/review.h"
 #include "roles/master/git/job/job.h"
 #include "roles/node/machine/authorities.h"
@@ -205,6 +206,17 @@ struct dom *git_checkout_find(struct git_job *j, const char *const *patterns)
 	return found;
 }
 
+const struct dom *git_checkout_index(struct git_job *j)
+{
+	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
+	if (j->index)
+		return j->index;
+	(void)git_run(j, GIT_WORDS("-C", inside(j, GIT_TREE), "--work-tree=.", "ls-files", "-z"),
+		      &(struct git_io){ .out = &listing },
+		      &(struct err){ 0 }); /* the checkout has just listed them */
+	return j->index = recipe_index(&j->arena, GIT_TREE, buf_view(&listing));
+}
+
 struct dom *git_checkout_read_names(struct git_job *j)
 {
 	AUTO_BUF struct buf listing = { .max = LIMIT_GIT_LISTING_BYTES };
@@ -212,19 +224,19 @@ struct dom *git_checkout_read_names(struct git_job *j)
 	(void)git_run(j,
 		      GIT_WORDS("-C", inside(j, GIT_TREE), "--work-tree=.", "grep", "--threads=1",
 				"-IozE", review_reading_regex, "--", "*.js", "*.[cm]js", "*.ts",
-				"*.py", "*.php", "*.go", "*.rb", "*.rs", "*.java", "*.kt",
-				"*.prisma", "*application*.properties", "*application*.y*ml",
-				":!*node_modules/*", ":!*vendor/*", ":!*site-packages/*",
-				":!*.min.js", ":!*.test.*", ":!*.spec.*",
+				"*.[jt]sx", "*.vue", "*.py", "*.php", "*.go", "*.rb", "*.rs",
+				"*.java", "*.kt", "*.prisma", "*application*.properties",
+				"*application*.y*ml", ":!*node_modules/*", ":!*vendor/*",
+				":!*site-packages/*", ":!*.min.js", ":!*.test.*", ":!*.spec.*",
 				":(exclude,glob)**/test*/**"),
 		      &(struct git_io){ .out = &listing },
 		      &(struct err){ 0 }); /* only for advice; it also fails without a match */
 	size_t count = 0;
 	for (struct str rest = buf_view(&listing); rest.len > 0 && count < NAMES_FOUND;) {
 		struct dom *names = dom_open(files, shown_path(j, str_cut(&rest, '\0')), DOM_MAP);
-		const char *name = arena_str(&j->arena, review_name_in(str_cut(&rest, '\n')));
-		count += !dom_find(names, name);
-		dom_put_bool(names, name, true);
+		count -= names->count;
+		review_note_names(names, str_cut(&rest, '\n'));
+		count += names->count;
 	}
 	return files;
 }
@@ -232,6 +244,7 @@ struct dom *git_checkout_read_names(struct git_job *j)
 int git_checkout(struct git_job *j, const char *commit, struct dom *obstacles, struct err *e)
 {
 	const struct git_io io = { .file_bytes = LIMIT_GIT_TREE_BYTES };
+	j->index = NULL;
 	if (measure(j, commit, e) != 0 ||
 	    git_run(j,
 		    GIT_WORDS("--work-tree", inside(j, GIT_TREE), "read-tree", "--reset", "-u",

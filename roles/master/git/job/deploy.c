@@ -246,12 +246,14 @@ static int supply(struct git_job *j, const struct git_task *t, yyjson_val *produ
 	if (!t->host) {
 		const char *unstored = git_generate_lines(j, production, NULL); /* in a dry run */
 		dom_put_text(stand_ins, "variables", unstored[0] ? unstored : NULL);
-		if (!dom_find(git_agenda_row(j->record, j->id), "deployed"))
+		if (!dom_find(git_agenda_row(j->record, j->id), "deployed")) {
 			dom_put(stand_ins, "readNames", git_checkout_read_names(j));
+			dom_put(stand_ins, "index", dom_copy(git_checkout_index(j)));
+		}
 		dom_put(stand_ins, "candidates",
-			git_checkout_find(j,
-					  GIT_WORDS("*compose*.y*ml", "*Dockerfile*",
-						    "*/**/*compose*.y*ml", "*/**/*Dockerfile*")));
+			git_checkout_find(j, GIT_WORDS("*compose*.y*ml", "*[Dd]ockerfile*",
+						       "*/**/*compose*.y*ml",
+						       "*/**/*[Dd]ockerfile*")));
 		dom_each(dom_at(j->record, "settings.generate"), name)
 			dom_put_text(dom_open(stand_ins, "generated", DOM_LIST), NULL, name->text);
 		dom_put_text(stand_ins, "adviceFile", GIT_ADVICE);

@@ -43,6 +43,7 @@ struct git_job {
 	int64_t read_unix_us;      /* when the record was read: later wishes are not in it */
 	const char *stored_state;  /* the JSON that the leader has */
 	const char *preview_token; /* for the preview of the present task */
+	const struct dom *index;   /* of the present checkout, once it was asked for */
 	int turn_fd;
 	int64_t claim_at; /* this project's byte in the file of claims (cache.c) */
 	/* Asked every second while a preview is deployed. */
@@ -134,6 +135,7 @@ struct compose_disk git_checkout_disk(struct git_job *j);
 int git_checkout_write(struct git_job *j, const char *path, const char *text, struct err *e);
 /* The tree's paths that match these globs, outside of hidden directories; only the first few. */
 struct dom *git_checkout_find(struct git_job *j, const char *const *patterns);
+const struct dom *git_checkout_index(struct git_job *j); /* as from recipe_index */
 /* Maps the tree's files of code to the variables that they read; only the first few hundred. */
 struct dom *git_checkout_read_names(struct git_job *j);
 

@@ -60,14 +60,23 @@ static const char *command_of(const struct git_call *call)
 
 /* ---- the recipe ---- */
 
+static struct recipe_request request_for(struct git_job *j, const struct git_estate *from,
+					 const char *directory)
+{
+	AUTO_COMPOSE struct compose paths;
+	compose_init(&paths, &(struct compose_disk){ 0 }, GIT_TREE);
+	return (struct recipe_request){
+		.disk = git_checkout_disk(j),
+		.top = arena_strdup(&j->arena, compose_path(&paths, GIT_TREE, directory)),
+		.index = git_checkout_index(j),
+		.variables = dom_json_read(&j->arena, json_at(from->project, "variables.stored")),
+	};
+}
+
 static int write_recipe(struct git_job *j, const struct git_estate *from, const char *directory,
 			const char **out, struct err *e)
 {
-	const struct recipe_request request = {
-		.disk = git_checkout_disk(j),
-		.top = arena_printf(&j->arena, GIT_TREE "/%s", directory),
-		.variables = dom_json_read(&j->arena, json_at(from->project, "variables.stored")),
-	};
+	const struct recipe_request request = request_for(j, from, directory);
 	return recipe_write(&j->arena, &request, out, e);
 }
 
@@ -121,23 +130,43 @@ static int compare_recipe(struct git_job *j, const struct git_estate *from,
 	return is_edited ? git_leader_save_recipe(j, fresh, e) : 0; /* so it is said once */
 }
 
-/* The repository's only directory that has a recipe, or NULL. */
-static const char *find_application(struct git_job *j, const struct git_estate *from)
+/*
+ * The repository's only directory with a program that has a recipe or a Dockerfile; the advice adds
+ * its frontend. Without any program and if `takes_site`, the only one with a site. Else NULL.
+ */
+static const char *find_application(struct git_job *j, const struct git_estate *from,
+				    bool takes_site)
 {
-	const char *found = NULL, *recipe;
-	dom_each(git_checkout_find(j, GIT_WORDS("*/package.json", "*/requirements.txt",
-						"*/pyproject.toml", "*/index.php", "*/index.html")),
+	struct dom *programs = dom_new(&j->arena, DOM_MAP), *sites = dom_new(&j->arena, DOM_MAP);
+	const char *recipe;
+	dom_each(git_checkout_find(j, GIT_WORDS("*/Dockerfile", "*/package.json",
+						"*/requirements.txt", "*/pyproject.toml",
+						"*/index.php", "*/index.html", "*/composer.json")),
 		 file) {
 		const char *directory =
 			arena_str(&j->arena, str_n(file->text, strcspn(file->text, "/")));
-		if (cstr_eq(directory, found) ||
-		    write_recipe(j, from, directory, &recipe, &(struct err){ 0 }) != 0)
+		const struct recipe_request request = request_for(j, from, directory);
+		if (dom_find(programs, directory) || dom_find(sites, directory))
 			continue;
-		if (found)
-			return NULL;
-		found = directory;
+		if (recipe_is_frontend(&j->arena, &request))
+			dom_put_bool(sites, directory, true);
+		else if (str_ends(str_of(file->text), STR("/Dockerfile")) ||
+			 recipe_write(&j->arena, &request, &recipe, &(struct err){ 0 }) == 0)
+			dom_put_bool(programs, directory, true);
 	}
-	return found;
+	const struct dom *found = programs->first || !takes_site ? programs : sites;
+	return found->count == 1 ? found->first->key : NULL;
+}
+
+/* Whether the top has only a site or a launcher, and a directory has the server. */
+static bool has_inner_server(struct git_job *j, const struct git_estate *from, const char *recipe)
+{
+	if ((recipe && !strstr(recipe, "FROM caddy:")) || from->is_preview || from->pushed_at ||
+	    dom_at(j->record, "settings.context"))
+		return false;
+	const char *directory = find_application(j, from, false);
+	return directory && (strcasestr(directory, "server") || strcasestr(directory, "back") ||
+			     strcasestr(directory, "api"));
 }
 
 /* ---- choosing ---- */
@@ -193,16 +222,19 @@ static int refuse_empty_top(struct git_job *j, const struct git_estate *from,
 {
 	const char *command = command_of(call);
 	const struct dom *files = git_checkout_find(j, GIT_WORDS("**/*compose*.y*ml")),
-			 *dockerfiles = git_checkout_find(j, GIT_WORDS("**/*Dockerfile*"));
-	const struct dom *only = files->count == 1                          ? files->first
-				 : !files->first && dockerfiles->count == 1 ? dockerfiles->first
-									    : NULL;
+			 *dockerfiles = git_checkout_find(j, GIT_WORDS("**/*[Dd]ockerfile*"));
 	const char *directory =
-		files->first || dockerfiles->first ? NULL : find_application(j, from);
-	if ((only ? find_in_tree(j, only->text) : directory) && !from->is_preview &&
-	    !from->pushed_at && !dom_at(j->record, "settings.context"))
-		assume_source(j, call, only && files->first ? only->text : NULL,
-			      only && !files->first ? only->text : NULL, directory);
+		files->first ? NULL : find_application(j, from, !dockerfiles->first);
+	const char *inner = directory ? arena_printf(&j->arena, "%s/Dockerfile", directory) : NULL;
+	const char *only = files->count == 1                          ? files->first->text
+			   : inner && find_in_tree(j, inner)          ? inner
+			   : !files->first && dockerfiles->count == 1 ? dockerfiles->first->text
+								      : NULL;
+	directory = only ? NULL : directory;
+	if ((only ? find_in_tree(j, only) : directory) && !from->is_preview && !from->pushed_at &&
+	    !dom_at(j->record, "settings.context"))
+		assume_source(j, call, files->first ? only : NULL, files->first ? NULL : only,
+			      directory);
 	if (directory)
 		return err_set(e, E_INVALID,
 			       "the application is not at the top of the commit; run `%s remote "
@@ -221,7 +253,7 @@ static int refuse_empty_top(struct git_job *j, const struct git_estate *from,
 	return err_set(e, E_INVALID, "the commit has no compose.yaml or Dockerfile at its top; %s",
 		       only ? arena_printf(&j->arena, "run `%s remote %s %s`", command,
 					   files->first ? "-f" : "--dockerfile",
-					   shell_quote(&j->arena, only->text))
+					   shell_quote(&j->arena, only))
 			    : "add one, or name the file with -f or --dockerfile of `dcos compose "
 			      "remote`");
 }
@@ -278,10 +310,14 @@ static int choose_recipe(struct git_job *j, const struct git_estate *from,
 	struct err why = { 0 };
 	const int rc =
 		has_other_source ? E_NOTFOUND : write_recipe(j, from, context_of(j), out, &why);
-	const bool has_own_way = !dom_at(j->record, "settings.context") &&
-				 git_checkout_find(j, GIT_WORDS("**/*Dockerfile*"))->first;
+	const bool has_own_way =
+		!dom_at(j->record, "settings.context") &&
+		git_checkout_find(j, GIT_WORDS("**/*Dockerfile*", "dockerfile"))->first;
 	/* Beside a Dockerfile in a directory, an index.html is rather a document than the product. */
-	if (rc == E_NOTFOUND || (has_own_way && (rc != 0 || recipe_publishes_files(*out))))
+	if (rc == E_NOTFOUND ||
+	    (has_own_way &&
+	     (rc != 0 || recipe_publishes_files(*out) || find_in_tree(j, "dockerfile"))) ||
+	    has_inner_server(j, from, rc == 0 ? *out : NULL))
 		return refuse_empty_top(j, from, call, e);
 	if (rc != 0)
 		return err_set(e, rc, "%s", why.text);

@@ -9,7 +9,7 @@
 #define STARTS "\"scripts\": {\"start\": \"node a\"}"
 #define FLASK  "app.py", "app = Flask(__name__)", "requirements.txt", "flask"
 #define DJANGO(settings)                                                                           \
-	"manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "", "a/b.py", settings
+	"manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "a", "a/b.py", settings
 #define PHP(range) "index.php", "", "composer.json", ("{\"require\": {\"php\": \"" range "\"}}")
 
 /* clang-format off */
@@ -28,9 +28,35 @@ static const struct {
 	{ { "index.html", "", "forms/contact.php", "" }, "FROM php:" },
 	{ { "index.html", "", "package.json", "{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"koa\": \"2\"}}" }, "how its Node" },
 	{ { "public/index.php", "", "composer.json", "{\"require\": {\"tightenco/ziggy\": \"2\"}}", "package.json", "{\"scripts\": {\"build\": \"a\"}}" }, "./vendor\nRUN npm run build" },
+	{ { "index.html", "", "api/send.js", "export default function handler() {}" }, "api/send.js belongs to a program" },
+	{ { "index.html", "", "api/client.js", "fetch('/a')" }, "FROM caddy:" },
+	{ { "index.html", "", "a/b.js", "require('express')" }, "a/b.js belongs to a program" },
+	{ { "package.json", "{\"dependencies\": {\"express\": \"5\"}}", "src/a.js", "const port = process.env.A || 81\napp.listen(port)" }, "EXPOSE 81\nCMD exec node src/a.js\n" },
+	{ { "package.json", "{\"scripts\": {\"start\": \"nodemon --exec babel-node a.js --delay 2\"}}" }, "CMD exec babel-node a.js\n" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"vite build\"}, \"dependencies\": {\"koa\": \"2\"}}", "a.js", "app.listen(1)" }, "does not serve the site" },
+	{ { "package.json", "{" STARTS "}", "a.js", "static('client/dist')", "client/package.json", "\"build\"" }, "RUN cd client && npm install" },
+	{ { "package.json", "{" STARTS "}", "prisma/schema.prisma", "provider = \"sqlite\"\n url = a" }, "/app/prisma/dev.db\nVOLUME /app/sqlite\nEXPOSE 3000\nCMD prisma db push" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", "vite.config.js", "proxy: {'/api': 'http://api:81'}" }, "reverse_proxy @other api:81 {\n" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", "vite.config.js", "proxy: {target: 'http://b:1', rewrite: p => p.replace(/^\\/api/, '')}" }, "strip_prefix /api\n" },
+	{ { "package.json", "{" STARTS "}", "prisma/schema.prisma", "provider = \"sqlite\"" }, "/app/dev.db\nVOLUME" },
+	{ { "package.json", "{\"scripts\": {\"start\": \"a\", \"build\": \"prisma migrate deploy && next build\"}}" }, "$PATH && next build\n" },
+	{ { "package.json", "{\"scripts\": {\"start\": \"cd server && node a\"}}", "server/package.json", "{}" }, "RUN cd server && npm install\n" },
+	{ { "package.json", "{\"scripts\": {\"start\": \"ng serve\", \"build:prod\": \"a\"}, \"dependencies\": {\"@angular/core\": \"~10.1.3\"}}" }, "FROM node:16 AS build" },
+	{ { "package.json", "{" STARTS ", \"dependencies\": {\"better-sqlite3\": \"^11.7.0\"}}" }, "FROM node:22\n" },
+	{ { "package.json", "{" STARTS "}", "package-lock.json", "/jwa-1.4.1.tgz" }, "FROM node:24\n" },
+	{ { "package.json", "{" STARTS "}", "yarn.lock", "" }, "FROM node:26\nRUN npm install --global yarn@1\n" },
+	{ { "package.json", "{" STARTS "}", "yarn.lock", "", ".nvmrc", "24" }, "FROM node:24\nUSER" },
+	{ { FLASK }, "FROM python:3.15\n" },
+	{ { "app.py", "app = Flask(a)", "requirements.txt", "Pillow==11.0.0" }, "FROM python:3.12\n" },
+	{ { PHP("^8.1") }, "FROM php:8.5-apache\n" },
+	{ { FLASK, "Procfile", "web: python main.py", "main.py", "from app import app\nif a:\n app.run()" }, "--threads 4 'main:app'\n" },
+	{ { "requirements.txt", "", "a/b.py", "import c\napi = FastAPI()", "a/c.py", "" }, "ENV PYTHONPATH=/app/a\n" },
+	{ { "requirements.txt", "", "src/manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "src/a/wsgi.py", "a" }, "WORKDIR /app/src\n" },
+	{ { "app.py", "app = Flask(a)\nb = 'sqlite:///a.db'", "requirements.txt", "Flask-SQLAlchemy" }, "VOLUME /app/instance\n" },
+	{ { "home.html", "" }, "redir / /home.html\n" },
 	{ { "README", "" }, "no index.html" },
 	{ { "package.json", "{,}" }, "package.json is not JSON" },
-	{ { "package.json", "\xef\xbb\xbf{" STARTS "}" }, "FROM node:22\nUSER node\nCOPY --chown=node:node package.json package-lock.json* /app/" },
+	{ { "package.json", "\xef\xbb\xbf{" STARTS "}" }, "FROM node:26\nUSER node\nCOPY --chown=node:node package.json package-lock.json* /app/" },
 	{ { "package.json", "{" STARTS ", \"engines\": {\"node\": \">=18 <21\"}}" }, "FROM node:20\n" },
 	{ { "package.json", "{" STARTS ", \"engines\": {\"node\": \"12.x || ^14.1.0\"}}" }, "FROM node:12\n" },
 	{ { "package.json", "{" STARTS "}", ".nvmrc", "v24.1.0\r\n" }, "FROM node:24\n" },
@@ -45,7 +71,7 @@ static const struct {
 	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "KEY=1\nVITE_API=2" }, "./\nARG VITE_API\n#" },
 	{ { FLASK }, "RUN pip install gunicorn\n" },
 	{ { FLASK, "runtime.txt", "python-3.9.1" }, "FROM python:3.9\n" },
-	{ { FLASK, "pyproject.toml", "requires-python = \">=3.13\"", "uv.lock", "" }, "FROM python:3.13\n" },
+	{ { FLASK, "pyproject.toml", "requires-python = \">=3.13,<3.14\"", "uv.lock", "" }, "FROM python:3.13\n" },
 	{ { FLASK, "Procfile", "web: flask run" }, "--threads 4 'app:app'\n" },
 	{ { "app/__init__.py", "def create_app(config=None):", "Pipfile", "" }, "'app:create_app()'\n" },
 	{ { "main.py", "api = FastAPI(title='a')", "requirements.txt", "uvicorn[standard]" }, "requirements.txt\nCOPY" },
@@ -53,10 +79,10 @@ static const struct {
 	{ { "package.json", "{" STARTS "}", "a.js", "app.listen(5000, done)" }, "EXPOSE 5000\n" },
 	{ { "package.json", "{\"scripts\": {\"dev\": \"tsx watch src/a.ts\"}, \"dependencies\": {\"tsx\": \"4\"}}" }, "CMD exec tsx src/a.ts\n" },
 	{ { FLASK, "package.json", "{\"scripts\": {\"build\": \"a\"}}" }, "--from=build /app ./\n" },
-	{ { FLASK, "db.py", "sqlite3.connect('shop.db')" }, "ln -s sqlite/shop.db .\nVOLUME /app/sqlite\n" },
+	{ { FLASK, "db.py", "sqlite3.connect('shop.db')" }, "ln -s /app/sqlite/shop.db /app/shop.db\nVOLUME /app/sqlite\n" },
 	{ { "app.py", "app = Flask(__name__)", "requirements.txt", "Flask==1.1.2\npywin32==300" }, "FROM python:3.8\n" },
 	{ { "manage.py", "", "package.json", "{\"scripts\": {\"build\": \"a\"}}" }, "how its Python application starts" },
-	{ { DJANGO("MEDIA_ROOT = os.path.join(BASE_DIR, 'a', 'b')"), "requirements.txt", "" }, "USER 1000:1000\nEXPOSE" },
+	{ { DJANGO("MEDIA_ROOT = os.path.join(BASE_DIR, 'a', 'b')"), "requirements.txt", "" }, "END\nEXPOSE" },
 	{ { "app.py", "app = Flask(__name__)\nif __name__ == '__main__':\n db.drop_all(); db.create_all()\n app.run()", "requirements.txt", "" }, "CMD exec gunicorn" },
 	{ { DJANGO("X = 1"), "requirements.txt", "-r base.txt", "base.txt", "whitenoise" }, "CMD python manage.py collectstatic" },
 	{ { DJANGO("DATABASES = {\n'HOST': 'localhost'"), "requirements.txt", "django" }, "HOST=getenv(\"DB_HOST\")" },
@@ -76,10 +102,15 @@ static const char *recipe_of(struct arena *a, const char *const *paths_and_texts
 	struct dom *sent = dom_new(a, DOM_MAP), *files = dom_open(sent, "files", DOM_MAP);
 	struct err e = { 0 };
 	const char *recipe = NULL;
-	for (size_t i = 0; i < ARRAY_LEN(rows[0].files) && paths_and_texts[i]; i += 2)
+	AUTO_BUF struct buf paths = BUF_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(rows[0].files) && paths_and_texts[i]; i += 2) {
 		dom_put_text(files, paths_and_texts[i], paths_and_texts[i + 1]);
+		buf_printf(&paths, "%s%c", paths_and_texts[i], '\0');
+	}
 	compose_source_open(&c, &source, dom_json_value(a, sent));
-	const struct recipe_request request = { .disk = c.disk, .top = c.cwd };
+	const struct recipe_request request = { .disk = c.disk,
+						.top = c.cwd,
+						.index = recipe_index(a, c.cwd, buf_view(&paths)) };
 	return recipe_write(a, &request, &recipe, &e) == 0 ? recipe : arena_strdup(a, e.text);
 }
 

@@ -4,6 +4,7 @@
 #include "net/dom_json.h"
 #include "roles/compose/load/changes.h"
 #include "roles/compose/load/source.h"
+#include "roles/compose/recipe/recipe.h"
 #include "tests/lib/test.h"
 
 #define CODE "FROM a\nCOPY . /a\nCMD serve"
@@ -11,7 +12,7 @@
 /* clang-format off */
 static const struct repository {
 	const char *services; /* NULL: a lone Dockerfile */
-	const char *files[8]; /* paths and texts */
+	const char *files[10]; /* paths and texts */
 	const char *note;     /* part of one */
 	const char *flags;    /* all that the command has; NULL: there is none */
 } repositories[] = {
@@ -24,7 +25,7 @@ static const struct repository {
 	  "--set 'web.volumes./a=' --set 'job.volumes./a='" },
 	{ "web: {build: ., command: sh /code/run.sh, volumes: ['.:/code']}", { "Dockerfile", CODE }, "mounts its source",
 	  "--set 'web.volumes./code=' --set 'web.command='" },
-	{ "web: {build: ., volumes: ['.:/code']}", { "Dockerfile", "FROM a\nCOPY requirements.txt /code/\nCMD serve" }, "`COPY . /code`", NULL },
+	{ "web: {build: ., volumes: ['.:/code']}", { "Dockerfile", "FROM a\nCMD serve", "composer.json", "{}" }, "`COPY . /code`", NULL },
 	/* servers and settings for development */
 	{ "web: {build: ., command: npm run dev}", { "Dockerfile", CODE, "package.json", "{\"scripts\": {\"dev\": \"vite\"}}" }, "for development", "--set 'web.command='" },
 	{ "web: {build: {context: ., target: dev}}", { "Dockerfile", "FROM a AS dev\nCMD next dev\n" CODE }, "for development", "--set 'web.build.target='" },
@@ -45,6 +46,7 @@ static const struct repository {
 	{ "blog: {image: ghost}", { "Dockerfile", CODE }, "--images published", NULL },
 	{ "a: {image: x, expose: [1], restart: always}, b: {image: b, expose: [2], restart: always}", { "Dockerfile", CODE "\nEXPOSE 2" }, "no image has the code", "--set 'b.build=.'" },
 	{ "a: {image: a}, b: {image: b}", { "Dockerfile", CODE }, "--images published", NULL },
+	{ "a: {image: x/api}, b: {image: b}", { "api/Dockerfile", CODE, "b/dockerfile", CODE }, "no image has the code", "--set 'a.build=api' --set 'b.build=b' --set 'b.build.dockerfile=dockerfile'" },
 	{ "db: {image: postgres, restart: always}", { "ci/a.Dockerfile", "" }, "no image has the code", NULL },
 	{ "db: {image: postgres, restart: always}", { "Dockerfile", CODE "\nEXPOSE 81" }, "no image has the code",
 	  "--set 'web={\"build\":{\"context\":\".\"},\"env_file\":[{\"path\":\".env\",\"required\":false}],\"environment\":{\"PORT\":\"${PORT:-81}\"},"
@@ -56,6 +58,7 @@ static const struct repository {
 	{ "web: {build: .}", { "compose.prod.yml", "services: {web: {init: true}}" }, "seems meant", "-f compose.yaml -f compose.prod.yml" },
 	{ "web: {build: .}", { "compose.prod.yml", "services: {web: {build: ., expose: [1]}}" }, "seems meant", "-f compose.prod.yml --set 'web.restart=unless-stopped'" },
 	{ "web: {build: .}, job: {image: a}", { "compose.prod.yml", "services: {web: {build: .}}" }, "seems meant", "-f compose.yaml -f compose.prod.yml" },
+	{ "web: {build: ., command: a migrate}", { "Dockerfile", CODE, "compose.prod.yml", "services: {web: {build: ., command: b}}" }, "seems meant", "-f compose.yaml" },
 	{ NULL, { "Procfile", "release: echo 'a'; b\n" }, "before each release", "--pre-start 'echo '\\''a'\\''; b'" },
 	{ NULL, { "fly.toml", " destination = \"/data\"" }, "directory for data", "--volume /data" },
 	{ NULL, { "Dockerfile", CODE, "app.js", "process.env.JWT_SECRET + process.env.STRIPE_SECRET_KEY" }, "not set: JWT_SECRET;", "--generate JWT_SECRET --set 'web.environment.JWT_SECRET=\"${JWT_SECRET}\"'" },
@@ -71,6 +74,7 @@ static const struct dom *review_of(struct arena *a, const struct repository *r, 
 	AUTO_COMPOSE struct compose c;
 	struct compose_source source;
 	struct dom *sent = dom_new(a, DOM_MAP), *files = dom_open(sent, "files", DOM_MAP);
+	AUTO_BUF struct buf paths = BUF_INIT;
 	struct dom *candidates = dom_new(a, DOM_LIST), *names = dom_new(a, DOM_MAP);
 	dom_put_text(
 		files, "compose.yaml",
@@ -79,25 +83,27 @@ static const struct dom *review_of(struct arena *a, const struct repository *r, 
 		dom_put_text(files, r->files[i], r->files[i + 1]);
 		dom_put_text(candidates, NULL, r->files[i]);
 		for (const char *at = r->files[i + 1]; (at = strstr(at, "process.env.")); at++)
-			dom_put_bool(dom_open(names, r->files[i], DOM_MAP),
-				     arena_str(a, review_name_in(str_n(at, strcspn(at, " ")))),
-				     true);
+			review_note_names(dom_open(names, r->files[i], DOM_MAP),
+					  str_n(at, strcspn(at, " ")));
+		buf_printf(&paths, "%s%c", r->files[i], '\0');
 	}
 	compose_source_open(&c, &source, dom_json_value(a, sent));
 	c.collects = true;
 	dom_put_text(c.variables, COMPOSE_CHANGES_VARIABLE, changes);
-	EQ_INT(compose_source_load(&c, &source, "shop"), 0);
-	const struct dom *advice =
-		review_repository(&(struct review){ .compose = &c,
-						    .request.name = "shop",
-						    .candidates = candidates,
-						    .read_names = names,
-						    .disk = c.disk,
-						    .arena = a,
-						    .command = "dcos compose",
-						    .group = "/shop",
-						    .is_dockerfile = !r->services,
-						    .is_first = true });
+	EQ_INT(compose_source_load(&c, &source, "shop") != 0, strstr(r->note, "profile") != NULL);
+	const struct dom *advice = review_repository(&(struct review){
+		.compose = &c,
+		.request.name = "shop",
+		.candidates = candidates,
+		.read_names = names,
+		.index = recipe_index(a, c.cwd, buf_view(&paths)),
+		.domains = r->services && strstr(r->services, "ports") ? "a.test" : NULL,
+		.disk = c.disk,
+		.arena = a,
+		.command = "dcos compose",
+		.group = "/shop",
+		.is_dockerfile = !r->services,
+		.is_first = true });
 	*out_notes = dom_json_text(a, c.notes);
 	return advice;
 }
@@ -118,8 +124,12 @@ TEST(compose_review, only_a_remedy_that_loses_nothing_is_in_the_command)
 	}
 }
 
-#define PG                  "package.json", "{\"dependencies\": {\"pg\": \"8\"}}"
-#define READS               "app.js", "process.env.DATABASE_URL"
+#define PG    "package.json", "{\"dependencies\": {\"pg\": \"8\"}}"
+#define READS "app.js", "process.env.DATABASE_URL"
+#define DJANGO                                                                                     \
+	"manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "a", "a/b.py",              \
+		"DATABASES = 'backends.sqlite3'"
+#define SERVED(more)        "web: {build: ., expose: [81], restart: always" more "}"
 #define POSTGRES(variables) "db: {image: postgres, restart: always, environment: {" variables "}}"
 
 /* clang-format off */
@@ -136,7 +146,49 @@ static const struct { struct repository repository; const char *has[3], *lacks; 
 	  { "postgres://postgres:a1@db:5432/b" }, "image" },
 	/* none is needed, or nothing could lead to it */
 	{ { "web: {build: ., environment: [DATABASE_URL=postgres://u:*p@far.internal/a]}", { "Dockerfile", CODE, PG }, .note = "[]" }, { NULL }, "db" },
-	{ { "web: {build: ., depends_on: [db]}, " POSTGRES("POSTGRES_PASSWORD: a1"), { "Dockerfile", CODE, PG, READS }, .note = "[]" }, { NULL }, "db" },
+	{ { "web: {build: ., depends_on: [db]}, " POSTGRES("POSTGRES_PASSWORD: a1"), { "Dockerfile", CODE, PG, "a.js", "process.env.DATABASE_URL || 'pg://u@db/a'" }, .note = "[]" }, { NULL }, "db" },
+	{ { "web: {build: ., depends_on: [db]}, " POSTGRES("POSTGRES_PASSWORD: a1"), { "Dockerfile", CODE, PG, READS }, .note = "suggests" }, { "a1@db:5432" }, NULL },
+	{ { NULL, { "Dockerfile", CODE, "index.php", "<?php new mysqli('localhost')" }, .note = "index.php connects" }, { NULL }, "db" },
+	/* a new server suits the code */
+	{ { NULL, { "Dockerfile", CODE, PG, "a.js", "process.env.DB_URL , ssl: {rejectUnauthorized: false}" }, .note = "suggests" }, { "ssl=on" }, NULL },
+	{ { NULL, { "Dockerfile", CODE, "package.json", "\"mysql2\"", "a.js", "process.env.DB_URL", "a.sql", "\nUSE `shop`;\nCREATE TABLE `a`" }, .note = "suggests" },
+	  { "./a.sql:/docker-entrypoint-initdb.d", "MYSQL_DATABASE: shop", "3306/shop" }, NULL },
+	{ { NULL, { "Dockerfile", CODE, PG, READS, "a.sql", "CREATE DATABASE a; CREATE TABLE a" }, .note = "suggests" }, { "postgres:" }, "a.sql" },
+	/* the repository's Dockerfile with a server, settings, data and migrations for production */
+	{ { SERVED(", command: python manage.py runserver 0:81"), { "Dockerfile", "FROM a\nWORKDIR /a\nCOPY . .\nUSER b", DJANGO }, .note = "for development" },
+	  { "migrate --noinput); do sleep 2; done; exec gunicorn --bind 0.0.0.0:81 --threads 4 a.wsgi", "RUN pip install gunicorn\\\\nUSER b", "VOLUME /a/sqlite" }, NULL },
+	{ { SERVED(""), { "Dockerfile", "FROM a\nCOPY . /a\nCMD [\"/a/b.sh\"]", "b.sh", "uvicorn a:b --reload --port 81" }, .note = "for development" }, { "sed -i 's| --reload||'" }, NULL },
+	{ { SERVED(""), { "Dockerfile", "FROM a\nCOPY . /a\nENTRYPOINT [\"python\"]\nCMD [\"b.py\"]", "b.py", "app = Flask(b)\nif a:\n app.run()" }, .note = "for development" },
+	  { "web.entrypoint", "0.0.0.0:81 --threads 4 'b:app'" }, NULL },
+	{ { SERVED(", volumes: ['.:/code']"), { "Dockerfile", "FROM a\nCOPY requirements.txt /code/\nCMD serve" }, .note = "mounts its source" }, { "COPY . /code", "\"web.volumes./code\":\"\"" }, NULL },
+	{ { SERVED(", volumes: ['./b:/a/b']"), { "Dockerfile", CODE, "b/c.py", "" }, .note = "its image has too" }, { "\"web.volumes./a/b\":\"\"" }, NULL },
+	{ { SERVED(""), { "Dockerfile", CODE, "b/c.js", "require('sqlite3')\npath.join(__dirname, '..', 'rows', 'a.db')\nmulter({dest: 'uploads/'})" }, .note = "SQLite in rows/a.db" },
+	  { "VOLUME /a/rows", "\"web.volumes./a/uploads\":\"/a/uploads" }, NULL },
+	{ { SERVED(""), { "Dockerfile", CODE "\nCOPY .env ." }, .note = "copies .env" }, { "dockerfile_inline" }, ".env" },
+	{ { SERVED(", depends_on: [b]") ", b: {image: b, profiles: [c]}", { "Dockerfile", CODE }, .note = "profile is off" }, { "b.profiles" }, NULL },
+	{ { "web: {build: ., volumes: ['.:/a']}, b: {image: nginx, volumes: ['.:/a']}", { "Dockerfile", "FROM php:8-fpm\nWORKDIR /a", "index.php", "a", "composer.json", "{}" }, .note = "mounts its source" },
+	  { "-apache", "\"b\":\"\"" }, NULL },
+	{ { SERVED(", command: poetry run flask run"), { "Dockerfile", "FROM a\nENV A=/a\nWORKDIR $A\nCOPY . ${A}", "app.py", "app = Flask(b)\nc = sqlite3.connect('a.db')" }, .note = "for development" },
+	  { "RUN poetry run pip install gunicorn", "exec poetry run gunicorn", "VOLUME /a/sqlite" }, NULL },
+	{ { SERVED(""), { "Dockerfile", "FROM a\nCOPY . /app\nCMD node dist/a", "package.json", "{\"scripts\": {\"build\": \"a\", \"start\": \"node dist/a\"}}" }, .note = "nothing builds" }, { "RUN npm run build" }, NULL },
+	{ { "db: {image: postgres, volumes: ['.:/a']}, tool: {image: b, expose: [1]}", { "Dockerfile", CODE "\nEXPOSE 2" }, .note = "no image has the code" }, { "\"web\":" }, NULL },
+	{ { "db: {image: postgres}", { "Dockerfile", CODE, "a.js", "app.listen(3001)" }, .note = "no EXPOSE" }, { "!override [3001]" }, NULL },
+	{ { SERVED(", command: flask --debug run --host=0.0.0.0"), { "Dockerfile", "FROM a\nCOPY . /a", "app.py", "app = Flask(b)" }, .note = "for development" }, { "gunicorn" }, "--host" },
+	{ { SERVED(""), { "Dockerfile", "FROM node:22\nCOPY . /app", "package.json", "{\"scripts\": {\"start\": \"node a\"}}" }, .note = "[]" }, { "exec npm run start" }, NULL },
+	{ { SERVED(", environment: [DATABASE_URL=postgres://far.internal/a]"), { "Dockerfile", CODE, "package.json", "{}", "prisma/schema.prisma", "\"postgresql\"" }, .note = "nothing migrates" },
+	  { "npx prisma db push && exit", "web.depends_on.migrate" }, NULL },
+	{ { "a: {image: x/a}, api: {image: x/b}", { "Dockerfile", CODE, "Dockerfile.api", CODE }, .note = "no image has the code" }, { "\"api.build.dockerfile\":\"Dockerfile.api", "\"a.build\"" }, NULL },
+	{ { POSTGRES("POSTGRES_PASSWORD: a1"), { "package.json", "{\"scripts\": {\"start\": \"node a\"}}", "prisma/schema.prisma", "\"postgresql\"", READS }, .note = "nothing migrates" },
+	  { "npx prisma db push && exit", "migrate.environment.DATABASE_URL" }, NULL },
+	/* pages beside an API */
+	{ { "api: {build: a, expose: [81]}", { "a/Dockerfile", CODE, "client/package.json", "{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"vue\": \"3\"}}",
+	    "client/a.js", "process.env.VITE_API_URL || 'https://old.test/v1'" }, .note = "the pages in client" }, { "reverse_proxy @other api:81", "${VITE_API_URL:-http://localhost:81/v1}" }, "old.test" },
+	{ { "api: {build: a, ports: ['81:81']}", { "a/Dockerfile", CODE, "client/package.json", "{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"next\": \"16\"}}",
+	    "client/a.js", "process.env.NEXT_PUBLIC_API_URL" }, .note = "the pages in client" }, { "frontend=a.test:3000", "api=api.a.test:81", ":-https://api.a.test}" }, NULL },
+	/* sites */
+	{ { "api: {build: a, ports: ['81:81']}, jupyter: {build: b, ports: ['82:82']}", { "a/Dockerfile", CODE, "b/Dockerfile", CODE }, .note = "the domain names no" }, { "api=a.test:81" }, "jupyter.a.test" },
+	{ { "api: {build: a, ports: ['81:81']}, front: {build: {context: b, args: [API=http://localhost:81/v1]}, ports: ['82:80']}", { "a/Dockerfile", CODE, "b/Dockerfile", CODE }, .note = "localhost:81" },
+	  { "front=a.test:80", "https://api.a.test/v1" }, NULL },
 	{ { NULL, { "Dockerfile", CODE, PG }, .note = "suggests PostgreSQL" }, { NULL }, "db" },
 	/* an env file after its example, without the example's secrets */
 	{ { "web: {build: ., env_file: .env}", { "Dockerfile", CODE, ".env.example", "\xef\xbb\xbf" "ADMIN_PASSWORD=known\r\nSTRIPE_KEY=known\r\nMAILPWD_2=known\r\nDEBUG=True\r\nTZ=UTC" }, .note = ".env" },

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What this file misses, the running service shows (dist/docs/compose-written.md). */
+#include "roles/compose/recipe/recipe_int.h"
+
+#define DIRECTORIES_MAX 10
+#define UPLOADS         "^(?:.*/)?([uU]ploads?|uploaded_\\w+|media|mediafiles|attachments)$"
+#define TAKES_UPLOADS                                                                              \
+	"multer|formidable|fileupload|request.files|UploadFile|move_uploaded_file|FormFile|"       \
+	"MultipartFile|writeFile"
+#define PLAIN_PATH   "^(\\w[\\w./-]*)$"
+#define BESIDE_FILE  "(__dirname|__DIR__|__file__|root_path|basedir)"
+#define PATH_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./"
+
+/* Appends the names of `path`. Returns false if they lead above the top. */
+static bool walk(struct buf *to, struct str path)
+{
+	while (path.len > 0) {
+		const struct str name = str_cut(&path, '/');
+		if (str_eq_c(name, "..") && to->len == 0)
+			return false;
+		if (str_eq_c(name, ".."))
+			to->len = (size_t)str_rfind(buf_view(to), '/');
+		else if (name.len > 0 && !str_eq_c(name, "."))
+			buf_printf(to, "/" STR_FMT, STR_ARG(name));
+	}
+	return true;
+}
+
+/*
+ * The path that a hit's line spells, which ends with the hit's text: a literal, or literals that are
+ * joined to the file's own directory or to the working directory. NULL if it is anything else.
+ */
+static const char *path_in(const struct recipe *r, const struct dom *hit)
+{
+	AUTO_BUF struct buf path = BUF_INIT;
+	const char *line = dom_text(hit, "line", ""), *file = dom_text(hit, "file", "");
+	const char *last = dom_text(hit, "text", ""), *beside = recipe_find(r, line, BESIDE_FILE);
+	const char *anchor =
+		beside ? beside : recipe_find(r, line, "(cwd\\(\\)|BASE_DIR|join\\(['\"])");
+	if (!anchor)
+		return last[0] == '/' ||
+				       recipe_find(r, line,
+						   "(join\\(|resolve\\(| / |\\+|\\{\\w+\\})") ||
+				       !walk(&path, str_of(last)) || path.len == 0
+			       ? NULL
+			       : arena_str(r->arena, str_from(buf_view(&path), 1));
+	bool is_inside = walk(&path, str_of(beside ? arena_printf(r->arena, "%s/..", file) : ""));
+	for (const char *at = strstr(line, anchor); is_inside && (at = strpbrk(at, "'\""));) {
+		const struct str literal = str_n(at + 1, strspn(at + 1, PATH_LETTERS));
+		if (literal.p[literal.len] != *at || !walk(&path, literal))
+			return NULL;
+		if (str_ends(literal, str_of(last)))
+			return path.len > 0 ? arena_str(r->arena, str_from(buf_view(&path), 1))
+					    : NULL;
+		at += literal.len + strlen("''");
+	}
+	return NULL;
+}
+
+/* Whether the commit has files there that a volume would hide from later commits. */
+static bool has_files_in(const struct recipe *r, const char *directory)
+{
+	const char *prefix = arena_printf(r->arena, "%s/", directory);
+	dom_each(dom_find(r->request->index, "files"), file) {
+		const char *path = recipe_own_path(r->request, file);
+		if (path && cstr_starts(path, prefix) &&
+		    !recipe_find(r, path, "(/\\.git\\w+|/\\.keep|\\.(db|sqlite3?)(-\\w+)?)$"))
+			return true;
+	}
+	return false;
+}
+
+/* ---- uploads ---- */
+
+static void add_directory(const struct recipe *r, struct dom *found, const char *path)
+{
+	if (!recipe_find(r, path, PLAIN_PATH) || strchr(path, '.') ||
+	    found->count >= DIRECTORIES_MAX || recipe_has_code_in(r->request, path))
+		return;
+	dom_each(found, other)
+		if (cstr_starts(path, other->text) && strchr("/", path[strlen(other->text)]))
+			return;
+	dom_put_text(found, NULL, path);
+}
+
+struct dom *recipe_upload_directories(struct arena *a, const struct recipe_request *request)
+{
+	const struct recipe r = { .request = request, .arena = a };
+	struct dom *found = dom_new(a, DOM_LIST);
+	for (struct str rest = str_of(recipe_read(&r, ".gitignore")); rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n');
+		while (line.len > 0 && strchr(" */", line.p[line.len - 1]))
+			line.len--;
+		const char *path = arena_str(a, str_from(line, str_starts(line, STR("/"))));
+		if ((strstr(path, "pload") || strstr(path, "media") || strstr(path, "attach")) &&
+		    recipe_find(&r, path, UPLOADS))
+			add_directory(&r, found, path);
+	}
+	if (!recipe_first_hit(&r, TAKES_UPLOADS, "(.)"))
+		return found;
+	dom_each(dom_find(request->index, "files"), file) {
+		const char *path = recipe_own_path(request, file);
+		if (path && strstr(path, "ploads/"))
+			add_directory(&r, found, recipe_find(&r, path, "^((?:.*?/)?[uU]ploads)/"));
+	}
+	dom_each(recipe_search(a, request, "dest|null,|UPLOAD_|upload_|uploadDir|uploadsDir|_dir",
+			       "(?:dest\\w*:|\\(null,|(?:UPLOAD|upload|target)\\w*['\"\\]]* *=).*"
+			       "['\"]([\\w./-]+?)/?['\"][)}; ,]*$"),
+		 hit) {
+		const char *path = path_in(&r, hit);
+		if (path &&
+		    (strcasestr(path, "upload") || (strchr(path, '/') && !has_files_in(&r, path))))
+			add_directory(&r, found, path);
+	}
+	return found;
+}
+
+/* ---- SQLite ---- */
+
+/* Flask-SQLAlchemy 3 keeps a relative SQLite file in the directory `instance`. */
+static bool has_instance(const struct recipe *r, const struct dom *hit)
+{
+	return (recipe_python_requires(r, "flask-sqlalchemy") ||
+		recipe_python_requires(r, "flask_sqlalchemy")) &&
+	       recipe_find(r, dom_text(hit, "line", ""), "['\"=](sqlite:///[\\w.])") &&
+	       !recipe_find(r, recipe_read(r, "requirements.txt"),
+			    "^([Ff]lask.[SQLAsqla]{4}lchemy==[012])");
+}
+
+static const char *file_of_prisma(const struct recipe *r)
+{
+	const char *schema = recipe_read(r, "prisma/schema.prisma");
+	if (!strstr(schema, "\"sqlite\""))
+		return NULL;
+	const char *name =
+		recipe_find(r,
+			    arena_printf(r->arena, "%s%s%s", schema, recipe_read(r, ".env"),
+					 recipe_read(r, ".env.example")),
+			    "^[^#/]*file:(?:\\./)?(\\w[\\w/-]*\\.\\w+)");
+	/* Since Prisma 7, the schema has no address, and a path begins at the top. */
+	return arena_printf(r->arena, "%s%s",
+			    recipe_find(r, schema, "^\\s*(url) *=") ? "prisma/" : "",
+			    name ? name : "dev.db");
+}
+
+const char *recipe_find_sqlite(struct arena *a, const struct recipe_request *request)
+{
+	const struct recipe r = { .request = request, .arena = a };
+	if (file_of_prisma(&r))
+		return file_of_prisma(&r);
+	if (recipe_django_start(&r) || !recipe_first_hit(&r, "sqlite|SQLite", "(.)"))
+		return NULL;
+	dom_each(recipe_search(a, request, ".db|.sqlite",
+			       "(?:['\"]|^\\w+=|sqlite\\S*?:///|sqlite:)([\\w./"
+			       "-]+\\.(?:db|sqlite3?))(?:['\"]|$)"),
+		 hit) {
+		const char *path = has_instance(&r, hit) ? "instance" : path_in(&r, hit);
+		const bool is_module =
+			recipe_find(&r, dom_text(hit, "line", ""), "(require\\(|import |from )");
+		if (recipe_find(&r, path, PLAIN_PATH) && !is_module)
+			return path;
+	}
+	return NULL;
+}
+
+/* A volume over a directory with code would hide new code, so there the file becomes a link. */
+void recipe_keep_sqlite(struct recipe *r)
+{
+	const char *file = recipe_find_sqlite(r->arena, r->request);
+	const char *directory = cstr_eq(file, "instance") ? file : recipe_find(r, file, "^(.+)/");
+	if (directory && (directory == file || !has_files_in(r, directory))) {
+		recipe_add_volume(r, directory, "");
+	} else if (file) {
+		const char *path = arena_printf(r->arena, "%s/%s", r->home, file);
+		const char *kept =
+			arena_printf(r->arena, "%s/sqlite%s", r->home, strrchr(path, '/'));
+		recipe_add_volume(r, "sqlite",
+				  arena_printf(r->arena,
+					       " && if [ -e %s ]; then mv %s %s; fi && ln -s %s %s",
+					       path, path, kept, kept, path));
+	}
+}
+
+const char *recipe_amend_sqlite(struct arena *a, const struct recipe_request *request,
+				const struct recipe_image *image)
+{
+	struct recipe r = { .request = request, .arena = a, .home = image->home, .text = BUF_INIT };
+	recipe_keep_sqlite(&r);
+	return recipe_finish(&r);
+}

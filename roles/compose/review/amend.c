@@ -1,0 +1,381 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* These remedies keep a repository's Dockerfile, and add lines to a copy of it. */
+#include "net/base/shell.h"
+#include "net/dom_json.h"
+#include "net/json.h"
+#include "roles/compose/review/review_int.h"
+
+#define SERVERS       "gunicorn uvicorn daphne hypercorn uwsgi waitress fastapi apache2 fpm"
+#define MIGRATES      "migrate upgrade push"
+#define PLAIN_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./:=,"
+
+static bool can_amend(const struct review *r, const struct dom *service)
+{
+	const struct review_image image = review_image_of(r, service);
+	return image.builder == service && !review_has_recipe(service) &&
+	       image.dockerfile.len > 0 && str_is_text(image.dockerfile);
+}
+
+static void amend(const struct review *r, struct dom *remedy, const struct dom *service,
+		  const char *lines)
+{
+	const struct str text = review_image_of(r, service).dockerfile;
+	const char *target = dom_text(service, "build.target", NULL);
+	dom_put_bool(remedy, "keepsProgram", true);
+	if (!lines[0])
+		return;
+	if (target)
+		review_edit(remedy, "--set", "%s.build.target=", service->key);
+	review_set_dockerfile(
+		remedy, service,
+		arena_printf(r->arena, STR_FMT "\n%s%s", STR_ARG(text),
+			     target ? arena_printf(r->arena, "FROM %s\n", target) : "", lines));
+	if (strstr(lines, "DJANGO_SETTINGS_MODULE") &&
+	    dom_at(service, "environment.DJANGO_SETTINGS_MODULE"))
+		review_set_variable(remedy, service->key, "DJANGO_SETTINGS_MODULE",
+				    "production_settings");
+}
+
+/* Whether a mount or a VOLUME has this path of the image. */
+static bool is_mounted(const struct review *r, const struct dom *service, const char *path)
+{
+	dom_each(dom_find(service, "volumes"), mount)
+		if (review_is_within(path, dom_text(mount, "target", "?")))
+			return true;
+	dom_each(review_image_of(r, service).instructions, instruction)
+		dom_each(cstr_eq(instruction->first->text, "VOLUME") ? instruction : NULL, word)
+			if (review_is_within(path, word->text) || strchr(word->text, '$'))
+				return true;
+	return false;
+}
+
+/* Workers share its code. */
+static bool is_main_program(const struct review *r, const struct dom *service)
+{
+	const struct dom *first = NULL;
+	dom_each(review_services_of(r), other)
+		if (cstr_eq(dom_text(other, "build.context", "?"),
+			    dom_text(service, "build.context", "")) &&
+		    (!first || (!review_port_of(r, first) && review_port_of(r, other))))
+			first = other;
+	return first && (service == first || dom_find(service, "ports")) &&
+	       !review_serves_files(r, service);
+}
+
+/* What comes before a command of Python, so that it finds the application's packages. */
+static const char *runner_of(const struct review *r, const struct dom *service)
+{
+	const char *program = review_program_text(r, service);
+	return review_text_mentions(program, "poetry")   ? "poetry run "
+	       : review_text_mentions(program, "pipenv") ? "pipenv run "
+	       : review_text_mentions(program, "uv")     ? "uv run "
+							 : "";
+}
+
+/* Its `home` is NULL if the Dockerfile does not show where the code is. */
+static struct recipe_image describe_image(const struct review *r, const struct dom *service)
+{
+	const struct review_image image = review_image_of(r, service);
+	const struct recipe_request code = review_code_of(r, service);
+	const char *django = recipe_django_directory(&code);
+	struct recipe_image found = {
+		.home = review_path_in_image(
+			r, &image, compose_path(r->compose, image.context, django ? django : ".")),
+		.port = review_port_of(r, service),
+		.pip = strstr(arena_str(r->arena, image.dockerfile), "uv sync") ||
+				       runner_of(r, service)[0] == 'u'
+			       ? "uv pip"
+			       : arena_printf(r->arena, "%spip", runner_of(r, service)),
+	};
+	if (!found.home && !cstr_eq(image.workdir, "/") && !strchr(image.workdir, '$'))
+		found.home = image.workdir;
+	dom_each(image.instructions, instruction)
+		if (cstr_eq(instruction->first->text, "USER"))
+			found.user = instruction->last->text;
+	return found;
+}
+
+/* ---- commands ---- */
+
+/* The service's command or entrypoint as a script for the shell; NULL if that would show a secret. */
+static const char *script_of(const struct review *r, const struct dom *own, struct str of_image)
+{
+	AUTO_BUF struct buf line = BUF_INIT;
+	const struct dom *words = own;
+	yyjson_val *json;
+	if (!dom_is(own, DOM_LIST)) {
+		AUTO_BUF struct buf joined = BUF_INIT;
+		while (of_image.len > 0) {
+			struct str part = str_cut(&of_image, '\n');
+			while (part.len > 0 && strchr("\r \\", part.p[part.len - 1]))
+				part.len--;
+			buf_printf(&joined, "%s" STR_FMT, joined.len > 0 ? " " : "",
+				   STR_ARG(str_trim(part)));
+		}
+		const char *text = arena_strdup(r->arena, buf_cstr(&joined));
+		if (text[0] != '[' ||
+		    json_parse_in(r->arena, str_of(text), &json, &(struct err){ 0 }) != 0)
+			return text;
+		words = dom_json_read(r->arena, json);
+	}
+	dom_each(words, word) {
+		if (!word->text || (word->marks & COMPOSE_HIDDEN))
+			return NULL;
+		const bool is_plain =
+			word->text[0] && !word->text[strspn(word->text, PLAIN_LETTERS)];
+		buf_printf(&line, "%s%s", line.len > 0 ? " " : "",
+			   is_plain ? word->text : shell_quote(r->arena, word->text));
+	}
+	if (words->count == 3 && review_text_mentions(words->first->text, "sh bash") &&
+	    cstr_eq(words->first->next->text, "-c"))
+		return words->last->text;
+	return arena_strdup(r->arena, buf_cstr(&line));
+}
+
+struct review_start {
+	const char *key;    /* "command" or "entrypoint" */
+	const char *script; /* or NULL */
+};
+
+/* An entry point that is a script of the commit runs the command; any other is a part of it. */
+static struct review_start start_of(const struct review *r, const struct dom *service)
+{
+	const struct review_image image = review_image_of(r, service);
+	const struct dom *own = dom_find(service, "entrypoint");
+	const char *entrypoint = script_of(r, own, image.program.entrypoint);
+	const char *command = script_of(r, dom_find(service, "command"),
+					dom_is(own, DOM_LIST) ? STR("") : image.program.command);
+	if (entrypoint && command && !entrypoint[0] && !command[0] &&
+	    str_starts(image.program.base, STR("php:")))
+		command = strstr(arena_str(r->arena, image.program.base), "fpm") ? "php-fpm"
+			  : strstr(arena_str(r->arena, image.program.base), "apache")
+				  ? "apache2-foreground"
+				  : "";
+	if (!entrypoint || !command)
+		return (struct review_start){ 0 };
+	if (!entrypoint[0] ||
+	    (command[0] && (strstr(entrypoint, "entry") || strstr(entrypoint, ".sh"))))
+		return (struct review_start){ "command", command[0] ? command : NULL };
+	return (struct review_start){ "entrypoint",
+				      arena_printf(r->arena, "%s %s", entrypoint, command) };
+}
+
+static void set_start(struct dom *remedy, const struct dom *service, const char *key,
+		      const char *before, const char *script)
+{
+	const bool is_simple = !strpbrk(script, ";&|\n") && !cstr_starts(script, "exec ") &&
+			       !memchr(script, '=', strcspn(script, " "));
+	review_set_script(remedy, service->key, key,
+			  arena_printf(remedy->arena, "%s%s" STR_FMT, before,
+				       is_simple ? "exec " : "",
+				       STR_ARG(str_trim(str_of(script)))));
+	if (cstr_eq(key, "entrypoint") && review_has_command(service))
+		review_edit(remedy, "--set", "%s.command=", service->key);
+}
+
+/* ---- the remedies ---- */
+
+/* A mount would hide the settings. */
+static const char *django_lines(const struct review *r, const struct dom *service)
+{
+	const struct recipe_request code = review_code_of(r, service);
+	const struct recipe_image image = describe_image(r, service);
+	if (!image.home || is_mounted(r, service, image.home) ||
+	    strstr(dom_text(service, "build.dockerfile_inline", ""), "production_settings"))
+		return "";
+	return recipe_amend_django(r->arena, &code, &image);
+}
+
+void review_offer_django(const struct review *r, struct dom *finding, const struct dom *service)
+{
+	const char *lines = can_amend(r, service) ? django_lines(r, service) : "";
+	if (lines[0])
+		amend(r,
+		      review_remedy(finding, "give Django in %s settings for production",
+				    service->key),
+		      service, lines);
+}
+
+void review_offer_server(const struct review *r, struct dom *finding, const struct dom *service)
+{
+	if (!can_amend(r, service))
+		return;
+	const struct recipe_request code = review_code_of(r, service);
+	const struct review_start start = start_of(r, service);
+	struct recipe_image image = describe_image(r, service);
+	image.home = image.home ? image.home : ".";
+	struct recipe_swap swap = recipe_swap_server(r->arena, &code, &image, start.script);
+	const char *script = NULL;
+	if (!swap.old) {
+		swap = recipe_swap_server(r->arena, &code, &image, review_program_text(r, service));
+		script = swap.old ? review_script_with(r, service, swap.old) : NULL;
+		if (!script || strpbrk(swap.old, "|'[*\\") || strpbrk(swap.new, "|&\"\\"))
+			return;
+	}
+	struct dom *remedy =
+		review_remedy(finding, "start %s %s", service->key,
+			      swap.new[0] ? "by a server for production" : "without --reload");
+	const char *lines =
+		arena_printf(r->arena, "%s%s", swap.lines,
+			     strstr(swap.old, "runserver") ? django_lines(r, service) : "");
+	if (script) {
+		AUTO_BUF struct buf plain = BUF_INIT;
+		for (const char *at = swap.new; *at; at++)
+			buf_putc(&plain, *at == '\'' ? '"' : *at);
+		lines = arena_printf(
+			r->arena, "%s%sRUN sed -i 's|%s|%s|' $(command -v %s || echo %s)\n%s",
+			lines, image.user ? "USER root\n" : "", swap.old, buf_cstr(&plain), script,
+			script, image.user ? arena_printf(r->arena, "USER %s\n", image.user) : "");
+	} else {
+		const char *at = strstr(start.script, swap.old);
+		set_start(remedy, service, start.key, "",
+			  arena_printf(r->arena, "%.*s%s%s", (int)(at - start.script), start.script,
+				       swap.new, at + strlen(swap.old)));
+	}
+	amend(r, remedy, service, lines);
+}
+
+/* Composer's packages would still be missing. */
+void review_offer_copy(const struct review *r, struct dom *finding, const struct dom *service,
+		       const char *target)
+{
+	const struct review_image image = review_image_of(r, service);
+	const char *user = can_amend(r, service) ? describe_image(r, service).user : NULL;
+	bool installs = !review_read_in(r, image.context, "package.json")[0] &&
+			!review_read_in(r, image.context, "composer.json")[0];
+	dom_each(image.instructions, instruction)
+		installs |= cstr_eq(instruction->first->text, "COPY") &&
+			    review_mentions(instruction, "json");
+	if (!can_amend(r, service) || !installs)
+		return;
+	struct dom *remedy = review_remedy(
+		finding, "copy the source into the image of %s, and remove its mount at %s",
+		service->key, target);
+	amend(r, remedy, service,
+	      arena_printf(r->arena, "COPY %s. %s\n",
+			   user ? arena_printf(r->arena, "--chown=%s ", user) : "", target));
+	review_add_unmount(r, remedy, service, target);
+}
+
+/* ---- data ---- */
+
+static void check_uploads(const struct review *r, const struct dom *service, const char *home)
+{
+	dom_each(review_upload_directories(r, service), name) {
+		const struct review_image image = review_image_of(r, service);
+		const char *path = review_path_in_image(
+			r, &image, compose_path(r->compose, image.context, name->text));
+		path = path ? path : compose_path(r->compose, home, name->text);
+		if (is_mounted(r, service, path))
+			continue;
+		struct dom *remedy = review_remedy(
+			review_find(r, NULL, "each push would discard the files of %s in %s",
+				    service->key, path),
+			"keep %s of %s in a volume", path, service->key);
+		if (r->is_dockerfile && cstr_eq(service->key, "web"))
+			review_edit(remedy, "--volume", "%s", path);
+		else
+			review_edit(remedy, "--set", "%s.volumes.%s=%s", service->key, path, path);
+	}
+}
+
+void review_data(const struct review *r, const struct dom *service)
+{
+	if (!is_main_program(r, service))
+		return;
+	const struct recipe_request code = review_code_of(r, service);
+	const struct recipe_image image = describe_image(r, service);
+	if (!image.home)
+		return;
+	check_uploads(r, service, image.home);
+	const char *file = can_amend(r, service) ? recipe_find_sqlite(r->arena, &code) : NULL;
+	if (!file || review_has_sql_server(service) ||
+	    is_mounted(r, service, compose_path(r->compose, image.home, file)) ||
+	    strstr(dom_text(service, "build.dockerfile_inline", ""), "/sqlite\n"))
+		return;
+	dom_each(review_services_of(r), other) /* the file is rather that one's */
+		if (other != service && dom_first(dom_find(other, "volumes")) &&
+		    cstr_eq(review_image_of(r, other).context, code.top))
+			return;
+	dom_each(dom_find(service, "environment"), variable) /* it names another place */
+		if (review_mentions(variable, "sqlite sqlite3 db") && strstr(variable->text, "/"))
+			dom_each(dom_find(service, "volumes"), mount)
+				if (strstr(variable->text, dom_text(mount, "target", "?")))
+					return;
+	struct dom *finding = review_find(r, NULL, "%s keeps SQLite in %s, which is in no volume",
+					  service->key, file);
+	amend(r, review_remedy(finding, "keep %s of %s in a volume", file, service->key), service,
+	      recipe_amend_sqlite(r->arena, &code, &image));
+}
+
+/* ---- migrations ---- */
+
+/* The command that migrates in an image which the repository's Dockerfile builds, or NULL. */
+static const char *migration_of(const struct review *r, const struct dom *service)
+{
+	const struct recipe_request code = review_code_of(r, service);
+	const struct review_image image = review_image_of(r, service);
+	if (recipe_django_directory(&code) &&
+	    recipe_search(r->arena, &code, "DATABASES", "^(DATABASES)")->first)
+		return "python manage.py migrate --noinput";
+	if (!review_has_sql_server(service) || !review_path_in_image(r, &image, image.context) ||
+	    recipe_search(r->arena, &code, "create_all", "(create_all)")->first)
+		return NULL;
+	return review_read_in(r, image.context, "artisan")[0] &&
+			       strstr(arena_str(r->arena, image.dockerfile), "composer install")
+		       ? "php artisan migrate --force"
+	       : review_read_in(r, image.context, "migrations/alembic.ini")[0] ? "flask db upgrade"
+	       : review_read_in(r, image.context, "alembic.ini")[0] ? "alembic upgrade head"
+								    : NULL;
+}
+
+/* The image may lack Node's tools for that, so the step gets an image of its own. */
+static void offer_step(const struct review *r, const struct dom *service)
+{
+	const struct recipe_request code = review_code_of(r, service);
+	const char *command = review_usual_migration(r, code.top);
+	const char *recipe =
+		cstr_starts(command ? command : "", "np") && review_has_sql_server(service)
+			? recipe_write_step(r->arena, &code, command)
+			: NULL;
+	if (!recipe || dom_find(review_services_of(r), "migrate"))
+		return;
+	struct dom *remedy = review_remedy(
+		review_find(r, NULL, "nothing migrates the database of %s", service->key),
+		"run this before each new version of %s: %s", service->key, command);
+	struct dom *step = dom_new(r->arena, DOM_MAP), *build = dom_open(step, "build", DOM_MAP);
+	dom_put_text(build, "context",
+		     compose_relative(r->compose, r->compose->directory, code.top));
+	recipe_put_build(build, recipe);
+	review_edit(remedy, "--set", "migrate=%s", dom_json_text(r->arena, step));
+	review_edit(remedy, "--set",
+		    "%s.depends_on.migrate.condition=service_completed_successfully", service->key);
+}
+
+/* Under Docker, the developer has typed that command. The database may still be starting. */
+void review_migrations(const struct review *r, const struct dom *service)
+{
+	/* dockerfile.c has the step of a recipe that is the whole project. */
+	const bool has_recipe = review_has_recipe(service) && !r->is_dockerfile;
+	if ((!can_amend(r, service) && !has_recipe) || !is_main_program(r, service))
+		return;
+	dom_each(review_services_of(r), other)
+		if (review_text_mentions(review_program_text(r, other), MIGRATES))
+			return;
+	const char *command = has_recipe ? NULL : migration_of(r, service),
+		   *home = describe_image(r, service).home;
+	const struct review_start start = start_of(r, service);
+	if (!command)
+		offer_step(r, service);
+	/* Any other program may migrate by itself, and with another login. */
+	if (!command || !home || !review_text_mentions(start.script, SERVERS))
+		return;
+	struct dom *remedy = review_remedy(
+		review_find(r, NULL, "nothing migrates the database of %s", service->key),
+		"run this at each start of %s: %s", service->key, command);
+	dom_put_bool(remedy, "keepsProgram", true);
+	set_start(remedy, service, start.key,
+		  arena_printf(r->arena, "until (cd %s && %s%s); do sleep 2; done; ", home,
+			       runner_of(r, service), command),
+		  start.script);
+}
