@@ -80,6 +80,8 @@ const BACKUP_OLD_MS = 2 * 86400000;
 
 /** Whether a volume holds a service's present data, and is no copy. @param {Volume} v */
 export const isOriginal = (v) => !v.standby_of && v.state !== 'TRASH' && v.state !== 'UNKNOWN';
+/** A volume NAME.host-path is empty. It only binds services to the server that has their paths. @param {Volume} v */
+export const holdsData = (v) => isOriginal(v) && !v.name.endsWith('.host-path');
 /** The ids of the services that only serve a second copy. @param {Volume[]} volumes */
 export const standbysOf = (volumes) =>
 	new Set(volumes.flatMap((v) => (v.standby_of ? v.users : [])));

@@ -5,7 +5,7 @@ import { get } from '../api.js';
 import { rows, appState, groupOf, cluster } from '../live.js';
 import { mayNot } from '../access.js';
 import { usePoll } from '../parts.js';
-import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../volumes.js';
+import { holdsData, isProtected, listVolumes, safetyOf, standbysOf } from '../volumes.js';
 
 /**
  * @typedef {object} Release
@@ -44,8 +44,6 @@ import { isOriginal, isProtected, listVolumes, safetyOf, standbysOf } from '../v
 
 export const COMPOSE = '/dcos/v1/compose';
 export const GIT = '/dcos/v1/git';
-/** Such a volume is empty. It only binds services to the server that has their paths. */
-const ANCHOR_ENDING = '.host-path';
 
 /** 501 is the answer while a master has a release without that API. @type {(path: string) => Promise<any>} */
 export const getIfAny = (path) =>
@@ -132,10 +130,7 @@ const VOLUMES_MS = 3000;
 /** A project's own volumes, and the others that it mounts. @param {string} id */
 export const useVolumes = (id) =>
 	usePoll(
-		async () =>
-			(await listVolumes()).filter(
-				(v) => isOriginal(v) && !v.name.endsWith(ANCHOR_ENDING) && v.projects?.includes(id),
-			),
+		async () => (await listVolumes()).filter((v) => holdsData(v) && v.projects?.includes(id)),
 		VOLUMES_MS,
 	);
 

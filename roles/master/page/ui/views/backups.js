@@ -25,7 +25,15 @@ import { mayNotDo } from '../access.js';
 import { Check, Choice, Field, randomPassword, useFields } from '../form.js';
 import { agentAt } from '../remedies.js';
 import { Table } from '../table.js';
-import { isOriginal, listBackups, listVolumes, operate, reworded, safetyOf } from '../volumes.js';
+import {
+	holdsData,
+	isOriginal,
+	listBackups,
+	listVolumes,
+	operate,
+	reworded,
+	safetyOf,
+} from '../volumes.js';
 import { Operate, protectionActions } from './protection.js';
 import { Proofs, flawOf, loadFlaws } from './proofs.js';
 import { shownName } from '../names.js';
@@ -260,7 +268,7 @@ function Scheduled({ schedule, status, next_us: next }) {
 
 export default function Backups() {
 	const state = usePoll(overview, POLL_MS);
-	const volumes = usePoll(listVolumes, POLL_MS).value?.filter(isOriginal) ?? [];
+	const volumes = usePoll(listVolumes, POLL_MS).value?.filter(holdsData) ?? [];
 	const actions = html`${state.value?.schedule && html`<${Act} run=${backUp}>Back up now…<//>`}
 		<${Act} primary why=${mayNotDo('administer the cluster')} run=${() => openDialog(Schedule)}>Schedule backups…<//>`;
 	const none = html`<${Empty} icon="shield" title="No backups are scheduled">One schedule saves the data, releases and variables of all projects.<//>`;
