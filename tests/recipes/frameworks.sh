@@ -138,6 +138,7 @@ test_Express_and_Fastify() {
 test_pages_and_their_API_share_a_domain_by_one_command() {
 	builder_mirror_publish node library/node:26
 	repository parts
+	rm .env
 	mkdir client server
 	(cd server && with_package express '{start: "node index.js"}')
 	(cd client && with_package vite '{dev: "vite", build: "vite build"}')
