@@ -115,6 +115,7 @@ stage_restore() {
 stage_proof() {
 	dcos backup prove /shop 2>&1 | tee "$WORK/report"
 	grep 'Proof of /shop passed' "$WORK/report"
+	touch "$WORK/proved"
 	only_production_has_called
 }
 
@@ -163,9 +164,11 @@ stage_emptied_update() {
 	not grep 'Trial failed.*step' "$WORK/report"
 }
 
-# Production gets its rows back, so that only the backup is at fault.
+# Production gets its rows back, so that only the backup is at fault. A first proof cannot tell lost rows from newer ones,
+# except in PostgreSQL.
 stage_emptied_backup() {
-	local good
+	local good verdict=failed
+	[[ -e $WORK/proved || $IMAGES = *postgres* ]] || verdict='not judged'
 	[ -n "${DATABASE:-}" ] || return 0
 	dcos backup create
 	good=$(dcos backup list --json | jq -er 'map(.id) | max')
@@ -173,7 +176,8 @@ stage_emptied_backup() {
 	dcos backup create
 	dcos backup restore --yes --backup "$good" /shop
 	eventually 40 has_all_words
-	COMMAND_SECONDS=900 refused 'Proof of /shop failed' dcos backup prove /shop
+	COMMAND_SECONDS=900 refused "Proof of /shop $verdict" dcos backup prove /shop | tee "$WORK/report"
+	grep -E "Proof of /shop $verdict: .*(rows|data)" "$WORK/report"
 	dcos backup create
 	COMMAND_SECONDS=900 stage_proof
 }
