@@ -15,7 +15,9 @@
 #define POSTGRES_TAIL_FILE      "head.tail" /* where that copy goes on; see restic_log.h of the copier */
 
 /* Why a log is not saved. The leader knows this report of the keeper by its words. */
-#define POSTGRES_SHARED_VOLUME "several services or instances use the volume"
+#define POSTGRES_SHARED_VOLUME  "several services or instances use the volume"
+/* The kind of warning with which a base backup ends if it gives way to other work. */
+#define POSTGRES_BASE_POSTPONED "base-postponed"
 
 /*
  * Appends the text of POSTGRES_OWN_CONF without the lines that tie a database to its standby or its

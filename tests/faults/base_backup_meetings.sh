@@ -114,7 +114,8 @@ test_a_base_backup_yields_to_an_export_and_is_made_later() {
 	exec {archive}<archive
 	head -c 1 <&"$archive" | wc -c | grep -x 1
 	dcos backup schedule --store "a1:$WORK/yielding"
-	eventually 30 log_says 'another operation (EXPORT)'
+	eventually 30 log_says 'is postponed: .*another operation (EXPORT)'
+	copy_is LOG STARTING
 	last_error '^none$'
 	cat <&"$archive" >/dev/null
 	wait $!

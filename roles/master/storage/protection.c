@@ -6,6 +6,7 @@
  */
 #include "net/base/log.h"
 #include "net/protobuf/pb_util.h"
+#include "roles/data/postgres.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/model.h"
 #include "roles/master/marathon/project_facts.h"
@@ -381,6 +382,15 @@ static void take_reports(struct protected_volume *p, const volume_Call *call)
 	}
 }
 
+/* It gave way to other work or to a restart, or was cancelled. */
+static bool is_postponed(const struct storage_op *base)
+{
+	for (size_t i = 0; i < base->progress.warnings_count; i++)
+		if (cstr_eq(base->progress.warnings[i].kind, POSTGRES_BASE_POSTPONED))
+			return true;
+	return base->cancelled;
+}
+
 /* The keeper of the log knows only that it waits. Without the cause, `protect` would wait for ever. */
 static void report_failed_base(const struct storage *s, struct protected_volume *p, const char *id)
 {
@@ -398,8 +408,11 @@ static void report_failed_base(const struct storage *s, struct protected_volume 
 	if (!last || !last->progress.error)
 		return;
 	free(log->why);
-	log->why = xasprintf("its base backup has failed: %s", last->progress.error);
-	log->state = protect_Replica_State_TROUBLED;
+	log->why =
+		xasprintf("its base backup %s: %s",
+			  is_postponed(last) ? "is postponed" : "has failed", last->progress.error);
+	if (!is_postponed(last))
+		log->state = protect_Replica_State_TROUBLED;
 }
 
 static void start_base_backup(struct storage *s, struct protected_volume *p)

@@ -119,9 +119,11 @@ static void check_replica(struct storage *s, struct problem_list *l, const volum
 	/* As after a restore. A base backup that fails is a problem of its own. */
 	if (r->kind == protect_Replica_Kind_LOG && r->state == protect_Replica_State_STARTING &&
 	    r->as_of_us != 0 && r->behind_us <= kinds[r->kind].behind_us) {
-		problems_add(l, PROBLEM_LOG_BEGINS, v->name,
-			     "%s begins anew, and can be restored once it has its base backup",
-			     subject);
+		if (r->lacks_base)
+			problems_add(
+				l, PROBLEM_LOG_BEGINS, v->name,
+				"%s begins anew, and can be restored once it has its base backup",
+				subject);
 		return;
 	}
 	const bool explains = r->why && !follows;

@@ -434,6 +434,9 @@ static int keep_log(struct log_keeper *k)
 	return keep_off_site(k);
 }
 
+/* The one obstacle that is no trouble. Its report stands until the next round has ended. */
+static const char just_started[] = "the database has just started";
+
 /* Why nothing can be copied in this round, or NULL. */
 static const char *find_obstacle(struct log_keeper *k)
 {
@@ -453,7 +456,7 @@ static const char *find_obstacle(struct log_keeper *k)
 		return arena_printf(k->job->arena, "the database does not answer: %s",
 				    k->database.failure.text);
 	if (!was_open || run != k->database.run) /* a restore may have ended the history since */
-		return "the database has just started";
+		return just_started;
 	if (limits_slots && pg_limit_slots(&k->w, &k->database) != 0)
 		return k->job->err.text;
 	if (cstr_eq(pg_setting(&k->database, "max_slot_wal_keep_size"), "-1"))
@@ -498,6 +501,8 @@ static int64_t log_round(void *keeper)
 		report(k, OF_STORE, protect_Replica_State_IDLE, NULL);
 		if (k->reports[OF_OFF_SITE].state != protect_Replica_State_UNWANTED)
 			report(k, OF_OFF_SITE, protect_Replica_State_IDLE, NULL);
+	} else if (obstacle == just_started) {
+		report(k, OF_STORE, protect_Replica_State_STARTING, obstacle);
 	} else if (obstacle) {
 		report(k, OF_STORE, protect_Replica_State_TROUBLED, obstacle);
 	} else if (keep_log(k) != 0) {

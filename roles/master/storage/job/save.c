@@ -8,6 +8,7 @@
 #include "net/base/time.h"
 #include "net/protobuf/pb_json_volume.h"
 #include "roles/data/anchor_volume.h"
+#include "roles/data/postgres.h"
 #include "roles/data/proofs.h"
 #include "roles/master/backup/blobs.h"
 #include "roles/master/backup/take.h"
@@ -695,6 +696,9 @@ int save_backup(struct volume_job *j)
 	    shelf_lacks_room(&s.shelf, s.lacking_bytes, SHORTAGE_LITTLE))
 		give_way_name_the_rest(&s.shelf);
 	s.has_yielded |= saving_is_base_only(&s) && outcome.code == E_CLOSED; /* cancelled */
+	if (s.has_yielded)
+		leader_warn(j, (volume_Warning){ .kind = POSTGRES_BASE_POSTPONED },
+			    "the base backup is made later");
 	int rc = s.has_yielded ? 0 : record(&s, &outcome);
 	map_fini(&s.frozen);
 	map_fini(&s.faults);
