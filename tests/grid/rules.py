@@ -139,8 +139,16 @@ def nothing_vanishes(r: Record) -> Iterator[str]:
         yield f"{len(lost)} of {len(r.orders)} orders are gone, the first of {clock(r.orders[lost[0]])}"
 
 
+def is_damage_invisible(run: Run) -> bool:
+    """The files are of the app's own format, and neither its front page nor a check reads them."""
+    is_mute = run.service in ("401", "404", "worker") and run.check != "real"
+    return is_mute and (run.data, run.trouble) == ("files", "damaged")
+
+
 def passed_is_true(r: Record) -> Iterator[str]:
     if not r.passed or re.search("tried without|has run without", r.passed):
+        return
+    if is_damage_invisible(r.run) and re.search(r"contents of .*data.* were not read", r.passed):
         return
     if not r.works or r.events["crash"]:
         yield "the copy has passed, and the real service fails"
