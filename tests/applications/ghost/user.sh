@@ -9,7 +9,10 @@ PASSWORD=Quiet-lantern-47
 api() { browse "/ghost/api/admin/$1" -H "Origin: https://$SITE" "${@:2}"; }
 log_in() { api session/ -o /dev/null -d username=admin@example.com -d password=$PASSWORD; }
 
-app_start() { dcos compose up -d --domain "ghost=$SITE"; }
+app_start() {
+	dcos compose up -d --domain "ghost=$SITE"
+	eventually 100 api site/ # it answers 503 until it has created and filled its tables
+}
 
 app_set_up() {
 	eventually 60 api authentication/setup/
