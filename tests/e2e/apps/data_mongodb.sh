@@ -59,4 +59,24 @@ test_version_8() {
 	loss_and_damage_are_found mongo
 }
 
+# MongoDB lists no database that has no documents.
+test_a_first_proof_notices_an_empty_server_but_no_younger_database() {
+	add_to() { inside db mongo --quiet "$1" --eval 'db.messages.insertOne({text: "hello"}, {writeConcern: {j: true}})'; }
+	push_real mongo4
+	project chat <<<"{services: {db: {image: 'master.mesos:5000/mongo4:1', volumes: ['data:/data/db']}}, volumes: {data: }}"
+	up
+	eventually 60 inside db mongo --quiet --eval 'db.version()'
+	dcos backup create
+	add_to first
+	dcos compose env set LATER=yes
+	refused 'not judged: the database db/first has rows, but had none at this backup' dcos backup prove /chat
+	dcos backup create
+	dcos backup prove /chat
+	add_to second
+	dcos backup create
+	add_to third
+	dcos backup prove /chat
+	dcos compose down -v
+}
+
 run_tests

@@ -375,12 +375,19 @@ bool trial_data_compare_with_original(struct project_trial *t, const struct dom 
 	if (is_needed && !trial_data_count(t, t->original, NULL, live))
 		return false;
 	dom_each(live, today) {
-		const struct database_size saved = size_of(dom_find(now, today->key));
-		const struct dom *whole = dom_find(now, whole_of(t->arena, today->key));
+		const struct dom *row = dom_find(now, today->key);
+		const struct database_size saved = size_of(row);
+		const char *whole = whole_of(t->arena, today->key);
+		if (dom_find(today, "unchecked"))
+			trial_say("  %s was not compared with production: %s", today->key,
+				  dom_text(today, "unchecked", ""));
 		if (size_of(today).filled == 0 || is_counted(dom_find(before, today->key)) ||
-		    !whole || dom_find(whole, "unchecked"))
+		    !dom_find(now, whole) || why_unchecked(now, whole))
 			continue;
-		if (saved.filled == 0 && (!is_old || is_counted(dom_find(now, today->key))))
+		/* A database may be younger than the backup, unless its whole server was empty. */
+		if (!is_counted(row) && total_of(is_old ? now : before, whole).filled > 0)
+			continue;
+		if (saved.filled == 0)
 			return trial_stop(t, TRIAL_NOT_JUDGED,
 					  "%s has rows, but had none at this backup; %s",
 					  today->key, advice);
