@@ -179,6 +179,9 @@ END
 	eventually 10 redis rpush jobs first
 	echo "services: {web: {image: '$BOX', stop_signal: SIGKILL}}" >compose.override.yaml
 	refused "Trial not judged, so jobs is unchanged: the copy would lack $WORK/spool" up --try
+	echo "services: {store: {labels: {DCOS_NO_DATA: /spool}}}" >disclaimed.yaml
+	up --try-only -f compose.yaml -f disclaimed.yaml
+	not said 'tried without'
 	up --try --partial
 	said "Trial passed, but was tried without $WORK/spool"
 	redis rpush jobs second

@@ -327,6 +327,31 @@ static int prepare(struct update_trial *u, struct dom *order, struct err *e)
 
 /* ---- the trial, and its release ---- */
 
+/* Whether the new files mount this path of the server, and declare it no data wherever they do. */
+static bool is_disclaimed(const struct project *p, const char *path)
+{
+	bool is_mounted = false;
+	dom_each(dom_find(p->compose.model, "services"), service)
+		dom_each(dom_find(service, "volumes"), mount) {
+			if (!cstr_eq(dom_text(mount, "source", ""), path) ||
+			    dom_true(mount, "read_only"))
+				continue;
+			if (!data_list_excludes(service, dom_text(mount, "target", "")))
+				return false;
+			is_mounted = true;
+		}
+	return is_mounted;
+}
+
+static const struct data_entry *list_data(struct project *p)
+{
+	struct data_entry *list = NULL;
+	for (const struct data_entry *d = trial_data_list(p); d; d = d->next)
+		if (d->place != DATA_SERVER_PATH || !is_disclaimed(p, d->name))
+			data_list_add(&p->facts, &list, d->place, d->name)->app = d->app;
+	return list;
+}
+
 static bool check_all_is_copied(struct update_trial *u, const char *left_out)
 {
 	return !left_out || u->is_partial ||
@@ -342,7 +367,7 @@ static void judge(struct update_trial *u)
 	struct project_trial *t = &u->trial;
 	struct project *p = t->original;
 	const char *test = dom_text(p->compose.model, "x-dcos.trial.test", NULL);
-	const struct data_entry *data = trial_data_list(p);
+	const struct data_entry *data = list_data(p);
 	const char *left_out = data_list_left_out(&p->facts, data, data_is_in_clones);
 	if (trial_open(t, arena_printf(&p->facts, "%s-trial", p->to.group)) &&
 	    check_all_is_copied(u, left_out) && check_original_unchanged(u) &&
