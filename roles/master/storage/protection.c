@@ -22,7 +22,9 @@
 #define LOOK_US    (250 * MSEC)
 #define RESTART_US SEC /* between two starts of a keeper */
 #define BASE_US    (15 * SEC)
-#define NEAR_US    MINUTE /* a drain does not wait for a standby that is further behind */
+#define OVERDUE_US                                                                                 \
+	(4 * MINUTE)   /* between base backups that keep giving way; then that is trouble */
+#define NEAR_US MINUTE /* a drain does not wait for a standby that is further behind */
 
 /* ---- the records ---- */
 
@@ -411,7 +413,7 @@ static void report_failed_base(const struct storage *s, struct protected_volume 
 	log->why =
 		xasprintf("its base backup %s: %s",
 			  is_postponed(last) ? "is postponed" : "has failed", last->progress.error);
-	if (!is_postponed(last))
+	if (!is_postponed(last) || p->base_pause_us >= OVERDUE_US)
 		log->state = protect_Replica_State_TROUBLED;
 }
 
