@@ -36,6 +36,7 @@ struct docker_copy {
 struct docker_view {
 	const char *service, *target;
 	const char *volume, *place; /* place: "." or a relative path */
+	bool is_confirmed;
 	struct docker_view *next;
 };
 
@@ -644,22 +645,17 @@ static bool is_copied(const struct docker_move *m, const char *volume)
 
 /* The plan rests on Docker's images, so the kernel is asked what each new container really has. */
 static int check_view(struct docker_move *m, const struct service_instance *one,
-		      const struct docker_view *v, struct err *e)
+		      struct docker_view *v, struct err *e)
 {
 	struct project *p = m->project;
 	const struct tool_call call = { .words = { "origin", v->target } };
 	const char *origin = "";
-	struct err why = { 0 };
-	if (instances_run_tool(p, one, &call, &origin, &why) != 0) {
-		(void)fprintf(stderr,
-			      "Warning: it is unknown whether %s sees the files that were copied "
-			      "for its %s (%s); look before you delete Docker's\n",
-			      v->service, v->target, why.text);
-		return 0;
-	}
+	if (instances_run_tool(p, one, &call, &origin, &(struct err){ 0 }) != 0)
+		return 0; /* say_moved names it */
 	const char *dir = strchr(volume_dir_of_name(m->arena, v->volume), '/');
 	const char *wanted = compose_path(&p->compose, dir, v->place);
-	if (str_ends(str_of(origin), str_of(wanted)))
+	v->is_confirmed = str_ends(str_of(origin), str_of(wanted));
+	if (v->is_confirmed)
 		return 0;
 	return err_set(e, E_CONFLICT,
 		       "%s does not see the files that were copied for its %s; add the line '- %s' "
@@ -669,15 +665,42 @@ static int check_view(struct docker_move *m, const struct service_instance *one,
 
 static int check_views(struct docker_move *m, struct err *e)
 {
-	if (project_fetch(m->project, e) != 0)
-		return e->code;
+	if (project_fetch(m->project, &(struct err){ 0 }) != 0)
+		return 0; /* the project already takes writes, so a doubt must not remove it */
 	for (const struct service_instance *one = instances_running(m->project); one;
 	     one = one->next)
-		for (const struct docker_view *v = m->views; v && one->number == 1; v = v->next)
+		for (struct docker_view *v = m->views; v && one->number == 1; v = v->next)
 			if (cstr_eq(v->service, one->service) && is_copied(m, v->volume) &&
 			    check_view(m, one, v, e) != 0)
 				return e->code;
 	return 0;
+}
+
+/* A one-time step cannot be asked, but another service may mount the same files. */
+static bool is_seen(const struct docker_move *m, const struct docker_view *v)
+{
+	for (const struct docker_view *other = m->views; other; other = other->next)
+		if (other->is_confirmed && cstr_eq(other->volume, v->volume) &&
+		    cstr_eq(other->place, v->place))
+			return true;
+	return false;
+}
+
+static void say_moved(const struct docker_move *m)
+{
+	bool is_certain = true;
+	for (const struct docker_view *v = m->views; v; v = v->next) {
+		if (!is_copied(m, v->volume) || is_seen(m, v))
+			continue;
+		is_certain = false;
+		(void)fprintf(stderr,
+			      "Warning: %s could not be asked whether it sees the files that were "
+			      "copied for its %s\n",
+			      v->service, v->target);
+	}
+	printf("Moved. Docker's containers are stopped, and its volumes are as they were; %s\n",
+	       is_certain ? "`docker compose down -v` deletes both"
+			  : "keep them until you have seen those files here");
 }
 
 /* A release that is still on its way would bring the services back. */
@@ -780,8 +803,7 @@ static int move(struct docker_move *m, const struct dom *apps, struct err *e)
 	if (rc != 0 || c->interrupted || c->exit_code != 0)
 		return go_back(m, e);
 	keep_stopped(m);
-	puts("Moved. Docker's containers are stopped, and its volumes are as they were; `docker "
-	     "compose down -v` deletes both");
+	say_moved(m);
 	return 0;
 }
 
