@@ -54,7 +54,19 @@ start_grid_cluster() {
 	DCOS_SAFEGUARDS=on start_cluster --agents $AGENTS --public-agents 1 --image-dir "$WORK/images" --upstream 127.0.0.1:5399 \
 		--role-flag agent.registry-mirror=http://127.0.0.1:5999 --role-flag master.acme-directory=https://127.0.0.1:14000/dir
 }
-export -f start_grid_cluster start_cluster stop_cluster # for reboots and recoveries
+# Each task gets its grace period, as when an installed server goes down. stop_cluster is a power cut.
+shut_cluster_down() {
+	local agents supervisor
+	mapfile -t agents < <(dcos-node status --json --state-dir "$WORK/state" | jq '.processes[] | select(.role == "agent").pid')
+	read -r supervisor < <(ps -o ppid= -p "${agents[0]}")
+	kill -STOP "$supervisor" # it would start the agents again
+	kill -USR2 "${agents[@]}"
+	while ps -o stat= -p "${agents[*]}" | grep -qv Z; do sleep 1; done
+	kill -TERM "$supervisor"
+	kill -CONT "$supervisor"
+	while ps -o stat= -p "$supervisor" | grep -qv Z; do sleep 1; done
+}
+export -f shut_cluster_down start_grid_cluster start_cluster stop_cluster # for reboots and recoveries
 
 set_up() {
 	mkdir "$WORK/images"

@@ -53,10 +53,10 @@ def shell(script: str) -> None:
         subprocess.run(["bash", "-ec", script], stdout=log, stderr=log, check=True)
 
 
-def restart_cluster(projects: list[Project], meanwhile: str = ":") -> None:
+def restart_cluster(projects: list[Project], stopping: str) -> None:
     for project in projects:
         project.cluster_stopped = time.time()
-    shell(f"stop_cluster; {meanwhile}; start_grid_cluster")
+    shell(f"{stopping}; start_grid_cluster")
 
 
 def recover(projects: list[Project]) -> None:
@@ -66,7 +66,7 @@ def recover(projects: list[Project]) -> None:
     each(lambda p: attempt(p, Project.harm_data), projects)
     restart_cluster(
         projects,
-        f"rm -rf {WORK}/{{state,backups,srv}};"
+        f"stop_cluster; rm -rf {WORK}/{{state,backups,srv}};"
         f" dcos-node restore --state-dir {WORK}/state/m1 --ip {MASTER} --node m1 {file}",
     )
     restored = time.time()
@@ -88,7 +88,7 @@ def play_together(projects: list[Project]) -> None:
     if path == "recovery":
         recover(projects)
     if path == "reboot":
-        restart_cluster(projects)
+        restart_cluster(projects, "shut_cluster_down")
     if spoiled := [p for p in projects if p.run.path == "proof" and p.run.trouble != "none"]:
         each(lambda p: attempt(p, Project.spoil_next_backup), spoiled)
         back_up(projects)
