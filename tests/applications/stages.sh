@@ -137,7 +137,8 @@ emptying() {
 	elif [[ $IMAGES =~ mariadb|mysql ]]; then
 		cat <<-END
 			sql() { \$(command -v mariadb || echo mysql) -h $DATABASE -NB -u"\$MYSQL_USER" -p"\$MYSQL_PASSWORD" "\$MYSQL_DATABASE" -e "\$1"; }
-			for table in \$(sql 'SHOW TABLES'); do sql "SET foreign_key_checks = 0; TRUNCATE \$table" || exit; done
+			tables='SELECT table_name FROM information_schema.tables WHERE table_schema = database() AND table_type = "BASE TABLE"'
+			for table in \$(sql "\$tables"); do sql "SET foreign_key_checks = 0; TRUNCATE \$table" || exit; done
 		END
 	else
 		cat <<-END
