@@ -47,8 +47,6 @@ measure() { # NAME: writes two figures to that file
 	mkdir "$WORK/photos"
 	(pause_with volume data:/data /data) >"$WORK/$1"
 	(pause_with path "data:/data, '$WORK/photos:/photos'" /data /photos) >>"$WORK/$1"
-	stop_cluster
-	rm -r "$WORK"/{state,backups,photos,volume,path,box}
 }
 
 (
@@ -57,6 +55,8 @@ measure() { # NAME: writes two figures to that file
 	mkdir "$WORK/released"
 	for name in dcos dcos-node; do ln -s "$RELEASED" "$WORK/released/$name"; done
 	PATH=$WORK/released:$PATH measure theirs
+	PATH=$WORK/released:$PATH stop_cluster
+	rm -r "$WORK"/{state,backups,photos,volume,path,box}
 	measure ours
 	paste "$WORK"/{ours,theirs} | for name in 'a volume' 'a volume and a path'; do
 		read -r ours theirs
