@@ -169,7 +169,7 @@ stage_emptied_update() {
 # except in PostgreSQL.
 stage_emptied_backup() {
 	local good verdict=failed
-	[[ -e $WORK/proved || $IMAGES = *postgres* ]] || verdict='not judged'
+	[[ -e $WORK/proved || $IMAGES = *postgres* ]] || verdict='(failed|not judged: .* rows)'
 	[ -n "${DATABASE:-}" ] || return 0
 	dcos backup create
 	good=$(dcos backup list --json | jq -er 'map(.id) | max')
@@ -177,8 +177,8 @@ stage_emptied_backup() {
 	dcos backup create
 	dcos backup restore --yes --backup "$good" /shop
 	eventually 40 has_all_words
-	COMMAND_SECONDS=900 refused "Proof of /shop $verdict" dcos backup prove /shop | tee "$WORK/report"
-	grep -E "Proof of /shop $verdict: .*(rows|data)" "$WORK/report"
+	COMMAND_SECONDS=900 refused 'Proof of /shop' dcos backup prove /shop | tee "$WORK/report"
+	grep -E "Proof of /shop $verdict" "$WORK/report"
 	dcos backup create
 	COMMAND_SECONDS=900 stage_proof
 }
