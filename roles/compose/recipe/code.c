@@ -149,7 +149,8 @@ const char *recipe_find_function(const struct recipe *r)
 			       cstr_starts(path, "netlify/")))
 			continue;
 		if (find_any(str_of(recipe_read(r, path)),
-			     "process.env|handler|Handler|onRequest|(req|Flask(|FastAPI("))
+			     "process.env|function handler|exports.handler|const "
+			     "handler|onRequest|(req,|Flask(|FastAPI("))
 			return path;
 	}
 	return NULL;

@@ -44,14 +44,20 @@ static const char *path_in(const struct recipe *r, const struct dom *hit)
 				       !walk(&path, str_of(last)) || path.len == 0
 			       ? NULL
 			       : arena_str(r->arena, str_from(buf_view(&path), 1));
+	if (cstr_eq(anchor, "BASE_DIR") && strchr(file, '/')) /* it may be that file's directory */
+		return NULL;
 	bool is_inside = walk(&path, str_of(beside ? arena_printf(r->arena, "%s/..", file) : ""));
 	for (const char *at = strstr(line, anchor); is_inside && (at = strpbrk(at, "'\""));) {
 		const struct str literal = str_n(at + 1, strspn(at + 1, PATH_LETTERS));
 		if (literal.p[literal.len] != *at || !walk(&path, literal))
 			return NULL;
+		/* Compiled TypeScript runs in another directory than src. */
+		const bool moves = beside && str_ends(str_of(file), STR(".ts")) &&
+				   str_starts(buf_view(&path), STR("/src/"));
 		if (str_ends(literal, str_of(last)))
-			return path.len > 0 ? arena_str(r->arena, str_from(buf_view(&path), 1))
-					    : NULL;
+			return path.len > 0 && !moves
+				       ? arena_str(r->arena, str_from(buf_view(&path), 1))
+				       : NULL;
 		at += literal.len + strlen("''");
 	}
 	return NULL;
@@ -134,8 +140,9 @@ static const char *file_of_prisma(const struct recipe *r)
 		return NULL;
 	const char *name =
 		recipe_find(r,
-			    arena_printf(r->arena, "%s%s%s", schema, recipe_read(r, ".env"),
-					 recipe_read(r, ".env.example")),
+			    arena_printf(r->arena, "%s%s\n%s%s", schema,
+					 dom_text(r->request->variables, "DATABASE_URL", ""),
+					 recipe_read(r, ".env"), recipe_read(r, ".env.example")),
 			    "^[^#/]*file:(?:\\./)?(\\w[\\w/-]*\\.\\w+)");
 	/* Since Prisma 7, the schema has no address, and a path begins at the top. */
 	return arena_printf(r->arena, "%s%s",

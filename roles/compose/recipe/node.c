@@ -475,7 +475,8 @@ static void add_server(struct recipe *r, const char *start)
 	recipe_add(r, "server", facts);
 }
 
-struct recipe_swap recipe_node_swap(struct recipe *r, const char *command)
+struct recipe_swap recipe_node_swap(struct recipe *r, const struct recipe_image *image,
+				    const char *command)
 {
 	const char *old =
 		recipe_find(r, command,
@@ -489,7 +490,11 @@ struct recipe_swap recipe_node_swap(struct recipe *r, const char *command)
 	recipe_add(r, "node-amended", facts);
 	const bool is_on_path = recipe_find(r, start, "^(node|npm|yarn|pnpm|bun) ");
 	return (struct recipe_swap){
-		old, arena_printf(r->arena, "%s%s ", is_on_path ? "" : "npx ", start), ""
+		old,
+		arena_printf(r->arena, "%s%s%s ",
+			     image->port ? arena_printf(r->arena, "env PORT=%s ", image->port) : "",
+			     is_on_path ? "" : "npx ", start),
+		""
 	};
 }
 

@@ -219,6 +219,16 @@ bool recipe_runs_flask(struct arena *a, const struct recipe_request *request, co
 	       !strstr(text, "waitress");
 }
 
+const char *recipe_python_for_production(const struct recipe *r, const char *command)
+{
+	if (!recipe_runs_flask(r->arena, r->request, command))
+		return command;
+	const char *module = recipe_find(r, command, SCRIPT), *start = start_of_module(r, module);
+	const char *main =
+		strstr(recipe_read(r, arena_printf(r->arena, "%s.py", module)), "\nif __name__");
+	return start && !recipe_find(r, main, "(Thread|\\.start\\(|scheduler)") ? start : command;
+}
+
 /* The directory of a module that imports its siblings by their bare names, or NULL. */
 static const char *import_path_of(const struct recipe *r, const char *module)
 {
@@ -285,7 +295,8 @@ struct recipe_swap recipe_python_swap(struct recipe *r, const struct recipe_imag
 				   " )?run" ARGUMENTS ")");
 	if (!old && recipe_runs_flask(r->arena, r->request, script)) {
 		old = script;
-		start = start_of_module(r, recipe_find(r, script, SCRIPT));
+		start = recipe_python_for_production(r, script);
+		start = start == script ? NULL : start;
 	}
 	if (!old || !start)
 		return (struct recipe_swap){ 0 };
@@ -350,8 +361,13 @@ int recipe_python(struct recipe *r, struct err *e)
 		recipe_keep_sqlite(r);
 	if (r->web && django && django[0] && before[0])
 		before = arena_printf(r->arena, "(cd %s && %strue) && ", r->home, before);
+	/* A stored variable would win over the image's. */
+	const char *settings = strstr(buf_cstr(&r->text), "production_settings")
+				       ? "export DJANGO_SETTINGS_MODULE=production_settings && "
+				       : "";
 	dom_put_text(facts, "start",
-		     arena_printf(r->arena, "%s%s", strstr(start, "manage.py") ? "" : before,
+		     arena_printf(r->arena, "%s%s%s", settings,
+				  strstr(start, "manage.py") ? "" : before,
 				  recipe_command(r, start)));
 	const char *port = recipe_find(r, start, FIXED_PORT);
 	dom_put_text(facts, "port", port ? port : "8000");

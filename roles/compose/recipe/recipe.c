@@ -136,9 +136,11 @@ static int choose(struct recipe *r, struct err *e)
 	const bool runs_node =
 		r->web ? recipe_find(r, r->web, "^(node|npm|npx|yarn|pnpm|bun)( |$)") != NULL
 		       : recipe_node_starts(r) && !runs_python;
-	const bool has_php = recipe_has(r, "composer.json") ||
-			     (page && !has_python && !json_at(r->package, "scripts.build") &&
-			      recipe_file_ending(r->request, ".php"));
+	const bool has_php =
+		recipe_has(r, "composer.json") ||
+		(cstr_eq(page, "index.html") && !has_python &&
+		 !json_at(r->package, "scripts.build") && recipe_file_ending(r->request, ".php") &&
+		 !recipe_find_program(r->arena, r->request));
 	if (first_of(r, "index.php public/index.php") || (has_php && !runs_node))
 		return recipe_php(r, e);
 	if (first_of(r,
@@ -175,7 +177,7 @@ int recipe_write(struct arena *a, const struct recipe_request *request, const ch
 {
 	struct recipe r = { .request = request, .arena = a, .home = "/app", .text = BUF_INIT };
 	const char *web = recipe_find(&r, recipe_read(&r, "Procfile"), "^web ?:[ \t]*(.*\\S)");
-	r.web = dev_server_in(web) || recipe_runs_flask(a, request, web) ? NULL : web;
+	r.web = dev_server_in(web) ? NULL : recipe_python_for_production(&r, web);
 	if (r.web && (!str_is_text(str_of(r.web)) || str_ends(str_of(r.web), STR("\\"))))
 		return err_set(
 			e, E_INVALID,
@@ -216,7 +218,7 @@ struct recipe_swap recipe_swap_server(struct arena *a, const struct recipe_reque
 	struct recipe r = { .request = request, .arena = a, .home = image->home, .text = BUF_INIT };
 	struct recipe_swap swap = recipe_python_swap(&r, image, command);
 	if (!swap.old && recipe_read_json(&r, "package.json", &r.package, &(struct err){ 0 }) == 0)
-		swap = recipe_node_swap(&r, command);
+		swap = recipe_node_swap(&r, image, command);
 	swap.lines = recipe_finish(&r);
 	return swap;
 }

@@ -69,11 +69,14 @@ bool recipe_node_add_assets(struct recipe *r, bool needs_vendor);
 int recipe_node(struct recipe *r, struct err *e); /* E_NOTFOUND: it neither serves nor builds */
 bool recipe_node_is_frontend(const struct recipe *r);
 void recipe_node_add_step(struct recipe *r, const char *command);
-struct recipe_swap recipe_node_swap(struct recipe *r, const char *command);
+struct recipe_swap recipe_node_swap(struct recipe *r, const struct recipe_image *image,
+				    const char *command);
 
 /* python.c */
 bool recipe_python_requires(const struct recipe *r, const char *package);
 bool recipe_python_serves(const struct recipe *r);
+/* gunicorn in place of a command that runs only Flask's own server; else the command, which may be NULL. */
+const char *recipe_python_for_production(const struct recipe *r, const char *command);
 int recipe_python(struct recipe *r, struct err *e);
 struct recipe_swap recipe_python_swap(struct recipe *r, const struct recipe_image *image,
 				      const char *command);

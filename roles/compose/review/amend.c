@@ -183,7 +183,12 @@ static const char *django_lines(const struct review *r, const struct dom *servic
 	if (!image.home || is_mounted(r, service, image.home) ||
 	    strstr(dom_text(service, "build.dockerfile_inline", ""), "production_settings"))
 		return "";
-	return recipe_amend_django(r->arena, &code, &image);
+	const char *lines = recipe_amend_django(r->arena, &code, &image);
+	/* A mount may have the SQLite file that those settings would replace. */
+	dom_each(strstr(lines, "/sqlite/") ? dom_find(service, "volumes") : NULL, mount)
+		if (!review_mentions(dom_find(mount, "target"), "static staticfiles media"))
+			return "";
+	return lines;
 }
 
 void review_offer_django(const struct review *r, struct dom *finding, const struct dom *service)

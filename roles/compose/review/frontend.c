@@ -29,10 +29,12 @@ static const struct dom *find_api(const struct review *r, const struct dom *site
 	return found;
 }
 
-const char *review_backend_of(const struct review *r, const struct dom *site)
+const char *review_backend_of(const struct review *r, const struct dom *site, bool is_meant)
 {
-	const struct dom *api = find_api(r, site);
-	return api ? arena_printf(r->arena, "%s:%s", api->key, review_port_of(r, api)) : NULL;
+	const struct dom *api = find_api(r, site), *port = dom_first(dom_find(api, "ports"));
+	return api && (is_meant || (port && !dom_find(port, "host_ip")))
+		       ? arena_printf(r->arena, "%s:%s", api->key, review_port_of(r, api))
+		       : NULL;
 }
 
 /* Whether some image builds the pages of the directory, or some program serves them as they are. */
@@ -145,6 +147,9 @@ static struct dom *arguments_of(const struct review *r, const char *directory,
 			const char *own = dom_text(dom_find(committed, key), "", "");
 			if (!review_text_mentions(key, PUBLIC_PREFIXES))
 				continue;
+			if (strlen(own) > 1 && strchr("\"'", own[0]) &&
+			    own[strlen(own) - 1] == own[0])
+				own = arena_str(r->arena, str_n(own + 1, strlen(own) - 2));
 			if (names_api(key))
 				own = arena_printf(r->arena, "%s%s", origin,
 						   path_of(r, examples, key, api));
@@ -174,8 +179,12 @@ static void offer_frontend(const struct review *r, struct dom *finding, const ch
 	struct recipe_request request = { .disk = r->disk,
 					  .top = directory,
 					  .index = r->index,
-					  .backend = review_backend_of(r, NULL) };
+					  .backend = review_backend_of(r, NULL, true) };
 	if (recipe_write(r->arena, &request, &recipe, &(struct err){ 0 }) != 0)
+		return;
+	/* Such a recipe would publish the API's source. */
+	if (recipe_publishes_files(recipe) &&
+	    review_is_within(review_image_of(r, api).context, directory))
 		return;
 	const bool is_static = strstr(recipe, "reverse_proxy");
 	if (!is_static && (!host || !cstr_eq(host, r->domains)))

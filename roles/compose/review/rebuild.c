@@ -119,6 +119,27 @@ static void add_edits(const struct review *r, struct dom *remedy, const struct d
 	}
 }
 
+/* Whether nginx keeps data, or does more than a recipe's Apache would. */
+static bool has_own_duties(const struct review *r, const struct dom *nginx)
+{
+	dom_each(dom_find(nginx, "volumes"), mount) {
+		if (cstr_eq(dom_text(mount, "type", ""), "volume"))
+			return true;
+		dom_each(strstr(dom_text(mount, "target", ""), "nginx")
+				 ? dom_find(r->index, "files")
+				 : NULL,
+			 file) {
+			const char *text =
+				review_is_within(file->text, dom_text(mount, "source", "?"))
+					? review_read(r, file->text)
+					: NULL;
+			if (review_text_mentions(text, "proxy_pass auth_basic allow"))
+				return true;
+		}
+	}
+	return false;
+}
+
 /* The pulled web server that passes requests on to the service's PHP-FPM, or NULL. */
 static const struct dom *front_of(const struct review *r, const struct review_image *image)
 {
@@ -129,7 +150,7 @@ static const struct dom *front_of(const struct review *r, const struct review_im
 			 mount)
 			if (cstr_eq(compose_path(r->compose, "/", dom_text(mount, "source", "")),
 				    image->context))
-				return other;
+				return has_own_duties(r, other) ? NULL : other;
 	return NULL;
 }
 
@@ -138,7 +159,7 @@ void review_offer_recipe(const struct review *r, struct dom *finding, const stru
 {
 	const struct review_image image = review_image_of(r, service);
 	struct recipe_request request = review_code_of(r, service);
-	request.backend = review_backend_of(r, service);
+	request.backend = review_backend_of(r, service, is_proxy(r, image.context));
 	const struct dom *front = front_of(r, &image); /* a recipe has Apache in its place */
 	const char *port = front ? "8080" : review_port_of(r, service), *recipe;
 	if (image.builder != service || !port || dom_at(service, "build.dockerfile_inline") ||
@@ -153,8 +174,9 @@ void review_offer_recipe(const struct review *r, struct dom *finding, const stru
 	     ((is_proxy(r, image.context) && !strstr(recipe, "reverse_proxy")) ||
 	      dom_find(service, "healthcheck"))))
 		return;
-	/* A recipe's program runs in /app, and would miss data beside its earlier place. */
-	dom_each(cstr_eq(image.workdir, "/app") ? NULL : dom_find(service, "volumes"), mount)
+	/* A recipe's program runs in its own directory, and would miss data beside its earlier place. */
+	const char *home = strstr(recipe, "FROM php:") ? "/var/www/app" : "/app";
+	dom_each(cstr_eq(image.workdir, home) ? NULL : dom_find(service, "volumes"), mount)
 		if (is_code(r, service, mount)
 			    ? dom_first(review_upload_directories(r, service)) != NULL
 			    : review_is_within(dom_text(mount, "target", ""), image.workdir))

@@ -116,8 +116,9 @@ void review_data(const struct review *r, const struct dom *service);
 void review_migrations(const struct review *r, const struct dom *service);
 
 /* frontend.c */
-/* "SERVICE:PORT" of the project's only program with a port, other than `site`; or NULL. */
-const char *review_backend_of(const struct review *r, const struct dom *site);
+/* "SERVICE:PORT" of the project's only program with a port, other than `site`; or NULL.
+ * Unless `is_meant`, that port must be open to all already. */
+const char *review_backend_of(const struct review *r, const struct dom *site, bool is_meant);
 void review_frontend(const struct review *r);
 
 /* sites.c */

@@ -274,7 +274,8 @@ static void check_restart(const struct review *r)
 	dom_each(review_services_of(r), service) {
 		if (dom_find(service, "restart") || dom_at(service, "deploy.restart_policy") ||
 		    dom_at(service, "x-dcos.schedule") ||
-		    !(has_port(service) || review_port_variable(r, service) ||
+		    !(has_port(service) ||
+		      (review_services_of(r)->count == 1 && review_port_variable(r, service)) ||
 		      review_is_store(service)))
 			continue;
 		if (!remedy) {

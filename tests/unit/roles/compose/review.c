@@ -182,9 +182,13 @@ static const struct { struct repository repository; const char *has[3], *lacks; 
 	  { "npx prisma db push && exit", "migrate.environment.DATABASE_URL" }, NULL },
 	/* pages beside an API */
 	{ { "api: {build: a, expose: [81]}", { "a/Dockerfile", CODE, "client/package.json", "{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"vue\": \"3\"}}",
-	    "client/a.js", "process.env.VITE_API_URL || 'https://old.test/v1'" }, .note = "the pages in client" }, { "reverse_proxy @other api:81", "${VITE_API_URL:-http://localhost:81/v1}" }, "old.test" },
+	    "client/a.js", "process.env.VITE_API_URL || 'https://old.test/v1'" }, .note = "the pages in client" },
+	  { "reverse_proxy @other api:81", "${VITE_API_URL:-http://localhost:81/v1}" }, "old.test" },
 	{ { "api: {build: a, ports: ['81:81']}", { "a/Dockerfile", CODE, "client/package.json", "{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"next\": \"16\"}}",
-	    "client/a.js", "process.env.NEXT_PUBLIC_API_URL" }, .note = "the pages in client" }, { "frontend=a.test:3000", "api=api.a.test:81", ":-https://api.a.test}" }, NULL },
+	    "client/a.js", "process.env.NEXT_PUBLIC_API_URL" }, .note = "the pages in client" },
+	  { "frontend=a.test:3000", "api=api.a.test:81", ":-https://api.a.test}" }, NULL },
+	{ { "api: {build: a, expose: [81]}", { "a/Dockerfile", CODE, "index.html", "a" }, .note = "the pages in ." }, { NULL }, "frontend" },
+	{ { SERVED(", volumes: [/data], command: python manage.py runserver"), { "Dockerfile", "FROM a\nWORKDIR /a\nCOPY . .", DJANGO }, .note = "for development" }, { "gunicorn" }, "sqlite" },
 	/* sites */
 	{ { "api: {build: a, ports: ['81:81']}, jupyter: {build: b, ports: ['82:82']}", { "a/Dockerfile", CODE, "b/Dockerfile", CODE }, .note = "the domain names no" }, { "api=a.test:81" }, "jupyter.a.test" },
 	{ { "api: {build: a, ports: ['81:81']}, front: {build: {context: b, args: [API=http://localhost:81/v1]}, ports: ['82:80']}", { "a/Dockerfile", CODE, "b/Dockerfile", CODE }, .note = "localhost:81" },
