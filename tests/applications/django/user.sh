@@ -33,10 +33,10 @@ app_write() {
 app_read() { log_in && browse /notes; }
 app_dump() { dcos compose exec -T postgres sh -c 'pg_dump -U notes >/backups/dump && cat /backups/dump'; }
 
-# The edge passes TLS through, and `browse` trusts only the authority.
+# The edge passes TLS through, and `browse` trusts only the authority. The volume of certificates moves, which needs consent.
 stage_caddy() {
 	publish caddy
-	dcos compose -f compose.yaml -f caddy.yaml up -d
+	dcos compose -f compose.yaml -f caddy.yaml up -d --yes
 	eventually 30 browse / -I | grep -i '^server: Caddy'
 	dcos domain list | grep "the service's own"
 }
@@ -45,6 +45,6 @@ stage_caddy() {
 stage_build() {
 	. tests/production/push_step.sh
 	use_mirrored_builder
-	COMMAND_SECONDS=1200 dcos compose -f compose.yaml -f built.yaml up -d --build --builder cluster
+	COMMAND_SECONDS=1200 dcos compose -f compose.yaml -f built.yaml up -d --yes --build --builder cluster
 	eventually 30 browse / | grep -x 'Built notes'
 }
