@@ -198,6 +198,8 @@ task(
 		assert.doesNotMatch(await page.getByRole('dialog').innerText(), /rows keeps its contents/);
 		await confirm('Deploy');
 		await released('shop');
+		const protect = 'volume protect --yes --no-standby /shop/rows'.split(' ');
+		await wait('the new database answers', () => spawnSync('dcos', protect).status === 0, 120);
 		await wait(
 			'the empty volume has its base',
 			async () => {
