@@ -56,15 +56,11 @@ start_grid_cluster() {
 }
 # Each task gets its grace period, as when an installed server goes down. stop_cluster is a power cut.
 shut_cluster_down() {
-	local agents supervisor
-	mapfile -t agents < <(dcos-node status --json --state-dir "$WORK/state" | jq '.processes[] | select(.role == "agent").pid')
-	read -r supervisor < <(ps -o ppid= -p "${agents[0]}")
-	kill -STOP "$supervisor" # it would start the agents again
-	kill -USR2 "${agents[@]}"
-	while ps -o stat= -p "${agents[*]}" | grep -qv Z; do sleep 1; done
-	kill -TERM "$supervisor"
-	kill -CONT "$supervisor"
-	while ps -o stat= -p "$supervisor" | grep -qv Z; do sleep 1; done
+	dcos-node status --json --state-dir "$WORK/state" | jq '.processes[] | select(.role == "agent").pid' | xargs kill -USR2
+	# shellcheck disable=SC2016
+	timeout 300 bash -c 'until curl -sf "$0" | jq -e "[.frameworks[].tasks[]] == []" | grep -qx true; do sleep 1; done' \
+		http://192.168.65.90/mesos/state
+	stop_cluster
 }
 export -f shut_cluster_down start_grid_cluster start_cluster stop_cluster # for reboots and recoveries
 
