@@ -56,7 +56,8 @@ GCC ?= gcc
 CC_musl = $(GCC)
 CC_san  = clang-$(LLVM)
 CC_fuzz = $(CC_san)
-SANITIZE = -fsanitize=address,undefined -fno-sanitize-recover=undefined
+# The check of function pointers tells an enum from its integer type, although C makes them compatible.
+SANITIZE = -fsanitize=address,undefined -fno-sanitize=function -fno-sanitize-recover=undefined
 FLAGS_musl = $(FLAGS) $(call musl,$(D),.) $(NO_PADDING)
 # This code mostly waits for people, the network or other programs. With -O1 it compiles in three quarters of the time.
 COLD = -O1

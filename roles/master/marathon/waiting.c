@@ -258,7 +258,7 @@ static bool told_by(struct causes *out, const struct app *app, const struct inst
 }
 
 /* Returns the first unreachable instance among the killed ones or among the others, or NULL. */
-static const struct instance *unreachable(const struct app *app, bool killed)
+static const struct instance *find_unreachable(const struct app *app, bool killed)
 {
 	for (size_t k = 0; app->spec && k < app->instance_count; k++)
 		if (app->instances[k]->state == mesos_v1_TaskState_TASK_UNREACHABLE &&
@@ -289,7 +289,7 @@ static void waiting_for_machine(struct causes *out, const struct app *app, const
 /* Appends why an old instance does not end, if its machine is lost. */
 static bool say_lost_kill(struct causes *out, const struct app *app)
 {
-	const struct instance *i = unreachable(app, app->waits != WAIT_IMAGE);
+	const struct instance *i = find_unreachable(app, app->waits != WAIT_IMAGE);
 	if (i)
 		causes_add(out, DUE_KILL_LOST, .host = i->host);
 	return i != NULL;
@@ -350,8 +350,8 @@ static bool waits_for_standby(struct causes *out, const struct app *app, struct 
 
 static void waiting_for_instances(struct causes *out, const struct app *app, struct wait_facts *f)
 {
-	if (app->waits == WAIT_RUNNING && unreachable(app, false)) {
-		waiting_for_machine(out, app, unreachable(app, false), f);
+	if (app->waits == WAIT_RUNNING && find_unreachable(app, false)) {
+		waiting_for_machine(out, app, find_unreachable(app, false), f);
 		return;
 	}
 	if (app->waits == WAIT_IMAGE && waits_for_standby(out, app, f))
