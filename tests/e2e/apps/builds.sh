@@ -115,7 +115,8 @@ test_scale_ships_no_code_and_builds_only_what_is_not_deployed() {
 
 test_a_broken_build_fails_and_changes_nothing() {
 	cd "$WORK/shop"
-	printf 'FROM box:1\nRUN echo the cause && exit 3\n' >Dockerfile
+	# On a busy machine, buildah can drop what a step writes at the instant at which it fails.
+	printf 'FROM box:1\nRUN echo the cause && sleep 1 && exit 3\n' >Dockerfile
 	refused 'web was not built' up --build
 	said '^the cause'
 	build_has_said 'the cause'
