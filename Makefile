@@ -141,7 +141,7 @@ $(B)/gen/catalogue.json.gz: dist/scripts/catalogue $(wildcard $(CATALOGUE)/*/*/*
 	$(Q)mkdir -p $(@D) && dist/scripts/catalogue $(CATALOGUE) > $@
 $(B)/gen/embedded.c: dist/scripts/embed $(foreach f,$(EMBEDDED),$(lastword $(subst =, ,$(f))))
 	@$(call say,GEN,$@)
-	$(Q)mkdir -p $(@D) && dist/scripts/embed $(EMBEDDED) > $@
+	$(Q)mkdir -p $(@D) && dist/scripts/embed $(@D) $(EMBEDDED) > $@
 
 # ---- Our code. Objects are written aside and moved, so that builds side by side never see half of one. ----
 # $(call flavour,NAME): one rule per kind of source, objects under build/NAME/obj.

@@ -13,6 +13,7 @@
 #define PHP(range) "index.php", "", "composer.json", ("{\"require\": {\"php\": \"" range "\"}}")
 
 /* clang-format off */
+/* NOLINTBEGIN(bugprone-suspicious-missing-comma): STARTS is part of a text */
 static const struct {
 	const char *files[12]; /* paths and texts */
 	const char *part;     /* of the recipe, or of the error */
@@ -97,6 +98,7 @@ static const struct {
 	{ { PHP("~8.2.0") }, "RedirectMatch 404 ^/vendor/\n" },
 	{ { "composer.json", "{}", "Procfile", "web: heroku-php-apache2 site/" }, "DocumentRoot /var/www/app/site/\n" },
 };
+/* NOLINTEND(bugprone-suspicious-missing-comma) */
 /* clang-format on */
 
 static const char *recipe_of(struct arena *a, const char *const *paths_and_texts)
