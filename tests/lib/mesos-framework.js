@@ -20,10 +20,19 @@ const scheduler = new Scheduler({
 	exponentialBackoffMinimum: 0.2, logging: { level: "error" },
 });
 
+// The package takes one record for each "data", while Node.js 26 joins the chunks that arrive together.
+const separateRecords = (answer) => {
+	const emit = answer.emit.bind(answer);
+	answer.emit = (event, ...values) => event === "data"
+		? values[0].split(/(?<=\})(?=\d+\n)/).every((record) => emit(event, record))
+		: emit(event, ...values);
+};
+
 // The package waits for the answer's "end", which newer releases of Node.js do not give when the master dies.
 const subscribe = () => {
 	scheduler.generateRequestTemplate();
 	scheduler.subscribe();
+	scheduler.httpRequest.prependOnceListener("response", separateRecords);
 	scheduler.httpRequest.once("close", () => setTimeout(subscribe, 200));
 };
 scheduler.on("ready", () => {
