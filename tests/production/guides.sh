@@ -140,6 +140,10 @@ test_getting_data_back() {
 	follow get-data-back
 }
 
+test_leaving() {
+	follow leave
+}
+
 test_more_servers() {
 	local host
 	for host in s2 s3; do
