@@ -100,6 +100,7 @@ export DCOS_STEADY=0                         # --wait does not watch programs be
 export DCOS_SECURITY=disabled                 # of masters that a test starts by itself; those on servers.sh's machines have the default
 # A test of the defaults unsets this before it starts its cluster. Scripts from outside of the repository have the defaults.
 case $(realpath "$0") in "$(realpath "$E2E_TOP")"/*) export DCOS_SAFEGUARDS=${E2E_SAFEGUARDS:-off} ;; *) unset DCOS_SAFEGUARDS ;; esac
+export DCOS_UP_STOP_TIMEOUT=0                # stop_cluster is a power cut, and waits for no task
 export DCOS_HTTPS=false                      # no server orders certificates unless its test names an authority, and asks for them
 unset DCOS_NODE                              # it chose the executable; roles would read it as --node
 unset http_proxy https_proxy HTTP_PROXY HTTPS_PROXY no_proxy NO_PROXY
@@ -189,7 +190,7 @@ e2e_report() {                               # WHAT LOG: count a failure and sho
 test_case() {                                # NAME SCRIPT
 	local log status
 	log=$WORK/$(printf %s "$1" | tr -c 'A-Za-z0-9\n' _).log
-	(set -eu; eval "$2") >"$log" 2>&1
+	(set -eu; trap e2e_where ERR; eval "$2") >"$log" 2>&1
 	status=$?
 	if [ $status = 0 ]; then
 		echo "ok $name: $1"

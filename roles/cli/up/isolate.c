@@ -18,6 +18,7 @@
 
 #include "net/base/file.h"
 #include "net/base/log.h"
+#include "net/base/spawn.h"
 #include "net/base/time.h"
 #include "net/linux/netlink.h"
 #include "net/linux/nft.h"
@@ -425,34 +426,51 @@ int isolate_up(const struct plan *p, struct err *e)
 	return rc == 0 ? make_bpffs(p, e) : rc;
 }
 
-/* Without cgroups, only the agent's checkpoint lists its executors, so run agent-cleanup. */
-static int end_executors(const struct plan_node *n, struct err *e)
+static bool has_tasks(const struct plan_node *n) { return n->kind == NODE_AGENT || n->kind == NODE_PUBLIC_AGENT; }
+
+/* Runs agent-cleanup, which finds the executors in the agent's checkpoint. grace_s 0: it kills the tasks. */
+static pid_t start_cleanup(const struct plan_node *n, unsigned grace_s)
 {
 	AUTO_FREE char *state_dir = xasprintf("--state-dir=%s", n->dir);
-	char *argv[] = { "dcos-node", "agent-cleanup", state_dir, NULL };
-	int status;
+	char *argv[] = { "dcos-node", "agent-cleanup", state_dir, grace_s > 0 ? "--graceful" : NULL, NULL };
 	pid_t pid = fork();
-	if (pid < 0)
-		return err_sys(e, "fork");
 	if (pid == 0) {
+		(void)alarm(grace_s);
 		(void)execv("/proc/self/exe", argv);
 		_exit(127);
 	}
-	if (waitpid(pid, &status, 0) != pid || status != 0)
-		return err_set(e, E_IO, "the tasks of node %s could not be stopped", n->name);
-	return 0;
+	return pid;
+}
+
+static int end_executors(const struct plan_node *n, struct err *e)
+{
+	pid_t pid = start_cleanup(n, 0);
+	if (pid < 0)
+		return err_sys(e, "fork");
+	return spawn_wait(pid) == 0 ? 0 : err_set(e, E_IO, "the tasks of node %s could not be stopped", n->name);
+}
+
+void isolate_stop_tasks(const struct plan *p)
+{
+	const unsigned grace_s = (unsigned)((p->config->stop_timeout_us + SEC - 1) / SEC);
+	AUTO_FREE pid_t *pids = xcalloc(p->node_count, sizeof(*pids));
+	for (size_t i = 0; grace_s > 0 && i < p->node_count; i++)
+		if (has_tasks(&p->nodes[i]))
+			pids[i] = start_cleanup(&p->nodes[i], grace_s);
+	for (size_t i = 0; i < p->node_count; i++)
+		if (pids[i] > 0)
+			(void)spawn_wait(pids[i]);       /* isolate_down kills what is left */
 }
 
 int isolate_kill_node(const struct plan *p, const struct plan_node *n, struct err *e)
 {
 	AUTO_FREE char *path = xasprintf("%s/%s", p->config->cgroup, n->name);
-	bool has_tasks = n->kind == NODE_AGENT || n->kind == NODE_PUBLIC_AGENT;
 	if (p->config->isolate) {
 		int rc = clear_cgroup(path, e);
 		let_go_of_mounts(n);
 		return rc;
 	}
-	return has_tasks ? end_executors(n, e) : 0;
+	return has_tasks(n) ? end_executors(n, e) : 0;
 }
 
 /* Removes the resources whose names another cluster may reuse: cgroup, links, bridge, routes. */

@@ -69,6 +69,7 @@ const struct flag up_flags[] = {
 static const struct flag one_node_flags[] = {       /* not saved in up.conf */
 	{ "machines",      FLAG_STRING, AT(machines),      NULL,               0,   0,   NULL, "take the nodes, their addresses and resources from a VagrantConfig.yaml" },
 	{ "node",          FLAG_STRING, AT(node),          NULL,               0,   0,   NULL, "start only this node again, after `down --node`" },
+	{ "stop-timeout",  FLAG_DURATION, AT(stop_timeout_us), "30s",          0,   45 * SEC, "DCOS_UP_STOP_TIMEOUT", "longest wait for the tasks when the cluster ends; 0: kill them" },
 	FLAG_END,
 };
 const struct flag *const up_flag_tables[] = { up_flags, NULL };
@@ -236,6 +237,7 @@ static void on_stopped(void *arg)
 {
 	struct up *u = arg;
 	struct err e = { 0 };
+	isolate_stop_tasks(&u->plan);
 	if (isolate_down(&u->plan, &e) != 0)
 		fail(u, &e);
 	AUTO_FREE char *control = xasprintf("%s/" CONTROL_SOCKET, u->config.state_dir);

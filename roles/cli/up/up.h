@@ -33,6 +33,7 @@ struct up_config {
 	uint8_t host_parts[NODE_PUBLIC_AGENT + 1][PLAN_AGENTS_MAX];    /* of its addresses; 0: the usual one */
 	char *node;            /* only restart this node of a running cluster */
 	char *log_level;
+	int64_t stop_timeout_us;
 	int64_t masters, agents, public_agents;   /* masters 0: as before, or 1 for a new cluster */
 	bool detach;
 	bool resolv_conf;
@@ -98,6 +99,8 @@ int cluster_plan_make(struct arena *a, const struct up_config *c, struct plan *o
 int isolate_up(const struct plan *p, struct err *e);
 /* Restores the uplink's packet rules if a firewall has flushed them. Returns false if there are none to keep. */
 bool isolate_keep_uplink(const struct plan *p);
+/* After the agents have ended: gives the tasks their grace periods, within --stop-timeout. Blocks. */
+void isolate_stop_tasks(const struct plan *p);
 /* Kills all processes and removes what isolate_up created. */
 int isolate_down(const struct plan *p, struct err *e);
 /* Kills one node's processes and tasks. */
