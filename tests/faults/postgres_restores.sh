@@ -89,6 +89,21 @@ test_a_missing_segment_is_found_and_its_times_are_not_offered() {
 	dcos backup verify
 }
 
+# As `rsync` copies a store: the segments, and then the head, which has moved on meanwhile.
+test_a_store_that_was_copied_while_its_log_grew_names_the_time_that_it_reaches() {
+	sql 'INSERT INTO orders VALUES (10)'
+	log_catches_up
+	cp -a "$WORK/backups" "$WORK/copy" || [ -d "$WORK/copy" ] # a head may be replaced meanwhile
+	sql 'INSERT INTO orders VALUES (11)'
+	log_catches_up
+	cp "$(history_dir)/head" "$WORK"/copy/log-*/"$(volume /shop/rows READY history)"
+	refused 'cut short' restore --store "a1:$WORK/copy" --at latest
+	restore --store "a1:$WORK/copy" --at "$(grep -oP '`--at \K[^`]+' "$WORK/said")"
+	eventually 10 sql_is 'SELECT max(id) FROM orders' 10
+	log_catches_up
+	dcos backup create
+}
+
 test_the_last_base_and_its_log_can_be_given_up() {
 	old=$(history_dir)
 	mapfile -t ids < <(bases)

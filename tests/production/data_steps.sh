@@ -89,8 +89,10 @@ step_all_lost() {
 	local host cut
 	back_up_to "$(<"$WORK/terminal")"
 	rent s5
-	# The database's saved WAL grows meanwhile, for which tar exits with 1.
-	{ type_in tar -c passphrase -C "${STORE%/*}" "${STORE##*/}" || [ $? = 1 ]; } | on s5 tar -x
+	# The saved WAL grows meanwhile, for which tar exits with 1. Its head goes first, so that it
+	# names no more than the copy has.
+	type_in sh -c "cd ${STORE%/*} && tar -c ${STORE##*/}/log-*/*/head || [ \$? = 1 ]" | on s5 tar -x
+	{ type_in tar -c --exclude='log-*/*/head' passphrase -C "${STORE%/*}" "${STORE##*/}" || [ $? = 1 ]; } | on s5 tar -x
 	eventually 30 heartbeats_since 0
 	for host in $(servers); do server_cut "$host"; done
 	cut=$EPOCHREALTIME

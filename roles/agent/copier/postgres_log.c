@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "net/base/time.h"
 #include "roles/agent/copier/postgres.h"
 #include "roles/agent/copier/data_dir.h"
 #include "roles/data/postgres.h"
@@ -179,6 +180,29 @@ static int order_recovery(int dir, struct err *e)
 	return syncfs(dir) != 0 ? err_sys(e, "write the database's log") : 0;
 }
 
+/* A store that was copied while its log grew has such a log too: its head was copied last. */
+static int refuse_short_log(const struct wal_files *l, const struct wal_end *end, uint64_t base_lsn,
+			    struct err *e)
+{
+	const bool is_missing = l->segment < 0;
+	const uint64_t lsn = is_missing ? l->segment_lsn : end->lsn;
+	const char *fault = is_missing ? "the store no longer has the segment"
+				       : "the saved log is damaged or cut short in the segment";
+	char name[WAL_NAME_BYTES], when[32];
+	wal_segment_name(wal_timeline_of_segment(l->history, lsn, l->segment_bytes), lsn,
+			 l->segment_bytes, name);
+	if (end->commit_us == 0 || end->settled_lsn <= base_lsn)
+		return err_set(e, E_CORRUPT,
+			       "%s %s; give a time that `dcos backup list` offers, or restore a "
+			       "backup without its log by --backup ID",
+			       fault, name);
+	time_iso(end->commit_us, when);
+	return err_set(e, E_CORRUPT,
+		       "%s %s; to restore all commits before that place, name the volume and add "
+		       "`--at %.19s.%06dZ`",
+		       fault, name, when, (int)(end->commit_us % SEC));
+}
+
 int postgres_log_cut(int dir, const volume_Ask *ask, int64_t *out_commit_us, struct err *e)
 {
 	AUTO_WAL_FILES struct wal_files l = WAL_FILES_INIT;
@@ -187,14 +211,9 @@ int postgres_log_cut(int dir, const volume_Ask *ask, int64_t *out_commit_us, str
 	struct wal_end end;
 	if (wal_files_open(&l, dir, e) != 0 || scan(&l, until, &end, e) != 0)
 		return e->code;
-	if (!end.stopped && end.wants_lsn < ask->head_lsn) {
-		AUTO_FREE char *path = segment_path(
-			&l, wal_timeline_of_segment(l.history, end.lsn, l.segment_bytes), end.lsn);
-		return err_set(e, E_CORRUPT,
-			       "the saved log is damaged in %s; give an earlier time, or restore a "
-			       "backup without its log by --backup ID",
-			       strchr(path, '/') + 1);
-	}
+	const bool is_reached = end.stopped || end.commit_us == ask->until_us;
+	if (!is_reached && end.wants_lsn < ask->head_lsn)
+		return refuse_short_log(&l, &end, ask->base_lsn, e);
 	*out_commit_us = end.commit_us;
 	const uint64_t lsn = ask->until_us == INT64_MAX ? end.lsn : end.settled_lsn;
 	if (cut_segment(&l, lsn, e) != 0 || remove_later(&l, lsn, e) != 0)

@@ -491,16 +491,8 @@ int pg_replay_apply(struct volume_job *j, struct pg_replay *r, struct job_node n
 				 name);
 		rc = copy_file(r, &files, name);
 	}
-	const bool has_gap = rc == E_NOTFOUND; /* the wanted time may lie before the gap */
-	if (rc == 0 || has_gap)
+	if (rc == 0 || rc == E_NOTFOUND) /* the wanted time may lie before a gap */
 		rc = remote_step(&files, cut, j->arena, &answer);
-	if (rc == E_CORRUPT && has_gap)
-		return err_set(
-			&j->err, E_NOTFOUND,
-			"the store no longer has the segment %s of the log; give a time that "
-			"`dcos backup list` offers, or restore a backup without its log by "
-			"--backup ID",
-			name);
 	if (rc != 0)
 		return rc;
 	r->commit_us = answer.unix_us;
