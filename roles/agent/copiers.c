@@ -386,12 +386,20 @@ static int start_process(struct copier_child *k, struct err *e)
 	return 0;
 }
 
-/* Those of keepers last, and the leader has only a few for each protected volume. */
-static size_t count_for_jobs(const struct agent *a)
+/*
+ * A job needs a copier for each of its volumes, so only jobs are counted. Keepers last, and the
+ * leader has only a few for each protected volume.
+ */
+static size_t count_other_jobs(const struct agent *a, const char *own)
 {
-	size_t count = 0;
-	map_each(&a->copiers, row)
-		count += !((const struct copier_child *)row->value)->work->of_keeper;
+	struct map jobs = { .borrows = true };
+	map_each(&a->copiers, row) {
+		const volume_Ask *work = ((const struct copier_child *)row->value)->work;
+		if (!work->of_keeper && work->job && !cstr_eq(work->job, own))
+			(void)map_put_c(&jobs, work->job, &jobs);
+	}
+	const size_t count = map_count(&jobs);
+	map_fini(&jobs);
 	return count;
 }
 
@@ -401,9 +409,12 @@ int copiers_open(const struct volume_files *f, volume_Ask *ask, struct rpc_req *
 	if (!ask->session || map_find_c(&a->copiers, ask->session) ||
 	    !volume_dir_is_valid(arena_printf(f->arena, VOLUME_DIR_INCOMING "%s", ask->session)))
 		return err_set(e, E_MALFORMED, "the session's id is invalid");
-	if (!ask->of_keeper && count_for_jobs(a) >= LIMIT_VOLUME_COPIERS)
-		return err_set(e, E_BUSY, "%d copies are in progress; try again later",
-			       LIMIT_VOLUME_COPIERS);
+	if (!ask->of_keeper && count_other_jobs(a, ask->job) >= LIMIT_VOLUME_COPIERS)
+		return err_set(
+			e, E_BUSY,
+			"%d operations are copying files there, which is the most; try again "
+			"when one has ended",
+			LIMIT_VOLUME_COPIERS);
 	if (ask->verb == volume_Ask_Verb_COPY_BEGIN &&
 	    features_note(a->config.common.state_dir, STORED_COPIES_LEVEL, STORED_COPIES_NAME, e) !=
 		    0)

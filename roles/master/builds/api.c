@@ -213,10 +213,14 @@ static int check_room(const struct builds *bs, const char *project, struct err *
 			       "cancel`",
 			       own_pending, project);
 	if (own >= LIMIT_BUILDS_AN_HOUR)
-		return err_set(e, E_BUSY, "%s has had %zu builds within an hour; try again later",
-			       project, own);
+		return err_set(
+			e, E_BUSY,
+			"%s has had %zu builds within an hour, which is the most; try again later",
+			project, own);
 	if (pending >= LIMIT_BUILDS_QUEUED)
-		return err_set(e, E_BUSY, "%zu builds have not ended; try again later", pending);
+		return err_set(e, E_BUSY,
+			       "%zu builds have not ended, which is the most; try again later",
+			       pending);
 	return 0;
 }
 

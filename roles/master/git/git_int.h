@@ -96,6 +96,7 @@ void git_jobs_interrupt(const struct git_project *p, const char *group);
 /* Brings the rows up to date with their releases, except a row that a job is deploying. */
 void git_jobs_follow_releases(const struct git_project *p);
 size_t git_jobs_count(const struct git *g, bool of_pushes);
+int git_jobs_admit_push(const struct git_project *p, struct err *e); /* E_BUSY: beyond a limit */
 /* The end of the output of a row's last task, which may still run. */
 const char *git_jobs_log(const struct git_project *p, struct arena *a, const char *row);
 

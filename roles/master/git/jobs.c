@@ -193,6 +193,21 @@ static void worker_on_closed(struct stream *s, const struct err *e UNUSED)
 	worker_free(stream_arg(s), &died);
 }
 
+int git_jobs_admit_push(const struct git_project *p, struct err *e)
+{
+	if (p->pushes >= LIMIT_GIT_PROJECT_PUSHES)
+		return err_set(e, E_BUSY,
+			       "%d pushes to %s are in progress, which is the most; try again when "
+			       "one has ended",
+			       LIMIT_GIT_PROJECT_PUSHES, p->id);
+	if (git_jobs_count(p->git, true) >= LIMIT_GIT_JOBS)
+		return err_set(e, E_BUSY,
+			       "%d pushes to this cluster are in progress, which is the most; try "
+			       "again when one has ended",
+			       LIMIT_GIT_JOBS);
+	return 0;
+}
+
 int git_jobs_start(const struct git_order *order, struct err *e)
 {
 	static const struct stream_events events = { .data = worker_on_data,

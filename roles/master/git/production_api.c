@@ -78,10 +78,10 @@ int git_production_apply(struct git_project *p, struct http_req *r, struct err *
 		.ended = apply_on_ended,
 		.arg = p,
 	};
-	if (p->is_applying || git_jobs_count(p->git, true) >= LIMIT_GIT_JOBS)
+	if (p->is_applying)
 		return err_set(e, E_CONFLICT,
 			       "another deployment is in progress; try again when it has ended");
-	if (git_jobs_start(&order, e) != 0)
+	if (git_jobs_admit_push(p, e) != 0 || git_jobs_start(&order, e) != 0)
 		return e->code;
 	p->pushes++;
 	p->is_applying = true;

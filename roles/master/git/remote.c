@@ -131,10 +131,7 @@ static int relay_start(struct git_project *p, struct http_req *r, bool only_prev
 	AUTO_FREE struct git_relay *x = xmalloc(sizeof(*x));
 	AUTO_FD int own_fd = -1, its_fd = -1;
 	const struct str token = access_token(r, &(bool){ false });
-	if (p->pushes >= LIMIT_GIT_PROJECT_PUSHES || git_jobs_count(p->git, true) >= LIMIT_GIT_JOBS)
-		return err_set(e, E_BUSY,
-			       "too many pushes are in progress; try again when one has ended");
-	if (git_jobs_open_pair(&own_fd, &its_fd, e) != 0)
+	if (git_jobs_admit_push(p, e) != 0 || git_jobs_open_pair(&own_fd, &its_fd, e) != 0)
 		return e->code;
 	const struct git_order order = {
 		.project = p,

@@ -188,16 +188,16 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 			       "the operation has no valid type; see `dcos-node help volumes`");
 	if (actions[out->type] && (!out->volume || !out->volume[0]))
 		return err_set(e, E_INVALID, "the operation names no volume");
-	if (out->type == volume_Operation_Type_DUPLICATE &&
-	    (out->sources_count == 0 || out->sources_count > LIMIT_VOLUME_DUPLICATES ||
-	     out->sources_count != out->targets_count))
+	const bool duplicates = out->type == volume_Operation_Type_DUPLICATE;
+	if ((duplicates || is_about_point(out)) && out->sources_count > LIMIT_VOLUME_DUPLICATES)
 		return err_set(e, E_INVALID,
-			       "the operation needs 1 to %d sources, and a target for each",
-			       LIMIT_VOLUME_DUPLICATES);
-	if (is_about_point(out) && (out->sources_count == 0 || !out->point || out->to ||
-				    out->node || out->sources_count > LIMIT_VOLUME_DUPLICATES))
-		return err_set(e, E_INVALID, "the operation takes only a point and 1 to %d sources",
-			       LIMIT_VOLUME_DUPLICATES);
+			       "%u volumes would be copied together, but the limit is %d; mount ./ "
+			       "paths with :ro, or keep several directories in one volume",
+			       out->sources_count, LIMIT_VOLUME_DUPLICATES);
+	if (duplicates && (out->sources_count == 0 || out->sources_count != out->targets_count))
+		return err_set(e, E_INVALID, "the operation needs sources, and a target for each");
+	if (is_about_point(out) && (out->sources_count == 0 || !out->point || out->to || out->node))
+		return err_set(e, E_INVALID, "the operation takes only a point and its sources");
 	if ((out->type == volume_Operation_Type_UPGRADE ||
 	     out->type == volume_Operation_Type_CHECK_POSTGRES) &&
 	    (!out->volume || !out->upgrade || !out->upgrade->mount))

@@ -21,6 +21,7 @@
 
 #define ASK_US       (20 * HOUR) /* enough for an upload; a hung one ends before the next day's */
 #define IN_FLIGHT_US (5 * SEC)   /* for the last request of a client that has died */
+#define QUEUED_MAX   (LIMIT_VOLUME_JOBS / 4) /* for the store of backups, with the one that has it */
 
 static void storage_on_wake(struct loop_defer *d)
 {
@@ -280,14 +281,20 @@ static int check_room(const struct storage *s, const volume_Operation *next, str
 	const bool queues = job_claims_need_store(next) && job_claims_store_is_busy(s);
 	const bool is_own = next->type == volume_Operation_Type_BACKUP_CREATE &&
 			    (next->scheduled || next->volume || next->sources_count > 0);
-	if (queues && (is_own || queued >= LIMIT_VOLUME_JOBS / 4))
+	if (queues && is_own)
 		return err_set(e, E_CONFLICT,
 			       "a backup is being made or verified; try again when it is done");
+	if (queues && queued >= QUEUED_MAX)
+		return err_set(e, E_CONFLICT,
+			       "%d backups are being made, verified or removed, or wait for that, "
+			       "which is the most; try again when one has ended",
+			       QUEUED_MAX);
 	if (running >= LIMIT_VOLUME_JOBS && !job_claims_need_store(next) &&
 	    !storage_op_is_urgent(next))
 		return err_set(e, E_CONFLICT,
-			       "%zu operations on volumes are in progress; try again later",
-			       running);
+			       "at most %d operations on volumes run at a time; try again when one "
+			       "has ended",
+			       LIMIT_VOLUME_JOBS);
 	return 0;
 }
 
