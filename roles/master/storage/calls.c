@@ -267,37 +267,12 @@ static bool is_wrapped(struct storage_op *op, const volume_Volume *v)
 	return is;
 }
 
-static bool is_returning(struct storage *s, const char *agent_id)
-{
-	struct agent_absence node;
-	return agent_id && !volume_index_report(&s->index, agent_id) &&
-	       mesos_volumes_absence(s->master->mesos, agent_id, &node) && !node.lost &&
-	       !node.gone && !node.from_backup;
-}
-
-/* To a new leader, the volumes and the store seem out of reach until their agents are back. */
-static bool awaits_agents(struct storage_op *op)
-{
-	struct storage *s = op->storage;
-	if (storage_op_is_urgent(op->operation))
-		return false;
-	if (!s->master->marathon->client.registered)
-		return true;
-	if (loop_now_us(s->master->node.loop) >= s->agents_back_us)
-		return false;
-	const volume_Schedule *schedule = inventory_schedule(s, &op->call_arena);
-	const struct volume_list all = inventory_list(s, &op->call_arena);
-	volume_each(&all, v)
-		if (is_returning(s, v->agent_id))
-			return true;
-	return schedule && is_returning(s, schedule->store_agent_id);
-}
-
 static int call_list(struct storage_op *op, volume_Answer *out, struct err *e)
 {
 	if (op->operation->type == volume_Operation_Type_RESTORE && check_arrived(op, e) != 0)
 		return e->code;
-	if (awaits_agents(op))
+	if (!storage_op_is_urgent(op->operation) &&
+	    storage_awaits_agents(op->storage, STORAGE_AGENTS_BACK_US))
 		job_claims_say_wait(op, "the servers to return to the master", out);
 	else
 		job_claims_ask_store(op, out);
@@ -761,6 +736,8 @@ static int call_unlock(struct storage_op *op, volume_Answer *out UNUSED, struct 
 {
 	if (op->call.any) /* it will read nothing more */
 		op->unread = NULL;
+	if (op->call.text)
+		job_claims_cross_off_dump(op, op->call.text);
 	storage_op_unlock(op);
 	return 0;
 }

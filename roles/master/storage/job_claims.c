@@ -2,7 +2,7 @@
 /*
  * The claims of jobs. A job claims the projects of the volumes that it locks, until it unlocks them.
  * A job that reads in several rounds announces all its volumes first, and each project stays claimed
- * until its last volume has a snapshot, or with a dump command until the dumps are done.
+ * until its last volume has a snapshot and any dump. It first serves the projects that others wait for.
  * A job gets the claims of one call together or not at all.
  */
 #include "net/base/array.h"
@@ -445,23 +445,32 @@ static struct map unread_projects(const struct storage_op *op)
 	return projects;
 }
 
-static const struct volume_use *find_unread(const struct storage_op *op, const char *project)
+/* The volume whose copy or dump the project needs next, or NULL. Its copies come first. */
+static const char *find_due(const struct storage_op *op, const char *project)
 {
-	const struct volume_use *use = op->unread;
-	while (use && (!cstr_eq(use->project, project) || (use->is_read && !use->has_dump)))
-		use = use->next;
-	return use;
+	const char *undumped = NULL;
+	for (const struct volume_use *use = op->unread; use; use = use->next) {
+		if (!cstr_eq(use->project, project))
+			continue;
+		if (!use->is_read)
+			return use->volume_id;
+		undumped = use->has_dump ? use->volume_id : undumped;
+	}
+	return undumped;
 }
 
 int job_claims_awaited(struct storage_op *op, volume_Answer *out, struct err *e UNUSED)
 {
-	claim_each(board_of(op), c) {
-		const struct volume_use *use =
-			c->state == CLAIM_WAITING ? find_unread(op, c->project) : NULL;
-		if (use && !use->is_read && !out->awaited)
-			out->awaited = (char *)use->volume_id;
-	}
+	claim_each(board_of(op), c)
+		if (c->state == CLAIM_WAITING && !out->awaited)
+			out->awaited = (char *)find_due(op, c->project);
 	return 0;
+}
+
+void job_claims_cross_off_dump(struct storage_op *op, const char *volume_id)
+{
+	for (struct volume_use *use = op->unread; use; use = use->next)
+		use->has_dump &= !cstr_eq(use->volume_id, volume_id);
 }
 
 void job_claims_cross_off(struct storage_op *op)

@@ -13,9 +13,33 @@
 
 #define TICK_US         (5 * SEC)
 #define OUTCOME_KEPT_US (5 * MINUTE)
-#define AGENTS_BACK_US  (30 * SEC) /* after an election, and between two attempts */
+#define RETRY_US        (30 * SEC)
+#define SLOW_AGENT_US   (15 * MINUTE) /* nobody waits for a backup that is due */
 #define STRANGERS_US    DAY /* after a restore, for agents that joined later than its backup */
 #define IMAGES_US       HOUR
+
+static bool is_returning(struct storage *s, const char *agent_id)
+{
+	struct agent_absence node;
+	return agent_id && !volume_index_report(&s->index, agent_id) &&
+	       mesos_volumes_absence(s->master->mesos, agent_id, &node) && !node.lost &&
+	       !node.gone && !node.from_backup;
+}
+
+bool storage_awaits_agents(struct storage *s, int64_t patience_us)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	if (!s->master->marathon->client.registered)
+		return true;
+	if (loop_now_us(s->master->node.loop) - s->elected_us >= patience_us)
+		return false;
+	const volume_Schedule *schedule = inventory_schedule(s, &a);
+	const struct volume_list all = inventory_list(s, &a);
+	volume_each(&all, v)
+		if (is_returning(s, v->agent_id))
+			return true;
+	return schedule && is_returning(s, schedule->store_agent_id);
+}
 
 static void start_due_backup(struct storage *s)
 {
@@ -25,9 +49,10 @@ static void start_due_backup(struct storage *s)
 	struct loop *l = s->master->node.loop;
 	struct storage_op *op;
 	int64_t due_us = inventory_backups(s, &a).next_us;
-	if (due_us == 0 || due_us > loop_unix_us(l) || loop_now_us(l) < s->backup_after_us)
+	if (due_us == 0 || due_us > loop_unix_us(l) || loop_now_us(l) < s->backup_after_us ||
+	    storage_awaits_agents(s, SLOW_AGENT_US))
 		return;
-	s->backup_after_us = loop_now_us(l) + AGENTS_BACK_US;
+	s->backup_after_us = loop_now_us(l) + RETRY_US;
 	if (inventory_schedule(s, &a)->by_default)
 		default_backups_list_left_out(s, &a, &backup);
 	/* It stays due until a job has ended. */
@@ -76,7 +101,7 @@ static void start_due_image_check(struct storage *s)
 	map_each(&s->index.reports, row)
 		connected += volume_index_report(&s->index, row->key) != NULL;
 	if (connected < s->connected_count || s->images_error)
-		s->images_after_us = MIN(s->images_after_us, now_us + AGENTS_BACK_US);
+		s->images_after_us = MIN(s->images_after_us, now_us + RETRY_US);
 	s->connected_count = connected;
 	if (now_us < s->images_after_us || is_checking_images(s))
 		return;
@@ -167,8 +192,8 @@ static void begin(struct storage *s)
 	protection_begin(s);
 	marathon_volumes_settle(s->master->marathon);
 	look_for_gaps(s);
-	s->agents_back_us = loop_now_us(l) + AGENTS_BACK_US;
-	s->images_after_us = s->backup_after_us = s->agents_back_us;
+	s->elected_us = loop_now_us(l);
+	s->images_after_us = s->backup_after_us = s->elected_us + STORAGE_AGENTS_BACK_US;
 	loop_timer_start_lazy(l, &s->tick, TICK_US, storage_on_tick);
 }
 

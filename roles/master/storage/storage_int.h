@@ -34,7 +34,8 @@
 #include "roles/mesos/standing.h"
 #include "roles/node/identity/node_token.h"
 
-#define ABANDONED_US (30 * SEC) /* without a request, for a client that seems to have left */
+#define ABANDONED_US           (30 * SEC) /* without a request, for a client that seems to have left */
+#define STORAGE_AGENTS_BACK_US (30 * SEC) /* after an election, jobs wait so long for agents */
 
 struct storage {
 	struct master *master;
@@ -47,7 +48,7 @@ struct storage {
 	struct map locks;      /* select_key of a volume -> its struct storage_op */
 	struct loop_timer tick;
 	struct loop_defer wake;
-	int64_t agents_back_us;  /* until this loop time, jobs wait for agents to return */
+	int64_t elected_us;      /* loop time; see storage_awaits_agents */
 	int64_t backup_after_us; /* no scheduled backup starts before this loop time */
 	struct map used;         /* id of a volume -> its bytes when it was last within its limit */
 	int64_t images_after_us; /* the loop time of the next check of images */
@@ -205,6 +206,8 @@ void storage_op_kill(struct storage_op *op, const char *error); /* ends its proc
 void storage_op_cancel(struct storage_op *op); /* calls.c; the job cleans up and ends */
 void storage_op_free(struct storage_op *op);
 void storage_wake_soon(struct storage *s); /* lets apps and jobs that wait for volumes try again */
+/* To a new leader, the volumes and the store seem out of reach until their agents are back. */
+bool storage_awaits_agents(struct storage *s, int64_t patience_us);
 
 /* ---- space.c ---- */
 /* Makes the agent's resource for a named volume that large; with 0, releases it. */
@@ -271,8 +274,9 @@ storage_call_fn job_claims_take_store;
 int job_claims_meet_lock(struct storage_op *op, const struct storage_op *owner,
 			 const volume_Volume *v, volume_Answer *out, struct err *e);
 void job_claims_cross_off(struct storage_op *op); /* the call's volumes have had their turn */
-void job_claims_snapshot(struct storage_op *op);  /* of the locked volumes was taken */
-void job_claims_unlock(struct storage_op *op);    /* a job that is done loses all claims */
+void job_claims_cross_off_dump(struct storage_op *op, const char *volume_id);
+void job_claims_snapshot(struct storage_op *op); /* of the locked volumes was taken */
+void job_claims_unlock(struct storage_op *op);   /* a job that is done loses all claims */
 
 /* ---- coverage.c ---- */
 storage_call_fn coverage_list_places, coverage_list_images;

@@ -48,7 +48,8 @@ int leader_order(struct volume_job *j, volume_Call_Verb verb, const struct volum
 int leader_lock(struct volume_job *j, const struct volume_list *volumes, bool at_once);
 /* Waits until the job may read the projects of these volumes; see ../job_claims.c. */
 int leader_claim(struct volume_job *j, const struct volume_list *volumes);
-void leader_end_claims(struct volume_job *j); /* on projects; unlocks too */
+void leader_end_claims(struct volume_job *j);                      /* on projects; unlocks too */
+void leader_end_dump(struct volume_job *j, const char *volume_id); /* made or not; unlocks too */
 /* *out_bytes: the most that the last of the volumes may take. */
 int leader_reserve(struct volume_job *j, const struct volume_list *volumes, char *agent_id,
 		   int64_t *out_bytes);

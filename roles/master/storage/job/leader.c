@@ -107,6 +107,11 @@ void leader_unlock(struct volume_job *j)
 	tell(j, volume_Call_Verb_UNLOCK, NULL);
 }
 
+void leader_end_dump(struct volume_job *j, const char *volume_id)
+{
+	tell(j, volume_Call_Verb_UNLOCK, (char *)volume_id);
+}
+
 void leader_resume(struct volume_job *j)
 {
 	tell(j, volume_Call_Verb_RESUME, NULL);

@@ -3,6 +3,9 @@
  * Makes a backup. A volume that cannot be read does not keep the others from being saved: the backup
  * lists what it lacks, counts as failed, and never takes the place of a complete one. What it leaves
  * out for a lasting reason (places.h) fails the command too, but that backup counts as complete.
+ *
+ * Dumps come last, so that they take no room from copies. A project that other work waits for gets
+ * its copies and dumps at once; such an early dump is deleted if a later copy lacks room.
  */
 #include "net/base/array.h"
 #include "net/base/time.h"
@@ -168,8 +171,40 @@ static void save_dump(struct saving *s, volume_Volume *v)
 		return;
 	}
 	v->dump_file = file;
+	(void)map_put_c(&s->dump_bytes, v->id, (void *)(intptr_t)(s->backup.bytes - before));
 	leader_say(j, "Saved a dump of %s (%s)", v->name,
 		   amounts_bytes(j->arena, s->backup.bytes - before));
+}
+
+static void end_dump(struct saving *s, const char *volume_id)
+{
+	if (map_put_c(&s->dumped, volume_id, s))
+		return;
+	volume_each(&s->saved, v)
+		if (cstr_eq(v->id, volume_id) && !v->server_path)
+			save_dump(s, v);
+	leader_end_dump(s->job, volume_id);
+}
+
+/* Returns whether any has gone. */
+static bool delete_dumps(struct saving *s)
+{
+	struct volume_job *j = s->job;
+	bool has_deleted = false;
+	volume_each(&s->saved, v) {
+		if (!v->dump_file || shelf_remove(&s->shelf, s->backup.id, v->dump_file) != 0)
+			continue;
+		const int64_t bytes = (intptr_t)map_find_c(&s->dump_bytes, v->id);
+		s->backup.bytes -= bytes;
+		s->backup.new_bytes -= bytes;
+		v->dump_file = v->dump_sha256 = NULL;
+		(void)err_set(
+			&j->err, E_NOSPACE,
+			"copies needed its room; free some space, as with `dcos backup remove`");
+		note_shortfall(s, v, "dump");
+		has_deleted = true;
+	}
+	return has_deleted;
 }
 
 static void say_saved(struct volume_job *j, const volume_Volume *v)
@@ -328,8 +363,11 @@ static int save_base(struct saving *s, volume_Volume v)
 static bool makes_room(struct saving *s, const struct volume_list *volumes)
 {
 	const struct err cause = s->job->err;
-	const bool has_made = !s->is_plain && schedule_may_delete(&s->shelf) &&
-			      give_way_to_volumes(&s->shelf, s->backup.id, volumes);
+	const bool has_made =
+		!s->is_plain &&
+		(delete_dumps(s) ? give_way_sweep(&s->shelf, s->backup.id, volumes) == 0
+				 : schedule_may_delete(&s->shelf) &&
+					   give_way_to_volumes(&s->shelf, s->backup.id, volumes));
 	s->job->err = cause;
 	volume_each(volumes, v)
 		s->lacking_bytes += has_made ? 0 : v->used_bytes + 1;
@@ -389,18 +427,28 @@ static void save_group(struct saving *s, const volume_Volume *first, struct map 
 	}
 }
 
+/* Makes the dumps that other work waits for. Returns the volume whose copy it waits for, or NULL. */
+static const char *dump_awaited(struct saving *s, const struct map *tried)
+{
+	const volume_Call call = { .verb = volume_Call_Verb_AWAITED };
+	for (volume_Answer answer;; end_dump(s, answer.awaited)) {
+		if (leader_call(s->job, &call, s->job->arena, &answer) != 0 || !answer.awaited)
+			return NULL;
+		/* A plain backup makes no second attempt, so its dumps could not give way. */
+		if (s->is_plain || !map_find_c(tried, answer.awaited) ||
+		    map_find_c(&s->dumped, answer.awaited))
+			return answer.awaited;
+	}
+}
+
 /* A volume of a project that other work waits for comes first. NULL: all have been tried. */
 static const volume_Volume *choose_next(struct saving *s, const struct map *tried)
 {
-	struct volume_job *j = s->job;
+	const char *awaited = dump_awaited(s, tried);
 	const volume_Volume *next = NULL;
-	volume_Answer answer = { 0 };
-	if (leader_call(j, &(volume_Call){ .verb = volume_Call_Verb_AWAITED }, j->arena, &answer) !=
-	    0)
-		answer.awaited = NULL;
-	volume_each(&j->all, v)
-		if (saving_is_wanted(s, v) && !map_find_c(tried, v->id) &&
-		    (!next || cstr_eq(v->id, answer.awaited)))
+	volume_each(&s->job->all, v)
+		if ((!next || cstr_eq(v->id, awaited)) && !map_find_c(tried, v->id) &&
+		    saving_is_wanted(s, v))
 			next = v;
 	return next;
 }
@@ -443,6 +491,10 @@ static void save_volumes(struct saving *s)
 			(void)map_put_c(&tried, next->id, s);
 		else if (!map_find_c(&tried, next->id))
 			save_group(s, next, &tried);
+	}
+	for (size_t i = 0; i < s->saved.count && !saving_is_base_only(s); i++) {
+		end_dump(s, s->saved.rows[i].id);
+		(void)dump_awaited(s, &tried);
 	}
 	map_fini(&asked);
 	map_fini(&tried);
@@ -528,11 +580,6 @@ static int write_backup(struct saving *s)
 	save_volumes(s);
 	if (s->has_yielded)
 		return err_wrap(&j->err, "it was interrupted");
-	volume_each(&s->saved, v) {
-		if (!saving_is_base_only(s) && !v->server_path)
-			save_dump(s, v);
-		leader_unlock(j); /* ends its copiers */
-	}
 	places_note_left_out(j, s->places, &s->saved, b);
 	leader_end_claims(j);
 	if (!saving_is_partial(s) && !s->is_plain &&
@@ -702,6 +749,8 @@ int save_backup(struct volume_job *j)
 	int rc = s.has_yielded ? 0 : record(&s, &outcome);
 	map_fini(&s.frozen);
 	map_fini(&s.faults);
+	map_fini(&s.dumped);
+	map_fini(&s.dump_bytes);
 	if (outcome.code == 0)
 		return rc != 0 ? rc : places_complain(j, &s.backup);
 	j->err = outcome;

@@ -13,6 +13,8 @@ struct saving {
 	volume_Places places;
 	struct volume_list paths; /* of the servers, among those places */
 	struct map faults;        /* id of a volume that was not saved -> why, in the arena */
+	struct map dumped;        /* the ids of the volumes whose dumps have had their turn */
+	struct map dump_bytes;    /* id of a volume -> the size of its dump */
 	pb_size_t lacking_cap;
 	struct err shortfall;  /* the first missing dump or base backup; the files are saved */
 	volume_Piece uploaded; /* the answer of the node that has copied it off site */

@@ -416,6 +416,18 @@ int shelf_delete(const struct shelf *s, const char *backup)
 					.path = shelf_path(s, backup, NULL) });
 }
 
+int shelf_remove(const struct shelf *s, const char *backup, const char *file)
+{
+	const volume_Ask open = { .verb = volume_Ask_Verb_FILES,
+				  .path = shelf_path(s, backup, NULL) };
+	struct remote_copier files;
+	if (remote_open(s->job, s->node, open, &files) != 0)
+		return s->job->err.code;
+	const int rc = remote_file_remove(&files, file);
+	remote_close(&files);
+	return rc;
+}
+
 void shelf_add_earlier(const struct shelf *s, char *const *ids, const char *file, volume_Ask *ask)
 {
 	size_t count = 0;

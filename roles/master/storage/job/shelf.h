@@ -87,6 +87,7 @@ int shelf_check_files(const struct shelf *s, const volume_Backup *b); /* all of 
  */
 void shelf_suspect(struct volume_job *j, const char *file);
 int shelf_delete(const struct shelf *s, const char *backup);
+int shelf_remove(const struct shelf *s, const char *backup, const char *file);
 int shelf_keep_only_list(const struct shelf *s, const char *backup);
 /* Makes `ask` build on the copies called `file` in these backups, which end with NULL. */
 void shelf_add_earlier(const struct shelf *s, char *const *ids, const char *file, volume_Ask *ask);
