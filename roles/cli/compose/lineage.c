@@ -9,6 +9,7 @@
 #include "roles/cli/compose/project_int.h"
 
 #define GIT_US       (10 * SEC)
+#define COMMITS_READ "--max-count=200"
 #define SUMMED_BYTES ((size_t)(64 * MIB))
 
 static const char *running_commit(const struct project *p)
@@ -31,6 +32,36 @@ static int run_git(const char *const *argv, struct buf *out)
 		       : -1;
 }
 
+/* As after a squash merge. */
+static bool has_same_files(const char *at, const char *commit)
+{
+	AUTO_BUF struct buf tree = BUF_INIT, history = BUF_INIT;
+	AUTO_FREE char *name = xasprintf("%s^{tree}", commit);
+	return run_git((const char *[]){ "git", "-C", at, "rev-parse", "-q", "--verify", name,
+					 NULL },
+		       &tree) == 0 &&
+	       run_git((const char *[]){ "git", "-C", at, "rev-list", COMMITS_READ, "--format=%T",
+					 "HEAD", NULL },
+		       &history) == 0 &&
+	       strstr(buf_cstr(&history), buf_cstr(&tree));
+}
+
+/* Whether this checkout had the commit, and an amend, a rebase or a reset has left no branch with it. */
+static bool has_rewritten(const char *at, const char *commit)
+{
+	AUTO_BUF struct buf visited = BUF_INIT, branches = BUF_INIT;
+	return run_git((const char *[]){ "git", "-C", at, "symbolic-ref", "-q", "HEAD", NULL },
+		       &visited) == 0 &&
+	       run_git((const char *[]){ "git", "-C", at, "rev-list", COMMITS_READ, "-g", "HEAD",
+					 NULL },
+		       &visited) == 0 &&
+	       strstr(buf_cstr(&visited), commit) &&
+	       run_git((const char *[]){ "git", "-C", at, "for-each-ref", "--count=1", "--contains",
+					 commit, "refs/heads", NULL },
+		       &branches) == 0 &&
+	       branches.len == 0;
+}
+
 /* A shallow clone cannot tell. For a push, the leader has looked. */
 static bool lacks(const struct project *p, const char *commit)
 {
@@ -45,7 +76,8 @@ static bool lacks(const struct project *p, const char *commit)
 	       str_eq_c(buf_view(&said), "false\n") &&
 	       run_git((const char *[]){ "git", "-C", at, "merge-base", "--is-ancestor", commit,
 					 "HEAD", NULL },
-		       &said) > 0;
+		       &said) > 0 &&
+	       !has_same_files(at, commit) && !has_rewritten(at, commit);
 }
 
 static bool keeps_image(struct project *p, const struct dom *service)
