@@ -53,7 +53,8 @@ struct compose {
 	const char *directory; /* the project's */
 	struct dom *variables; /* the caller adds the shell's, and loading those of .env */
 	struct dom *stored; /* variables that count as lines of .env, and win over all env files */
-	struct dom *env_files; /* the paths of those that were read */
+	struct dom *env_files;   /* the paths of those that were read */
+	const struct dom *files; /* the same for the Compose files, without included ones */
 	struct dom *model;
 	struct dom *inactive;               /* the services of other profiles */
 	const struct dom *declared_volumes; /* as in the files, also those that no service uses */

@@ -356,6 +356,7 @@ int compose_load(struct compose *c, const struct compose_request *r)
 				     .variables = c->variables };
 	if (production_path(c) && !dom_lists(paths, production_path(c)))
 		dom_put_text(paths, NULL, production_path(c));
+	c->files = paths;
 	c->model = read_project(&top, paths);
 	dom_put_text(c->model, "name", name);
 	const struct dom *written = dom_find(c->model, "services");

@@ -123,6 +123,24 @@ static const char *host_of(struct release_plan *p, const struct dom *site)
 	return arena_str(&p->compose.arena, str_n(site->key, strcspn(site->key, "/")));
 }
 
+/* Adds the services that `down` has removed, unless they stay in the files and stay down. */
+static void add_removed_by_down(struct release_plan *p, struct dom *apps)
+{
+	yyjson_val *app;
+	size_t i, n;
+	for (int is_older = 0; is_older <= 1; is_older++)
+		yyjson_arr_foreach(json_at(p->in->standing.result, is_older ? "down" : "apps"), i,
+				   n, app) {
+			const char *id = json_str(app, "id", "");
+			const char *service = plan_service_of(p, app);
+			if (service &&
+			    (plan_definition(p, id) ||
+			     (!dom_find(dom_find(p->compose.model, "services"), service) &&
+			      !dom_find(p->compose.inactive, service) && !is_older)))
+				dom_put(apps, NULL, dom_json_read(apps->arena, app));
+		}
+}
+
 /* A project is named after its directory, so two applications may have one name. */
 static void check_other_application(struct release_plan *p)
 {
@@ -133,8 +151,11 @@ static void check_other_application(struct release_plan *p)
 	yyjson_arr_foreach(p->to.apps, i, n, app)
 		if (plan_service_of(p, app))
 			dom_put(running, NULL, dom_json_read(a, app));
+	if (!running->first)
+		add_removed_by_down(p, running);
 	dom_each(plan_sites_of(running), site) {
-		if (!plan_definition(p, site->text) && !dom_lists(p->removed, site->text))
+		if (!plan_definition(p, site->text) && !dom_lists(p->removed, site->text) &&
+		    compose_find_app(&p->to, site->text))
 			return;
 		dom_put_bool(hosts, host_of(p, site), true);
 	}

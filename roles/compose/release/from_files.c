@@ -10,6 +10,7 @@
 #include "roles/compose/release/packages.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/release/written.h"
+#include "roles/compose/review/review.h"
 #include "roles/compose/translate/translate.h"
 
 #define VARIABLES_SAID 10
@@ -129,20 +130,35 @@ static void check_lost_env_file(struct release_plan *p)
 			plan_list_keys(p, lost));
 }
 
-/* Adds to `lost` the standing variables of this origin for which a file now has another value. */
+/* The default of a setting, such as a tag or a mode, may be meant. That of a key is a placeholder. */
+static bool names_a_key(const char *variable)
+{
+	return review_is_secret(variable) || str_ends(str_of(variable), STR("_URL"));
+}
+
+/* A CI job gives a secret that it lacks as an empty variable. */
+static bool is_replaced(const struct compose *c, const struct dom *earlier, bool with_dropped)
+{
+	const struct dom *now = dom_find(c->variables, earlier->key),
+			 *missed = dom_find(c->missed, earlier->key);
+	if (now && now->file)
+		return !cstr_eq(now->text, earlier->text);
+	if (!earlier->text[0])
+		return false;
+	if (now)
+		return !now->text[0] && (now->marks & COMPOSE_ASKED) && names_a_key(earlier->key);
+	return with_dropped || dom_true(missed, "") || (missed && names_a_key(earlier->key));
+}
+
+/* Adds to `lost` the standing variables of this origin that get another value, or none. */
 static void find_replaced(struct release_plan *p, const char *origin, bool with_dropped,
 			  struct dom *lost)
 {
 	const struct compose *c = &p->compose;
-	dom_each(dom_json_read(lost->arena, json_at(p->in->standing.variables, origin)), earlier) {
-		const struct dom *now = dom_find(c->variables, earlier->key);
+	dom_each(dom_json_read(lost->arena, json_at(p->in->standing.variables, origin)), earlier)
 		if (plan_can_store(earlier->key) && !dom_find(c->stored, earlier->key) &&
-		    lost->count < VARIABLES_SAID &&
-		    (now ? now->file && !cstr_eq(now->text, earlier->text)
-			 : earlier->text[0] && (with_dropped ||
-						dom_true(dom_find(c->missed, earlier->key), ""))))
+		    lost->count < VARIABLES_SAID && is_replaced(c, earlier, with_dropped))
 			dom_put_bool(lost, earlier->key, true);
-	}
 }
 
 /* A plain `up` takes the committed .env, which may have only defaults. */

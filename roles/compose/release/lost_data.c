@@ -194,7 +194,8 @@ static bool is_visible(const struct service_change *c, const struct dom *mount)
 	const char *source = source_of(mount), *target = target_of(mount);
 	if (data_list_excludes(c->wanted, target))
 		return true;
-	if (has_database(c, mount) || migrations_is_data_directory(target))
+	if (has_database(c, mount) || migrations_is_data_directory(target) ||
+	    written_is_kept(p, plan_service_in(c->old), target))
 		return false;
 	if (has_row_at(dom_find(c->old, "files"), target) &&
 	    written_brings_files(c->wanted, target))
@@ -213,6 +214,22 @@ static bool is_converted(const struct release_plan *p, const char *volume)
 	       (plan_asks(p, "upgradePostgres") && (!p->upgrades || dom_find(p->upgrades, volume)));
 }
 
+/* A named volume that has left the files with its service is no loss, whatever other service comes. */
+static void leave_unmounted(const struct service_change *c, const struct dom *mount,
+			    struct plan_loss loss, const char *what)
+{
+	struct release_plan *p = c->plan;
+	const char *service = plan_service_in(c->old);
+	const char *text = arena_printf(
+		mount->arena, "no service would mount %s of the removed service %s", what, service);
+	if (dom_find(mount, "external") && !written_is_kept(p, service, target_of(mount)) &&
+	    !has_row_at(dom_find(c->old, "files"), target_of(mount)) &&
+	    !is_declared(p, loss.subject))
+		compose_warn(&p->compose, NULL, "%s; %s", text, loss.remedy);
+	else
+		plan_take_with_service(p, dom_text(c->old, "id", ""), loss, "%s", text);
+}
+
 static void check_mount(const struct service_change *c, const struct dom *mount)
 {
 	struct release_plan *p = c->plan;
@@ -226,10 +243,7 @@ static void check_mount(const struct service_change *c, const struct dom *mount)
 					"if it is still needed, undo that change" };
 	if (!c->wanted) {
 		if (!stays_mounted(p, source))
-			plan_take_with_service(
-				p, dom_text(c->old, "id", ""), loss,
-				"no service would mount %s of the removed service %s", what,
-				service);
+			leave_unmounted(c, mount, loss, what);
 		return;
 	}
 	if (cstr_eq(locate(a, c->old, from), locate(a, c->wanted, to)) || is_included(c, mount) ||

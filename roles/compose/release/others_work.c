@@ -138,6 +138,7 @@ void plan_check_losses(struct release_plan *p)
 	check_commit(p);
 	dropped_check(p);
 	lost_keys_check(p);
+	plan_check_forgotten_files(p);
 	if (builds_on_stored_files(p))
 		uncommitted_keep(p);
 	else if (p->in->kind == RELEASE_FILES)

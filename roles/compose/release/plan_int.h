@@ -70,6 +70,9 @@ bool plan_was_edited(const struct release_plan *p, const char *id);
 bool plan_overwrites(const struct release_plan *p, const char *id, const char *field);
 void plan_warn_of_differences(struct release_plan *p);
 
+/* forgotten_files.c */
+void plan_check_forgotten_files(struct release_plan *p);
+
 /* others_work.c */
 void plan_check_losses(struct release_plan *p); /* those that no earlier stage reports */
 

@@ -76,7 +76,7 @@ bool written_awaits_volume(struct release_plan *p, const struct dom *app)
 	return false;
 }
 
-static bool is_kept(const struct release_plan *p, const char *service, const char *target)
+bool written_is_kept(const struct release_plan *p, const char *service, const char *target)
 {
 	yyjson_val *choices = yyjson_obj_get(p->to.choices, service), *subject, *choice;
 	size_t i, n;
@@ -105,7 +105,7 @@ static void note_takeover(struct release_plan *p, const char *service, const cha
 /* The files in the trash fit older data, but are no replacement for today's. */
 static bool outlasts_rollback(struct release_plan *p, const char *service, const char *target)
 {
-	return is_kept(p, service, target) ||
+	return written_is_kept(p, service, target) ||
 	       (has_taken_over(p, service, target) && !plan_asks(p, "restoreData"));
 }
 

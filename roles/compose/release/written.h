@@ -19,6 +19,8 @@ void written_keep_mounts(struct release_plan *p);
 bool written_is_recreated(struct release_plan *p, const char *service);
 /* Whether the definition has the volume of a stored choice, and the running service lacks it. */
 bool written_awaits_volume(struct release_plan *p, const struct dom *app);
+/* Whether a stored choice gives the service a volume at that path. */
+bool written_is_kept(const struct release_plan *p, const char *service, const char *target);
 /* Whether the project has files of its own for the app's mount at that path. */
 bool written_brings_files(const struct dom *app, const char *target);
 /* The cluster's row of the volume, unless that is in the trash; or NULL. */

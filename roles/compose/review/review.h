@@ -63,3 +63,5 @@ const char *review_unbuilt_dockerfile(const struct review *r, const struct dom *
  */
 void review_write_facts(const struct review *r, const struct compose_target *to,
 			const struct dom *read, struct buf *out);
+/* Whether a variable of that name has a key or password. JWT_ACCESS_TOKEN_EXPIRY has none. */
+bool review_is_secret(const char *name);

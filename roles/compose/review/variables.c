@@ -36,8 +36,7 @@ static bool is_one_of(const char *name, const char *names)
 	return false;
 }
 
-/* JWT_ACCESS_TOKEN_EXPIRY is none. */
-static bool is_secret(const char *name)
+bool review_is_secret(const char *name)
 {
 	static const char *const parts[] = { "secret", "pass", "pwd", "salt", "key", "token" };
 	for (size_t i = 0; i < ARRAY_LEN(parts); i++)
@@ -49,7 +48,7 @@ static bool is_secret(const char *name)
 static bool is_own_secret(const struct review *r, const char *name)
 {
 	if (review_text_mentions(name, "jwt session cookie django flask") &&
-	    review_text_mentions(name, "secret") && is_secret(name) &&
+	    review_text_mentions(name, "secret") && review_is_secret(name) &&
 	    !review_text_mentions(name, "supabase clerk auth0 aws client"))
 		return true;
 	for (struct str rest = str_of(name); rest.p;)
@@ -90,7 +89,7 @@ static bool is_fixed(const struct review *r, const char *example)
 	dom_each(review_services_of(r), service)
 		dom_each(review_is_store(service) ? dom_find(service, "environment") : NULL,
 			 variable)
-			if (is_secret(variable->key ? variable->key : "") &&
+			if (review_is_secret(variable->key ? variable->key : "") &&
 			    cstr_eq(variable->text, example) && !(variable->marks & COMPOSE_HIDDEN))
 				return true;
 	return false;
@@ -104,9 +103,9 @@ static const struct dom *find_twin(const struct review_supply *s, const char *na
 		if (review_text_mentions(other->key, STORE_WORDS) &&
 		    review_text_mentions(name, STORE_WORDS) &&
 		    is_own_secret(s->review, other->key) &&
-		    (is_secret(name) ? cstr_eq(other->text, example)
-				     : strstr(example, arena_printf(s->review->arena, ":%s@",
-								    other->text)) != NULL))
+		    (review_is_secret(name) ? cstr_eq(other->text, example)
+					    : strstr(example, arena_printf(s->review->arena, ":%s@",
+									   other->text)) != NULL))
 			return cstr_eq(other->key, name) ? NULL : other;
 	return NULL;
 }
@@ -153,12 +152,13 @@ static void supply_variable(struct review_supply *s, const char *name, const cha
 		buf_printf(&s->lines, "%s=\n", name);
 	} else if (twin && !is_fixed(r, twin->text)) {
 		const char *at =
-			is_secret(name)
+			review_is_secret(name)
 				? example
 				: strstr(example, arena_printf(r->arena, ":%s@", twin->text)) + 1;
 		buf_printf(&s->lines, "%s=%.*s${%s}%s\n", name, (int)(at - example), example,
 			   twin->key, at + strlen(twin->text));
-	} else if (is_secret(name) ? !(example && (is_fixed(r, example) || is_count)) : is_blank) {
+	} else if (review_is_secret(name) ? !(example && (is_fixed(r, example) || is_count))
+					  : is_blank) {
 		const bool is_own = is_own_secret(r, name);
 		review_add_name(r, is_own ? &s->generated : &s->foreign, name);
 		if (is_own)
@@ -208,7 +208,7 @@ static void offer_file(const struct review *r, struct dom *finding, const char *
 			supply_variable(&s, name->key, NULL);
 	dom_each(examples->first ? NULL : r->read_names, file)
 		dom_each(file, name)
-			if (is_secret(name->key) && !is_own_secret(r, name->key) &&
+			if (review_is_secret(name->key) && !is_own_secret(r, name->key) &&
 			    !review_text_mentions(buf_cstr(&s.foreign), name->key))
 				supply_variable(&s, name->key, NULL);
 	const bool is_missing = !review_read(r, path);

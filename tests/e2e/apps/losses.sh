@@ -41,6 +41,74 @@ test_a_key_of_the_shell_does_not_vanish() {
 	up --yes
 }
 
+test_a_default_or_an_empty_variable_does_not_replace_a_key() {
+	project ci <<<"services: {web: {$IDLE, environment: ['SECRET_KEY=\${SECRET_KEY:-changeme}', 'LEVEL=\${LEVEL}']}}"
+	SECRET_KEY=real LEVEL=debug up
+	LEVEL=debug refused 'or its shell: SECRET_KEY;' up
+	SECRET_KEY='' LEVEL=debug refused 'or its shell: SECRET_KEY;' up
+	SECRET_KEY=rotated LEVEL='' up
+}
+
+test_a_forgotten_file_takes_no_key_domain_or_restriction_along() {
+	project admin <<<"services: {web: {$IDLE, expose: [80], environment: {KEY: dev}}}"
+	cat >prod.yaml <<'END'
+services:
+  web:
+    environment: {KEY: real}
+    x-dcos: {domain: admin.test, edge: {BACKEND_NETWORK_ALLOWED_ACL: 192.0.2.0/24}}
+END
+	dcos compose -f compose.yaml -f prod.yaml up -d
+	refused 'lacks the file prod.yaml, from which web has environment.KEY, x-dcos.domain, x-dcos.edge.BACKEND' up
+	mv prod.yaml compose.override.yaml
+	up
+	mv compose.override.yaml away
+	refused 'lacks the file compose.override.yaml' up
+	dcos compose -f compose.yaml -f away config >merged
+	mv merged compose.yaml
+	up
+	sed 's/KEY: real/KEY: other/' compose.yaml >compose.yml
+	rm compose.yaml
+	up
+}
+
+test_an_amended_or_squashed_commit_is_not_missed() {
+	project history <<<"services: {web: {$IDLE, volumes: ['./page:/page:ro']}}"
+	git init -q -b main
+	revise one
+	up
+	echo two >page
+	git commit -qa --amend -m 'Say two'
+	up
+	git switch -qc feature
+	revise three
+	up
+	git switch -q main
+	refused 'which these files lack' up
+	git merge -q --squash feature
+	commit
+	revise four
+	up
+}
+
+test_a_service_goes_with_its_volume_while_another_comes() {
+	project swap <<<"{services: {old: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
+	up
+	echo "{services: {mailer: {image: 'master.mesos:5000/other:1', scale: 0}}, volumes: {data: }}" >compose.yaml
+	refused 'no service would mount the volume /swap/data' up --remove-orphans
+	sed -i 's/, volumes: {data: }//' compose.yaml
+	up --remove-orphans
+}
+
+test_a_renamed_service_does_not_leave_the_volume_of_a_choice() {
+	project chosen <<<"services: {web: {image: '$BOX', stop_signal: SIGKILL}}"
+	up
+	inside web sh -c 'echo row >/tmp/rows'
+	dcos compose written keep web /tmp
+	sed -i 's/{web:/{app:/' compose.yaml
+	refused 'no service would mount the volume' up --remove-orphans
+	dcos compose down --remove-orphans
+}
+
 test_another_application_does_not_get_the_data_of_the_first() {
 	site() { echo "{services: {web: {image: '$BOX', command: httpd -f, stop_signal: SIGKILL, expose: [80], volumes: [${2:-}], x-dcos: {domain: [$1]}}}, volumes: {data: }}" >compose.yaml; }
 	project docker </dev/null
@@ -57,6 +125,8 @@ test_another_application_does_not_get_the_data_of_the_first() {
 	json '.plan.lossItems | map([.kind, .subject]) == [["site", "crm.test, www.crm.test"]] and (.[0].remedy | contains("name:"))'
 	up --yes
 	dcos compose rollback
+	dcos compose down
+	refused 'would lose all its domains: crm.test, www.crm.test' up
 }
 
 test_the_first_password_of_a_database_changes_only_with_consent() {
