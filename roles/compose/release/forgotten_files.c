@@ -7,14 +7,27 @@
 #include "roles/compose/release/lost_keys.h"
 #include "roles/compose/release/plan_int.h"
 
-static const struct {
+static bool is_any(const char *name UNUSED)
+{
+	return true;
+}
+
+static bool is_routing(const char *name)
+{
+	return cstr_starts(name, "domain") || cstr_eq(name, "edge") || cstr_eq(name, "reach") ||
+	       cstr_starts(name, "traefik.") || cstr_starts(name, "HAPROXY_");
+}
+
+/* Other settings come and go with files for debugging. */
+static const struct guarded_key {
 	const char *key;
+	bool (*counts)(const char *member);
 	enum loss_kind kind;
 } guarded[] = {
-	{ "environment", LOSS_KEY },
-	{ "secrets", LOSS_KEY },
-	{ "x-dcos", LOSS_SITE },
-	{ "labels", LOSS_SITE },
+	{ "environment", plan_names_a_key, LOSS_KEY },
+	{ "secrets", is_any, LOSS_KEY },
+	{ "x-dcos", is_routing, LOSS_SITE },
+	{ "labels", is_routing, LOSS_SITE },
 };
 
 static bool comes_from(const struct dom *value, const char *file)
@@ -25,17 +38,20 @@ static bool comes_from(const struct dom *value, const char *file)
 	return value && value->text && cstr_eq(value->file, file);
 }
 
-static void add_changed(const struct dom *old, const struct dom *now, const char *name,
+static bool goes_with(const char *file, const struct dom *old, const struct dom *now)
+{
+	return comes_from(old, file) && !(now && plan_is_same(old, now));
+}
+
+static void add_changed(const struct guarded_key *g, const struct dom *old, const struct dom *now,
 			const char *file, struct dom *lost)
 {
-	if (dom_is(old, DOM_MAP)) {
-		dom_each(old, member)
-			add_changed(member, dom_find(now, member->key),
-				    arena_printf(lost->arena, "%s.%s", name, member->key), file,
-				    lost);
-	} else if (comes_from(old, file) && !(now && plan_is_same(old, now))) {
-		dom_put_bool(lost, name, true);
-	}
+	if (!dom_is(old, DOM_MAP) && goes_with(file, old, now))
+		dom_put_bool(lost, g->key, true);
+	dom_each(dom_is(old, DOM_MAP) ? old : NULL, member)
+		if (g->counts(member->key) && goes_with(file, member, dom_find(now, member->key)))
+			dom_put_bool(lost, arena_printf(lost->arena, "%s.%s", g->key, member->key),
+				     true);
 }
 
 static void check_file(struct release_plan *p, struct compose *standing, const char *file)
@@ -50,7 +66,8 @@ static void check_file(struct release_plan *p, struct compose *standing, const c
 		for (size_t i = 0; i < ARRAY_LEN(guarded); i++) {
 			const char *key = guarded[i].key;
 			kind = lost->first ? kind : guarded[i].kind;
-			add_changed(dom_find(old, key), dom_find(service, key), key, file, lost);
+			add_changed(&guarded[i], dom_find(old, key), dom_find(service, key), file,
+				    lost);
 		}
 		if (lost->first &&
 		    plan_present_app(p, compose_id(&p->compose, p->to.group, service->key)))

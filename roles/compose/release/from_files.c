@@ -130,13 +130,15 @@ static void check_lost_env_file(struct release_plan *p)
 			plan_list_keys(p, lost));
 }
 
-/* The default of a setting, such as a tag or a mode, may be meant. That of a key is a placeholder. */
-static bool names_a_key(const char *variable)
+bool plan_names_a_key(const char *variable)
 {
 	return review_is_secret(variable) || str_ends(str_of(variable), STR("_URL"));
 }
 
-/* A CI job gives a secret that it lacks as an empty variable. */
+/*
+ * The default of a setting, such as a tag or a mode, may be meant. That of a key is a placeholder, and
+ * a CI job gives a secret that it lacks as an empty variable.
+ */
 static bool is_replaced(const struct compose *c, const struct dom *earlier, bool with_dropped)
 {
 	const struct dom *now = dom_find(c->variables, earlier->key),
@@ -146,8 +148,9 @@ static bool is_replaced(const struct compose *c, const struct dom *earlier, bool
 	if (!earlier->text[0])
 		return false;
 	if (now)
-		return !now->text[0] && (now->marks & COMPOSE_ASKED) && names_a_key(earlier->key);
-	return with_dropped || dom_true(missed, "") || (missed && names_a_key(earlier->key));
+		return !now->text[0] && (now->marks & COMPOSE_ASKED) &&
+		       plan_names_a_key(earlier->key);
+	return with_dropped || dom_true(missed, "") || (missed && plan_names_a_key(earlier->key));
 }
 
 /* Adds to `lost` the standing variables of this origin that get another value, or none. */

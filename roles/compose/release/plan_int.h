@@ -31,6 +31,7 @@ struct dom *plan_data_copy(struct release_plan *p);
 
 /* from_files.c */
 bool plan_can_store(const char *name);
+bool plan_names_a_key(const char *variable); /* or a password, or an address that may hold one */
 bool plan_is_same(const struct dom *a, const struct dom *b);
 const struct dom *plan_find_service(const struct dom *apps, const char *service);
 int plan_load(struct compose *c, const struct compose_source *source, const char *name,

@@ -58,13 +58,15 @@ services:
     x-dcos: {domain: admin.test, edge: {BACKEND_NETWORK_ALLOWED_ACL: 192.0.2.0/24}}
 END
 	dcos compose -f compose.yaml -f prod.yaml up -d
-	refused 'lacks the file prod.yaml, from which web has environment.KEY, x-dcos.domain, x-dcos.edge.BACKEND' up
+	refused 'lacks the file prod.yaml, from which web has environment.KEY, x-dcos.domain, x-dcos.edge;' up
 	mv prod.yaml compose.override.yaml
 	up
 	mv compose.override.yaml away
 	refused 'lacks the file compose.override.yaml' up
 	dcos compose -f compose.yaml -f away config >merged
 	mv merged compose.yaml
+	up
+	dcos compose -f compose.yaml -f - up -d <<<'services: {web: {environment: {MODE: debug}}}'
 	up
 	sed 's/KEY: real/KEY: other/' compose.yaml >compose.yml
 	rm compose.yaml
