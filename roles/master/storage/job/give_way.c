@@ -136,6 +136,17 @@ static int make_room(struct store_survey *v, int64_t bytes, enum shortage worst)
 	return first.code;
 }
 
+static bool shares_disk_with_volumes(const struct shelf *s)
+{
+	const struct shelf of_volumes = { .job = s->job, .node = s->node };
+	const struct err cause = s->job->err;
+	struct store_disk ours = { 0 }, theirs = { 0 };
+	const bool is_known = shelf_measure(s, NULL, 0, &ours, NULL) == 0 &&
+			      shelf_measure(&of_volumes, NULL, 0, &theirs, NULL) == 0;
+	s->job->err = cause;
+	return !is_known || ours.device == theirs.device;
+}
+
 static void name_only_copies(const struct store_survey *v)
 {
 	struct volume_job *j = v->shelf->job;
@@ -145,6 +156,8 @@ static void name_only_copies(const struct store_survey *v)
 				   "Room is short, but the backup %s (%s) is not known to be off "
 				   "site; `dcos backup remove %s` deletes it",
 				   c->id, amounts_bytes(j->arena, c->bytes), c->id);
+	if (!shares_disk_with_volumes(v->shelf))
+		return;
 	volume_each(&j->all, copy)
 		if (select_is_trash(copy) && cstr_eq(copy->agent_id, v->shelf->node.agent_id))
 			leader_say(j,
