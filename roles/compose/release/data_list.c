@@ -86,15 +86,20 @@ static const char *source_of(const struct dom *mount)
 	return dom_text(mount, "external.name", dom_text(mount, "hostPath", ""));
 }
 
-/* Whether a service mounts the volume or the server's path at a path that the label lists. */
+/* Whether a service's label lists its mount of the volume or path, and no other service writes there. */
 static bool is_no_data(const struct dom *apps, const char *name)
 {
+	bool is_listed = false;
 	dom_each(apps, app)
-		dom_each(dom_at(app, "container.volumes"), mount)
-			if (cstr_eq(source_of(mount), name) &&
-			    data_list_excludes(app, dom_text(mount, "containerPath", "")))
-				return true;
-	return false;
+		dom_each(dom_at(app, "container.volumes"), mount) {
+			if (!cstr_eq(source_of(mount), name))
+				continue;
+			if (data_list_excludes(app, dom_text(mount, "containerPath", "")))
+				is_listed = true;
+			else if (cstr_eq(dom_text(mount, "mode", ""), "RW"))
+				return false;
+		}
+	return is_listed;
 }
 
 bool data_list_is_of(const struct dom *volume, const char *project)
@@ -169,7 +174,7 @@ struct data_entry *data_list(const char *group, const struct dom *apps, const st
 	dom_each(apps, app)
 		dom_each(dom_at(app, "container.volumes"), mount)
 			if (cstr_eq(dom_text(mount, "mode", ""), "RW") &&
-			    !is_no_data(apps, source_of(mount)))
+			    !data_list_excludes(app, dom_text(mount, "containerPath", "")))
 				add_mount(&list, group, volumes, app, mount);
 	return list;
 }

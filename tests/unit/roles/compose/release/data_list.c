@@ -38,6 +38,26 @@ TEST(data_list, sockets_caches_and_what_is_only_read_are_no_data)
 	       "/p/both, /p/db:data, /srv/photos, nas:/d");
 }
 
+TEST(data_list, one_services_label_does_not_speak_for_another_that_writes)
+{
+	static const char apps[] =
+		"[{'id':'/p/web','container':{'volumes':["
+		"{'containerPath':'/a','external':{'name':'/p/uploads'},'mode':'RW'},"
+		"{'containerPath':'/b','hostPath':'/srv/photos','mode':'RW'},"
+		"{'containerPath':'/c','external':{'name':'/p/small'},'mode':'RO'}]}},"
+		"{'id':'/p/thumbs','labels':{'DCOS_NO_DATA':'/'},'container':{'volumes':["
+		"{'containerPath':'/a','external':{'name':'/p/uploads'},'mode':'RW'},"
+		"{'containerPath':'/b','hostPath':'/srv/photos','mode':'RW'},"
+		"{'containerPath':'/c','external':{'name':'/p/small'},'mode':'RW'}]}}]";
+	static const char volumes[] =
+		"[{'name':'/p/uploads','state':'READY'},{'name':'/p/small','state':'READY'}]";
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct data_entry *list = data_list("/p", parse(&a, apps), parse(&a, volumes));
+	TRUE(data_list_find(list, "/p/uploads") != NULL);
+	TRUE(data_list_find(list, "/p/small") == NULL);
+	EQ_STR(data_list_find(list, "/srv/photos")->app, "/p/web");
+}
+
 TEST(data_list, points_hold_packages_and_named_volumes_that_no_other_project_uses)
 {
 	static const char apps[] =
