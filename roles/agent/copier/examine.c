@@ -26,9 +26,26 @@ struct examination {
 	volume_Piece result;
 };
 
-static bool cannot_be_sqlite(void *arg UNUSED, const char *path UNUSED, const struct stat *st)
+static bool is_named_like_sqlite(const char *path)
 {
-	return st->st_size == 0 || st->st_size % SQLITE_PAGE_BYTES != 0;
+	const char *ending = strrchr(path, '.');
+	return cstr_eq(ending, ".db") || cstr_eq(ending, ".sqlite") || cstr_eq(ending, ".sqlite3");
+}
+
+/* A database that was cut short may have any size. Opening every file would take long. */
+static bool cannot_be_sqlite(void *arg UNUSED, const char *path, const struct stat *st)
+{
+	return st->st_size == 0 ||
+	       (st->st_size % SQLITE_PAGE_BYTES != 0 && !is_named_like_sqlite(path));
+}
+
+static bool has_lost_its_head(const struct walk_entry *entry)
+{
+	static const char zeros[SQLITE_PAGE_BYTES];
+	char head[sizeof(zeros)];
+	return is_named_like_sqlite(entry->record.path) &&
+	       pread(entry->fd, head, sizeof(head), 0) == sizeof(head) &&
+	       memcmp(head, zeros, sizeof(head)) == 0;
 }
 
 static const struct database_engine *engine_of(const struct walk_entry *entry)
@@ -86,7 +103,7 @@ static int examine_entry(void *arg, struct walk_entry *entry, struct err *e UNUS
 	}
 	const char *path = entry->record.path + strlen("./");
 	const struct database_engine *engine = engine_of(entry);
-	const bool is_ruined = !engine && has_been_database(x, path);
+	const bool is_ruined = !engine && (has_been_database(x, path) || has_lost_its_head(entry));
 	engine = is_ruined ? &database_engines[ENGINE_SQLITE] : engine;
 	if (!engine || x->result.findings_count == FINDINGS_MAX)
 		return 0;

@@ -36,6 +36,28 @@ test_an_emptied_or_damaged_sqlite_database_fails_its_proof() {
 	dcos compose down -v
 }
 
+test_a_database_hides_no_loss_of_the_uploads_beside_it_and_a_ruined_one_is_not_restored() {
+	project album <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
+	up
+	dir=$(files_of /album/data)
+	sqlite3 "$dir/main.db" 'CREATE TABLE a AS SELECT hex(randomblob(30)) FROM generate_series(1, 3000)'
+	touch "$dir"/upload-{1..20}
+	echo picture >"$dir/upload-1"
+	dcos backup create
+	prove /album
+	said 'passed; the contents of the volume data outside SQLite were not read'
+	rm "$dir"/upload-*
+	dcos backup create
+	refused 'the volume data has lost most of its files' prove /album
+	truncate -s 100001 "$dir/main.db"
+	dcos backup create
+	refused 'main.db in this backup of /album/data is damaged' dcos backup restore --yes /album
+	dd if=/dev/zero of="$dir/main.db" bs=4096 count=1 conv=notrunc
+	dcos backup create
+	refused 'the file is no database any more' dcos backup restore --yes /album
+	dcos compose down -v
+}
+
 test_a_small_database_hides_no_loss_of_its_neighbour() {
 	project two <<<"{services: {web: {image: '$BOX', stop_signal: SIGKILL, volumes: ['data:/data']}}, volumes: {data: }}"
 	up

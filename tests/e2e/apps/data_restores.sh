@@ -93,6 +93,7 @@ END
 	spoil_row() { spoil "$pages" "$(grep -abo -m1 first "$pages" | cut -d: -f1)"; }
 	back_up_changed "$pages" spoil_row
 	refused 'the MySQL or MariaDB database ibdata1 in this backup of /wiki/rows is damaged' restore /wiki
+	refused 'Proof of /wiki failed' dcos backup prove /wiki 2>&1 | grep 'in this backup of /wiki/rows is damaged'
 	dcos compose down -v
 }
 

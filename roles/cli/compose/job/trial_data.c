@@ -9,6 +9,7 @@
 #include "roles/terminal/amounts.h"
 
 #define JOURNAL_FILES 3
+#define MANY_FILES    10
 
 static struct data_entry *list_mounted(struct project *p, struct arena *a)
 {
@@ -211,10 +212,22 @@ static const char *why_unchecked(const struct dom *all, const char *key)
 	return dom_text(dom_find(all, whole_of(all->arena, key)), "unchecked", NULL);
 }
 
+static double count_beside_sqlite(const struct dom *row)
+{
+	const struct dom *databases = dom_find(row, "sqlite");
+	return dom_number(row, "files", 0) - (databases ? databases->count : 0);
+}
+
 static bool is_unread(const struct dom *row)
 {
-	return dom_number(row, "files", 0) > 0 && !dom_find(row, "filled") &&
-	       !dom_true(row, "served") && !dom_find(row, "unchecked");
+	return count_beside_sqlite(row) > 0 && !dom_true(row, "served") &&
+	       !dom_find(row, "unchecked");
+}
+
+static const char *name_unread(const struct dom *row)
+{
+	return dom_find(row, "filled") ? arena_printf(row->arena, "%s outside SQLite", row->key)
+				       : row->key;
 }
 
 static const char *describe_files(const struct dom *row)
@@ -242,6 +255,10 @@ static bool have_files_vanished(const struct dom *old, const struct dom *row)
 	/* 0.6.0 has noted no bytes, and has counted the journals of a database too. */
 	if (dom_number(old, "bytes", 0) == 0)
 		return has == 0 && had > JOURNAL_FILES;
+	/* A database may outweigh the uploads beside it. */
+	if (dom_find(old, "sqlite") && count_beside_sqlite(old) >= MANY_FILES &&
+	    MANY_FILES * count_beside_sqlite(row) < count_beside_sqlite(old))
+		return dom_number(row, "bytes", 0) < dom_number(old, "bytes", 0);
 	return 2 * dom_number(row, "bytes", 0) < dom_number(old, "bytes", 0);
 }
 
@@ -253,7 +270,7 @@ static void report(const struct dom *old, const struct dom *row)
 		trial_say("  %s is damaged: %s", row->key, dom_text(row, "damage", ""));
 	else if (dom_number(old, "files", 0) > 0 && dom_number(row, "files", 0) == 0)
 		trial_say("  %s has become empty", row->key);
-	else if (is_unread(row))
+	else if (is_unread(row) && !dom_find(row, "filled"))
 		trial_say("  the contents of %s were not read (%s)", row->key, describe_files(row));
 	else if (dom_find(row, "filled"))
 		trial_say("  %s was counted (%stables with rows: %lld)", row->key,
@@ -280,7 +297,7 @@ const char *trial_data_unchecked(const struct dom *now)
 			buf_printf(&text, "; %s was not checked (%s)", row->key,
 				   dom_text(row, "unchecked", ""));
 		if (is_unread(row))
-			buf_printf(&unread, "%s%s", unread.len > 0 ? ", " : "", row->key);
+			buf_printf(&unread, "%s%s", unread.len > 0 ? ", " : "", name_unread(row));
 	}
 	if (unread.len > 0)
 		buf_printf(&text, "; the contents of %s were not read", buf_cstr(&unread));

@@ -35,7 +35,7 @@ int examine_volume(struct volume_job *j)
 	return leader_call(j, &call, j->arena, &answer);
 }
 
-/* In a clone or a proof, the service itself opens the files next. */
+/* Has the service's image read a copy of all the database's files. A restore point is not opened. */
 static void open_copy(struct volume_job *j, const volume_Volume *saved, struct job_node node,
 		      char *stage, volume_Finding *f)
 {
@@ -78,18 +78,24 @@ static void say_finding(struct volume_job *j, const char *volume, const volume_F
 			   f->path, f->reason);
 }
 
-/* A proof judges damage itself, and a restore of all lost volumes replaces nothing better. */
-static bool may_refuse(const struct volume_job *j)
+/*
+ * A restore of all lost volumes replaces nothing better. A proof checks SQLite by itself, but reads
+ * only some rows of a server.
+ */
+static bool may_refuse(const struct volume_job *j, const volume_Finding *f)
 {
-	return !j->is_proof && (j->operation->volume || j->operation->sources_count > 0);
+	if (j->is_proof)
+		return !cstr_eq(f->kind, database_engines[ENGINE_SQLITE].name);
+	return j->operation->volume || j->operation->sources_count > 0;
 }
 
 static int refuse(struct volume_job *j, const char *volume, const volume_Finding *f)
 {
 	return err_set(&j->err, E_CORRUPT,
 		       "the %s database %s in this backup of %s is damaged: %.100s; choose another "
-		       "backup with --backup, or add --force to restore the files as they are",
-		       f->kind, f->path, volume, f->reason);
+		       "backup with --backup%s",
+		       f->kind, f->path, volume, f->reason,
+		       j->is_proof ? "" : ", or add --force to restore the files as they are");
 }
 
 int examine_stage(struct volume_job *j, const volume_Volume *saved, struct job_node node,
@@ -102,7 +108,8 @@ int examine_stage(struct volume_job *j, const volume_Volume *saved, struct job_n
 		leader_say(j, "%s is not searched for databases: %s", saved->name, j->err.text);
 	for (size_t i = 0; i < found.findings_count; i++) {
 		open_copy(j, saved, node, stage, &found.findings[i]);
-		if (found.findings[i].state == volume_Finding_State_DAMAGED && may_refuse(j))
+		if (found.findings[i].state == volume_Finding_State_DAMAGED &&
+		    may_refuse(j, &found.findings[i]))
 			return refuse(j, saved->name, &found.findings[i]);
 		if (found.findings[i].state != volume_Finding_State_RECOVERABLE)
 			say_finding(j, saved->name, &found.findings[i]);
