@@ -15,6 +15,7 @@ struct room_search {
 	struct map departures; /* app id -> departure_of */
 	struct map tallies;    /* app id -> struct tally of all its instances */
 	size_t visits;
+	enum drain_case which;
 	struct arena *arena;
 	struct map promised; /* agent id -> struct resources: scalars that earlier rows will use */
 	const char *from;    /* the agent to leave */
@@ -162,13 +163,14 @@ bool drain_awaits(const struct spec *s)
 	return s && (s->run_once || s->at_most_once);
 }
 
-/* As seen from an agent without an instance. */
-static struct departure departure_of(const struct app *app)
+/* As seen from an agent without an instance. A loss does not wait for replacements that may fail. */
+static struct departure departure_of(const struct app *app, enum drain_case which)
 {
 	struct departure d = {
 		.spec = app->spec,
-		.fails = app->waits == WAIT_TURN || app_is_stuck(app) ||
-			 (app_fails(app) && app->failure.times > 2),
+		.fails =
+			which != DRAIN_EACH_LOST && (app->waits == WAIT_TURN || app_is_stuck(app) ||
+						     (app_fails(app) && app->failure.times > 2)),
 	};
 	departure_count(&d, app->instances, app->instance_count, NULL);
 	note_protection(app, &d);
@@ -191,7 +193,7 @@ static struct drain_row new_row(struct room_search *s, struct app *app)
 	struct departure *all = map_find_c(&s->departures, app->id);
 	if (!all) {
 		all = arena_new(s->arena, struct departure);
-		*all = departure_of(app);
+		*all = departure_of(app, s->which);
 		(void)map_put_c(&s->departures, app->id, all);
 	}
 	return (struct drain_row){ .app = app, .is = *all };
@@ -200,7 +202,7 @@ static struct drain_row new_row(struct room_search *s, struct app *app)
 static int by_app(const void *left, const void *right)
 {
 	const struct instance *const *a = left, *const *b = right;
-	return strcmp((*a)->app->id, (*b)->app->id);
+	return (*a)->app == (*b)->app ? 0 : strcmp((*a)->app->id, (*b)->app->id);
 }
 
 /* Those that get a row, by app. */
@@ -244,7 +246,7 @@ static void add_rows(struct room_search *s, struct marathon *ma, struct drain_pl
 void drain_plan_all(struct marathon *ma, struct arena *a, const struct map *plans,
 		    enum drain_case which)
 {
-	struct room_search search = { .arena = a, .departures.borrows = true };
+	struct room_search search = { .arena = a, .which = which, .departures.borrows = true };
 	map_each(plans, entry) {
 		struct drain_plan *p = entry->value;
 		struct agent_standing agent;
