@@ -5,11 +5,12 @@
  * iteration. The master's launch intents follow in the same log, and a task is sent only once its
  * intent is applied. So the rows are durable by then, both share one sync, and any later leader
  * knows every task that may be running. Unused offers are declined for a long time; roles.c revives
- * them.
+ * them. If thousands of waiting apps fit none of the offers, those are kept for several turns.
  */
 #include "roles/master/marathon/offers.h"
 
 #include "net/base/log.h"
+#include "net/base/time.h"
 #include "roles/master/marathon/apart.h"
 #include "roles/master/marathon/avoid.h"
 #include "roles/master/marathon/company.h"
@@ -43,6 +44,8 @@
 #define SERVED_AT_ONCE 8              /* instances of an app, in a large cluster: each app of a round costs a pass over its instances */
 #define PAUSE_US (10 * MSEC)          /* until those are revived */
 #define EXACT_TRIES 20000             /* apps times offers, up to which the statistics name each offer's own reason */
+#define TURN_US (15 * MSEC)           /* in an older turn, a round ends after TRIES_AT_ONCE offers that did not fit */
+#define TRIES_AT_ONCE 1000
 #define PAUSE_MAX_SECONDS 1.0         /* they return by themselves after this */
 
 /* An instance to launch: an app's task or a pod's task group. */
@@ -64,7 +67,7 @@ struct launch_offer {
 	struct reservation_operations work;     /* operations that accompany the launch */
 };
 
-/* A launch that is being stored; in ma->launches. */
+/* A launch that is being stored, or whose offers wait for the next turn; in ma->launches. */
 struct launch {
 	struct list link;
 	struct marathon *ma;
@@ -81,7 +84,12 @@ struct launch {
 	int64_t most_cpus, most_mem;  /* of one offer; INT64_MAX: each is to be tried */
 	bool awaits_files;            /* an app has left these offers for another agent's */
 	bool regrouped;               /* agents that were declined for GROUP_BY may fit now */
-	struct loop_timer pause;      /* before reviving: after a full round, or if `regrouped` */
+	size_t misses;                /* tries of an offer that did not fit */
+	bool is_cut_short;            /* by these, so some apps have not seen the offers */
+	struct map unfit;             /* addresses of the specs that these offers did not fit in earlier turns */
+	struct map constraints;       /* see may_hold; only during the round */
+	double revives;               /* that metric, when the offers came */
+	struct loop_timer pause;      /* before reviving: after a full round, or if `regrouped`; or before the next turn */
 };
 
 /* An app that waits for offers, and the distribution of its instances. */
@@ -97,8 +105,11 @@ struct seeker {
 	size_t served;                        /* the instances that it got in this round */
 };
 
+static bool has_ended(const struct launch *l) { return l->cost >= ROUND_COST || l->is_cut_short; }
+static bool is_turn_old(struct loop *loop) { return time_now_us() - loop_now_us(loop) > TURN_US; }
+
 /* Whether instances may be left although they fit. */
-static bool is_full(const struct launch *l) { return l->cost >= ROUND_COST || l->leaves_rest; }
+static bool is_full(const struct launch *l) { return has_ended(l) || l->leaves_rest; }
 static bool revives(const struct launch *l) { return is_full(l) || l->regrouped; }
 
 static void decline(struct marathon *ma, const mesos_v1_OfferID *ids, size_t count, double seconds)
@@ -304,6 +315,7 @@ static bool try_spot(struct launch *l, struct spot *spot, size_t at, const struc
 	if (lo->start_count >= INSTANCES_PER_OFFER || !is_offered_to(lo->offer, k->app) ||
 	    apart_awaits_other_agent(k->app, spot->agent_id) || takes_kept_room(l, spot, k) || !cut_one(l, lo, k, &i)) {
 		spread_refuse(k->spread, at);
+		l->misses++;
 		return false;
 	}
 	if (i)
@@ -379,16 +391,47 @@ static void prepare(struct launch *l, struct seeker *k)
 	spread_mind(k->spread, k->spec == app->spec ? &app->strikes : &app->fallback.strikes, loop_unix_us(l->ma->loop));
 }
 
-/* In a full cluster, thousands of apps would each try hundreds of offers. */
-static bool fits_no_offer(const struct launch *l, const struct seeker *k)
+/* Whether any offer meets the constraint for an app without instances. Many apps have the same. */
+static bool may_hold(struct launch *l, const struct spec *s, size_t which)
 {
-	const bool lacks_cpus = k->spec->cpus_milli > l->most_cpus;
+	static bool answers[] = { false, true };
+	AUTO_BUF struct buf key = BUF_INIT;
+	const struct constraint *c = &s->constraints[which];
+	buf_printf(&key, "%zu:%s:%d:%s", strlen(c->field), c->field, (int)c->op, c->value ? c->value : "");
+	const bool *known = map_find(&l->constraints, buf_view(&key));
+	if (known)
+		return *known;
+	size_t at = 0;
+	while (at < l->offer_count && !constraint_holds(s, which, NULL, l->offers[at].at))
+		at++;
+	l->misses += at;
+	(void)map_put(&l->constraints, buf_view(&key), &answers[at < l->offer_count]);
+	return at < l->offer_count;
+}
+
+/* Returns a reason that holds for all offers, or REJECT_COUNT. A reserved volume outweighs constraints. */
+static enum reject common_reason(struct launch *l, const struct spec *s)
+{
+	if (s->cpus_milli > l->most_cpus)
+		return REJECT_CPUS;
+	if (s->mem_milli > l->most_mem)
+		return REJECT_MEM;
+	for (size_t i = 0; s->volume_count == 0 && i < s->constraint_count; i++)
+		if (!may_hold(l, s, i))
+			return REJECT_CONSTRAINT;
+	return REJECT_COUNT;
+}
+
+/* In a full cluster, thousands of apps would each try hundreds of offers. */
+static bool fits_no_offer(struct launch *l, const struct seeker *k)
+{
+	const enum reject reason = l->most_cpus == INT64_MAX ? REJECT_COUNT : common_reason(l, k->spec);
 	struct launch_stats *stats = &k->app->stats;
-	if (!lacks_cpus && k->spec->mem_milli <= l->most_mem)
+	if (reason == REJECT_COUNT)
 		return false;
 	stats->processed += (int64_t)l->offer_count;
 	stats->unused += (int64_t)l->offer_count;
-	stats->rejected[lacks_cpus ? REJECT_CPUS : REJECT_MEM] += (int64_t)l->offer_count;
+	stats->rejected[reason] += (int64_t)l->offer_count;
 	stats->last_unused_us = loop_unix_us(l->ma->loop);
 	return true;
 }
@@ -454,17 +497,20 @@ static void requeue(struct marathon *ma, const struct seeker *seekers, size_t co
 	}
 }
 
+static struct str key_of(const struct spec *const *s) { return str_n((const char *)s, sizeof(*s)); }
+static bool is_unfit(const struct launch *l, const struct spec *s) { return map_find(&l->unfit, key_of(&s)) != NULL; }
+
 /* Returns the number of seekers. */
-static size_t add_seekers(struct marathon *ma, bool copies, struct seeker *out)
+static size_t add_seekers(const struct launch *l, bool copies, struct seeker *out)
 {
 	size_t count = 0;
-	list_each(&ma->queue, it) {
+	list_each(&l->ma->queue, it) {
 		struct app *app = list_entry(it, struct app, queued);
 		if ((app->spec && app->spec->is_copy) != copies)
 			continue;
-		if (app->fallback.to_launch > 0)
+		if (app->fallback.to_launch > 0 && !is_unfit(l, app->fallback.spec))
 			out[count++] = (struct seeker){ .app = app, .spec = app->fallback.spec, .to_launch = &app->fallback.to_launch };
-		if (app_wants_offers(app))
+		if (app_wants_offers(app) && !is_unfit(l, app->spec))
 			out[count++] = (struct seeker){ .app = app, .spec = app->spec, .to_launch = &app->to_launch };
 	}
 	return count;
@@ -476,18 +522,23 @@ static void serve_all(struct launch *l, struct spot *spots, struct seeker *seeke
 	l->most_cpus = l->most_mem = INT64_MAX;
 	if (count * l->offer_count > EXACT_TRIES)
 		note_largest_offer(l);
-	for (size_t left = count; left > 0 && l->cost < ROUND_COST; ) {
+	for (size_t left = count; left > 0 && !has_ended(l); ) {
 		left = 0;
-		for (size_t i = 0; i < count && l->cost < ROUND_COST; i++) {
+		for (size_t i = 0; i < count && !has_ended(l); i++) {
+			const size_t misses = l->misses;
 			for (int n = l->is_partial ? SERVED_AT_ONCE : 1; n > 0 && seekers[i].app && l->cost < ROUND_COST; n--)
 				serve(l, spots, &seekers[i]);
 			left += seekers[i].app != NULL;
-			if (l->cost >= ROUND_COST)
+			l->is_cut_short = l->misses > MAX(misses, (size_t)TRIES_AT_ONCE) && is_turn_old(l->ma->loop);
+			if (has_ended(l))
 				requeue(l->ma, seekers, i + 1);
 		}
 	}
 	for (size_t i = 0; i < count; i++)
 		tally_free(seekers[i].placed);
+	for (size_t i = 0; l->is_cut_short && i < count; i++)
+		if (!seekers[i].app)
+			(void)map_put(&l->unfit, key_of(&seekers[i].spec), l->ma);
 }
 
 /* Production is served before clones, trials and proofs. */
@@ -508,9 +559,10 @@ static void use_offers(struct launch *l)
 		copies += app->spec && app->spec->is_copy;
 	}
 	struct seeker *seekers = arena_array(&round, struct seeker, 2 * count + 1);
-	serve_all(l, spots, seekers, add_seekers(ma, false, seekers));
-	if (copies > 0 && l->cost < ROUND_COST)
-		serve_all(l, spots, seekers, add_seekers(ma, true, seekers));
+	serve_all(l, spots, seekers, add_seekers(l, false, seekers));
+	if (copies > 0 && !has_ended(l))
+		serve_all(l, spots, seekers, add_seekers(l, true, seekers));
+	map_fini(&l->constraints);
 	spots_fini(all);
 	kept_room_fini(&l->kept);
 	l->round = NULL;
@@ -523,6 +575,7 @@ static void launch_free(struct launch *l)
 {
 	list_remove(&l->link);
 	loop_timer_stop(&l->pause);
+	map_fini(&l->unfit);
 	arena_fini(&l->arena);
 	free(l);
 }
@@ -673,17 +726,23 @@ static void store_launch(struct launch *l)
 			take_back(l, &l->offers[i]);
 }
 
-void offers_take(struct marathon *ma, const mesos_v1_Offer *offers, size_t count)
+static struct launch *launch_new(struct marathon *ma)
 {
 	struct launch *l = xcalloc(1, sizeof(*l));
-	ma->metrics.offers += (double)count;
 	l->ma = ma;
 	l->is_partial = mesos_offers_in_batches(ma->master->mesos);
+	l->revives = ma->metrics.revives;
 	list_init(&l->link);
 	arena_init(&l->arena, ARENA_MAX_DEFAULT);
-	l->offers = arena_array(&l->arena, struct launch_offer, count + 1);
+	return l;
+}
+
+static void keep_offers(struct launch *l, const mesos_v1_Offer *offers, size_t count)
+{
+	struct marathon *ma = l->ma;
 	mesos_v1_OfferID *unused = arena_array(&l->arena, mesos_v1_OfferID, count + 1);
-	size_t unused_count = 0, used = 0;
+	size_t unused_count = 0;
+	l->offers = arena_array(&l->arena, struct launch_offer, count + 1);
 	for (size_t i = 0; i < count; i++) {
 		const mesos_v1_Offer *own = ma->client.registered && ma->loaded ? PB_DUP(&l->arena, mesos_v1_Offer, &offers[i], NULL) : NULL;
 		if (!own)
@@ -693,7 +752,17 @@ void offers_take(struct marathon *ma, const mesos_v1_Offer *offers, size_t count
 		else if (!reservations_grow(ma, &l->arena, own))
 			l->offers[l->offer_count++].offer = own;
 	}
-	use_offers(l);
+	if (unused_count > 0)
+		decline(ma, unused, unused_count, REFUSE_SECONDS);
+}
+
+/* Launches what was placed, and declines the other offers. */
+static void answer_offers(struct launch *l)
+{
+	struct marathon *ma = l->ma;
+	mesos_v1_OfferID *unused = arena_array(&l->arena, mesos_v1_OfferID, l->offer_count + 1);
+	size_t unused_count = 0, used = 0;
+	l->leaves_rest |= l->revives != ma->metrics.revives;      /* that call could not bring these offers */
 	for (size_t i = 0; i < l->offer_count; i++) {
 		if (l->offers[i].start_count > 0)
 			l->offers[used++] = l->offers[i];
@@ -709,6 +778,49 @@ void offers_take(struct marathon *ma, const mesos_v1_Offer *offers, size_t count
 		store_launch(l);
 	else
 		launch_free(l);
+}
+
+static void on_next_turn(struct loop_timer *t);
+
+static void take_turn(struct launch *l)
+{
+	use_offers(l);
+	if (!l->is_cut_short || l->cost > 0) {
+		answer_offers(l);
+		return;
+	}
+	l->is_cut_short = false;
+	list_push(&l->ma->launches, &l->link);
+	loop_timer_start(l->ma->loop, &l->pause, 0, on_next_turn);
+}
+
+/* A round fills the launch's arena, so the next one gets a new launch. */
+static void on_next_turn(struct loop_timer *t)
+{
+	struct launch *last = container_of(t, struct launch, pause);
+	if (is_turn_old(last->ma->loop)) {
+		loop_timer_start(last->ma->loop, t, 0, on_next_turn);
+		return;
+	}
+	struct launch *l = launch_new(last->ma);
+	mesos_v1_Offer *offers = arena_array(&last->arena, mesos_v1_Offer, last->offer_count + 1);
+	for (size_t i = 0; i < last->offer_count; i++)
+		offers[i] = *last->offers[i].offer;
+	keep_offers(l, offers, last->offer_count);
+	l->revives = last->revives;
+	l->awaits_files = last->awaits_files;
+	l->unfit = last->unfit;
+	last->unfit = (struct map){ 0 };
+	launch_free(last);
+	take_turn(l);
+}
+
+void offers_take(struct marathon *ma, const mesos_v1_Offer *offers, size_t count)
+{
+	struct launch *l = launch_new(ma);
+	ma->metrics.offers += (double)count;
+	keep_offers(l, offers, count);
+	take_turn(l);
 }
 
 void offers_cancel(struct marathon *ma)
