@@ -4,6 +4,7 @@
 # One master with emulated agents, and what work costs it. After `. tests/lib/e2e.sh`.
 #
 #   large_start AGENTS, large_end
+#   large_put GROUP APPS MEMBERS          one request; in MEMBERS, jq's . is the app's number
 #   large_deploy GROUP APPS INSTANCES     returns when all instances run
 #   cost_of COMMAND...                    sets cpu_ms, of the master's threads and forks, and turn_ms, the CPU time of
 #                                         its loop's longest turn meanwhile; 30 stands for anything less
@@ -37,13 +38,13 @@ large_end() {
 has_no_deployment() { [ "$(curl -fsS "$DCOS_URL:8080/v2/deployments" | wc -c)" -lt 5 ]; }
 has_tasks() { curl -fsS "$DCOS_URL:5050/metrics/snapshot" | jq -e ".\"master/tasks_running\" >= $1"; }
 
+large_put() { # GROUP APPS MEMBERS
+	jq -cn "[range($2) | {id: \"/$1/a\\(.)\", cmd: \"sleep 100000\", cpus: 0.1, mem: 32, portDefinitions: [], $3}]" >"$WORK/apps.json"
+	curl -fsS -o /dev/null -X PUT -H 'Content-Type: application/json' --data-binary "@$WORK/apps.json" "$DCOS_URL:8080/v2/apps?force=true"
+}
+
 large_deploy() { # GROUP APPS INSTANCES
-	local first
-	for first in $(seq 0 2000 $(($2 - 1))); do # see limits.md for larger requests
-		jq -cn --arg group "$1" --argjson first "$first" --argjson apps "$2" --argjson n "$3" '[range($first; [$first + 2000, $apps] | min) |
-			{id: "/\($group)/a\(.)", cmd: "sleep 100000", cpus: 0.1, mem: 32, instances: $n, portDefinitions: []}]' >"$WORK/apps.json"
-		curl -fsS -o /dev/null -X PUT -H 'Content-Type: application/json' --data-binary "@$WORK/apps.json" "$DCOS_URL:8080/v2/apps"
-	done
+	large_put "$1" "$2" "instances: $3"
 	for _ in $(seq 900); do
 		if has_tasks $(($2 * $3)) >/dev/null; then break; fi
 		sleep 1

@@ -3,7 +3,7 @@
  * A change of apps is checked against the model, stored as one command (new versions, removals, the
  * deployment that carries them out, and the deployments it cancels), applied to the model, and then
  * answered. Meanwhile its apps are `changing`: other requests for them are parked and retried
- * afterwards.
+ * afterwards. A large change takes a turn of the loop for each of these steps.
  */
 #include "roles/master/marathon/change.h"
 
@@ -28,7 +28,7 @@
 #include "roles/mesos/logged.h"
 
 #define PACKED_FROM (1 * MIB)
-#define APPS_AT_ONCE 1000       /* a change of more takes its first step in a later turn */
+#define APPS_AT_ONCE 1000       /* a change of more is large */
 
 struct change *change_new(struct marathon *ma, struct http_req *r)
 {
@@ -413,6 +413,23 @@ static int encode(const struct change *c, struct buf *out, struct err *e)
 
 /* ---- storing and applying ---- */
 
+static bool is_large(const struct change *c) { return c->count > APPS_AT_ONCE; }
+
+static void on_next_turn(struct loop_timer *t)
+{
+	struct change *c = container_of(t, struct change, resume);
+	c->go_on(c);
+}
+
+static void take_step(struct change *c, void (*step)(struct change *c))
+{
+	c->go_on = step;
+	if (is_large(c))
+		loop_timer_start(c->ma->loop, &c->resume, 0, on_next_turn);
+	else
+		step(c);
+}
+
 static void set_changing(struct change *c, bool changing)
 {
 	for (size_t i = 0; i < c->count; i++) {
@@ -518,7 +535,7 @@ static void make_in_model(struct change *c)
 static void finish(struct change *c, const struct err *e)
 {
 	struct marathon *ma = c->ma;
-	bool large = c->count > APPS_AT_ONCE;
+	bool large = is_large(c);
 	list_remove(&c->link);
 	if (c->req)
 		c->req->gone = NULL;
@@ -537,10 +554,27 @@ static void finish(struct change *c, const struct err *e)
 	requests_unpark(ma);
 }
 
+static void finish_stored(struct change *c)
+{
+	for (struct marathon *ma = c->ma; (c = ma->stored_changes);) {
+		ma->stored_changes = c->next_stored;
+		finish(c, &(struct err){ 0 });
+	}
+}
+
 static void on_stored(struct propose *p, struct str reply, const struct err *e)
 {
+	struct change *c = container_of(p, struct change, propose), **last = &c->ma->stored_changes;
 	(void)reply;
-	finish(container_of(p, struct change, propose), e);
+	if (e->code != 0) {
+		finish(c, e);
+		return;
+	}
+	while (*last)
+		last = &(*last)->next_stored;
+	*last = c;
+	if (c->ma->stored_changes == c)
+		take_step(c, finish_stored);
 }
 
 static void on_client_gone(struct http_req *r)
@@ -606,16 +640,22 @@ static void pack_cancel(struct change *c)
 		packing_free(p);                /* else on_packed frees it */
 }
 
-static void submit(struct change *c)
+static void begin(struct change *c, void (*done)(struct change *c, const struct err *e))
 {
-	AUTO_BUF struct buf bytes = BUF_INIT;
-	struct err e = { 0 };
+	c->done = done;
+	c->is_started = true;
 	list_push(&c->ma->changes, &c->link);
 	set_changing(c, true);
 	if (c->req) {
 		c->req->user = c;
 		c->req->gone = on_client_gone;
 	}
+}
+
+static void submit(struct change *c)
+{
+	AUTO_BUF struct buf bytes = BUF_INIT;
+	struct err e = { 0 };
 	int rc = encode(c, &bytes, &e);
 	if (rc == 0 && bytes.len > LIMIT_REQUEST_APPS_BYTES)
 		rc = err_set(&e, E_TOOBIG,
@@ -632,20 +672,25 @@ static void submit(struct change *c)
 		propose(c, rec_Op_OP_GROUPS, &bytes);
 }
 
+static void prepare(struct change *c)
+{
+	plan(c);
+	take_step(c, submit);
+}
+
 void change_start(struct change *c, void (*done)(struct change *c, const struct err *e))
 {
 	assert(!change_must_wait(c));
-	c->done = done;
-	plan(c);
 	cancel_conflicting(c);
 	found_groups(c);
-	submit(c);
+	begin(c, done);
+	take_step(c, prepare);
 }
 
 void change_start_groups(struct change *c, void (*done)(struct change *c, const struct err *e))
 {
-	c->done = done;
 	set_version(c);
+	begin(c, done);
 	submit(c);
 }
 
@@ -671,7 +716,7 @@ void change_cancel_deployment(struct marathon *ma, struct deployment *d, struct 
 	change_end(c, d);
 	if (d->step < d->step_count)
 		set_version(c);
-	c->done = done;
+	begin(c, done);
 	submit(c);
 }
 
@@ -685,6 +730,7 @@ void changes_cancel(struct marathon *ma)
 {
 	struct err e;
 	loop_timer_stop(&ma->end_retry);
+	ma->stored_changes = NULL;
 	(void)err_set(&e, E_NOTLEADER,
 		      "this master lost leadership during the change; check whether it was "
 		      "applied");

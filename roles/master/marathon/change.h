@@ -10,8 +10,9 @@
 struct change {
 	struct list link;                       /* in ma->changes once started, or while paused */
 	struct marathon *ma;
+	struct change *next_stored;             /* in ma->stored_changes */
 	struct propose propose;
-	struct loop_timer resume;               /* see change_pause */
+	struct loop_timer resume;               /* see change_pause; also between the steps of a large change */
 	void (*go_on)(struct change *c);
 	void *reader;                           /* for go_on */
 	yyjson_mut_doc *body;                   /* owned: the request body while it is parsed; else NULL */
@@ -28,6 +29,7 @@ struct change {
 	int64_t version_us;                     /* see change_version_us; 0: not set yet */
 	bool has_grace;                         /* see struct deployment */
 	int64_t grace_s;
+	bool is_started;                        /* else its request is still being read */
 	bool created;                           /* reply with 201 */
 	char **ended;                           /* owned: deployments that this change ends */
 	size_t ended_count;

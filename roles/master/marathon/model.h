@@ -91,6 +91,7 @@ struct marathon {
 	/* Whether a Compose project has the default `reach`. The projects set this too. */
 	bool (*reaches_all)(const struct master *m, const char *project);
 	struct list changes, launches, acks;    /* being stored */
+	struct change *stored_changes;          /* a large one and those after it in the log: they reach the model in the next turn */
 	struct list parked;                     /* requests that wait for a change of the same app */
 	/* number of definitions that use each port */
 	uint16_t service_ports[SERVICE_PORT_MAX - SERVICE_PORT_MIN];

@@ -276,9 +276,9 @@ bool records_removed_pruned(struct marathon *ma, const char *version)
 
 /* ---- commands ---- */
 
-/* Like pb_read, but leaves the large field `skipped` encoded. *out_last gets its last value. */
+/* Like pb_read, but skips large fields. `skipped` has a bit for each of their tags. */
 static int read_without(struct arena *a, const pb_msgdesc_t *desc, struct str bytes, uint32_t skipped,
-			void *out, struct str *out_last, struct err *e)
+			void *out, struct err *e)
 {
 	AUTO_BUF struct buf others = { .max = bytes.len + 1 };
 	struct str value;
@@ -287,22 +287,26 @@ static int read_without(struct arena *a, const pb_msgdesc_t *desc, struct str by
 		struct str field = rest;
 		if (!pb_next_field(&rest, &tag, &value))
 			return err_set(e, E_MALFORMED, "a change of apps cannot be decoded");
-		if (tag == skipped)
-			*out_last = value;
-		else
+		if (tag >= 32 || !(skipped >> tag & 1))
 			(void)buf_append(&others, field.p, field.len - rest.len);
 	}
 	return pb_read(a, desc, buf_view(&others), out, e);
 }
 
-/* One string of an encoded message, or NULL. */
-static const char *text_field(struct arena *a, struct str message, uint32_t wanted)
+/* One field of an encoded message; its `p` is NULL if it is absent. */
+static struct str find_field(struct str message, uint32_t wanted)
 {
 	struct str value;
 	for (uint32_t tag; pb_next_field(&message, &tag, &value);)
 		if (tag == wanted)
-			return arena_str(a, value);
-	return NULL;
+			return value;
+	return str_n(NULL, 0);
+}
+
+static const char *text_field(struct arena *a, struct str message, uint32_t wanted)
+{
+	const struct str value = find_field(message, wanted);
+	return value.p ? arena_str(a, value) : NULL;
 }
 
 static int put_app(struct kv_txn *txn, struct arena *a, struct str row, struct err *e)
@@ -357,11 +361,17 @@ static int end_deployment(struct kv_txn *txn, struct arena *a, const char *id, s
 	return rc;
 }
 
-/* Applies an encoded change. *c gets it, except its new apps. */
+static int put_deployment(struct kv_txn *txn, struct str row, struct err *e)
+{
+	const struct str id = find_field(row, rec_Deployment_id_tag);
+	return id.p ? kv_put(txn, &deployment_table, id, row, e) : err_set(e, E_MALFORMED, "the deployment of a change has no id");
+}
+
+/* Applies an encoded change. *c gets it, except its new apps and deployment. */
 static int change_apps(struct kv_txn *txn, struct arena *a, struct str bytes, rec_AppsChange *c, struct err *e)
 {
-	struct str last;
-	int rc = read_without(a, rec_AppsChange_fields, bytes, rec_AppsChange_put_tag, c, &last, e);
+	const struct str started = find_field(bytes, rec_AppsChange_started_tag);
+	int rc = read_without(a, rec_AppsChange_fields, bytes, 1u << rec_AppsChange_put_tag | 1u << rec_AppsChange_started_tag, c, e);
 	if (rc == 0 && c->removed_at)
 		rc = keep_removed(txn, a, c, e);
 	if (rc == 0 && c->removed_at)
@@ -372,8 +382,8 @@ static int change_apps(struct kv_txn *txn, struct arena *a, struct str bytes, re
 		rc = kv_del(txn, &app_table, str_of(c->removed[i]), e);
 	for (size_t i = 0; rc == 0 && i < c->ended_count; i++)
 		rc = end_deployment(txn, a, c->ended[i], e);
-	if (rc == 0 && c->started)
-		rc = put_row(txn, &deployment_table, str_of(c->started->id), rec_Deployment_fields, c->started, e);
+	if (rc == 0 && started.p)
+		rc = put_deployment(txn, started, e);
 	return rc;
 }
 
@@ -387,8 +397,8 @@ static int apply_apps(struct kv_txn *txn, struct str payload, const struct op_ct
 static int apply_groups(struct kv_txn *txn, struct str payload, const struct op_ctx *ctx, struct buf *reply, struct err *e)
 {
 	rec_Groups c;
-	struct str apps = { NULL, 0 };
-	int rc = read_without(ctx->arena, rec_Groups_fields, payload, rec_Groups_apps_tag, &c, &apps, e);
+	const struct str apps = find_field(payload, rec_Groups_apps_tag);
+	int rc = read_without(ctx->arena, rec_Groups_fields, payload, 1u << rec_Groups_apps_tag, &c, e);
 	(void)reply;
 	if (rc == 0 && apps.p) {
 		c.apps = arena_new(ctx->arena, rec_AppsChange);

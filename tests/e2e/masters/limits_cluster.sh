@@ -110,6 +110,24 @@ test_a_drain_of_many_agents_takes_short_turns() {
 	no_turn_was_too_long
 }
 
+# One constraint is the same for many apps, and the other is each app's own.
+wait_in_vain() {
+	large_put stuck $APPS 'constraints: [if . % 10 > 0 then ["rack", "IS", "none"] else ["hostname", "LIKE", "gone-\(.)"] end]'
+	large_put late 1 'instances: 20'
+	eventually 60 has_tasks $((1500 * percent + 20))
+}
+remove() { # GROUP
+	curl -fsS -o /dev/null -X DELETE "$DCOS_URL:8080/v2/groups/$1?force=true"
+	eventually 60 has_no_deployment
+}
+
+test_apps_that_fit_no_agent_take_short_turns_and_let_another_start() {
+	within_a_turn "$APPS apps that fit no agent" wait_in_vain
+	within_a_turn 'a change of all of them' large_put stuck $APPS 'constraints: [["rack", "IS", "other"]]'
+	within_a_turn 'their removal' remove stuck
+	no_turn_was_too_long
+}
+
 test_the_master_ends() {
 	large_end
 }

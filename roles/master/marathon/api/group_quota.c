@@ -126,7 +126,7 @@ bool quota_refuses(const struct change *c)
 		return false;                    /* nothing can be stored either */
 	list_each(&c->ma->changes, it) {
 		const struct change *other = list_entry(it, struct change, link);
-		if (loop_timer_active(&other->resume))
+		if (!other->is_started)
 			continue;                /* still being read; its own check comes later */
 		put_rows(&stored, other);
 		put_rows(&coming, other);

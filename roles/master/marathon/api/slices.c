@@ -39,6 +39,7 @@ void api_read_in_slices(struct slices *s)
 	struct http_req *r = c->req;
 	size_t end = s->at_once ? s->count : MIN(s->next + SLICE, s->count);
 	int64_t until_us = s->at_once ? INT64_MAX : time_now_us() + SLICE_US;
+	const bool was_read = s->next == s->count;
 	while (s->next < end) {
 		if (!s->read(s, s->next++)) {
 			change_free(c);
@@ -47,7 +48,9 @@ void api_read_in_slices(struct slices *s)
 		if (time_now_us() >= until_us)
 			break;
 	}
-	if (s->next < s->count) {
+	if (s->next == s->count)
+		yyjson_mut_doc_free(MOVE(c->body));
+	if (s->next < s->count || (s->state && !was_read)) {      /* the checks get a turn of their own */
 		s->state = s->state ? s->state : state_of(s);
 		c->reader = s;
 		change_pause(c, go_on);
@@ -55,7 +58,6 @@ void api_read_in_slices(struct slices *s)
 		change_free(c);
 		s->again(r);
 	} else {
-		yyjson_mut_doc_free(MOVE(c->body));
 		s->done(c);
 	}
 }
