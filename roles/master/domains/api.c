@@ -280,7 +280,8 @@ static int read_own(struct http_req *r, domains_Record *out, struct err *e)
 		return err_set(e, E_INVALID, "the certificate has expired; give a current one");
 	if (!domain_shelf_has_room(&d->shelf, r->body.len))
 		return err_set(e, E_TOOBIG,
-			       "the cluster has no room for more certificates; remove some");
+			       "the cluster's certificates would take more than %d MB; remove some",
+			       LIMIT_DOMAINS_BYTES / (int)MIB);
 	return 0;
 }
 

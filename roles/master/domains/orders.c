@@ -284,8 +284,9 @@ static int order(struct domain_orders *o, struct err *e)
 			       "--acme-dns-hook, or run `dcos domain certificate add`");
 	if (!o->record->pem && !domain_shelf_has_room(&o->domains->shelf, CHAIN_BYTES))
 		return err_set(e, E_TOOBIG,
-			       "the cluster has no room for more certificates: use a wildcard for "
-			       "several names");
+			       "the cluster's certificates would take more than %d MB; use a "
+			       "wildcard for several names",
+			       LIMIT_DOMAINS_BYTES / (int)MIB);
 	if (configure(o, &c, e) != 0)
 		return e->code;
 	c.done = orders_on_ordered;

@@ -83,6 +83,10 @@ test_connections_are_served_up_to_each_limit() {
 	eventually 10 fills_up 3 '3 pushes to /p0' POST /git/p0.git/git-receive-pack ...
 }
 
+test_projects_use_git_up_to_the_limit() {
+	fills_up 500 '500 projects' PUT /dcos/v1/git/projects/p@ '{}'
+}
+
 # A backup whose dump does not end keeps all this work waiting.
 test_work_queues_up_to_each_limit() {
 	project queue </dev/null

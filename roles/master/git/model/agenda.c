@@ -94,9 +94,12 @@ const char *git_agenda_obstacle(struct dom *record, const struct git_task *t, in
 			dom_remove(hosts, host);
 	if (row && !has(row, "branch", t->branch))
 		return "another branch's preview has the same host name; rename the branch";
-	if (!row && git_agenda_count_previews(record) >= (size_t)dom_number(previews, "max", 0))
-		return "the project has as many previews as it may; remove one, or raise --max of "
-		       "`dcos compose previews on`";
+	const size_t most = (size_t)dom_number(previews, "max", 0);
+	if (!row && git_agenda_count_previews(record) >= most)
+		return arena_printf(record->arena,
+				    "the project has as many previews as it may (%zu); remove one, "
+				    "or raise --max of `dcos compose previews on`",
+				    most);
 	if (!has(row, "host", t->host) && !dom_find(hosts, t->host) &&
 	    hosts->count >= (size_t)dom_number(previews, "perWeek", 0))
 		return "previews have used this week's share of certificates; wait, or raise "
