@@ -12,7 +12,8 @@
 	MESSAGE(volume_Status) MESSAGE(volume_Overview) MESSAGE(protect_Replica) \
 	MESSAGE(protect_Takeover) MESSAGE(volume_Upgrade) MESSAGE(volume_Database) MESSAGE(volume_Table) \
 	MESSAGE(volume_Finding) MESSAGE(volume_Warning) MESSAGE(volume_History) \
-	MESSAGE(volume_Layer) MESSAGE(volume_Written) MESSAGE(volume_Place)
+	MESSAGE(volume_Layer) MESSAGE(volume_Written) MESSAGE(volume_Place) \
+	MESSAGE(volume_Part) MESSAGE(volume_Entry) MESSAGE(volume_ProjectBackups)
 /* clang-format on */
 
 VOLUME_JSON_MESSAGES(PB_JSON_DECLARE)

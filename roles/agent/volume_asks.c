@@ -275,7 +275,7 @@ static int serve(struct agent *a, struct rpc_req *req, struct str payload, struc
 	struct volume_files f = volume_report_files(a, &arena);
 	f.ask = &ask;
 	if ((ask.verb >= volume_Ask_Verb_SEND && ask.verb < volume_Ask_Verb_SWAP) ||
-	    (ask.verb >= volume_Ask_Verb_COPY_BEGIN && ask.verb <= volume_Ask_Verb_COPY_PATCH))
+	    (ask.verb >= volume_Ask_Verb_COPY_BEGIN && ask.verb <= volume_Ask_Verb_COPY_PART))
 		return copiers_open(&f, &ask, req, e);
 	int rc = change(&f, &ask, e);
 	/* Before the answer, so that the job's next list shows the change. */

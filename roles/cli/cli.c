@@ -25,7 +25,8 @@ static const struct command *const groups[] = {
 	exec_commands, explain_commands, group_commands, job_commands, log_commands, marathon_commands, metrics_commands,
 	node_commands, node_log_commands, oidc_commands, package_commands, plot_commands, plugin_commands, pod_commands, quota_commands, search_commands,
 	secrets_commands, ssh_commands, security_commands, service_commands, signal_commands, task_commands, trace_commands,
-	alert_commands, compose_commands, image_commands, network_commands, status_commands, backup_commands, prove_commands, recover_commands, volume_commands,
+	alert_commands, compose_commands, image_commands, network_commands, status_commands, backup_commands, browse_commands,
+	prove_commands, recover_commands, volume_commands,
 	operation_commands, upgrade_commands,
 	git_commands,
 };

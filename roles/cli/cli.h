@@ -131,7 +131,7 @@ extern const struct command app_commands[], apply_commands[], auth_commands[], c
 	exec_commands[], explain_commands[], group_commands[], job_commands[], log_commands[], marathon_commands[],
 	metrics_commands[], node_commands[], node_log_commands[], oidc_commands[], package_commands[], plot_commands[],
 	pod_commands[], quota_commands[], search_commands[], secrets_commands[], security_commands[], service_commands[], signal_commands[],
-	ssh_commands[], task_commands[], trace_commands[], backup_commands[], volume_commands[];
+	ssh_commands[], task_commands[], trace_commands[], backup_commands[], browse_commands[], volume_commands[];
 
 extern const struct command compose_commands[], git_commands[], operation_commands[], prove_commands[], recover_commands[], upgrade_commands[];
 /* Docker has a project's flags before the verb: `compose -f x up`. This puts the verb first. */

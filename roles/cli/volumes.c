@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/cli/volumes.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -90,7 +91,9 @@ static int download(struct cli *c, const char *path, int fd, struct err *e)
 		if (piece.len == 0)
 			return 0;
 		if (file_write_all(fd, str_n(piece.body, piece.len)) != 0)
-			return err_sys(e, "write the archive");
+			return errno == EPIPE
+				       ? err_set(e, E_CLOSED, "the archive's reader has left")
+				       : err_sys(e, "write the archive");
 	}
 }
 
@@ -115,8 +118,8 @@ static int transfer(struct cli *c, const volume_Operation *o, const char *operat
 {
 	AUTO_FREE char *path = xasprintf("%s/data", operation_path);
 	c->content_type = "Content-Type: application/octet-stream";
-	int rc = o->type == volume_Operation_Type_EXPORT ? download(c, path, fd, e)
-							 : upload(c, path, fd, e);
+	int rc = o->type == volume_Operation_Type_IMPORT ? upload(c, path, fd, e)
+							 : download(c, path, fd, e);
 	c->content_type = NULL;
 	c->body_len = 0;
 	return rc;
@@ -205,6 +208,8 @@ static void note_operation(const volume_Operation *o, const char *id)
 		[volume_Operation_Type_PROTECT] = "protection",
 	};
 	const char *name = o->dry_run ? NULL : names[o->type];
+	if (o->type == volume_Operation_Type_BACKUP_FILES) /* it ends with this command */
+		return;
 	if (!name)
 		goes_on_note("the masters may still carry out this command");
 	else if (!id)
@@ -227,7 +232,7 @@ static int follow(struct cli *c, const volume_Operation *o, int fd, bool is_quie
 {
 	AUTO_FREE char *path =
 		client_path(VOLUMES_PATH "/operations", json_str(answer_json(a), "id", ""), "");
-	FILE *to = fd == STDOUT_FILENO || c->flags.json ? stderr : stdout;
+	FILE *to = fd == STDOUT_FILENO || c->flags.json || o->part ? stderr : stdout;
 	/* The restore itself will say the same as its dry run. */
 	const bool prints =
 		!is_quiet && !(o->dry_run && o->type == volume_Operation_Type_BACKUP_RESTORE);

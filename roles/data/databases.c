@@ -49,21 +49,71 @@ static const char count_postgres[] =
 	"    sql --binary-mode --force -D \"$name\" 2>/dev/null | grep -v NULL" LOWEST_MARKS \
 	"done\n"
 
-/* Root's password may be random. Error 2002 means that the server does not listen yet. */
-static const char count_mysql[] =
-	"sql() { \"$(command -v mariadb || echo mysql)\" -NBr -u \"$user\" \"$@\"; }\n"
-	"log_in() {\n"
-	"  export user=\"$1\" MYSQL_PWD=\"$2\"\n"
-	"  [ -z \"$3\" ] || MYSQL_PWD=$(cat \"$3\")\n"
-	"  until said=$(sql -e 'DO 1' 2>&1); do\n"
-	"    case $said in *'ERROR 2002'*) [ $((n += 1)) -lt 300 ] && sleep 1 && continue ;; esac\n"
-	"    return 1\n"
-	"  done\n"
-	"}\n"
-	"log_in root \"${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}\" \"${MARIADB_ROOT_PASSWORD_FILE:-$MYSQL_ROOT_PASSWORD_FILE}\" ||\n"
-	"log_in \"${MARIADB_USER:-$MYSQL_USER}\" \"${MARIADB_PASSWORD:-$MYSQL_PASSWORD}\" \"${MARIADB_PASSWORD_FILE:-$MYSQL_PASSWORD_FILE}\" ||\n"
+/* Defines `sql`. Root's password may be random. Error 2002 means that the server does not listen yet. */
+#define MYSQL_LOG_IN \
+	"sql() { \"$(command -v mariadb || echo mysql)\" -NBr -u \"$user\" \"$@\"; }\n" \
+	"log_in() {\n" \
+	"  export user=\"$1\" MYSQL_PWD=\"$2\"\n" \
+	"  [ -z \"$3\" ] || MYSQL_PWD=$(cat \"$3\")\n" \
+	"  until said=$(sql -e 'DO 1' 2>&1); do\n" \
+	"    case $said in *'ERROR 2002'*) [ $((n += 1)) -lt 300 ] && sleep 1 && continue ;; esac\n" \
+	"    return 1\n" \
+	"  done\n" \
+	"}\n" \
+	"log_in root \"${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}\" \"${MARIADB_ROOT_PASSWORD_FILE:-$MYSQL_ROOT_PASSWORD_FILE}\" ||\n" \
+	"log_in \"${MARIADB_USER:-$MYSQL_USER}\" \"${MARIADB_PASSWORD:-$MYSQL_PASSWORD}\" \"${MARIADB_PASSWORD_FILE:-$MYSQL_PASSWORD_FILE}\" ||\n" \
 	"  { echo \"$said\" >&2; exit 1; }\n"
-	COUNT_BY_SQL;
+
+static const char count_mysql[] = MYSQL_LOG_IN COUNT_BY_SQL;
+
+/* Sets `database` to the only line of `found`, which are the databases that have what is asked for. */
+#define CHOOSE_DATABASE \
+	"fail() { echo \"$*\" >&2; exit 1; }\n" \
+	"case $found in\n" \
+	"'') fail \"at that time, no database${1:+ named $1} had a table${2:+ named $2}\" ;;\n" \
+	"*'\n'*) fail \"several databases match; choose one with --database:\" $found ;;\n" \
+	"esac\n" \
+	"database=$found\n"
+
+/*
+ * A copy may still be replaying its WAL. A table is named as it is spelled, with or without its schema,
+ * and brings its partitions. `login` gets a database and a program.
+ */
+static const char dump_postgres[] =
+	"login() (\nset -- '' \"${PGPORT:-}\" /bin/sh -c 'unset PGCLIENTENCODING; export PGDATABASE=\"$0\"; exec \"$@\"' \"$@\"\n"
+	POSTGRES_LOGIN ")\n"
+	"ask() { printf '%s\\n' \"$2\" | login \"$1\" psql -XqAtw --set=ON_ERROR_STOP=1 \"--set=name=$3\"; }\n"
+	"until login template1 pg_isready -q && { state=$(ask template1 'SELECT pg_is_in_recovery()') || exit; [ \"$state\" = f ]; }; do\n"
+	"  [ $((n += 1)) -lt 36000 ] || { echo 'the database has not started' >&2; exit 1; }\n"
+	"  sleep 0.5\n"
+	"done\n"
+	"tables=\"WITH RECURSIVE meant AS (SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace\n"
+	"  WHERE c.oid >= 16384 AND relkind IN ('r', 'p', 'm') AND :'name' IN ('', relname::text, nspname || '.' || relname)\n"
+	"  UNION SELECT inhrelid FROM pg_inherits JOIN meant ON inhparent = meant.oid)\n"
+	"  SELECT format('--table=\\\"%s\\\".\\\"%s\\\"', replace(nspname, '\\\"', '\\\"\\\"'), replace(relname, '\\\"', '\\\"\\\"'))\n"
+	"  FROM meant JOIN pg_class c USING (oid) JOIN pg_namespace n ON n.oid = relnamespace\"\n"
+	"names=$(ask template1 \"SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate\n"
+	"  AND :'name' IN ('', datname::text)\" \"$1\") || exit\n"
+	"found=$(printf '%s\\n' \"$names\" | while IFS= read -r name && [ -n \"$name\" ]; do\n"
+	"  some=$(ask \"$name\" \"$tables LIMIT 1\" \"$2\") || exit\n"
+	"  [ -z \"$some\" ] || printf '%s\\n' \"$name\"\n"
+	"done) || exit\n"
+	CHOOSE_DATABASE
+	"chosen=\n"
+	"[ -z \"$2\" ] || chosen=$(ask \"$database\" \"$tables\" \"$2\") || exit\n"
+	"set -f; IFS='\n'\n"
+	"login \"$database\" pg_dump --no-password --strict-names $chosen\n";
+
+static const char dump_mysql[] =
+	MYSQL_LOG_IN
+	"tables=$(sql -e \"SELECT table_schema, table_name FROM information_schema.tables\n"
+	"  WHERE table_schema NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys')\") || exit\n"
+	"found=$(printf '%s\\n' \"$tables\" | while IFS='\t' read -r name table; do\n"
+	"  [ \"${1:-$name}\" != \"$name\" ] || [ \"${2:-$table}\" != \"$table\" ] || printf '%s\\n' \"$name\"\n"
+	"done | sort -u)\n"
+	CHOOSE_DATABASE
+	"if [ -n \"$2\" ]; then set -- -- \"$database\" \"$2\"; else set -- --routines --events -- \"$database\"; fi\n"
+	"exec \"$(command -v mariadb-dump || echo mysqldump)\" -u \"$user\" --single-transaction --no-tablespaces --hex-blob \"$@\"\n";
 
 /* The official image has mongosh from version 6 on, and mongo before. */
 #define FIND_MONGO_SHELL \
@@ -230,8 +280,10 @@ static const char open_mongo[] =
 	"sed -n 's/^counted //p' said\n";
 
 const struct database_engine database_engines[ENGINE_COUNT] = {
-	[ENGINE_POSTGRES] = { "PostgreSQL",       { "postgres", "postmaster" },        NULL,        count_postgres, NULL,       { "/global/pg_control" } },
-	[ENGINE_MYSQL]    = { "MySQL or MariaDB", { "mysqld", "mariadbd" },            NULL,        count_mysql,    open_mysql, { "/ibdata1" } },
+	[ENGINE_POSTGRES] = { "PostgreSQL",       { "postgres", "postmaster" },        NULL,        count_postgres, NULL,       { "/global/pg_control" },
+			      dump_postgres },
+	[ENGINE_MYSQL]    = { "MySQL or MariaDB", { "mysqld", "mariadbd" },            NULL,        count_mysql,    open_mysql, { "/ibdata1" },
+			      dump_mysql },
 	[ENGINE_SQLITE]   = { "SQLite",           { NULL },                            NULL,        NULL,           NULL,       { NULL } },
 	[ENGINE_REDIS]    = { "Redis or Valkey",  { "redis-server", "valkey-server" }, flush_redis, NULL,           open_redis,
 			      { "/dump.rdb", ".aof.manifest", "/appendonly.aof" } },

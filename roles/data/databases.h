@@ -39,6 +39,8 @@ struct database_engine {
 	 */
 	const char *open;
 	const char *markers[3]; /* how the path of a file ends that only such a database has */
+	/* A script for the server's container, or NULL. It gets a database and a table; each may be empty. */
+	const char *dump;
 };
 
 extern const struct database_engine database_engines[ENGINE_COUNT];

@@ -4,6 +4,8 @@
 #include <fcntl.h>
 
 #include "net/base/map.h"
+#include "net/base/read_whole.h"
+#include "roles/trees/part.h"
 #include "roles/trees/scan.h"
 
 #define CHUNK_BYTES ((uint32_t)(256 * KIB))
@@ -69,6 +71,8 @@ static int open_copy(const char *path, int *out_dir, struct block_index *out, st
 
 struct block_reader {
 	int dir;
+	const struct block_source *source; /* in place of `dir`, or NULL */
+	struct err source_error;
 	struct block_index index;
 	struct open_pack {
 		const struct block_pack *pack; /* NULL: the place is free */
@@ -112,7 +116,11 @@ static const struct open_pack *find_pack(struct block_reader *r, uint32_t number
 		return o;
 	auto_fd_(&o->fd);
 	o->pack = &r->index.packs[number];
-	o->fd = block_pack_open_file(r->dir, block_pack_name(BLOCK_PACK_PREFIX, o->pack->id).text);
+	const struct block_pack_name name = block_pack_name(BLOCK_PACK_PREFIX, o->pack->id);
+	if (r->source) /* after a failure, its blocks count as damaged */
+		(void)r->source->fetch(r->source->arg, name.text, &o->fd, &r->source_error);
+	else
+		o->fd = block_pack_open_file(r->dir, name.text);
 	if (!block_pack_read_table(o->fd, o->pack, &o->table))
 		block_pack_distrust(o->fd);
 	(void)block_pack_read_at(o->fd, &id, sizeof(id), 0); /* then the table decides */
@@ -205,6 +213,83 @@ int block_read_tar(const char *path, tar_write_fn *fn, void *arg, struct block_d
 {
 	struct tar_stream *t = tar_writer_new(fn, arg);
 	return tar_writer_end(t, read_files(path, tar_on_file, tar_writer_data, t, d, e), e);
+}
+
+/* ---- one part ---- */
+
+static int fetch_index(struct block_reader *r, const char *name, struct err *e)
+{
+	AUTO_BUF struct buf bytes = { .max = SIZE_MAX / 2 };
+	AUTO_FD int fd = -1;
+	if (r->source->fetch(r->source->arg, name, &fd, e) != 0)
+		return e->code;
+	if (lseek(fd, 0, SEEK_SET) != 0 || read_whole(fd, &bytes) != 0)
+		return err_sys(e, "read its %s", name);
+	return block_index_parse(buf_view(&bytes), &r->index, e);
+}
+
+static int read_intact(struct block_reader *r, const struct block_file *f, record_fn *emit,
+		       void *arg, struct err *e)
+{
+	for (const struct block_extent *t = f->extents; t < f->extents + f->head.extent_count; t++)
+		for (uint32_t done = 0; done < t->bytes; done += CHUNK_BYTES) {
+			const volume_Record data = { .type = volume_Record_Type_DATA,
+						     .offset = t->at + done,
+						     .data = r->chunk };
+			if (!read_chunk(r, t, done))
+				return r->source_error.code != 0
+					       ? (*e = r->source_error).code
+					       : err_set(e, E_CORRUPT, "the file '%s' is damaged",
+							 block_index_path(f));
+			if (emit(arg, &data, e) != 0)
+				return e->code;
+		}
+	return 0;
+}
+
+/* `by_path` has the files that come earlier in the index. */
+static int read_part_entry(struct block_reader *r, const struct map *by_path,
+			   const struct block_file *f, const volume_Part *part, record_fn *emit,
+			   void *arg, struct err *e)
+{
+	volume_Record record;
+	arena_reset(&r->arena);
+	char *path = part_path_of(&r->arena, part, block_index_path(f));
+	if (!path)
+		return 0;
+	if (block_index_record(f, &r->arena, &record, e) != 0)
+		return e->code;
+	if (record.hardlink) { /* its first name may be outside of the part */
+		if (!(f = map_find_c(by_path, record.hardlink)))
+			return err_set(e, E_CORRUPT, "the file '%s' is missing", record.hardlink);
+		if (block_index_record(f, &r->arena, &record, e) != 0)
+			return e->code;
+	}
+	record.path = path;
+	if (emit(arg, &record, e) != 0)
+		return e->code;
+	return part->form == volume_Part_Form_ENTRIES ? 0 : read_intact(r, f, emit, arg, e);
+}
+
+int block_read_part(const char *path, const struct block_source *source, const volume_Part *part,
+		    record_fn *emit, void *arg, struct err *e)
+{
+	struct block_reader *r = reader_new();
+	struct map by_path = { .borrows = true };
+	r->source = source;
+	int rc = source ? fetch_index(r, BLOCK_INDEX_FILE, e)
+			: open_copy(path, &r->dir, &r->index, e);
+	if (source && rc == E_CORRUPT)
+		rc = fetch_index(r, BLOCK_SPARE_FILE, e);
+	map_reserve(&by_path, r->index.file_count);
+	for (size_t i = 0; rc == 0 && i < r->index.file_count; i++) {
+		struct block_file *f = r->index.files[i];
+		rc = read_part_entry(r, &by_path, f, part, emit, arg, e);
+		(void)map_put_c(&by_path, block_index_path(f), f);
+	}
+	map_fini(&by_path);
+	reader_free(r);
+	return rc;
 }
 
 /* ---- only what differs ---- */

@@ -22,6 +22,19 @@ int block_read_tree(const char *path, struct tree_writer *w, struct block_damage
 int block_read_tar(const char *path, tar_write_fn *fn, void *arg, struct block_damage *d,
 		   struct err *e);
 
+/* A copy that is in no directory. `fetch` opens one of its files. */
+struct block_source {
+	int (*fetch)(void *arg, const char *name, int *out_fd, struct err *e);
+	void *arg;
+};
+
+/*
+ * Emits the records of a part as part.h describes, and reads only its blocks. Damage ends it at once,
+ * with E_CORRUPT. With `source` NULL, the copy is the directory `path`.
+ */
+int block_read_part(const char *path, const struct block_source *source, const volume_Part *part,
+		    record_fn *emit, void *arg, struct err *e);
+
 struct block_difference {
 	int64_t written_bytes;
 	int64_t busy_bytes; /* of the tree's files that differ, or that a further copy must read */

@@ -18,6 +18,7 @@
 struct volume_walk {
 	walk_known_fn *known;
 	walk_fn *fn;
+	bool is_shallow;
 	int descriptors; /* /proc/self/fd */
 	void *arg;
 	struct map linked;  /* device and inode of a file with several names -> its first path */
@@ -176,7 +177,7 @@ static int visit(struct volume_walk *w, int handle, char *path, int depth, struc
 	int rc = entry.record.hardlink ? 0 : read_entry(w, &a, handle, &entry, e);
 	if (rc == 0)
 		rc = w->fn(w->arg, &entry, e);
-	if (rc == 0 && S_ISDIR(entry.st.st_mode))
+	if (rc == 0 && S_ISDIR(entry.st.st_mode) && !(w->is_shallow && depth > 0))
 		rc = read_names(&a, &entry, &names, &count, e);
 	if (entry.fd >= 0)
 		(void)close(entry.fd);
@@ -189,17 +190,38 @@ static int visit(struct volume_walk *w, int handle, char *path, int depth, struc
 	return rc;
 }
 
-int walk_tree(const char *root, walk_known_fn *known, walk_fn *fn, void *arg, struct err *e)
+static int walk_below(struct volume_walk w, const char *root, const char *part, struct err *e)
 {
 	AUTO_FD int descriptors = open("/proc/self/fd", O_PATH | O_DIRECTORY | O_CLOEXEC);
-	struct volume_walk w = { .known = known,
-				 .fn = fn,
-				 .descriptors = descriptors,
-				 .arg = arg,
-				 .arena = ARENA_INIT };
 	AUTO_FD int handle = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	int rc = handle < 0 ? err_sys(e, "open '%s'", root) : visit(&w, handle, ".", 0, e);
+	if (handle < 0)
+		return err_sys(e, "open '%s'", root);
+	for (struct str rest = str_of(part); rest.p;) {
+		AUTO_FREE char *name = str_dup(str_cut(&rest, '/'));
+		AUTO_FD int dir = MOVE_FD(handle);
+		if (cstr_eq(name, ".."))
+			return 0;
+		if ((handle = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC)) < 0)
+			return errno == ENOENT || errno == ENOTDIR ? 0
+								   : err_sys(e, "open '%s'", part);
+	}
+	w.descriptors = descriptors;
+	w.arena = (struct arena)ARENA_INIT;
+	const int rc = visit(&w, handle, ".", 0, e);
 	map_fini(&w.linked);
 	arena_fini(&w.arena);
 	return rc;
+}
+
+int walk_tree(const char *root, walk_known_fn *known, walk_fn *fn, void *arg, struct err *e)
+{
+	return walk_below((struct volume_walk){ .known = known, .fn = fn, .arg = arg }, root, NULL,
+			  e);
+}
+
+int walk_part(const char *root, const char *part, bool is_shallow, walk_fn *fn, void *arg,
+	      struct err *e)
+{
+	return walk_below((struct volume_walk){ .is_shallow = is_shallow, .fn = fn, .arg = arg },
+			  root, part, e);
 }

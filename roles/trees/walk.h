@@ -23,5 +23,11 @@ typedef bool walk_known_fn(void *arg, const char *path, const struct stat *st);
 int walk_order(const char *a, const char *b);
 /* `known` may be NULL. */
 int walk_tree(const char *root, walk_known_fn *known, walk_fn *fn, void *arg, struct err *e);
+/*
+ * The same for the file or directory `part`, which is "." or "./a/b", and becomes ".". With
+ * `is_shallow`, only a directory's own entries follow. If there is no such part, nothing is visited.
+ */
+int walk_part(const char *root, const char *part, bool is_shallow, walk_fn *fn, void *arg,
+	      struct err *e);
 /* Sets out->attributes, without the SELinux label, which belongs to the machine. */
 int walk_attributes(struct arena *a, int fd, volume_Record *out, struct err *e);

@@ -17,6 +17,7 @@ copier_fn copier_put, copier_get, copier_sum, copier_list, copier_delete; /* bac
 copier_fn copier_copy_begin, copier_copy_save, copier_copy_end;           /* stored.c */
 copier_fn copier_copy_restore;
 copier_fn copier_copy_patch;                    /* patch.c */
+copier_fn copier_copy_part;                     /* browse.c */
 void copier_remove_unfinished(const char *dir); /* the files and copies of a backup; backups.c */
 copier_fn copier_upload, copier_find_restic, copier_list_off_site; /* restic.c */
 copier_fn copier_open_off_site;

@@ -52,6 +52,7 @@ static copier_fn *const verbs[] = {
 	[volume_Ask_Verb_COPY_END]      = copier_copy_end,
 	[volume_Ask_Verb_COPY_RESTORE]  = copier_copy_restore,
 	[volume_Ask_Verb_COPY_PATCH]    = copier_copy_patch,
+	[volume_Ask_Verb_COPY_PART]     = copier_copy_part,
 	[volume_Ask_Verb_FIND_RESTIC]   = copier_find_restic,
 	[volume_Ask_Verb_LIST_OFF_SITE] = copier_list_off_site,
 	[volume_Ask_Verb_OPEN_OFF_SITE] = copier_open_off_site,

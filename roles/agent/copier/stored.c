@@ -42,12 +42,7 @@ static int make_room(const void *work, int dir, int64_t bytes, struct err *e)
 	return tree_snapshots_make_room(work, dir, bytes, e);
 }
 
-struct piped_archive {
-	int fd;
-	char *chunk; /* of LIMIT_VOLUME_PIECE_BYTES */
-};
-
-static int pipe_on_read(void *archive, struct str *out, struct err *e)
+int stored_read_piped(void *archive, struct str *out, struct err *e)
 {
 	const struct piped_archive *p = archive;
 	const ssize_t n = read(p->fd, p->chunk, LIMIT_VOLUME_PIECE_BYTES);
@@ -60,8 +55,7 @@ static int pipe_on_write(void *fd, struct str bytes, struct err *e)
 	return file_write_all(*(int *)fd, bytes) != 0 ? err_sys(e, "write an archive") : 0;
 }
 
-/* An archive may have padding after its end. */
-static int drain(tar_read_fn *fn, void *arg, struct err *e)
+int stored_drain(tar_read_fn *fn, void *arg, struct err *e)
 {
 	for (struct str rest = STR("?"); rest.len > 0;)
 		if (fn(arg, &rest, e) != 0)
@@ -369,11 +363,11 @@ static int save_stream(const volume_Ask *work, const char *path, tar_read_fn *fn
 {
 	AUTO_FD int dir = block_dir_open_begun(path, e);
 	struct block_save *s = dir < 0 ? NULL : block_save_new(dir, make_room, work, e);
-	const bool failed =
-		!s ||
-		(fn ? tar_read_records(true, fn, arg, block_save_record, s, e) || drain(fn, arg, e)
-		    : read_records(arg, work, s, e)) ||
-		block_save_end_pass(s, e) || block_save_finish(s, e);
+	const bool failed = !s ||
+			    (fn ? tar_read_records(true, fn, arg, block_save_record, s, e) ||
+					     stored_drain(fn, arg, e)
+				: read_records(arg, work, s, e)) ||
+			    block_save_end_pass(s, e) || block_save_finish(s, e);
 	block_save_free(s);
 	return failed ? e->code : 0;
 }
@@ -417,7 +411,7 @@ static int pipe_into(archive_fn *save, const volume_Ask *work, stored_producer *
 
 static int save_piped(const volume_Ask *work, struct piped_archive *in, struct err *e)
 {
-	return save_stream(work, work->copies[0], pipe_on_read, in, e);
+	return save_stream(work, work->copies[0], stored_read_piped, in, e);
 }
 
 int stored_fill(const volume_Ask *work, stored_producer *produce, void *arg, struct err *e)
@@ -429,7 +423,8 @@ static int unpack_piped(const volume_Ask *work, struct piped_archive *in, struct
 {
 	struct tree_writer w;
 	const bool failed = tree_snapshots_open_writer(work, &w, work->stage, work->bytes, e) ||
-			    tar_unpack(&w, true, pipe_on_read, in, e) || drain(pipe_on_read, in, e);
+			    tar_unpack(&w, true, stored_read_piped, in, e) ||
+			    stored_drain(stored_read_piped, in, e);
 	tree_writer_close(&w);
 	return failed ? e->code : 0;
 }
@@ -468,7 +463,7 @@ static int take_input(struct copier_channel *c, const volume_Ask *work, struct e
 			tar_read_members(channel_read, c, packs_on_member,
 					 &(struct received_packs){ work, dir }, e) != 0))
 		return e->code;
-	return drain(channel_read, c, e);
+	return stored_drain(channel_read, c, e);
 }
 
 int copier_copy_end(struct copier_channel *c, const volume_Ask *work, struct err *e)
@@ -512,7 +507,7 @@ static int read_stream(const volume_Ask *work, const char *name, tar_read_fn *fn
 	const int rc = block_read_stream(fn, arg, w, &d, out_sum, e);
 	if (rc == E_CORRUPT)
 		(void)err_wrap(e, "'%s'", name);
-	return judge(work, name, &d, rc != 0 ? rc : drain(fn, arg, e), e);
+	return judge(work, name, &d, rc != 0 ? rc : stored_drain(fn, arg, e), e);
 }
 
 static int read_off_site(const volume_Ask *work, char *path, struct tree_writer *w,
@@ -525,8 +520,8 @@ static int read_off_site(const volume_Ask *work, char *path, struct tree_writer 
 	if (copier_open_archive(&dump, &restic, e) != 0)
 		return e->code;
 	struct piped_archive in = { restic.out_fd, chunk };
-	return copier_end_restic(&restic, read_stream(work, path, pipe_on_read, &in, w, out_sum, e),
-				 e);
+	return copier_end_restic(&restic,
+				 read_stream(work, path, stored_read_piped, &in, w, out_sum, e), e);
 }
 
 int stored_check(const volume_Ask *work, uint8_t out_sum[32], struct err *e)

@@ -5,6 +5,14 @@
 #include "roles/agent/copier/copier.h"
 #include "roles/trees/tar.h"
 
+struct piped_archive {
+	int fd;
+	char *chunk; /* of LIMIT_VOLUME_PIECE_BYTES */
+};
+tar_read_fn stored_read_piped;
+/* Reads to the end, since an archive may have padding after its last entry. */
+int stored_drain(tar_read_fn *fn, void *arg, struct err *e);
+
 bool stored_is_copy(const char *path); /* in a backup store, by its name */
 /* Sends the copy as a tar archive of its files. */
 int stored_send(struct copier_channel *c, const volume_Ask *work, const char *path, struct err *e);

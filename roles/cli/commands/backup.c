@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `dcos backup`: backups of the whole cluster, and restoring volumes from them. */
+#include "roles/cli/commands/backup.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -117,14 +119,19 @@ static int cmd_cancel(struct cli *c, struct err *e)
 
 static int cmd_create(struct cli *c, struct err *e)
 {
-	return run(c, (volume_Operation){ .type = volume_Operation_Type_BACKUP_CREATE }, NULL, e);
+	const volume_Operation o = { .type = volume_Operation_Type_BACKUP_CREATE,
+				     .project = c->argc > 0 ? c->args[0] : NULL };
+	return run(c, o, NULL, e);
 }
 
-static const char *kind_of(yyjson_val *backup)
+static const char *kind_of(struct arena *a, yyjson_val *backup)
 {
+	const char *kind = json_bool(backup, "scheduled", false) ? "scheduled" : "manual";
+	if (json_at(backup, "project"))
+		return arena_printf(a, "%s, only %s", kind, json_str(backup, "project", ""));
 	if (json_bool(backup, "base_only", false))
 		return json_bool(backup, "is_first", false) ? "new volumes" : "base";
-	return json_bool(backup, "scheduled", false) ? "scheduled" : "manual";
+	return kind;
 }
 
 static const char *lacks_of(struct arena *a, yyjson_val *b)
@@ -146,7 +153,7 @@ static void add_row(struct table *t, yyjson_val *b)
 	table_add(t, (const char *[]){
 			     json_str(b, "id", ""),
 			     amounts_age(&a, time_unix_us() - json_int(b, "unix_us", 0)),
-			     arena_printf(&a, "%s%s", kind_of(b),
+			     arena_printf(&a, "%s%s", kind_of(&a, b),
 					  json_bool(b, "off_site", false) ? ", off site" : ""),
 			     amounts_bytes(&a, json_int(b, "bytes", 0)),
 			     arena_printf(&a, "%zu", yyjson_arr_size(json_at(b, "volumes"))),
@@ -233,8 +240,15 @@ static void print_snapshots(struct cli *c)
 static int list_for_project(struct cli *c, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	const volume_Operation list = { .type = volume_Operation_Type_BACKUP_LIST };
-	const bool has_backups = run(c, list, &a, e) == 0;
+	volume_Operation list = { .type = volume_Operation_Type_BACKUP_LIST };
+	int rc = run(c, list, &a, e);
+	if (rc == E_DENIED) { /* only administrators get all of each backup */
+		answer_fini(&a);
+		a = (struct answer){ 0 };
+		list.project = c->args[0];
+		rc = run(c, list, &a, e);
+	}
+	const bool has_backups = rc == 0;
 	if (!has_backups)
 		(void)fprintf(stderr, "Warning: the list lacks the backups: %s\n", e->text);
 	return timeline_print(c, c->args[0],
@@ -433,18 +447,16 @@ static int print_affected(struct cli *c, const char *word, bool *out_left_out, s
 }
 
 /* The client, the servers and the database's own messages may each have another time zone. */
-static int read_time(const char *text, volume_Operation *o, struct err *e)
+int backup_read_time(const char *text, int64_t *out_us, bool *out_is_latest, struct err *e)
 {
 	AUTO_FREE char *in_utc = xasprintf("%sZ", text);
 	int64_t unused;
-	o->latest = cstr_eq(text, "latest");
-	if (o->latest)
+	if (out_is_latest && (*out_is_latest = cstr_eq(text, "latest")))
 		return 0;
-	if (!time_parse_when(str_of(text), time_unix_us(), &o->at_us) || o->at_us <= 0)
+	if (!time_parse_when(str_of(text), time_unix_us(), out_us) || *out_us <= 0)
 		return err_set(e, E_USAGE,
-			       "'%s' is not a time; write one like 2026-01-31T14:05:00Z, '10m ago' "
-			       "or latest",
-			       text);
+			       "'%s' is not a time; write one like 2026-01-31T14:05:00Z%s", text,
+			       out_is_latest ? ", '10m ago' or latest" : " or '10m ago'");
 	if (time_parse_iso(str_of(text), &unused) && !strchr(text, ':'))
 		return err_set(e, E_USAGE,
 			       "'%s' is ambiguous, as it is a whole day; add a time and its zone",
@@ -552,7 +564,7 @@ static int cmd_restore(struct cli *c, struct err *e)
 			       .without_log = c->flags.without_log,
 			       .backup = c->flags.backup };
 	bool left_out = false;
-	if (c->flags.at && read_time(c->flags.at, &o, e) != 0)
+	if (c->flags.at && backup_read_time(c->flags.at, &o.at_us, &o.latest, e) != 0)
 		return e->code;
 	if (c->argc > 1)
 		return restore_several(c, o, e);
@@ -596,6 +608,38 @@ static void print_schedule(yyjson_val *v)
 		puts("last      none yet; `dcos backup create` makes one now");
 	if (json_at(v, "status.error"))
 		printf("failed    %s\n", json_str(v, "status.error", ""));
+	dom_each(dom_json_read(&a, json_at(v, "projects")), own)
+		printf("also      %s alone (%s, UTC), the last %s%s\n",
+		       dom_text(own, "project", ""), dom_text(own, "cron", ""),
+		       dom_text(own, "keep", ""), dom_true(own, "paused") ? "; paused" : "");
+}
+
+static void print_project_schedule(yyjson_val *v)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *project = json_str(v, "project", "");
+	const int64_t now_us = time_unix_us(), good_us = json_int(v, "good_us", 0);
+	if (!json_at(v, "cron")) {
+		printf("%s is only in the cluster's backups. For hourly ones, run `dcos backup "
+		       "schedule %s --cron '0 * * * *'`.\n",
+		       project, project);
+		return;
+	}
+	printf("project   %s, the last %lld\n", project, (long long)json_int(v, "keep", 0));
+	if (json_bool(v, "paused", false))
+		printf("next      paused; `dcos backup schedule %s --resume` continues\n", project);
+	else if (json_int(v, "next_us", 0) == 0)
+		puts("next      paused with the cluster's backups; see `dcos backup schedule`");
+	else
+		printf("next      in %s (%s, UTC)\n",
+		       amounts_age(&a, MAX(json_int(v, "next_us", 0) - now_us, (int64_t)0)),
+		       json_str(v, "cron", ""));
+	if (good_us != 0)
+		printf("last      %s ago\n", amounts_age(&a, now_us - good_us));
+	else
+		printf("last      none yet; `dcos backup create %s` makes one now\n", project);
+	if (json_at(v, "error"))
+		printf("failed    %s\n", json_str(v, "error", ""));
 }
 
 /* Only for a user's first passphrase: later, a mistyped name must not replace the passphrase. */
@@ -626,6 +670,7 @@ static int cmd_schedule(struct cli *c, struct err *e)
 	const struct cli_flags *f = &c->flags;
 	AUTO_ANSWER struct answer a = { 0 };
 	volume_Operation set = { .type = volume_Operation_Type_BACKUP_SCHEDULE,
+				 .project = c->argc > 0 ? c->args[0] : NULL,
 				 .cron = f->cron,
 				 .keep = (uint32_t)f->keep,
 				 .history = f->history ? &(volume_History){ 0 } : NULL,
@@ -638,15 +683,21 @@ static int cmd_schedule(struct cli *c, struct err *e)
 		return err_set(e, E_USAGE, "--pause takes no other settings");
 	if (f->pause)
 		set.type = volume_Operation_Type_BACKUP_PAUSE;
-	if (make_passphrase(c, f->passphrase_file, e) != 0 ||
+	if ((!set.project && make_passphrase(c, f->passphrase_file, e) != 0) ||
 	    ((changes || f->pause) && run(c, set, NULL, e) != 0))
 		return e->code;
-	volume_Operation create = { .type = volume_Operation_Type_BACKUP_CREATE };
+	const volume_Operation create = { .type = volume_Operation_Type_BACKUP_CREATE,
+					  .project = set.project };
+	AUTO_FREE char *path = set.project
+				       ? client_path("/dcos/v1/backups/projects", set.project, "")
+				       : xstrdup("/dcos/v1/backups");
 	if ((f->try_now && cli_volumes_run(c, &create, -1, NULL, e) != 0) ||
-	    client_get(c, "/dcos/v1/backups", &a, e) != 0)
+	    client_get(c, path, &a, e) != 0)
 		return e->code;
 	if (f->json)
 		print_json(answer_json(&a));
+	else if (set.project)
+		print_project_schedule(answer_json(&a));
 	else if (json_at(answer_json(&a), "schedule"))
 		print_schedule(answer_json(&a));
 	else
@@ -681,8 +732,8 @@ static const struct flag restore_flags[] = {
 static const struct flag schedule_flags[] = {
 	FLAG_STORE,
 	FLAG_PASSPHRASE,
-	{ "cron",       FLAG_STRING, FLAG_AT(cron),       NULL,    0, 0,    NULL, "when, in UTC (at first: \"0 3 * * *\")" },
-	{ "keep",       FLAG_INT,    FLAG_AT(keep),       NULL,    1, 1000, NULL, "how many backups to keep (at first: 7)" },
+	{ "cron",       FLAG_STRING, FLAG_AT(cron),       NULL,    0, 0,    NULL, "when, in UTC (at first: \"0 3 * * *\"; a project's: hourly)" },
+	{ "keep",       FLAG_INT,    FLAG_AT(keep),       NULL,    1, 1000, NULL, "how many backups to keep (at first: 7; a project's: 24)" },
 	{ "restic",     FLAG_STRING, FLAG_AT(restic),     NULL,    0, 0,    NULL, "restic repository that gets a copy; \"\": none" },
 	{ "restic-env", FLAG_STRING, FLAG_AT(restic_env), NULL,    0, 0,    NULL, "file of NAME=VALUE lines with its credentials" },
 	{ "history",    FLAG_STRING, FLAG_AT(history),    NULL,    0, 0,    NULL, "to keep there: daily=7,weekly=4,monthly=12,wal=7, or none" },
@@ -696,11 +747,11 @@ const struct command backup_commands[] = {
 	/* words             args          min max flags           fn            help */
 	{ "backup",          "",           0,  0,  NULL,           NULL,         "Back up the cluster with its volumes and images" },
 	{ "backup cancel",   "",           0,  0,  NULL,           cmd_cancel,   "Stop a backup or restore that is in progress" },
-	{ "backup create",   "",           0,  0,  create_flags,   cmd_create,   "Make a backup now" },
+	{ "backup create",   "[<project>]", 0, 1,  create_flags,   cmd_create,   "Make a backup now, of the cluster or one project" },
 	{ "backup list",     "[<project>]", 0, 1,  list_flags,     cmd_list,     "List the backups, or all that a project can return to" },
 	{ "backup remove",   "<backup>",   1,  1,  remove_flags,   cmd_remove,   "Delete a backup from its store" },
 	{ "backup restore",  "[<volume>...]", 0, 64, restore_flags, cmd_restore, "Restore volumes, a project's, or all that are lost" },
-	{ "backup schedule", "",           0,  0,  schedule_flags, cmd_schedule, "Show or set when and where backups are made" },
+	{ "backup schedule", "[<project>]", 0, 1,  schedule_flags, cmd_schedule, "Show or set when and where backups are made" },
 	{ "backup skip",     "<project> <place>", 2, 2, skip_flags, cmd_skip,   "Say that a place of a project's data needs no backup" },
 	{ "backup verify",   "[<backup>]", 0,  1,  verify_flags,   cmd_verify,   "Check the files of a backup, by default the newest" },
 	CMD_END,

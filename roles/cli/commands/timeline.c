@@ -80,7 +80,7 @@ static void add_backup(struct timeline_work *w, yyjson_val *b)
 					f->id); /* the command restores those */
 		add_log(w, v);
 	}
-	if (!has_any || json_bool(b, "base_only", false))
+	if (!has_any || (json_bool(b, "base_only", false) && !json_at(b, "project")))
 		return;
 	const char *kind = json_at(b, "lacking.0")           ? "incomplete backup"
 			   : json_bool(b, "off_site", false) ? "backup off site"

@@ -45,14 +45,6 @@ static int unpack_here(const void *arg, int fd, struct err *e)
 	return parcel_unpack(fd, &(struct parcel_target){ .path = o->to.path }, e);
 }
 
-/* When one side fails, the other misses the end of the stream. The sender knows the real cause. */
-static int first_cause(const struct err *sender, const struct err *receiver, struct err *e)
-{
-	bool follows = sender->code == 0 || (sender->code == E_CLOSED && receiver->code != 0);
-	*e = follows ? *receiver : *sender;
-	return e->code;
-}
-
 static int copy_out(const struct copy_order *o, const struct service_instance *from, struct err *e)
 {
 	struct piped local = { .fd = STDOUT_FILENO };
@@ -68,7 +60,7 @@ static int copy_out(const struct copy_order *o, const struct service_instance *f
 		return e->code;
 	(void)instances_run_tool(o->project, from, &call, NULL, &there);
 	(void)piped_wait(&local, &here);
-	return first_cause(&there, &here, e);
+	return piped_first_cause(&there, &here, e);
 }
 
 static int copy_in(const struct copy_order *o, const struct service_instance *to, struct err *e)
@@ -93,7 +85,7 @@ static int copy_in(const struct copy_order *o, const struct service_instance *to
 	/* The tool may finish before it has read the padding at the stream's end. */
 	bool unpacked = instances_run_tool(o->project, to, &call, NULL, &there) == 0;
 	(void)piped_wait(&local, &here);
-	return unpacked ? 0 : first_cause(&here, &there, e);
+	return unpacked ? 0 : piped_first_cause(&here, &there, e);
 }
 
 static int copy(const struct copy_order *o, const struct service_instance *instance, struct err *e)

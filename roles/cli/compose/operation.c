@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "net/base/file.h"
 #include "net/base/time.h"
 #include "roles/cli/client_int.h"
 #include "roles/cli/progress.h"
@@ -21,28 +22,46 @@ static int read_progress(const struct answer *answer, struct arena *a, project_P
 	return pb_json_read(a, &project_Progress_json, answer_json(answer), out, e);
 }
 
-static void print_lines(const project_Progress *p, struct progress *shown)
+static void print_lines(const project_Progress *p, bool are_aside, struct progress *shown)
 {
 	if (p->lines_count > 0 || p->result)
 		progress_clear(shown);
 	for (const project_Line *line = p->lines; line && line < p->lines + p->lines_count;
 	     line++) {
-		(void)fprintf(line->aside ? stderr : stdout, "%s\n", line->text);
+		(void)fprintf(are_aside || line->aside ? stderr : stdout, "%s\n", line->text);
 		(void)fflush(stdout);
 	}
 	if (p->awaits && shown->tty)
 		progress_say(shown, p->awaits);
 }
 
+/* Writes what there is now. *out_has_any is only ever set. */
+static int take_output(struct cli *c, const char *id, int fd, bool *out_has_any, struct err *e)
+{
+	AUTO_FREE char *path = client_path(PROJECT_OPERATIONS_PATH, id, "/output");
+	while (!c->interrupted) {
+		AUTO_ANSWER struct answer piece = { 0 };
+		if (client_call(c, POST, path, NULL, (const int[]){ 409, 0 }, &piece, e) != 0)
+			return e->code;
+		if (piece.status == 409 ||
+		    piece.len == 0) /* the result of a cancelled one says so */
+			break;
+		*out_has_any = true;
+		if (file_write_all(fd, str_n(piece.body, piece.len)) != 0)
+			return err_sys(e, "write the dump");
+	}
+	return 0;
+}
+
 /*
  * With `cancels`, the first interruption cancels the operation, and a second one ends the wait.
- * E_NOTLEADER: it ran a moment ago, and the leader no longer knows it.
+ * E_NOTLEADER: it ran a moment ago, and the leader no longer knows it. `output_fd` may be -1.
  */
-static int follow(struct cli *c, const char *id, bool cancels, struct arena *a, project_Result *out,
-		  struct err *e)
+static int follow(struct cli *c, const char *id, bool cancels, int output_fd, struct arena *a,
+		  project_Result *out, struct err *e)
 {
 	AUTO_PROGRESS struct progress shown;
-	const int64_t start_us = loop_now_us(c->loop);
+	int64_t start_us = loop_now_us(c->loop);
 	int64_t seen_us = time_unix_us(); /* this clock goes on while the machine sleeps */
 	bool is_cancelled = false;
 	progress_init(&shown);
@@ -67,14 +86,25 @@ static int follow(struct cli *c, const char *id, bool cancels, struct arena *a, 
 		if (rc != 0 || read_progress(&answer, &scratch, &p, e) != 0)
 			return e->code;
 		seen_us = time_unix_us();
-		print_lines(&p, &shown);
+		print_lines(&p, output_fd >= 0, &shown);
 		from += p.lines_count;
+		bool flows = false;
+		if (output_fd >= 0 && !is_cancelled &&
+		    take_output(c, id, output_fd, &flows, e) != 0) {
+			AUTO_ANSWER struct answer cancelled = { 0 };
+			c->interrupted = false;
+			(void)client_call(c, DELETE, path, NULL, NULL, &cancelled,
+					  &(struct err){ 0 });
+			goes_on_clear();
+			return e->code;
+		}
 		if (p.result) {
 			goes_on_clear();
 			c->interrupted |= is_cancelled;
 			return pb_json_read(a, &project_Result_json,
 					    json_at(answer_json(&answer), "result"), out, e);
 		}
+		start_us = flows ? loop_now_us(c->loop) : start_us;
 		client_pause(c, MIN(LOOK_FIRST_US + (loop_now_us(c->loop) - start_us) / 20,
 				    (int64_t)LOOK_EVERY_US));
 	}
@@ -87,8 +117,8 @@ static void operation_on_term(struct loop *l, int signo UNUSED, void *arg)
 	loop_stop(l);
 }
 
-static int submit(struct cli *c, const project_Operation *o, struct arena *a, project_Result *out,
-		  struct err *e)
+static int submit(struct cli *c, const project_Operation *o, int output_fd, struct arena *a,
+		  project_Result *out, struct err *e)
 {
 	static const int declined[] = { 403, 404, 405, 0 };
 	AUTO_BUF struct buf body = { .max = 4 * LIMIT_RELEASE_BYTES };
@@ -97,8 +127,8 @@ static int submit(struct cli *c, const project_Operation *o, struct arena *a, pr
 	if (pb_json_write(&body, &project_Operation_json, o) != 0)
 		return err_set(e, E_TOOBIG, "the request is too large; mount fewer files");
 	goes_on_note("the operation may have begun, and then continues; see `dcos operation list`");
-	if (client_call(c, POST, PROJECT_OPERATIONS_PATH, buf_cstr(&body), declined, &answer, e) !=
-	    0)
+	if (client_call(c, POST, PROJECT_OPERATIONS_PATH, buf_cstr(&body),
+			output_fd < 0 ? declined : NULL, &answer, e) != 0)
 		return e->code;
 	if (answer.status != 202) {
 		goes_on_clear();
@@ -108,7 +138,7 @@ static int submit(struct cli *c, const project_Operation *o, struct arena *a, pr
 	if (read_progress(&answer, a, &p, e) != 0)
 		return e->code;
 	loop_signal(c->loop, SIGTERM, operation_on_term, c);
-	return follow(c, p.id, true, a, out, e);
+	return follow(c, p.id, true, output_fd, a, out, e);
 }
 
 int operation_run(struct cli *c, const project_Operation *o, struct arena *a, project_Result *out,
@@ -116,15 +146,26 @@ int operation_run(struct cli *c, const project_Operation *o, struct arena *a, pr
 {
 	*out = (project_Result){ 0 };
 	(void)fflush(stdout);
-	int rc = submit(c, o, a, out, e);
+	int rc = submit(c, o, -1, a, out, e);
 	if (rc == E_NOTLEADER &&
 	    o->type == project_Operation_Type_DOWN) { /* the next leader goes on */
 		*e = (struct err){ 0 };
-		rc = submit(c, o, a, out, e);
+		rc = submit(c, o, -1, a, out, e);
 	}
 	if (c->interrupted && out->error)
 		goes_on_note("%s", out->error);
 	return rc == 0 && out->error ? err_set(e, E_IO, "%s", out->error) : rc;
+}
+
+int operation_fetch(struct cli *c, const project_Operation *o, int fd, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	project_Result result = { 0 };
+	if (submit(c, o, fd, &a, &result, e) != 0)
+		return e->code;
+	if (c->interrupted) /* the rest of the output was not taken */
+		return err_set(e, E_CLOSED, "interrupted");
+	return result.error ? err_set(e, E_IO, "%s", result.error) : 0;
 }
 
 /* ---- `dcos operation` ---- */
@@ -171,7 +212,7 @@ static int cmd_follow(struct cli *c, struct err *e)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	project_Result result;
-	if (follow(c, c->args[0], false, &a, &result, e) != 0)
+	if (follow(c, c->args[0], false, -1, &a, &result, e) != 0)
 		return cli_wait_result(c, e->code);
 	if (result.release > 0)
 		printf("It has begun release %lld; `dcos compose releases` shows that\n",

@@ -14,5 +14,7 @@
  */
 int operation_run(struct cli *c, const project_Operation *o, struct arena *a, project_Result *out,
 		  struct err *e);
+/* The same for an operation whose output goes to `fd`. Only the leader does that work. */
+int operation_fetch(struct cli *c, const project_Operation *o, int fd, struct err *e);
 /* job/main.c: that work, with a client of its own. */
 project_Result operation_do_here(struct cli *c, const project_Operation *o, struct arena *a);

@@ -57,3 +57,10 @@ int piped_wait(struct piped *p, struct err *e)
 		return err_set(e, theirs.code, "%s", theirs.text);
 	return status == 0 ? 0 : err_set(e, E_CLOSED, "the copy was interrupted");
 }
+
+int piped_first_cause(const struct err *sender, const struct err *receiver, struct err *e)
+{
+	bool follows = sender->code == 0 || (sender->code == E_CLOSED && receiver->code != 0);
+	*e = follows ? *receiver : *sender;
+	return e->code;
+}

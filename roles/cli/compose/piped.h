@@ -18,3 +18,5 @@ struct piped {
 int piped_start(struct piped *p, piped_fn *fn, const void *arg, bool writes, struct err *e);
 /* Closes our end, and returns the function's result. */
 int piped_wait(struct piped *p, struct err *e);
+/* When one side fails, the other misses the end of the stream. The sender knows the real cause. */
+int piped_first_cause(const struct err *sender, const struct err *receiver, struct err *e);

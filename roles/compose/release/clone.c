@@ -250,7 +250,8 @@ static bool add_copy(struct release_plan *p, struct dom *copy, const char *servi
 	if (dom_lists(dom_find(copy, "targets"), target))
 		return true;
 	/* A backup must have each mounted volume, even one that was removed since. */
-	const bool is_saved = dom_find(copy, "backup") && !cstr_eq(place, COMPOSE_IMAGE_VOLUME);
+	const bool is_past = dom_find(copy, "backup") || dom_find(copy, "at_us");
+	const bool is_saved = is_past && !cstr_eq(place, COMPOSE_IMAGE_VOLUME);
 	if (!source || (!is_saved && !compose_has_volume(&p->to, source)))
 		return false;
 	dom_put_text(dom_open(copy, "sources", DOM_LIST), NULL, source);
@@ -285,6 +286,8 @@ struct dom *plan_data_copy(struct release_plan *p)
 	dom_put_text(copy, "type", "DUPLICATE");
 	dom_put_text(copy, "backup", json_str(p->in->order, "fromBackup", NULL));
 	dom_put_text(copy, "store", json_str(p->in->order, "fromStore", NULL));
+	dom_put_text(copy, "point", json_str(p->in->order, "fromPoint", NULL));
+	dom_put_text(copy, "at_us", json_str(p->in->order, "fromTime", NULL));
 	dom_each(plan_asks(p, "withData") ? p->apps : NULL, app) {
 		const char *service = plan_service_in(app);
 		const char *of_image = arena_printf(copy->arena, "%s" COMPOSE_IMAGE_VOLUME,

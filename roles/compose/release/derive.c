@@ -163,13 +163,15 @@ static bool clean_env_files(struct dom *order, const struct release_input *in,
 /* After `up SERVICE` or --scale, the stored files say more than the original has deployed. */
 static void mirror_services(struct dom *order, const struct release_base *base)
 {
+	dom_put_bool(order, "noDeps", true);
+	if (dom_find(order, "services")) /* the copy for a dump runs only its database */
+		return;
 	AUTO_COMPOSE struct compose c;
 	struct compose_source source;
 	compose_source_open(&c, &source, base->source);
 	(void)plan_load(
 		&c, &source, base->name,
 		dom_json_read(&c.arena, base->release.variables)); /* the plan reports faults */
-	dom_put_bool(order, "noDeps", true);
 	dom_each(dom_json_read(order->arena, json_at(base->release.head, "services")), row) {
 		if (!dom_find(dom_find(c.model, "services"), row->key))
 			continue;
@@ -219,13 +221,14 @@ static void take_volumes(struct dom *order, const struct release_base *base)
 	}
 }
 
-static void take_packages(struct dom *order, const struct release_base *base)
+static void take_packages(struct dom *order, const struct release_base *base, bool starts_all)
 {
 	struct dom *packages =
 		dom_put(order, "packages", dom_json_read(order->arena, base->packages));
 	packages_add_copies(dom_find(order, "copies"), packages);
 	dom_each(packages, package) {
-		dom_put_text(dom_find(order, "services"), NULL, package->key);
+		if (starts_all)
+			dom_put_text(dom_find(order, "services"), NULL, package->key);
 		offer(order, "variables",
 		      arena_printf(order->arena, COMPOSE_PACKAGE_URL "%s", package->key),
 		      dom_text(package, "url", NULL));
@@ -273,7 +276,7 @@ yyjson_val *release_derive(struct arena *a, const struct release_input *in,
 		take_volumes(order, base);
 	if (yyjson_obj_size(base->packages) > 0 && dom_find(order, "copies") &&
 	    dom_find(order, "services"))
-		take_packages(order, base);
+		take_packages(order, base, !json_at(in->order, "services"));
 	if (dom_find(order, "fromBackup"))
 		dom_put(order, "deployed",
 			dom_json_read(&scratch, json_at(base->release.result, "apps")));

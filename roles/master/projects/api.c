@@ -661,15 +661,19 @@ static int read_operation(struct http_req *r, project_Operation *out, struct err
 	    unknown_member(json_at(body, "down"), MEMBERS(project_Down), e) != 0 ||
 	    unknown_member(json_at(body, "down.files"), MEMBERS(project_Down_Files), e) != 0 ||
 	    unknown_member(json_at(body, "recovery"), MEMBERS(project_Recovery), e) != 0 ||
+	    unknown_member(json_at(body, "dump"), MEMBERS(project_Dump), e) != 0 ||
 	    pb_json_read(&r->arena, &project_Operation_json, body, out, e) != 0)
 		return e->code;
-	if (out->type < project_Operation_Type_TRIAL || out->type > project_Operation_Type_RECOVERY)
-		return err_set(
-			e, E_INVALID,
-			"the operation has no valid type; write TRIAL, PROOF, DOWN or RECOVERY");
+	if (out->type != project_Operation_Type_DUMP &&
+	    (out->type < project_Operation_Type_TRIAL ||
+	     out->type > project_Operation_Type_RECOVERY))
+		return err_set(e, E_INVALID,
+			       "the operation has no valid type; write TRIAL, PROOF, DUMP, DOWN or "
+			       "RECOVERY");
 	if (out->dry_run && out->type != project_Operation_Type_DOWN &&
 	    out->type != project_Operation_Type_RECOVERY)
-		return err_set(e, E_INVALID, "a trial or proof has no dry run; remove 'dry_run'");
+		return err_set(e, E_INVALID,
+			       "a trial, proof or dump has no dry run; remove 'dry_run'");
 	return 0;
 }
 
@@ -736,6 +740,15 @@ static bool admits_down(struct http_req *r, const struct project_op_order *order
 	return false;
 }
 
+static bool admits_operation(struct http_req *r, const struct project_op_order *order)
+{
+	if (!order->project)
+		return access_permits(door_of(r), r, SUPERUSER_RID, MAY_FULL);
+	return order->wanted.type == project_Operation_Type_DOWN
+		       ? admits_down(r, order)
+		       : admits(r, order->project, MAY_UPDATE, operations_post);
+}
+
 static void operations_post(struct http_req *r)
 {
 	struct project_op_order order = { .uid = r->uid, .token = projects_token_in(r) };
@@ -748,14 +761,13 @@ static void operations_post(struct http_req *r)
 		http_reply_err(r, &e);
 		return;
 	}
-	if (o->type == project_Operation_Type_TRIAL || o->type == project_Operation_Type_DOWN)
+	if (o->type != project_Operation_Type_PROOF && o->type != project_Operation_Type_RECOVERY)
 		order.project = id_of(r, o->group, o->name);
 	if (o->type == project_Operation_Type_TRIAL) {
 		begin_trial(r, order, operations_post);
 		return;
 	}
-	if (order.project ? !admits_down(r, &order)
-			  : !access_permits(door_of(r), r, SUPERUSER_RID, MAY_FULL))
+	if (!admits_operation(r, &order))
 		return;
 	if (project_ops_start(((struct projects *)r->arg)->operations, &order, &op, &e) != 0)
 		http_reply_err(r, &e);
@@ -789,6 +801,17 @@ static void operations_get(struct http_req *r)
 	http_reply_json(r, 200, &out);
 }
 
+static void reply_output(struct http_req *r, struct project_op *op)
+{
+	struct err e = { 0 };
+	struct str bytes;
+	if (project_ops_take_output(op, &r->arena, &bytes, &e) != 0)
+		http_reply_err(r, &e);
+	else
+		http_reply(r, 200, "application/octet-stream", bytes);
+}
+
+/* Only its own user gets an operation's output. */
 static void operation_call(struct http_req *r)
 {
 	uint64_t from = 0;
@@ -798,8 +821,13 @@ static void operation_call(struct http_req *r)
 	project_ops_each(((struct projects *)r->arg)->operations, op)
 	{
 		const project_Progress p = project_ops_progress(op, 0, &r->arena);
-		if (!str_eq_c(r->params[0], p.id) || !may_follow(r, &p))
+		if (!str_eq_c(r->params[0], p.id) || !may_follow(r, &p) ||
+		    (r->method == POST && !cstr_eq(p.user, r->uid)))
 			continue;
+		if (r->method == POST) {
+			reply_output(r, op);
+			return;
+		}
 		if (r->method == DELETE)
 			project_ops_cancel(op);
 		http_reply(r, 200, "application/json", progress_text(r, op, from));
@@ -825,6 +853,7 @@ const struct route project_routes[] = {
 	{ POST,   OPERATIONS,                        operations_post, PERMISSION, LIMIT_RELEASE_BYTES, "Begin one: a project.Operation" },
 	{ GET,    OPERATIONS "/{id}",                operation_call,  PERMISSION, 0,                   "Its lines and its result. ?from=" },
 	{ DELETE, OPERATIONS "/{id}",                operation_call,  PERMISSION, 0,                   "Cancel it" },
+	{ POST,   OPERATIONS "/{id}/output",         operation_call,  PERMISSION, 0,                   "The next piece of your dump; empty: none now" },
 	{ POST,   "/dcos/v1/compose/pulls",          pulls_post,      PERMISSION, MIB,                 "Leave digests for the next release" },
 	{ POST,   "/dcos/v1/compose/releases",       release_post,    PERMISSION, LIMIT_RELEASE_BYTES, "Plan a release, and deploy it in its turn. ?dryRun= ?unlessIdle=" },
 	{ GET,    "/dcos/v1/compose/releases/{*id}", release_get,     PERMISSION, 0,                   "One release and its progress. ?number= ?embed=plan|source" },

@@ -157,7 +157,7 @@ void project_job_interrupt(struct project_job *j)
 
 /* ---- the start ---- */
 
-/* The process reads its order from standard input. Its argument is the descriptor for its result. */
+/* The process reads its order from standard input. Its arguments are the descriptors for its result and output. */
 static int start_client(struct project_job *j, struct master *m, const struct project_job_order *o,
 			struct err *e)
 {
@@ -173,10 +173,11 @@ static int start_client(struct project_job *j, struct master *m, const struct pr
 		wanted.group = (char *)path_parent(&a, o->record->id);
 	}
 	j->result_fd = memfd_create("result", MFD_CLOEXEC);
-	spec.argv = (char *[]){ "dcos-node", "master-project", arena_printf(&a, "%d", j->result_fd),
-				NULL };
-	spec.keep_fds = &j->result_fd;
-	spec.keep_fd_count = 1;
+	const int kept[] = { j->result_fd, o->output_fd ? *o->output_fd : -1 };
+	spec.argv = (char *[]){ "dcos-node", "master-project", arena_printf(&a, "%d", kept[0]),
+				o->output_fd ? arena_printf(&a, "%d", kept[1]) : NULL, NULL };
+	spec.keep_fds = kept;
+	spec.keep_fd_count = o->output_fd ? 2 : 1;
 	spec.stdin_fd = in_fd;
 	spec.stdout_fd = out_fd;
 	spec.stderr_fd = err_fd;

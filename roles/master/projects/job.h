@@ -20,6 +20,7 @@ struct project_job_order {
 	const struct project_record *record; /* gives `wanted` its name and group; or NULL */
 	const char *token;                   /* NULL in an open cluster */
 	int64_t timeout_us;
+	const int *output_fd; /* for data that is no line; or NULL */
 	void (*said)(void *arg, struct str line, bool is_aside); /* or NULL */
 	project_job_done *done;                                  /* the job is freed before */
 	void *arg;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "roles/master/projects/project_ops.h"
 
+#include <errno.h>
+#include <fcntl.h>
+
 #include "net/base/array.h"
 #include "net/base/log.h"
 #include "net/base/rnd.h"
@@ -15,6 +18,8 @@
 #define PENDING_MAX   64 /* of one type; each may hold a process, and a release's files */
 #define ALIKE_MAX     8  /* of those, on one project */
 #define LINES_BYTES   ((size_t)MIB)
+#define OUTPUT_BYTES  ((size_t)MIB)
+#define UNTAKEN_US    (5 * MINUTE) /* then the user of an output has left */
 #define LOG_BYTES     ((size_t)(8 * KIB))
 
 /* clang-format off */
@@ -26,6 +31,7 @@ static const struct project_op_rule {
 } rules[_project_Operation_Type_ARRAYSIZE] = {
 	[project_Operation_Type_TRIAL]    = { "a trial",               CLAIM_TRIES,    NULL,              DAY },
 	[project_Operation_Type_PROOF]    = { "a proof",               CLAIM_TRIES,    PROJECT_OPS_PROOFS, 7 * DAY },
+	[project_Operation_Type_DUMP]     = { "a dump",                CLAIM_TRIES,    NULL,              DAY },
 	[project_Operation_Type_DISCARD]  = { "the removal of a copy", CLAIM_TRIES,    NULL,              10 * MINUTE },
 	[project_Operation_Type_DOWN]     = { "a removal of services", CLAIM_HALTS,    NULL,              DAY },
 	[project_Operation_Type_RECOVERY] = { "a recovery",            CLAIM_REPLACES, "recovery",        7 * DAY },
@@ -44,6 +50,8 @@ struct project_op {
 	bool is_cancelled, is_waiting; /* the second: for its claim */
 	int64_t ended_us, kept_us;
 	struct loop_defer step;
+	int output[2];    /* a pipe from the job; each end may be -1 */
+	int64_t taken_us; /* when the output was last asked for */
 };
 
 struct project_ops {
@@ -117,6 +125,50 @@ const char *project_ops_log(const struct project_op *op, struct arena *a)
 	return arena_strdup(a, buf_cstr(&text));
 }
 
+/* ---- output ---- */
+
+static void close_end(int *fd)
+{
+	if (*fd >= 0)
+		(void)close(MOVE_FD(*fd));
+}
+
+static int open_output(struct project_op *op, struct err *e)
+{
+	if (pipe2(op->output, O_CLOEXEC) != 0)
+		return err_sys(e, "open a pipe on the leading master");
+	(void)fcntl(op->output[0], F_SETFL, O_NONBLOCK); /* it cannot fail for a new pipe */
+	(void)fcntl(op->output[0], F_SETPIPE_SZ, (int)OUTPUT_BYTES); /* only for speed */
+	op->taken_us = loop_now_us(loop_of(op->all));
+	return 0;
+}
+
+int project_ops_take_output(struct project_op *op, struct arena *a, struct str *out, struct err *e)
+{
+	if (op->output[0] < 0)
+		return err_set(e, E_CONFLICT, "the operation has no output, or was cancelled");
+	char *bytes = arena_alloc(a, OUTPUT_BYTES);
+	const ssize_t n = read(op->output[0], bytes, OUTPUT_BYTES);
+	if (n < 0 && errno != EAGAIN)
+		return err_sys(e, "read the operation's output");
+	op->taken_us = loop_now_us(loop_of(op->all));
+	*out = str_n(bytes, (size_t)MAX(n, (ssize_t)0));
+	return 0;
+}
+
+static void give_up_untaken(struct project_ops *all)
+{
+	project_ops_each(all, op)
+	{
+		if (op->output[0] < 0 || loop_now_us(loop_of(all)) - op->taken_us < UNTAKEN_US)
+			continue;
+		if (!op->progress.result)
+			say_once(op, "Nobody has taken its output for five minutes");
+		project_ops_cancel(op);
+		close_end(&op->output[0]);
+	}
+}
+
 /* ---- the end ---- */
 
 static void end(struct project_op *op, const project_Result *result, const struct claim *gave_way)
@@ -126,6 +178,7 @@ static void end(struct project_op *op, const project_Result *result, const struc
 	project_Progress *p = &op->progress;
 	assert(!p->result);
 	project_job_cancel(MOVE(op->job));
+	close_end(&op->output[1]);
 	loop_defer_cancel(&op->step);
 	op->ended_us = loop_now_us(loop_of(op->all));
 	p->result = PB_DUP(&op->arena, project_Result, result, &(struct err){ 0 });
@@ -148,6 +201,7 @@ void project_ops_cancel(struct project_op *op)
 	if (op->progress.result || op->is_cancelled)
 		return;
 	op->is_cancelled = true;
+	close_end(&op->output[0]); /* the job may be waiting to write */
 	if (op->job)
 		project_job_interrupt(op->job);
 	else
@@ -173,6 +227,7 @@ void project_ops_disown(struct project_op *op)
 static void op_free(struct project_op *op)
 {
 	project_ops_drop(op);
+	close_end(&op->output[0]);
 	list_remove(&op->link);
 	arena_fini(&op->until_end);
 	arena_fini(&op->arena);
@@ -194,6 +249,8 @@ static void start_job(struct project_op *op, project_Operation wanted, const cha
 	const struct project_job_order order = { .wanted = wanted,
 						 .token = token,
 						 .timeout_us = op->rule->timeout_us,
+						 .output_fd =
+							 op->output[1] >= 0 ? &op->output[1] : NULL,
 						 .said = op_on_line,
 						 .done = done,
 						 .arg = op };
@@ -335,6 +392,7 @@ int project_ops_start(struct project_ops *all, const struct project_op_order *or
 						   : &rules[o->type],
 				   .arena = ARENA_INIT_LASTING,
 				   .until_end = ARENA_INIT_LASTING,
+				   .output = { -1, -1 },
 				   .order = { .done = order->done, .arg = order->arg } };
 	op->progress =
 		(project_Progress){ .id = arena_alloc(&op->arena, 37),
@@ -351,7 +409,7 @@ int project_ops_start(struct project_ops *all, const struct project_op_order *or
 	op->order.token = arena_strdup(&op->until_end, order->token);
 	list_push(&all->ops, &op->link);
 	const project_Operation *copy = PB_DUP(&op->until_end, project_Operation, o, e);
-	if (!copy) {
+	if (!copy || (o->type == project_Operation_Type_DUMP && open_output(op, e) != 0)) {
 		op_free(op);
 		return e->code;
 	}
@@ -393,6 +451,7 @@ static void start_weekly_proof(struct project_ops *all)
 static void project_ops_on_look(struct loop_timer *t)
 {
 	struct project_ops *all = container_of(t, struct project_ops, look);
+	give_up_untaken(all);
 	forget_old(all);
 	start_weekly_proof(all);
 	loop_timer_start_lazy(loop_of(all), t, LOOK_EVERY_US, project_ops_on_look);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Trials, proofs, `down` and recoveries are operations of the leader. Each has an id, its lines, at
+ * Trials, proofs, dumps, `down` and recoveries are operations of the leader. Each has an id, its lines, at
  * most one claim, and one way to cancel it. A client only sends the request and prints the lines, so
  * it may leave and come back. An operation ends with its leader, and is remembered for a day.
  *
@@ -54,5 +54,10 @@ bool project_ops_try_on(const struct project_ops *all, const char *claimed);
 
 /* Valid for this turn. It has the lines from the index `from` on. */
 project_Progress project_ops_progress(const struct project_op *op, size_t from, struct arena *a);
+/*
+ * The next bytes of a dump, in the arena; empty if there are none now. Once the operation has ended,
+ * that means their end. An operation whose output nobody takes is cancelled. E_CONFLICT.
+ */
+int project_ops_take_output(struct project_op *op, struct arena *a, struct str *out, struct err *e);
 /* The end of its lines as one text, small enough for a project's record. */
 const char *project_ops_log(const struct project_op *op, struct arena *a);

@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The HTTP API of volumes and backups. A volume has the permissions of an app with its name, so a
- * grant on a group covers its volumes. Backups hold everything, so they are for superusers.
+ * grant on a group covers its volumes. Backups hold everything, so they are for superusers. A user
+ * who may update a project may make its backups, and read its part of any.
  */
 #include "net/http/unknown.h"
 #include "net/protobuf/pb_json_volume.h"
+#include "roles/compose/translate/target.h"
 #include "roles/data/recovery_file.h"
 #include "roles/master/iam/iam.h"
+#include "roles/master/marathon/definition/ids.h"
 #include "roles/master/quorum/at_leader.h"
+#include "roles/master/storage/project_backups.h"
 #include "roles/master/storage/recovery.h"
 #include "roles/master/storage/storage_int.h"
 
-#define SUPERUSER "dcos:superuser"
+#define SUPERUSER  "dcos:superuser"
+#define HOST_FILES "dcos:host:files"
 
 /* What each type needs on its volume; 0: it is for superusers. */
 /* clang-format off */
@@ -94,7 +99,24 @@ static void get_backups(struct http_req *r)
 	if (!at_leader(s->master, r, get_backups))
 		return;
 	volume_Overview overview = inventory_backups(s, &r->arena);
+	project_backups_list(s, &r->arena, &overview);
 	reply(r, 200, &volume_Overview_json, &overview);
+}
+
+static bool permits_project(struct http_req *r, const char *project)
+{
+	return access_permits(door_of(r), r, rid_of(r, project),
+			      actions[volume_Operation_Type_EXPORT]);
+}
+
+static void get_project_backups(struct http_req *r)
+{
+	struct storage *s = r->arg;
+	char *project = select_name(&r->arena, arena_str(&r->arena, r->params[0]));
+	if (!at_leader(s->master, r, get_project_backups) || !permits_project(r, project))
+		return;
+	const volume_ProjectBackups own = project_backups_of(s, &r->arena, project);
+	reply(r, 200, &volume_ProjectBackups_json, &own);
 }
 
 /* Checks every volume that the word may mean. If it is denied, r is answered. */
@@ -111,7 +133,7 @@ static bool permits_word(struct http_req *r, const char *word, enum may may)
 			return false;
 		/* Any app can name another one's Docker volume, but needs this permission for it. */
 		if (v->kind == volume_Volume_Kind_DOCKER &&
-		    !access_permits(door_of(r), r, "dcos:host:files", MAY_FULL))
+		    !access_permits(door_of(r), r, HOST_FILES, MAY_FULL))
 			return false;
 	}
 	return is_id || access_permits(door_of(r), r, rid_of(r, select_name(&r->arena, word)), may);
@@ -148,15 +170,37 @@ static bool is_replay_of_point(struct http_req *r, const volume_Operation *o)
 	       !o->store && claims_of_request(((struct storage *)r->arg)->master, r);
 }
 
+static bool copies_past(const volume_Operation *o)
+{
+	return o->type == volume_Operation_Type_DUPLICATE &&
+	       (o->backup || o->point || o->at_us != 0);
+}
+
+/* A backup also has paths of servers, and knows the ids of volumes that are gone. */
+static bool permits_past(struct http_req *r, const volume_Operation *o)
+{
+	for (size_t i = 0; i < o->sources_count; i++) {
+		const char *source = o->sources[i];
+		if (o->store || source[0] != '/')
+			return access_permits(door_of(r), r, SUPERUSER, MAY_FULL);
+		if (strstr(source, "/" COMPOSE_HOST_VOLUME ".") &&
+		    !access_permits(door_of(r), r, HOST_FILES, MAY_FULL))
+			return false;
+	}
+	return true;
+}
+
 static bool permits(struct http_req *r, const volume_Operation *o)
 {
 	enum may may = actions[o->type];
+	if (o->project && !o->store)
+		return permits_project(r, o->project);
 	if (o->type == volume_Operation_Type_EVACUATE) /* as a drain */
 		return access_permits(door_of(r), r, "dcos:adminrouter:ops:mesos", MAY_FULL) &&
 		       (access_mode(door_of(r)->access) != iam_Mode_STRICT ||
 			access_permits(door_of(r), r, "dcos:mesos:master:agent", MAY_DELETE));
-	if (o->type == volume_Operation_Type_DUPLICATE && !o->backup)
-		return permits_pairs(r, o);
+	if (o->type == volume_Operation_Type_DUPLICATE)
+		return (!copies_past(o) || permits_past(r, o)) && permits_pairs(r, o);
 	if (is_about_point(o))
 		return permits_point(r, o);
 	if (is_replay_of_point(r, o))
@@ -170,15 +214,88 @@ static bool permits(struct http_req *r, const volume_Operation *o)
 	return permits_word(r, o->volume, may) && (!o->to || permits_word(r, o->to, may));
 }
 
+/* The project's volumes outside of its group that the user may export. */
+static void list_granted(struct http_req *r, volume_Operation *o)
+{
+	const struct volume_list all = inventory_list(r->arg, &r->arena);
+	o->targets = arena_array(&r->arena, char *, all.count + 1);
+	volume_each(&all, v)
+		if (select_is_live(v) && !volume_is_within(v->name, o->project) &&
+		    volume_projects_have(select_projects(&r->arena, v), o->project) &&
+		    access_sees(door_of(r), r, rid_of(r, v->name),
+				actions[volume_Operation_Type_EXPORT]))
+			o->targets[o->targets_count++] = arena_strdup(&r->arena, v->name);
+}
+
+/* Other members choose the passphrase, or reach restic's environment on the store's node. */
+static void confine(struct http_req *r, volume_Operation *o)
+{
+	const volume_Operation asked = *o;
+	if ((!o->project && !copies_past(o)) || access_sees(door_of(r), r, SUPERUSER, MAY_FULL))
+		return;
+	*o = (volume_Operation){ .type = asked.type,
+				 .project = asked.project,
+				 .sources = asked.sources,
+				 .sources_count = asked.sources_count,
+				 .backup = asked.backup,
+				 .point = asked.point,
+				 .at_us = asked.at_us,
+				 .part = asked.part,
+				 .cron = asked.cron,
+				 .keep = asked.keep,
+				 .confined = true,
+				 .with_paths = access_sees(door_of(r), r, HOST_FILES, MAY_FULL) };
+	if (o->project) {
+		list_granted(r, o);
+		return;
+	}
+	o->targets = asked.targets;
+	o->targets_count = asked.targets_count;
+}
+
+static int read_project(struct arena *a, volume_Operation *o, struct err *e)
+{
+	const volume_Operation_Type type = o->type;
+	const bool schedules = type == volume_Operation_Type_BACKUP_SCHEDULE ||
+			       type == volume_Operation_Type_BACKUP_PAUSE;
+	if (!o->project)
+		return type == volume_Operation_Type_BACKUP_FILES
+			       ? err_set(e, E_INVALID, "the operation names no project")
+			       : 0;
+	if (!schedules && type != volume_Operation_Type_BACKUP_CREATE &&
+	    type != volume_Operation_Type_BACKUP_LIST && type != volume_Operation_Type_BACKUP_FILES)
+		return err_set(e, E_INVALID, "this operation takes no project");
+	if (schedules && (o->store || o->passphrase || o->restic || o->restic_env || o->history))
+		return err_set(e, E_INVALID,
+			       "a project's backups have the store, passphrase and repository of "
+			       "the cluster's; set those without a project");
+	o->project = select_name(a, o->project);
+	const char *fault = cstr_eq(o->project, "/") ? "name a project" : path_fault(o->project);
+	if (fault)
+		return err_set(e, E_INVALID, "'%.200s' cannot be a project's id: %s", o->project,
+			       fault);
+	if (o->keep > PROJECT_BACKUPS_KEEP_MAX)
+		return err_set(e, E_INVALID, "a project keeps at most %d backups",
+			       PROJECT_BACKUPS_KEEP_MAX);
+	if (type == volume_Operation_Type_BACKUP_CREATE) {
+		o->sources = memcpy(arena_new(a, char *), &o->project, sizeof(char *));
+		o->sources_count = 1;
+		o->keep = 0;
+	}
+	return 0;
+}
+
 #define MEMBER_NAME(message, storage, rule, type, name, tag) #name,
 
 /* With a mistyped "to", a restore would replace the volume itself. */
 static int read_operation(struct http_req *r, volume_Operation *out, struct err *e)
 {
 	static const char *const members[] = { volume_Operation_FIELDLIST(MEMBER_NAME, _) NULL };
+	static const char *const of_part[] = { volume_Part_FIELDLIST(MEMBER_NAME, _) NULL };
 	yyjson_val *body;
 	if (json_parse_in(&r->arena, r->body, &body, e) != 0 ||
 	    unknown_member(body, members, e) != 0 ||
+	    unknown_member(json_at(body, "part"), of_part, e) != 0 ||
 	    unknown_parameter(r->query, (const char *[]){ NULL }, e) != 0 ||
 	    pb_json_read(&r->arena, &volume_Operation_json, body, out, e) != 0)
 		return e->code;
@@ -203,6 +320,8 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 	    (!out->volume || !out->upgrade || !out->upgrade->mount))
 		return err_set(e, E_INVALID,
 			       "the operation needs a volume, and an upgrade with a mount");
+	if (out->type == volume_Operation_Type_DUPLICATE && out->point && out->at_us == 0)
+		return err_set(e, E_INVALID, "the operation needs the point's time as 'at_us'");
 	if (out->point && strlen(out->point) > LIMIT_RELEASE_TEXT_BYTES)
 		return err_set(e, E_INVALID, "the point's name is too long");
 	if (out->type == volume_Operation_Type_EVACUATE && !out->node)
@@ -218,14 +337,14 @@ static int read_operation(struct http_req *r, volume_Operation *out, struct err 
 		return err_set(e, E_INVALID, "the time is before 1970");
 	if (out->size_mb < 0 || out->size_mb > INT32_MAX)
 		return err_set(e, E_INVALID, "the size must be from 0 to %d MB", INT32_MAX);
-	out->scheduled = out->only_replays = false;
+	out->scheduled = out->only_replays = out->confined = false;
 	if (actions[out->type] && out->type != volume_Operation_Type_CREATE)
 		out->store = NULL; /* only superusers name directories of nodes */
 	if (out->type == volume_Operation_Type_BACKUP_CREATE) { /* only the leader orders a part */
 		out->volume = NULL;
 		out->sources_count = 0;
 	}
-	return 0;
+	return read_project(&r->arena, out, e);
 }
 
 static void post_operation(struct http_req *r)
@@ -239,6 +358,8 @@ static void post_operation(struct http_req *r)
 	int rc = read_operation(r, &operation, &e);
 	if (rc == 0 && !permits(r, &operation))
 		return;
+	if (rc == 0)
+		confine(r, &operation);
 	if (rc == 0 && storage_op_start_step(s, &operation, r->uid, claims_of_request(s->master, r),
 					     &op, &e) == 0)
 		reply(r, 202, &volume_Progress_json, &op->progress);
@@ -333,6 +454,7 @@ static void post_data(struct http_req *r)
 const struct route storage_routes[] = {
 	/* method path                     handler         permission body                      help */
 	{ GET,    "/dcos/v1/backups",      get_backups,    SUPERUSER, 0,                        "The schedule of backups and its last outcome" },
+	{ GET,    "/dcos/v1/backups/projects/{*id}", get_project_backups, "login", 0,           "A project's own schedule and its last outcome" },
 	{ GET,    RECOVERY_PATH,           recovery_get_progress, SUPERUSER, 0,                 "Whether a restored cluster waits for `dcos backup recover`" },
 	{ GET,    RECOVERY_FILE_PATH,      recovery_get_file, SUPERUSER, 0,                     "The one file that brings the cluster back from off site" },
 	{ GET,    "/dcos/v1/volumes",      get_volumes,    "login",   0,                        "Volumes, their other copies and the trash. ?volume=" },

@@ -768,6 +768,7 @@ static const struct {
 	[volume_Call_Verb_DISCARD]   = { call_discard,   true },
 	[volume_Call_Verb_SERVING]   = { call_serving,   true },
 	[volume_Call_Verb_UNLOCK]    = { call_unlock,    false },
+	[volume_Call_Verb_MOUNTS]    = { mounts_list,    false },
 	[volume_Call_Verb_RELAY]     = { call_relay,     false },
 	[volume_Call_Verb_CANCEL]    = { call_cancel,    false },
 	[volume_Call_Verb_PULL]      = { call_pull,      true },

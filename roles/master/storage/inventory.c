@@ -461,7 +461,7 @@ volume_Overview inventory_backups(struct storage *s, struct arena *a)
 	if (volume_index_read(&s->index, VOLUME_KEY_STATUS, a, volume_Status_fields, o.status,
 			      &e) != 0)
 		*o.status = (volume_Status){ 0 };
-	o.status->volumes_count = 0;
+	o.status->volumes_count = o.status->projects_count = 0;
 	if (o.schedule && !o.schedule->paused &&
 	    cron_parse(str_of(o.schedule->cron), &cron, &e) == 0)
 		o.next_us = find_due_us(s, a, &o, &cron);

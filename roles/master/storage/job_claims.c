@@ -196,7 +196,8 @@ int job_claims_may_prune(struct storage_op *op, volume_Answer *out UNUSED, struc
 		const volume_Operation *o = other->operation;
 		if (other != op && !other->progress.done &&
 		    ((o->type == volume_Operation_Type_BACKUP_RESTORE && !o->dry_run) ||
-		     (o->type == volume_Operation_Type_DUPLICATE && o->backup)))
+		     o->type == volume_Operation_Type_BACKUP_FILES ||
+		     (o->type == volume_Operation_Type_DUPLICATE && (o->backup || o->at_us != 0))))
 			return err_set(e, E_CONFLICT, "a restore may need them");
 	}
 	return 0;

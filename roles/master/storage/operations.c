@@ -255,6 +255,14 @@ static int check_password(const struct storage *s, const volume_Operation *o, st
 	return store_use_feature(s->master->store, 8, "a sealed password of the repository", e);
 }
 
+/* 0.6.0 would make none of those backups, and say nothing. */
+static int check_own_schedule(const struct storage *s, const volume_Operation *o, struct err *e)
+{
+	return o->type == volume_Operation_Type_BACKUP_SCHEDULE && o->project
+		       ? store_use_feature(s->master->store, 8, "a project's own backups", e)
+		       : 0;
+}
+
 bool storage_op_is_keeper(const volume_Operation *o)
 {
 	return o->type == volume_Operation_Type_KEEP_STANDBY ||
@@ -279,8 +287,9 @@ static int check_room(const struct storage *s, const volume_Operation *next, str
 	}
 	/* The leader repeats its own orders, so those do not queue. */
 	const bool queues = job_claims_need_store(next) && job_claims_store_is_busy(s);
-	const bool is_own = next->type == volume_Operation_Type_BACKUP_CREATE &&
-			    (next->scheduled || next->volume || next->sources_count > 0);
+	const bool is_own =
+		next->type == volume_Operation_Type_BACKUP_CREATE &&
+		(next->scheduled || next->volume || (next->sources_count > 0 && !next->project));
 	if (queues && is_own)
 		return err_set(e, E_CONFLICT,
 			       "a backup is being made or verified; try again when it is done");
@@ -306,6 +315,7 @@ int storage_op_start_step(struct storage *s, const volume_Operation *operation, 
 		return err_set(e, E_BUSY,
 			       "the leading master is still starting; try again in a moment");
 	if (check_rehearsal(s, operation, e) != 0 || check_password(s, operation, e) != 0 ||
+	    check_own_schedule(s, operation, e) != 0 ||
 	    (!claim && check_room(s, operation, e) != 0))
 		return e->code;
 	struct storage_op *op = xcalloc(1, sizeof(*op));

@@ -4,6 +4,7 @@
 #include "roles/data/backup_passphrase.h"
 #include "roles/master/quorum/recovery.h"
 #include "roles/master/storage/default_backups.h"
+#include "roles/master/storage/project_backups.h"
 #include "roles/master/storage/job/fallbacks.h"
 #include "roles/master/storage/recovery.h"
 #include "roles/master/storage/shortages.h"
@@ -498,6 +499,7 @@ void storage_find_problems(struct master *m, struct problem_list *l)
 	}
 	if (!m->node.rehearsal) { /* it makes no backups */
 		check_backups(s, l, &backups, &all);
+		project_backups_find_problems(s, l);
 		coverage_find_problems(s, backups.status, &all, l);
 		own_saves_find_problems(&s->own_saves, l);
 		check_new_store(s, l, &backups);

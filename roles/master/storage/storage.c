@@ -5,6 +5,7 @@
 #include "roles/master/marathon/volumes.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/quorum/recovery.h"
+#include "roles/master/storage/project_backups.h"
 #include "roles/master/storage/recovery.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/master/storage/default_backups.h"
@@ -143,6 +144,7 @@ static void storage_on_tick(struct loop_timer *t)
 	kept_files_retire(s->master->marathon);
 	default_backups_begin(s);
 	start_due_backup(s);
+	project_backups_tick(s, SLOW_AGENT_US);
 	follow_proofs(s);
 	own_saves_tick(s);
 	coverage_tick(s);

@@ -7,7 +7,8 @@
  *   problems.c    what is wrong with volumes and backups; protection_problems.c is its part
  *   own_saves.c   what the leader orders between two backups
  *   coverage.c    places of data that no backup holds yet, or that backups leave out
- *   calls.c       the calls of jobs; commit.c, choose.c and relay.c serve one each
+ *   project_backups.c  the schedules of single projects
+ *   calls.c       the calls of jobs; commit.c, choose.c, mounts.c and relay.c serve one each
  *   strays.c      second copies and leases that no record wants
  *   protection.c  protected volumes: their keepers, and the calls of those
  *   lessor.c      the leases of volumes that fail over by themselves
@@ -290,7 +291,8 @@ void coverage_find_problems(struct storage *s, const volume_Status *status,
 bool unrestored_load(struct storage *s); /* returns whether marks have gone */
 void unrestored_find_problems(struct storage *s, struct problem_list *l);
 
-/* ---- choose.c, commit.c, relay.c ---- */
+/* ---- choose.c, commit.c, mounts.c, relay.c ---- */
+storage_call_fn mounts_list;
 int choose_agent(struct storage *s, const volume_Call *call, const char **out_id, struct err *e);
 int commit_start(struct storage_op *op, struct err *e); /* on success it answers the call later */
 void relay_start(struct storage_op *op);                /* answers the call */

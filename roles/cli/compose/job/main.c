@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `dcos-node master-project FD` reads a project.Operation from standard input, and writes its project.Result to FD. */
+/* `dcos-node master-project FD [OUTPUT_FD]` reads a project.Operation from standard input, and writes its project.Result to FD. */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -118,6 +118,8 @@ static int dispatch(struct project_work *w, struct err *e)
 		return e->code;
 	if (o->type == project_Operation_Type_TRIAL)
 		return work_try(w, &p, e);
+	if (o->type == project_Operation_Type_DUMP)
+		return work_dump(w, &p, e);
 	return o->type == project_Operation_Type_DOWN ? work_down(w, &p, e)
 						      : run_small_job(w, &p, e);
 }
@@ -178,6 +180,15 @@ static int read_order(struct arena *a, project_Operation *out, struct err *e)
 	return confine(out, e);
 }
 
+static int take_descriptor(const char *word)
+{
+	uint64_t fd;
+	return str_u64(str_of(word), &fd) && fd <= INT32_MAX &&
+			       fcntl((int)fd, F_SETFD, FD_CLOEXEC) == 0
+		       ? (int)fd
+		       : -1;
+}
+
 int master_project_main(int argc, char **argv)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
@@ -185,9 +196,9 @@ int master_project_main(int argc, char **argv)
 	project_Operation o;
 	struct err e = { 0 };
 	project_Result result = { .error = e.text };
-	uint64_t fd;
-	if (argc != 2 || !str_u64(str_of(argv[1]), &fd) ||
-	    fcntl((int)fd, F_SETFD, FD_CLOEXEC) != 0) {
+	const int fd = argc == 2 || argc == 3 ? take_descriptor(argv[1]) : -1;
+	const int output_fd = argc == 3 ? take_descriptor(argv[2]) : -1;
+	if (fd < 0) {
 		(void)fputs(
 			"dcos-node master-project is started by the master; see `dcos-node help "
 			"operations`\n",
@@ -198,9 +209,10 @@ int master_project_main(int argc, char **argv)
 	log_set_level(LOG_ERROR);
 	struct loop *loop = loop_new();
 	if (read_order(&a, &o, &e) == 0)
-		result = run((struct project_work){ .arena = &a, .wanted = &o }, loop,
-			     &(bool){ false });
+		result = run(
+			(struct project_work){ .arena = &a, .wanted = &o, .output_fd = output_fd },
+			loop, &(bool){ false });
 	loop_free(loop);
 	return pb_json_write(&text, &project_Result_json, &result) != 0 ||
-	       file_write_all((int)fd, buf_view(&text)) != 0;
+	       file_write_all(fd, buf_view(&text)) != 0;
 }

@@ -656,7 +656,9 @@ static int choose_backup(struct cli *c, struct arena *a, struct proved_backup *o
 	const char *own =
 		own_cluster(json_at(answer_json(&found), "backups"), answer_json(&overview));
 	yyjson_arr_foreach(json_at(answer_json(&found), "backups"), i, n, b) {
-		if (json_bool(b, "base_only", false) ||
+		const bool is_named =
+			out->wanted->backup && out->wanted->project && json_at(b, "project");
+		if ((json_bool(b, "base_only", false) && !is_named) ||
 		    (own && !cstr_eq(json_str(b, "cluster_id", ""), own)))
 			continue;
 		if (out->id[0]) {

@@ -15,7 +15,8 @@ struct project_work {
 	const project_Operation *wanted;
 	project_Result result;
 	size_t item_cap;
-	bool is_here; /* in the user's command, which the leader has declined */
+	int output_fd; /* of a dump */
+	bool is_here;  /* in the user's command, which the leader has declined */
 };
 
 /* These print a line, and add it to the result's items. */
@@ -31,6 +32,7 @@ int work_on_volumes(struct project_work *w, const volume_Operation *o, struct an
 		    struct err *e);
 
 int work_down(struct project_work *w, struct project *p, struct err *e);
+int work_dump(struct project_work *w, struct project *p, struct err *e);
 int work_try(struct project_work *w, struct project *p, struct err *e);
 int work_prove(struct project_work *w, struct err *e);
 int work_recover(struct project_work *w, struct err *e);

@@ -6,6 +6,7 @@
  */
 #include "roles/compose/translate/target.h"
 #include "roles/data/anchor_volume.h"
+#include "roles/master/storage/job/point.h"
 #include "roles/master/storage/job/postgres.h"
 
 struct duplication {
@@ -128,7 +129,41 @@ static const volume_Volume *find_home(struct volume_job *j, const char *source)
 	return live;
 }
 
-/* Takes the sources as a backup has them. Targets on their sources' nodes can be mounted together. */
+static int point_copy_fill(struct volume_job *j, struct replacement *r)
+{
+	const volume_Volume *copy = r->arg;
+	r->sources[0] = select_source(j->arena, copy);
+	return manage_send_copy(j, copy, r, 0) != 0 ? j->err.code : replace_arrange(j, copy, r, 0);
+}
+
+static int restore_from_point(struct volume_job *j, const volume_Volume *copy, const char *target)
+{
+	volume_Volume v;
+	struct replacement r = { .volumes = { .rows = &v, .count = 1 },
+				 .to = job_node_of(copy),
+				 .fill = point_copy_fill,
+				 .arg = (void *)copy };
+	return select_or_new(j->arena, &j->all, target, &v, &j->err) != 0 ? j->err.code
+									  : replace_run(j, &r);
+}
+
+/* Whether the source only lies beside a database whose WAL leads to the wanted time. */
+static bool is_beside_log(struct volume_job *j, const char *source)
+{
+	bool has_other = false;
+	for (size_t i = 0; i < j->operation->sources_count; i++) {
+		const volume_Volume *live = find_home(j, j->operation->sources[i]);
+		if (live && live->history && cstr_eq(j->operation->sources[i], source))
+			return false;
+		has_other |= live && live->history;
+	}
+	return has_other;
+}
+
+/*
+ * Takes the sources as they were. A restore point lacks the databases whose WAL reaches its time,
+ * which is `at_us`. Targets on their sources' nodes can be mounted together.
+ */
 static int restore_pairs(struct volume_job *j)
 {
 	const volume_Operation *all = j->operation;
@@ -136,6 +171,15 @@ static int restore_pairs(struct volume_job *j)
 	j->background = j->is_proof = true;
 	for (size_t i = 0; rc == 0 && i < all->sources_count; i++) {
 		const volume_Volume *live = find_home(j, all->sources[i]);
+		const volume_Volume *copy = point_find_copy(j, all->sources[i]);
+		if (copy) {
+			rc = restore_from_point(j, copy, all->targets[i]);
+			continue;
+		}
+		if (all->point && !(live && live->history) && !is_beside_log(j, all->sources[i]))
+			return err_set(&j->err, E_NOTFOUND,
+				       "the restore point has no copy of %s; choose a backup",
+				       all->sources[i]);
 		const volume_Operation one = {
 			.type = volume_Operation_Type_BACKUP_RESTORE,
 			.volume = all->sources[i],
@@ -144,6 +188,8 @@ static int restore_pairs(struct volume_job *j)
 										 : NULL,
 			.backup = all->backup,
 			.store = all->store,
+			.at_us = is_beside_log(j, all->sources[i]) ? 0 : all->at_us,
+			.confined = all->confined,
 		};
 		j->operation = &one;
 		rc = saved_restore(j);
@@ -160,7 +206,7 @@ static int restore_pairs(struct volume_job *j)
 
 int duplicate_volumes(struct volume_job *j)
 {
-	if (j->operation->backup)
+	if (j->operation->backup || j->operation->point || j->operation->at_us != 0)
 		return restore_pairs(j);
 	const size_t count = j->operation->sources_count;
 	struct volume_list sources = { 0 }, targets = { 0 };

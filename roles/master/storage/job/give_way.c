@@ -42,7 +42,7 @@ static bool is_sent(const struct store_survey *v, const char *id)
 }
 
 /* The caller holds the store's claim, so an unfinished backup of today is abandoned too. */
-static int survey(const struct shelf *s, struct store_survey *out)
+static int survey_some(const struct shelf *s, bool with_projects, struct store_survey *out)
 {
 	struct volume_job *j = s->job;
 	bool has_newest = false, has_whole = false;
@@ -64,6 +64,8 @@ static int survey(const struct shelf *s, struct store_survey *out)
 				(struct stored_copy){ *ids, COPY_UNFINISHED, 0 };
 		if (rc != 0 || !cstr_eq(b.cluster_id, j->cluster_id))
 			continue;
+		if (b.project && !b.off_site && !with_projects)
+			continue;
 		const bool is_newest = !has_newest || (!has_whole && is_whole(&b));
 		const enum copy_worth if_sent = is_newest ? COPY_NEWEST : COPY_OFF_SITE;
 		has_newest = true;
@@ -76,6 +78,11 @@ static int survey(const struct shelf *s, struct store_survey *out)
 			return j->err.code;
 	}
 	return 0;
+}
+
+static int survey(const struct shelf *s, struct store_survey *out)
+{
+	return survey_some(s, true, out);
 }
 
 static int let_go(const struct store_survey *v, const struct stored_copy *copy)
@@ -213,6 +220,7 @@ struct old_copy {
 	char *id; /* of a backup, or "trash/ID" */
 	int64_t unix_us;
 	const volume_Volume *point; /* NULL: a backup */
+	bool is_of_project;         /* a backup of one project alone */
 };
 
 struct going_copies {
@@ -220,7 +228,7 @@ struct going_copies {
 	struct volume_list volumes; /* as of now */
 	volume_Backup *backups;     /* all, newest first */
 	size_t backup_count;
-	struct old_copy *rows; /* oldest first */
+	struct old_copy *rows; /* in the order in which they go */
 	size_t count;
 };
 
@@ -239,9 +247,11 @@ static int add_backups(const struct shelf *s, struct going_copies *g)
 	for (size_t i = 0; i < g->backup_count; i++) {
 		const volume_Backup *b = &g->backups[i];
 		unix_us = MIN(unix_us - 1, b->unix_us);
+		if (j->operation->project && !cstr_eq(b->project, j->operation->project))
+			continue; /* a project makes room only among its own backups */
 		if (!b->off_site && !is_among(proved, b->id) && !is_among(j->restored, b->id) &&
 		    !store_rules_is_needed(g->backups, i, &live, time_unix_us()))
-			g->rows[g->count++] = (struct old_copy){ b->id, unix_us, NULL };
+			g->rows[g->count++] = (struct old_copy){ b->id, unix_us, NULL, b->project };
 	}
 	return 0;
 }
@@ -262,13 +272,16 @@ static void add_points(const struct shelf *s, struct going_copies *g)
 			return;
 		if (disk.device == g->disk.device)
 			g->rows[g->count++] = (struct old_copy){ select_source(s->job->arena, v),
-								 v->removed_us, v };
+								 v->removed_us, v, false };
 	}
 }
 
-static int oldest_first(const void *left, const void *right)
+/* One project's hourly backups must not push out the nightly ones of all. */
+static int first_to_go(const void *left, const void *right)
 {
 	const struct old_copy *a = left, *b = right;
+	if (a->is_of_project != b->is_of_project)
+		return b->is_of_project - a->is_of_project;
 	return (a->unix_us > b->unix_us) - (a->unix_us < b->unix_us);
 }
 
@@ -310,8 +323,9 @@ static int choose_going(const struct shelf *s, int64_t bytes, struct going_copie
 		arena_array(j->arena, struct old_copy, out->backup_count + out->volumes.count + 1);
 	if (s->dir && add_backups(s, out) != 0)
 		return j->err.code;
-	add_points(s, out);
-	qsort(out->rows, out->count, sizeof(*out->rows), oldest_first);
+	if (!j->operation->project)
+		add_points(s, out);
+	qsort(out->rows, out->count, sizeof(*out->rows), first_to_go);
 	char **ids = arena_array(j->arena, char *, out->count + 1);
 	int64_t *freed = arena_array(j->arena, int64_t, out->count + 1);
 	for (size_t i = 0; i < out->count; i++)
@@ -389,7 +403,7 @@ static int delete_oldest(const struct shelf *s, int64_t bytes, size_t *out_count
 {
 	struct volume_job *j = s->job;
 	struct going_copies going;
-	bool has_purged = false;
+	bool has_purged = false, cuts_reach = false;
 	*out_count = 0;
 	if (choose_going(s, bytes, &going) != 0)
 		return j->err.code;
@@ -407,12 +421,13 @@ static int delete_oldest(const struct shelf *s, int64_t bytes, size_t *out_count
 		if (c->point)
 			continue;
 		gone[(*out_count)++] = c->id;
+		cuts_reach |= !c->is_of_project;
 		leader_warn(j, (volume_Warning){ .kind = "deleted", .subject = c->id },
 			    "Room is short, so the old backup %s was deleted", c->id);
 	}
 	if (has_purged)
 		await_room(s, &going.disk);
-	return *out_count > 0 ? note_reach(s, &going, gone) : 0;
+	return cuts_reach ? note_reach(s, &going, gone) : 0;
 }
 
 /* The same for the disk of a node's volumes, whether or not the store is there. */
@@ -465,10 +480,11 @@ static int64_t bytes_for_backup(const struct shelf *s)
 void give_way_to_backup(const struct shelf *s)
 {
 	struct volume_job *j = s->job;
-	const int64_t bytes = bytes_for_backup(s);
+	const bool is_whole_backup = !j->operation->project;
+	const int64_t bytes = is_whole_backup ? bytes_for_backup(s) : 0;
 	struct store_survey v;
 	size_t gone;
-	if (lacks_room_after_reclaim(s, bytes) && survey(s, &v) == 0) {
+	if (is_whole_backup && lacks_room_after_reclaim(s, bytes) && survey(s, &v) == 0) {
 		if (make_room(&v, bytes, SHORTAGE_LITTLE) != 0)
 			leader_say(j, "Room is short, but %s", j->err.text);
 		if (pg_room_make(s, bytes) != 0)
@@ -556,7 +572,7 @@ int give_way_to_repository(const struct shelf *s)
 	struct store_survey v;
 	if (!s->schedule.history && !has_far_backups(s))
 		return 0;
-	if (survey(s, &v) != 0)
+	if (survey_some(s, false, &v) != 0) /* the history is of whole backups */
 		return s->job->err.code;
 	return s->schedule.history ? make_room(&v, UNLIMITED_BYTES, SHORTAGE_LITTLE) : 0;
 }

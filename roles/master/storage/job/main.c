@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The job's entry point: `dcos-node master-job STATE_DIR LEADER ID`. */
+#include "roles/master/storage/job/browse.h"
 #include "roles/master/storage/job/examine.h"
 #include "roles/master/storage/job/give_way.h"
+#include "roles/master/storage/job/own_schedule.h"
 #include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/point.h"
 #include "roles/roles.h"
@@ -30,6 +32,7 @@ static job_fn *const operations[] = {
 	[volume_Operation_Type_BACKUP_REMOVE]   = saved_remove,
 	[volume_Operation_Type_BACKUP_PROVE]    = saved_prove,
 	[volume_Operation_Type_BACKUP_SKIP]     = places_skip,
+	[volume_Operation_Type_BACKUP_FILES]    = browse_send,
 	[volume_Operation_Type_PROTECT]         = protect_volume,
 	[volume_Operation_Type_UNPROTECT]       = protect_end,
 	[volume_Operation_Type_TAKEOVER]        = protect_take_over,
@@ -74,6 +77,13 @@ static int begin(struct volume_job *j, struct node *n, char *id)
 	return 0;
 }
 
+static job_fn *function_for(const volume_Operation *o)
+{
+	const bool schedules = o->type == volume_Operation_Type_BACKUP_SCHEDULE ||
+			       o->type == volume_Operation_Type_BACKUP_PAUSE;
+	return schedules && o->project ? own_schedule_set : operations[o->type];
+}
+
 /* A job that has waited for a move is planned again. */
 static int run(struct volume_job *j)
 {
@@ -81,8 +91,7 @@ static int run(struct volume_job *j)
 		return pg_keep_log(
 			j); /* hundreds of these would each hold the list of all volumes */
 	for (;; leader_unlock(j)) {
-		const int rc =
-			leader_list(j) != 0 ? j->err.code : operations[j->operation->type](j);
+		const int rc = leader_list(j) != 0 ? j->err.code : function_for(j->operation)(j);
 		if (rc != E_CONFLICT || !j->is_overtaken)
 			return rc;
 	}

@@ -140,7 +140,7 @@ static int read_backups(struct log_pruning *p, uint32_t keep)
 		return j->err.code;
 	for (const volume_Backup *b = p->backups; b < p->backups + p->count; b++) {
 		earliest_us = MIN(earliest_us, b->unix_us);
-		if (b->scheduled && ++scheduled == keep && p->floor_us == 0)
+		if (b->scheduled && !b->project && ++scheduled == keep && p->floor_us == 0)
 			p->floor_us = earliest_us;
 	}
 	return 0;

@@ -17,6 +17,7 @@
 #include "roles/master/backup/take.h"
 #include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/kept_images.h"
+#include "roles/master/storage/job/own_schedule.h"
 #include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/saving.h"
@@ -61,9 +62,10 @@ static void note_shortfall(struct saving *s, const volume_Volume *v, const char 
 
 static void note_lacking_image(struct saving *s, const struct err *lacking)
 {
-	s->backup.lacks_image |= lacking->code != 0;
-	if (lacking->code != 0)
-		note_lacking(s, lacking->text);
+	if (lacking->code == 0 || s->backup.project) /* it may be any project's image */
+		return;
+	s->backup.lacks_image = true;
+	note_lacking(s, lacking->text);
 }
 
 static int produce_state(void *arg, remote_sink *sink, void *sink_arg)
@@ -97,7 +99,7 @@ static bool stays_plain(const struct saving *s)
 	const volume_Operation *o = s->job->operation;
 	volume_Backup last;
 	return (o->type == volume_Operation_Type_SAVE_RELEASES || saving_is_partial(s)) &&
-	       !places_have_paths(s->places) && s->shelf.previous &&
+	       !o->project && !places_have_paths(s->places) && s->shelf.previous &&
 	       shelf_read(&s->shelf, s->shelf.previous, &last) == 0 && !last.images_sha256;
 }
 
@@ -235,7 +237,7 @@ static int begin_copy(struct saving *s, volume_Volume *v, bool sweeps, struct st
 	v->file = shelf_file_of(s->job->arena, v, &BACKUP_COPY_ENDING[1]);
 	volume_Ask begin = { .path = shelf_path(&s->shelf, s->backup.id, v->file),
 			     .sweeps = sweeps };
-	shelf_add_earlier(&s->shelf, s->earlier, v->file, &begin);
+	shelf_add_earlier(&s->shelf, saving_list_earlier(s, v), v->file, &begin);
 	return stored_begin(s->job, s->shelf.node, begin, v, out);
 }
 
@@ -551,7 +553,8 @@ static void name_backup(struct saving *s)
 			      .unix_us = time_unix_us(),
 			      .scheduled = j->operation->scheduled,
 			      .base_only = saving_is_partial(s),
-			      .is_first = saving_is_first(s) };
+			      .is_first = saving_is_first(s),
+			      .project = j->operation->project };
 	b->id = store_rules_next_id(j->arena, b->unix_us, newest);
 }
 
@@ -662,6 +665,11 @@ static int record(const struct saving *s, struct err *outcome)
 	if (s->off_site && s->uploaded.damage &&
 	    schedule_put(j, PROOFS_KEY_DAMAGE, str_of(s->uploaded.damage)) != 0)
 		return j->err.code;
+	if (j->operation->project) {
+		if (s->shelf.scheduled || j->operation->scheduled)
+			own_schedule_note(j, s->backup.unix_us, outcome, &status);
+		return schedule_store(j, VOLUME_KEY_STATUS, volume_Status_fields, &status);
+	}
 	if (j->operation->scheduled)
 		status.tried_us = time_unix_us();
 	if (s->shelf.scheduled && s->shelf.node.agent_id && !saving_is_partial(s))
@@ -688,13 +696,14 @@ static int save(struct saving *s)
 {
 	struct volume_job *j = s->job;
 	const volume_Backup *b = &s->backup;
-	if (shelf_open(j, &s->shelf) != 0 ||
+	if ((j->operation->project && own_schedule_check_project(j) != 0) ||
+	    shelf_open(j, &s->shelf) != 0 ||
 	    schedule_secrets(j, &s->shelf.schedule, &s->secrets) != 0 ||
 	    (s->shelf.scheduled && schedule_follow_store(&s->shelf) != 0))
 		return j->err.code;
 	if (s->shelf.far && j->recovered_us != 0)
 		off_site_copy_lists(&s->shelf);
-	if (!saving_is_partial(s) && schedule_may_delete(&s->shelf))
+	if ((!saving_is_partial(s) || j->operation->project) && schedule_may_delete(&s->shelf))
 		give_way_to_backup(&s->shelf);
 	if (claim_projects(s) != 0) {
 		s->has_yielded = saving_is_base_only(s) && j->err.code == E_TIMEOUT;
@@ -716,11 +725,12 @@ static int save(struct saving *s)
 	if (s->shelf.scheduled && pg_backup_done(&s->shelf, b, saving_count_to_keep(s)) != 0)
 		return j->err.code;
 	/* A new base backup lets the log before it go. What fails here, the next backup does. */
-	if (schedule_may_delete(&s->shelf))
+	if (!b->project && schedule_may_delete(&s->shelf))
 		(void)pg_room_make(&s->shelf, 0);
 	if (sending.code != 0)
 		return err_set(&j->err, sending.code, "%s", sending.text);
-	if (s->off_site && schedule_may_delete(&s->shelf) && give_way_to_repository(&s->shelf) != 0)
+	if (s->off_site && !b->project && schedule_may_delete(&s->shelf) &&
+	    give_way_to_repository(&s->shelf) != 0)
 		return j->err.code;
 	if (b->lacking_count > 0)
 		return err_set(&j->err, E_IO, "the backup %s is incomplete: %s", b->id,
@@ -739,7 +749,7 @@ int save_backup(struct volume_job *j)
 	if ((s.has_files || (s.backup.id && outcome.code == E_CLOSED)) && !s.written)
 		(void)shelf_delete(&s.shelf, s.backup.id); /* or a later backup prunes it */
 	if ((s.lacking_bytes > 0 || outcome.code == E_NOSPACE) && s.shelf.scheduled &&
-	    !saving_is_base_only(&s) &&
+	    !saving_is_base_only(&s) && !j->operation->confined &&
 	    shelf_lacks_room(&s.shelf, s.lacking_bytes, SHORTAGE_LITTLE))
 		give_way_name_the_rest(&s.shelf);
 	s.has_yielded |= saving_is_base_only(&s) && outcome.code == E_CLOSED; /* cancelled */

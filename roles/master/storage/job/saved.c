@@ -67,7 +67,9 @@ static int read_backups(struct volume_job *j, struct saved_backups *out)
 			return rc;
 		out->damaged +=
 			rc == E_CORRUPT && (wanted ? cstr_eq(wanted, *ids) : out->count == 0);
-		out->count += rc == 0 && (!wanted || cstr_eq(wanted, *ids));
+		out->count += rc == 0 && (!wanted || cstr_eq(wanted, *ids)) &&
+			      (!j->operation->confined ||
+			       cstr_eq(out->rows[out->count].cluster_id, j->cluster_id));
 	}
 	return 0;
 }
@@ -128,12 +130,59 @@ void saved_warn_of_own_base(const struct saved_backups *all, const volume_Backup
 	}
 }
 
+static bool is_granted(const volume_Operation *o, const volume_Volume *v)
+{
+	for (size_t i = 0; i < o->targets_count; i++)
+		if (cstr_eq(o->targets[i], v->name))
+			return true;
+	const bool is_of_server = v->server_path || v->kind == volume_Volume_Kind_DOCKER;
+	return (o->with_paths || !is_of_server) && volume_is_within(v->name, o->project);
+}
+
+struct volume_list saved_of_project(struct volume_job *j, const struct volume_list *volumes)
+{
+	const volume_Operation *o = j->operation;
+	struct volume_list own = { 0 };
+	volume_each(volumes, v)
+		if (volume_projects_have(select_projects(j->arena, v), o->project) &&
+		    (!o->confined || is_granted(o, v)))
+			(void)select_add(j->arena, &own, v);
+	return own;
+}
+
+/* What is left says nothing about other projects. */
+static void narrow_to_project(struct volume_job *j, struct saved_backups *all)
+{
+	size_t count = 0;
+	for (const volume_Backup *b = all->rows; b < all->rows + all->count; b++) {
+		const struct volume_list own = saved_of_project(
+			j, &(struct volume_list){ .rows = b->volumes, .count = b->volumes_count });
+		volume_Backup shown = { .id = b->id,
+					.cluster_id = b->cluster_id,
+					.unix_us = b->unix_us,
+					.scheduled = b->scheduled,
+					.base_only = b->base_only,
+					.is_first = b->is_first,
+					.off_site = b->off_site,
+					.volumes = own.rows,
+					.volumes_count = own.count };
+		shown.project = cstr_eq(b->project, j->operation->project) ? b->project : NULL;
+		volume_each(&own, v)
+			shown.bytes += v->used_bytes;
+		if (own.count > 0)
+			all->rows[count++] = shown;
+	}
+	all->count = count;
+}
+
 int saved_list(struct volume_job *j)
 {
 	struct saved_backups all;
 	if (read_backups(j, &all) != 0)
 		return j->err.code;
 	pg_reach_fill(&all.shelf, all.rows, all.count);
+	if (j->operation->project)
+		narrow_to_project(j, &all);
 	for (size_t i = 0; i < all.count; i++) {
 		AUTO_BUF struct buf bytes = BUF_INIT;
 		volume_Answer answer;

@@ -24,6 +24,8 @@ static inline bool saved_is_recovery(const struct volume_job *j)
  * newest is damaged; a recovery then goes on with the others.
  */
 int saved_need(struct volume_job *j, struct saved_backups *out);
+/* Those of the volumes that belong to the operation's project, as far as its user may read them. */
+struct volume_list saved_of_project(struct volume_job *j, const struct volume_list *volumes);
 /* What to do if the store lacks a backup: `usual`, unless the schedule has had another store. */
 const char *saved_advise_store(const struct shelf *shelf, const char *usual);
 /* Has the leader add a warning for each project whose code may not fit the volume as of that time. */

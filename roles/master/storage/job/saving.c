@@ -58,21 +58,63 @@ bool saving_is_ahead_of_clock(const struct saving *s)
 	       0;
 }
 
+static void find_owners(struct saving *s, size_t count)
+{
+	s->earlier_owners = arena_array(s->job->arena, char *, count + 1);
+	for (size_t i = 0; i < count; i++) {
+		volume_Backup b;
+		if (shelf_read(&s->shelf, s->earlier[i], &b) == 0)
+			s->earlier_owners[i] = b.project;
+	}
+}
+
+/* A copier gets only the newest few hundred, which could all be hourly ones of other projects. */
+char **saving_list_earlier(struct saving *s, const volume_Volume *v)
+{
+	struct arena *a = s->job->arena;
+	size_t count = 0;
+	while (s->earlier && s->earlier[count])
+		count++;
+	if (count <= SHELF_EARLIER_MAX)
+		return s->earlier;
+	if (!s->earlier_owners)
+		find_owners(s, count);
+	char **ids = arena_array(a, char *, count + 1), **next = ids;
+	char **projects = select_projects(a, v);
+	for (size_t i = 0; i < count; i++)
+		if (!s->earlier_owners[i] || volume_projects_have(projects, s->earlier_owners[i]))
+			*next++ = s->earlier[i];
+	return ids;
+}
+
 /* ---- retention ---- */
 
-/* A backup replaces only older ones of its own series. */
-static const char *series_of(const volume_Backup *b)
+static const char *kind_of(const volume_Backup *b)
 {
-	if (b->base_only)
+	if (b->base_only && !b->project)
 		return b->is_first ? "first" : "base";
 	if (b->lacking_count > 0)
 		return "incomplete";
 	return b->scheduled ? "scheduled" : "manual";
 }
 
+/* A backup replaces only older ones of its own series. */
+static const char *series_of(struct arena *a, const volume_Backup *b)
+{
+	return b->project ? arena_printf(a, "%s:%s", kind_of(b), b->project) : kind_of(b);
+}
+
 uint32_t saving_count_to_keep(const struct saving *s)
 {
 	return schedule_may_delete(&s->shelf) ? s->shelf.schedule.keep : 0;
+}
+
+/* A project's schedule has its own number. */
+static uint32_t count_in_series(const struct saving *s)
+{
+	const volume_Operation *o = s->job->operation;
+	const uint32_t keep = saving_count_to_keep(s);
+	return keep > 0 && o->project && o->keep > 0 ? o->keep : keep;
 }
 
 /* Removes from `wanted` the volumes that a backup holds. Returns whether there were any. */
@@ -167,7 +209,7 @@ static int spare_bases_of_points(struct saving *s)
 static bool is_in_history(const struct saving *s, const volume_Backup *b)
 {
 	struct shelf far;
-	return s->shelf.far && s->shelf.schedule.history && b->scheduled &&
+	return s->shelf.far && s->shelf.schedule.history && b->scheduled && !b->project &&
 	       shelf_open_far(&s->shelf, &far) == 0 && off_site_snapshot(far.off_site, b->id);
 }
 
@@ -185,7 +227,8 @@ int saving_prune(struct saving *s)
 	const int64_t floor_us = pg_log_floor_us(&s->shelf, &s->backup);
 	uint32_t kept = s->written;
 	char **ids;
-	const uint32_t keep = saving_count_to_keep(s);
+	const uint32_t keep = count_in_series(s);
+	const char *series = series_of(j->arena, &s->backup);
 	const bool is_complete =
 		s->written && !saving_is_partial(s) && s->backup.lacking_count == 0;
 	places_add_unsaved(j, s->places, &s->saved, &unsaved);
@@ -202,9 +245,9 @@ int saving_prune(struct saving *s)
 			continue;
 		int rc = shelf_read(&s->shelf, *ids, &old);
 		bool is_ours = rc == 0 && cstr_eq(old.cluster_id, j->cluster_id);
-		bool alike = is_ours && cstr_eq(series_of(&old), series_of(&s->backup));
+		bool alike = is_ours && cstr_eq(series_of(j->arena, &old), series);
 		bool abandoned = rc == E_NOTFOUND && strcmp(*ids, yesterday) < 0;
-		const bool is_replaced = is_ours && old.is_first && is_complete;
+		const bool is_replaced = is_ours && old.is_first && !old.project && is_complete;
 		bool needed = (alike || is_replaced) && cross_off(&unsaved, &old);
 		needed |= is_ours && cross_off_bases(&without_base, &old);
 		needed |= is_ours && old.unix_us <= floor_us &&
@@ -234,16 +277,17 @@ int saving_upload(struct saving *s)
 	if (!s->shelf.far)
 		return 0;
 	const uint32_t keep = s->may_thin && (saving_is_first(s) || list_unsaved(s).count == 0)
-				      ? saving_count_to_keep(s)
+				      ? count_in_series(s)
 				      : 0;
+	const char *series = series_of(j->arena, &s->backup);
 	/* An older agent knows only `keep`, by which it would delete the history. */
-	if (keep > 0 && s->shelf.schedule.history && cstr_eq(series_of(&s->backup), "scheduled")) {
+	if (keep > 0 && s->shelf.schedule.history && cstr_eq(series, "scheduled")) {
 		ask.history = s->shelf.schedule.history;
 		ask.keep_recent = keep;
 	} else {
 		ask.keep = keep;
 	}
-	ask.tag = arena_printf(j->arena, "%s,%s%s", j->cluster_id, series_of(&s->backup),
+	ask.tag = arena_printf(j->arena, "%s,%s%s", j->cluster_id, series,
 			       s->backup.lacking_count == 0 && !saving_is_partial(s) ? ",complete"
 										     : "");
 	/* restic counts each set of tags by itself, so these displace no base backup. */

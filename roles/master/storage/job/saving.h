@@ -22,6 +22,7 @@ struct saving {
 	char **spared;         /* the backups that the repository must keep, whatever their age */
 	pb_size_t spared_count, spared_cap;
 	char **earlier;        /* the ids in the store, newest first; NULL: unknown */
+	char **earlier_owners; /* for each of those, its `project`; set on first use */
 	int64_t lacking_bytes; /* of the volumes that have found no room */
 	int relisted;
 	bool is_plain; /* 0.6.0 must be able to read it, so volumes become tar archives */
@@ -33,12 +34,15 @@ struct saving {
 
 /* With a volume in the operation, this is only the base backup that its log needs. */
 bool saving_is_base_only(const struct saving *s);
-/* With projects in the operation, this is only the first backup of their new volumes. */
+/* With projects in the operation, it has only those: for their new volumes, or on request. */
 bool saving_is_first(const struct saving *s);
 bool saving_is_partial(const struct saving *s); /* either of those */
 bool saving_has_project(const struct saving *s, const char *project);
 bool saving_is_wanted(const struct saving *s, const volume_Volume *v);
 bool saving_is_ahead_of_clock(const struct saving *s);
+
+/* The ids in the store whose copies of the volume it may build on; NULL: unknown. */
+char **saving_list_earlier(struct saving *s, const volume_Volume *v);
 
 uint32_t saving_count_to_keep(const struct saving *s); /* 0: all */
 int saving_prune(struct saving *s);  /* deletes the older backups that it replaces */

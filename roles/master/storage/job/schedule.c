@@ -101,7 +101,7 @@ static int seal_secrets(struct volume_job *j, volume_Schedule *schedule)
 	return 0;
 }
 
-static int check_cron(const char *text, struct err *e)
+int schedule_check_cron(const char *text, struct err *e)
 {
 	static const struct time_zone utc;
 	struct cron cron;
@@ -224,7 +224,7 @@ int schedule_set(struct volume_job *j)
 	s->since_us = time_unix_us();
 	s->recovered_us = j->recovered_us;
 	s->paused = false;
-	if (check_cron(s->cron, &j->err) != 0)
+	if (schedule_check_cron(s->cron, &j->err) != 0)
 		return j->err.code;
 	if (ends_recovery && s->restic) /* before this cluster takes a lock */
 		off_site_succeed(&shelf);

@@ -6,8 +6,6 @@
 #include "roles/data/proofs.h"
 #include "roles/master/volume_index/volume_index.h"
 
-#define EARLIER_MAX 300 /* base backups of single databases may lie between two whole backups */
-
 /* A machine that was installed anew has another id, so the store's address counts as well. */
 static int find_node(struct shelf *s, char *word)
 {
@@ -363,7 +361,8 @@ void shelf_suspect(struct volume_job *j, const char *file)
 	int rc = E_NOTFOUND;
 	if (str_ends(str_of(file), STR(BACKUP_COPY_ENDING)) && open_store(j, NULL, &s) == 0 &&
 	    shelf_list(&s, &ids) == 0)
-		for (size_t i = 0; rc != 0 && rc != E_CORRUPT && ids[i] && i < EARLIER_MAX; i++)
+		for (size_t i = 0; rc != 0 && rc != E_CORRUPT && ids[i] && i < SHELF_EARLIER_MAX;
+		     i++)
 			rc = fetch(&s, shelf_ask(&s, volume_Ask_Verb_SUM, ids[i], file), &unused);
 	if (rc == E_CORRUPT)
 		leader_say(j, "The store has damage too, which the next backup will not share: %s",
@@ -431,7 +430,7 @@ int shelf_remove(const struct shelf *s, const char *backup, const char *file)
 void shelf_add_earlier(const struct shelf *s, char *const *ids, const char *file, volume_Ask *ask)
 {
 	size_t count = 0;
-	while (ids && ids[count] && count < EARLIER_MAX)
+	while (ids && ids[count] && count < SHELF_EARLIER_MAX)
 		count++;
 	ask->copies = arena_resize(s->job->arena, ask->copies, ask->copies_count * sizeof(char *),
 				   (ask->copies_count + count + 1) * sizeof(char *));

@@ -89,6 +89,8 @@ void shelf_suspect(struct volume_job *j, const char *file);
 int shelf_delete(const struct shelf *s, const char *backup);
 int shelf_remove(const struct shelf *s, const char *backup, const char *file);
 int shelf_keep_only_list(const struct shelf *s, const char *backup);
+#define SHELF_EARLIER_MAX                                                                          \
+	300 /* base backups of single databases may lie between two whole backups */
 /* Makes `ask` build on the copies called `file` in these backups, which end with NULL. */
 void shelf_add_earlier(const struct shelf *s, char *const *ids, const char *file, volume_Ask *ask);
 struct shelf shelf_of_releases(const struct shelf *s);
@@ -135,6 +137,7 @@ int schedule_store(struct volume_job *j, const char *key, const pb_msgdesc_t *fi
  */
 int schedule_follow_store(struct shelf *s);
 int schedule_check_store(struct shelf *s); /* the same, but the schedule stays as it is */
+int schedule_check_cron(const char *text, struct err *e);
 bool schedule_keep_is_asked(const volume_Schedule *s);
 /* Not while a restore may read an old backup, and not in a restored cluster that is still paused. */
 bool schedule_may_delete(const struct shelf *s);
