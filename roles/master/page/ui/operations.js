@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The leader's operations on projects; see proto/project.proto. */
-import { call, get } from './api.js';
+import { call, get, send } from './api.js';
 
 /** @typedef {import('./warnings.js').Warning} Item */
-/** @typedef {{ id: string, type: string, result?: { error?: string, items?: Item[] } }} Progress */
+/** @typedef {{ id: string, type: string, lines?: { text: string }[], result?: { error?: string, items?: Item[] } }} Progress */
 
 export const OPERATIONS = '/dcos/v1/compose/operations';
 const LOOK_MS = 200;
@@ -20,6 +20,27 @@ export async function perform(operation) {
 	}
 	if (progress.result.error) throw new Error(progress.result.error);
 	return progress.result.items ?? [];
+}
+
+/**
+ * Runs an operation to its end, and returns its output. Once that is not wanted, it is cancelled.
+ * @type {(operation: object, tell: (line: string) => void, isWanted: () => boolean) => Promise<Blob | null>}
+ */
+export async function fetchOutput(operation, tell, isWanted) {
+	const path = `${OPERATIONS}/${(await begin(operation)).id}`;
+	const pieces = [];
+	while (isWanted()) {
+		/** @type {Progress} */
+		const { lines, result } = await get(path);
+		if (result?.error) throw new Error(result.error);
+		tell(lines?.at(-1)?.text ?? 'The cluster is working on it.');
+		do pieces.push(await (await send('POST', `${path}/output`)).blob());
+		while (pieces.at(-1)?.size && isWanted());
+		if (result && isWanted()) return new Blob(pieces, { type: 'application/octet-stream' });
+		await new Promise((wake) => setTimeout(wake, LOOK_MS));
+	}
+	await call('DELETE', path);
+	return null;
 }
 
 /** @type {(type: string) => Promise<boolean>} */

@@ -74,6 +74,7 @@ const choose =
 const COMMANDS = [
 	['alert test *',                    'Send a test',        (name) => call('POST', `/dcos/v1/alerts/receivers/${name}/test`)],
 	['backup create',                   'Back up now',        () => operate({ type: 'BACKUP_CREATE' })],
+	['backup create *',                 'Back up now',        (project) => operate({ type: 'BACKUP_CREATE', project })],
 	['backup restore --yes *',          'Restore $1',         (volume) => operate({ type: 'BACKUP_RESTORE', volume })],
 	['backup schedule --resume',        'Resume backups',     () => operate({ type: 'BACKUP_SCHEDULE' })],
 	['backup skip * *',                 'Needs no backup',    (volume, place) => operate({ type: 'BACKUP_SKIP', volume, targets: [place] })],

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The API of volumes and backups; see proto/volume.proto. */
 import { ago } from './lib.js';
-import { get, call } from './api.js';
+import { get, call, send } from './api.js';
 import { appOf } from './live.js';
 import { knownVolumes, withNames } from './names.js';
 import { keepWarnings } from './warnings.js';
@@ -36,10 +36,11 @@ import { keepWarnings } from './warnings.js';
  * @property {Replica[]} [replicas]
  */
 /** @typedef {{ kind: string, state: string, place?: string, behind_us?: number, why?: string, first?: boolean }} Replica */
-/** @typedef {{ id: string, unix_us: number, bytes: number, scheduled?: boolean, base_only?: boolean, is_first?: boolean, volumes?: Volume[], lacking?: string[], left_out?: { project: string, name: string, skipped?: boolean }[] }} Backup */
+/** @typedef {{ id: string, unix_us: number, bytes: number, scheduled?: boolean, base_only?: boolean, is_first?: boolean, project?: string, volumes?: Volume[], lacking?: string[], left_out?: { project: string, name: string, skipped?: boolean }[] }} Backup */
 
 const PATH = '/dcos/v1/volumes';
 const LOOK_MS = 300;
+const FIRST_LOOK_MS = 20;
 
 /** @returns {Promise<Volume[]>} */
 export async function listVolumes() {
@@ -73,8 +74,23 @@ export async function finish(operation, tell) {
 export const operate = async (operation, tell) =>
 	(await finish(operation, tell)).lines?.at(-1) || 'Done';
 
-/** The newest first. @returns {Promise<Backup[]>} */
-export const listBackups = async () => (await finish({ type: 'BACKUP_LIST' })).backups ?? [];
+/** Runs an operation that sends data, and returns that. @type {(operation: object) => Promise<Blob>} */
+export async function download(operation) {
+	let progress = await call('POST', `${PATH}/operations`, operation);
+	const path = `${PATH}/operations/${progress.id}`;
+	for (let ms = FIRST_LOOK_MS; !progress.done && !progress.transfers; ms += FIRST_LOOK_MS) {
+		await new Promise((wake) => setTimeout(wake, Math.min(ms, LOOK_MS)));
+		progress = await get(path);
+	}
+	if (progress.error) throw new Error(reworded(progress.error));
+	const pieces = [];
+	while (pieces.at(-1)?.size !== 0) pieces.push(await (await send('POST', `${path}/data`)).blob());
+	return new Blob(pieces, { type: 'application/octet-stream' });
+}
+
+/** The newest first. With a project, only its part of each. @type {(project?: string) => Promise<Backup[]>} */
+export const listBackups = async (project) =>
+	(await finish({ type: 'BACKUP_LIST', project })).backups ?? [];
 
 const BACKUP_OLD_MS = 2 * 86400000;
 

@@ -34,6 +34,7 @@ export const TASKS = [
 	{ tab: 'data',      name: 'Data',              also: 'volumes' },
 	{ tab: 'data',      name: 'Protect data',      needs: 'change', also: 'database standby replica failover' },
 	{ tab: 'data',      name: 'Restore data',      needs: ADMIN, also: 'database backup' },
+	{ tab: 'data',      name: 'Get a file or a table back', needs: 'change', also: 'browse download dump deleted backup' },
 	{ tab: 'schedules', name: 'Schedules',         also: 'cron nightly jobs' },
 	{ tab: 'schedules', name: 'Add a schedule…',   needs: 'change', dialog: 'project/schedules Add', also: 'new cron nightly job' },
 	{ tab: 'updates',   name: 'Updates',           needs: 'change', also: 'outdated new images automatic trial restore points', command: 'compose (?:outdated|auto-update(?: on| now)?)' },

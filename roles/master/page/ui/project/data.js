@@ -8,7 +8,9 @@ import { useProblems } from '../problems.js';
 import { Table } from '../table.js';
 import { BackupLine } from '../views/backups.js';
 import { Restore, VolumeCard } from '../views/protection.js';
+import { Earlier } from './earlier.js';
 import { COMPOSE, getIfAny, useVolumes } from './model.js';
+import { OwnBackups } from './ownbackups.js';
 
 /** @typedef {{ name: string, place: string, backup: boolean, whyNoBackup?: string, trial: boolean, restorePoint: boolean, allData: boolean }} Place */
 
@@ -55,7 +57,8 @@ const COLUMNS = [
 ];
 
 /** @param {import('./model.js').TabProps} props */
-export default function Data({ project: { id } }) {
+export default function Data({ project }) {
+	const { id } = project;
 	/** @type {Place[]} */
 	const mounted = usePoll(() => getIfAny(`${COMPOSE}/data${id}`), POLL_MS).value?.data ?? [];
 	// Only the servers see these, and report them as notices.
@@ -68,14 +71,18 @@ export default function Data({ project: { id } }) {
 	const cards = (all) =>
 		all.length === 0 && !hasPath
 			? html`<${Empty} icon="shield" title="No stored data">The project has no volumes. Files outside of a volume are in no backup, and a release moves them to the trash.<//>`
-			: html`${all.map((v) => html`<${VolumeCard} key=${v.id} volume=${v} />`)}<${BackupLine} offersNow />`;
+			: html`${all.map((v) => html`<${VolumeCard} key=${v.id} volume=${v} />`)}<${BackupLine} offersNow /><${OwnBackups} project=${project} />`;
 	const state = useVolumes(id);
 	const volumes = state.value ?? [];
+	const hasLog = volumes.some((/** @type {import('../volumes.js').Volume} */ v) =>
+		v.replicas?.some((copy) => copy.kind === 'LOG'),
+	);
 	const actions =
 		(volumes.length > 1 || hasPath) &&
 		html`<${Act} why=${mayNotDo('administer the cluster')} run=${() => openDialog(Restore, { volumes, project: id })}>Restore all…<//>`;
 	return html`<${Section} title="Data" actions=${actions} note="Protection keeps a second copy on another server. A backup lets you return to an earlier state.">
 		<${Loaded} from=${state}>${cards}<//><//>
+		${(volumes.length > 0 || hasPath) && html`<${Earlier} project=${project} hasLog=${hasLog} />`}
 		${
 			places.length > 0 &&
 			html`<${Section} title="What each copy includes" note="A copy protects a place only once you have switched that kind of copy on.">

@@ -29,7 +29,7 @@ import { holdsData, isProtected, listVolumes, safetyOf, standbysOf } from '../vo
  * @property {boolean} [changed]
  * @property {boolean} [current]
  * @property {boolean} [restorable]
- * @property {{ of?: number, error?: string, time: string, volumes: string[], others?: string[] }} [point]
+ * @property {{ id: string, of?: number, error?: string, time: string, volumes: string[], others?: string[] }} [point]
  * @property {Record<string, { image?: string, digest?: string, imageCommit?: string, uncommitted?: boolean, domains?: string[], sites?: string[] }>} [services]
  */
 /** @typedef {{ id: string, service: string, sites?: string[], published?: string[], [more: string]: any }} Service a row of live.js */

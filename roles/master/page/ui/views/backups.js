@@ -206,7 +206,7 @@ const BACKUP_COLUMNS = [
 			const lacks = [...(b.lacking ?? []).map(shownName), ...places];
 			return lacks.length > 0
 				? html`<${State} of=${['wait', `lacks ${lacks.join(', ')}`]} />`
-				: count(b.volumes?.length ?? 0, 'volume');
+				: count(b.volumes?.length ?? 0, 'volume') + (b.project ? ` of ${b.project.slice(1)}` : '');
 		},
 	},
 	{ name: 'Flaw', hidden: true, cell: (b) => b.flaw && html`<${State} of=${['bad', b.flaw]} />` },

@@ -110,7 +110,7 @@ function Move({ volume, close }) {
 const isCutOff = (v) => ['UNREACHABLE', 'MISSING'].includes(v.state);
 
 /** As a field for a date and a time has it. @param {number} ms */
-const localTime = (ms) =>
+export const localTime = (ms) =>
 	new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toISOString().slice(0, 19);
 
 /** The earliest time to which the log can return, or 0. @param {Volume} volume */
