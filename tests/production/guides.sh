@@ -125,7 +125,8 @@ test_databases() {
 }
 
 test_backups() {
-	follow backups Steps 'A copy off site' 'Restore a project'
+	follow backups Steps 'One project more often' 'A copy off site' 'Restore a project'
+	dcos backup schedule shop --pause # or the next full hour would disturb the later cases
 }
 
 test_proofs() {
