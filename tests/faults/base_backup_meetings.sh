@@ -37,6 +37,7 @@ go_on() {
 pause_a_base_backup() {
 	in_shop
 	for _ in 1 2 3 4 5; do
+		eventually 10 inside db rm -f /tmp/pause # which outlasts the restore, and would make it wait unseen
 		dcos backup restore --yes /shop/rows
 		eventually 10 pause
 		eventually 60 eval 'is_paused || copy_is LOG FOLLOWING'
