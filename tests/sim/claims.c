@@ -218,6 +218,40 @@ TEST(claims, a_persons_trial_cancels_a_timers_and_waits_for_a_persons)
 	EQ_INT(claim_decide(&held, &timer, 0), CLAIM_WAIT);
 }
 
+static void release_on_cancelled(const struct claim *c, const struct claim *by UNUSED)
+{
+	board_end(c->owner, board_find(c->owner, c->project, c->work));
+}
+
+TEST(claims, a_release_waits_for_the_down_before_it_and_gives_way_to_the_next)
+{
+	static const struct claim_events events = { .cancelled = release_on_cancelled };
+	struct claim_board *b = board_new();
+	struct claim down = { .project = "/shop", .work = "down", .kind = CLAIM_HALTS };
+	struct claim release = { .project = "/shop",
+				 .work = "release",
+				 .kind = CLAIM_DEPLOYS,
+				 .family = CLAIM_OF_RELEASES,
+				 .is_urgent = true,
+				 .events = &events,
+				 .owner = b };
+	FALSE(board_ask(b, &down, 0));
+	TRUE(board_ask(b, &release, DAY));
+	board_halt(b, "/shop", "a stop", "/shop/db");
+	TRUE(board_find(b, "/shop", "release"));
+	down.work = "second down";
+	FALSE(board_ask(b, &down, DAY));
+	FALSE(board_find(b, "/shop", "release"));
+	board_free(b);
+
+	release.kind = CLAIM_REPLACES;
+	EQ_INT(answer_after(0, CLAIM_HALTS, release), CLAIM_WAIT);
+	release.is_forced = true;
+	EQ_INT(answer_after(0, CLAIM_HALTS, release), CLAIM_RUN);
+	EQ_INT(answer_after(0, CLAIM_HALTS, (struct claim){ .kind = CLAIM_REPLACES }), CLAIM_RUN);
+	EQ_INT(answer_after(0, CLAIM_HALTS, (struct claim){ .kind = CLAIM_TRIES }), CLAIM_WAIT);
+}
+
 TEST(claims, a_repair_passes_a_backup_which_then_knows_of_it)
 {
 	struct claim_board *b = board_new();

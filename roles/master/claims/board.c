@@ -44,12 +44,24 @@ struct claim *board_find(const struct claim_board *b, const char *project, const
 	return NULL;
 }
 
+/* A person's work that has come after a `down` waits for its end, so its stops spare that work. */
+static bool follows_halt(const struct claim_board *b, const struct claim *c)
+{
+	bool follows = false, is_later = false;
+	claim_each(b, other) {
+		if (other->kind == CLAIM_HALTS && cstr_eq(other->project, c->project))
+			follows = !is_later;
+		is_later |= other == c;
+	}
+	return follows && c->state == CLAIM_WAITING && !c->is_automatic;
+}
+
 static const struct claim *find_answer(const struct claim_board *b, const struct claim *wanted,
 				       enum claim_answer answer, int64_t now_us)
 {
 	claim_each(b, c)
 		if ((!wanted->project || cstr_eq(c->project, wanted->project)) &&
-		    claim_decide(c, wanted, now_us) == answer)
+		    claim_decide(c, wanted, now_us) == answer && !follows_halt(b, c))
 			return c;
 	return NULL;
 }
@@ -149,7 +161,8 @@ void board_halt(struct claim_board *b, const char *project, const char *title, c
 	const struct claim halt = { .project = project, .kind = CLAIM_HALTS, .title = title };
 	cancel_others(b, &halt);
 	claim_each(b, c)
-		if (app && cstr_eq(c->project, project) && c->events && c->events->stopped)
+		if (app && cstr_eq(c->project, project) && c->events && c->events->stopped &&
+		    !follows_halt(b, c))
 			c->events->stopped(c, &halt, app);
 }
 

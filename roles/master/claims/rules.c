@@ -11,30 +11,34 @@ enum claim_rule {
 	BOUNDED, /* wait, until either claim is CLAIM_PATIENCE_US old */
 	CANCEL,  /* run; a person's work cancels a timer's */
 	REPLACE, /* wait, unless a person's work can cancel a timer's */
+	STARTS,  /* wait, if the wanted work is a release that is not forced */
 };
 
-/* A move runs beside a release, because that release may wait for the very move. */
+/*
+ * A move runs beside a release, because that release may wait for the very move. A recovery's own
+ * steps pass its claims: they are restores and forced releases.
+ */
 /* clang-format off */
 static const struct {
 	const char *name;
-	enum claim_rule beside[CLAIM_HALTS];
+	enum claim_rule beside[CLAIM_REBOOTS];
 } table[CLAIM_KINDS] = {
-	/* wanted                  held:   reads    sends    deploys  moves  replaces tries */
-	[CLAIM_READS]    = { "reads",    { WAIT,    RUN,     BOUNDED, WAIT,  WAIT,    RUN } },
-	[CLAIM_SENDS]    = { "sends",    { RUN,     RUN,     RUN,     WAIT,  WAIT,    RUN } },
-	[CLAIM_DEPLOYS]  = { "deploys",  { BRIEFLY, RUN,     RUN,     YIELD, WAIT,    CANCEL } },
-	[CLAIM_MOVES]    = { "moves",    { WAIT,    WAIT,    RUN,     WAIT,  WAIT,    CANCEL } },
-	[CLAIM_REPLACES] = { "replaces", { YIELD,   YIELD,   BRIEFLY, YIELD, WAIT,    CANCEL } },
-	[CLAIM_TRIES]    = { "tries",    { RUN,     RUN,     WAIT,    WAIT,  WAIT,    REPLACE } },
-	[CLAIM_HALTS]    = { "halts",    { RUN,     RUN,     CANCEL,  RUN,   RUN,     CANCEL } },
-	[CLAIM_REBOOTS]  = { "reboots",  { BOUNDED, BOUNDED, RUN,     WAIT,  WAIT,    RUN } },
+	/* wanted                  held:   reads    sends    deploys  moves  replaces tries    halts */
+	[CLAIM_READS]    = { "reads",    { WAIT,    RUN,     BOUNDED, WAIT,  WAIT,    RUN,     RUN } },
+	[CLAIM_SENDS]    = { "sends",    { RUN,     RUN,     RUN,     WAIT,  WAIT,    RUN,     RUN } },
+	[CLAIM_DEPLOYS]  = { "deploys",  { BRIEFLY, RUN,     RUN,     YIELD, WAIT,    CANCEL,  STARTS } },
+	[CLAIM_MOVES]    = { "moves",    { WAIT,    WAIT,    RUN,     WAIT,  WAIT,    CANCEL,  RUN } },
+	[CLAIM_REPLACES] = { "replaces", { YIELD,   YIELD,   BRIEFLY, YIELD, WAIT,    CANCEL,  STARTS } },
+	[CLAIM_TRIES]    = { "tries",    { RUN,     RUN,     WAIT,    WAIT,  WAIT,    REPLACE, WAIT } },
+	[CLAIM_HALTS]    = { "halts",    { RUN,     RUN,     CANCEL,  RUN,   RUN,     CANCEL,  RUN } },
+	[CLAIM_REBOOTS]  = { "reboots",  { BOUNDED, BOUNDED, RUN,     WAIT,  WAIT,    RUN,     RUN } },
 };
 /* clang-format on */
 
 enum claim_answer claim_decide(const struct claim *other, const struct claim *wanted,
 			       int64_t now_us)
 {
-	assert(other->kind < CLAIM_HALTS);
+	assert(other->kind < CLAIM_REBOOTS);
 	assert(!other->has_stopped_services ||
 	       (other->kind == CLAIM_REPLACES && !other->is_automatic));
 	if (cstr_eq(other->work, wanted->work) ||
@@ -50,8 +54,9 @@ enum claim_answer claim_decide(const struct claim *other, const struct claim *wa
 	const bool yields =
 		rule == YIELD || (rule == BRIEFLY && now_us - wanted->since_us < CLAIM_PATIENCE_US);
 	const bool is_late = now_us - MIN(other->since_us, wanted->since_us) >= CLAIM_PATIENCE_US;
+	const bool starts = wanted->family == CLAIM_OF_RELEASES && !wanted->is_forced;
 	const bool waits = rule == WAIT || rule == REPLACE || (yields && !wanted->is_urgent) ||
-			   (rule == BOUNDED && !is_late);
+			   (rule == BOUNDED && !is_late) || (rule == STARTS && starts);
 	return waits && other->state == CLAIM_HELD ? CLAIM_WAIT : CLAIM_RUN;
 }
 

@@ -16,9 +16,8 @@ enum claim_kind {
 	CLAIM_MOVES,    /* volumes to another node */
 	CLAIM_REPLACES, /* a restore, import, undo or conversion */
 	CLAIM_TRIES,    /* an update or a backup, on a copy */
-	/* Nobody holds these two. */
-	CLAIM_HALTS,   /* `stop`, `down` or maintenance */
-	CLAIM_REBOOTS, /* or upgrades a node */
+	CLAIM_HALTS,    /* `down` or a recovery; `stop` and maintenance only ask */
+	CLAIM_REBOOTS,  /* or upgrades a node; it only asks */
 	CLAIM_KINDS
 };
 
@@ -47,6 +46,7 @@ struct claim {
 	enum claim_family family;
 	bool is_automatic;         /* a timer has begun the work, which has changed nothing yet */
 	bool is_urgent;            /* a repair */
+	bool is_forced;            /* a release with --force */
 	bool has_stopped_services; /* only the end of the work brings them back */
 
 	const char *title;         /* "release 3", "a backup" */

@@ -10,6 +10,7 @@
 #include "net/protobuf/pb_util.h"
 #include "roles/master/quorum/own_client.h"
 #include "roles/master/storage/proofs.h"
+#include "roles/master/storage/summary.h"
 #include "roles/terminal/term.h"
 
 #define LOOK_EVERY_US (5 * SEC)
@@ -25,8 +26,8 @@
 /* clang-format off */
 static const struct project_op_rule {
 	const char *title;
-	enum claim_kind claims; /* CLAIM_HALTS is never held; Marathon announces each stop */
-	const char *claimed;    /* in place of the project */
+	enum claim_kind claims;
+	const char *claimed; /* in place of the project */
 	int64_t timeout_us;
 } rules[_project_Operation_Type_ARRAYSIZE] = {
 	[project_Operation_Type_TRIAL]    = { "a trial",               CLAIM_TRIES,    NULL,              DAY },
@@ -185,7 +186,9 @@ static void end(struct project_op *op, const project_Result *result, const struc
 	p->result = p->result ? p->result : &too_large;
 	LOG(INFO, "an operation on a project has ended", "id=%s error=\"%s\"", p->id,
 	    p->result->error ? p->result->error : "");
-	board_end(board, board_find(board, op->order.claimed, p->id));
+	claim_each(board, c)
+		if (c->owner == op)
+			board_end(board, c);
 	if (op->order.done)
 		op->order.done(op->order.arg, op, gave_way);
 	arena_reset(&op->until_end);
@@ -308,6 +311,22 @@ static void op_on_stopped(const struct claim *c, const struct claim *by, const c
 	project_ops_cancel(op);
 }
 
+/* A release during a recovery would start its code on the restored data, which may be older. */
+static void halt_projects_with_lost_volumes(struct master *m, struct claim halt, struct arena *a)
+{
+	const struct volume_list all = summary_volumes(m, a);
+	halt.kind = CLAIM_HALTS;
+	volume_each(&all, v) {
+		if (!select_is_live(v) || v->state == volume_Volume_State_READY)
+			continue;
+		for (char **id = select_projects(a, v); *id; id++) {
+			halt.project = *id;
+			(void)board_ask(m->claims, &halt,
+					loop_now_us(m->node.loop)); /* never waits */
+		}
+	}
+}
+
 static void op_on_step(struct loop_defer *d)
 {
 	static const struct claim_events events = { op_on_may_ask, op_on_cancelled, op_on_stopped };
@@ -327,15 +346,18 @@ static void op_on_step(struct loop_defer *d)
 	};
 	if (op->job)
 		return;
-	const struct claim *other = wanted.kind == CLAIM_HALTS || op->order.wanted.dry_run
-					    ? NULL
-					    : board_ask(op->all->master->claims, &wanted,
-							loop_now_us(loop_of(op->all)));
+	struct master *m = op->all->master;
+	const project_Operation *o = &op->order.wanted;
+	const struct claim *other =
+		o->dry_run ? NULL : board_ask(m->claims, &wanted, loop_now_us(m->node.loop));
 	op->is_waiting = other;
-	if (other)
+	if (other) {
 		say_once(op, arena_printf(&a, "Waiting for %s", board_describe(&a, other)));
-	else
-		begin(op);
+		return;
+	}
+	if (o->type == project_Operation_Type_RECOVERY && !o->dry_run)
+		halt_projects_with_lost_volumes(m, wanted, &a);
+	begin(op);
 }
 
 /* ---- all operations ---- */

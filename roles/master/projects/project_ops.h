@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Trials, proofs, dumps, `down` and recoveries are operations of the leader. Each has an id, its lines, at
- * most one claim, and one way to cancel it. A client only sends the request and prints the lines, so
+ * Trials, proofs, dumps, `down` and recoveries are operations of the leader. Each has an id, its lines, its
+ * claim, and one way to cancel it. A client only sends the request and prints the lines, so
  * it may leave and come back. An operation ends with its leader, and is remembered for a day.
  *
  *     waits for its claim --> (a trial: root looks at the servers' memory) --> its job runs --> ended

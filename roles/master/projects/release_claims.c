@@ -146,11 +146,12 @@ bool release_claim_ask(struct project_slot *s, const struct release *release, yy
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	struct claim c = claim_of(s->projects, s->record, release, &a);
+	c.is_forced = json_bool(order, "force", false);
 	if (json_bool(order, "restoreData", false) || json_bool(order, "upgradePostgres", false) ||
 	    json_bool(order, "withData", false))
 		c.kind = CLAIM_REPLACES;
 	else
-		c.is_urgent = json_bool(order, "force", false) || is_repair(s, release);
+		c.is_urgent = c.is_forced || is_repair(s, release);
 	return !board_ask(board_of(s->projects), &c, now_of(s->projects));
 }
 

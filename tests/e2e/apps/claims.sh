@@ -111,6 +111,28 @@ test_no_service_starts_on_a_half_restored_project() {
 	eventually 10 serves '. first old'
 }
 
+# Each service ignores its stop signal, so `down` takes two rounds of three seconds.
+test_a_release_waits_for_a_down_and_keeps_its_new_volume() {
+	export P=slow
+	project slow <<END
+services:
+  db: {image: $BOX, stop_grace_period: 3s, volumes: [data:/data]}
+  web: {image: $BOX, stop_grace_period: 3s, depends_on: [db]}
+volumes: {data: }
+END
+	up
+	inside db sh -c 'echo old >/data/rows'
+	dcos compose down -v &
+	is_going() { not dcos marathon app show /slow/web; }
+	eventually 10 is_going
+	is_running halts
+	up
+	wait $!
+	said 'waiting for a removal of services of /slow'
+	inside db test ! -e /data/rows
+	dcos compose down -v -t 0
+}
+
 test_an_automatic_update_gives_way_to_a_stop() {
 	cd "$WORK/shop"
 	run_update >"$WORK/said" 2>&1 &

@@ -79,7 +79,10 @@ test_a_new_image_never_meets_the_older_data_and_a_new_volume_begins_empty() {
 	dcos backup recover "$WORK/recovery" & # the recovery goes on without its command
 	eventually 10 recovery_id
 	kill -9 $!
+	NAME=named-files deploy named "${BOX%:1}:2" third >"$WORK/meanwhile" 2>&1 &
 	dcos operation follow "$(recovery_id)" 2>&1 | tee "$WORK/said"
+	not wait $!
+	grep 'waiting for a recovery of /named' "$WORK/meanwhile"
 	said 'The data of /updated is of release 1, so its code returns'
 	[ "$(in_web updated 'cat /files/editions' | sort -u)" = first ]
 	[ "$(in_web named 'cat /files/editions' | sort -u)" = first ]
