@@ -165,12 +165,12 @@ static void find_replaced(struct release_plan *p, const char *origin, bool with_
 }
 
 /* A plain `up` takes the committed .env, which may have only defaults. */
-static void check_defaults(struct release_plan *p)
+static void check_defaults(struct release_plan *p, bool with_files)
 {
 	struct dom *lost = dom_new(&p->compose.arena, DOM_MAP);
 	if (p->in->kind != RELEASE_FILES || p->in->is_edit || json_at(p->in->order, "cloneOf"))
 		return;
-	if (json_at(p->in->standing.variables, "namedFiles") &&
+	if (with_files && json_at(p->in->standing.variables, "namedFiles") &&
 	    !dom_find(p->variables, "namedFiles") && dom_first(dom_find(p->variables, "files")))
 		find_replaced(p, "files", true, lost);
 	find_replaced(p, "shell", false, lost);
@@ -198,10 +198,10 @@ void plan_load_files(struct release_plan *p)
 			dom_put_text(of_files, variable->key, variable->text);
 	if (json_at(p->in->source, "envFiles.0") || dom_at(p->variables, "shell.COMPOSE_ENV_FILES"))
 		dom_put_bool(p->variables, "namedFiles", true);
-	if (plan_check_inherited_inputs(p))
-		return;
-	check_defaults(p);
-	if (!of_files->first)
+	const bool has_checked_files = plan_check_inherited_inputs(p);
+	if (!has_checked_files || !c->is_obstructed)
+		check_defaults(p, !has_checked_files);
+	if (!has_checked_files && !of_files->first)
 		check_lost_env_file(p);
 }
 
