@@ -168,7 +168,7 @@ static bool is_connected(struct arena *a, struct str node)
 	return false;
 }
 
-/* A store that was on the lost server begins anew on this one. The copy off site continues. */
+/* An empty store on this server replaces that of the lost one. The copy off site continues. */
 static const char *resume_flag(struct arena *a, const char *store, const char *address)
 {
 	struct str dir = str_of(store), node = str_cut(&dir, ':');

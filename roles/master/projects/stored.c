@@ -170,7 +170,7 @@ int stored_read_record(const struct projects *ps, const char *id, struct arena *
 			   &item, e);
 	if (rc == 0)
 		rc = unseal(ps->key, id, "record", pb_bytes_view(item.value), &scratch, &json, e);
-	if (rc != 0) /* after a restore without keys, the project begins anew */
+	if (rc != 0) /* after a restore without keys, the project starts without a record */
 		return rc == E_NOTFOUND ? e->code = 0 : rc;
 	*out = project_record_read(a, json);
 	return 0;

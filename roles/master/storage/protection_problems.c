@@ -122,7 +122,7 @@ static void check_replica(struct storage *s, struct problem_list *l, const volum
 		if (r->lacks_base)
 			problems_add(
 				l, PROBLEM_LOG_BEGINS, v->name,
-				"%s begins anew, and can be restored once it has its base backup",
+				"%s starts over, and can be restored once it has its base backup",
 				subject);
 		return;
 	}

@@ -293,7 +293,7 @@ static bool brings_files(const struct volume_job *j)
 	       type != volume_Operation_Type_POINT_SAVE && type != volume_Operation_Type_MAKE_ROOM;
 }
 
-/* Whoever has just restored or removed a volume may find that an older copy is the right one. */
+/* A user who has restored or removed a volume in the last day may still need an older copy. */
 static bool has_fresh_trash(const struct volume_list *all, struct job_node node)
 {
 	volume_each(all, v)
