@@ -378,10 +378,7 @@ static void await_rollback(struct cli *c, const char *id)
 static void quote_tasks_in(struct cli *c, const char *text)
 {
 	AUTO_TASKS struct tasks t = { 0 };
-	bool all = c->flags.all;
-	c->flags.all = true;
-	(void)cli_tasks_load(c, NULL, &t, &(struct err){ 0 });
-	c->flags.all = all;
+	(void)cli_tasks_load_all(c, NULL, &t, &(struct err){ 0 });
 	for (size_t i = 0; i < t.count; i++)
 		if (strchr(t.rows[i].id, '.') && strstr(text, t.rows[i].id))
 			cli_task_last_words(c, t.rows[i].id);

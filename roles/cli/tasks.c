@@ -148,9 +148,9 @@ char *cli_task_app_id(const char *task_id)
 	return id;
 }
 
-int cli_tasks_load(struct cli *c, const char *filter, struct tasks *t, struct err *e)
+static int load(struct cli *c, const char *filter, bool all, struct tasks *t, struct err *e)
 {
-	bool completed = c->flags.completed || c->flags.all, running = !c->flags.completed || c->flags.all;
+	bool completed = all || c->flags.completed, running = all || !c->flags.completed;
 	int rc = client_get(c, "/mesos/state", &t->state, e);
 	if (rc != 0)
 		return rc;
@@ -162,13 +162,23 @@ int cli_tasks_load(struct cli *c, const char *filter, struct tasks *t, struct er
 		while ((framework = yyjson_arr_iter_next(&it))) {
 			add_list(t, framework, "tasks", running, filter);
 			add_list(t, framework, "completed_tasks", completed, filter);
-			if (c->flags.all)                    /* their agents cannot be queried */
+			if (all)                             /* their agents cannot be queried */
 				add_list(t, framework, "unreachable_tasks", true, filter);
 		}
 	}
 	if (t->count > 0)
 		qsort(t->rows, t->count, sizeof(*t->rows), by_name);
 	return 0;
+}
+
+int cli_tasks_load(struct cli *c, const char *filter, struct tasks *t, struct err *e)
+{
+	return load(c, filter, c->flags.all, t, e);
+}
+
+int cli_tasks_load_all(struct cli *c, const char *filter, struct tasks *t, struct err *e)
+{
+	return load(c, filter, true, t, e);
 }
 
 static void report_unreachable(const struct tasks *t, const char *filter)

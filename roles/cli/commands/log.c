@@ -239,10 +239,7 @@ void cli_task_last_words(struct cli *c, const char *task_id)
 {
 	AUTO_TASKS struct tasks t = { 0 };
 	struct err ignored = { 0 };
-	bool all = c->flags.all;
-	c->flags.all = true;
-	int rc = cli_tasks_load(c, task_id, &t, &ignored);
-	c->flags.all = all;
+	int rc = cli_tasks_load_all(c, task_id, &t, &ignored);
 	(void)fflush(stdout);
 	for (size_t i = 0; rc == 0 && *task_id && i < t.count; i++)     /* a pod has several */
 		if (!quote_tail(c, &t.rows[i], "stderr"))

@@ -68,8 +68,7 @@ static void only_of_agent(struct tasks *t, const char *agent_id)
 static int load_with_lost(struct cli *c, const char *filter, struct tasks *t, struct err *e)
 {
 	size_t n = 0;
-	c->flags.all = true;
-	int rc = cli_tasks_load(c, filter, t, e);
+	int rc = cli_tasks_load_all(c, filter, t, e);
 	for (size_t i = 0; i < t->count; i++) {
 		const struct task_ref *r = &t->rows[i];
 		if (!r->completed && (r->agent || !cstr_eq(json_str(r->task, "state", ""), "TASK_UNREACHABLE")))
