@@ -41,20 +41,13 @@ static int cancel_releases(struct project *p, long long *out_count, struct err *
 	return project_ask_stored(p, false, e);
 }
 
-/* The last good release, if a later one has left something behind; otherwise 0. */
+/* The release that the leader offers, if one that has not succeeded has left something; else 0. */
 static int64_t release_to_restore(const struct project *p)
 {
-	yyjson_val *release;
-	int64_t good = 0;
-	size_t i, n;
-	yyjson_arr_foreach(releases_of(p), i, n, release) {
-		const bool is_good = release_state_in(release) == RELEASE_SUCCEEDED;
-		if (json_bool(release, "current", false))
-			return is_good ? 0 : good;
-		if (is_good && json_bool(release, "restorable", false))
-			good = json_int(release, "number", 0);
-	}
-	return 0;
+	yyjson_val *current = project_current(p);
+	return current && release_state_in(current) != RELEASE_SUCCEEDED
+		       ? json_int(answer_json(&p->stored), "rollbackTarget", 0)
+		       : 0;
 }
 
 static struct dom *deployments_of(struct project *p)
@@ -129,6 +122,6 @@ int compose_cmd_cancel(struct cli *c, struct err *e)
 	}
 	struct dom *order = project_order(&p);
 	dom_put_number(order, "restore", (double)release_to_restore(&p));
-	c->flags.force = true;
+	dom_put_bool(order, "force", true);
 	return project_release(&p, order, false, e);
 }

@@ -14,12 +14,7 @@
 
 static const char *running_commit(const struct project *p)
 {
-	yyjson_val *release;
-	size_t i, n;
-	yyjson_arr_foreach(json_at(answer_json(&p->stored), "releases"), i, n, release)
-		if (json_bool(release, "current", false))
-			return json_str(release, "commit", NULL);
-	return NULL;
+	return json_str(project_current(p), "commit", NULL);
 }
 
 /* Returns its exit status, or -1. */

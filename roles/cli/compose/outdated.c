@@ -94,14 +94,11 @@ static void use_login(struct arena *a, const char *config)
 struct dom *outdated_rows(struct project *p, const struct dom *logins)
 {
 	struct dom *asked = dom_new(&p->facts, DOM_MAP), *rows = dom_new(&p->facts, DOM_LIST);
-	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "releases")), release)
-		dom_each(dom_true(release, "current") ? dom_find(release, "services") : NULL,
-			 service) {
-			if (logins)
-				use_login(&p->facts,
-					  dom_text(dom_find(logins, service->key), "", ""));
-			dom_put(rows, NULL, row_of(p->cli, asked, service));
-		}
+	dom_each(dom_json_read(&p->facts, json_at(project_current(p), "services")), service) {
+		if (logins)
+			use_login(&p->facts, dom_text(dom_find(logins, service->key), "", ""));
+		dom_put(rows, NULL, row_of(p->cli, asked, service));
+	}
 	return rows;
 }
 

@@ -287,14 +287,25 @@ int project_open_stored(struct project *p, struct cli *c, bool with_variables, s
 	return project_require_stored(p, e);
 }
 
-yyjson_val *project_released(const struct project *p, const char *service)
+yyjson_val *project_current(const struct project *p)
 {
 	yyjson_val *release;
 	size_t i, n;
 	yyjson_arr_foreach(json_at(answer_json(&p->stored), "releases"), i, n, release)
 		if (json_bool(release, "current", false))
-			return yyjson_obj_get(json_at(release, "services"), service);
+			return release;
 	return NULL;
+}
+
+yyjson_val *project_running(const struct project *p)
+{
+	yyjson_val *current = project_current(p);
+	return yyjson_obj_size(json_at(current, "services")) > 0 ? current : NULL;
+}
+
+yyjson_val *project_released(const struct project *p, const char *service)
+{
+	return yyjson_obj_get(json_at(project_current(p), "services"), service);
 }
 
 int project_fetch(struct project *p, struct err *e)

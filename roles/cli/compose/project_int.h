@@ -56,7 +56,9 @@ int project_ask_stored(struct project *p, bool with_variables, struct err *e);
 int project_require_stored(const struct project *p, struct err *e);
 /* For commands that need only the name: project_open, and the two above. */
 int project_open_stored(struct project *p, struct cli *c, bool with_variables, struct err *e);
-/* The row of the service in the standing release, or NULL. */
+/* The standing release; the same only if it has services; the row of one of them. Or NULL. */
+yyjson_val *project_current(const struct project *p);
+yyjson_val *project_running(const struct project *p);
 yyjson_val *project_released(const struct project *p, const char *service);
 /* Fetches p->to.apps, also again. */
 int project_fetch(struct project *p, struct err *e);

@@ -365,13 +365,9 @@ static void note_way_back(struct project *p, const struct dom *order, int64_t nu
 		return;
 	}
 	const char *verb = p->names->first || number > 1 ? "rollback --force" : "down";
-	yyjson_val *release;
-	size_t i, n;
-	yyjson_arr_foreach(json_at(answer_json(&p->stored), "releases"), i, n, release)
-		if (json_bool(release, "restorable", false) &&
-		    release_state_in(release) == RELEASE_SUCCEEDED)
-			verb = arena_printf(&p->facts, "rollback --force %lld",
-					    (long long)json_int(release, "number", 0));
+	const long long good = json_int(answer_json(&p->stored), "lastGood", 0);
+	if (good != 0)
+		verb = arena_printf(&p->facts, "rollback --force %lld", good);
 	goes_on_note("release %lld continues; `%s releases` shows it, and `%s %s` undoes it",
 		     (long long)number, project_command(p), project_command(p), verb);
 }
@@ -558,7 +554,7 @@ int project_release(struct project *p, struct dom *order, bool only_checks, stru
 			     "this deploy token expires on %.10s; make a new one with `%s token "
 			     "create NAME`",
 			     expires, project_command(p));
-	dom_put_bool(order, "force", c->flags.force);
+	dom_put_bool(order, "force", c->flags.force || dom_true(order, "force"));
 	dom_put_number(order, "steadySeconds", (double)c->flags.steady_us / SEC);
 	if (c->flags.grace)
 		dom_put_number(order, "stopSeconds", strtod(c->flags.grace, NULL));

@@ -7,23 +7,13 @@
 #include "roles/cli/compose/operation.h"
 #include "roles/cli/progress.h"
 
-static bool has_services(const struct project *p)
-{
-	yyjson_val *release;
-	size_t i, n;
-	yyjson_arr_foreach(json_at(answer_json(&p->stored), "releases"), i, n, release)
-		if (json_bool(release, "current", false))
-			return yyjson_obj_size(json_at(release, "services")) > 0;
-	return false;
-}
-
 bool try_is_wanted(const struct project *p, const struct dom *order)
 {
 	const struct cli_flags *f = &p->cli->flags;
 	const bool is_push = dom_find(order, "inherited");
 	return f->try_now || f->compose.stop ||
 	       (is_push && !f->force && !f->dry_run &&
-		dom_true(p->compose.model, "x-dcos.trial.pushes") && has_services(p));
+		dom_true(p->compose.model, "x-dcos.trial.pushes") && project_running(p));
 }
 
 static void add_missing(struct dom *map, const struct dom *more)

@@ -6,24 +6,50 @@
 #include "roles/data/volume_names.h"
 #include "roles/node/access/host_needs.h"
 
-/* A project that is down still has its volumes. */
-static bool is_group_used(const struct release_plan *p)
+static bool has_apps(const struct release_plan *p)
 {
 	yyjson_val *row;
 	size_t i, n;
 	yyjson_arr_foreach(p->to.apps, i, n, row)
 		if (volume_is_within(json_str(row, "id", ""), p->to.group))
 			return true;
+	return false;
+}
+
+/* A project that was removed leaves its volumes. The map has their names as keys. */
+static struct dom *old_volumes(struct release_plan *p)
+{
+	struct dom *names = dom_new(&p->compose.arena, DOM_MAP);
+	yyjson_val *row;
+	size_t i, n;
 	yyjson_arr_foreach(p->to.volumes, i, n, row) {
 		const char *name = json_str(row, "name", "");
 		if (volume_is_within(name, p->to.group) && !cstr_eq(name, p->to.group) &&
 		    !volume_is_anchor(name) && !cstr_eq(json_str(row, "state", ""), "TRASH"))
-			return true;
+			dom_put_bool(names, name, true);
 	}
-	return false;
+	return names;
 }
 
-/* Whoever replaces a production key must learn if the clone would still get it. */
+void plan_name_old_volumes(struct release_plan *p)
+{
+	if (p->in->standing.head || has_apps(p))
+		return;
+	const struct dom *old = old_volumes(p);
+	dom_each(p->apps, app)
+		dom_each(dom_at(app, "container.volumes"), mount) {
+			const struct dom *found =
+				dom_find(old, dom_text(mount, "external.name", ""));
+			if (found)
+				compose_announce(
+					&p->compose,
+					"the volume %s exists already, so %s starts on the "
+					"data that is in it",
+					found->key, plan_service_in(app));
+		}
+}
+
+/* A user who replaces a production key must learn if the clone would still get it. */
 static void check_replaced(struct release_plan *p, const char *name)
 {
 	const struct dom *variable = dom_find(p->compose.variables, name);
@@ -94,11 +120,17 @@ static void check_vacant(struct release_plan *p, const char *original)
 			     "see `dcos-node help upgrades`",
 			     p->to.group);
 	else if (present ? !cstr_eq(present, original)
-			 : is_group_used(p) ||
+			 : has_apps(p) ||
 				   yyjson_obj_size(json_at(p->in->standing.head, "services")) > 0)
 		compose_fail(&p->compose, NULL,
 			     "the project %s exists, and is no clone of %s; choose another name",
 			     p->in->name, original);
+	else if (!present && old_volumes(p)->first)
+		compose_fail(&p->compose, NULL,
+			     "the project %s exists only as volumes (%s); choose another name, or "
+			     "remove each with `dcos volume remove %s`",
+			     p->in->name, plan_list_keys(p, old_volumes(p)),
+			     old_volumes(p)->first->key);
 }
 
 static bool has_value(const struct dom *t)

@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The tables below are the one declaration of these requests. They are no messages of proto/: a
+ * release stores its request as it was sent, absent differs from false and from null, `source` is
+ * free-form, and each member has its own limit and refusal.
+ */
 #include "roles/compose/release/order.h"
 
 #include "net/base/closest.h"
@@ -47,7 +52,7 @@ static const struct order_member of_release[] = {
 	{ "inherited",     SINGLE, is_object,       0,                      0,                  "an object" },
 	{ "variables",     MAP,    is_text_or_null, LIMIT_YAML_KEYS,        LIMIT_APP_SEALED_BYTES, "a map from names to a text or null" },
 	{ "edit",          MAP,    is_text,         LIMIT_APP_FILES,        LIMIT_YAML_BYTES,   "a map from paths to texts" },
-	COUNT("restore"), SWITCH("keepVariables"), COUNT("basedOn"),
+	COUNT("restore"), COUNT("restores"), SWITCH("keepVariables"), COUNT("basedOn"),
 	TEXT("cloneOf", LIMIT_APP_ID_BYTES), SWITCH("withData"), SWITCH("withVariables"),
 	SWITCH("sealed"), SWITCH("trial"), TEXT("override", LIMIT_YAML_BYTES),
 	COUNT("fromRelease"), TEXT("fromBackup", LIMIT_RELEASE_TEXT_BYTES), TEXT("fromStore", LIMIT_APP_ID_BYTES),
@@ -80,6 +85,7 @@ static const struct { const char *one; bool needs; const char *other; } pairs[] 
 	{ "basedOn",       true,  "edit" },
 	{ "resetDefaults", true,  "variables" },
 	{ "onlyImages",    true,  "edit" },
+	{ "restores",      true,  "restore" },
 	{ "keepVariables", true,  "restore" },
 	{ "restoreData",   true,  "restore" },
 	{ "before",        true,  "restoreData" },
@@ -234,27 +240,12 @@ int release_order_check(yyjson_val *order, enum release_kind *out_kind, struct e
 	return 0;
 }
 
-int release_order_check_pull(yyjson_val *order, struct err *e)
+int release_order_check_as(enum order_form form, yyjson_val *order, struct err *e)
 {
-	return check_members(of_pull, order, e);
-}
-
-int release_order_check_settings(yyjson_val *order, struct err *e)
-{
-	return check_members(of_settings, order, e);
-}
-
-int release_order_check_updates(yyjson_val *order, struct err *e)
-{
-	return check_members(of_updates, order, e);
-}
-
-int release_order_check_token(yyjson_val *order, struct err *e)
-{
-	return check_members(of_token, order, e);
-}
-
-int release_order_check_choices(yyjson_val *order, struct err *e)
-{
-	return check_members(of_choices, order, e);
+	static const struct order_member *const members[] = {
+		[ORDER_CHOICES] = of_choices,   [ORDER_PULL] = of_pull,
+		[ORDER_SETTINGS] = of_settings, [ORDER_TOKEN] = of_token,
+		[ORDER_UPDATES] = of_updates,
+	};
+	return check_members(members[form], order, e);
 }

@@ -6,10 +6,6 @@
 
 /* E_INVALID, E_TOOBIG. The files themselves are checked when they are loaded. */
 int release_order_check(yyjson_val *order, enum release_kind *out_kind, struct err *e);
-/* The same for {"name", "group", "pulled"}, with which `dcos compose pull` leaves digests. */
-int release_order_check_pull(yyjson_val *order, struct err *e);
-/* The same for {"name", "expiresSeconds", "allow"}, which asks for a deploy token. */
-int release_order_check_token(yyjson_val *order, struct err *e);
-int release_order_check_settings(yyjson_val *order, struct err *e);
-int release_order_check_updates(yyjson_val *order, struct err *e);
-int release_order_check_choices(yyjson_val *order, struct err *e);
+/* The same for the smaller requests about a project. */
+enum order_form { ORDER_CHOICES, ORDER_PULL, ORDER_SETTINGS, ORDER_TOKEN, ORDER_UPDATES };
+int release_order_check_as(enum order_form form, yyjson_val *order, struct err *e);

@@ -258,6 +258,9 @@ void release_plan_order(struct release_plan *p, yyjson_val *dry_run, yyjson_val 
 		plan_check_shared_files(p);
 	else if (yyjson_arr_size(p->changes) > 0 && !plan_asks(p, "restoreData"))
 		plan_warn_of_data(p);
+	else if (!plan_asks(p, "restoreData"))
+		plan_offer_further_back(p);
+	plan_name_old_volumes(p);
 	written_check(p);
 	plan_check_shipped(p);
 	plan_warn_of_differences(p);

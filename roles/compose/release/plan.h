@@ -38,6 +38,7 @@ struct release_input {
 	yyjson_val *standing_source; /* for new files; else it may be NULL */
 	const struct dom *pending;   /* earlier releases, from overlap_find; or NULL */
 	int64_t last_good;           /* the number of the newest release that has succeeded */
+	int64_t further_back;        /* the number of project_record_rollback_target, or 0 */
 	const struct dom *points;    /* of earlier releases, oldest first (points.h); or NULL */
 	const struct dom *point;     /* its own: only an id, until a plan was recorded; or NULL */
 };

@@ -24,8 +24,9 @@ bool plan_touches(const struct release_plan *p, const char *id, const char *fiel
 const char *plan_list_keys(struct release_plan *p, const struct dom *map);
 
 /* clone.c */
-void plan_aim(struct release_plan *p);           /* sets the target's clone and domains */
-void plan_confine_proof(struct release_plan *p); /* after the definitions */
+void plan_aim(struct release_plan *p);              /* sets the target's clone and domains */
+void plan_confine_proof(struct release_plan *p);    /* after the definitions */
+void plan_name_old_volumes(struct release_plan *p); /* on which a new project would start */
 /* The operation that copies the original's volumes, or NULL. */
 struct dom *plan_data_copy(struct release_plan *p);
 
@@ -53,6 +54,7 @@ void plan_check_inherited_domains(struct release_plan *p);
 /* restore.c */
 void plan_define_restored(struct release_plan *p);
 void plan_warn_of_data(struct release_plan *p);
+void plan_offer_further_back(struct release_plan *p); /* for a rollback that changes nothing */
 /* Whether a rollback changes more than variables. */
 bool plan_returns_code(const struct release_plan *p);
 /* Whether the app is the old version of a step that a rollback has skipped. Warns if so. */

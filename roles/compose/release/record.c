@@ -139,6 +139,11 @@ static bool has_changed(const struct release *release)
 	return has_result(release) && release->changed;
 }
 
+struct release *project_record_last_good(const struct project_record *record)
+{
+	return newest(record, INT64_MAX, is_good);
+}
+
 /*
  * After a failure that is the last good release. Otherwise it is the last good one before the
  * release that brought today's services. A rollback counts as the release that it has restored.
@@ -146,7 +151,7 @@ static bool has_changed(const struct release *release)
 static struct release *previous(const struct project_record *record, const struct release *last)
 {
 	if (!last || last->state != RELEASE_SUCCEEDED)
-		return newest(record, INT64_MAX, is_good);
+		return project_record_last_good(record);
 	const struct release *origin = newest(record, INT64_MAX, has_changed);
 	int64_t before = project_record_number(origin);
 	while (origin && origin->restores != 0) {

@@ -122,9 +122,10 @@ struct release *project_record_find(const struct project_record *record, int64_t
 struct release *project_record_standing(const struct project_record *record);
 struct release *project_record_standing_before(const struct project_record *record, int64_t number);
 struct release *project_record_first_pending(const struct project_record *record);
-/* The release to which a rollback returns if the user names none. */
+struct release *project_record_last_good(const struct project_record *record);
+/* The release to which a rollback returns if the user names none. After a failure it may run already. */
 struct release *project_record_previous(const struct project_record *record);
-/* The one to offer to a person: the last good release that differs from what runs. */
+/* The last good release that differs from what runs. Messages offer it by its number. */
 struct release *project_record_rollback_target(const struct project_record *record);
 
 /* "dcos compose -p NAME", with --group if the project needs that. */

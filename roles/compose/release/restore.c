@@ -220,6 +220,17 @@ void plan_warn_of_data(struct release_plan *p)
 		note_passwords(p, app);
 }
 
+void plan_offer_further_back(struct release_plan *p)
+{
+	const long long further = p->in->further_back;
+	if (json_int(p->in->order, "restore", 0) == 0 && further != 0 &&
+	    further != number_of(&p->in->restored))
+		compose_warn(&p->compose, NULL,
+			     "the failed release is undone already; `dcos compose rollback %lld` "
+			     "goes further back",
+			     further);
+}
+
 /* It is unclear whether such a change is what the user wants undone, or is itself a way back. */
 static void check_choice(struct release_plan *p)
 {

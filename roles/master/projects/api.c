@@ -228,6 +228,7 @@ static void project_get(struct http_req *r)
 	jw_str(&w, "id", id);
 	jw_str(&w, "name", record->name);
 	jw_int(&w, "current", project_record_number(project_record_standing(record)));
+	jw_int(&w, "lastGood", project_record_number(project_record_last_good(record)));
 	jw_int(&w, "rollbackTarget", project_record_number(project_record_rollback_target(record)));
 	jw_bool(&w, "strict", record->guards.is_strict);
 	jw_bool(&w, "maintenance", dom_true(record->settings, "maintenance"));
@@ -310,11 +311,17 @@ static void release_get(struct http_req *r)
 static int choose_restored(const struct project_record *record, struct release_request *request,
 			   struct err *e)
 {
-	long long number = (long long)json_int(yyjson_doc_get_root(request->body), "restore", 0);
+	yyjson_val *order = yyjson_doc_get_root(request->body);
+	long long number = (long long)json_int(order, "restore", 0);
 	const struct release *release = !record       ? NULL
 					: number != 0 ? project_record_find(record, number)
 						      : project_record_previous(record);
 	request->restores = project_record_number(release);
+	if (json_int(order, "restores", request->restores) != request->restores)
+		return err_set(e, E_CONFLICT,
+			       "the releases of %s have changed since this rollback was planned; "
+			       "begin it again",
+			       request->id);
 	if (project_record_can_restore(release) && !project_record_is_pending(release))
 		return 0;
 	const struct release *standing = project_record_standing(record);
@@ -497,7 +504,7 @@ static void pulls_post(struct http_req *r)
 	if (!serves(r, pulls_post))
 		return;
 	if (json_parse_request(r->body, &doc, &e) != 0 ||
-	    release_order_check_pull(yyjson_doc_get_root(doc), &e) != 0) {
+	    release_order_check_as(ORDER_PULL, yyjson_doc_get_root(doc), &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}
@@ -525,7 +532,7 @@ static void settings_post(struct http_req *r)
 	if (!serves(r, settings_post))
 		return;
 	if (json_parse_request(r->body, &doc, &e) != 0 ||
-	    release_order_check_settings(yyjson_doc_get_root(doc), &e) != 0) {
+	    release_order_check_as(ORDER_SETTINGS, yyjson_doc_get_root(doc), &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}

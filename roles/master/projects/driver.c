@@ -227,6 +227,7 @@ static int read_inputs(struct release_driver *d, const struct project_record *re
 	release_each(record, release)
 		if (release->state == RELEASE_SUCCEEDED)
 			d->in.last_good = release->number;
+	d->in.further_back = project_record_number(project_record_rollback_target(record));
 	char point_id[37];
 	rnd_uuid4(point_id);
 	points_read(&d->arena, record, own, point_id, &d->in);
@@ -705,7 +706,7 @@ static void admit(struct release_driver *d)
 		slot_save(s);
 }
 
-/* The request is planned anew with the answers. */
+/* Tries the new passwords in their databases, and then plans the request again with the results. */
 static void try_passwords(struct release_driver *d)
 {
 	const struct release_request request = { .req = take_request(d),

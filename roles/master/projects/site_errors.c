@@ -16,7 +16,7 @@ static void name_release(struct master *m, struct arena *a, struct problem *p)
 	p->cause = arena_printf(a, "%s; its project runs release %lld, of %.10s %.5s UTC", p->cause,
 				(long long)release->number, release->ended,
 				release->ended + strlen("YYYY-MM-DDT"));
-	const struct release *previous = project_record_previous(record);
+	const struct release *previous = project_record_rollback_target(record);
 	if (previous)
 		p->remedy = arena_printf(a,
 					 "%s; if that release is the cause, run `dcos compose -p "

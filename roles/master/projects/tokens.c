@@ -158,7 +158,7 @@ static void create_token(const struct token_call *c)
 	struct err e = { 0 };
 	yyjson_val *body;
 	if (json_parse_in(&r->arena, r->body, &body, &e) != 0 ||
-	    release_order_check_token(body, &e) != 0) {
+	    release_order_check_as(ORDER_TOKEN, body, &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}

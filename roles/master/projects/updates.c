@@ -573,7 +573,7 @@ static int change(struct project_slot *s, struct http_req *r, yyjson_val *body, 
 void updates_change(struct project_slot *s, struct http_req *r, yyjson_val *body)
 {
 	struct err e = { 0 };
-	if (release_order_check_updates(body, &e) != 0 || change(s, r, body, &e) != 0) {
+	if (release_order_check_as(ORDER_UPDATES, body, &e) != 0 || change(s, r, body, &e) != 0) {
 		http_reply_err(r, &e);
 		return;
 	}

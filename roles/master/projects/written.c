@@ -51,7 +51,7 @@ static int check_choices(struct project_slot *s, const char *service, const stru
 
 int written_choose(struct project_slot *s, yyjson_val *order, struct err *e)
 {
-	if (release_order_check_choices(order, e) != 0)
+	if (release_order_check_as(ORDER_CHOICES, order, e) != 0)
 		return e->code;
 	const char *service = arena_strdup(&s->arena, json_str(order, "service", ""));
 	const struct dom *given = dom_json_read(&s->arena, json_at(order, "choices"));

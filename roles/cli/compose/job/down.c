@@ -21,16 +21,13 @@ static int find_own_volumes(struct project *p, const project_Down *down, struct 
 	bool is_known = down->files || takes_all_volumes(p, down);
 	for (size_t i = 0; down->files && i < down->files->volumes_count; i++)
 		dom_put_text(out, NULL, down->files->volumes[i]);
-	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "releases")), release)
-		dom_each(!down->files && dom_true(release, "current")
-				 ? dom_find(release, "services")
-				 : NULL,
-			 service) {
-			is_known |= dom_find(service, "volumes") != NULL;
-			dom_each(dom_find(service, "volumes"), volume)
-				if (!p->named->first || dom_lists(p->named, service->key))
-					dom_put_text(out, NULL, volume->text);
-		}
+	yyjson_val *released = down->files ? NULL : json_at(project_current(p), "services");
+	dom_each(dom_json_read(&p->facts, released), service) {
+		is_known |= dom_find(service, "volumes") != NULL;
+		dom_each(dom_find(service, "volumes"), volume)
+			if (!p->named->first || dom_lists(p->named, service->key))
+				dom_put_text(out, NULL, volume->text);
+	}
 	if (is_known)
 		return 0;
 	return err_set(

@@ -33,18 +33,6 @@ struct update_trial {
 	struct dom *pins;       /* the images that have been tried */
 };
 
-/* NULL unless that release has services. */
-static yyjson_val *current_release(const struct project *p)
-{
-	yyjson_val *release;
-	size_t i, n;
-	yyjson_arr_foreach(json_at(answer_json(&p->stored), "releases"), i, n, release)
-		if (json_bool(release, "current", false) &&
-		    yyjson_obj_size(json_at(release, "services")) > 0)
-			return release;
-	return NULL;
-}
-
 static long long running_number(const struct update_trial *u)
 {
 	return (long long)json_int(u->running, "number", 0);
@@ -221,9 +209,8 @@ static bool check_original_unchanged(struct update_trial *u)
 /* An update of images keeps the commit and the numbers of instances. */
 static int complete_update(struct project *p, struct dom *order, struct err *e)
 {
-	dom_each(dom_json_read(&p->facts, json_at(answer_json(&p->stored), "releases")), release)
-		if (dom_true(release, "current"))
-			dom_put_text(order, "commit", dom_text(release, "commit", NULL));
+	dom_put_text(order, "commit",
+		     arena_strdup(&p->facts, json_str(project_current(p), "commit", NULL)));
 	dom_put_number(order, "basedOn", json_num(answer_json(&p->stored), "current", 0));
 	dom_put_bool(order, "noDeps", true);
 	dom_each(dom_find(order, "services"), service) {
@@ -424,7 +411,7 @@ int work_try(struct project_work *w, struct project *p, struct err *e)
 			   .steady_us = (int64_t)(SEC * dom_number(order, "steadySeconds",
 								   (double)STEADY_US / SEC)) },
 		.order = order,
-		.running = current_release(p),
+		.running = project_running(p),
 		.collations = dom_new(&p->facts, DOM_MAP),
 		.contents = dom_new(&p->facts, DOM_MAP),
 		.pins = dom_new(&p->facts, DOM_MAP),
