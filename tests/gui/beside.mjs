@@ -110,6 +110,42 @@ task(
 );
 
 task(
+	"a removed project's data is named to a copy and to a new project",
+	'projects/shop/previews',
+	async (hands) => {
+		dcos('compose', 'clone', 'shop', 'shop-staging', '--with-data');
+		dcos('compose', '-p', 'shop-staging', 'down', '--purge');
+		await hands.press('Copy to staging…');
+		await hands.press('Review…');
+		await hands.see(/an earlier project shop-staging has left volumes .*rows/);
+		await hands.press('Cancel');
+		await show(hands.page, 'new/file');
+		await hands.fill({
+			'Project name': 'shop-staging',
+			'compose.yaml': `services: {web: {image: "${BOX}", volumes: [rows:/rows]}}\nvolumes: {rows: }`,
+		});
+		await hands.press('Review…');
+		await hands.see(/rows exists already, so web starts on the data that is in it/);
+		await hands.page.screenshot({ path: `${WORK}/pictures/old-data.png` });
+		for (const name of ['rows', 'uploads'])
+			dcos('volume', 'remove', '--yes', `/shop-staging/${name}`);
+	},
+);
+
+task('a refusal of a release offers a button in place of --force', 'new/file', async (hands) => {
+	const app = { id: '/plain/web', cmd: 'sleep 1000', instances: 0 };
+	await hands.page.request.post(`${base}/service/marathon/v2/apps`, { data: app });
+	await hands.fill({ 'Project name': 'plain', 'compose.yaml': OTHER });
+	await hands.press('Review…');
+	await hands.see('is not of this project');
+	assert.doesNotMatch(await hands.page.getByRole('main').innerText(), /--force/);
+	await hands.press('“Go on anyway”');
+	await hands.confirm('Deploy');
+	await hands.released('plain');
+	dcos('compose', '-p', 'plain', 'down', '--purge');
+});
+
+task(
 	'a whole project is restored, and a live volume only on request',
 	'projects/shop/data',
 	async (hands) => {
@@ -199,8 +235,20 @@ with open(sys.argv[1], "r+b") as f:
 			.waitFor({ state: 'attached' });
 		await hands.press('Restore');
 		await hands.see(/app\.db.*is damaged/);
+		assert.doesNotMatch(await hands.page.getByRole('dialog').innerText(), /--/);
+		await hands.page.screenshot({ path: `${WORK}/pictures/anyway.png` });
+		inWeb('echo later >/rows/app.db');
+		await hands.confirm('“Go on anyway”');
+		assert.equal(inWeb('head -c 6 /rows/app.db'), 'SQLite');
 	},
 );
+
+task('the plan of a protection names no flag', 'projects/shop/data', async (hands) => {
+	await hands.press('Protect…');
+	await hands.see('with the option below');
+	await hands.field('Let the copy take over by itself, losing the newest writes').check();
+	await hands.see(/the copy takes over after \d+ seconds/);
+});
 
 task('a database in a container gets a volume by a button', 'projects/shop', async (hands) => {
 	execFileSync(
@@ -262,6 +310,90 @@ task('a tenant reads its whole refusal, and is deleted', 'users/tenants', async 
 	await hands.see('No tenants yet');
 });
 
+task("a tenant's example and package are in its own group", 'users', async (hands) => {
+	const { page } = hands;
+	dcos('security', 'org', 'users', 'create', 'dora', '--password', 'secret-dora');
+	dcos('security', 'tenant', 'create', '/dora', 'dora');
+	await Promise.all([page.waitForEvent('load'), hands.press('Log out')]);
+	await hands.logIn('dora', 'secret-dora');
+	const isOffered = (id) =>
+		page.waitForFunction((is) => [...document.forms[0].elements].some((f) => f.value === is), id);
+	await show(page, 'services/create?example=yes');
+	await isOffered('/dora/hello');
+	await show(page, 'catalog/postgresql');
+	await isOffered('/dora/postgresql');
+});
+
+task("a job's next run stays current without a task", 'jobs', async ({ page, see }) => {
+	const at = `${base}/service/metronome/v1/jobs`;
+	const schedule = (cron) => ({ data: { id: 'yearly', cron, timezone: 'Asia/Tokyo' } });
+	await page.request.post(at, {
+		data: { id: 'rare', run: { cmd: 'true', cpus: 0.1, mem: 32, disk: 0 } },
+	});
+	await page.request.post(`${at}/rare/schedules`, schedule('0 12 1 3 *'));
+	await show(page, 'jobs/detail/rare');
+	await see('Next run');
+	const next = page.getByText('Next run').locator('+ dd');
+	const before = await next.innerText();
+	await page.request.put(`${at}/rare/schedules/yearly`, schedule('0 12 1 9 *'));
+	await wait('the time changes', async () => (await next.innerText()) !== before);
+});
+
+task('a refused folder shows no files of the one before', 'tasks', async ({ page, row }) => {
+	const [{ id }] = JSON.parse(dcos('task', 'shop', '--json'));
+	await show(page, `tasks/${id}/files`);
+	await row(/stdout/);
+	await show(page, `tasks/${id}/files/typo`);
+	await page.getByRole('alert').waitFor();
+	assert.equal(await page.getByRole('row', { name: /stdout/ }).count(), 0);
+});
+
+task('a restore point is marked in the trash', 'volumes', async ({ page, row }) => {
+	execFileSync('dcos', ['compose', 'up', '-d', '--yes', '--save-data', '--force-recreate'], {
+		cwd: `${WORK}/shop`,
+		stdio: 'pipe',
+	});
+	await page.reload();
+	await row(/rows restore point/);
+});
+
+task('the recovery file is offered although the first backup fails', 'backups', async (hands) => {
+	const failure = { json: { done: true, error: 'the disk is full' } };
+	await hands.page.route('**/volumes/operations', (route) =>
+		route.request().postDataJSON()?.type === 'BACKUP_CREATE'
+			? route.fulfill(failure)
+			: route.continue(),
+	);
+	await hands.press('Schedule backups…');
+	await hands.fill({ 'Copy off site': `${WORK}/second-site` });
+	await hands.press('Save');
+	await hands.see('the disk is full');
+	await hands.press('Done');
+	await hands.see('Keep the recovery file');
+});
+
+task('a new password is confirmed, also with a second factor', 'users', async (hands) => {
+	dcos('security', 'org', 'users', 'create', 'emil', '--password', 'secret-emil');
+	await Promise.all([hands.page.waitForEvent('load'), hands.press('Log out')]);
+	await hands.logIn('emil', 'secret-emil');
+	await hands.press('Second factor');
+	const key = await hands.page.getByRole('dialog').locator('pre').innerText();
+	const code = execFileSync('oathtool', ['--totp', '-b', key], { encoding: 'utf8' }).trim();
+	await hands.fill({ 'Your password': 'secret-emil', Code: code });
+	await hands.press('Turn on');
+	await hands.see('Logins now need a code');
+	await hands.confirm('Done');
+	await hands.press('emil');
+	await hands.fill({
+		'Current password': 'secret-emil',
+		'New password': 'other-emil',
+		'Repeat new password': 'other-emil',
+	});
+	await hands.press('Change password');
+	await hands.page.getByRole('dialog', { name: 'Log in' }).waitFor();
+	await hands.see('Password changed');
+});
+
 task('an ended login asks once', 'users', async (hands) => {
 	const { page } = hands;
 	dcos('security', 'org', 'users', 'create', 'carl', '--password', 'secret-carl');
@@ -291,11 +423,16 @@ task(
 		await page.getByLabel('Remove the server permanently').check();
 		await hands.see('Its trash does not move');
 		await hands.confirm('Cancel');
-		node(
-			'down',
-			'--node',
-			await nameOf(volumes().find((v) => v.name === '/shop/rows' && v.state === 'READY')),
-		);
+		const rows = volumes().find((v) => v.name === '/shop/rows' && v.state === 'READY');
+		const constraints = [['hostname', 'CLUSTER', rows.node]];
+		const data = { id: '/near', cmd: 'sleep 1000', cpus: 0.1, mem: 32, constraints };
+		await page.request.post(`${base}/service/marathon/v2/apps`, { data });
+		await wait('it runs', () => JSON.parse(dcos('marathon', 'app', 'show', '/near')).tasksRunning);
+		node('down', '--node', await nameOf(rows));
+		await show(page, 'services');
+		const countdown = page.getByText(/replaced on another server in \d+ s/);
+		const first = await countdown.innerText();
+		await wait('it counts down', async () => (await countdown.innerText()) !== first);
 		await wait('it is unreachable', () => volumes().some((v) => v.state === 'UNREACHABLE'), 120);
 		await show(page, 'services/detail/%2Fshop%2Fweb');
 		await hands.see(/rows on .*: size unknown/);

@@ -12,7 +12,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import fs from 'node:fs';
-import { finish, show, wait, dcos, base } from './journey.mjs';
+import { finish, show, wait, dcos, node, base } from './journey.mjs';
 import { task } from './owner.mjs';
 
 const { BOX, WORK } = process.env;
@@ -38,7 +38,7 @@ async function must(p, script) {
 }
 
 /* The service runs $START, and serves its volume. */
-const file = (p, { word = 'one', site = '', begin = 'true', top = '' } = {}) => `${top}
+const file = (p, { word = 'one', site = '', begin = 'true', top = '', mount = '' } = {}) => `${top}
 services:
   web:
     image: ${BOX.replace('box', `${p}/box`)}
@@ -46,7 +46,7 @@ services:
     stop_signal: SIGKILL
     restart: always
     environment: [WORD=${word}, KEY]
-    volumes: [data:/data]
+    volumes: [data:/data, ${mount}]
     x-dcos: {domain: "${site}${p}.test:80", edge: {ACME: false}}
 volumes: {data: }
 `;
@@ -153,19 +153,23 @@ const editOnPage = (hands, p, change, tries) =>
 		if (tries) await hands.see(/^Trial (passed|failed|not judged)/m);
 	});
 
+async function together(all) {
+	for (const end of await Promise.allSettled(all)) if (end.reason) throw end.reason;
+}
+
 /*
  * A situation has a `setUp` beyond the plain project, and its `doors`. Afterwards `runs` must be what
  * the service prints, `ok` what a door with an exit status says, and `items` the leader's, as "KIND SUBJECT".
- * With `shared`, one project serves all doors in turn, as they change nothing.
+ * With `shared`, one project serves all doors in turn, as they change nothing. Otherwise `strike`
+ * happens once, after each door has its project.
  */
-function situation(title, name, { setUp, doors, runs, ok = true, items = [], shared }) {
+function situation(title, name, { setUp, doors, runs, ok = true, items = [], shared, strike }) {
 	task(title, 'projects', async (hands) => {
 		const prepare = async (p) => {
 			await create(p);
 			await setUp?.(p);
 		};
 		async function enter([door, open], p = `${name}-${door}`) {
-			if (!shared) await prepare(p);
 			const mark = await markOf(p);
 			const result = await open(p, hands);
 			const found = await standing(p);
@@ -192,8 +196,9 @@ function situation(title, name, { setUp, doors, runs, ok = true, items = [], sha
 				await prepare(name);
 				for (const door of all) await enter(door, name);
 			} else {
-				const ends = await Promise.allSettled(all.map((door) => enter(door)));
-				for (const end of ends) if (end.reason) throw end.reason;
+				await together(all.map(([door]) => prepare(`${name}-${door}`)));
+				await strike?.();
+				await together(all.map((door) => enter(door)));
 			}
 		} finally {
 			// The weekly proof takes only ten projects.
@@ -217,22 +222,42 @@ const leaving = (script, before = () => {}) => ({
 
 situation('a release', 'plain', { doors: editing({ word: 'two' }), runs: 'two paid' });
 
-const moved = { word: 'two', site: 'new-' };
+/* A folder may be another application's, unlike an edit. */
+const uploading = (change, fields = {}) => ({
+	...editing(change, '--yes', '-o yes'),
+	page: (p, hands) =>
+		onPage(hands, `projects/${p}/files/upload`, async (say) => {
+			write(p, change);
+			await hands.page.locator('#folder').setInputFiles(`${WORK}/${p}`);
+			await hands.see('Using the folder as of');
+			await hands.fill(fields);
+			await hands.press('Review…');
+			await say('Deploy');
+		}),
+});
+
 situation('a release that loses a domain', 'domain', {
-	doors: {
-		...editing(moved, '--yes', '-o yes'),
-		// A folder may be another application's, unlike an edit.
-		page: (p, hands) =>
-			onPage(hands, `projects/${p}/files/upload`, async (say) => {
-				write(p, moved);
-				await hands.page.locator('#folder').setInputFiles(`${WORK}/${p}`);
-				await hands.see('Using the folder as of');
-				await hands.press('Review…');
-				await say('Deploy');
-			}),
-	},
+	doors: uploading({ word: 'two', site: 'new-' }),
 	runs: 'two paid',
 	items: ['site P.test'],
+});
+
+situation('a release that loses a variable', 'shell', {
+	setUp: (p) => must(p, 'KEY=old dcos compose up -d'),
+	doors: uploading({ word: 'two' }),
+	runs: 'two paid',
+	items: ['key KEY'],
+});
+
+situation('a release that loses an edit', 'edit', {
+	async setUp(name) {
+		const body = JSON.stringify({ name, edit: { 'compose.yaml': file(name, { word: 'edited' }) } });
+		await fetch(`${base}/dcos/v1/compose/releases`, { method: 'POST', headers, body });
+		assert.equal(await standing(name), 'edited paid');
+	},
+	doors: uploading({ word: 'two' }),
+	runs: 'two paid',
+	items: ['work web'],
 });
 
 situation('a change of variables', 'key', {
@@ -268,6 +293,50 @@ situation('a rollback from a release that crashes in a loop', 'back', {
 	runs: 'one paid',
 });
 
+const UNDONE =
+	/the failed release is undone already; .*rollback (to release )?1.* goes further back/;
+const afterAnUndoneRelease = async (p) => {
+	write(p, { word: 'two' });
+	await must(p, 'dcos compose up -d');
+	write(p, { word: 'three', begin: 'false' });
+	assert.match((await run(p, 'dcos compose up -d')).said, /was rolled back/);
+};
+situation('a rollback after a release that was rolled back', 'undone', {
+	shared: true,
+	setUp: afterAnUndoneRelease,
+	doors: {
+		async command(p) {
+			const result = await run(p, 'dcos compose rollback');
+			assert.match(result.said, UNDONE);
+			return result;
+		},
+		page: (p, hands) =>
+			onPage(hands, `projects/${p}`, async (say) => {
+				await hands.press('Roll back…');
+				await hands.see('to release 2?');
+				await hands.see(UNDONE);
+				await hands.page.screenshot({ path: `${WORK}/pictures/undone.png` });
+				await say('Roll back');
+			}),
+	},
+	runs: 'two paid',
+});
+
+situation('a rollback that goes further back, as advised', 'further', {
+	setUp: afterAnUndoneRelease,
+	doors: {
+		command: async (p) => run(p, /`(.*)` goes/.exec(await must(p, 'dcos compose rollback'))[1]),
+		page: (p, hands) =>
+			onPage(hands, `projects/${p}`, async (say) => {
+				await hands.press('Roll back…');
+				await hands.press('a rollback to release 1');
+				await hands.see('to release 1?');
+				await say('Roll back');
+			}),
+	},
+	runs: 'one paid',
+});
+
 const TRIED = 'x-dcos: {trial: {pushes: true}}';
 const TRY = 'dcos compose up -d --try';
 const failing = { word: 'two', begin: 'test ! -e /data/order', top: TRIED };
@@ -292,6 +361,17 @@ situation('a trial that passes', 'passes', {
 	doors: { ...editing(passing, '--try'), ...leaving(TRY, (p) => write(p, passing)) },
 	runs: 'two paid',
 	items: ['passed trial'],
+});
+
+const onServer = (p) => ({ top: TRIED, mount: `${WORK}/paths/${p}:/photos` });
+const leavingOut = (door) => (p, hands) =>
+	editing({ ...onServer(p), word: 'two' }, '--try')[door](p, hands);
+situation('a trial that would leave a place of data out', 'place', {
+	setUp: (p) => (write(p, onServer(p)), must(p, 'git commit -qam Photos; dcos compose up -d')),
+	doors: Object.fromEntries(['command', 'push', 'page'].map((door) => [door, leavingOut(door)])),
+	runs: 'one paid',
+	ok: false,
+	items: ['not judged trial'],
 });
 
 const NEWER_CODE = /That data is of release 1\b/;
@@ -319,28 +399,46 @@ situation('a restore of a backup that older code has written', 'older', {
 	runs: 'one paid',
 });
 
-const PROVE = 'dcos backup prove /proof';
+const proving = (name, cause) => ({
+	async command(p) {
+		const result = await run(p, `dcos backup prove /${p}`);
+		assert.match(result.said, cause);
+		return result;
+	},
+	killed: leaving(`dcos backup prove /${name}`).killed,
+	page: (p, hands) =>
+		onPage(hands, 'backups', async (say) => {
+			await hands.press('Prove now…');
+			await hands.field('Project').selectOption(`/${p}`);
+			await say('Prove');
+			await standing(p);
+			await hands.see(cause);
+		}),
+});
+const inDatabase = (sql) =>
+	`python3 -c "import sqlite3; sqlite3.connect('app.db').executescript('${sql}')"`;
+const FILL = inDatabase('CREATE TABLE t (x); INSERT INTO t VALUES (zeroblob(100000))');
+const SAVE = 'dcos compose cp app.db web:/data/app.db; dcos backup create';
+
+situation('a proof of an empty backup', 'empty', {
+	shared: true,
+	setUp: (p) =>
+		must(p, `${FILL}; ${SAVE}; dcos backup prove /${p}; ${inDatabase('DELETE FROM t')}; ${SAVE}`),
+	doors: proving('empty', /has lost most of its rows/),
+	runs: 'one paid',
+	ok: false,
+	items: ['failed /P'],
+});
+
 situation('a proof of a damaged database', 'proof', {
 	shared: true,
 	setUp: (p) =>
 		must(
 			p,
-			`python3 -c "import sqlite3; sqlite3.connect('app.db').executescript(
-				'CREATE TABLE t (x); INSERT INTO t VALUES (zeroblob(100000))')"
-			printf %8192s | tr ' ' x | dd of=app.db bs=4096 seek=1 conv=notrunc
-			dcos compose cp app.db web:/data/app.db; dcos backup create`,
+			`${FILL}; printf %8192s | tr ' ' x | dd of=app.db bs=4096 seek=1 conv=notrunc; ${SAVE}`,
 		),
 	doors: {
-		command: (p) => run(p, PROVE),
-		killed: leaving(PROVE).killed,
-		page: (p, hands) =>
-			onPage(hands, 'backups', async (say) => {
-				await hands.press('Prove now…');
-				await hands.field('Project').selectOption(`/${p}`);
-				await say('Prove');
-				await standing(p);
-				await hands.see(/is damaged/);
-			}),
+		...proving('proof', /is damaged/),
 		async timer(p) {
 			const mark = await markOf(p);
 			await fetch(`${base}/kv/v1/keys/dcos/proofs/weekly`, { method: 'PUT', headers, body: '0' });
@@ -405,20 +503,31 @@ situation('a new schedule whose repository fails its test', 'schedule', {
 	ok: false,
 });
 
+const takingDown = {
+	command: (p) => run(p, 'dcos compose down'),
+	page: (p, hands) =>
+		onPage(hands, `projects/${p}/settings`, async (say) => {
+			await hands.press('Take down…');
+			await hands.see('This removes 1 service.');
+			await say('Take down');
+		}),
+};
 situation('`down` of a service with a domain from a flag', 'down', {
 	setUp: (p) => must(p, `dcos compose up -d --yes --domain web=www.${p}.test`),
-	doors: {
-		command: (p) => run(p, 'dcos compose down'),
-		...leaving('dcos compose down'),
-		page: (p, hands) =>
-			onPage(hands, `projects/${p}/settings`, async (say) => {
-				await hands.press('Take down…');
-				await hands.see('This removes 1 service.');
-				await say('Take down');
-			}),
-	},
+	doors: { ...takingDown, ...leaving('dcos compose down') },
 	runs: 'down',
 	items: ['kept /P/data', 'removed /P/web', 'site /P/web'],
+});
+
+/* The only server stays away, so this is the last situation. */
+situation('`down` while the server is silent', 'silent', {
+	async strike() {
+		node('down', '--node', 'a1');
+		await wait('it is missed', () => dcos('volume', 'list', '--json').includes('UNREACHABLE'), 120);
+	},
+	doors: takingDown,
+	runs: 'down',
+	items: ['kept /P/data', 'removed /P/web'],
 });
 
 await finish();

@@ -307,10 +307,10 @@ task('a broken change says why', 'projects/shop/files', async (hands) => {
 	await see(/typo.*No such file/);
 	await look('overview-failed');
 	await hands.press('Roll back…');
-	await see('Return shop to release 1?'); /* 4 runs again, and has restored 2 */
-	await see(
-		`The failed release ${number} is undone already, and release ${number - 1} runs again.`,
-	);
+	await see(`Return shop to release ${number - 1}?`);
+	await see('the failed release is undone already');
+	await hands.press('a rollback to release 1'); /* 4 runs again, and has restored 2 */
+	await see('Return shop to release 1?');
 	await see('Update web');
 	await look('rollback-dialog');
 	await hands.confirm('Cancel');

@@ -292,12 +292,12 @@ task(
 		inWeb('echo kept >/uploads/photo');
 		await press('Protect…');
 		await see('down until “Switch to the copy…”');
-		await see('with --failover');
+		await see('with the option below');
 		await confirm('Protect');
 		await see('You switch to the copy');
 		await look('data-files');
 		await choose('More actions for uploads', 'Change protection…');
-		await field('Let the copy take over by itself, losing the newest writes (--failover)').check();
+		await field('Let the copy take over by itself, losing the newest writes').check();
 		await see(/the copy takes over after \d+ seconds/);
 		await look('failover-dialog');
 		await confirm('Protect');

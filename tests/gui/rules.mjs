@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The page's rules for commands in messages and for the release of a log line, without a browser. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 
 const read = (name, encoding) => fs.readFileSync(`roles/master/page/ui/${name}.js`, encoding);
 const load = (name) => import(`data:text/javascript;base64,${read(name, 'base64')}`);
-const { TASKS, partsOf, renamed } = await load('ways');
+const { ADVICE, TASKS, partsOf, renamed } = await load('ways');
 const { releaseOf } = await load('project/spans');
 
-const shown = (message, project) =>
-	partsOf(message, project)
-		.map(({ text, isCode, way }) =>
-			way ? `[${text}](${way.at.join(' ')})` : isCode ? `<${text}>` : text,
+const shown = (message, project, offers) =>
+	partsOf(message, project, offers)
+		.map(({ text, isCode, way, press }) =>
+			press ? `{${text}}` : way ? `[${text}](${way.at.join(' ')})` : isCode ? `<${text}>` : text,
 		)
 		.join('');
 
@@ -32,6 +33,25 @@ for (const [message, project, expected] of [
 	['cut at `dcos compose down', '/shop', 'cut at `dcos compose down'],
 ])
 	assert.equal(shown(message, project), expected);
+
+const offers = { force() {}, restore() {} };
+// prettier-ignore
+for (const [message, expected = message] of [
+	['choose another backup with --backup, or add --force to restore', 'choose another backup, or press {“Go on anyway”} to restore'],
+	['`dcos compose rollback 3` goes further back', '{a rollback to release 3} goes further back'],
+	['`dcos compose -p blog rollback 3`', '[a rollback to release 3](projects blog releases 3)'],
+	['run `dcos compose up --force`', 'run <dcos compose up --force>'],
+	['deploy its files with --force-recreate, or add --without-log'],
+])
+	assert.equal(shown(message, '/shop', offers), expected);
+
+/* Advice that the cluster has reworded would show its flag again. */
+const source = execFileSync('sh', ['-c', "find roles -name '*.c' -exec grep -h '\"' {} +"], {
+	maxBuffer: 2 ** 28,
+})
+	.toString()
+	.replace(/"\n\s*"/g, '');
+for (const [advice] of ADVICE) assert.ok(source.includes(advice), `no message says "${advice}"`);
 
 // prettier-ignore
 for (const [text, expected = text] of [

@@ -277,15 +277,19 @@ function Locked({ change }) {
 }
 
 /* A question with one way to say yes. run() may fail: its error is shown, and the dialog stays. unready: yes cannot be said yet.
- * stays: success does not close it, because its owner shows a result. progress: what the cluster says of its work. */
+ * stays: success does not close it, because its owner shows a result. progress: what the cluster says of its work.
+ * The error's `offers` (see ways.js) run in place of run(). */
 export function Ask({ title, text, yes, danger, run, close, children, fields, unready, stays, progress }) {
-	const change = useChange(run, stays ? () => {} : close, { quiet: true });       /* run() reports its success */
+	const chosen = useRef();
+	const change = useChange((...given) => (chosen.current ?? run)(...given), stays ? () => {} : close, { quiet: true });       /* run() reports its success */
+	const submit = (e, offer) => { chosen.current = offer; change.submit(e); };
+	const offers = Object.fromEntries(Object.entries(change.error?.offers ?? {}).map(([member, offer]) => [member, () => submit(undefined, offer)]));
 	return html`
 		<${PageDialog} title=${title} onClose=${close}>
-			<form onSubmit=${change.submit}>
+			<form onSubmit=${submit}>
 				${text && html`<p>${text}</p>`}
 				<div inert=${change.busy}>${children}</div>
-				${change.error && html`<${Problem} error=${change.error} />`}
+				${change.error && html`<${Problem} error=${change.error} offers=${offers} />`}
 				${progress ? html`<p role="status"><${Words} text=${progress} /></p>` : html`<${Waiting} change=${change} />`}
 				<div class="buttons">
 					<button type="button" onClick=${close} autofocus=${danger}>Cancel</button>
@@ -295,11 +299,11 @@ export function Ask({ title, text, yes, danger, run, close, children, fields, un
 		<//>`;
 }
 
-export function Problem({ error }) {
+export function Problem({ error, offers }) {
 	const box = useRef();
 	useEffect(() => box.current.scrollIntoView({ block: 'nearest' }), [error]);       /* forms are long */
 	return html`
-		<div ref=${box} class="problem" role="alert"><${Words} text=${error.message} />
+		<div ref=${box} class="problem" role="alert"><${Words} text=${error.message} offers=${offers} />
 			${error.fields?.length > 0 && html`<ul>${error.fields.map(f => html`<li>${f.path && f.path !== '/' && html`<code>${f.path}</code> `}<${Words} text=${f.text} /></li>`)}</ul>`}
 			${error.note && html`<p>${error.note}</p>`}
 		</div>`;
@@ -436,11 +440,11 @@ export function Later({ load, ...props }) {
 		: state.Content ? html`<${state.Content} ...${props} />` : html`<p class="quiet">Loading…</p>`;
 }
 
-export const Loaded = ({ from, children }) => {
-	if (from.value !== undefined) return html`${from.error && html`<${Problem} error=${from.error} />`}${children(from.value)}`;
+export const Loaded = ({ from, offers, children }) => {
+	if (from.value !== undefined) return html`${from.error && html`<${Problem} error=${from.error} offers=${offers} />`}${children(from.value)}`;
 	if (from.error?.status === 403)
 		return html`<${Empty} icon="secrets" title="No permission"><p><${Words} text=${from.error.message} /></p><//>`;
-	if (from.error) return html`<${Problem} error=${from.error} /><p><button onClick=${from.again}>Try again</button></p>`;
+	if (from.error) return html`<${Problem} error=${from.error} offers=${offers} /><p><button onClick=${from.again}>Try again</button></p>`;
 	return html`<p class="quiet" role="status">Loading…</p>`;
 };
 
@@ -462,9 +466,10 @@ function shownProject() {
 	return view === 'projects' && name ? '/' + name : undefined;
 }
 
-/* Text of the cluster. Its `commands` become links and buttons, where the page has a way for them. */
-export const Words = ({ text, project = shownProject() }) => partsOf(text ?? '', project)
-	.map(part => part.way ? html`<${Way} ...${part} />` : part.isCode ? html`<code>${part.text}</code>` : part.text);
+/* Text of the cluster. Its `commands` and flags become links and buttons, where the page has a way or one of `offers` for them. */
+export const Words = ({ text, offers, project = shownProject() }) => partsOf(text ?? '', project, offers)
+	.map(part => part.press ? html`<button type="button" class="plain way" onClick=${() => part.press()}>${part.text}</button>`
+		: part.way ? html`<${Way} ...${part} />` : part.isCode ? html`<code>${part.text}</code>` : part.text);
 
 /* The same where nothing can be pressed. */
 export const inWords = (text, project = shownProject()) => partsOf(text ?? '', project)

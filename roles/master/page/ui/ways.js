@@ -2,7 +2,8 @@
 /*
  * Where the page does each task. Ctrl-K offers these ways, and they replace the commands in the
  * cluster's messages, which are written for a terminal. remedies.js follows a way.
- * A commit can write parts of a message, so a way only opens a view or a question.
+ * A commit can write parts of a message, so a way only opens a view or a question. A flag becomes
+ * a button only in the refusal of a request that the user has just sent.
  */
 
 /**
@@ -15,9 +16,11 @@
  * @property {string} [also] further words by which Ctrl-K finds it
  * @property {string} [command] a pattern of what follows `dcos`; a * is a word, and $1 the first
  * @property {string} [said] its name in a sentence
+ * @property {string} [member] of a request that does the same, with $1 as its value
  */
 /** @typedef {Way & { at: string[], project?: string, word?: string }} Placed `at` has the parts of its address, `word` is $1 */
-/** @typedef {{ text: string, isCode?: boolean, way?: Placed }} Part */
+/** @typedef {{ text: string, isCode?: boolean, way?: Placed, press?: () => void }} Part */
+/** @typedef {Record<string, (word?: string) => void>} Offers by a member, what sends a request again with it */
 
 const ADMIN = 'administer the cluster';
 
@@ -61,7 +64,7 @@ export const TASKS = [
 const PLACES = [
 	{ command: 'compose ps',                      tab: 'overview',  name: 'Overview' },
 	{ command: 'compose rollback --with-data *(?: --before *)?', tab: 'updates', name: 'Restore points' },
-	{ command: 'compose rollback *',              tab: 'releases/$1', name: 'Release $1', said: 'a rollback to release $1' },
+	{ command: 'compose rollback *',              tab: 'releases/$1', name: 'Release $1', said: 'a rollback to release $1', member: 'restore' },
 	{ command: 'compose env unset *',             tab: 'variables', name: 'Remove', said: '“Remove” in the tab Variables' },
 	{ command: 'compose env set --env-file .env', tab: 'variables', name: 'Paste .env…' },
 	{ command: 'compose follow --retry',          tab: 'overview',  name: 'Try again' },
@@ -97,6 +100,36 @@ const PLACES = [
 	{ command: 'security org users grant * * *',  view: 'users/user/$1', name: 'Grant a permission…' },
 ];
 
+/** The flags that a refused request can be sent again with: their members and their buttons. @type {Record<string, string[]>} */
+const FLAGS = {
+	'--force': ['force', '“Go on anyway”'],
+	'--no-standby': ['no_standby', '“No second copy”'],
+	'--without-log': ['without_log', '“Restore without the log”'],
+};
+const FLAG = new RegExp(`(${Object.keys(FLAGS).join('|')})(?![\\w-])`);
+
+/** Advice that names a flag, and the page's words for it. tests/gui/rules.mjs finds each in the cluster's source. */
+// prettier-ignore
+export const ADVICE = [
+	['leave out --at, and ',                 ''],
+	[' backup with --backup',                ' backup'],
+	['with --failover,',                     'with the option below,'],
+	['as you gave --force',                  'as you chose'],
+	['you gave --no-standby',                'you chose none'],
+	['--abandon-volumes leaves',             '“Remove permanently…” under Servers leaves'],
+	['; --force would replace it',           ''],
+	['add --force if that answer',           'turn off “Strict releases” under Settings if that answer'],
+	['remove it with --remove-orphans',      'the review of “Deploy a change” offers to remove it'],
+	['add --profile',                        'under “Profiles”, add'],
+	['choose one with --profile',            'choose one under “Profiles”'],
+	['add --group)',                         'fill in “Parent group”)'],
+	[' (--domain)',                          ''],
+	['with --unsealed',                      'without the seal'],
+	['need --with-data',                     'need “Return the data too”'],
+	['add --partial, or give',               'give'],
+	['leave out --upgrade-postgres',         'untick “Convert the database”'],
+];
+
 /** Refusals and the notes of packages end in these commands, without backticks. */
 const BARE_COMMAND = /(?<=: )dcos security (?:secrets \w+|org users grant \S+ \S+) \S*\w/;
 
@@ -114,7 +147,7 @@ export function placed(way, project, word = '') {
 	const said = (way.said ?? `“${way.name}”`).replace('$1', name);
 	if (!at) return undefined;
 	return isOwn
-		? { ...way, said, project, at: ['projects', project.slice(1), ...at] }
+		? { ...way, said, project, word, at: ['projects', project.slice(1), ...at] }
 		: { ...way, said, at, word };
 }
 
@@ -129,16 +162,31 @@ function wayFor(command, project) {
 	return found && placed(found.way, id, found.pattern.exec(bare)?.[1]);
 }
 
+/** @type {(text: string, offers: Offers) => Part[]} */
+function partsOfProse(text, offers) {
+	const pieces = ADVICE.reduce((all, [flag, own]) => all.replaceAll(flag, own), text).split(FLAG);
+	/** @param {number} at */
+	const offerAt = (at) => (at % 2 ? offers[FLAGS[pieces[at]]?.[0]] : undefined);
+	return pieces.map((piece, at) =>
+		offerAt(at)
+			? { text: FLAGS[piece][1], press: offerAt(at) }
+			: { text: offerAt(at + 1) ? piece.replace(/\badd $/, 'press ') : piece },
+	);
+}
+
 /**
- * A message, split at its `commands`. A command that the page cannot replace stays.
- * @type {(message: string, project?: string) => Part[]} `project` is the id of the one that it is about
+ * A message, split at its `commands` and flags. Those that the page cannot replace stay.
+ * @type {(message: string, project?: string, offers?: Offers) => Part[]} `project` is the id of the one that it is about
  */
-export function partsOf(message, project) {
+export function partsOf(message, project, offers = {}) {
 	const texts = message.replace(BARE_COMMAND, '`$&`').split('`');
 	if (texts.length % 2 === 0) texts.push(texts.splice(-2).join('`')); // a backtick without a partner
-	return texts.map((text, i) => {
-		const way = i % 2 ? wayFor(text, project) : undefined;
-		return way ? { text: way.said ?? way.name, way } : { text, isCode: i % 2 === 1 };
+	return texts.flatMap((text, i) => {
+		if (i % 2 === 0) return partsOfProse(text, offers);
+		const way = wayFor(text, project);
+		if (!way) return { text, isCode: true };
+		const offer = way.member && way.project === project && offers[way.member];
+		return { text: way.said ?? way.name, ...(offer ? { press: () => offer(way.word) } : { way }) };
 	});
 }
 

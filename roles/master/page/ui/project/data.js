@@ -12,10 +12,10 @@ import { Earlier } from './earlier.js';
 import { COMPOSE, getIfAny, useVolumes } from './model.js';
 import { OwnBackups } from './ownbackups.js';
 
-/** @typedef {{ name: string, place: string, backup: boolean, whyNoBackup?: string, trial: boolean, restorePoint: boolean, allData: boolean }} Place */
+/** @typedef {{ name: string, place: string, backup: boolean, whyNoBackup?: string, trial: boolean, restorePoint: boolean }} Place */
 
 const POLL_MS = 10000;
-const UNCOVERED = { backup: false, trial: false, restorePoint: false, allData: false };
+const UNCOVERED = { backup: false, trial: false, restorePoint: false };
 /** @type {Record<string, string>} */
 const KINDS = {
 	volume: 'A volume of the project',
@@ -47,13 +47,7 @@ const COLUMNS = [
 			html`${coverage(p.backup)}${p.whyNoBackup && html`<p class="hint">${inWords(p.whyNoBackup)}</p>`}`,
 	},
 	{ name: 'Trials and proofs', cell: (p) => coverage(p.trial) },
-	{
-		name: 'Restore points',
-		cell: (p) =>
-			p.allData && !p.restorePoint
-				? html`<${State} of=${['wait', 'Only after a trial, or with --all-data']} />`
-				: coverage(p.restorePoint),
-	},
+	{ name: 'Restore points', cell: (p) => coverage(p.restorePoint) },
 ];
 
 /** @param {import('./model.js').TabProps} props */

@@ -15,7 +15,8 @@ import { isProject, shownName } from '../names.js';
 /** @typedef {{ key: string, field?: string, before?: unknown, after?: unknown }} Field */
 /** @typedef {{ id: string, service: string, change: keyof typeof VERBS, fields: Field[] }} Change */
 /** @typedef {{ refused: boolean, notes: Note[], changes: Change[], restarts: string[], pauses: string[], read: string[], listed: string[] }} Plan */
-/** @typedef {{ id: string, plan: Plan, request: Record<string, unknown> }} Planned */
+/** @typedef {{ id: string, plan: Plan, restores?: number, request: Record<string, unknown> }} Planned */
+/** @typedef {import('../ways.js').Offers} Offers */
 
 const RELEASES = `${COMPOSE}/releases`;
 const VERBS = { create: 'Create', update: 'Update', remove: 'Remove' };
@@ -50,16 +51,17 @@ async function deploy(request) {
 /** A note also has paths of containers and servers, which look like volumes. @param {string} message */
 const withVolumeNames = (message) =>
 	renamed(message, (id, before) =>
-		before.endsWith('volume ') || (before === 'the data in ' && isProject(groupOf(id)))
+		before.endsWith('volume ') ||
+		((before === 'the data in ' || id.endsWith('.discarded')) && isProject(groupOf(id)))
 			? shownName(id)
 			: id,
 	);
 
-/** @param {Note} note */
-const noteLine = ({ level, message, file, line }) => html`
+/** @type {(note: Note, offers?: Offers) => unknown} */
+const noteLine = ({ level, message, file, line }, offers) => html`
 	<p class=${{ error: 'problem', warning: 'hint' }[level] ?? 'quiet'} role=${level === 'error' ? 'alert' : null}>
 		${level === 'warning' && html`<b>Warning: </b>`}
-		${level !== 'info' && file && `${file}, line ${line}: `}<${Words} text=${withVolumeNames(message)} /></p>`;
+		${level !== 'info' && file && `${file}, line ${line}: `}<${Words} text=${withVolumeNames(message)} offers=${offers} /></p>`;
 
 /** A mounted file that holds a password is among the secrets instead. @param {Field} field */
 const isFileText = ({ key, field = key }) => /^files\[.*\]\.text$/.test(field);
@@ -88,9 +90,11 @@ function differences(fields) {
 		${fields.filter(isFileText).map((f) => html`<div><code>${fieldName(f)}</code></div><${Diff} before=${f.before ?? ''} after=${f.after ?? ''} />`)}`;
 }
 
-/** @param {{ plan: Plan, kept?: Change[], isRollback?: boolean }} props */
-function Changes({ plan, kept = [], isRollback }) {
-	if (plan.refused) return plan.notes.filter((n) => n.level !== 'info').map(noteLine);
+/** @param {{ plan: Plan, kept?: Change[], isRollback?: boolean, offers?: Offers }} props */
+function Changes({ plan, kept = [], isRollback, offers }) {
+	const notes = (isInfo = false) =>
+		plan.notes.filter((n) => (n.level === 'info') === isInfo).map((n) => noteLine(n, offers));
+	if (plan.refused) return notes();
 	/** @param {Change} change */
 	const line = ({ id, service, change, fields }) => html`<li>${VERBS[change]} <b>${service}</b>
 		<span class="quiet"> ${[...new Set(fields.map(fieldName))].join(', ')}</span>
@@ -100,8 +104,6 @@ function Changes({ plan, kept = [], isRollback }) {
 		...plan.changes.filter((c) => !kept.includes(c)).map(line),
 		...plan.restarts.map((service) => html`<li>Restart <b>${service}</b></li>`),
 	];
-	const notes = (isInfo = false) =>
-		plan.notes.filter((n) => (n.level === 'info') === isInfo).map(noteLine);
 	return html`${notes()}${lines.length > 0 ? html`<ul class="plan">${lines}</ul>` : html`<p>No service changes.</p>`}${notes(true)}`;
 }
 
@@ -152,50 +154,42 @@ export async function review(request, done) {
 	const planned = await dryRun(request);
 	const errors = planned.plan.notes.filter((n) => n.level === 'error');
 	if (planned.plan.refused)
-		throw new Error(errors.map((n) => withVolumeNames(n.message)).join('. '));
+		throw Object.assign(new Error(errors.map((n) => withVolumeNames(n.message)).join('. ')), {
+			offers: { force: () => review({ ...request, force: true }, done) },
+		});
 	openDialog(Review, { ...planned, done });
 }
 
-/** @type {(releases: import('./model.js').Release[], target: number) => unknown} */
-function undoneNote(releases, target) {
-	const newest = releases.at(-1);
-	const running = releases.find((r) => r.current);
-	if (newest?.state !== 'rolled-back' || !running || running.number === target) return null;
-	return html`<p class="hint">The failed release ${newest.number} is undone already, and release ${running.number} runs again. This goes further back.</p>`;
-}
-
-/** Without a number, to the last good release that differs. @param {{ project: import('./model.js').Named, number?: number, before?: number, yes?: string, close: () => void }} props */
-export function Rollback({ project, number = 0, before, yes = 'Roll back', close }) {
+/** Without a number, the leader chooses the release. @param {{ project: import('./model.js').Named, number?: number, before?: number, yes?: string, close: () => void }} props */
+export function Rollback({ project, number: named = 0, before, yes = 'Roll back', close }) {
+	const [number, setNumber] = useState(named);
 	const [variables, setVariables] = useState('usual');
 	const keepVariables = variables === 'usual' ? undefined : variables === 'keep';
 	const [withData, setWithData] = useState(Boolean(before));
 	const restoreData = withData || undefined;
 	const request = {
 		...addressOf(project),
+		restore: number,
 		force: true,
 		keepVariables,
 		restoreData,
 		allData: restoreData,
+		before: withData ? before : undefined,
 	};
+	const asked = JSON.stringify(request);
 	const planned = useLoad(async () => {
-		const { releases = [], rollbackTarget } = (await loadRecord(project.id)) ?? {};
-		const target = number || rollbackTarget;
-		if (!target) throw new Error('There is no earlier good release.');
-		return {
-			...(await dryRun({ ...request, restore: target, before: withData ? before : undefined })),
-			note: number ? null : undoneNote(releases, target),
-			hasPoint: releases.some((r) => r.point?.of === target),
-		};
-	}, [variables, withData]);
-	const restore = planned.value?.restores ?? number;
+		const [answer, record] = await Promise.all([dryRun(request), loadRecord(project.id)]);
+		const hasPoint = record?.releases?.some((r) => r.point?.of === answer.restores);
+		return { ...answer, hasPoint, asked };
+	}, [asked]);
+	const { restores = number, plan } = planned.value ?? {};
 	return html`
-		<${Ask} title="Return ${project.id.slice(1)} to ${restore ? `release ${restore}` : 'an earlier release'}?" yes=${yes} close=${close}
-			unready=${(planned.value?.plan.refused ?? true) || planned.value.request.restoreData !== restoreData || planned.value.request.keepVariables !== keepVariables} run=${() => deploy({ ...planned.value.request, restore, before: planned.value?.plan.before })}
+		<${Ask} title="Return ${project.id.slice(1)} to ${restores ? `release ${restores}` : 'an earlier release'}?" yes=${yes} close=${close}
+			unready=${planned.value?.asked !== asked || plan.refused} run=${() => deploy({ ...planned.value.request, restores, before: plan.before })}
 			text="Images and files return together, as a new release. Data in volumes ${withData ? 'and its passwords return too' : 'stays as it is'}.">
-			${planned.value?.note}
 			<${Choice} label="Variables" at="variables" value=${variables} options=${VARIABLES} onInput=${setVariables} />
 			${(withData || planned.value?.hasPoint) && html`<${Check} label="Return the data too, and lose what was written since" value=${withData} onInput=${setWithData} />`}
-			<${Loaded} from=${planned}>${(/** @type {Planned} */ { plan }) => html`<${Changes} plan=${plan} isRollback />`}<//>
+			<${Loaded} from=${planned}>${() => html`<${Changes} plan=${plan} isRollback offers=${{ restore: (word = '') => setNumber(Number(word)) }} />`}<//>
 		<//>`;
 }
 
@@ -205,20 +199,22 @@ export function Rollback({ project, number = 0, before, yes = 'Roll back', close
  */
 export function ReleaseForm({ plan, done, shown, buttons, unchanged, children }) {
 	const [{ busy, refused, error }, set] = useState({});
-	/** @param {Event} event */
-	async function submit(event) {
-		event.preventDefault();
+	/** @type {(event?: Event, ask?: () => Promise<Planned>) => Promise<void>} */
+	async function submit(event, ask = plan) {
+		event?.preventDefault();
 		set({ busy: true });
 		try {
-			const planned = await plan();
+			const planned = await ask();
 			set({ refused: planned.plan.refused && planned.plan });
 			if (!planned.plan.refused) openDialog(Review, { ...planned, done, children: shown });
 		} catch (cause) {
 			set({ error: cause });
 		}
 	}
+	const force = () =>
+		submit(undefined, async () => dryRun({ ...(await plan()).request, force: true }));
 	return html`<form onSubmit=${submit}>${children}
-		${refused && html`<${Changes} plan=${refused} />`}${error && html`<${Problem} error=${error} />`}
+		${refused && html`<${Changes} plan=${refused} offers=${{ force }} />`}${error && html`<${Problem} error=${error} />`}
 		<div class="buttons">${buttons}<button class="primary" disabled=${busy || unchanged}>Review…</button></div></form>`;
 }
 

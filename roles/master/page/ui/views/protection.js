@@ -52,16 +52,22 @@ const LOSSES = {
 /** A question whose answer runs an operation, and shows how far that is. @param {{ operation: () => object, children?: unknown }} props */
 export function Operate({ operation, children, ...question }) {
 	const [progress, setProgress] = useState('');
-	async function run() {
+	/** @param {object} request */
+	async function run(request) {
 		try {
-			const { lines = ['Done'], warnings } = await finish(operation(), setProgress);
+			const { lines = ['Done'], warnings } = await finish(request, setProgress);
 			toast(reworded(lines.slice(warnings ? -1 : -2).join('\n')), warnings ? 'wait' : 'good');
+		} catch (/** @type {any} */ error) {
+			const again = (member = '') => [member, () => run({ ...request, [member]: true })];
+			throw Object.assign(error, {
+				offers: Object.fromEntries(['force', 'without_log'].map(again)),
+			});
 		} finally {
 			setProgress('');
 			refresh();
 		}
 	}
-	return html`<${Ask} ...${question} run=${run} progress=${progress}>${children}<//>`;
+	return html`<${Ask} ...${question} run=${() => run(operation())} progress=${progress}>${children}<//>`;
 }
 
 /** An indented line has a title, or continues the line before it. @param {string} line */
@@ -73,14 +79,17 @@ function plannedLine(line) {
 }
 
 /** The same after the cluster's own account of what would happen. @param {{ operation: object, more?: (method?: string) => unknown }} props */
-function Planned({ operation, more, ...question }) {
+function Planned({ operation: asked, more, ...question }) {
+	const [added, add] = useState({});
+	const operation = { ...asked, ...added };
+	const offers = { no_standby: () => add({ no_standby: true }) };
 	const key = JSON.stringify(operation);
 	const plan = useLoad(
 		async () => ({ key, ...(await finish({ ...operation, dry_run: true })) }),
 		[key],
 	);
 	return html`<${Operate} ...${question} operation=${() => operation} unready=${plan.value?.key !== key}>
-		<${Loaded} from=${plan}>${() => html`<div class="planned">${plan.value.lines?.map(withNames).map(plannedLine)}</div>`}<//>${plan.value && more?.(plan.value.method)}<//>`;
+		<${Loaded} from=${plan} offers=${offers}>${() => html`<div class="planned">${plan.value.lines?.map(withNames).map(plannedLine)}</div>`}<//>${plan.value && more?.(plan.value.method)}<//>`;
 }
 
 /** @param {Props} props */
@@ -89,7 +98,7 @@ function Protect({ volume, close }) {
 	/** PostgreSQL's standby takes over by itself anyway. @param {string} [method] */
 	const more = (method) =>
 		method !== 'postgres' &&
-		html`<${Check} label="Let the copy take over by itself, losing the newest writes (--failover)" ...${bind('failover')} />`;
+		html`<${Check} label="Let the copy take over by itself, losing the newest writes" ...${bind('failover')} />`;
 	return html`<${Planned} title="Protect ${shownName(volume.name)}?" yes="Protect" close=${close} operation=${{ type: 'PROTECT', volume: volume.id, failover: failover || undefined }} more=${more} />`;
 }
 
