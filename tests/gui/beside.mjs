@@ -117,7 +117,7 @@ task(
 		dcos('compose', '-p', 'shop-staging', 'down', '--purge');
 		await hands.press('Copy to staging…');
 		await hands.press('Review…');
-		await hands.see(/an earlier project shop-staging has left volumes .*rows/);
+		await hands.see(/shop-staging exists only as volumes .*rows/);
 		await hands.press('Cancel');
 		await show(hands.page, 'new/file');
 		await hands.fill({

@@ -99,7 +99,8 @@ function Settings({ schedule, servers, another, close }) {
 	/* A new store is empty, and a backup tests the repository. */
 	const now = typed.now ?? (!schedule || store !== `${node}:${directory}` || outdatesFile);
 	const [progress, setProgress] = useState('');
-	const [failure, setFailure] = useState('');
+	/* It has the `end` of the saved form, as a reloaded schedule no longer tells what has changed. */
+	const [failure, setFailure] = useState(null);
 	function end() {
 		close();
 		if (outdatesFile) openDialog(RecoveryFile);
@@ -122,13 +123,13 @@ function Settings({ schedule, servers, another, close }) {
 			end();
 		} catch (/** @type {any} */ error) {
 			if (!wanted()) throw error;
-			setFailure(error.said ?? error.message);
+			setFailure({ said: error.said ?? error.message, end });
 		} finally {
 			refresh();
 		}
 	}
 	if (failure)
-		return html`<${Tell} title="The schedule is saved" close=${end}><p>Backups now go to ${placeName(store)}.</p>${failureOf(failure)}<//>`;
+		return html`<${Tell} title="The schedule is saved" close=${failure.end}><p>Backups now go to ${placeName(store)}.</p>${failureOf(failure.said)}<//>`;
 	const byName = [...servers].sort((a, b) => byText(a[1], b[1]));
 	const credentials = html`<${Field} label="Its credentials" ...${bind('credentials')} lines
 		placeholder=${schedule?.restic && 'Unchanged'} hint="Lines of NAME=VALUE. Shift-Enter adds one." />`;
