@@ -311,6 +311,7 @@ task('a broken change says why', 'projects/shop/files', async (hands) => {
 	await see('the failed release is undone already');
 	await hands.press('a rollback to release 1'); /* 4 runs again, and has restored 2 */
 	await see('Return shop to release 1?');
+	await see('which “Stay as they are today” would keep');
 	await see('Update web');
 	await look('rollback-dialog');
 	await hands.confirm('Cancel');

@@ -126,6 +126,10 @@ export const ADVICE = [
 	[' (--domain)',                          ''],
 	['with --unsealed',                      'without the seal'],
 	['need --with-data',                     'need “Return the data too”'],
+	['which --code-only would',              'which “Stay as they are today” would'],
+	['name by --domain',                     'name under Domains as'],
+	['service by --domain',                  'service as'],
+	['because --domain has',                 'because the tab Domains has'],
 	['add --partial, or give',               'give'],
 	['leave out --upgrade-postgres',         'untick “Convert the database”'],
 ];
