@@ -40,6 +40,8 @@ test_a_backup_of_layout_2_comes_back_with_its_images() {
 	start_from "$WORK/layout-2"
 	dcos backup restore --yes --store "a1:$WORK/layout-2"
 	all_is_back /shop/web /shop/pages index.html 'a page'
+	dcos backup files shop pages --store "a1:$WORK/layout-2" | grep index.html
+	dcos backup get shop pages/index.html - --store "a1:$WORK/layout-2" | grep -x 'a page'
 }
 
 test_a_repository_comes_back_with_a_recovery_file_written_by_hand() {
@@ -48,6 +50,7 @@ test_a_repository_comes_back_with_a_recovery_file_written_by_hand() {
 	start_from "$WORK/recovery"
 	dcos backup recover --yes "$WORK/recovery"
 	all_is_back /shop/web /shop/pages page late
+	dcos backup get shop pages/page - --store off-site | grep -x late
 }
 
 run_tests
