@@ -49,6 +49,22 @@ step_mistake() {
 	no_request_failed
 }
 
+# The buyer goes on ordering meanwhile.
+step_small_things() {
+	shop_sql() { dcos compose exec -T db psql -U postgres -qAt -v ON_ERROR_STOP=1 "$@"; }
+	shop_sql -c 'CREATE TABLE prices AS SELECT 42 cents' </dev/null
+	dcos backup schedule shop --cron '0 * * * *' --now
+	shop_sql -c 'DROP TABLE prices' </dev/null
+	dcos backup dump shop --table prices | shop_sql
+	[ "$(shop_sql -c 'TABLE prices' </dev/null)" = 42 ]
+	dcos backup files shop data/shop | grep PG_VERSION
+	dcos backup get shop data/shop/PG_VERSION - | grep -x '[0-9]*'
+	dcos backup schedule shop --pause
+	all_is_well
+	no_request_failed
+	pager_is_silent
+}
+
 returned_copy() { dcos volume list --json | jq -er 'map(select(.state == "UNKNOWN"))[0].id'; }
 
 # Starts a second database on the copy, as one would to fetch the missing orders.
