@@ -317,7 +317,7 @@ static void choose_backups(struct guard_order *o)
 	const bool are_needed = is_chosen(o, "backups") || is_chosen(o, "off-site") ||
 				is_chosen(o, "proofs") || is_chosen(o, "wal");
 	choose(o, "backups", f->backup_store || f->passphrase_file || (proposed && are_needed));
-	choose(o, "proofs", is_chosen(o, "proofs") && !has(row_named(o, "proofs"), "state", "on"));
+	choose(o, "proofs", is_chosen(o, "proofs") && has(row_named(o, "proofs"), "state", "off"));
 	if (!proposed || !is_chosen(o, "backups"))
 		return;
 	if (!f->backup_store)

@@ -246,6 +246,11 @@ bool guarding_wal_is_pending(const struct project_record *record)
 	       (int64_t)dom_number(record->settings, "wal.release", -1) != standing_number(record);
 }
 
+int64_t guarding_wal_pause_s(size_t looks)
+{
+	return look_after_s[MIN(looks, ARRAY_LEN(look_after_s) - 1)];
+}
+
 int64_t guarding_wal_due_s(const struct project_record *record)
 {
 	const size_t looks = (size_t)dom_number(record->settings, "wal.looks", 0);
@@ -254,7 +259,7 @@ int64_t guarding_wal_due_s(const struct project_record *record)
 	if (guarding_wal_is_pending(record))
 		return 0;
 	return (int64_t)dom_number(record->settings, "wal.checked", 0) +
-	       look_after_s[MIN(looks, ARRAY_LEN(look_after_s) - 1)];
+	       guarding_wal_pause_s(looks);
 }
 
 void guarding_note_wal(struct project_record *record, const struct dom *result, int64_t now_s)

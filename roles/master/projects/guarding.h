@@ -41,6 +41,9 @@ void guarding_add_notice(const struct master *m, struct problem_list *l,
 /* Adds a notice for each project whose restore points do not fit. */
 void guarding_find_problems(struct master *m, struct problem_list *l);
 
+#define GUARDING_WAL_JOB_US (4 * HOUR)
+/* The time until the next look, after so many since a change. */
+int64_t guarding_wal_pause_s(size_t looks);
 /* When the job `wal` should look for unprotected databases, in Unix seconds; or INT64_MAX. */
 int64_t guarding_wal_due_s(const struct project_record *record);
 bool guarding_wal_is_pending(const struct project_record *record);

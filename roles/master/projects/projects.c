@@ -8,6 +8,7 @@
 #include "roles/master/projects/judging.h"
 #include "roles/master/projects/maintenance.h"
 #include "roles/master/projects/older.h"
+#include "roles/master/projects/package_wal.h"
 #include "roles/master/projects/project_ops.h"
 #include "roles/master/projects/projects_int.h"
 #include "roles/master/projects/release_claims.h"
@@ -131,6 +132,7 @@ struct projects *projects_new(struct master *m)
 	}
 	ps->operations = project_ops_new(m);
 	ps->updates = updates_new(ps);
+	ps->package_wal = package_wal_new(m);
 	ps->verdicts = judging_new(m);
 	if (identity_derive(&m->node, IDENTITY_CLUSTER, "projects", ps->key, &ps->trouble) != 0)
 		LOG(ERROR, "no release can be read or stored", "reason=%s", ps->trouble.text);
@@ -143,6 +145,7 @@ void projects_lead(struct projects *ps, bool leads)
 	if (!ps)
 		return;
 	project_ops_lead(ps->operations, leads);
+	package_wal_lead(ps->package_wal, leads);
 	if (leads) {
 		older_projects_convert(ps);
 		maintenance_publish_all(ps);
@@ -167,6 +170,7 @@ void projects_free(struct projects *ps)
 		return;
 	projects_lead(ps, false);
 	updates_free(ps->updates);
+	package_wal_free(ps->package_wal);
 	project_ops_free(ps->operations);
 	verdicts_free(ps->verdicts);
 	map_fini(&ps->slots);

@@ -47,6 +47,7 @@ struct projects {
 	struct loop_timer resume;
 	struct project_ops *operations;
 	struct project_updates *updates;
+	struct package_wal *package_wal;
 	struct verdicts *verdicts;
 	/* Called for a slot that is stored and has a pending release. */
 	void (*on_turn)(struct project_slot *slot);

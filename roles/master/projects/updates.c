@@ -22,7 +22,6 @@
 #define LOOK_EVERY_US (10 * SEC)
 #define SETTLE_US     (20 * SEC) /* for agents to find a new leader */
 #define SHORT_JOB_US  (10 * MINUTE)
-#define WAL_JOB_US    (4 * HOUR)
 #define FOREIGN_US    (6 * HOUR) /* for a trial's copy that a client has made itself */
 #define CHECKS_MAX    8
 
@@ -245,7 +244,7 @@ static void start_job(struct update_watch *w, enum update_job_kind kind, const c
 				  .timeout_us = SHORT_JOB_US,
 				  .done = watch_on_schemas },
 		[JOB_WAL] = { .wanted.type = project_Operation_Type_WAL,
-			      .timeout_us = WAL_JOB_US,
+			      .timeout_us = GUARDING_WAL_JOB_US,
 			      .done = watch_on_wal },
 	};
 	AUTO_ARENA struct arena a = ARENA_INIT;

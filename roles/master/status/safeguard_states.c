@@ -6,10 +6,13 @@
 #include "roles/data/proofs.h"
 #include "roles/master/iam/table.h"
 #include "roles/master/kv/table.h"
+#include "roles/master/marathon/definition/ids.h"
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/mesos/volumes.h"
 #include "roles/master/projects/data_places.h"
 #include "roles/master/projects/guarding.h"
+#include "roles/master/projects/package_wal.h"
+#include "roles/master/projects/projects.h"
 #include "roles/master/status/missing_programs.h"
 #include "roles/master/storage/summary.h"
 
@@ -21,6 +24,7 @@ struct guard_survey {
 	struct safeguard_choices choices;
 	const struct project_record **projects;
 	struct volume_list volumes;
+	struct volume_list packages; /* of the catalogue's databases that belong to no project */
 	struct map by_project;
 	volume_Overview backups;
 	size_t servers;
@@ -71,6 +75,12 @@ static void name_left_out(const struct guard_survey *s, const struct project_rec
 		return;
 	lacks(t, "%s: it leaves out %s", p->id, names);
 	t->command = "dcos-node help compose-data";
+}
+
+static void lacks_project(const volume_Volume *v, struct guard_tally *t)
+{
+	lacks(t, "%s belongs to no project", v->users[0]);
+	t->command = t->command ? t->command : "dcos-node help packages-databases";
 }
 
 /* ---- programs ---- */
@@ -149,6 +159,9 @@ static void find_proofs(const struct guard_survey *s, struct guard_tally *t)
 	}
 	count(t, s->backups.schedule && store_read(s->master->store, &txn, &e) == 0 &&
 			 table_get(txn, s->arena, PROOFS_KEY_WEEKLY, &item, &e) == 0);
+	volume_each(&s->packages, v)
+		if (t->on > 0)
+			lacks_project(v, t);
 }
 
 /* ---- projects ---- */
@@ -176,6 +189,22 @@ static void judge_saved_log(const volume_Volume *v, struct guard_tally *t)
 	}
 }
 
+/* `wal` is what the last look for databases has found. */
+static void judge_volume_wal(const struct guard_survey *s, const volume_Volume *v,
+			     const struct dom *wal, struct guard_tally *t)
+{
+	const struct dom *left = dom_find(dom_find(wal, "left"), v->name);
+	if (select_is_database(v)) {
+		judge_saved_log(v, t);
+	} else if (left) {
+		lacks(t, "%s: %s", v->name, left->text);
+	} else if (dom_lists(dom_find(wal, "done"), v->id)) {
+		lacks(t, "%s was unprotected", v->name);
+		t->command = arena_printf(s->arena, "dcos volume protect --no-standby %s",
+					  remedy_word(s->arena, v->name));
+	}
+}
+
 static void judge_wal(const struct guard_survey *s, const struct project_record *p,
 		      struct guard_tally *t)
 {
@@ -191,20 +220,9 @@ static void judge_wal(const struct guard_survey *s, const struct project_record 
 	}
 	if (dom_find(wal, "error"))
 		lacks(t, "%s: %s", p->id, dom_text(wal, "error", ""));
-	volume_each(volumes_of(s, p), v) {
-		const struct dom *left = dom_find(dom_find(wal, "left"), v->name);
-		if (!summary_is_of_project(v, p->id))
-			continue;
-		if (select_is_database(v)) {
-			judge_saved_log(v, t);
-		} else if (left) {
-			lacks(t, "%s: %s", v->name, left->text);
-		} else if (dom_lists(dom_find(wal, "done"), v->id)) {
-			lacks(t, "%s was unprotected", v->name);
-			t->command = arena_printf(s->arena, "dcos volume protect --no-standby %s",
-						  remedy_word(s->arena, v->name));
-		}
-	}
+	volume_each(volumes_of(s, p), v)
+		if (summary_is_of_project(v, p->id))
+			judge_volume_wal(s, v, wal, t);
 	t->on += t->off == off;
 }
 
@@ -250,6 +268,29 @@ static void find_for_projects(const struct guard_survey *s, struct guard_tally *
 		lacks(t, "no backups are scheduled");
 	else if (!s->projects[0])
 		count(t, holds);
+}
+
+static void find_wal(const struct guard_survey *s, struct guard_tally *t)
+{
+	find_for_projects(s, t);
+	if (!s->backups.schedule || !safeguards_hold(&s->choices, t->id, NULL))
+		return;
+	const struct dom *wal = package_wal_found(s->master, s->arena);
+	t->is_starting |= !wal;
+	volume_each(&s->packages, v)
+		if (dom_find(wal, "error") && !select_is_database(v))
+			lacks(t, "%s: %s", v->name, dom_text(wal, "error", ""));
+		else
+			judge_volume_wal(s, v, wal, t);
+}
+
+/* A saved WAL has any time to return to. */
+static void find_points(const struct guard_survey *s, struct guard_tally *t)
+{
+	find_for_projects(s, t);
+	volume_each(&s->packages, v)
+		if (t->on > 0 && !select_is_database(v))
+			lacks_project(v, t);
 }
 
 static void find_auto_updates(const struct guard_survey *s, struct guard_tally *t)
@@ -335,8 +376,8 @@ static void (*const finders[GUARD_COUNT])(const struct guard_survey *s, struct g
 	[GUARD_BACKUPS] = find_backups,
 	[GUARD_OFF_SITE] = find_off_site,
 	[GUARD_PROOFS] = find_proofs,
-	[GUARD_WAL] = find_for_projects,
-	[GUARD_POINTS] = find_for_projects,
+	[GUARD_WAL] = find_wal,
+	[GUARD_POINTS] = find_points,
 	[GUARD_STRICT] = find_for_projects,
 	[GUARD_PROBE] = find_for_projects,
 	[GUARD_ALERTS] = find_receivers,
@@ -392,6 +433,21 @@ static void count_server(void *arg, const struct agent_standing *agent)
 		s->first_server = agent->host;
 }
 
+static struct volume_list list_lone_packages(const struct guard_survey *s)
+{
+	struct volume_list found = { 0 };
+	dom_each(package_wal_databases(s->master, s->arena), id) {
+		const char *group = path_parent(s->arena, id->text);
+		if (projects_record(s->master->projects, group, s->arena))
+			continue;
+		volume_each(&s->volumes, v)
+			if (select_is_live(v) && !v->standby_of && v->users_count > 0 &&
+			    cstr_eq(v->users[0], id->text))
+				(void)select_add(s->arena, &found, v);
+	}
+	return found;
+}
+
 void safeguard_states_write(struct master *m, struct alerts *al, struct http_req *r,
 			    struct buf *out)
 {
@@ -406,6 +462,7 @@ void safeguard_states_write(struct master *m, struct alerts *al, struct http_req
 				  .backups = summary_backups(m, &a) };
 	struct jw w = jw_start(out);
 	s.by_project = summary_by_project(&s.volumes, &a);
+	s.packages = list_lone_packages(&s);
 	mesos_each_standing(m->mesos, count_server, &s);
 	const struct str wanted = http_query(r, "store");
 	const char *proposed =

@@ -114,6 +114,8 @@ static int dispatch(struct project_work *w, struct err *e)
 		return work_prove(w, e);
 	if (o->type == project_Operation_Type_RECOVERY)
 		return work_recover(w, e);
+	if (o->type == project_Operation_Type_WAL && !o->name)
+		return saved_wal_of_packages(w, e);
 	if (project_open_at(&p, w->cli, o->group, o->name, e) != 0)
 		return e->code;
 	if (o->type == project_Operation_Type_TRIAL)
