@@ -138,12 +138,19 @@ int verdicts_print(struct cli *c, const char *project, struct err *e)
 		return err_set(e, E_NOTFOUND,
 			       "%s has no services; `dcos compose ls` lists the projects", project);
 	struct table *t = table_new("<SERVICE|<VERDICT|<EVIDENCE");
+	bool may_have_site = false; /* only instances that serve list theirs */
 	dom_each(rows, row) {
+		may_have_site |=
+			dom_first(dom_find(row, "sites")) || !verdicts_row_is(row, "working");
 		table_add(t, (const char *[]){ row->key, dom_text(row, "verdict", ""),
 					       dom_text(row, "reason", "") });
 		c->exit_code |= !verdicts_row_is(row, "working") && !has_evidence(row, "idle");
 	}
 	table_print(t);
 	table_free(t);
+	if (!may_have_site)
+		puts("No service is probed: none has a domain, or a published port that is known "
+		     "to "
+		     "answer HTTP. See `dcos-node help verdicts`.");
 	return 0;
 }

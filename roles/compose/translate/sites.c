@@ -427,9 +427,11 @@ static void add_probe(struct compose_service *s)
 		compose_fail(s->compose, probe,
 			     "the probe of %s has no path of its site; write one such as /status",
 			     s->name);
-	if (probe && !s->has_site && !s->to->clone)
-		compose_warn(s->compose, probe, "x-dcos.probe of %s has no effect without a domain",
-			     s->name);
+	if (probe && !s->has_site && !dom_find(s->in, "ports") && !s->to->clone)
+		compose_warn(
+			s->compose, probe,
+			"x-dcos.probe of %s has no effect without a domain or a published port",
+			s->name);
 	dom_put_text(s->labels, PROBE_PATH_LABEL, path);
 	dom_put_text(s->labels, PROBE_TEXT_LABEL, text[0] ? text : NULL);
 }

@@ -15,12 +15,11 @@
 
 /* After a strict release, a site that fails gets this long, as its database may still be starting. */
 #define MEND_US   (30 * SEC)
-#define SILENT_US (2 * MINUTE) /* the same if it gives no answer, or has never worked */
+#define SILENT_US GUARD_START_US /* the same if it gives no answer, or has never worked */
 #define LAST_US   (STARTING_US + MINUTE)
 #define STEADY_US (10 * SEC) /* of a service that a failed release has left */
 
-#define LOOP_CRASHES 3 /* in a row, the last of them within LOOP_US */
-#define LOOP_US      (2 * MINUTE)
+#define PROBATION_US DAY /* a release that has worked for so long is not the cause of a failure */
 
 #define UPDATE_OF_COPY 2 /* the number of that release in a trial */
 
@@ -46,10 +45,73 @@ static void judging_on_learned(struct master *m, const char *id)
 	slot_save(slot);
 }
 
+/* The last release that has changed something, if it has succeeded and none is changing more. */
+static struct release *find_origin(const struct project_record *record)
+{
+	struct release *origin = project_record_standing(record);
+	release_each(record, release)
+		if (project_record_is_pending(release) && release->answering)
+			return NULL;
+	while (origin && !origin->changed && !dom_first(origin->replaced))
+		origin = project_record_standing_before(record, origin->number);
+	return origin && origin->state == RELEASE_SUCCEEDED ? origin : NULL;
+}
+
+/* A later release that was undone may have left data on which this one fails. */
+static bool is_on_probation(const struct release *origin, int64_t unix_us)
+{
+	int64_t ended_us = 0;
+	for (const struct release *r = origin->next; r; r = r->next)
+		if (!project_record_is_pending(r) && dom_first(r->replaced))
+			return false;
+	return time_parse_iso(str_of(origin->ended), &ended_us) &&
+	       unix_us - ended_us < PROBATION_US;
+}
+
+/* The app whose conduct contradicts the release's mark, or NULL. */
+static const char *find_witness(const struct projects *ps, const struct project_record *record,
+				const struct release *origin)
+{
+	const char *blamed = origin->has_crashed ? dom_text(record->settings, "blamed", "") : NULL;
+	const char *witness = NULL;
+	if (!blamed && !is_on_probation(origin, loop_unix_us(ps->master->node.loop)))
+		return NULL;
+	dom_each(origin->replaced, id) {
+		struct watched_service *s = map_find_c(&ps->verdicts->services, id->text);
+		const enum service_conduct conduct = s ? conduct_of(s) : CONDUCT_UNKNOWN;
+		if (conduct == CONDUCT_FAULTY)
+			return blamed ? NULL : id->text;
+		if (conduct == CONDUCT_SOUND && cstr_eq(blamed, id->text))
+			witness = id->text;
+	}
+	return witness;
+}
+
+/*
+ * Marks the last release that has changed something, and the idle ones after it, if a service that it
+ * has replaced is at fault. The mark outlasts a stop, and ends when that service works after all.
+ */
+static void note_faults(struct master *m, const char *id)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const struct project_record *record = projects_record(m->projects, id, &a);
+	const struct release *origin = find_origin(record);
+	const char *witness = origin ? find_witness(m->projects, record, origin) : NULL;
+	struct project_slot *slot;
+	if (!witness || slot_open(m->projects, id, NULL, &slot, &(struct err){ 0 }) != 0)
+		return;
+	const bool is_faulty = !origin->has_crashed;
+	for (struct release *r = project_record_find(slot->record, origin->number); r; r = r->next)
+		r->has_crashed = is_faulty && r->state == RELEASE_SUCCEEDED;
+	dom_put_text(slot->record->settings, "blamed", arena_strdup(&slot->arena, witness));
+	slot_save(slot);
+}
+
 struct verdicts *judging_new(struct master *m)
 {
 	struct verdicts *v = verdicts_new(m);
 	v->on_learned = judging_on_learned;
+	v->on_conduct = note_faults;
 	return v;
 }
 
@@ -186,30 +248,6 @@ static void note_before(struct project_slot *slot, struct release *release, cons
 					 row->key, verdict_say(&a, &f, v)));
 }
 
-static bool crashes_in_loop(const struct app *app)
-{
-	return app && app->spec && !app->spec->run_once && app->failure.times >= LOOP_CRASHES &&
-	       loop_unix_us(app->ma->loop) - app->failure.unix_us < LOOP_US &&
-	       (app_fails(app) || app_relapses(app)) && !failure_is_full_disk(&app->failure);
-}
-
-/*
- * Marks the last release that has changed something, and the idle ones after it, if a service that it
- * has replaced keeps crashing. An older crash says nothing against them.
- */
-static void note_crashes(struct project_slot *slot, const struct release *next)
-{
-	struct release *origin = project_record_standing_before(slot->record, next->number);
-	bool has_crashed = false;
-	while (origin && !origin->changed && !dom_first(origin->replaced))
-		origin = project_record_standing_before(slot->record, origin->number);
-	dom_each(origin ? origin->replaced : NULL, id)
-		has_crashed |=
-			crashes_in_loop(app_find(slot->projects->master->marathon, id->text));
-	for (struct release *r = origin; has_crashed && r != next; r = r->next)
-		r->has_crashed = r->state == RELEASE_SUCCEEDED;
-}
-
 bool judging_before(struct project_slot *slot, struct release *release, yyjson_val *order,
 		    int64_t *since_us)
 {
@@ -218,8 +256,6 @@ bool judging_before(struct project_slot *slot, struct release *release, yyjson_v
 	const bool is_strict = slot->record->guards.is_strict && !is_urgent;
 	if (release->answering || !dom_first(release->replaced))
 		return true;
-	if (*since_us == 0 && !release->rollout)
-		note_crashes(slot, release);
 	const int64_t waited_us = ask_once(slot, release, since_us);
 	dom_each(is_urgent ? NULL : release->services, row) {
 		const struct watched_service *s = watch_of(slot->projects, row);
@@ -227,6 +263,7 @@ bool judging_before(struct project_slot *slot, struct release *release, yyjson_v
 		    waited_us < (is_strict && s->is_released ? STRICT_WAIT_US : WAIT_US))
 			return false;
 	}
+	note_faults(slot->projects->master, slot->id);
 	release->answering = dom_new(&slot->arena, DOM_LIST);
 	release->guarded = dom_new(&slot->arena, DOM_LIST);
 	dom_each(is_urgent ? NULL : release->services, row)
@@ -403,13 +440,14 @@ static bool has_never_worked(const struct project_slot *slot, const struct relea
 	       release->kind != RELEASE_ROLLBACK;
 }
 
-static int64_t patience_with(struct service_verdict v)
+static int64_t patience_with(const struct watched_service *s, struct service_verdict v)
 {
 	if (v.is_pending)
 		return LAST_US;
 	if (!v.site)
 		return 0;
-	return verdict_grade(v.site) == GRADE_WRONG ? MEND_US : SILENT_US;
+	const bool may_start = v.site->answer.status >= 500 && guard_has_blind_start(s->project);
+	return verdict_grade(v.site) == GRADE_WRONG && !may_start ? MEND_US : SILENT_US;
 }
 
 static const char *say_failure(struct arena *a, const struct project_slot *slot,
@@ -449,10 +487,10 @@ static struct judging_result weigh_evidence(struct project_slot *slot, struct re
 		if (!v.is_pending && v.state != SERVICE_FAILING &&
 		    !has_never_worked(slot, release, row, v)) {
 			j.is_done &= !watched_service_is_asking(s) ||
-				     waited_us > (s->usual[0] != 0 ? STRICT_WAIT_US : 0);
+				     waited_us > (s->usual[0] != 0 ? STRICT_WAIT_US : WAIT_US);
 			continue;
 		}
-		if (is_in_way || waited_us >= patience_with(v))
+		if (is_in_way || waited_us >= patience_with(s, v))
 			return (struct judging_result){
 				true, NULL, say_failure(a, slot, release, row->key, &f)
 			};
@@ -467,7 +505,9 @@ struct judging_result judging_after(struct project_slot *slot, struct release *r
 				    yyjson_val *order, struct arena *a, int64_t *since_us)
 {
 	const bool is_strict = slot->record->guards.is_strict && !json_bool(order, "force", false);
+	const struct release *last = project_record_standing_before(slot->record, release->number);
 	bool has_work = dom_first(release->replaced);
+	release->has_crashed = last && last->has_crashed && !has_work && !release->changed;
 	dom_each(is_strict ? release->services : NULL, row)
 		has_work |= is_unproven(slot, release, row);
 	if (!has_work)

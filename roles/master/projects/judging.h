@@ -2,7 +2,8 @@
 /*
  * Connects projects and their releases with the verdicts on their services (verdicts/verdicts.h).
  * A record keeps what a new leader needs for that: the setting `answers` has each site's last
- * working status, and a pending release lists the apps that it guards.
+ * working status, `blamed` names the app for whose fault a release was last marked as crashed, and a
+ * pending release lists the apps that it guards.
  */
 #pragma once
 

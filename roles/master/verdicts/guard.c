@@ -71,6 +71,23 @@ void guard_step(struct watched_service *s)
 
 /* ---- services behind a site, such as a program behind the project's own proxy ---- */
 
+bool guard_has_blind_start(const struct watched_project *p)
+{
+	map_each(&p->services, entry) {
+		AUTO_ARENA struct arena a = ARENA_INIT;
+		const struct watched_service *s = entry->value;
+		const struct app *app = s->is_released ? watched_app(s) : NULL;
+		yyjson_val *definition = NULL;
+		if (!app || app->spec->run_once || app->spec->instances == 0 ||
+		    json_parse_in(&a, str_of(app->spec->json), &definition, NULL) != 0)
+			continue;
+		const struct probed_sites sites = sites_read(&a, definition);
+		if (!sites.has_own_check && (sites.count == 0 || s->usual[0] == 0))
+			return true;
+	}
+	return false;
+}
+
 /* Returns whether the instance has answered well since the deployment became complete. */
 static bool judge_front(struct watched_instance *w, struct deployment *d)
 {
@@ -85,9 +102,12 @@ static bool judge_front(struct watched_instance *w, struct deployment *d)
 		return false;
 	}
 	const struct service_verdict v = verdict_of(&f);
-	if (v.state == SERVICE_FAILING)
+	const bool may_mend = v.state == SERVICE_FAILING && v.site->answer.status >= 500 &&
+			      f.now_us - d->complete_us < GUARD_START_US &&
+			      guard_has_blind_start(w->service->project);
+	if (v.state == SERVICE_FAILING && !may_mend)
 		admission_refuse_deployment(d, watched_app(w->service), verdict_say(&a, &f, v));
-	else if (v.is_pending && f.now_us - w->rested_us > SEC)
+	else if ((v.is_pending || may_mend) && f.now_us - w->rested_us > SEC)
 		watched_instance_ask(w); /* its health check may fail by now */
 	return v.state != SERVICE_FAILING && !v.is_pending && !w->probe;
 }
@@ -152,12 +172,17 @@ const char *guard_say_wait(const struct watched_service *s, struct arena *a)
 	for (size_t k = 0; app && k < app->instance_count; k++) {
 		const struct instance *i = app->instances[k];
 		const struct watched_instance *w = map_find_c(&s->instances, i->task_id);
-		if (!w || !instance_ready(i) ||
-		    !(admission_is_due(i) ||
-		      (s->is_front && s->project->held && verdict_on(w).is_pending)))
+		if (!w || !instance_ready(i))
 			continue;
 		const struct verdict_facts f = watched_instance_facts(w);
-		return verdict_say(a, &f, verdict_of(&f));
+		const struct service_verdict v = verdict_of(&f);
+		const bool is_held = s->is_front && s->project->held;
+		if (admission_is_due(i) || (is_held && v.is_pending))
+			return verdict_say(a, &f, v);
+		if (is_held && v.state == SERVICE_FAILING && guard_has_blind_start(s->project))
+			return arena_printf(
+				a, "%s; a service without a healthcheck may still be starting",
+				verdict_say(a, &f, v));
 	}
 	return NULL;
 }

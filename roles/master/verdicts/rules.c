@@ -36,6 +36,8 @@ enum site_grade verdict_grade(const struct site_facts *s)
 		return must_answer ? GRADE_SILENT : GRADE_INCOMPARABLE;
 	if (a->lacks_text)
 		return GRADE_WRONG;
+	if (s->site->is_guessed && (a->status < 500 || a->status == 501))
+		return GRADE_GOOD; /* the probe does not know which requests its visitors send */
 	if (a->status >= 500)
 		return must_answer && s->usual < 500 ? GRADE_WRONG : GRADE_INCOMPARABLE;
 	if (a->loops)
@@ -46,6 +48,12 @@ enum site_grade verdict_grade(const struct site_facts *s)
 	return a->status >= 400 && was_open && (is_exacting || !is_deliberate(a->status))
 		       ? GRADE_WRONG
 		       : GRADE_GOOD;
+}
+
+bool verdict_is_site(const struct site_facts *s)
+{
+	return !s->site->is_guessed || s->usual != 0 ||
+	       (s->answer.status != 0 && s->answer.status != 400);
 }
 
 void verdict_note_answer(struct site_facts *s, const struct site_answer *a, int64_t began_us,
@@ -67,6 +75,8 @@ int verdict_learn(const struct site_facts *s)
 	const enum site_grade grade = verdict_grade(s);
 	if (is_silence(s->answer.status))
 		return s->usual;
+	if (s->site->is_guessed && s->answer.status == 400)
+		return 0;
 	return grade == GRADE_GOOD || (grade == GRADE_INCOMPARABLE && s->usual == 0)
 		       ? s->answer.status
 		       : s->usual;

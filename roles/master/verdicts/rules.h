@@ -36,6 +36,8 @@ enum site_grade {
 	GRADE_WRONG,
 };
 enum site_grade verdict_grade(const struct site_facts *s);
+/* False for a guessed port that has not answered in HTTP, or refuses the probe's kind of request. */
+bool verdict_is_site(const struct site_facts *s);
 /* Takes the answer of a probe that has run from began_us to now_us. */
 void verdict_note_answer(struct site_facts *s, const struct site_answer *a, int64_t began_us,
 			 int64_t now_us);

@@ -140,6 +140,8 @@ static bool is_due(const struct watched_instance *w)
 		return rest_us >= MAX(age_us / 4, SEC);
 	if (visits && visits->trouble_us > w->rested_us)
 		return rest_us >= SUSPECTED_US;
+	if (w->sites.count > 0 && !verdict_is_site(&w->facts[0]))
+		return false;
 	return s->project->is_regular && f.now_us - w->round_us >= REGULAR_US;
 }
 
@@ -246,9 +248,17 @@ static void note_ready(struct watched_service *s, const struct instance *i)
 				   age_us_of(s, crashed_us) < watched_now_us(s) - s->ready_us;
 	if (!instance_current(i, i->app->spec) || (cstr_eq(s->config, i->config) && !follows_crash))
 		return;
+	s->has_passed &= cstr_eq(s->config, i->config);
 	free(s->config);
 	s->config = xstrdup(i->config);
 	s->ready_us = watched_now_us(s);
+}
+
+static bool passes(const struct watched_instance *w)
+{
+	const struct verdict_facts f = watched_instance_facts(w);
+	const struct service_verdict v = verdict_of(&f);
+	return v.state != SERVICE_FAILING && !v.is_pending;
 }
 
 void watched_service_step(struct watched_service *s)
@@ -265,6 +275,7 @@ void watched_service_step(struct watched_service *s)
 		w->is_seen = true;
 		i->has_answered = w->sites.count > 0 && w->facts[0].starts_by_us == 0;
 		first = !first && serves(i) ? w : first;
+		s->has_passed |= serves(i) && cstr_eq(s->config, i->config) && passes(w);
 		const bool is_awaited = admission_is_due(i) || (s->is_released && !i->has_answered);
 		const bool has_turn = serves(i) && s->project->all->probes < PROBES_MAX;
 		if ((is_awaited || has_turn) && is_due(w))
@@ -329,6 +340,8 @@ struct verdict_facts watched_service_facts(struct watched_service *s, struct are
 		const struct instance *i = app->instances[k];
 		const struct watched_instance *w = serves(i) ? instance_open(s, i) : NULL;
 		for (size_t n = 0; w && n < w->sites.count; n++) {
+			if (!verdict_is_site(&w->facts[n]))
+				continue;
 			ARRAY_GROW_IN(a, sites, f.site_count, cap, 2);
 			sites[f.site_count++] = w->facts[n];
 			f.has_own_check = w->sites.has_own_check;

@@ -100,6 +100,56 @@ static struct probed_site read_site(struct arena *a, const struct site_labels *l
 	};
 }
 
+/* Other protocols log a request as an attack, and some block its sender. */
+static bool is_web_port(uint16_t port)
+{
+	static const uint16_t usual[] = { 80,   2368, 3000, 3001, 4000, 5000, 5678,
+					  8000, 8001, 8008, 8080, 8081, 8096, 8888 };
+	for (size_t i = 0; i < ARRAY_LEN(usual); i++)
+		if (usual[i] == port)
+			return true;
+	return false;
+}
+
+/* The first published port that is usual for HTTP; with x-dcos.probe, else the first of any number. */
+static uint16_t find_published(yyjson_val *app)
+{
+	const bool is_wanted = json_at(app, "labels." PROBE_PATH_LABEL) ||
+			       json_at(app, "labels." PROBE_TEXT_LABEL);
+	uint16_t first = 0;
+	yyjson_val *mapping;
+	size_t i, n;
+	yyjson_arr_foreach(json_at(app, "container.portMappings"), i, n, mapping) {
+		const uint16_t port = (uint16_t)json_int(mapping, "containerPort", 0);
+		if (!json_at(mapping, "publish.0") ||
+		    !cstr_eq(json_str(mapping, "protocol", "tcp"), "tcp"))
+			continue;
+		if (is_web_port(port))
+			return port;
+		first = first == 0 && is_wanted ? port : first;
+	}
+	return first;
+}
+
+/* Programs that check the host name mostly allow localhost. */
+static struct probed_site read_published(struct arena *a, yyjson_val *labels, uint16_t port)
+{
+	const char *path = json_str(labels, PROBE_PATH_LABEL, NULL);
+	const char *text = json_str(labels, PROBE_TEXT_LABEL, NULL);
+	return (struct probed_site){
+		.port = port,
+		.hosts = "localhost",
+		.root = "/",
+		.url = url_of(a, str_of(arena_printf(a, "localhost:%u", port)),
+			      str_of(path ? path : "/")),
+		.text = arena_strdup(a, text),
+		.strip = "",
+		.rewrite = "",
+		.is_named = path,
+		.is_guessed = !path && !text,
+	};
+}
+
 struct probed_sites sites_read(struct arena *a, yyjson_val *app)
 {
 	yyjson_val *mappings = json_at(app, "container.portMappings"), *mapping;
@@ -117,6 +167,9 @@ struct probed_sites sites_read(struct arena *a, yyjson_val *app)
 		all.rows[all.count] = read_site(a, &labels, all.count == 0);
 		all.rows[all.count++].port = (uint16_t)json_int(mapping, "containerPort", 0);
 	}
+	const uint16_t published = all.count == 0 ? find_published(app) : 0;
+	if (published != 0)
+		all.rows[all.count++] = read_published(a, json_at(app, "labels"), published);
 	return all;
 }
 

@@ -4,7 +4,7 @@
 
 #include "net/json.h"
 
-/* One port of a service that has host names. */
+/* One port of a service that has host names. Without any, a published port may stand for it. */
 struct probed_site {
 	uint16_t port;               /* of the container */
 	const char *hosts;           /* joined by commas; each may begin with "*." */
@@ -14,6 +14,7 @@ struct probed_site {
 	const char *strip, *rewrite; /* how the edge changes a path; "": not so */
 	bool is_named;               /* the project has chosen the path */
 	bool is_tried;               /* it belongs to the copy of a trial or proof */
+	bool is_guessed;             /* a published port, which may not speak HTTP */
 	bool has_tls;
 	bool is_foreign; /* it expects HTTP/2 or the PROXY protocol, so it cannot be asked */
 };

@@ -29,11 +29,19 @@ static void project_free(struct watched_project *p)
 	free(p);
 }
 
+static void note_conduct(struct watched_service *s)
+{
+	const enum service_conduct conduct = s->is_released ? CONDUCT_UNKNOWN : conduct_of(s);
+	s->project->has_changed_conduct |= conduct != s->conduct && conduct != CONDUCT_UNKNOWN;
+	s->conduct = conduct;
+}
+
 static void project_step(struct watched_project *p)
 {
 	map_each(&p->services, entry) {
 		watched_service_step(entry->value);
 		guard_step(entry->value);
+		note_conduct(entry->value);
 		report_history(entry->value);
 		if (watched_app(entry->value))
 			live_app_changed(watched_app(entry->value)); /* its verdict may have */
@@ -56,7 +64,9 @@ static void verdicts_on_time(struct loop_timer *t)
 			project_step(p);
 		if (p->has_learned)
 			v->on_learned(v->master, p->id);
-		p->has_learned = false;
+		if (p->has_changed_conduct)
+			v->on_conduct(v->master, p->id);
+		p->has_learned = p->has_changed_conduct = false;
 	}
 	if (is_deploying)
 		loop_timer_start(loop, t, DEPLOYING_US, verdicts_on_time);

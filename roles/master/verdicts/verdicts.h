@@ -7,6 +7,7 @@
  *   report.c     problems, the history and the API
  *   guard.c      admits or rejects the new instances of a strict release
  *   service.c    one service: when its instances are probed, and its facts
+ *   conduct.c    whether the version that a service runs is at fault
  *   tour.c       the links of a front page, in a trial
  *
  * The facts are Marathon's instances, the edges' reports of their visitors, and a probe that the
@@ -32,6 +33,8 @@ struct verdicts {
 	int64_t swept_us; /* when all projects were last looked at */
 	/* Called when the `usual` of some of the project's services have changed. */
 	void (*on_learned)(struct master *m, const char *project);
+	/* Called when the `conduct` of one has become known, or has changed. */
+	void (*on_conduct)(struct master *m, const char *project);
 };
 
 struct watched_project {
@@ -41,13 +44,15 @@ struct watched_project {
 	bool is_regular;     /* its sites are probed every minute */
 	bool is_quiet;       /* a clone, or closed for maintenance: the probe raises no problem */
 	bool is_deploying;
-	bool has_learned;
+	bool has_learned, has_changed_conduct;
 	char *held; /* the id of the deployment whose end the guard has held up, or NULL */
 
 	enum { LINKS_IGNORED, LINKS_LEARNED, LINKS_COMPARED } links; /* by the next probe */
 	struct dom *working_links; /* a site's URL -> list of URLs; or NULL */
 	struct arena arena;        /* of those */
 };
+
+enum service_conduct { CONDUCT_UNKNOWN, CONDUCT_SOUND, CONDUCT_FAULTY };
 
 struct watched_service {
 	struct watched_project *project;
@@ -61,6 +66,9 @@ struct watched_service {
 	struct map instances; /* task id -> struct watched_instance; owned */
 	char *config;         /* the configuration that has been ready since ready_us; or NULL */
 	int64_t ready_us;
+	bool has_passed;              /* the probe, with that configuration */
+	int64_t excused_us;           /* its last crash without a dependency, in Unix time */
+	enum service_conduct conduct; /* at the last step; unknown during a release */
 	int64_t failing_us; /* since when its failure is not in the history; 0: it does not fail */
 };
 
@@ -85,8 +93,20 @@ bool watched_service_is_asking(const struct watched_service *s);
 /* Without visits. The sites are in the arena, and valid for this turn. */
 struct verdict_facts watched_service_facts(struct watched_service *s, struct arena *a);
 
+/* ---- conduct.c ---- */
+
+/*
+ * Faulty: the version keeps crashing, has died for good, or has given the probe only bad answers.
+ * Nothing is held against it while a service on which it depends is down.
+ */
+enum service_conduct conduct_of(struct watched_service *s);
+
 /* ---- guard.c ---- */
 
+/* For how long a site may answer with errors while it or a service behind it may be starting. */
+#define GUARD_START_US (2 * MINUTE)
+/* Whether a release replaces a service that has no site or health check to show that it is up. */
+bool guard_has_blind_start(const struct watched_project *p);
 /* Why a new instance has not been admitted yet, or NULL. */
 const char *guard_say_wait(const struct watched_service *s, struct arena *a);
 

@@ -87,7 +87,7 @@ test_strict_guards_a_program_behind_the_projects_own_proxy() {
 	script page 'printf "Status: $(wget -qO- http://app/status || echo 502) Said\r\n\r\n"'
 	cat >compose.override.yaml <<'END'
 services:
-  app: {image: $BOX, stop_signal: SIGKILL, expose: [80], command: "sh -c 'echo $APP >/tmp/status; exec httpd -f -h /tmp'"}
+  app: {image: $BOX, stop_signal: SIGKILL, expose: [80], healthcheck: {test: "true"}, command: "sh -c 'echo $APP >/tmp/status; exec httpd -f -h /tmp'"}
 END
 	APP=200 up
 	eventually 10 dcos compose probe

@@ -7,6 +7,7 @@
 static const struct probed_site plain = { .url = "http://shop.test/" };
 static const struct probed_site named = { .url = "http://shop.test/", .is_named = true };
 static const struct probed_site tried = { .url = "http://shop.test/", .is_tried = true };
+static const struct probed_site guess = { .url = "http://localhost:80/", .is_guessed = true };
 
 /* A new instance that has given this answer each second. */
 static struct site_facts answering(const struct probed_site *site, int usual, struct site_answer a,
@@ -59,6 +60,9 @@ TEST(verdict, a_site_is_compared_with_its_last_working_state)
 		{ &plain, 200, { .status = 200, .lacks_text = true }, 11,  "probe" },
 		{ &named, 200, { .status = 404 },                     11,  "probe" },
 		{ &named, 0,   { .status = 404 },                     11,  "incomparable" },
+		{ &guess, 200, { .status = 403 },                     11,  "answers" },
+		{ &guess, 0,   { .status = 501 },                     11,  "answers" },
+		{ &guess, 404, { .status = 500 },                     11,  "probe" },
 		{ &tried, 0,   { .status = 0 },                       300, "incomparable" },
 		{ &tried, 404, { .status = 404 },                     1,   "answers" },
 		{ &tried, 302, { .status = 400 },                     11,  "probe" },
@@ -219,4 +223,18 @@ TEST(verdict, sites_are_asked_by_their_first_name_and_only_within_themselves)
 	FALSE(sites_follow(&a, api, api->url, STR("https://b.test:9000/api")));
 	FALSE(sites_follow(&a, api, api->url, STR("/login")));
 	FALSE(sites_follow(&a, api, api->url, STR("")));
+}
+
+TEST(verdict, a_published_port_is_a_site_only_while_it_takes_the_probes_requests)
+{
+	const struct site_facts mute = answering(&guess, 0, (struct site_answer){ 0 }, 1);
+	const struct site_facts picky =
+		answering(&guess, 0, (struct site_answer){ .status = 400 }, 1);
+	const struct site_facts hardened =
+		answering(&guess, 200, (struct site_answer){ .status = 400 }, 1);
+	const struct site_facts hanging = answering(&guess, 200, (struct site_answer){ 0 }, 1);
+	FALSE(verdict_is_site(&mute));
+	FALSE(verdict_is_site(&picky));
+	TRUE(verdict_is_site(&hanging));
+	EQ_INT(verdict_learn(&hardened), 0);
 }
