@@ -178,10 +178,13 @@ static void name_only_copies(const struct store_survey *v)
 
 static bool has_volumes(const struct volume_job *j, const char *project)
 {
-	volume_each(&j->all, v)
+	volume_each(&j->all, v) {
+		if (select_is_live(v) && volume_is_in(v->name, project)) /* it may be down */
+			return true;
 		for (size_t i = 0; i < v->users_count; i++)
 			if (volume_is_within(v->users[i], project))
 				return true;
+	}
 	return false;
 }
 

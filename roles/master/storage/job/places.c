@@ -7,6 +7,7 @@
 #include "roles/data/proofs.h"
 #include "roles/master/storage/job/give_way.h"
 #include "roles/master/storage/job/restore.h"
+#include "roles/master/storage/job/store_rules.h"
 #include "roles/master/volume_index/volume_index.h"
 #include "roles/terminal/amounts.h"
 
@@ -77,6 +78,11 @@ static const volume_Volume *find_path(const struct volume_list *l, const volume_
 static const volume_Volume *find_live(struct volume_job *j, const char *name)
 {
 	return select_matching(j->arena, &j->all, name, select_is_live).rows;
+}
+
+static struct volume_list volumes_of(const volume_Backup *b)
+{
+	return (struct volume_list){ .rows = b->volumes, .count = b->volumes_count };
 }
 
 static bool is_included(struct volume_job *j, const volume_Place *p)
@@ -229,6 +235,66 @@ struct volume_list places_find_paths(const struct shelf *store, volume_Places li
 	return paths;
 }
 
+/* As when a project has come up again under another name. */
+static bool is_taken_over(struct volume_job *j, volume_Places list, const volume_Volume *path)
+{
+	place_each(list, p)
+	{
+		const volume_Volume *anchor = find_anchor(j, p);
+		if (anchor && cstr_eq(anchor->agent_id, path->agent_id) &&
+		    data_list_is_within(path->server_path, p->name))
+			return true;
+	}
+	return false;
+}
+
+static bool has_unused_anchor(const struct volume_job *j)
+{
+	volume_each(&j->all, v)
+		if (select_is_live(v) && volume_is_anchor(v->name) && v->users_count == 0)
+			return true;
+	return false;
+}
+
+/* Of all backups, or only of the last one that has the path's anchor. */
+static int list_resting(const struct shelf *store, volume_Places list, bool only_last,
+			struct volume_list *out)
+{
+	struct volume_job *j = store->job;
+	struct saved_backups all = { 0 };
+	if (has_unused_anchor(j) && shelf_read_own(store, &all.rows, &all.count) != 0)
+		return j->err.code;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct volume_list saved = volumes_of(&all.rows[i]);
+		volume_each(&saved, v) {
+			const volume_Volume *anchor = store_rules_find_resting(&j->all, v);
+			if (!anchor || select_matching(j->arena, out, v->id, NULL).count > 0 ||
+			    (only_last &&
+			     restore_find_common(j, &all, &v->anchor, 1) != &all.rows[i]))
+				continue;
+			const volume_Place p = { .name = v->server_path, .volume = v->name };
+			const volume_Volume path = row_of(j->arena, &p, anchor);
+			if (!is_taken_over(j, list, &path))
+				(void)select_add(j->arena, out, &path);
+		}
+	}
+	return 0;
+}
+
+void places_add_resting(const struct shelf *store, volume_Places list, struct volume_list *paths)
+{
+	struct volume_job *j = store->job;
+	struct volume_list resting = { 0 };
+	(void)list_resting(store, list, true,
+			   &resting); /* then retention fails too, and says why */
+	volume_each(&resting, v)
+		if (check_source(store, v) == 0)
+			(void)select_add(j->arena, paths, v);
+		else
+			leader_say(j, "Left out: %s, whose project is down: %s", v->server_path,
+				   j->err.text);
+}
+
 void places_give_up(struct volume_job *j, volume_Places list, const struct volume_list *paths)
 {
 	place_each(list, p) if (p->kind == volume_Place_Kind_SERVER_PATH && find_path(paths, p))
@@ -276,9 +342,16 @@ void places_note_left_out(struct volume_job *j, volume_Places list, const struct
 	}
 }
 
-void places_add_unsaved(struct volume_job *j, volume_Places list, const struct volume_list *saved,
-			struct volume_list *out)
+int places_add_unsaved(const struct shelf *store, volume_Places list,
+		       const struct volume_list *saved, struct volume_list *out)
 {
+	struct volume_job *j = store->job;
+	struct volume_list resting = { 0 };
+	if (list_resting(store, list, false, &resting) != 0)
+		return j->err.code;
+	volume_each(&resting, v)
+		if (select_matching(j->arena, saved, v->id, NULL).count == 0)
+			(void)select_add(j->arena, out, v);
 	place_each(list, p)
 	{
 		if (p->kind != volume_Place_Kind_SERVER_PATH || p->skipped || find_path(saved, p) ||
@@ -287,6 +360,7 @@ void places_add_unsaved(struct volume_job *j, volume_Places list, const struct v
 		const volume_Volume path = row_of(j->arena, p, &(volume_Volume){ 0 });
 		(void)select_add(j->arena, out, &path);
 	}
+	return 0;
 }
 
 int places_complain(struct volume_job *j, const volume_Backup *b)
@@ -303,11 +377,6 @@ int places_complain(struct volume_job *j, const volume_Backup *b)
 }
 
 /* ---- restores ---- */
-
-static struct volume_list volumes_of(const volume_Backup *b)
-{
-	return (struct volume_list){ .rows = b->volumes, .count = b->volumes_count };
-}
 
 /* An administrator may have made the path a volume since the backup. */
 static bool replaces_path(struct volume_job *j, const volume_Volume *saved)

@@ -5,6 +5,9 @@
  * A job treats a path of a server as a volume with `server_path`, under the name that `dcos volume
  * create --path` would give it. The leader has no record of that volume. So it always goes with its
  * anchor, whose lock pauses and stops the services, and whose home is the path's node.
+ *
+ * A project that is down has no list. Its paths are "resting": earlier backups name them, and they
+ * are saved and kept for as long as their anchor exists.
  */
 #pragma once
 
@@ -20,14 +23,16 @@ job_fn places_skip;
 bool places_have_paths(volume_Places list); /* that are not skipped */
 /* The paths that the store can take, and a backup in the format of 0.6.0 never. The others get a reason. */
 struct volume_list places_find_paths(const struct shelf *store, volume_Places list, bool is_plain);
+/* Adds the resting paths that were in the last backup. One that cannot be read is no fault. */
+void places_add_resting(const struct shelf *store, volume_Places list, struct volume_list *paths);
 /* These paths could not be saved, for the job's error. */
 void places_give_up(struct volume_job *j, volume_Places list, const struct volume_list *paths);
 /* Says what the saved volumes leave out, and notes that in the backup. */
 void places_note_left_out(struct volume_job *j, volume_Places list, const struct volume_list *saved,
 			  volume_Backup *b);
 /* Adds the paths that are not among the saved volumes, so that their last copies stay. */
-void places_add_unsaved(struct volume_job *j, volume_Places list, const struct volume_list *saved,
-			struct volume_list *out);
+int places_add_unsaved(const struct shelf *store, volume_Places list,
+		       const struct volume_list *saved, struct volume_list *out);
 /* Fails if the backup leaves out a place that the user has not skipped. */
 int places_complain(struct volume_job *j, const volume_Backup *b);
 

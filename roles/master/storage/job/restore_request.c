@@ -9,6 +9,7 @@
 #include "roles/master/storage/job/places.h"
 #include "roles/master/storage/job/postgres.h"
 #include "roles/master/storage/job/restore.h"
+#include "roles/master/storage/job/store_rules.h"
 
 /* ---- all that is lost ---- */
 
@@ -216,7 +217,8 @@ static struct volume_list find_project(struct volume_job *j, const struct saved_
 		if (select_matching(j->arena, &j->all, v->name, select_is_live).count == 0)
 			(void)select_add(j->arena, &found, v);
 	volume_each(&older, v)
-		if (!v->server_path && select_matching(j->arena, &found, v->name, NULL).count == 0)
+		if ((!v->server_path || store_rules_find_resting(&j->all, v)) &&
+		    select_matching(j->arena, &found, v->name, NULL).count == 0)
 			leader_say(j,
 				   "%s stays removed: only older backups have it; name it to "
 				   "restore it",

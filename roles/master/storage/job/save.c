@@ -209,14 +209,23 @@ static bool delete_dumps(struct saving *s)
 	return has_deleted;
 }
 
-static void say_saved(struct volume_job *j, const volume_Volume *v)
+static bool has_paths(const struct saving *s, const volume_Volume *anchor)
 {
+	volume_each(&s->paths, path)
+		if (cstr_eq(path->anchor, anchor->name))
+			return true;
+	return false;
+}
+
+static void say_saved(const struct saving *s, const volume_Volume *v)
+{
+	struct volume_job *j = s->job;
 	const char *size = amounts_bytes(j->arena, v->used_bytes);
 	if (v->server_path)
 		leader_say(j, "Saved the path %s as %s (%s)", v->server_path, v->name, size);
 	else if (!volume_is_anchor(v->name))
 		leader_say(j, "Saved %s (%s)", v->name, size);
-	else if (!v->writer || v->users_count == 0) /* no list of data has them */
+	else if ((!v->writer || v->users_count == 0) && !has_paths(s, v)) /* no list has them */
 		leader_say(j, "Left out: the paths of the server that %s stands for", v->name);
 }
 
@@ -227,7 +236,7 @@ static int save_archive(struct saving *s, volume_Volume *v, struct remote_copier
 	if (shelf_put(&s->shelf, &s->backup, v->file, produce_volume, archive, &v->sha256) != 0)
 		return s->job->err.code;
 	v->used_bytes = s->backup.bytes - before;
-	say_saved(s->job, v);
+	say_saved(s, v);
 	return 0;
 }
 
@@ -246,7 +255,7 @@ static void note_copy(struct saving *s, volume_Volume *v, const struct stored_ta
 	v->sha256 = t->done.sha256;
 	v->used_bytes = t->done.bytes;
 	add_bytes(&s->backup, t);
-	say_saved(s->job, v);
+	say_saved(s, v);
 }
 
 static int save_archives(struct saving *s, struct volume_list *volumes, int64_t *out_frozen_us)
@@ -578,6 +587,8 @@ static int write_backup(struct saving *s)
 	if (save_state(s, &s->shelf) != 0 || leader_list(j) != 0)
 		return j->err.code;
 	s->paths = places_find_paths(&s->shelf, s->places, s->is_plain);
+	if (!saving_is_partial(s) && !s->is_plain)
+		places_add_resting(&s->shelf, s->places, &s->paths);
 	leader_say(j, "Saved the cluster's state, keys and images (%s)",
 		   amounts_bytes(j->arena, b->bytes));
 	save_volumes(s);

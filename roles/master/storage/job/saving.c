@@ -231,12 +231,12 @@ int saving_prune(struct saving *s)
 	const char *series = series_of(j->arena, &s->backup);
 	const bool is_complete =
 		s->written && !saving_is_partial(s) && s->backup.lacking_count == 0;
-	places_add_unsaved(j, s->places, &s->saved, &unsaved);
 	s->spared_count = 0;
 	s->may_thin = keep > 0;
 	if (keep == 0)
 		return 0;
-	if (spare_proved(s) != 0 || spare_bases_of_points(s) != 0 ||
+	if (places_add_unsaved(&s->shelf, s->places, &s->saved, &unsaved) != 0 ||
+	    spare_proved(s) != 0 || spare_bases_of_points(s) != 0 ||
 	    shelf_list(&s->shelf, &ids) != 0)
 		return j->err.code;
 	for (; *ids; ids++) {

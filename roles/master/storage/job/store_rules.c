@@ -120,6 +120,24 @@ bool store_rules_serves_point(const volume_Backup *backups, size_t index, const 
 	return false;
 }
 
+const volume_Volume *store_rules_find_resting(const struct volume_list *live,
+					      const volume_Volume *saved)
+{
+	const volume_Volume *anchor = NULL;
+	if (!saved->server_path)
+		return NULL;
+	const struct str name = str_of(saved->name);
+	const struct str project = str_head(name, (size_t)(str_rfind(name, '/') + 1));
+	volume_each(live, v) {
+		if (!select_is_live(v) || !str_starts(str_of(v->name), project))
+			continue;
+		if (v->users_count > 0 || cstr_eq(v->name, saved->name))
+			return NULL; /* the project runs, or a volume has taken the path's place */
+		anchor = cstr_eq(v->name, saved->anchor) ? v : anchor;
+	}
+	return anchor;
+}
+
 bool store_rules_is_needed(const volume_Backup *backups, size_t index,
 			   const struct volume_list *live, int64_t unix_us)
 {
@@ -135,7 +153,8 @@ bool store_rules_is_needed(const volume_Backup *backups, size_t index,
 		if (store_rules_serves_point(backups, index, v))
 			return true;
 	for (const volume_Volume *v = b->volumes; v && v < b->volumes + b->volumes_count; v++)
-		if ((is_recent || find_volume(live->rows, live->count, v->id)) &&
+		if ((is_recent || find_volume(live->rows, live->count, v->id) ||
+		     store_rules_find_resting(live, v)) &&
 		    !has_successor(backups, index, v))
 			return true;
 	return false;

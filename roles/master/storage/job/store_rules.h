@@ -64,3 +64,6 @@ bool store_rules_serves_point(const volume_Backup *backups, size_t index,
  */
 bool store_rules_is_needed(const volume_Backup *backups, size_t index,
 			   const struct volume_list *live, int64_t unix_us);
+/* If `saved` is a path of a project that is down, returns the path's anchor; else NULL. */
+const volume_Volume *store_rules_find_resting(const struct volume_list *live,
+					      const volume_Volume *saved);
