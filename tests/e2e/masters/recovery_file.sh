@@ -114,8 +114,12 @@ test_two_restores_of_the_lost_volumes_both_succeed() {
 }
 
 # The layers are in the packs of an older backup than the newest state, as after a few nights.
+# restic mixes all that one backup adds, so the image that must survive gets a backup of its own.
 test_a_damaged_image_costs_only_itself() {
 	push_box
+	dcos backup create
+	restore_state
+	ls "$WORK/bare/registry/blobs" >"$WORK/older-blobs"
 	mkdir "$WORK/large"
 	head -c 30M /dev/urandom >"$WORK/large/noise"
 	dcos-node image build -t master.mesos:5000/large:1 --push --own-registry 192.168.65.90:5000 "$WORK/large"
@@ -134,6 +138,7 @@ test_a_damaged_image_costs_only_itself() {
 	said 'Not restored: the damaged layers'
 	cmp "$WORK/bare/identity/ca.key" "$WORK/state/m1/identity/ca.key"
 	(cd "$WORK/bare/registry/blobs" && for blob in *; do echo "$blob  $blob"; done | sha256sum -c)
+	(cd "$WORK/bare/registry/blobs" && xargs ls <"$WORK/older-blobs")
 	not diff "$WORK/all-blobs" <(ls "$WORK/bare/registry/blobs")
 }
 
