@@ -12,6 +12,7 @@
 #include "net/base/time.h"
 #include "net/dom_json.h"
 #include "roles/cli/commands/timeline.h"
+#include "roles/cli/lost_volumes.h"
 #include "roles/cli/verdicts.h"
 #include "roles/cli/volumes.h"
 #include "roles/data/anchor_volume.h"
@@ -106,6 +107,8 @@ static int run(struct cli *c, volume_Operation o, struct answer *out, struct err
 		return e->code;
 	if (c->flags.restic_env && read_variables(&a, c->flags.restic_env, &o, e) != 0)
 		return e->code;
+	if (o.type == volume_Operation_Type_BACKUP_RESTORE && c->argc == 0 && !o.to && !c->flags.at)
+		return lost_volumes_restore(c, &o, e);
 	return cli_volumes_run(c, &o, -1, out, e);
 }
 

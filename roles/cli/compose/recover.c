@@ -3,7 +3,9 @@
 #include <stdio.h>
 
 #include "net/base/file.h"
+#include "net/protobuf/pb_json_volume.h"
 #include "roles/cli/compose/operation.h"
+#include "roles/cli/lost_volumes.h"
 #include "roles/cli/names.h"
 #include "roles/cli/progress.h"
 #include "roles/data/recovery_file.h"
@@ -43,6 +45,25 @@ static int cmd_recover(struct cli *c, struct err *e)
 		return cli_wait_result(c, e->code);
 	c->exit_code = result.falls_short ? RECOVERY_EXIT_PARTIAL : 0;
 	return 0;
+}
+
+int recover_lost_volumes(struct cli *c, const volume_Operation *o, struct err *e)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	AUTO_BUF struct buf input = BUF_INIT;
+	project_Result result;
+	(void)pb_json_write(&input, &volume_Operation_json, o); /* far below the buffer's limit */
+	const project_Operation recovery = { .type = project_Operation_Type_RECOVERY,
+					     .prints_ids = names_are_ids(),
+					     .input = (char *)buf_cstr(&input) };
+	if (operation_run(c, &recovery, &a, &result, e) != 0)
+		return e->code;
+	return result.falls_short
+		       ? err_set(e, E_IO,
+				 "the volumes are back, but a project has not returned to the "
+				 "release "
+				 "of its data; remove the cause above, and repeat this command")
+		       : 0;
 }
 
 static int cmd_recovery_file(struct cli *c, struct err *e)

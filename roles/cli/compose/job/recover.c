@@ -6,12 +6,14 @@
  *   stop code that is newer than its data -> restore the volumes
  *     -> succeed the old servers, if they are gone -> roll that code back -> give the verdicts
  *
- * Each step looks at the cluster first, so a recovery can be repeated.
+ * Each step looks at the cluster first, so a recovery can be repeated. Without a recovery file,
+ * `dcos backup restore` asks for the steps that concern volumes and code.
  */
 #include <stdio.h>
 
 #include "net/base/time.h"
 #include "net/dom_json.h"
+#include "net/protobuf/pb_json_volume.h"
 #include "roles/cli/commands/domain_hook.h"
 #include "roles/cli/compose/job/work.h"
 #include "roles/cli/verdicts.h"
@@ -39,6 +41,7 @@ struct recovery_run {
 	struct cli *cli;
 	struct arena *arena;
 	struct recovery_file file;
+	volume_Operation restore;
 	struct dom *projects; /* each with "lacks", if a volume is not back */
 	struct dom *backups;  /* NULL until they are needed */
 	int64_t restored_us;
@@ -65,16 +68,6 @@ static int get(struct recovery_run *r, const char *path, struct dom **out, struc
 		return e->code;
 	*out = dom_json_read(r->arena, answer_json(&a));
 	return 0;
-}
-
-static volume_Operation off_site(const struct recovery_run *r, volume_Operation_Type type)
-{
-	return (volume_Operation){ .type = type,
-				   .store = STORE_OFF_SITE,
-				   .abandon = true,
-				   .passphrase = r->file.passphrase,
-				   .restic_env = r->file.env,
-				   .restic_env_count = (pb_size_t)r->file.env_count };
 }
 
 /* ---- nodes ---- */
@@ -161,7 +154,9 @@ static bool has_lost_volume(const struct dom *project, const struct dom *volumes
 static int list_backups(struct recovery_run *r, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	const volume_Operation list = off_site(r, volume_Operation_Type_BACKUP_LIST);
+	volume_Operation list = r->restore;
+	list.type = volume_Operation_Type_BACKUP_LIST;
+	list.abandon = true; /* only the backups that the restore reads */
 	if (r->backups)
 		return 0;
 	if (cli_volumes_run(r->cli, &list, -1, &a, e) != 0)
@@ -201,7 +196,7 @@ static const struct dom *backup_of_data(const struct recovery_run *r, const stru
 	const struct dom *newest = NULL;
 	dom_each(volumes, v) {
 		const struct dom *saved, *b = is_of(v, project) ? find_backup(r, v, &saved) : NULL;
-		const bool drops_log = is_lost(v) && r->wanted->without_log;
+		const bool drops_log = is_lost(v) && (r->restore.without_log || r->restore.backup);
 		if (b && (dom_number(saved, "log_us", 0) != 0 || has_base(r, v)) && !drops_log)
 			return NULL;
 		if (b && is_lost(v) &&
@@ -347,25 +342,40 @@ static bool lacks_only_paths(const struct dom *volumes)
 	return lacks_any;
 }
 
-static int restore_volumes(struct recovery_run *r, bool *out_are_back, struct err *e)
+/* Succeeds also if the restore fails; `out_fault` then says why. */
+static int restore_volumes(struct recovery_run *r, struct dom **out_volumes, struct err *out_fault,
+			   struct err *e)
 {
-	volume_Operation restore = off_site(r, volume_Operation_Type_BACKUP_RESTORE);
-	struct err why = { 0 };
 	struct dom *before, *after;
-	restore.without_log = r->wanted->without_log;
 	if (get(r, VOLUMES_PATH, &before, e) != 0)
 		return e->code;
 	dom_each(r->projects, p)
 		if (has_lost_volume(p, dom_find(before, "volumes")) &&
 		    stop_if_newer(r, p, dom_find(before, "volumes"), e) != 0)
 			return e->code;
-	(void)work_on_volumes(r->work, &restore, NULL, &why);
-	*out_are_back = has_worked(r, "/", &why);
+	(void)work_on_volumes(r->work, &r->restore, NULL, out_fault);
 	if (get(r, VOLUMES_PATH, &after, e) != 0)
 		return e->code;
-	*out_are_back |= lacks_only_paths(dom_find(after, "volumes"));
+	*out_volumes = dom_find(after, "volumes");
 	dom_each(r->projects, p)
-		dom_put_bool(p, "lacks", has_lost_volume(p, dom_find(after, "volumes")));
+		dom_put_bool(p, "lacks", has_lost_volume(p, *out_volumes));
+	return 0;
+}
+
+static int restore_off_site(struct recovery_run *r, bool *out_are_back, struct err *e)
+{
+	struct err fault = { 0 };
+	struct dom *volumes;
+	r->restore = (volume_Operation){ .type = volume_Operation_Type_BACKUP_RESTORE,
+					 .store = STORE_OFF_SITE,
+					 .abandon = true,
+					 .without_log = r->wanted->without_log,
+					 .passphrase = r->file.passphrase,
+					 .restic_env = r->file.env,
+					 .restic_env_count = (pb_size_t)r->file.env_count };
+	if (restore_volumes(r, &volumes, &fault, e) != 0)
+		return e->code;
+	*out_are_back = has_worked(r, "/", &fault) || lacks_only_paths(volumes);
 	return 0;
 }
 
@@ -562,18 +572,45 @@ static const char *name_of_file(const struct recovery_run *r)
 static int begin(struct recovery_run *r, struct dom **out_progress, struct err *e)
 {
 	struct dom *listed;
-	if (recovery_file_parse(r->arena, str_of(r->wanted->file), &r->file, e) != 0 ||
-	    get(r, RECOVERY_PATH, out_progress, e) != 0 ||
+	if (get(r, RECOVERY_PATH, out_progress, e) != 0 ||
 	    get(r, PROJECTS_PATH "?brief=true", &listed, e) != 0)
 		return e->code;
-	if (!cstr_eq(dom_text(*out_progress, "cluster_id", ""), r->file.cluster_id))
-		return err_set(e, E_CONFLICT,
-			       "'%s' belongs to another cluster; on a server without an "
-			       "installation, give it to `dcos-node install server --restore`",
-			       name_of_file(r));
 	r->restored_us = (int64_t)dom_number(*out_progress, "restored_us", 0);
 	r->projects = dom_find(listed, "projects");
 	return 0;
+}
+
+static int read_file(struct recovery_run *r, const struct dom *progress, struct err *e)
+{
+	if (recovery_file_parse(r->arena, str_of(r->wanted->file), &r->file, e) != 0)
+		return e->code;
+	if (cstr_eq(dom_text(progress, "cluster_id", ""), r->file.cluster_id))
+		return 0;
+	return err_set(e, E_CONFLICT,
+		       "'%s' belongs to another cluster; on a server without an "
+		       "installation, give it to `dcos-node install server --restore`",
+		       name_of_file(r));
+}
+
+/* The old servers and the schedule are left to the user. */
+static int restore_as_asked(struct recovery_run *r, struct err *e)
+{
+	const project_Operation *o = r->work->wanted;
+	struct err fault = { 0 };
+	struct dom *volumes;
+	yyjson_val *input;
+	if (json_parse_in(r->arena, str_of(o->input), &input, e) != 0 ||
+	    pb_json_read(r->arena, &volume_Operation_json, input, &r->restore, e) != 0)
+		return e->code;
+	if (r->restore.type != volume_Operation_Type_BACKUP_RESTORE || r->restore.volume ||
+	    r->restore.sources_count > 0 || r->restore.dry_run || o->dry_run)
+		return err_set(e, E_INVALID,
+			       "'input' must be a BACKUP_RESTORE without a volume or a dry run");
+	if (restore_volumes(r, &volumes, &fault, e) != 0 || return_code(r, e) != 0)
+		return e->code;
+	r->work->result.falls_short = r->is_partial;
+	*e = fault;
+	return e->code;
 }
 
 /* The first backup in the new store runs on after the recovery. `dcos status` reports a failure. */
@@ -593,6 +630,10 @@ int work_recover(struct project_work *w, struct err *e)
 	bool are_back = true;
 	if (begin(&r, &progress, e) != 0)
 		return e->code;
+	if (w->wanted->input)
+		return restore_as_asked(&r, e);
+	if (read_file(&r, progress, e) != 0)
+		return e->code;
 	const bool is_pending = dom_true(progress, "pending");
 	const bool takes_over = is_pending && !dom_true(progress, "rehearsal");
 	if (w->wanted->dry_run)
@@ -600,7 +641,7 @@ int work_recover(struct project_work *w, struct err *e)
 	if (!is_pending)
 		puts("This cluster makes its own backups, so nothing is left to recover.");
 	else if (await_agent(&r, e) != 0 || list_old_nodes(&r, &old, e) != 0 ||
-		 restore_volumes(&r, &are_back, e) != 0 || keep_still_absent(&r, old, e) != 0)
+		 restore_off_site(&r, &are_back, e) != 0 || keep_still_absent(&r, old, e) != 0)
 		return e->code;
 	r.owes_address = takes_over;
 	const bool may_end = are_back || r.wanted->partial;
