@@ -42,6 +42,7 @@ test_the_path_of_a_project_that_is_down_is_still_saved() {
 	proved=$(dcos backup create | grep -oP '^Backup \K\w+')
 	dcos backup prove /album
 	dcos compose down
+	dcos backup create /album | grep "Saved the path $WORK/photos"
 	echo later >"$WORK/photos/one"
 	back_up_thrice
 	said "Saved the path $WORK/photos"

@@ -287,12 +287,15 @@ void places_add_resting(const struct shelf *store, volume_Places list, struct vo
 	struct volume_list resting = { 0 };
 	(void)list_resting(store, list, true,
 			   &resting); /* then retention fails too, and says why */
-	volume_each(&resting, v)
+	volume_each(&resting, v) {
+		if (j->operation->project && !volume_is_in(v->name, j->operation->project))
+			continue;
 		if (check_source(store, v) == 0)
 			(void)select_add(j->arena, paths, v);
 		else
 			leader_say(j, "Left out: %s, whose project is down: %s", v->server_path,
 				   j->err.text);
+	}
 }
 
 void places_give_up(struct volume_job *j, volume_Places list, const struct volume_list *paths)

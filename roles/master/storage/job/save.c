@@ -587,7 +587,7 @@ static int write_backup(struct saving *s)
 	if (save_state(s, &s->shelf) != 0 || leader_list(j) != 0)
 		return j->err.code;
 	s->paths = places_find_paths(&s->shelf, s->places, s->is_plain);
-	if (!saving_is_partial(s) && !s->is_plain)
+	if ((!saving_is_partial(s) || j->operation->project) && !s->is_plain)
 		places_add_resting(&s->shelf, s->places, &s->paths);
 	leader_say(j, "Saved the cluster's state, keys and images (%s)",
 		   amounts_bytes(j->arena, b->bytes));
