@@ -73,20 +73,6 @@ static int usage_main(FILE *out)
 	return out == stdout ? 0 : 2;
 }
 
-/* Name the pages of the manual that contain `word`, if there are any. */
-static void print_mentions(struct str pages, const char *word)
-{
-	AUTO_BUF struct buf topics = BUF_INIT;
-	struct manual_page page;
-	while (manual_next(&pages, &page)) {
-		AUTO_FREE char *text = str_dup(page.text);
-		if (strcasestr(text, word))
-			buf_printf(&topics, " " STR_FMT, STR_ARG(page.topic));
-	}
-	if (topics.len > 0)
-		(void)fprintf(stderr, "These topics mention it:%s\n", buf_cstr(&topics));
-}
-
 /* Report an unknown command or topic, and suggest the closest valid one. */
 static int unknown_main(const char *word, bool topic)
 {
@@ -107,7 +93,7 @@ static int unknown_main(const char *word, bool topic)
 		(void)fprintf(stderr, "dcos-node: no %s '%s'; run `dcos-node%s` to list them\n",
 			      topic ? "topic" : "role", word, topic ? " help index" : "");
 	if (topic)
-		print_mentions(all, word);
+		manual_print_mentions(all, word);
 	return 2;
 }
 

@@ -226,10 +226,17 @@ static int help_command(struct cli *c, char *const *words, int count)
 	}
 	AUTO_BUF struct buf pages = BUF_INIT;
 	struct manual_page page;
-	if (count > 1 || !manual_find(&pages, str_of(words[0]), &page))
-		return help_for(stdout, words, count);
-	reference_print(&page, false);
-	return 0;
+	AUTO_FREE char *plural = xasprintf("%ss", words[0]);
+	if (count == 1 && (manual_find(&pages, str_of(words[0]), &page) ||
+			   manual_find(&pages, str_of(plural), &page))) {
+		reference_print(&page, false);
+		return 0;
+	}
+	const int status = help_for(stdout, words, count);
+	buf_reset(&pages);
+	if (count == 1 && status != 0)
+		manual_print_mentions(manual_read(&pages), words[0]);
+	return status;
 }
 
 static int print_version(struct cli *c)

@@ -199,12 +199,34 @@ static bool lacks_protection(yyjson_val *v)
 	       !json_str(v, "standby_of", "")[0] && !volume_is_anchor(json_str(v, "name", ""));
 }
 
-static void print_unprotected(yyjson_val *volumes)
+/* Trials, previews and other clones have copies of data. */
+static bool is_of_clone(yyjson_val *v, yyjson_val *projects)
 {
+	yyjson_val *project;
+	size_t i, n;
+	yyjson_arr_foreach(projects, i, n, project)
+		if (json_at(project, "cloneOf") &&
+		    cstr_eq(json_str(project, "id", ""), json_str(v, "projects.0", NULL)))
+			return true;
+	return false;
+}
+
+/* A single server has no place for a second copy. What cannot be asked hides no volume. */
+static void print_unprotected(struct cli *c, yyjson_val *volumes)
+{
+	AUTO_ANSWER struct answer agents = { 0 }, projects = { 0 };
+	struct err unknown = { 0 };
 	yyjson_val *v;
 	size_t i, n, count = 0;
+	if (yyjson_arr_size(volumes) == 0 ||
+	    (client_get(c, "/mesos/slaves", &agents, &unknown) == 0 &&
+	     yyjson_arr_size(json_at(answer_json(&agents), "slaves")) == 1))
+		return;
+	(void)client_get(c, "/dcos/v1/compose/projects?brief=true", &projects, &unknown);
 	yyjson_arr_foreach(volumes, i, n, v)
-		if (lacks_protection(v) && count++ < UNPROTECTED_SHOWN)
+		if (lacks_protection(v) &&
+		    !is_of_clone(v, json_at(answer_json(&projects), "projects")) &&
+		    count++ < UNPROTECTED_SHOWN)
 			printf("%s%s", count == 1 ? "Unprotected volumes: " : ", ",
 			       json_str(v, "name", ""));
 	if (count > UNPROTECTED_SHOWN)
@@ -223,5 +245,5 @@ void cli_protect_print_all(struct cli *c)
 	if (print_replicas(json_at(answer_json(&a), "volumes"), ""))
 		puts("");
 	if (!names_are_ids())
-		print_unprotected(json_at(answer_json(&a), "volumes"));
+		print_unprotected(c, json_at(answer_json(&a), "volumes"));
 }

@@ -68,7 +68,7 @@
 	X(HEALTH,            "health",           WAIT,    "; ", MUST("become healthy", "waiting for the health check")) \
 	X(READINESS,         "readiness",        WAIT,    "; ", MUST("become ready", "waiting for the readiness check")) \
 	X(VISIBILITY,        "visibility",       WAIT,    "; ", MUST("be reachable by name and virtual IP on every node", "waiting until every server knows the new container")) \
-	X(OBSERVATION,       "observation",      WAIT,    "; ", MUST("stay ready for a while before old ones are stopped", "watching the new version before the old version stops")) \
+	X(OBSERVATION,       "observation",      WAIT,    "; ", MUST("stay ready for a while before old ones are stopped", "watching whether the new version stays up")) \
 	X(REPLACEMENT,       "replacement",      WAIT,    "; ", MUST("be replaced by the new version", "the old version still runs")) \
 	X(COMPLETION,        "completion",       WAIT,    "; ", MUST("finish", "waiting for its command to finish")) \
 	X(TERMINATION,       "termination",      WAIT,    "; ", MUST("end", "waiting for a container to stop")) \

@@ -86,3 +86,16 @@ void manual_print(const struct manual_page *page, bool man)
 	}
 	(void)fwrite(out.data, 1, out.len, stdout);
 }
+
+void manual_print_mentions(struct str pages, const char *word)
+{
+	AUTO_BUF struct buf topics = BUF_INIT;
+	struct manual_page page;
+	while (manual_next(&pages, &page)) {
+		AUTO_FREE char *text = str_dup(page.text);
+		if (strcasestr(text, word))
+			buf_printf(&topics, " " STR_FMT, STR_ARG(page.topic));
+	}
+	if (topics.len > 0)
+		(void)fprintf(stderr, "These topics mention it:%s\n", buf_cstr(&topics));
+}

@@ -16,6 +16,8 @@ struct str manual_read(struct buf *pages);
 bool manual_next(struct str *rest, struct manual_page *out);
 /* Unpack the manual into `pages` and find the page of a topic, ignoring case. */
 bool manual_find(struct buf *pages, struct str topic, struct manual_page *out);
+/* Name the pages that contain `word` on standard error, if there are any. */
+void manual_print_mentions(struct str pages, const char *word);
 /*
  * Print a page for `dcos-node help TOPIC`: as terminal text, or with `man` as a man page of section
  * 7.

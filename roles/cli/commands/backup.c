@@ -557,6 +557,19 @@ static int restore_several(struct cli *c, volume_Operation o, struct err *e)
 	return run_restore(c, o, e);
 }
 
+/* If that is unknown, the question is asked. */
+static bool is_new_volume(struct cli *c, const char *word)
+{
+	AUTO_ANSWER struct answer a = { 0 };
+	yyjson_val *v;
+	size_t i, n, live = 0;
+	if (cli_volumes_get(c, word, &a, &(struct err){ 0 }) != 0)
+		return false;
+	yyjson_arr_foreach(json_at(answer_json(&a), "volumes"), i, n, v)
+		live += !cstr_eq(json_str(v, "state", ""), "TRASH");
+	return live == 0;
+}
+
 static int cmd_restore(struct cli *c, struct err *e)
 {
 	volume_Operation o = { .type = volume_Operation_Type_BACKUP_RESTORE,
@@ -574,6 +587,8 @@ static int cmd_restore(struct cli *c, struct err *e)
 	if (print_affected(c, o.volume, &left_out, e) != 0)
 		return e->code;
 	print_warnings(c, o);
+	if (o.to && is_new_volume(c, o.to)) /* nothing is replaced */
+		return run_restore(c, o, e);
 	const char *lost = left_out ? "the lost volumes that have no copy"
 				    : "every volume that is unreachable or missing";
 	const char *what = o.volume ? o.volume : lost;

@@ -2,6 +2,7 @@
 /* The leader has the table (roles/master/safeguards/). Backups and alerts use their own commands. */
 #include "roles/cli/commands/safeguards.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -101,7 +102,7 @@ static bool is_extra(const struct dom *row)
 /* `names` NULL: all. */
 static void print_list(const struct guard_order *o, const struct dom *names)
 {
-	struct table *t = table_new("<SAFEGUARD|<STATE|<PROTECTION|<COST");
+	struct table *t = table_new("<SAFEGUARD|<STATE|<PURPOSE|<COST");
 	table_colour(t, 1, colour_of);
 	dom_each(rows_of(o), row)
 		if (!names || dom_lists(names, dom_text(row, "name", "")))
@@ -144,7 +145,7 @@ int safeguards_cmd_list(struct cli *c, struct err *e)
 		return 0;
 	}
 	print_list(&o, NULL);
-	print_gaps(&o, false, "Still unprotected:");
+	print_gaps(&o, false, "Still missing:");
 	print_gaps(&o, true, "Your choice:");
 	if (!dom_true(o.list, "isChosen"))
 		puts("\n`dcos safeguards on` shows a plan, and switches all but the choices on.");
@@ -238,6 +239,32 @@ static int ask(const char *question, char **out, struct err *e)
 	return 0;
 }
 
+static char *in_home(struct arena *a, const char *name)
+{
+	const char *home = getenv("HOME");
+	return arena_printf(a, "%s/%s", home ? home : "/root", name);
+}
+
+/* No shell has seen the answer, so ~ is still in it. */
+static int ask_for_credentials(struct guard_order *o, struct err *e)
+{
+	char **path = &o->cli->flags.restic_env;
+	for (;;) {
+		if (ask("File with its credentials, as NAME=VALUE lines (Enter skips)", path, e) !=
+		    0)
+			return e->code;
+		AUTO_FREE char *typed = MOVE(*path);
+		if (!typed)
+			return 0;
+		const char *file = cstr_starts(typed, "~/") ? in_home(o->arena, typed + 2) : typed;
+		if (access(file, R_OK) == 0) {
+			*path = xstrdup(file);
+			return 0;
+		}
+		(void)fprintf(stderr, "'%s' cannot be read: %s\n", file, strerror(errno));
+	}
+}
+
 /* A safeguard that needs an address is chosen by getting one. */
 static int choose_by_address(struct guard_order *o, const char *name, const char *question,
 			     char **address, struct err *e)
@@ -260,9 +287,8 @@ static int choose_addresses(struct guard_order *o, struct err *e)
 	if (choose_by_address(o, "off-site",
 			      "Repository for backups, such as s3:HOST/BUCKET (Enter skips)",
 			      &f->restic, e) != 0 ||
-	    (f->restic && !has_repository && !f->restic_env &&
-	     ask("File with its credentials, as NAME=VALUE lines (Enter skips)", &f->restic_env,
-		 e) != 0))
+	    (f->restic && !has_repository && !f->restic_env && may_ask(o->cli) &&
+	     ask_for_credentials(o, e) != 0))
 		return e->code;
 	if (choose_by_address(o, "alerts", "URL of a chat, webhook or mail server (Enter skips)",
 			      &f->alert_url, e) != 0 ||
@@ -283,6 +309,8 @@ static int check_repository(struct guard_order *o, struct err *e)
 		return err_set(e, E_USAGE,
 			       "--restic-env needs --restic; to give the present repository a new "
 			       "key, run `dcos backup schedule --restic-env FILE`");
+	if (o->cli->flags.restic_env && access(o->cli->flags.restic_env, R_OK) != 0)
+		return err_sys(e, "read '%s'", o->cli->flags.restic_env);
 	if (!wanted || client_get(o->cli, "/dcos/v1/backups", &a, e) != 0)
 		return wanted ? e->code : 0;
 	const char *present = json_str(answer_json(&a), "schedule.restic", NULL);
@@ -293,12 +321,6 @@ static int check_repository(struct guard_order *o, struct err *e)
 			"the backups have another repository already; leave out --restic, or "
 			"change it with `dcos backup schedule --restic`");
 	return 0;
-}
-
-static char *in_home(struct arena *a, const char *name)
-{
-	const char *home = getenv("HOME");
-	return arena_printf(a, "%s/%s", home ? home : "/root", name);
 }
 
 /* A file that is there may be the only way into another repository, so it stays. */
@@ -449,7 +471,7 @@ static int await_databases(struct guard_order *o, struct err *e)
 	goes_on_clear();
 	if (o->cli->argc > 0)
 		print_list(o, o->chosen);
-	print_gaps(o, false, "Still unprotected:");
+	print_gaps(o, false, "Still missing:");
 	return 0;
 }
 
@@ -513,7 +535,7 @@ int safeguards_cmd_on(struct cli *c, struct err *e)
 		return e->code;
 	if (!o.chosen->first) {
 		puts("There is nothing to switch on.");
-		print_gaps(&o, false, "Still unprotected:");
+		print_gaps(&o, false, "Still missing:");
 		return 0;
 	}
 	print_plan(&o);

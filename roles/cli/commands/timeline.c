@@ -162,7 +162,8 @@ static void add_release(struct timeline_work *w, yyjson_val *release)
 	const struct timeline_facts *f = w->facts;
 	const long long number = json_int(release, "number", 0);
 	yyjson_val *point = json_at(release, "point");
-	if (json_bool(release, "restorable", false))
+	if (json_bool(release, "restorable", false) &&
+	    cstr_eq(json_str(release, "state", ""), "succeeded"))
 		add(w,
 		    (struct timeline_entry){ .kind = "code",
 					     .unix_us = time_in(release, "ended"),

@@ -225,6 +225,6 @@ bool receiver_wants(const struct alert_receiver *r, const struct problem *p)
 	const bool is_enough =
 		(news_has_rule(p->rule) && r->wants_releases) ||
 		(severity >= r->least && p->rule != &news_rules[NEWS_RELEASE_DEPLOYED]);
-	return r->format != ALERT_HEARTBEAT && is_enough &&
+	return r->format != ALERT_HEARTBEAT && is_enough && !p->is_announced &&
 	       (!r->group || problem_is_in_group(p, r->group));
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "net/base/log.h"
 #include "roles/master/git/git_int.h"
+#include "roles/master/problems/news.h"
 #include "roles/master/projects/named_images.h"
+#include "roles/master/projects/projects.h"
 #include "roles/node/rehearsal.h"
 
 #define SETTLE_US  (5 * SEC)  /* for agents to find a new leader */
@@ -147,6 +149,18 @@ static void mute_previews(const struct git_project *p, struct problem_list *l)
 	}
 }
 
+static void add_failed_commit(struct master *m, struct problem_list *l, const char *id,
+			      const struct dom *row)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const int64_t release = (int64_t)dom_number(row, "release", 0);
+	struct problem *p = problems_add(l, PROBLEM_COMMIT_FAILED, id,
+					 "the newest commit, %.8s, could not be deployed",
+					 dom_text(row, "commit", ""));
+	p->is_announced =
+		release > 0 && news_tells_failure(projects_record(m->projects, id, &a), release);
+}
+
 /* A pusher sees a failure at once, but nobody watches a followed branch. */
 void git_find_problems(struct master *m, struct problem_list *l)
 {
@@ -165,9 +179,7 @@ void git_find_problems(struct master *m, struct problem_list *l)
 					   dom_text(p->record, "state.held.reason", ""));
 		else if (dom_at(p->record, "settings.repository") &&
 			 cstr_eq(dom_text(row, "state", ""), GIT_FAILED))
-			(void)problems_add(l, PROBLEM_COMMIT_FAILED, p->id,
-					   "the newest commit, %.8s, could not be deployed",
-					   dom_text(row, "commit", ""));
+			add_failed_commit(m, l, p->id, row);
 	}
 }
 

@@ -60,10 +60,21 @@ static const char *describe(struct arena *a, const struct project_record *record
 }
 
 /* Clones and previews are there for releases to fail. */
+static bool is_announced(const struct project_record *record)
+{
+	return !dom_find(record->settings, "clone");
+}
+
+bool news_tells_failure(const struct project_record *record, int64_t number)
+{
+	const struct release *r = project_record_find(record, number);
+	return r && is_announced(record) && r->state != RELEASE_SUCCEEDED && outcome_of(r);
+}
+
 void news_add(struct problem_list *l, const struct project_record *record)
 {
 	struct arena *a = &l->arena;
-	release_each(dom_find(record->settings, "clone") ? NULL : record, r) {
+	release_each(is_announced(record) ? record : NULL, r) {
 		if (!outcome_of(r) || ended_us(r) < l->unix_us - NEWS_LAST_US)
 			continue;
 		struct problem *p = arena_new(a, struct problem);

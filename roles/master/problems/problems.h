@@ -22,6 +22,7 @@ struct problem {
 	const char *node;        /* the machine whose absence is the cause, or NULL */
 	bool lacks_room;         /* any drained node may be the cause */
 	bool breaks_promise;     /* of `protect`: listed at once; only alerts have patience */
+	bool is_announced;       /* receivers hear of it as news (news.h), and not a second time */
 	int64_t since_us;        /* now, unless the finder knows better */
 
 	/* Set by problems_settle: */

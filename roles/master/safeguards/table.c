@@ -16,7 +16,7 @@ const struct safeguard safeguards[GUARD_COUNT] = {
 		.title = "A copy of the backups outlasts your servers",
 		.cost = "a bucket; restic",
 		.plan = "Each backup is uploaded, and the first one tests the repository.",
-		.command = "dcos safeguards on off-site --restic REPOSITORY",
+		.command = "dcos safeguards on off-site --restic REPOSITORY --restic-env FILE",
 	},
 	[GUARD_PROOFS] = {
 		.name = "proofs", .kind = GUARD_IS_SETTING, .start = GUARD_WITH_TIMERS,

@@ -52,7 +52,7 @@ test_a_cluster_that_was_started_without_them_has_none() {
 	guard
 	said '^backups +off '
 	said '^strict +partly '
-	said '^  off-site +dcos safeguards on off-site --restic REPOSITORY$'
+	said '^  off-site +dcos safeguards on off-site --restic REPOSITORY --restic-env FILE$'
 	has_switches notes '[true, false, false]'
 	script -qec 'dcos status' /dev/null | grep 'The safeguards are off'
 	not grep -i safeguards <(dcos status)
@@ -91,7 +91,7 @@ test_what_fails_its_test_is_not_kept_and_the_rest_holds() {
 test_it_takes_the_addresses_later() {
 	rm "$got/chat.down"
 	guard on --yes --alert $hooks/chat --heartbeat $hooks/ping --restic "$WORK/off-site"
-	not said 'Still unprotected'
+	not said 'Still missing'
 	said "^Wrote '$HOME/recovery'"
 	dcos backup recovery-file | cmp - "$HOME/recovery"
 	grep 'somebody has tested' "$got/chat"

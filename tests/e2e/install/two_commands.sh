@@ -93,7 +93,7 @@ test_one_command_takes_the_three_addresses() {
 	install_restic s1
 	types 'dcos safeguards' $REPOSITORY '' "http://$INTERNET:8900/chat" "http://$INTERNET:8900/ping" yes
 	not said 'the program restic'
-	not said 'Still unprotected'
+	not said 'Still missing'
 	grep 'somebody has tested' "$WORK/chat"
 	on s1 cat recovery >"$WORK/recovery"
 }

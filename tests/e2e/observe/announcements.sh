@@ -4,6 +4,7 @@
 # deep: a new leader is quiet for a while
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
+. tests/lib/git.sh
 exec </dev/null
 
 HOOKS=http://192.168.65.1:8900 got=$WORK/got
@@ -14,7 +15,13 @@ e2e_cluster=1
 start_cluster --agents 1 --public-agents 0 >/dev/null
 /usr/bin/python3 tests/lib/alert_receivers.py 192.168.65.1 "$got" 2>"$WORK/receivers.log" &
 receivers=$!
-e2e_before_end() { kill $receivers; }
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=forge -addext subjectAltName=IP:192.168.65.1 \
+	-keyout "$WORK/forge.key" -out "$WORK/forge.pem" 2>/dev/null
+git init -q --bare -b trunk "$WORK/team/shop.git"
+echo made-up >"$WORK/token"
+env -C "$WORK" python3 "$PWD/tests/lib/forge.py" 192.168.65.1 3000 2>"$WORK/forge.log" &
+forge=$!
+e2e_before_end() { kill $receivers $forge; }
 
 announced() { jq -r '.alerts[] | select(.status == "announced") | "\(.code) \(.object) \(.cause)"' "$got/$1"; } # HOOK
 heard() { [ "$(announced "$1" | cut -d' ' -f1,2 | sort | xargs)" = "$2" ]; }                                   # HOOK CODES-AND-OBJECTS
@@ -48,6 +55,24 @@ test_a_restart_repeats_none() {
 	RUN='sleep 999' eventually 60 up
 	eventually 120 grep -F /shop/releases/3 "$got/all"
 	heard all 'release-deployed /shop/releases/1 release-deployed /shop/releases/3 release-failed /shop/releases/2'
+}
+
+failed_commits() { jq -r '.alerts[] | select(.code == "commit-failed").cause' "$got/usual" | grep .; }
+
+test_a_followed_commit_alerts_once() {
+	site_repository site
+	push "$WORK/team/shop.git" main:trunk
+	dcos compose follow https://192.168.65.1:3000/team/shop --forge github --poll 1s --allow /box \
+		--ca-file ../forge.pem --token-file ../token
+	sed -i 's/exec httpd -f/exit 1/; s/"true"/"false"/' compose.yaml
+	commit
+	push "$WORK/team/shop.git" main:trunk
+	eventually 60 grep -F /site/releases/2 "$got/usual"
+	{ dcos status --json || true; } | grep commit-failed
+	echo 'servcies: {}' >>compose.yaml
+	commit
+	push "$WORK/team/shop.git" main:trunk
+	[ "$(eventually 60 failed_commits)" = "the newest commit, $(git rev-parse --short=8 HEAD), could not be deployed" ]
 }
 
 run_tests

@@ -40,6 +40,7 @@ int off_site_upload(const struct shelf *s, const volume_Operation *secrets, volu
 	ask.verb = volume_Ask_Verb_UPLOAD;
 	ask.repository_id = status.repository_id;
 	set_environment(s, secrets, &ask);
+	leader_say(j, "Uploading it with restic");
 	if (remote_open(j, s->node, ask, &done) != 0) {
 		if (status.repository_id)
 			leader_say(j, "If the former repository is gone for good, `dcos backup "

@@ -55,7 +55,12 @@ TEST(timeline, only_own_volumes_and_points_with_their_copies_are_listed)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const char *releases =
-		"[{'number': 1, 'restorable': true, 'ended': '1970-01-01T00:00:01.000Z'},"
+		"[{'number': 1, 'restorable': true, 'state': 'succeeded',"
+		"  'ended': '1970-01-01T00:00:01.000Z'},"
+		" {'number': 4, 'restorable': true, 'state': 'cancelled',"
+		"  'created': '1970-01-01T00:05:00.000Z', 'ended': '1970-01-01T00:06:00.000Z'},"
+		" {'number': 5, 'restorable': true, 'state': 'deploying',"
+		"  'created': '1970-01-01T00:07:00.000Z'},"
 		" {'number': 2, 'ended': '1970-01-01T00:00:03.000Z', 'point':"
 		"  {'id': 'gone', 'of': 1, 'time': '1970-01-01T00:00:02Z', 'volumes': "
 		"['/shop/a']}},"
