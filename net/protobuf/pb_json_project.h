@@ -10,7 +10,8 @@
 /* clang-format off */
 #define PROJECT_JSON_MESSAGES(MESSAGE) \
 	MESSAGE(project_Trial) MESSAGE(project_Proof) MESSAGE(project_Down) MESSAGE(project_Down_Files) \
-	MESSAGE(project_Recovery) MESSAGE(project_Operation) MESSAGE(project_Result) MESSAGE(project_Line) \
+	MESSAGE(project_Recovery) MESSAGE(project_Password) \
+	MESSAGE(project_Operation) MESSAGE(project_Result) MESSAGE(project_Line) \
 	MESSAGE(project_Progress) MESSAGE(project_Operations) MESSAGE(project_Dump)
 /* clang-format on */
 

@@ -27,7 +27,7 @@ static const struct command *const groups[] = {
 	secrets_commands, ssh_commands, security_commands, service_commands, signal_commands, task_commands, trace_commands,
 	alert_commands, compose_commands, image_commands, network_commands, status_commands, backup_commands, browse_commands,
 	prove_commands, recover_commands, volume_commands,
-	operation_commands, upgrade_commands,
+	operation_commands, package_password_commands, upgrade_commands,
 	git_commands,
 };
 

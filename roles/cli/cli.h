@@ -133,7 +133,8 @@ extern const struct command app_commands[], apply_commands[], auth_commands[], c
 	pod_commands[], quota_commands[], search_commands[], secrets_commands[], security_commands[], service_commands[], signal_commands[],
 	ssh_commands[], task_commands[], trace_commands[], backup_commands[], browse_commands[], volume_commands[];
 
-extern const struct command compose_commands[], git_commands[], operation_commands[], prove_commands[], recover_commands[], upgrade_commands[];
+extern const struct command compose_commands[], git_commands[], operation_commands[], package_password_commands[],
+	prove_commands[], recover_commands[], upgrade_commands[];
 /* Docker has a project's flags before the verb: `compose -f x up`. This puts the verb first. */
 void compose_reorder_words(char **words, int count);
 

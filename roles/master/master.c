@@ -41,6 +41,7 @@
 #include "roles/master/projects/data_places.h"
 #include "roles/master/projects/newer_code.h"
 #include "roles/master/projects/projects.h"
+#include "roles/master/projects/restored_passwords.h"
 #include "roles/master/backup/restore.h"
 #include "roles/master/builds/builds.h"
 #include "roles/master/overlay/overlay.h"
@@ -553,7 +554,7 @@ static int start(struct master *m, struct listeners *ls, struct err *e)
 	m->adminrouter = adminrouter_new(m);
 	m->backups = backups_new(m);
 	m->storage = storage_new(m, projects_running_release, projects_add_logged_points, newer_code_warning,
-				 data_places_of_backups);
+				 data_places_of_backups, restored_passwords_mend);
 	store_on_role(m->store, on_role, m);
 	rc = listen_all(m, ls, e);
 	if (rc == 0)

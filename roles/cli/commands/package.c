@@ -772,7 +772,7 @@ static int cmd_rollback(struct cli *c, struct err *e)
 
 /* ---- dumps ---- */
 
-static int choose_app(struct cli *c, struct err *e)
+int package_choose_app(struct cli *c, struct err *e)
 {
 	char *id;
 	if (find_app(c, &id, e) != 0)
@@ -782,8 +782,8 @@ static int choose_app(struct cli *c, struct err *e)
 	return 0;
 }
 
-static int cmd_dump(struct cli *c, struct err *e) { return choose_app(c, e) != 0 ? e->code : package_dump_write(c, e); }
-static int cmd_restore(struct cli *c, struct err *e) { return choose_app(c, e) != 0 ? e->code : package_dump_restore(c, e); }
+static int cmd_dump(struct cli *c, struct err *e) { return package_choose_app(c, e) != 0 ? e->code : package_dump_write(c, e); }
+static int cmd_restore(struct cli *c, struct err *e) { return package_choose_app(c, e) != 0 ? e->code : package_dump_restore(c, e); }
 
 /* ---- repositories ---- */
 

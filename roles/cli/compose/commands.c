@@ -8,6 +8,7 @@
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/json_report.h"
 #include "roles/cli/compose/outdated.h"
+#include "roles/cli/compose/password.h"
 #include "roles/cli/compose/protect.h"
 #include "roles/cli/compose/settings.h"
 #include "roles/cli/compose/written.h"
@@ -45,7 +46,6 @@ static int cmd_rollback(struct cli *c, struct err *e)
 #define NO_SAVE_DATA SWITCH("no-save-data", compose.no_save_data, "copy nothing, despite `save-data on`")
 #define DRY_RUN SWITCH("dry-run", dry_run, "only show what would change")
 #define REPORT  SWITCH("json", json, "end with the outcome as JSON; other output goes to stderr")
-#define NO_DEPS SWITCH("no-deps", compose.no_deps, "leave related services alone")
 #define ORPHANS SWITCH("remove-orphans", compose.orphans, "remove services that are no longer in the files")
 #define TIMEOUT VALUE("timeout", grace, "seconds to stop, in place of stop_grace_period"), VALUE("t", grace, NULL)
 #define QUIET_PULL SWITCH("quiet-pull", compose.implied, "show no progress of pulls (the default)")
@@ -226,10 +226,13 @@ static const struct flag token_flags[] = {
 static const struct flag auto_update_flags[] = {
 	VALUE("cron", cron, "when the window opens, in UTC (default '0 3 * * 2')"),
 	VALUE("after", since, "how long a new image waits (default 3days)"),
-	SWITCH("partial", abandon_volumes, "update although a restore point leaves out some data"),
 	VALUES("allow", compose.allow, "as for a deploy token (repeat)"), FLAG_JSON, PROJECT, FLAG_END,
 };
 static const struct flag token_list_flags[] = { SWITCH("all", all, "those of all projects"), FORMAT, PROJECT, FLAG_END };
+static const struct flag password_flags[] = {
+	VALUE("user", user, "the database's user (default: the one that its image has created)"), FLAGS_NEW_PASSWORD,
+	SWITCH("yes", yes, "go on although a file or variable keeps the old password"), SWITCH("y", yes, NULL), PROJECT, FLAG_END,
+};
 static const struct flag files_flags[] = { VALUE("release", app_version, "the release's number (default: the current one)"), PROJECT, FLAG_END };
 static const struct flag releases_flags[] = { FORMAT, PROJECT, FLAG_END };
 static const struct flag traffic_flags[] = { SWITCH("traffic", long_form, "also show each release's requests, errors and latency"), FORMAT, PROJECT, FLAG_END };
@@ -276,6 +279,7 @@ const struct command compose_commands[] = {
 	{ "compose ls",      "", 0, 0, ls_flags,      compose_cmd_ls,      "List the cluster's projects" },
 	{ "compose maintenance", "[<on|off>]", 0, 1, project_flags, compose_cmd_maintenance, "Close the project's sites with 503, or open them" },
 	{ "compose outdated", "", 0, 0, releases_flags, compose_cmd_outdated, "Show tags that have moved, and higher versions" },
+	{ "compose password", "[<service>]", 0, 1, password_flags, compose_cmd_password, "Change a database's password, also for its clients" },
 	{ "compose port",    "<service> <port>", 2, 2, port_flags, compose_cmd_port, "Print where a container's port is published" },
 	{ "compose probe",   "[<on|off|accept>]", 0, 1, project_flags, compose_cmd_probe, "Ask whether the services work, now or every minute" },
 	{ "compose protect", SERVICES, protect_flags, compose_cmd_protect, "Keep a second copy of the volumes on another server" },

@@ -110,3 +110,22 @@ int instances_run_tool(struct project *p, const struct service_instance *instanc
 		*out_text = text_of(&p->compose.arena, out_fd);
 	return rc;
 }
+
+int instances_find_engine(struct project *p, const struct service_instance *instance,
+			  const struct database_engine **out, struct err *e)
+{
+	const struct tool_call ps = { .words = { "ps" }, .as_service = true };
+	const char *text = "";
+	if (instances_run_tool(p, instance, &ps, &text, e) != 0)
+		return e->code;
+	for (struct str rest = str_of(text); rest.len > 0;) {
+		yyjson_val *row;
+		if (json_parse_in(&p->facts, str_cut(&rest, '\n'), &row, NULL) != 0)
+			continue;
+		const struct database_engine *engine =
+			databases_by_command(str_of(json_str(row, "command", "")));
+		if (engine && engine->count)
+			*out = engine;
+	}
+	return 0;
+}

@@ -4,6 +4,7 @@
 
 #include "roles/cli/commands/exec.h"
 #include "roles/cli/compose/project_int.h"
+#include "roles/data/databases.h"
 
 struct service_instance {
 	const char *service, *task_id;
@@ -36,6 +37,9 @@ struct tool_call {
 /* The tool's complaint becomes the error. `out_text` lives in the project's arena; NULL ok. */
 int instances_run_tool(struct project *p, const struct service_instance *instance,
 		       const struct tool_call *call, const char **out_text, struct err *e);
+/* Sets *out if the instance runs the server of a database whose rows can be counted. */
+int instances_find_engine(struct project *p, const struct service_instance *instance,
+			  const struct database_engine **out, struct err *e);
 
 /* The commands of copy.c, stop.c, inspect.c and stats.c. */
 compose_command_fn compose_cmd_cp, compose_cmd_images, compose_cmd_kill, compose_cmd_port,

@@ -148,7 +148,8 @@ int operation_run(struct cli *c, const project_Operation *o, struct arena *a, pr
 	(void)fflush(stdout);
 	int rc = submit(c, o, -1, a, out, e);
 	if (rc == E_NOTLEADER &&
-	    o->type == project_Operation_Type_DOWN) { /* the next leader goes on */
+	    (o->type == project_Operation_Type_DOWN ||
+	     o->type == project_Operation_Type_PASSWORD)) { /* the next leader goes on */
 		*e = (struct err){ 0 };
 		rc = submit(c, o, -1, a, out, e);
 	}

@@ -276,10 +276,10 @@ static struct dom *choose_logins(struct release_plan *p, const struct dom *newer
 	struct dom *kept = dom_new(newer->arena, DOM_MAP), *refused = dom_copy(kept);
 	struct dom *doubted = dom_copy(kept), *proven = dom_copy(kept);
 	dom_each(makers, login) {
-		const bool stays = plan_returns_code(p) &&
+		const char *answer = answer_for(p, login->key);
+		const bool stays = (plan_returns_code(p) || answer) &&
 				   wants_today(p, passwords_find_login(earlier, login->key),
 					       passwords_find_login(today, login->key));
-		const char *answer = answer_for(p, login->key);
 		dom_each(login, variable) {
 			dom_put_text(kept, variable->key, stays ? variable->text : NULL);
 			if (answer)
@@ -352,8 +352,9 @@ void plan_keep_variables(struct release_plan *p)
 	const bool keeps_all = plan_asks(p, "keepVariables");
 	const struct dom *earlier = values_of(&p->compose.arena, p->in->restored.variables);
 	struct dom *kept = find_newer(p, earlier), *lost = dom_new(&p->compose.arena, DOM_MAP);
+	const bool was_tried = yyjson_obj_size(json_at(p->in->order, "databaseLogins")) > 0;
 	if (!json_bool(p->in->order, "keepVariables",
-		       undoes_more(p) && !plan_asks(p, "restoreData")))
+		       (undoes_more(p) || was_tried) && !plan_asks(p, "restoreData")))
 		return;
 	const struct dom *services = kept->first ? translate_with(p, kept).services : NULL;
 	add_unset(p, kept);
@@ -371,7 +372,7 @@ void plan_keep_variables(struct release_plan *p)
 		if (!is_code && (is_password || today_in(p, "stored", name) || is_unset(p, name)))
 			dom_put_bool(lost, name, true);
 	}
-	if (lost->first)
+	if (lost->first && (keeps_all || undoes_more(p)))
 		plan_take_away(p, (struct plan_loss){ LOSS_KEY, plan_list_keys(p, lost), NULL },
 			       "this rollback undoes later changes of the variables %s, which "
 			       "--code-only would keep",

@@ -3,20 +3,9 @@
 
 #include "net/dom_json.h"
 #include "roles/compose/release/losses.h"
-#include "roles/compose/release/migrations.h"
+#include "roles/compose/release/passwords.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/compose/translate/translate.h"
-
-/* The usual images read these only when they create the database. Each may end with _FILE. */
-static const struct first_password {
-	enum database_kind kind; /* DATABASE_NONE: MongoDB */
-	const char *user, *variables[2];
-} first_passwords[] = {
-	{ DATABASE_POSTGRES, "", { "POSTGRES_PASSWORD" } },
-	{ DATABASE_MYSQL, "", { "MARIADB_PASSWORD", "MYSQL_PASSWORD" } },
-	{ DATABASE_MYSQL, "root", { "MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD" } },
-	{ DATABASE_NONE, "root", { "MONGO_INITDB_ROOT_PASSWORD" } },
-};
 
 static void load_standing(const struct release_plan *p, struct compose *c,
 			  struct compose_source *files, bool with_kept)
@@ -97,26 +86,6 @@ static bool runs_on_database(const struct release_plan *p, const struct dom *app
 	return false;
 }
 
-/* Returns "" if the files do not show it. *out_name is the variable that gives it. */
-static const char *password_of(struct compose *c, const char *service,
-			       const struct first_password *which, const char **out_name)
-{
-	const struct dom *environment = environment_of(c, service);
-	for (size_t i = 0; i < ARRAY_LEN(which->variables) && which->variables[i]; i++) {
-		*out_name = which->variables[i];
-		if (value_in(environment, *out_name)[0])
-			return value_in(environment, *out_name);
-		*out_name = arena_printf(&c->arena, "%s_FILE", *out_name);
-		const char *path = value_in(environment, *out_name);
-		struct str text = path[0] ? compose_read_mounted(c, service, path) : STR("");
-		while (str_ends(text, STR("\n"))) /* as the images' shells read it */
-			text.len--;
-		if (text.len > 0)
-			return arena_str(&c->arena, text);
-	}
-	return "";
-}
-
 static bool database_takes(struct release_plan *p, const char *service, const char *name,
 			   const char *user, const char *password)
 {
@@ -128,18 +97,29 @@ static bool database_takes(struct release_plan *p, const char *service, const ch
 	return yyjson_get_len(yyjson_obj_get(json_at(p->in->order, "databaseLogins"), login)) > 0;
 }
 
+static const char *remedy_for(struct release_plan *p, const char *service,
+			      const struct first_password *which)
+{
+	struct compose *c = &p->compose;
+	const char *parent = compose_path(c, p->in->group, "..");
+	if (which->kind == DATABASE_NONE)
+		return "keep the old value, or first change the password in the database itself";
+	return arena_printf(&c->arena,
+			    "keep the old value, or change the password everywhere with `dcos "
+			    "compose -p %s%s%s password %s%s%s`",
+			    p->in->name, parent[1] ? " --group " : "", parent[1] ? parent : "",
+			    service, which->user[0] ? " --user " : "", which->user);
+}
+
 static void check_password(struct release_plan *p, struct compose *standing, const char *service,
 			   const struct first_password *which)
 {
-	const char *name = NULL, *old = password_of(standing, service, which, &name);
-	const char *now = password_of(&p->compose, service, which, &name);
+	const char *name = NULL, *old = passwords_read_first(standing, service, which, &name);
+	const char *now = passwords_read_first(&p->compose, service, which, &name);
 	if (!old[0] || !now[0] || cstr_eq(old, now) ||
 	    database_takes(p, service, name, which->user, now))
 		return;
-	plan_take_away(p,
-		       (struct plan_loss){ LOSS_KEY, name,
-					   "keep the old value, or first change the password in "
-					   "the database itself" },
+	plan_take_away(p, (struct plan_loss){ LOSS_KEY, name, remedy_for(p, service, which) },
 		       "the database %s was created with another %s, and was not seen to take "
 		       "the new one, so its clients may be locked out",
 		       service, name);
@@ -169,9 +149,9 @@ static void check_passwords(struct release_plan *p)
 	struct compose_source files;
 	load_standing(p, &standing, &files, true);
 	dom_each(databases, service)
-		for (size_t i = 0; i < ARRAY_LEN(first_passwords); i++)
-			if ((int)dom_number(service, "", 0) == (int)first_passwords[i].kind)
-				check_password(p, &standing, service->key, &first_passwords[i]);
+		for (const struct first_password *row = first_passwords; row->user; row++)
+			if ((int)dom_number(service, "", 0) == (int)row->kind)
+				check_password(p, &standing, service->key, row);
 }
 
 static void check_missed_files(struct release_plan *p)

@@ -74,6 +74,7 @@ static const struct order_member of_release[] = {
 	{ "answering",     MAP,    is_switch,       LIMIT_COMPOSE_SERVICES, 0,                  "a map from services to true or false" },
 	{ "databaseLogins", MAP,   is_text,         LIMIT_YAML_KEYS,        LIMIT_YAML_BYTES,   "a map from logins to accounts" },
 	{ "resetDefaults", LIST,   is_text,         LIMIT_YAML_KEYS,        LIMIT_RELEASE_TEXT_BYTES, "a list of names" },
+	SWITCH("newPassword"),
 	SWITCH("search"), /* clients of 0.6.0 ask for what every plan now does */
 	{ "uncommitted",   LIST,   is_text,         UNCOMMITTED_FILES_MAX,  IMAGE_BYTES,        "a list of paths" },
 	{ "fileSums",      MAP,    is_text,         2 * UNCOMMITTED_FILES_MAX, LIMIT_RELEASE_TEXT_BYTES, "a map from paths to their SHA-256" },

@@ -5,18 +5,26 @@
 #include <string.h>
 
 #include "net/limits.h"
+#include "roles/compose/translate/translate.h"
 
 /* Programs that keep their users beside their data, so that a variable does not change a password. */
-static const char *const databases[] = { "clickhouse", "database", "db_",   "dbpass",
-					 "elastic",    "mariadb",  "mongo", "neo4j",
-					 "postgres",   "rabbitmq", "sql" };
+static const char *const of_sql[] = { "database", "db_", "dbpass", "mariadb",
+				      "postgres", "sql", NULL };
+static const char *const of_others[] = {
+	"clickhouse", "elastic", "mongo", "neo4j", "rabbitmq", NULL
+};
+
+static bool mentions(const char *text, const char *const *words)
+{
+	while (*words && !strcasestr(text, *words))
+		words++;
+	return *words != NULL;
+}
 
 static bool names_database(const char *text)
 {
-	for (size_t i = 0; i < ARRAY_LEN(databases); i++)
-		if (strcasestr(text, databases[i]))
-			return true;
-	return cstr_starts(text, "PGPASS") || cstr_starts(text, "PG_");
+	return mentions(text, of_sql) || mentions(text, of_others) || cstr_starts(text, "PGPASS") ||
+	       cstr_starts(text, "PG_");
 }
 
 /* SCHEME://USER:PASSWORD@HOST */
@@ -40,6 +48,51 @@ struct str passwords_find(const char *name, const char *value)
 	return password_in_url(value);
 }
 
+/* ---- the variables of the database's own image ---- */
+
+/* clang-format off */
+const struct first_password first_passwords[] = {
+	{ DATABASE_POSTGRES, "",     { "POSTGRES_PASSWORD" },                            { "POSTGRES_USER" } },
+	{ DATABASE_MYSQL,    "",     { "MARIADB_PASSWORD", "MYSQL_PASSWORD" },           { "MARIADB_USER", "MYSQL_USER" } },
+	{ DATABASE_MYSQL,    "root", { "MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD" }, { NULL } },
+	{ DATABASE_NONE,     "root", { "MONGO_INITDB_ROOT_PASSWORD" },                   { NULL } },
+	{ .user = NULL },
+};
+/* clang-format on */
+
+static const char *read_setting(struct compose *c, const char *service,
+				const char *const names[static 2], const char **out_name)
+{
+	const struct dom *environment =
+		dom_find(dom_find(dom_find(c->model, "services"), service), "environment");
+	for (size_t i = 0; i < 2 && names[i]; i++) {
+		*out_name = names[i];
+		if (dom_text(environment, *out_name, "")[0])
+			return dom_text(environment, *out_name, "");
+		*out_name = arena_printf(&c->arena, "%s_FILE", *out_name);
+		const char *path = dom_text(environment, *out_name, "");
+		struct str text = path[0] ? compose_read_mounted(c, service, path) : STR("");
+		while (str_ends(text, STR("\n"))) /* as the images' shells read it */
+			text.len--;
+		if (text.len > 0)
+			return arena_str(&c->arena, text);
+	}
+	return "";
+}
+
+const char *passwords_read_first(struct compose *c, const char *service,
+				 const struct first_password *which, const char **out_name)
+{
+	return read_setting(c, service, which->variables, out_name);
+}
+
+const char *passwords_first_user(struct compose *c, const char *service,
+				 const struct first_password *which)
+{
+	const char *named = read_setting(c, service, which->users, &(const char *){ NULL });
+	return named[0] ? named : which->kind == DATABASE_POSTGRES ? "postgres" : which->user;
+}
+
 /* ---- whole logins ---- */
 
 static const char *decoded(struct arena *a, struct str text)
@@ -55,6 +108,23 @@ static const char *decoded(struct arena *a, struct str text)
 		i += 2;
 	}
 	return plain;
+}
+
+const char *passwords_in_url(struct arena *a, const char *url)
+{
+	return password_in_url(url).p ? decoded(a, password_in_url(url)) : NULL;
+}
+
+const char *passwords_replace_in_url(struct arena *a, const char *url, const char *password)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	const struct str old = password_in_url(url);
+	assert(old.p);
+	buf_str(&text, str_n(url, (size_t)(old.p - url)));
+	for (const unsigned char *p = (const unsigned char *)password; *p; p++)
+		buf_printf(&text, isalnum(*p) || strchr("-._~", *p) ? "%c" : "%%%02X", *p);
+	buf_puts(&text, old.p + old.len);
+	return arena_str(a, buf_view(&text));
 }
 
 static void read_url(struct arena *a, const char *url, struct database_login *out)
@@ -105,8 +175,11 @@ static void read_login(struct arena *a, const struct dom *variables, const struc
 		       struct database_login *out)
 {
 	if (passwords_find(password->key, password->text).p != password->text) {
+		struct str url = str_of(password->text);
 		read_url(a, password->text, out);
+		out->is_sql = !mentions(arena_str(a, str_cut(&url, ':')), of_others);
 	} else {
+		out->is_sql = !mentions(password->key, of_others);
 		for (enum login_part part = 0; part < LOGIN_PASSWORD; part++)
 			out->parts[part] =
 				arena_strdup(a, find_part(variables, password->key, part));

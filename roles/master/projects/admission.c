@@ -65,6 +65,8 @@ static const char *via_of(yyjson_val *request)
 		return NULL;
 	if (json_at(request, "edit"))
 		return json_bool(request, "onlyImages", false) ? "images" : "edit";
+	if (json_bool(request, "newPassword", false))
+		return "password";
 	return json_at(request, "cloneOf")   ? "clone"
 	       : json_at(request, "domains") ? "domains"
 					     : NULL;

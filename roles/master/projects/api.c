@@ -668,19 +668,21 @@ static int read_operation(struct http_req *r, project_Operation *out, struct err
 	    unknown_member(json_at(body, "down"), MEMBERS(project_Down), e) != 0 ||
 	    unknown_member(json_at(body, "down.files"), MEMBERS(project_Down_Files), e) != 0 ||
 	    unknown_member(json_at(body, "recovery"), MEMBERS(project_Recovery), e) != 0 ||
+	    unknown_member(json_at(body, "password"), MEMBERS(project_Password), e) != 0 ||
 	    unknown_member(json_at(body, "dump"), MEMBERS(project_Dump), e) != 0 ||
 	    pb_json_read(&r->arena, &project_Operation_json, body, out, e) != 0)
 		return e->code;
 	if (out->type != project_Operation_Type_DUMP &&
+	    out->type != project_Operation_Type_PASSWORD &&
 	    (out->type < project_Operation_Type_TRIAL ||
 	     out->type > project_Operation_Type_RECOVERY))
 		return err_set(e, E_INVALID,
-			       "the operation has no valid type; write TRIAL, PROOF, DUMP, DOWN or "
-			       "RECOVERY");
+			       "the operation has no valid type; write TRIAL, PROOF, DUMP, DOWN, "
+			       "RECOVERY or PASSWORD");
 	if (out->dry_run && out->type != project_Operation_Type_DOWN &&
 	    out->type != project_Operation_Type_RECOVERY)
 		return err_set(e, E_INVALID,
-			       "a trial, proof or dump has no dry run; remove 'dry_run'");
+			       "only DOWN and RECOVERY have a dry run; remove 'dry_run'");
 	return 0;
 }
 

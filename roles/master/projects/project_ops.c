@@ -36,6 +36,7 @@ static const struct project_op_rule {
 	[project_Operation_Type_DISCARD]  = { "the removal of a copy", CLAIM_TRIES,    NULL,              10 * MINUTE },
 	[project_Operation_Type_DOWN]     = { "a removal of services", CLAIM_HALTS,    NULL,              DAY },
 	[project_Operation_Type_RECOVERY] = { "a recovery",            CLAIM_REPLACES, "recovery",        7 * DAY },
+	[project_Operation_Type_PASSWORD] = { "a change of a password", CLAIM_DEPLOYS, NULL,              DAY },
 }, automatic_update =                       { "an automatic update",   CLAIM_TRIES,    NULL,              4 * HOUR };
 /* clang-format on */
 
@@ -203,6 +204,12 @@ void project_ops_cancel(struct project_op *op)
 {
 	if (op->progress.result || op->is_cancelled)
 		return;
+	const project_Password *password = op->order.wanted.password;
+	if (op->job && op->progress.type == project_Operation_Type_PASSWORD &&
+	    !(password && password->only_mends)) {
+		say_once(op, "The change goes on, since a part of it would lock the clients out");
+		return;
+	}
 	op->is_cancelled = true;
 	close_end(&op->output[0]); /* the job may be waiting to write */
 	if (op->job)
@@ -389,6 +396,13 @@ static int check_room(const struct project_ops *all, const struct project_op_ord
 		pending += counts;
 		alike += counts && order->project && cstr_eq(op->progress.project, order->project);
 	}
+	if (alike > 0 && order->wanted.type == project_Operation_Type_PASSWORD)
+		return err_set(
+			e, E_CONFLICT,
+			"a password of this project is being changed; `dcos operation follow "
+			"%s` shows that",
+			project_ops_find(all, order->project, order->wanted.type, false)
+				->progress.id);
 	if (pending >= PENDING_MAX || alike >= ALIKE_MAX)
 		return err_set(
 			e, E_CONFLICT,
@@ -496,6 +510,11 @@ void project_ops_lead(struct project_ops *all, bool leads)
 		return;
 	all->proved_us = 0;
 	loop_timer_start_lazy(loop_of(all), &all->look, LOOK_EVERY_US, project_ops_on_look);
+}
+
+bool project_ops_are_open(const struct project_ops *all)
+{
+	return loop_timer_active(&all->look);
 }
 
 void project_ops_free(struct project_ops *all)

@@ -101,6 +101,10 @@ static void end_claim(struct storage_op *op, struct claim *c)
 	warn_if_passed(op, c);
 	if (changes_data(c))
 		claims_note(op->storage->master, c, false);
+	/* A restore point and a conversion are steps of a release, which has the variables that fit. */
+	if (changes_data(c) && c->kind == CLAIM_REPLACES && !op->operation->point &&
+	    !op->operation->upgrade)
+		op->storage->on_restored(op->storage->master, c->project);
 	board_end(board_of(op), c);
 }
 

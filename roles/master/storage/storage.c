@@ -218,7 +218,7 @@ void storage_lead(struct storage *s, bool leads)
 
 struct storage *storage_new(struct master *m, storage_release_fn *running_release,
 			    storage_point_fn *add_points, storage_warning_fn *warn_of_code,
-			    storage_places_fn *list_places)
+			    storage_places_fn *list_places, storage_restored_fn *on_restored)
 {
 	struct storage *s = xcalloc(1, sizeof(*s));
 	s->master = s->index.master = m;
@@ -226,6 +226,7 @@ struct storage *storage_new(struct master *m, storage_release_fn *running_releas
 	s->add_points = add_points;
 	s->warn_of_code = warn_of_code;
 	s->list_places = list_places;
+	s->on_restored = on_restored;
 	m->volumes = &s->index;
 	return s;
 }

@@ -46,11 +46,13 @@ typedef volume_Warning storage_warning_fn(struct master *m, const char *project,
 /* The places in which the projects keep data. */
 typedef volume_Places storage_places_fn(struct master *m, const struct volume_list *volumes,
 					struct arena *a);
+/* Told when a restore or an import has ended, which may have replaced the project's data. */
+typedef void storage_restored_fn(struct master *m, const char *project);
 
 /* Sets m->volumes. */
 struct storage *storage_new(struct master *m, storage_release_fn *running_release,
 			    storage_point_fn *add_points, storage_warning_fn *warn_of_code,
-			    storage_places_fn *list_places);
+			    storage_places_fn *list_places, storage_restored_fn *on_restored);
 void storage_free(struct storage *s);
 /* Call after marathon_lead when the leadership begins, and before it when it ends. */
 void storage_lead(struct storage *s, bool leads);

@@ -43,6 +43,7 @@ struct storage {
 	storage_release_fn *running_release;
 	storage_point_fn *add_points;
 	storage_warning_fn *warn_of_code;
+	storage_restored_fn *on_restored;
 	storage_places_fn *list_places;
 	struct volume_index index;
 	struct map operations; /* id -> struct storage_op, owned */

@@ -37,6 +37,8 @@ test_case 'help lists commands; unknown ones fail' '
 	fails "Error: unknown command nosuch" dcos nosuch
 	fails "Error: unknown command nosuch; \`dcos help marathon app\` lists them" dcos marathon app nosuch
 	fails "Error: unknown command nosuch" dcos help marathon nosuch
+	fails "These topics mention it:" dcos help restic
+	dcos help password | grep "dcos compose password"
 	fails "Error: unknown command nosuch; \`dcos help task\` lists them" dcos task nosuch sise ls
 	fails "Usage: dcos marathon app list" dcos marathon app list superfluous
 	fails "Unexpected argument '\''refused'\''; put quotes" dcos log search connection refused

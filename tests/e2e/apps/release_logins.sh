@@ -72,7 +72,7 @@ test_a_password_that_the_database_has_needs_no_consent() {
 	up
 	eventually 30 ask 'SELECT 1'
 	set_password wrong
-	refused 'first change the password in the database' up
+	refused 'change the password everywhere with `dcos compose -p shop password db`' up
 	up --yes
 	eventually 30 ask 'SELECT 1'
 	set_password third

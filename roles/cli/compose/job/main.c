@@ -122,6 +122,8 @@ static int dispatch(struct project_work *w, struct err *e)
 		return work_try(w, &p, e);
 	if (o->type == project_Operation_Type_DUMP)
 		return work_dump(w, &p, e);
+	if (o->type == project_Operation_Type_PASSWORD)
+		return work_password(w, &p, e);
 	return o->type == project_Operation_Type_DOWN ? work_down(w, &p, e)
 						      : run_small_job(w, &p, e);
 }

@@ -199,21 +199,8 @@ static const char in_each_database[] = "set -e\n"
 bool trial_find_engine(struct project_trial *t, struct project *p,
 		       const struct service_instance *one, const struct database_engine **out)
 {
-	const struct tool_call ps = { .words = { "ps" }, .as_service = true };
 	struct err e = { 0 };
-	const char *text = "";
-	if (instances_run_tool(p, one, &ps, &text, &e) != 0)
-		return trial_give_up(t, &e);
-	for (struct str rest = str_of(text); rest.len > 0;) {
-		yyjson_val *row;
-		if (json_parse_in(t->arena, str_cut(&rest, '\n'), &row, NULL) != 0)
-			continue;
-		const struct database_engine *engine =
-			databases_by_command(str_of(json_str(row, "command", "")));
-		if (engine && engine->count)
-			*out = engine;
-	}
-	return true;
+	return instances_find_engine(p, one, out, &e) == 0 || trial_give_up(t, &e);
 }
 
 static bool ask_instance(struct project_trial *t, struct project *p,

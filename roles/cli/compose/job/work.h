@@ -34,5 +34,6 @@ int work_on_volumes(struct project_work *w, const volume_Operation *o, struct an
 int work_down(struct project_work *w, struct project *p, struct err *e);
 int work_dump(struct project_work *w, struct project *p, struct err *e);
 int work_try(struct project_work *w, struct project *p, struct err *e);
+int work_password(struct project_work *w, struct project *p, struct err *e);
 int work_prove(struct project_work *w, struct err *e);
 int work_recover(struct project_work *w, struct err *e);

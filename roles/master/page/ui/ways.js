@@ -32,6 +32,7 @@ export const TASKS = [
 	{ tab: 'releases',  name: 'Releases',          also: 'history differences versions', command: 'compose releases' },
 	{ tab: 'logs',      name: 'Logs',              also: 'errors output search', command: 'compose logs' },
 	{ tab: 'variables', name: 'Variables',         needs: 'change', also: 'change .env environment', command: 'compose env (?:set|list)', said: 'the tab Variables' },
+	{ tab: 'variables', name: 'Change a database\'s password…', needs: 'change', dialog: 'project/password Password', also: 'rotate postgresql mysql mariadb', command: 'compose password(?: *)?(?: --user root)?' },
 	{ tab: 'domains',   name: 'Domains',           also: 'https certificate' },
 	{ tab: 'domains',   name: 'Add a domain…',     needs: 'change', dialog: 'project/domains Add', also: 'new' },
 	{ tab: 'data',      name: 'Data',              also: 'volumes' },

@@ -7,6 +7,7 @@ import { Field, FileField, useFields } from '../form.js';
 import { Table } from '../table.js';
 import { ReleaseForm, dryRun, useUnsent, valuesOf } from './deploy.js';
 import { COMPOSE, addressOf } from './model.js';
+import { Password } from './password.js';
 
 /** @typedef {Record<string, string | null>} Edits null removes a variable */
 /** @typedef {{ edit: (some: Edits) => void, close: () => void }} EditProps */
@@ -65,6 +66,7 @@ function Editor({ project, variables }) {
 		{ name: 'Actions', hidden: true, width: '13.5rem', cell: buttons },
 	];
 	const actions = html`<${Act} run=${() => setVisible(!visible)}>${visible ? 'Hide' : 'Show'} values<//>
+		<${Act} run=${() => openDialog(Password, { project })}>Change a database's password…<//>
 		<${Act} run=${() => openDialog(Paste, { edit })}>Paste .env…<//>
 		<${Act} run=${() => openDialog(One, { edit })}>Add a variable…<//>`;
 	const pending = html`<span class="said wait-text" role="status">${count(changed, 'change is', 'changes are')} not deployed yet.</span>
