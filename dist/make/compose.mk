@@ -15,6 +15,6 @@ test-compose: all $(D)/compose/image.tar ## ten real projects, on three servers 
 test-compose: $(addprefix $(D)/servers/,root python/index.json postgres/index.json)
 
 test-twin: all $(D)/servers/root              ## projects by seed under Docker and here, on one server and on three; SEEDS=from-to
-	$(Q)E2E_SECONDS=14400 tests/run tests/twin/one_server.sh tests/twin/three_servers.sh tests/twin/from_docker.sh
+	$(Q)E2E_SECONDS=14400 tests/run tests/twin/one_server.sh tests/twin/three_servers.sh tests/twin/from_docker.sh tests/twin/leave.sh
 test-deep: test-compose test-twin
 .PHONY: test-compose test-twin

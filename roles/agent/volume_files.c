@@ -443,11 +443,15 @@ int volume_files_install(const struct volume_files *f, const volume_Ask *ask, st
 	return 0;
 }
 
-/* Whether the stage has VOLUME_SEEDED_DIR, and nothing else but the records that belong beside it. */
-static bool is_wrapped(const struct volume_files *f, const char *stage)
+/*
+ * Whether the stage has VOLUME_SEEDED_DIR, and nothing else but the records that belong beside it.
+ * In the volume of a single ./file, that is a file, which cannot be unwrapped.
+ */
+static bool is_wrapped(const struct volume_files *f, const char *stage, bool may_be_file)
 {
 	struct stat st;
-	if (lstat(join(f, stage, VOLUME_SEEDED_DIR), &st) != 0 || !S_ISDIR(st.st_mode))
+	if (lstat(join(f, stage, VOLUME_SEEDED_DIR), &st) != 0 ||
+	    !(S_ISDIR(st.st_mode) || (may_be_file && S_ISREG(st.st_mode))))
 		return false;
 	for (char **name = entries_of(f, stage, "", OWN_RECORDS_MAX); *name; name++)
 		if (!cstr_eq(*name, VOLUME_SEEDED_DIR) && !cstr_starts(*name, VOLUME_OWN_PREFIX))
@@ -490,7 +494,7 @@ int volume_files_arrange(const struct volume_files *f, const volume_Ask *ask, st
 	const char *source = arena_printf(f->arena, "%s.aside", ask->sources[0]);
 	const char *aside = arena_printf(f->arena, "%s.aside", stage);
 	const bool wraps = ask->verb == volume_Ask_Verb_WRAP;
-	const bool is_done = wraps == (!ask->force && is_wrapped(f, stage));
+	const bool is_done = wraps == (!ask->force && is_wrapped(f, stage, wraps));
 	const dcos_FileTree ledgers = take_ledgers(f, stage);
 	if (is_done)
 		return 0;

@@ -14,7 +14,7 @@ const struct help_section help_command_sections[] = {
 	{ "",        "DC/OS",                  "marathon job package task service apply network quota plugin signal", false },
 
 	{ "compose", "Every day",              "up ps logs exec run env releases rollback explain down", false },
-	{ "compose", "Keep data",              "save-data protect password clone files", false },
+	{ "compose", "Keep data",              "save-data protect password clone files leave", false },
 	{ "compose", "Update and automate",    "remote follow previews production token outdated auto-update", false },
 	{ "compose", "Guard a project",        "strict probe maintenance cancel", false },
 	{ "compose", "As in Docker",           "build config cp images kill ls port pull restart rm scale start stats stop top version", true },

@@ -57,6 +57,8 @@ uint32_t vip_names_address(const struct vip_names *n, struct str text);
 /* The name that has this address, or NULL. */
 const struct vip_name *vip_names_at(const struct vip_names *n, uint32_t ip4);
 
+#define VIP_DOMAIN ".marathon.l4lb.thisdcos.directory"
+
 /*
  * Append `text` normalised as in DC/OS: each dot-separated part becomes at most 63 characters of
  * [a-z0-9-].

@@ -514,6 +514,9 @@ static int unwrap_on_entry(struct tar_stream *in, struct archive_entry *entry, v
 	const struct str top = str_cut(&below, '/');
 	u->has_namesake |= str_eq_c(top, u->wrapper->dir);
 	u->has_more |= top.len > 0 && !str_eq_c(top, u->wrapper->dir);
+	if (top.len == 0 &&
+	    archive_entry_filetype(entry) != AE_IFDIR) /* "./" must be a directory */
+		path = arena_printf(&a, "./%s", u->wrapper->dir);
 	if (link && !(link = unwrapped_path(&a, u->wrapper, link)))
 		return err_set(e, E_UNSUPPORTED, "'%s' is a hard link to a removed file; copy it",
 			       path);

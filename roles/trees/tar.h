@@ -43,7 +43,7 @@ struct tar_wrapper {
 	void (*note)(const char *name, struct str dropped_file, struct buf *mark_text);
 	bool has_others; /* set by the function */
 };
-/* Copies an archive of tar_pack, without the directory around its files. */
+/* Copies an archive of tar_pack, without the directory around its files. A file in its place stays. */
 int tar_unwrap(struct tar_wrapper *w, tar_read_fn *read, tar_write_fn *write, void *arg,
 	       struct err *e);
 

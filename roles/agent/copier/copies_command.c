@@ -9,6 +9,7 @@
 #include "roles/data/volume_names.h"
 #include "roles/trees/block_read.h"
 #include "roles/agent/copier/pool.h"
+#include "roles/agent/copier/unpack_left.h"
 #include "roles/node/node.h"
 #include "roles/roles.h"
 #include "roles/terminal/amounts.h"
@@ -19,6 +20,7 @@
 	"Reads backups and restore points without a cluster.\n"                                    \
 	"`list` shows the copies in a backup store, in one backup, or in a node's trash.\n"        \
 	"`tar` writes the files of one copy to the standard output, as a tar archive.\n"           \
+	"`unpack` extracts the archives that `dcos compose leave` has written.\n"                  \
 	"Example: dcos-node copies tar STORE/20261231T030000Z/shop-data.*.copy | tar -x"
 
 struct copy_listing {
@@ -116,6 +118,8 @@ static int write_tar(const char *path, struct err *e)
 
 static int run(char **words, int count, struct err *e)
 {
+	if (count == 2 && cstr_eq(words[0], "unpack"))
+		return unpack_left(words[1], e);
 	if (count != 2 || (!cstr_eq(words[0], "list") && !cstr_eq(words[0], "tar")))
 		return err_set(
 			e, E_USAGE,
@@ -134,7 +138,7 @@ int copies_main(int argc, char **argv)
 	struct err e = { 0 };
 	int code, argi;
 	if (node_command_init(&n, "copies", tables, &config, argc, argv,
-			      "list DIRECTORY | tar COPY", HELP, &argi, &code))
+			      "list DIRECTORY | tar COPY | unpack DIRECTORY", HELP, &argi, &code))
 		code = run(argv + argi, argc - argi, &e) == 0 ? 0 : node_die("copies", &e);
 	node_fini(&n);
 	flag_free(tables, &config);

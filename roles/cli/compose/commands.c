@@ -7,6 +7,7 @@
 #include "roles/cli/compose/files.h"
 #include "roles/cli/compose/instances.h"
 #include "roles/cli/compose/json_report.h"
+#include "roles/cli/compose/leave.h"
 #include "roles/cli/compose/outdated.h"
 #include "roles/cli/compose/password.h"
 #include "roles/cli/compose/protect.h"
@@ -46,6 +47,7 @@ static int cmd_rollback(struct cli *c, struct err *e)
 #define NO_SAVE_DATA SWITCH("no-save-data", compose.no_save_data, "copy nothing, despite `save-data on`")
 #define DRY_RUN SWITCH("dry-run", dry_run, "only show what would change")
 #define REPORT  SWITCH("json", json, "end with the outcome as JSON; other output goes to stderr")
+#define NO_DEPS SWITCH("no-deps", compose.no_deps, "leave related services alone")
 #define ORPHANS SWITCH("remove-orphans", compose.orphans, "remove services that are no longer in the files")
 #define TIMEOUT VALUE("timeout", grace, "seconds to stop, in place of stop_grace_period"), VALUE("t", grace, NULL)
 #define QUIET_PULL SWITCH("quiet-pull", compose.implied, "show no progress of pulls (the default)")
@@ -226,6 +228,7 @@ static const struct flag token_flags[] = {
 static const struct flag auto_update_flags[] = {
 	VALUE("cron", cron, "when the window opens, in UTC (default '0 3 * * 2')"),
 	VALUE("after", since, "how long a new image waits (default 3days)"),
+	SWITCH("partial", abandon_volumes, "update although a restore point leaves out some data"),
 	VALUES("allow", compose.allow, "as for a deploy token (repeat)"), FLAG_JSON, PROJECT, FLAG_END,
 };
 static const struct flag token_list_flags[] = { SWITCH("all", all, "those of all projects"), FORMAT, PROJECT, FLAG_END };
@@ -275,6 +278,7 @@ const struct command compose_commands[] = {
 	{ "compose files",   "<directory>", 1, 1, files_flags, compose_cmd_files, "Write the files of a release into a new directory" },
 	{ "compose images",  SERVICES, images_flags,  compose_cmd_images,  "List the services' images" },
 	{ "compose kill",    SERVICES, kill_flags,    compose_cmd_kill,    "Stop the services at once, or send them a signal" },
+	{ "compose leave",   "<directory>", 1, 1, project_flags, compose_cmd_leave, "Copy the project with its data, for `docker compose up`" },
 	{ "compose logs",    SERVICES, logs_flags,    compose_cmd_logs,    "Show the services' output" },
 	{ "compose ls",      "", 0, 0, ls_flags,      compose_cmd_ls,      "List the cluster's projects" },
 	{ "compose maintenance", "[<on|off>]", 0, 1, project_flags, compose_cmd_maintenance, "Close the project's sites with 503, or open them" },

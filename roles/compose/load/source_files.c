@@ -27,7 +27,9 @@ static void visit(struct source_listing *l, const char *path, yyjson_val *file)
 {
 	AUTO_ARENA struct arena a = ARENA_INIT;
 	const unsigned usual = S_IFREG | (json_bool(file, "executable", false) ? 0755 : 0644);
-	struct source_file f = { .mode = (unsigned)json_int(file, "mode", usual) };
+	struct source_file f = { .mode = (unsigned)json_int(file, "mode", usual),
+				 .uid = (unsigned)json_int(file, "uid", 0),
+				 .gid = (unsigned)json_int(file, "gid", 0) };
 	if (!compose_fits(l->compose) ||
 	    (!S_ISDIR(f.mode) &&
 	     compose_source_content(file, &a, &f.content, &(struct err){ 0 }) != 0))

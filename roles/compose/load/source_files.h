@@ -8,7 +8,7 @@
 /* Borrowed for one call. `path` is relative to the project's directory, and has no ".." inside. */
 struct source_file {
 	const char *path;
-	unsigned mode;
+	unsigned mode, uid, gid;
 	struct str content; /* ends with a NUL; of a link, its target */
 };
 typedef void source_file_fn(void *arg, const struct source_file *file);

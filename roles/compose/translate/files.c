@@ -342,7 +342,7 @@ void compose_translate_configs(struct compose_service *s)
 
 /* ---- what a service reads ---- */
 
-static struct str read_declared(struct compose *c, const struct dom *declared)
+struct str compose_read_declared(struct compose *c, const struct dom *declared)
 {
 	const char *file = dom_text(declared, "file", NULL),
 		   *variable = dom_text(declared, "environment", NULL);
@@ -374,7 +374,7 @@ struct str compose_read_mounted(struct compose *c, const char *service, const ch
 	for (int secret = 0; secret <= 1; secret++)
 		dom_each(dom_find(own, secret ? "secrets" : "configs"), use)
 			if (cstr_eq(target_of_use(c, use, secret), path))
-				return read_declared(c, declaration_of(c, use, secret));
+				return compose_read_declared(c, declaration_of(c, use, secret));
 	dom_each(dom_find(own, "volumes"), mount) {
 		const struct compose_entry *f = find_in_bind(c, mount, path);
 		if (f)

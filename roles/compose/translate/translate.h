@@ -13,5 +13,7 @@
 struct dom *compose_translate(struct compose *c, const struct compose_target *to);
 /* What the project's files give the service at this path, as a secret, config or bind; else "". */
 struct str compose_read_mounted(struct compose *c, const char *service, const char *path);
+/* The content of an entry of the top-level `secrets` or `configs` that is not external. */
+struct str compose_read_declared(struct compose *c, const struct dom *declared);
 /* The key of a service that gives this parameter of Docker: "cap-add" is from "cap_add". */
 const char *compose_key_of_parameter(const char *parameter);

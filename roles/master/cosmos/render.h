@@ -6,8 +6,6 @@
 #include "roles/master/cosmos/errors.h"
 #include "roles/master/cosmos/options.h"
 
-#define VIP_DOMAIN ".marathon.l4lb.thisdcos.directory"
-
 struct render_wish {
 	const struct package *package;
 	yyjson_val *options;         /* the user's; NULL: none */

@@ -48,6 +48,7 @@ export const TASKS = [
 	{ tab: 'usage',     name: 'Usage',             also: 'cpu memory requests' },
 	{ tab: 'settings',  name: 'Settings',          needs: 'change', also: 'git repository webhook', command: 'compose token list' },
 	{ tab: 'settings',  name: 'New token…',        needs: 'change', dialog: 'project/tokens NewToken', also: 'deploy ci', command: 'compose token create *' },
+	{ tab: 'settings',  name: 'Move to Docker…',   needs: 'change', dialog: 'project/settings Leave', also: 'leave export' },
 	{ tab: 'settings',  name: 'Take down…',        needs: 'change', dialog: 'project/settings Down', also: 'delete', command: 'compose down' },
 	{ view: 'backups',  name: 'Schedule backups…', needs: ADMIN, dialog: 'views/backups Schedule', also: 'off site restic', command: 'backup schedule(?: --(?:store|passphrase-file|resume)(?: [A-Z:]+)?){0,3}' },
 	{ view: 'backups',  name: 'Back up now…',      needs: ADMIN, dialog: 'views/backups BackUp', also: 'backup', command: 'backup create' },

@@ -3,7 +3,7 @@
 import { html, count } from '../lib.js';
 import { call } from '../api.js';
 import { go } from '../router.js';
-import { Section, Act, Ask, Loaded, openDialog, toast, useLoad } from '../parts.js';
+import { Section, Act, Ask, Loaded, Snippet, Tell, openDialog, toast, useLoad } from '../parts.js';
 import { mayNot } from '../access.js';
 import { Check, useFields } from '../form.js';
 import { addColleague } from '../views/colleague.js';
@@ -44,6 +44,15 @@ export function Down({ project, close }) {
 		<${Check} label="Also delete its releases, variables, previews and settings for good" ...${bind('purge')} />
 		<${Loaded} from=${planned}>${() => items.filter((item) => !COUNTED.includes(item.kind)).map(warningLine)}<//>
 		${git?.repository && !purge && html`<p class="hint">The next commit in the repository starts the project again.</p>`}<//>`;
+}
+
+/** A browser cannot write such a directory. @param {import('./model.js').DialogProps} props */
+export function Leave({ project, close }) {
+	const { name, group } = addressOf(project);
+	const command = `dcos compose -p ${name}${group === '/' ? '' : ` --group ${group}`} leave ${name}-docker`;
+	return html`<${Tell} title="Move ${name} to Docker" close=${close}>
+		<p>On a server or your laptop, this command writes a directory with the files, variables and data. <code>docker compose up -d</code> runs the project there, and the cluster stays as it is.</p>
+		<${Snippet} text=${command} what="the command to leave" /><//>`;
 }
 
 /** @param {{ project: import('./model.js').Project }} props */
@@ -95,6 +104,8 @@ export default function Settings({ project }) {
 		<${Section} title="Colleagues" note="Let somebody see this project, or deploy it too."
 			actions=${html`<${Act} ...${colleague}>${colleague.name}<//>`} />
 		<${Strict} project=${project} /><${Probe} project=${project} /><${Maintenance} project=${project} />
+		<${Section} title="Leave" note="Copies the project with its data, for Docker."
+			actions=${html`<${Act} run=${() => openDialog(Leave, { project })}>Move to Docker…<//>`} />
 		<${Section} title="Take down" note="Stops and removes the services. The data is kept."
 			actions=${html`<${Act} danger why=${mayNot('delete', 'service', project.id)} run=${() => openDialog(Down, { project })}>Take down…<//>`} />`;
 }
