@@ -105,6 +105,8 @@ void loop_end_remove(struct loop_end *end);      /* harmless when not added */
 
 /* Signals; one handler each. */
 void loop_signal(struct loop *l, int signo, void (*fn)(struct loop *l, int signo, void *arg), void *arg);
+/* Before an exec, which would lose a caught signal: restores the default action, and takes it if the signal has come. */
+void loop_signal_give_back(int signo);
 
 /*
  * Per-loop state of a module, such as the HTTP client's idle connections. Initially NULL; loop_free

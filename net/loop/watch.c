@@ -77,6 +77,21 @@ static void loop_on_signal(struct ev_loop *ev, ev_signal *w, int revents UNUSED)
 	loop_ran(l, (const void *)s->fn);
 }
 
+static volatile sig_atomic_t was_caught[NSIG];
+
+static void catch_signal(int signo)
+{
+	was_caught[signo] = true;
+	ev_feed_signal(signo);
+}
+
+void loop_signal_give_back(int signo)
+{
+	(void)signal(signo, SIG_DFL);
+	if (was_caught[signo])
+		(void)raise(signo);
+}
+
 void loop_signal(struct loop *l, int signo, void (*fn)(struct loop *l, int signo, void *arg), void *arg)
 {
 	assert(signo > 0 && signo < NSIG);
@@ -85,6 +100,8 @@ void loop_signal(struct loop *l, int signo, void (*fn)(struct loop *l, int signo
 		s = l->signals[signo] = xcalloc(1, sizeof *s);
 		ev_signal_init(&s->ev, loop_on_signal, signo);
 		ev_signal_start(l->ev, &s->ev);
+		was_caught[signo] = false;
+		(void)signal(signo, catch_signal);       /* in place of libev's, which tells nobody before the next turn */
 	}
 	s->loop = l;
 	s->fn = fn;

@@ -345,6 +345,8 @@ int node_run(struct node *n)
 
 int node_start_again(const struct node *n, char **argv, struct err *e)
 {
+	loop_signal_give_back(SIGTERM);
+	loop_signal_give_back(SIGINT);
 	notify_hand_on(&n->notify);
 	presence_hand_on();
 	if (log_file_fd >= 0)

@@ -455,6 +455,24 @@ TEST(loop, a_signal_reaches_its_handler_on_the_loop)
 	loop_free(the_loop);
 }
 
+TEST(loop, a_signal_that_was_caught_before_an_exec_is_not_lost)
+{
+	for (int has_come = 0; has_come <= 1; has_come++) {
+		int status;
+		pid_t pid = fork();
+		if (pid == 0) {
+			begin();
+			loop_signal(the_loop, SIGTERM, on_signal, (void *)"term");
+			if (has_come)
+				(void)raise(SIGTERM);
+			loop_signal_give_back(SIGTERM);
+			_exit(0);
+		}
+		EQ_INT(waitpid(pid, &status, 0), pid);
+		EQ_INT(status, has_come ? SIGTERM : 0);
+	}
+}
+
 /* ---- Child processes ---- */
 
 static int last_status;
