@@ -45,7 +45,7 @@ WARN_STRICT = -Wconversion                   # in net/ and store/
 MBEDTLS_CONFIG = -DMBEDTLS_USER_CONFIG_FILE="net/tls/mbedtls_config.h"
 DEFS = -D_GNU_SOURCE -DPB_FIELD_32BIT -DPB_ENABLE_MALLOC -DPB_SYSTEM_HEADER='"net/protobuf/pb_alloc.h"' '$(MBEDTLS_CONFIG)'
 NO_TABLES = -fno-asynchronous-unwind-tables  # 0.4 MB that only C++ reads; debuggers find the same in the file that is not stripped
-NO_PADDING = -falign-jumps=1                 # 57 kB of no-ops before the targets of jumps
+NO_PADDING = -falign-jumps=1 -malign-data=abi # 57 kB of no-ops before the targets of jumps, and gaps between tables
 HARDEN = -fPIE -fstack-protector-strong -fstack-clash-protection
 DEBUG = -g1                                  # line numbers; -g adds variables, and a fifth to the time
 FLAGS = -std=gnu23 -O2 $(DEBUG) -pipe -ffunction-sections -fdata-sections $(NO_TABLES) -fno-omit-frame-pointer $(HARDEN) $(DEFS)

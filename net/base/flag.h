@@ -25,7 +25,7 @@ enum flag_type {
 struct flag {
 	const char *name;        /* with '-' between words */
 	enum flag_type type;
-	size_t offset;           /* of the field in the config struct */
+	uint32_t offset;         /* of the field in the config struct; short, as each process relocates all rows */
 	const char *def;         /* default as text, NULL: unset (0 / NULL) */
 	int64_t min, max;        /* of FLAG_INT, DURATION, BYTES; both 0: unbounded */
 	const char *env;         /* environment variable, or NULL */
