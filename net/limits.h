@@ -51,7 +51,7 @@
 #define LIMIT_VOLUME_DEPTH         512                 /* nested directories in a volume: each takes a descriptor */
 #define LIMIT_DATABASE_FILES       256                 /* of a user in one directory of a database: each reload compares them with the standby's */
 #define LIMIT_DATABASE_LIST_BYTES  (64 * 1024)         /* the paths of all those files */
-#define LIMIT_VOLUME_COPIERS       64                  /* copier processes of one agent, besides those of keepers */
+#define LIMIT_VOLUME_COPIERS       64                  /* jobs that have copiers on one agent, besides keepers */
 #define LIMIT_VOLUME_DUPLICATES    64                  /* volumes that one operation copies, as for a clone: each takes a process */
 #define LIMIT_VOLUME_JOBS          32                  /* moves, restores and backups at a time */
 #define LIMIT_SECOND_COPIES        32                  /* protected volumes of a cluster, besides databases that only save their WAL */
