@@ -90,16 +90,19 @@ static enum sharing share_pack(int from, int to, const struct block_pack *p, boo
 }
 
 /* Returns whether it has found damage. */
-static bool share_packs(int from, int to, struct block_index *x, int64_t unix_us, int64_t trust_us)
+static bool share_packs(int from, int to, struct block_index *x, int64_t unix_us,
+			struct block_trust trust)
 {
-	const bool tidies = trust_us != TRUST_ALL;
+	const bool tidies = trust.for_us != TRUST_ALL;
 	AUTO_BUF struct buf room = BUF_INIT;
 	AUTO_FREE bool *stays = choose_packs(x);
-	const bool rereads = tidies && (x->read_us > unix_us || x->read_us <= unix_us - trust_us);
+	const bool rereads =
+		tidies && (x->read_us > unix_us || x->read_us <= unix_us - trust.for_us);
+	const bool checks = rereads || trust.checks_packs;
 	bool has_damage = false;
 	for (size_t i = 0; i < x->pack_count; i++) {
 		const enum sharing outcome =
-			stays[i] || !tidies ? share_pack(from, to, &x->packs[i], rereads, &room)
+			stays[i] || !tidies ? share_pack(from, to, &x->packs[i], checks, &room)
 					    : SHARING_REFUSED;
 		stays[i] = outcome == SHARING_DONE;
 		has_damage |= outcome == SHARING_FOUND_DAMAGE;
@@ -172,7 +175,7 @@ static int write_basis(int dir, const struct block_index *x, struct err *e)
 }
 
 int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_t unix_us,
-		    int64_t trust_us, bool *out_found_damage, struct err *e)
+		    struct block_trust trust, bool *out_found_damage, struct err *e)
 {
 	AUTO_FREE char *partial = xasprintf("%s" BLOCK_PARTIAL_ENDING, path);
 	AUTO_BLOCK_INDEX struct block_index x = { 0 };
@@ -182,7 +185,7 @@ int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_
 	if (dir < 0)
 		return err_sys(e, "create '%s'", partial);
 	AUTO_FD int from = find_earlier(dir, earlier, count, &x);
-	*out_found_damage = share_packs(from, dir, &x, unix_us, trust_us);
+	*out_found_damage = share_packs(from, dir, &x, unix_us, trust);
 	x.saved_us = unix_us;
 	return write_basis(dir, &x, e);
 }
@@ -190,7 +193,8 @@ int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_
 int block_dir_continue(const char *path, char *earlier, int64_t unix_us, struct err *e)
 {
 	bool found_damage; /* those blocks are taken from the volume again */
-	return block_dir_begin(path, &earlier, 1, unix_us, TRUST_ALL, &found_damage, e);
+	const struct block_trust all = { .for_us = TRUST_ALL };
+	return block_dir_begin(path, &earlier, 1, unix_us, all, &found_damage, e);
 }
 
 int block_dir_read_basis(int fd, struct block_index *out, int64_t *out_tables_at, struct err *e)

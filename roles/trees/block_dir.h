@@ -23,12 +23,15 @@
 #define BLOCK_BASIS_FILE     "basis"
 #define BLOCK_PARTIAL_ENDING ".partial"
 
-/*
- * Builds on the newest of the `earlier` copies that it can share with. Any of them may be missing.
- * `trust_us` after the last complete reading, no file and no pack is taken on trust.
- */
+/* What a new copy takes from an earlier one without reading it. */
+struct block_trust {
+	int64_t for_us;    /* after the last complete reading; then no file and no pack */
+	bool checks_packs; /* no pack at any time */
+};
+
+/* Builds on the newest of the `earlier` copies that it can share with. Any of them may be missing. */
 int block_dir_begin(const char *path, char *const *earlier, size_t count, int64_t unix_us,
-		    int64_t trust_us, bool *out_found_damage, struct err *e);
+		    struct block_trust trust, bool *out_found_damage, struct err *e);
 /* Like block_dir_begin, but it shares every pack that is trusted, and reads none. */
 int block_dir_continue(const char *path, char *earlier, int64_t unix_us, struct err *e);
 /* Returns PATH.partial as an open directory, or -1. */

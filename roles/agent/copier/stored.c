@@ -119,8 +119,9 @@ int copier_copy_begin(struct copier_channel *c, const volume_Ask *work, struct e
 		return err_set(e, E_IO, "'%s' exists; give each cluster a store of its own", path);
 	if (work->sweeps)
 		copier_remove_unfinished(parent);
-	if (block_dir_begin(path, earlier, count, time_unix_us(),
-			    work->path ? BACKUP_TRUST_US : POINT_TRUST_US, &found_damage, e) != 0)
+	const struct block_trust trust = { work->path ? BACKUP_TRUST_US : POINT_TRUST_US,
+					   work->checks_packs };
+	if (block_dir_begin(path, earlier, count, time_unix_us(), trust, &found_damage, e) != 0)
 		return e->code;
 	const volume_Piece first = { .path = path,
 				     .damage = found_damage ? "earlier copies are damaged" : NULL };

@@ -245,7 +245,8 @@ static int begin_copy(struct saving *s, volume_Volume *v, bool sweeps, struct st
 {
 	v->file = shelf_file_of(s->job->arena, v, &BACKUP_COPY_ENDING[1]);
 	volume_Ask begin = { .path = shelf_path(&s->shelf, s->backup.id, v->file),
-			     .sweeps = sweeps };
+			     .sweeps = sweeps,
+			     .checks_packs = s->shelf.schedule.restic != NULL };
 	shelf_add_earlier(&s->shelf, saving_list_earlier(s, v), v->file, &begin);
 	return stored_begin(s->job, s->shelf.node, begin, v, out);
 }

@@ -150,7 +150,8 @@ static char *begin_copy(struct store_test *t)
 	for (size_t i = 0; i < t->count; i++)
 		earlier[i] = t->copies[i].path;
 	t->unix_us += SEC;
-	OK(block_dir_begin(path, earlier, t->count, t->unix_us, WEEK, &t->found_damage, &t->err));
+	OK(block_dir_begin(path, earlier, t->count, t->unix_us,
+			   (struct block_trust){ .for_us = WEEK }, &t->found_damage, &t->err));
 	return path;
 }
 
@@ -742,8 +743,8 @@ static int save_traced(struct store_test *t, const char *path)
 	for (size_t i = 0; i < t->count; i++)
 		earlier[i] = t->copies[i].path;
 	if (ptrace(PTRACE_TRACEME, 0, NULL, NULL) != 0 || raise(SIGSTOP) != 0 ||
-	    block_dir_begin(path, earlier, t->count, t->unix_us, WEEK, &t->found_damage, &t->err) !=
-		    0)
+	    block_dir_begin(path, earlier, t->count, t->unix_us,
+			    (struct block_trust){ .for_us = WEEK }, &t->found_damage, &t->err) != 0)
 		return 1;
 	struct block_save *s =
 		block_save_new(block_dir_open_begun(path, &t->err), count_room, t, &t->err);
