@@ -76,8 +76,12 @@ test_recreate_starts_anew_and_scratch_files_leave_nothing() {
 	not said trash
 	not inside web test -e /tmp/a
 	inside web sh -c 'echo 2 >/app/last'
-	dcos compose down
+	inside web sh -c 'busybox printf "SQLite format 3\0rows" >/app/db.sqlite3'
+	dcos compose down 2>&1 | tee "$WORK/said"
+	said 'the database /app/db.sqlite3 of web is in no volume'
 	from_trash web /app/last | grep -x 2
+	eval "$(said 'for 7 days' | cut -d'`' -f2)"
+	tar -tf files.tar ./app/db.sqlite3
 	not in_trash /scratch/web.discarded
 }
 

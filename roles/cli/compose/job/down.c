@@ -5,7 +5,9 @@
 #include "net/dom_json.h"
 #include "roles/cli/compose/job/leftovers.h"
 #include "roles/cli/compose/job/work.h"
+#include "roles/cli/compose/written.h"
 #include "roles/cli/volumes.h"
+#include "roles/data/kept_files.h"
 #include "roles/data/volume_names.h"
 
 /* A clone's volumes stand for no directory of the user, so none has to outlast `down -v`. */
@@ -117,6 +119,32 @@ static struct dom *plan_removals(struct project_work *w, const struct project *p
 	return ids;
 }
 
+/* As under Docker, a container's files go with it. A user may not know that a database is among them. */
+static void warn_of_databases(struct project_work *w, struct project *p, const struct dom *removed)
+{
+	struct dom *found = dom_new(w->arena, DOM_LIST);
+	if (!removed->first || p->to.clone ||
+	    written_find_databases(p, found, dom_new(w->arena, DOM_MAP), &(struct err){ 0 }) != 0)
+		return;
+	dom_each(found, database) {
+		struct str rest = str_of(database->text);
+		const char *service = arena_str(w->arena, str_cut(&rest, ':'));
+		const char *id = json_str(project_app(p, service), "id", "");
+		if (dom_lists(removed, id))
+			work_warn(
+				w, "data", database->text,
+				arena_printf(
+					w->arena,
+					"the database " STR_FMT " of %s is in no volume, so it "
+					"goes to the trash, and the next `up` starts without it",
+					STR_ARG(rest), service),
+				arena_printf(w->arena,
+					     "for 7 days, `dcos volume export %s" KEPT_TRASH_ENDING
+					     " files.tar` has it",
+					     id));
+	}
+}
+
 static int delete_stored(struct project_work *w, struct project *p, const char *list, struct err *e)
 {
 	static const int allow[] = { 404, 0 }; /* it has none */
@@ -170,6 +198,8 @@ int work_down(struct project_work *w, struct project *p, struct err *e)
 	    project_fetch(p, e) != 0)
 		return e->code;
 	const struct dom *ids = plan_removals(w, p);
+	if (!down->volumes)
+		warn_of_databases(w, p, ids);
 	if (down->purge)
 		leftovers_tell(w, p);
 	if (!w->wanted->dry_run && project_remove(p, ids, e) != 0)
