@@ -269,10 +269,24 @@ static void find_holders(struct password_plan *change, const struct password_use
 
 /* ---- what the variables do not reach ---- */
 
+/* A stored variable replaces the lines of its name in all env files. */
+static bool is_overwritten(const struct password_plan *change, const struct password_use *before,
+			   const struct password_use *after)
+{
+	return after && !cstr_eq(before->password, change->old) &&
+	       !cstr_eq(before->password, after->password);
+}
+
 static int check_reach(struct password_plan *change, const struct password_use *uses,
 		       const struct password_use *changed, struct err *e)
 {
 	for (const struct password_use *use = uses; use; use = use->next) {
+		if (is_overwritten(change, use, find_use(changed, use->name)))
+			return err_set(
+				e, E_UNSUPPORTED,
+				"%.120s has another login under the same variable's name, so "
+				"nothing was changed; rename one of the variables, and deploy that",
+				use->name);
 		if (!has_account(change, use) || !cstr_eq(use->password, change->old))
 			continue;
 		if (!gets_probe(change, use, changed))

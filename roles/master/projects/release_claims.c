@@ -3,6 +3,7 @@
 
 #include "net/base/time.h"
 #include "roles/master/marathon/failing.h"
+#include "roles/master/projects/restored_passwords.h"
 #include "roles/master/projects/update_rules.h"
 #include "roles/master/storage/storage.h"
 
@@ -151,7 +152,8 @@ bool release_claim_ask(struct project_slot *s, const struct release *release, yy
 	    json_bool(order, "withData", false))
 		c.kind = CLAIM_REPLACES;
 	else
-		c.is_urgent = c.is_forced || is_repair(s, release);
+		c.is_urgent = c.is_forced || json_bool(order, "newPassword", false) ||
+			      is_repair(s, release);
 	return !board_ask(board_of(s->projects), &c, now_of(s->projects));
 }
 
@@ -247,6 +249,9 @@ void release_claim_end(struct project_slot *s, const struct release *release)
 	if (c)
 		storage_cancel_steps(s->projects->master->storage, c->work);
 	board_end(board_of(s->projects), c);
+	/* A package's password is a secret, which does not return with the data. */
+	if (release->replaces_data && release->kind == RELEASE_ROLLBACK)
+		restored_passwords_mend(s->projects->master, s->id);
 	if (release_claim_unstoppable(s) == 0 && !find_removed(s->projects->master, s->record))
 		dom_remove(s->record->settings, dom_find(s->record->settings, STOPPED));
 }

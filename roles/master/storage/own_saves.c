@@ -4,9 +4,11 @@
 #include <stdio.h>
 
 #include "net/protobuf/pb_util.h"
+#include "roles/data/known_passwords.h"
 #include "roles/master/kv/table.h"
 #include "roles/master/marathon/api/clones.h"
 #include "roles/master/marathon/project_facts.h"
+#include "roles/master/secrets/secret.h"
 #include "roles/master/storage/storage_int.h"
 #include "roles/mesos/disk_space.h"
 
@@ -42,7 +44,21 @@ static bool add_project(void *arg, struct str key, struct str row)
 	return true;
 }
 
-/* Changes with the record of any project. */
+/* The WAL takes a database's new password off site, so the state must bring it too. */
+static bool add_password(void *arg, struct str key, struct str row)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	struct release_census *c = arg;
+	keyval_RowHead head;
+	if (!str_starts(key, STR(SECRET_KEYS)))
+		return false;
+	if (str_ends(key, STR(KNOWN_PASSWORDS_ENDING)) &&
+	    pb_read(&a, keyval_RowHead_fields, row, &head, NULL) == 0)
+		c->sum += head.revision;
+	return true;
+}
+
+/* Changes with the record of any project, and with a database's password. */
 static uint64_t sum_of_releases(struct storage *s)
 {
 	AUTO_TXN struct kv_txn *txn = NULL;
@@ -50,6 +66,7 @@ static uint64_t sum_of_releases(struct storage *s)
 		return 0;
 	struct release_census c = { .txn = txn };
 	(void)kv_each(txn, &keyval_rows, STR(PROJECT_RECORD_KEYS "/"), add_project, &c, NULL);
+	(void)kv_each(txn, &keyval_rows, STR(SECRET_KEYS), add_password, &c, NULL);
 	return c.sum;
 }
 

@@ -287,7 +287,11 @@ END
 	up
 	eventually 30 query 'CREATE TABLE posts (id int)'
 	old=$(dcos security secrets get blog/db-url)
+	sed -i s/100000/100001/ compose.yaml
+	up --save-data
 	run dcos compose password
+	eventually 30 query 'TABLE posts'
+	dcos compose rollback --all-data --yes
 	eventually 30 query 'TABLE posts'
 	refused 'authentication failed' inside web psql -XAtw "$old" -c 'TABLE posts'
 	NEW='a@b/c d' run dcos package password postgresql --app-id /blog/db --password-env NEW

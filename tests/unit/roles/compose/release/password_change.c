@@ -16,6 +16,7 @@ static const char *planned(struct arena *a, const char *services, const char *en
 	dom_put_text(dom_open(source, "files", DOM_MAP), "compose.yaml",
 		     arena_printf(a, "services: {%s}", services));
 	dom_put_text(dom_find(source, "files"), ".env", env);
+	dom_put_text(dom_find(source, "files"), "flows.env", "URL=postgres://flows:own@db/flows\n");
 	dom_put_number(databases, "db",
 		       strstr(services, "MYSQL") ? DATABASE_MYSQL : DATABASE_POSTGRES);
 	if (strstr(services, "other:"))
@@ -77,6 +78,16 @@ TEST(password_change, a_user_that_only_a_client_names_can_be_chosen)
 			       WEB("DB_USER: app, POSTGRES_PASSWORD: $P, DB_PASSWORD: $A"),
 		       "P=admin\nA=own\n", "app"),
 	       "app@db {\"A\":\"new\"}");
+}
+
+TEST(password_change, a_login_of_the_same_name_in_another_env_file_is_not_overwritten)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	EQ_STR(planned(&a,
+		       DB("POSTGRES_PASSWORD: $P") "web: {image: web, env_file: .env}, "
+						   "flows: {image: flows, env_file: flows.env}",
+		       "P=x\nURL=postgres://postgres:x@db/shop\n", NULL),
+	       "flows.URL has another login under the same variable's name");
 }
 
 TEST(password_change, what_no_variable_reaches_is_named)
