@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The part of a plan that makes a project a clone, and brings the original's data. */
 #include "net/dom_json.h"
+#include "roles/compose/release/migrations.h"
 #include "roles/compose/release/plan_int.h"
 #include "roles/data/anchor_volume.h"
 #include "roles/data/volume_names.h"
@@ -302,6 +303,16 @@ static bool add_copy(struct release_plan *p, struct dom *copy, const char *servi
 static void warn_of_empty(struct release_plan *p, const char *service, const char *place,
 			  const char *volume)
 {
+	const bool is_dump =
+		json_at(p->in->order, "fromPoint") || json_at(p->in->order, "fromTime");
+	if (is_dump && migrations_is_data_directory(place)) {
+		compose_fail(
+			&p->compose, NULL,
+			"%s of %s is a path of the server, which only backups hold; choose one "
+			"with --backup",
+			place, service);
+		return;
+	}
 	const char *remedy = dom_true(p->to.clone, "trial")
 				     ? ""
 				     : arena_printf(&p->compose.arena,

@@ -158,14 +158,15 @@ int project_ops_take_output(struct project_op *op, struct arena *a, struct str *
 	return 0;
 }
 
+/* The output of an operation that has ended stays with its result, which vouches for all of it. */
 static void give_up_untaken(struct project_ops *all)
 {
 	project_ops_each(all, op)
 	{
-		if (op->output[0] < 0 || loop_now_us(loop_of(all)) - op->taken_us < UNTAKEN_US)
+		if (op->output[0] < 0 || op->progress.result ||
+		    loop_now_us(loop_of(all)) - op->taken_us < UNTAKEN_US)
 			continue;
-		if (!op->progress.result)
-			say_once(op, "Nobody has taken its output for five minutes");
+		say_once(op, "Nobody has taken its output for five minutes");
 		project_ops_cancel(op);
 		close_end(&op->output[0]);
 	}

@@ -16,6 +16,7 @@
 
 #define UNREADY_US      (30 * SEC)
 #define BACKUP_WAITS_US HOUR /* then it saves the other projects */
+#define STALLED_US      (10 * MINUTE)
 
 /* clang-format off */
 static const struct job_claim_rule {
@@ -193,6 +194,12 @@ int job_claims_take_store(struct storage_op *op, volume_Answer *out UNUSED, stru
 	return 0;
 }
 
+/* A download may wait for its reader without end. It fails if its backup goes meanwhile. */
+static bool has_stalled(const struct storage_op *op)
+{
+	return op->followed_us != 0 && now_of(op) - op->followed_us > STALLED_US;
+}
+
 int job_claims_may_prune(struct storage_op *op, volume_Answer *out UNUSED, struct err *e)
 {
 	map_each(&op->storage->operations, row) {
@@ -200,7 +207,7 @@ int job_claims_may_prune(struct storage_op *op, volume_Answer *out UNUSED, struc
 		const volume_Operation *o = other->operation;
 		if (other != op && !other->progress.done &&
 		    ((o->type == volume_Operation_Type_BACKUP_RESTORE && !o->dry_run) ||
-		     o->type == volume_Operation_Type_BACKUP_FILES ||
+		     (o->type == volume_Operation_Type_BACKUP_FILES && !has_stalled(other)) ||
 		     (o->type == volume_Operation_Type_DUPLICATE && (o->backup || o->at_us != 0))))
 			return err_set(e, E_CONFLICT, "a restore may need them");
 	}

@@ -8,6 +8,7 @@
 #include "roles/cli/compose/job/trial_checks.h"
 #include "roles/cli/volumes.h"
 #include "roles/compose/release/trial_rules.h"
+#include "roles/data/anchor_volume.h"
 
 #define RESTORE_US (6 * HOUR)
 #define SERVER_US  MINUTE /* for an entry point to start the database's server */
@@ -118,13 +119,19 @@ static int find_time(struct project *p, int64_t unix_us, struct dump_origin *out
 	return 0;
 }
 
+/* An anchor is empty, and only stands for the paths of the server. */
 static bool has_volume_of(struct project *p, yyjson_val *backup, const char *service)
 {
-	dom_each(dom_json_read(&p->facts, json_at(backup, "volumes")), volume)
-		if (dom_lists(dom_find(volume, "users"),
-			      compose_id(&p->compose, p->to.group, service)))
+	const char *app = compose_id(&p->compose, p->to.group, service);
+	bool has_anchor = false, has_path = false;
+	dom_each(dom_json_read(&p->facts, json_at(backup, "volumes")), volume) {
+		const bool is_used = dom_lists(dom_find(volume, "users"), app);
+		if (is_used && !volume_is_anchor(dom_text(volume, "name", "")))
 			return true;
-	return false;
+		has_anchor |= is_used;
+		has_path |= dom_text(volume, "server_path", "")[0] != '\0';
+	}
+	return has_anchor && has_path;
 }
 
 /* A base backup is made whenever the WAL needs one, also of a database that has just begun empty. */
@@ -143,7 +150,9 @@ static int find_backup(struct project *p, const project_Dump *wanted, const char
 	yyjson_arr_foreach(json_at(answer_json(&listed), "backups"), i, n, b) {
 		const bool is_base =
 			json_bool(b, "base_only", false) && !json_bool(b, "is_first", false);
-		if (!wanted->backup && (is_base || !has_volume_of(p, b, service)))
+		const bool is_taken_as_named = wanted->backup && !json_at(b, "volumes");
+		if (!is_taken_as_named &&
+		    ((!wanted->backup && is_base) || !has_volume_of(p, b, service)))
 			continue;
 		time_iso(json_int(b, "unix_us", 0), time);
 		out->backup = arena_strdup(&p->facts, json_str(b, "id", ""));

@@ -244,6 +244,15 @@ int saved_verify(struct volume_job *j)
 	    (!j->operation->backup && pg_reach_verify(&all.shelf, all.rows, all.count) != 0))
 		return all.shelf.scheduled ? report_damage(j, all.rows) : j->err.code;
 	leader_say(j, "Backup %s is intact", all.rows->id);
+	/* The newest backup may have only one database or project. */
+	const volume_Backup *whole = all.rows;
+	while (whole < all.rows + all.count && whole->base_only)
+		whole++;
+	if (j->operation->backup || whole == all.rows || whole == all.rows + all.count)
+		return 0;
+	if (verify(&all.shelf, whole) != 0)
+		return all.shelf.scheduled ? report_damage(j, whole) : j->err.code;
+	leader_say(j, "Backup %s is intact", whole->id);
 	return 0;
 }
 

@@ -280,6 +280,8 @@ int saving_upload(struct saving *s)
 				      ? count_in_series(s)
 				      : 0;
 	const char *series = series_of(j->arena, &s->backup);
+	if (j->operation->project) /* which may be hourly, so it leaves the pruning to the night */
+		ask.store = s->shelf.dir;
 	/* An older agent knows only `keep`, by which it would delete the history. */
 	if (keep > 0 && s->shelf.schedule.history && cstr_eq(series, "scheduled")) {
 		ask.history = s->shelf.schedule.history;
