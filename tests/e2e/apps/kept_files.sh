@@ -80,7 +80,7 @@ test_recreate_starts_anew_and_scratch_files_leave_nothing() {
 	dcos compose down 2>&1 | tee "$WORK/said"
 	said 'the database /app/db.sqlite3 of web is in no volume'
 	from_trash web /app/last | grep -x 2
-	eval "$(said 'for 7 days' | cut -d'`' -f2)"
+	eval "$(said 'for 7 days' | cut -d'`' -f4)"
 	tar -tf files.tar ./app/db.sqlite3
 	not in_trash /scratch/web.discarded
 }
