@@ -82,7 +82,7 @@ static volatile sig_atomic_t was_caught[NSIG];
 static void catch_signal(int signo)
 {
 	was_caught[signo] = true;
-	ev_feed_signal(signo);
+	ev_feed_signal(signo);                   /* libev makes it for signal handlers */
 }
 
 void loop_signal_give_back(int signo)
@@ -101,7 +101,10 @@ void loop_signal(struct loop *l, int signo, void (*fn)(struct loop *l, int signo
 		ev_signal_init(&s->ev, loop_on_signal, signo);
 		ev_signal_start(l->ev, &s->ev);
 		was_caught[signo] = false;
-		(void)signal(signo, catch_signal);       /* in place of libev's, which tells nobody before the next turn */
+		/* In place of libev's handler, which tells nobody before the next turn. */
+		struct sigaction action = { .sa_handler = catch_signal, .sa_flags = SA_RESTART };
+		(void)sigfillset(&action.sa_mask);
+		(void)sigaction(signo, &action, NULL);
 	}
 	s->loop = l;
 	s->fn = fn;
