@@ -150,7 +150,6 @@ int verdicts_print(struct cli *c, const char *project, struct err *e)
 	table_free(t);
 	if (!may_have_site)
 		puts("No service is probed: none has a domain, or a published port that is known "
-		     "to "
-		     "answer HTTP. See `dcos-node help verdicts`.");
+		     "to answer HTTP. See `dcos-node help verdicts`.");
 	return 0;
 }

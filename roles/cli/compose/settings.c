@@ -57,7 +57,7 @@ int compose_cmd_probe(struct cli *c, struct err *e)
 	AUTO_PROJECT struct project p = { 0 };
 	if (c->argc > 0 && cstr_eq(c->args[0], "accept"))
 		return accept_answers(&p, c, e);
-	if (run_switch(&p, c, "probe", "set to probe its sites every minute", e) != 0)
+	if (run_switch(&p, c, "probe", "probed every minute", e) != 0)
 		return e->code;
 	return c->argc > 0 ? 0 : verdicts_print(c, p.to.group, e);
 }
