@@ -68,7 +68,7 @@ test_retries_keep_the_good_point_and_a_failure_names_it() {
 		VERSION=$version THEN=false not up
 		said 'correct it and deploy again.*`dcos compose .*rollback --with-data 4`'
 	done
-	has_points 2
+	has_points 3 # of 5 and 7, which changed only variables, and so displace no point of new code
 	undo --dry-run --before 7
 	said 'had failed by then'
 	undo --yes 4

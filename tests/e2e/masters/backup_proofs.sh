@@ -165,7 +165,8 @@ test_a_protected_database_is_proved_and_tried() {
 	sql 'INSERT INTO orders VALUES (-2)'
 	eventually 30 log_is_after "${EPOCHREALTIME/./}"
 	rm "$WORK"/backups/log-*/*/"$segment"
-	refused "failed: the store no longer has the segment $segment" prove /shop
+	refused "the store no longer has the segment $segment" prove /shop
+	said "Proof of /shop failed: .*$segment"
 	dcos volume unprotect --yes /shop/rows
 	nothing_is_left
 }
