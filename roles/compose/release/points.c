@@ -727,14 +727,31 @@ static void check_stops(struct release_plan *p)
 	}
 }
 
-static void stop_services(struct release_plan *p, bool with_dependencies, const char *remedy)
+static bool starts_after(yyjson_val *app, const char *id)
+{
+	yyjson_val *rows = json_at(app, "startAfter"), *row;
+	size_t i, n;
+	yyjson_arr_foreach(rows, i, n, row)
+		if (yyjson_equals_str(json_at(row, "app"), id))
+			return true;
+	return false;
+}
+
+/* A service stops before those that it depends on. With an id, only that app's clients stop. */
+static void stop_services(struct release_plan *p, const char *of, struct dom *seen,
+			  const char *remedy)
 {
 	yyjson_val *app;
 	size_t i, n;
-	yyjson_arr_foreach(p->to.apps, i, n, app)
-		if (members_service(p->in->group, p->in->name, app) &&
-		    (json_at(app, "dependencies.0") != NULL) == with_dependencies)
-			add_step_to_stop(p, app, remedy);
+	yyjson_arr_foreach(p->to.apps, i, n, app) {
+		const char *id = json_str(app, "id", "");
+		if ((of && !starts_after(app, of)) || dom_find(seen, id) ||
+		    !members_service(p->in->group, p->in->name, app))
+			continue;
+		dom_put_bool(seen, id, true);
+		stop_services(p, id, seen, remedy);
+		add_step_to_stop(p, app, remedy);
+	}
 }
 
 /* The services are removed, so that no interruption lets the newer code start on the older data. */
@@ -756,8 +773,7 @@ void plan_restore_point(struct release_plan *p)
 					 number_at(point, "before"));
 	const char *remedy = arena_printf(a, "%s --yes", again);
 	check_stops(p);
-	stop_services(p, true, remedy);
-	stop_services(p, false, remedy);
+	stop_services(p, NULL, dom_new(a, DOM_MAP), remedy);
 	dom_each(p->apps, app)
 		dom_put_text(p->restarts, NULL, plan_service_in(app));
 

@@ -129,6 +129,31 @@ TEST(points, an_undo_takes_the_first_whole_point_of_its_release)
 	}
 }
 
+#define SERVICE(name, after)                                                                       \
+	"{'id':'/p/" name "','labels':{'" COMPOSE_PROJECT_LABEL "':'p','" COMPOSE_SERVICE_LABEL    \
+	"':'" name "'},'startAfter':[" after "]}"
+#define AFTER(name) "{'app':'/p/" name "'}"
+
+TEST(points, an_undo_stops_each_service_before_those_that_it_depends_on)
+{
+	AUTO_BUF struct buf stopped = BUF_INIT;
+	struct point_case c;
+	struct release_plan *p =
+		plan_with(&c, "{'restoreData':true,'number':2}", "postgres:15", "/p/db");
+	struct arena *a = &p->compose.arena;
+	p->to.apps = parse(a, arena_printf(a, "[%s,%s,%s,%s]", SERVICE("api", AFTER("db")),
+					   SERVICE("db", ""), SERVICE("web", AFTER("api")),
+					   SERVICE("worker", AFTER("api") "," AFTER("db"))));
+	p->restarts = dom_new(a, DOM_LIST);
+	plan_restore_point(p);
+	for (const struct plan_step *step = p->steps; step; step = step->next)
+		if (step->kind == STEP_STOP_FOR_DATA)
+			buf_puts(&stopped, strrchr(step->path, '/'));
+	EQ_STR(buf_cstr(&stopped),
+	       "/web?force=true/worker?force=true/api?force=true/db?force=true");
+	compose_fini(&p->compose);
+}
+
 TEST(points, only_a_higher_major_version_on_the_same_volume_is_refused)
 {
 	static const struct {
