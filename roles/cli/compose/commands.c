@@ -236,7 +236,7 @@ static const struct flag auto_update_flags[] = {
 static const struct flag token_list_flags[] = { SWITCH("all", all, "those of all projects"), FORMAT, PROJECT, FLAG_END };
 static const struct flag password_flags[] = {
 	VALUE("user", user, "the database's user (default: the one that its image has created)"), FLAGS_NEW_PASSWORD,
-	SWITCH("yes", yes, "go on although a file or variable keeps the old password"), SWITCH("y", yes, NULL), PROJECT, FLAG_END,
+	PROJECT, FLAG_END,
 };
 static const struct flag files_flags[] = { VALUE("release", app_version, "the release's number (default: the current one)"), PROJECT, FLAG_END };
 static const struct flag releases_flags[] = { FORMAT, PROJECT, FLAG_END };

@@ -64,7 +64,7 @@ static int cmd_package_password(struct cli *c, struct err *e)
 	const size_t slash = (size_t)str_rfind(claimed, '/');
 	return change(c, arena_str(&a, str_head(claimed, MAX(slash, (size_t)1))),
 		      arena_str(&a, str_from(claimed, slash + 1)),
-		      (project_Password){ .package = id }, e);
+		      (project_Password){ .package = id, .accept_losses = c->flags.yes }, e);
 }
 
 /* clang-format off */

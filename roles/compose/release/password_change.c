@@ -447,6 +447,24 @@ int password_change_plan(struct password_plan *change, struct err *e)
 	return 0;
 }
 
+void password_change_find_copies(struct password_plan *change)
+{
+	AUTO_CHANGED_FILES struct changed_files today = { 0 };
+	struct arena *a = change->arena;
+	change->left = dom_new(a, DOM_LIST);
+	if (!change->source || !load(change, NULL, &today))
+		return;
+	dom_each(dom_find(today.compose.model, "services"), service)
+		dom_each(dom_find(service, "environment"), variable) {
+			const char *value = dom_text(variable, "", "");
+			if (!dom_find(dom_at(service, "x-dcos.packages"), variable->key) &&
+			    (cstr_eq(passwords_in_url(a, value), change->old) ||
+			     (is_distinct(change->old) && strstr(value, change->old))))
+				dom_put_text(change->left, NULL,
+					     arena_printf(a, "%s.%s", service->key, variable->key));
+		}
+}
+
 struct dom *password_change_variables(const struct password_plan *change, const char *password)
 {
 	return values_with(change, change->holders, password);

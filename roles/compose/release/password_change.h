@@ -36,6 +36,8 @@ struct password_plan {
 
 /* E_NOTFOUND: the files have no such password. E_UNSUPPORTED: no variable holds it. */
 int password_change_plan(struct password_plan *change, struct err *e);
+/* For a package's database: lists in `left` the services' variables that have the password `old`. */
+void password_change_find_copies(struct password_plan *change);
 /* The `variables` of the release that gives the services that password. */
 struct dom *password_change_variables(const struct password_plan *change, const char *password);
 /* E_INVALID unless it may be a password. `pasted` is as above. */

@@ -373,6 +373,7 @@ test_a_package_and_its_clients_get_the_password() {
 	local old
 	dcos package install postgresql --app-id /blog/db --yes --wait \
 		--options "{\"service\": {\"cpus\": 0.1}, \"postgresql\": {\"image\": \"$POSTGRES_IMAGE\"}}"
+	run dcos package password postgresql --app-id /blog/db # without a project
 	project blog <<'END'
 services:
   web: {image: $POSTGRES_IMAGE, stop_signal: SIGKILL, command: sleep 100000, x-dcos: {packages: {URL: db}}}
@@ -395,6 +396,11 @@ END
 	eventually 30 query 'TABLE posts'
 	dcos package update postgresql --app-id /blog/db --options '{"service": {"mem": 600}}' --wait 2>&1 | not grep 'does not get'
 	dcos package dump postgresql --app-id /blog/db | grep 'CREATE TABLE public.posts'
+	sed -i 's/command: sleep/environment: [COPY], &/' compose.yaml
+	COPY=$(dcos security secrets get blog/db-url) up
+	refused 'old password is also in web.COPY' dcos compose password
+	inside web sh -c 'psql -XAtw "$COPY" -c "TABLE posts"'
+	run dcos package password postgresql --app-id /blog/db --yes
 }
 
 run_tests

@@ -148,6 +148,22 @@ static const char *generate(struct arena *a)
 	return text;
 }
 
+int rotation_check_leftovers(struct rotation *r, const char *better, struct err *e)
+{
+	AUTO_BUF struct buf places = BUF_INIT;
+	dom_each(r->change.left, place)
+		buf_printf(&places, "%s%s", places.len > 0 ? ", " : "", place->text);
+	if (places.len == 0 || r->wanted->accept_losses || cstr_eq(r->old, r->fresh))
+		return 0;
+	return work_refuse(
+		r->work, "old-password",
+		arena_printf(r->arena,
+			     "the old password is also in %.200s, and would stay there, so nothing "
+			     "was changed. If a client logs in with that, let it read %s",
+			     buf_cstr(&places), better),
+		"else add --yes", e);
+}
+
 static int give_fresh(struct rotation *r, struct err *e)
 {
 	if (rotation_alter(r, r->fresh, r->old, ANSWER_US, e) != 0)

@@ -28,7 +28,7 @@ struct rotation {
 	const char *app;                         /* of the wanted database */
 	const char *old;                         /* the password that its clients have */
 	const struct password_account *accounts; /* `database` is a service, or a package's id */
-	struct password_plan change;             /* of a service */
+	struct password_plan change;             /* of a service, or of a package's clients */
 	const char *secret;                      /* of a package */
 
 	struct dom *answering; /* the services whose sites worked before the database was changed */
@@ -45,6 +45,11 @@ struct rotation_source {
 };
 extern const struct rotation_source rotation_of_variables; /* password_variables.c */
 extern const struct rotation_source rotation_of_package;   /* password_package.c */
+
+/* Begins r->change with the project's current release. */
+int rotation_read_release(struct rotation *r, struct err *e);
+/* Refuses if r->change has places that would keep the old password. They should read `better`. */
+int rotation_check_leftovers(struct rotation *r, const char *better, struct err *e);
 
 /* Returns the secret with the password of a package's database; NULL for any other app. */
 const char *rotation_read_package(const struct dom *app, struct password_account *out);

@@ -88,9 +88,19 @@ static int find(struct rotation *r, struct err *e)
 				r->secret);
 }
 
+/* A user may have copied the package's URL into a variable of the project around it. */
 static int check(struct rotation *r, struct err *e)
 {
-	return password_change_check(r->fresh, NULL, e);
+	if (password_change_check(r->fresh, NULL, e) != 0 || !project_running(r->project) ||
+	    rotation_read_release(r, e) != 0)
+		return e->code;
+	r->change.old = r->old;
+	password_change_find_copies(&r->change);
+	return rotation_check_leftovers(
+		r,
+		arena_printf(r->arena, "the package's URL, by `x-dcos: {packages: {VARIABLE: %s}}`",
+			     strrchr(r->app, '/') + 1),
+		e);
 }
 
 /* See roles/master/cosmos/url_secret.h. */

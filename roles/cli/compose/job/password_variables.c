@@ -9,7 +9,7 @@
 #define RETURN_US     MINUTE
 #define STEADY_S      2
 
-static int find(struct rotation *r, struct err *e)
+int rotation_read_release(struct rotation *r, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
 	struct project *p = r->project;
@@ -26,7 +26,13 @@ static int find(struct rotation *r, struct err *e)
 					    .databases = r->databases,
 					    .database = r->wanted->service,
 					    .user = r->wanted->user };
-	if (password_change_plan(&r->change, e) != 0)
+	return 0;
+}
+
+static int find(struct rotation *r, struct err *e)
+{
+	struct project *p = r->project;
+	if (rotation_read_release(r, e) != 0 || password_change_plan(&r->change, e) != 0)
 		return e->code;
 	r->app = compose_id(&p->compose, p->to.group, r->change.database);
 	r->old = r->change.old;
@@ -47,24 +53,6 @@ static release_Order *order_of(struct rotation *r)
 	return order;
 }
 
-static int check_leftovers(struct rotation *r, struct err *e)
-{
-	if (cstr_eq(r->old, r->fresh))
-		return 0;
-	AUTO_BUF struct buf places = BUF_INIT;
-	dom_each(r->change.left, place)
-		buf_printf(&places, "%s%s", places.len > 0 ? ", " : "", place->text);
-	if (places.len == 0 || r->wanted->accept_losses)
-		return 0;
-	return work_refuse(
-		r->work, "old-password",
-		arena_printf(r->arena,
-			     "the old password is also in %.200s, and would stay there, so nothing "
-			     "was changed. If a client logs in with that, let it read the variable",
-			     buf_cstr(&places)),
-		"else add --yes", e);
-}
-
 static int post(struct rotation *r, const char *query, struct answer *out, struct err *e)
 {
 	struct project *p = r->project;
@@ -83,7 +71,8 @@ static int post(struct rotation *r, const char *query, struct answer *out, struc
 static int check(struct rotation *r, struct err *e)
 {
 	AUTO_ANSWER struct answer a = { 0 };
-	if (password_change_check(r->fresh, r->change.pasted, e) != 0 || check_leftovers(r, e) != 0)
+	if (password_change_check(r->fresh, r->change.pasted, e) != 0 ||
+	    rotation_check_leftovers(r, "the variable", e) != 0)
 		return e->code;
 	return post(r, "?dryRun=true", &a, e);
 }
