@@ -23,7 +23,7 @@ ROWS = {
     "source": ("image", "build", "shared-build", "dockerfile"),
     "path": (
         *"none restart up again env page push rollback trial auto undo".split(),
-        *"export restore proof reboot recovery".split(),
+        *"export restore password proof reboot recovery".split(),
     ),
     "trouble": ("none", *HTTP_TROUBLES, "crashes", "crashes-later", *MIGRATIONS, *LOSSES),
     "settings": ("defaults", "off"),
@@ -62,7 +62,7 @@ class Run(NamedTuple):
 
     @property
     def needs_backup(self) -> bool:
-        return self.path in ("restore", "proof", "recovery")
+        return self.path in ("restore", "password", "proof", "recovery")
 
     @property
     def returns_data(self) -> bool:
@@ -91,7 +91,8 @@ def makes_sense(r: Run) -> bool:
         (r.path == "undo" or r.returns_data, r.data != "none"),
         (r.path == "export", r.place not in ("absolute", "layer")),
         (r.returns_data, r.trouble in ("none", *LOSSES)),
-        (r.path in ("restart", "reboot"), r.trouble == "none"),
+        (r.path in ("restart", "reboot", "password"), r.trouble == "none"),
+        (r.path == "password", r.engine in ("postgres", "protected")),
         (r.trouble in MIGRATIONS + LOSSES, r.place not in ("none", "layer")),
         (r.trouble in (*MIGRATIONS, "empty"), r.path != "none"),
         (r.trouble in HTTP_TROUBLES, r.service != "worker"),

@@ -137,7 +137,7 @@ def main() -> bool:
     runs = [plan.parse(text) for text in dict.fromkeys(sys.argv[1:])]
     alone = [run for run in runs if not run.needs_backup and run.path != "reboot"]
     observers.start()
-    results = play_in_batches([run for run in runs if run.path in ("restore", "proof")])
+    results = play_in_batches([run for run in runs if run.path in ("restore", "password", "proof")])
     results += each(play_alone, [run for run in alone if not run.is_costly])
     results += each(play_alone, [run for run in alone if run.is_costly], COSTLY_AT_ONCE)
     for path in ("reboot", "recovery"):

@@ -138,7 +138,7 @@ class Project:
             secret = self.must(f"dcos security secrets get {name}/db-url")
             url = re.findall(r"postgresql://\S+", secret)[0]
         if self.run.engine in ("postgres", "protected") and self.run.source != "dockerfile":
-            self.must(f"compose env set DATABASE_URL={url}")
+            self.must(f"compose env set DATABASE_URL={url} DB_PASSWORD=secret")
 
     def prepare_pushes(self) -> None:
         flags = {
@@ -273,6 +273,14 @@ class Project:
 
     def by_restore(self) -> None:
         self.harm_data()
+        self.restore()
+
+    def by_password(self) -> None:
+        """The backup then brings the old password back."""
+        if self.run.place != "catalogue" or self.run.source == "dockerfile":
+            self.type_in("compose password")
+        elif "also in web.DATABASE_URL" not in self.call("compose password")[1]:
+            raise Stuck("the change overlooks the copy of the package's URL in a variable")
         self.restore()
 
     def by_export(self) -> None:

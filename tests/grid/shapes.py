@@ -12,7 +12,7 @@ CHECKS = {"real": f"{MAIN} check", "passes": "true"}
 POSTGRES = {
     "image": os.environ["POSTGRES_IMAGE"],
     "stop_signal": "SIGINT",
-    "environment": {"POSTGRES_USER": "shop", "POSTGRES_PASSWORD": "secret"},
+    "environment": {"POSTGRES_USER": "shop", "POSTGRES_PASSWORD": "$DB_PASSWORD"},
 }
 DEEP_POSTGRES = POSTGRES | {
     "environment": POSTGRES["environment"] | {"PGDATA": "/var/lib/postgresql/18/docker"}
