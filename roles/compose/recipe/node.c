@@ -176,7 +176,8 @@ static const char *build_script(const struct recipe *r)
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (script_of(r, names[i]))
 			return names[i];
-	return depends_on(r, "laravel-mix") && script_of(r, "production") ? "production" : NULL;
+	const bool is_built = recipe_has(r, "public/mix-manifest.json") && recipe_has(r, "public/js/app.js");
+	return depends_on(r, "laravel-mix") && script_of(r, "production") && !is_built ? "production" : NULL;
 }
 
 /* A build reaches no database, so it leaves out a migration. That runs before each release. */

@@ -37,6 +37,18 @@ static void note_installed(const struct recipe *r, struct dom *extensions)
 	}
 }
 
+/* A range such as ">=5.6" or "^7.3|^8.0" also allows releases that came later, and break the program. */
+static const char *versions_of_its_time(const struct recipe *r, yyjson_val *composer)
+{
+	static const char *const for_laravel[] = { [5] = "7.4 ", "7.4 ", "7.4 ", "8.0 8.1 8.2 ", "8.2 ", "8.3 ", "8.4 " };
+	const char *range = yyjson_get_str(yyjson_obj_get(json_at(composer, "require"), "laravel/framework"));
+	const char *major = recipe_find(r, range, "(\\d+)");
+	const unsigned long laravel = major ? strtoul(major, NULL, 10) : 0;
+	if (laravel < ARRAY_LEN(for_laravel) && for_laravel[laravel])
+		return for_laravel[laravel];
+	return recipe_find(r, json_str(composer, "require.php", NULL), "^>=? *([57])") ? "7.4 " : "";
+}
+
 static int note_platform(const struct recipe *r, yyjson_val *composer, struct dom *facts,
 			 struct err *e)
 {
@@ -57,10 +69,12 @@ static int note_platform(const struct recipe *r, yyjson_val *composer, struct do
 	dom_each(extensions, extension)
 		buf_printf(&names, "%s%s", extension->key, extension->next ? " " : "");
 	dom_put_text(facts, "extensions", arena_strdup(r->arena, buf_cstr(&names)));
-	/* ">=5.6" was written before PHP 8, which has broken most such programs. */
-	const bool is_old = recipe_find(r, json_str(composer, "require.php", NULL), "^>=? *([57])");
-	dom_put_text(facts, "php",
-		     recipe_choose_version(r, is_old ? "7.4 " VERSIONS : VERSIONS, versions));
+	const char *php = recipe_choose_version(
+		r, arena_printf(r->arena, "%s" VERSIONS, versions_of_its_time(r, composer)), versions);
+	dom_put_text(facts, "php", php);
+	/* The Laravel of Composer 1's time cannot read what Composer 2 has installed. */
+	const bool is_old_lock = lock && php[0] < '8' && json_str(lock, "plugin-api-version", "1")[0] == '1';
+	dom_put_text(facts, "composer", !composer ? NULL : is_old_lock ? "1" : "2");
 	return 0;
 }
 
@@ -107,7 +121,6 @@ int recipe_php(struct recipe *r, struct err *e)
 				     : "[\"apache2-foreground\"]";
 	dom_put_text(facts, "laravel", is_laravel ? "" : NULL);
 	dom_put_text(facts, "sqlite", dom_find(facts, "laravel") && has_sqlite ? "" : NULL);
-	dom_put_text(facts, "composer", composer ? "" : NULL);
 	dom_put_text(facts, "hides_vendor", composer && !root[0] ? "" : NULL);
 	dom_put_text(facts, "has_router", composer && root[0] ? "" : NULL);
 	dom_put_text(facts, "environment", is_symfony ? "prod" : is_laravel ? "production" : NULL);

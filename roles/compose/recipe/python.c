@@ -4,13 +4,6 @@
 #include "roles/compose/recipe/recipe_int.h"
 
 #define VERSIONS "3.15 3.14 3.13 3.12 3.11 3.10"
-/* A release of these has wheels for, or runs on, only the Pythons of its time. */
-#define BOUND_PACKAGES                                                                             \
-	"aiohttp asyncpg cffi django fastapi gevent greenlet grpcio lxml matplotlib numpy pandas " \
-	"pillow "                                                                                  \
-	"protobuf psycopg psycopg2 psycopg2-binary pydantic scikit-learn scipy sqlalchemy "        \
-	"streamlit "                                                                               \
-	"tensorflow torch uvloop werkzeug"
 #define MODULES                                                                                    \
 	"wsgi asgi app main server application run api app/main app/__init__ app/app src/main "    \
 	"src/app api/main api/index backend/main backend/app"
@@ -18,6 +11,9 @@
 	"pywin32|pypiwin32|pywinpty|twisted-iocpsupport|windows-curses|pkg.resources"
 #define SCRIPT    "python[\\d.]*[\", \\[\\]]+(?:-u[\", ]+)?(?:\\./|/app/)?([\\w/]+)\\.py"
 #define ARGUMENTS "[^;&|\"'<>#]*"
+#define ENTRY_BYTES 80
+/* What follows a package's name if that is held to a release. */
+#define RELEASE "^(?:-binary)?(?:\\[.*\\])?(?:\" version = \"|[ =\"(]*(?:==|~=) *)([\\d.]*\\d)"
 #define UVICORN   "uvicorn --host 0.0.0.0 --port $PORT"
 
 /* clang-format off */
@@ -31,6 +27,34 @@ static const struct python_installer {
 	{ "Pipfile",          "Pipfile",                    "pip install pipenv && pipenv install --system --skip-lock" },
 	{ "pyproject.toml",   NULL,                         "pip install ." },
 	{ .file = NULL },
+};
+/* Packages that are bound to the Pythons of their time, and their first releases for the next one. */
+static const char *const old_pythons[] = { "3.8", "3.9", "3.10", "3.11" };
+static const struct { const char *name, *outgrows[ARRAY_LEN(old_pythons)]; } bound_packages[] = {
+	/* name              3.9       3.10      3.11      3.12 */
+	{ "aiohttp",       { "3.7",    "3.8",    "3.8.3",  "3.9" } },
+	{ "asyncpg",       { "0.22",   "0.24",   "0.27",   "0.29" } },
+	{ "cffi",          { "1.14.3", "1.15",   "1.15.1", "1.16" } },
+	{ "django",        { "3.1",    "3.2",    "4.1",    "4.2" } },
+	{ "flask",         { "2",      "2",      "2.2",    "2.2" } },
+	{ "gevent",        { "20.9",   "21.8",   "22.10",  "23.9" } },
+	{ "greenlet",      { "0.4.17", "1.1",    "1.1.3",  "3" } },
+	{ "grpcio",        { "1.34",   "1.41",   "1.49.1", "1.59" } },
+	{ "gunicorn",      { "20",     "20",     "20",     "21" } },
+	{ "lxml",          { "4.6",    "4.6.4",  "4.9.2",  "4.9.3" } },
+	{ "matplotlib",    { "3.3.3",  "3.5",    "3.6",    "3.7.3" } },
+	{ "numpy",         { "1.20",   "1.21.2", "1.23.2", "1.26" } },
+	{ "pandas",        { "1.2",    "1.3.4",  "1.5",    "2.1.1" } },
+	{ "pillow",        { "8",      "8.3.2",  "9.2",    "10" } },
+	{ "psycopg2",      { "2.8.6",  "2.9.2",  "2.9.5",  "2.9.9" } },
+	{ "pydantic",      { "1.7",    "1.9",    "1.10",   "1.10.17" } },
+	{ "pyyaml",        { "5.4",    "6",      "6",      "6.0.1" } },
+	{ "scikit-learn",  { "0.24",   "1.0.2",  "1.1.3",  "1.3.1" } },
+	{ "scipy",         { "1.5.4",  "1.7.2",  "1.9.2",  "1.11.2" } },
+	{ "six",           { "1",      "1",      "1",      "1.16" } },
+	{ "tensorflow",    { "2.5",    "2.8",    "2.12",   "2.16" } },
+	{ "torch",         { "1.7.1",  "1.11",   "2",      "2.2" } },
+	{ "urllib3",       { "1",      "1",      "1",      "1.26.5" } },
 };
 /* A line of a module that makes the application; the group is its name. */
 static const struct { const char *line, *server, *call; } applications[] = {
@@ -61,38 +85,39 @@ bool recipe_python_requires(const struct recipe *r, const char *name)
 	return false;
 }
 
+/* The release that a lock file or a requirement such as ==1.2 or ~=1.2 names; or NULL. */
+static const char *release_of(const struct recipe *r, const char *lists, const char *name)
+{
+	for (const char *at = lists; (at = strcasestr(at, name)); at++) {
+		if (!strchr("\n\"'", at[-1]))
+			continue;
+		const char *rest = at + strlen(name);
+		char *entry = arena_str(r->arena, str_n(rest, strnlen(rest, ENTRY_BYTES)));
+		if (cstr_starts(entry, "\"\nversion"))
+			entry[1] = ' ';
+		const char *release = recipe_find(r, arena_str(r->arena, str_n(entry, strcspn(entry, "\n"))), RELEASE);
+		if (release)
+			return release;
+	}
+	return NULL;
+}
+
 /* The newest Python on which the repository's packages surely run. */
 static const char *newest_for(const struct recipe *r)
 {
-	/* These releases do not run on a later Python, or have no wheel for it. */
-	static const char *const old[][2] = {
-		{ "^([Dd]jango==(2\\.|3\\.0)|[Ff]lask==[01]\\.|numpy==1\\.1|pandas==(0\\.|1\\.[0-2]"
-		  "\\.))",
-		  "3.8" },
-		{ "^([Dd]jango==(3\\.|4\\.0)|numpy==1\\.2[0-2]|pandas==1\\.[34]\\.|[Pp]illow==[89]"
-		  "\\.)",
-		  "3.10" },
-		{ "^(numpy==1\\.2[3-5]|pandas==(1\\.5|2\\.0)\\.|psycopg2(-binary)?==2\\.9\\.[1-7]$"
-		  ")",
-		  "3.11" },
-		{ "^(PyYAML==(5\\.|6\\.0$)|greenlet==[12]\\.|aiohttp==3\\.8|gunicorn==(19|20)\\.|"
-		  "scikit-learn==1\\.[12]\\.)",
-		  "3.11" },
-	};
-	const char *requirements = requirements_of(r);
-	for (size_t i = 0; i < ARRAY_LEN(old); i++)
-		if (recipe_find(r, requirements, old[i][0]))
-			return old[i][1];
-	const bool is_locked = recipe_has(r, "uv.lock") || recipe_has(r, "poetry.lock") ||
-			       recipe_has(r, "Pipfile.lock");
-	for (struct str rest = STR(BOUND_PACKAGES); rest.p;) {
-		const char *name = arena_str(r->arena, str_cut(&rest, ' '));
-		if (is_locked ? recipe_python_requires(r, name)
-			      : strcasestr(requirements, arena_printf(r->arena, "%s==", name)) !=
-					NULL)
-			return "3.12";
-	}
-	return "3.15";
+	const char *lists = arena_printf(r->arena, "%s%s%s", recipe_read(r, "uv.lock"),
+					 recipe_read(r, "poetry.lock"), requirements_of(r));
+	for (size_t old = 0; old < ARRAY_LEN(old_pythons); old++)
+		for (size_t i = 0; i < ARRAY_LEN(bound_packages); i++) {
+			const char *release = release_of(r, lists, bound_packages[i].name);
+			if (release && strverscmp(release, bound_packages[i].outgrows[old]) < 0)
+				return old_pythons[old];
+		}
+	/* Any release that is held back may lack wheels for a later Python. */
+	return recipe_has(r, "Pipfile.lock") || strstr(lists, "\n[[package]]") ||
+			       recipe_find(r, lists, "^[^#;]*(==|~=|<) *\\d")
+		       ? "3.12"
+		       : "3.15";
 }
 
 static const char *version_of(const struct recipe *r)

@@ -10,6 +10,7 @@
 #define FLASK  "app.py", "app = Flask(__name__)", "requirements.txt", "flask"
 #define DJANGO(settings)                                                                           \
 	"manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "a", "a/b.py", settings
+#define LARAVEL(range) "public/index.php", "", "composer.json", ("{\"require\": {\"laravel/framework\": \"" range "\"}}")
 #define PHP(range) "index.php", "", "composer.json", ("{\"require\": {\"php\": \"" range "\"}}")
 
 /* clang-format off */
@@ -104,6 +105,17 @@ static const struct {
 	{ { "index.php", "", "composer.json", "{\"require\": {\"ext-json\": \"*\", \"ext-gd\": \"*\"}}" }, "extensions gd mysqli " },
 	{ { PHP("~8.2.0") }, "RedirectMatch 404 ^/vendor/\n" },
 	{ { "composer.json", "{}", "Procfile", "web: heroku-php-apache2 site/" }, "DocumentRoot /var/www/app/site/\n" },
+	{ { "app.py", "app = Flask(a)", "requirements.txt", "Flask==3.0.0\nPillow==8.3.1" }, "FROM python:3.9\n" },
+	{ { "app.py", "app = Flask(a)", "requirements.txt", "psycopg2-binary==2.9.10\nflask-login==0.6" }, "FROM python:3.12\n" },
+	{ { "app.py", "app = Flask(a)", "requirements.txt", "django ~= 3.2" }, "FROM python:3.10\n" },
+	{ { "app.py", "app = Flask(a)", "requirements.txt", "Django>=4.2,<5" }, "FROM python:3.12\n" },
+	{ { "app.py", "app = Flask(a)", "pyproject.toml", "", "poetry.lock", "[[package]]\nname = \"numpy\"\nversion = \"1.24.1\"" }, "FROM python:3.11\n" },
+	{ { LARAVEL("^8.12") }, "FROM php:8.0-apache\n" },
+	{ { LARAVEL("^8.12"), "composer.lock", "{\"packages\": [{\"require\": {\"php\": \">=8.1\"}}]}" }, "FROM php:8.1-apache\n" },
+	{ { LARAVEL("5.8.*"), "composer.lock", "{}" }, "--from=composer:1 " },
+	{ { LARAVEL("^7.0"), "composer.lock", "{\"plugin-api-version\": \"2.0.0\"}" }, "--from=composer:2 " },
+	{ { LARAVEL("^7.0"), "package.json", "{\"scripts\": {\"production\": \"mix\"}, \"devDependencies\": {\"laravel-mix\": \"^5.0\"}}",
+	    "public/mix-manifest.json", "{}", "public/js/app.js", "" }, "--optimize-autoloader\nEXPOSE" },
 };
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
 /* clang-format on */
