@@ -410,13 +410,18 @@ struct dom *review_repository(const struct review *r)
 		dom_put_bool(dom_put(a.settled, NULL, dom_copy(r->premise)), "fails", true);
 		dom_put_text(a.effects, NULL, dom_text(r->premise, "effect", ""));
 	}
-	while (settle_one(&a))
-		;
+	/* A remedy that has failed may pass after a later one. */
+	for (bool has_changed = true; has_changed; a.hopeless = dom_new(r->arena, DOM_LIST))
+		for (has_changed = false; settle_one(&a);)
+			has_changed = a.hopeless->first;
+	const bool is_useful = a.settled->first && !a.present->compose.failed;
 	dom_each(a.settled, finding)
-		note(r, finding, "see the command below");
+		note(r, finding,
+		     is_useful ? "see the command below"
+			       : "the one in a directory cannot be loaded");
 	dom_each(a.present->review.findings, finding)
 		note(r, finding, dom_text(finding, "otherwise", NULL));
-	struct dom *advice = a.settled->first ? describe(&a) : NULL;
+	struct dom *advice = is_useful ? describe(&a) : NULL;
 	draft_free(a.present);
 	return advice;
 }

@@ -8,9 +8,16 @@
 
 #define SERVERS                                                                                    \
 	"gunicorn uvicorn daphne hypercorn uwsgi waitress fastapi apache2 fpm supervisord "        \
-	"frankenphp"
-#define MIGRATES      "migrate upgrade push"
+	"frankenphp puma rails"
+#define MIGRATES      "migrate migration:run db:prepare upgrade push"
 #define PLAIN_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./:=,"
+#define PATH_LETTERS  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./"
+#define MADE_DATA     "data db uploads upload media mediafiles attachments instance backups"
+#define NO_DATA       "tmp temp cache test tests usr etc nginx"
+/* From a variable's name to the end of its default. */
+#define DEFAULT_OF_VARIABLE                                                                        \
+	"[eE]nv\\w*(?:\\.get)?\\W+([A-Z_]+(?:['\"], *|['\"\\]) ]*(?:\\|\\||\\?\\?|or) "            \
+	"*)['\"][\\w./-]+)['\"]"
 
 static bool can_amend(const struct review *r, const struct dom *service)
 {
@@ -294,17 +301,83 @@ void review_offer_contents(const struct review *r, struct dom *finding, const st
 
 /* ---- data ---- */
 
-/* The directory outside of the code in which a variable puts SQLite or other data; or NULL. */
-static const char *place_in(const struct review *r, const struct dom *variable,
+/* The directory, unless a volume there would hide files of the commit; or NULL. */
+static const char *as_place(const struct review *r, const char *path,
 			    const struct recipe_request *code, const char *home)
 {
-	const char *path = variable->marks & COMPOSE_OF_STORED
-				   ? NULL
-				   : recipe_data_directory(r->arena, variable);
-	const bool has_files =
-		path && review_is_within(path, home) &&
-		recipe_has_files_in(r->arena, code, compose_relative(r->compose, home, path));
-	return !path || has_files || review_is_within(home, path) ? NULL : path;
+	if (!path || path[strspn(path, PATH_LETTERS)])
+		return NULL;
+	path = compose_path(r->compose, home, path);
+	const char *own = compose_relative(r->compose, home, path);
+	const bool is_inner = review_is_within(path, home);
+	return review_is_within(home, path) ||
+			       review_text_mentions(is_inner ? own : path, NO_DATA) ||
+			       (is_inner && recipe_has_files_in(r->arena, code, own))
+		       ? NULL
+		       : path;
+}
+
+/* The directory in which a variable puts SQLite or other data; or NULL. */
+static const char *directory_in(const struct review *r, const struct dom *variable)
+{
+	if (!variable->text || (variable->marks & COMPOSE_OF_STORED))
+		return NULL;
+	const bool is_relative = review_text_mentions(variable->key, REVIEW_DATA_NAMES) &&
+				 review_text_mentions(strrchr(variable->key, '_'),
+						      "dir directory folder path root") &&
+				 variable->text[0] && variable->text[0] != '/' &&
+				 !strchr(variable->text + 1, '.');
+	return is_relative ? variable->text : recipe_data_directory(r->arena, variable);
+}
+
+/* Maps what declares a directory for data to that: a variable, its default in the code, or a mkdir. */
+static struct dom *find_places(const struct review *r, const struct dom *service, const char *home)
+{
+	const struct review_image image = review_image_of(r, service);
+	const struct recipe_request code = review_code_of(r, service);
+	struct dom *values = dom_new(r->arena, DOM_MAP), *places = dom_new(r->arena, DOM_MAP);
+	dom_each(recipe_search(r->arena, &code, "_DIR|_FOLDER|_PATH", DEFAULT_OF_VARIABLE), hit) {
+		const char *text = dom_text(hit, "text", ""), *end = text + strlen(text);
+		while (!strchr("'\"", end[-1]))
+			end--;
+		dom_put_text(values,
+			     arena_str(r->arena, str_n(text, strspn(text, REVIEW_CAPITALS))), end);
+	}
+	const struct dom *const layers[] = { image.variables, dom_find(service, "environment") };
+	for (size_t i = 0; i < ARRAY_LEN(layers); i++)
+		dom_each(layers[i], variable)
+			if (dom_text(variable, "", "")[0])
+				dom_put_text(values, variable->key, variable->text)->marks =
+					variable->marks;
+	dom_each(values, value)
+		dom_put_text(places, value->key, as_place(r, directory_in(r, value), &code, home));
+	dom_each(image.instructions, instruction) {
+		bool is_made = false;
+		dom_each(instruction, word) {
+			const char *path = compose_path(r->compose, home, word->text);
+			if (is_made && review_is_one_of(strrchr(path, '/') + 1, MADE_DATA))
+				dom_put_text(places, arena_printf(r->arena, "%u", places->count),
+					     as_place(r, path, &code, home));
+			is_made = cstr_eq(word->text, "mkdir") ||
+				  (is_made && !strpbrk(word->text, "&|;"));
+		}
+	}
+	return places;
+}
+
+/* A new volume belongs to root, unless the image has its directory. */
+static void add_directory(const struct review *r, struct dom *remedy, const struct dom *service,
+			  const char *path)
+{
+	const char *user = can_amend(r, service) ? describe_image(r, service).user : NULL;
+	bool is_made = review_text_mentions(review_base_of(r, service), "distroless scratch");
+	dom_each(review_image_of(r, service).instructions, instruction)
+		is_made |= review_mentions(instruction, "mkdir") &&
+			   review_mentions(instruction, strrchr(path, '/') + 1);
+	if (user && !review_is_one_of(user, "root 0") && !is_made)
+		amend(r, remedy, service,
+		      arena_printf(r->arena, "USER 0\nRUN mkdir -p %s && chown %s %s\nUSER %s\n",
+				   path, user, path, user));
 }
 
 /* `places` are further directories, by their paths in the image. */
@@ -327,6 +400,7 @@ static void check_uploads(const struct review *r, const struct dom *service, con
 			review_find(r, NULL, "each push would discard the files of %s in %s",
 				    service->key, path),
 			"keep %s of %s in a volume", path, service->key);
+		add_directory(r, remedy, service, path);
 		if (r->is_dockerfile && cstr_eq(service->key, "web"))
 			review_edit(remedy, "--volume", "%s", path);
 		else
@@ -342,13 +416,7 @@ void review_data(const struct review *r, const struct dom *service)
 	const struct recipe_image image = describe_image(r, service);
 	if (!image.home)
 		return;
-	struct dom *places = dom_new(r->arena, DOM_MAP);
-	dom_each(review_image_of(r, service).variables, variable)
-		if (!dom_find(dom_find(service, "environment"), variable->key))
-			dom_put_text(places, variable->key,
-				     place_in(r, variable, &code, image.home));
-	dom_each(dom_find(service, "environment"), variable)
-		dom_put_text(places, variable->key, place_in(r, variable, &code, image.home));
+	const struct dom *places = find_places(r, service, image.home);
 	check_uploads(r, service, image.home, places);
 	dom_each(places, place) /* the code has only a default */
 		if (review_text_mentions(place->key, "data db database sqlite"))
@@ -404,6 +472,8 @@ static const char *migration_of(const struct review *r, const struct dom *servic
 	    strstr(arena_str(r->arena, image.dockerfile), "composer install") &&
 	    (review_has_sql_server(service) || recipe_find_sqlite(r->arena, &code)))
 		return "LOG_CHANNEL=stderr php artisan migrate --force";
+	if (review_read_in(r, image.code, "db/schema.rb")[0])
+		return "bundle exec rails db:create db:migrate";
 	const bool is_flask = review_read_in(r, image.code, "migrations/alembic.ini")[0];
 	const char *settings = is_flask ? "migrations/alembic.ini" : "alembic.ini";
 	if (!review_has_sql_server(service) || !review_read_in(r, image.code, settings)[0] ||

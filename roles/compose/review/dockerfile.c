@@ -9,6 +9,8 @@ static const struct { const char *file, *text, *command; } migrations[] = {
 	{ "prisma/schema.prisma",   "",                "npx prisma db push" },
 	{ "package.json",           "\"db:migrate\"",  "npm run db:migrate" },
 	{ "package.json",           "\"migrate\"",     "npm run migrate" },
+	{ "package.json",           "\"migration:run\"", "npm run migration:run" },
+	{ "package.json",           "\"migrate:up\"",  "npm run migrate:up" },
 	{ "package.json",           "\"db:push\"",     "npm run db:push" },
 	{ "package.json",           "\"sequelize-cli\"", "npx sequelize-cli db:migrate" },
 	{ "drizzle/meta/_journal.json", "",            "npx drizzle-kit migrate" },

@@ -10,9 +10,10 @@
 #define WORD_GAPS    " \t\r\n\"',[];&|"
 /* Files that an image may copy and still lack the program. */
 #define NO_CODE      "txt json lock toml yaml yml conf cfg ini sh mod sum Gemfile Pipfile npmrc"
-#define CAPITALS     "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 #define UNSERVED                                                                                   \
-	"scripts script seed seeds tools e2e cypress docs dev development proxy vite webpack"
+	"scripts script seed seeds tools e2e cypress docs dev development proxy vite webpack "     \
+	"vitest playwright"
+#define DOCKER_PLACES   "docker dockerfile dockerfiles deploy deployment infra build ci ops"
 #define SPRING_PROFILES "prod production docker"
 #define SPRING_NAMES    "SPRING_DATASOURCE_URL SPRING_DATASOURCE_USERNAME SPRING_DATASOURCE_PASSWORD"
 
@@ -51,7 +52,7 @@ const char *review_dockerfile_path(const struct review *r, const struct dom *ser
 static void expand(struct dom *word, const struct dom *variables)
 {
 	const char *sign = strchr(word->text, '$'), *name = sign ? sign + 1 + (sign[1] == '{') : "";
-	const size_t len = strspn(name, CAPITALS "abcdefghijklmnopqrstuvwxyz");
+	const size_t len = strspn(name, REVIEW_CAPITALS "abcdefghijklmnopqrstuvwxyz");
 	const struct dom *value = dom_find(variables, arena_str(word->arena, str_n(name, len)));
 	if (sign && value && strlen(value->text) < PATH_BYTES &&
 	    (sign[1] != '{' || name[len] == '}'))
@@ -80,56 +81,6 @@ static struct dom *expand_instructions(const struct dom *instructions)
 	return variables;
 }
 
-/* The only directory that a Dockerfile copies, if that has the packages; else its context. */
-static const char *code_of(const struct review *r, const struct review_image *image)
-{
-	const char *name = recipe_only_copied(&r->compose->arena, image->dockerfile);
-	const char *found = name ? compose_path(r->compose, image->context, name) : NULL;
-	for (struct str rest = str_of(found ? REVIEW_MANIFESTS : NULL); rest.p;)
-		if (review_read_in(r, found, arena_str(r->arena, str_cut(&rest, ' ')))[0])
-			return found;
-	return image->context;
-}
-
-struct review_image review_image_of(const struct review *r, const struct dom *service)
-{
-	struct compose *c = r->compose;
-	struct review_image image = { .builder = builder_of(c, service), .workdir = "/" };
-	const char *target = dom_text(image.builder, "build.target", NULL);
-	if (!image.builder)
-		return image;
-	image.context =
-		compose_path(c, c->directory, dom_text(image.builder, "build.context", "."));
-	image.dockerfile =
-		str_of(dom_text(image.builder, "build.dockerfile_inline",
-				review_read(r, review_dockerfile_path(r, image.builder))));
-	image.code = code_of(r, &image);
-	image.program = exposed_read_program(image.dockerfile, target);
-	image.instructions = exposed_read_instructions(&c->arena, image.dockerfile, target);
-	image.variables = expand_instructions(image.instructions);
-	if (str_starts(image.program.base, STR("php:")))
-		image.workdir = "/var/www/html";
-	dom_each(image.instructions, instruction)
-		if (cstr_eq(verb_of(instruction), "WORKDIR"))
-			image.workdir = compose_path(c, image.workdir, instruction->last->text);
-	return image;
-}
-
-const char *review_base_of(const struct review *r, const struct dom *service)
-{
-	const struct review_image image = review_image_of(r, service);
-	return image.builder ? arena_str(&r->compose->arena, image.program.base)
-			     : dom_text(service, "image", "");
-}
-
-bool review_is_source(const struct review *r, const struct dom *service, const struct dom *mount)
-{
-	const struct review_image image = review_image_of(r, service);
-	const char *source = compose_path(r->compose, "/", dom_text(mount, "source", ""));
-	return cstr_eq(dom_text(mount, "type", ""), "bind") &&
-	       (cstr_eq(source, image.context) || cstr_eq(source, image.code));
-}
-
 static bool is_copy(const struct dom *instruction)
 {
 	return cstr_eq(verb_of(instruction), "COPY") || cstr_eq(verb_of(instruction), "ADD");
@@ -149,6 +100,95 @@ static bool copies_code(const struct dom *instruction)
 			return true;
 	}
 	return false;
+}
+
+static bool has_manifest(const struct review *r, const char *directory)
+{
+	for (struct str rest = STR(REVIEW_MANIFESTS " composer.json index.php"); rest.p;)
+		if (r->disk.read(r->disk.arg, r->arena,
+				 compose_path(r->compose, directory,
+					      arena_str(&r->compose->arena, str_cut(&rest, ' '))),
+				 &(struct str){ 0 }, &(struct err){ 0 }) == 0)
+			return true;
+	return false;
+}
+
+/* The application that a service mounts into an image without code; or NULL. */
+static const char *mounted_code_of(const struct review *r, const struct dom *service,
+				   const struct review_image *image)
+{
+	dom_each(image->instructions, instruction)
+		if (copies_code(instruction))
+			return NULL;
+	dom_each(str_starts(image->program.base, STR("php:")) ? dom_find(service, "volumes") : NULL,
+		 mount) {
+		const char *source = compose_path(r->compose, "/", dom_text(mount, "source", ""));
+		if (cstr_eq(dom_text(mount, "type", ""), "bind") &&
+		    review_is_within(source, r->compose->cwd) && has_manifest(r, source))
+			return cstr_eq(source, image->context) ? NULL : source;
+	}
+	return NULL;
+}
+
+/*
+ * The only directory that a Dockerfile copies, or the part of a workspace in which its program runs,
+ * if that has the packages; else its context.
+ */
+static const char *code_of(const struct review *r, const struct review_image *image)
+{
+	const char *name = recipe_only_copied(&r->compose->arena, image->dockerfile);
+	if (name && has_manifest(r, compose_path(r->compose, image->context, name)))
+		return compose_path(r->compose, image->context, name);
+	for (const char *at = image->workdir + 1; !name && (at = strchr(at, '/'));) {
+		const char *member = compose_path(r->compose, image->context, ++at);
+		if (review_read(r, compose_path(r->compose, member, "package.json")))
+			return member;
+	}
+	return image->context;
+}
+
+struct review_image review_image_of(const struct review *r, const struct dom *service)
+{
+	struct compose *c = r->compose;
+	struct review_image image = { .builder = builder_of(c, service), .workdir = "/" };
+	const char *target = dom_text(image.builder, "build.target", NULL);
+	if (!image.builder)
+		return image;
+	image.context =
+		compose_path(c, c->directory, dom_text(image.builder, "build.context", "."));
+	image.dockerfile =
+		str_of(dom_text(image.builder, "build.dockerfile_inline",
+				review_read(r, review_dockerfile_path(r, image.builder))));
+	image.program = exposed_read_program(image.dockerfile, target);
+	image.instructions = exposed_read_instructions(&c->arena, image.dockerfile, target);
+	image.variables = expand_instructions(image.instructions);
+	if (str_starts(image.program.base, STR("php:")))
+		image.workdir = "/var/www/html";
+	dom_each(image.instructions, instruction)
+		if (cstr_eq(verb_of(instruction), "WORKDIR"))
+			image.workdir = compose_path(c, image.workdir, instruction->last->text);
+	image.code = code_of(r, &image);
+	const char *mounted =
+		cstr_eq(image.code, image.context) ? mounted_code_of(r, service, &image) : NULL;
+	image.is_mounted = mounted;
+	image.code = mounted ? mounted : image.code;
+	return image;
+}
+
+const char *review_base_of(const struct review *r, const struct dom *service)
+{
+	const struct review_image image = review_image_of(r, service);
+	return image.builder ? arena_str(&r->compose->arena, image.program.base)
+			     : dom_text(service, "image", "");
+}
+
+bool review_is_source(const struct review *r, const struct dom *service, const struct dom *mount)
+{
+	const struct review_image image = review_image_of(r, service);
+	const char *source = compose_path(r->compose, "/", dom_text(mount, "source", ""));
+	return cstr_eq(dom_text(mount, "type", ""), "bind") &&
+	       (cstr_eq(source, image.context) ||
+		(cstr_eq(source, image.code) && !image.is_mounted));
 }
 
 const char *review_path_in_image(const struct review *r, const struct review_image *image,
@@ -173,6 +213,55 @@ const char *review_path_in_image(const struct review *r, const struct review_ima
 		}
 	}
 	return found && !strchr(found, '$') ? found : NULL;
+}
+
+/* How many sources of COPY and ADD the commit has in that directory. */
+static unsigned count_sources(const struct review *r, struct str dockerfile, const char *directory)
+{
+	unsigned count = 0;
+	while (dockerfile.len > 0) {
+		const char *line = arena_str(r->arena, str_trim(str_cut(&dockerfile, '\n')));
+		if ((!cstr_starts(line, "COPY ") && !cstr_starts(line, "ADD ")) ||
+		    strstr(line, "--from"))
+			continue;
+		for (const char *at = strchr(line, ' '); *(at += strspn(at, WORD_GAPS));) {
+			at += cstr_starts(at, "./") ? strlen("./") : 0;
+			const struct str start = str_n(at, strcspn(at, WORD_GAPS "*"));
+			const char *path =
+				arena_printf(r->arena, "%s/" STR_FMT, directory, STR_ARG(start));
+			bool is_found = false;
+			at += strcspn(at, WORD_GAPS);
+			dom_each(start.len > 1 && at[strspn(at, WORD_GAPS)]
+					 ? dom_find(r->index, "files")
+					 : NULL,
+				 file)
+				is_found |= start.p[start.len] == '*' || str_ends(start, STR("/"))
+						    ? cstr_starts(file->text, path)
+						    : review_is_within(file->text, path);
+			count += is_found;
+		}
+	}
+	return count;
+}
+
+const char *review_find_context(const struct review *r, const char *top, const char *dockerfile)
+{
+	struct str text = STR(""), directory = str_of(dockerfile);
+	const char *found = top;
+	unsigned best = 0;
+	(void)r->disk.read(r->disk.arg, r->arena, dockerfile, &text,
+			   &(struct err){ 0 }); /* then it copies nothing */
+	const size_t top_len = cstr_eq(top, "/") ? 0 : strlen(top);
+	while (directory.len > top_len) {
+		directory.len = (size_t)str_rfind(directory, '/');
+		const char *path = arena_str(r->arena, directory);
+		const bool is_likely = !strchr(dockerfile + directory.len + 1, '/') &&
+				       !review_text_mentions(path + top_len, DOCKER_PLACES);
+		const unsigned rank = 2 * count_sources(r, text, path) + is_likely;
+		found = rank > best ? (path[0] ? path : top) : found;
+		best = MAX(best, rank);
+	}
+	return found;
 }
 
 bool review_has_recipe(const struct dom *service)
@@ -319,9 +408,18 @@ static const char *find_script(const struct review *r, const struct review_image
 		}
 	for (const char *tail = path; !text && tail; tail = strchr(tail + 1, '/'))
 		text = read_in(r, image->context, tail);
+	dom_each(!text && !strchr(path, '/') && str_ends(str_of(path), STR(".sh"))
+			 ? dom_find(r->index, "files")
+			 : NULL,
+		 file)
+		if (!text && cstr_eq(name_of(file->text), path) &&
+		    review_path_in_image(r, image, file->text))
+			text = review_read(r, file->text); /* in a directory of PATH */
 	const struct str first = str_n(text, text ? strcspn(text, "\r\n") : 0);
 	return str_ends(str_of(path), STR(".sh")) ||
-			       (str_starts(first, STR("#!")) && str_ends(first, STR("sh")))
+			       (str_starts(first, STR("#!")) &&
+				review_text_mentions(arena_str(r->arena, first),
+						     "sh bash ash dash zsh"))
 		       ? text
 		       : NULL;
 }
@@ -457,7 +555,7 @@ void review_note_names(struct dom *names, struct str match)
 	for (char *at = text; is_field && *at; at++) /* Pydantic ignores the case */
 		*at = (char)toupper((unsigned char)*at);
 	const char *start = text + strlen(text);
-	while (start > text && strchr(CAPITALS, start[-1]))
+	while (start > text && strchr(REVIEW_CAPITALS, start[-1]))
 		start--;
 	dom_put_bool(names, *start ? start : "DATABASE_URL", true);
 }
@@ -498,7 +596,8 @@ struct dom *review_names_of(const struct review *r, const struct dom *service)
 	for (const char *at = dom_text(image.builder, "build.dockerfile_inline", "");
 	     (at = strstr(at, "getenv(\""));) {
 		at += strlen("getenv(\"");
-		dom_put_bool(names, arena_str(&c->arena, str_n(at, strspn(at, CAPITALS))), true);
+		dom_put_bool(names, arena_str(&c->arena, str_n(at, strspn(at, REVIEW_CAPITALS))),
+			     true);
 	}
 	return names;
 }
@@ -541,7 +640,7 @@ struct dom *review_placeholders_of(const struct review *r, const struct dom *ser
 			     (at = strstr(at, "${"));) {
 				at += strlen("${");
 				const char *used =
-					arena_str(r->arena, str_n(at, strspn(at, CAPITALS)));
+					arena_str(r->arena, str_n(at, strspn(at, REVIEW_CAPITALS)));
 				if (used[0] && at[strlen(used)] == '}' &&
 				    !dom_find(image.variables, used))
 					dom_put_bool(names, used, true);

@@ -9,9 +9,11 @@
 #include "roles/compose/load/variables.h"
 #include "roles/compose/review/review_int.h"
 
-#define NAMES_BYTES  380
-#define LINES_MAX    200
-#define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
+#define NAMES_BYTES      380
+#define LINES_MAX        200
+#define NAME_LETTERS     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
+#define EXAMPLE_WORDS    "example exemple sample template dist"
+#define NO_EXAMPLE_WORDS "test testing ci js mjs ts json py php yml yaml md sh"
 
 struct dom *review_services_of(const struct review *r)
 {
@@ -25,6 +27,21 @@ const char *review_read(const struct review *r, const char *path)
 	if (r->disk.read(r->disk.arg, r->arena, path, &text, &(struct err){ 0 }) != 0)
 		return NULL;
 	return arena_str(r->arena, text);
+}
+
+bool review_is_blank(struct str text)
+{
+	for (text = text_file_without_bom(text); text.len > 0;) {
+		const struct str line = str_trim(str_cut(&text, '\n'));
+		if (line.len > 0 && !strchr("#\r", line.p[0]) && !str_starts(line, STR("version:")))
+			return false;
+	}
+	return true;
+}
+
+bool review_is_for_development(const char *path)
+{
+	return review_text_mentions(path, "dev development local test tests e2e");
 }
 
 static bool has_word(const char *text, struct str word)
@@ -94,32 +111,57 @@ const char *review_read_in(const struct review *r, const char *directory, const 
 	return narrow;
 }
 
+/* How well the file `name` describes the env file `own`; 0: not at all. */
+static unsigned rank_as_example(const char *name, const char *own)
+{
+	const bool is_example = review_text_mentions(name, EXAMPLE_WORDS);
+	if (cstr_eq(name, own) || review_text_mentions(name, NO_EXAMPLE_WORDS) ||
+	    !(review_text_mentions(name, "env dotenv") || cstr_starts(name, own)))
+		return 0;
+	if (is_example && !cstr_eq(own, ".env") && cstr_starts(name, own))
+		return 7;
+	if (review_text_mentions(name, "docker compose"))
+		return is_example ? 5 : 1;
+	if (!is_example)
+		return 0;
+	if (review_text_mentions(name, "prod production"))
+		return review_text_mentions(own, "prod production") ? 6 : 3;
+	return strlen(name) <= strlen(".env.template") ? 4 : 2;
+}
+
 const char *review_env_template(const struct review *r, const char *path)
 {
-	static const char *const endings[] = { ".example", ".sample", ".template", ".dist" };
-	static const char *const names[] = { ".env.example",  ".env.sample",
-					     ".env.template", ".env.dist",
-					     ".example.env",  "example.env",
-					     "env.example",   ".env-example",
-					     ".env_example",  ".env.local.example",
-					     "sample.env",    "env.sample",
-					     ".env-sample",   ".env.production.example" };
-	for (size_t i = 0; i < ARRAY_LEN(endings) + ARRAY_LEN(names); i++) {
-		const char *other = i < ARRAY_LEN(endings)
-					    ? arena_printf(r->arena, "%s%s", path, endings[i])
-					    : arena_printf(r->arena, "%.*s/%s",
-							   (int)(strrchr(path, '/') - path), path,
-							   names[i - ARRAY_LEN(endings)]);
-		if (review_read(r, other))
-			return other;
+	const char *own = strrchr(path, '/') + 1, *found = NULL;
+	const size_t len = (size_t)(own - path);
+	unsigned best = 0;
+	dom_each(dom_find(r->index, "files"), file) {
+		if (strncmp(file->text, path, len) != 0 || strchr(file->text + len, '/'))
+			continue;
+		const unsigned rank = rank_as_example(file->text + len, own);
+		found = rank > best ? file->text : found;
+		best = MAX(best, rank);
 	}
-	return NULL;
+	return found;
 }
 
 const char *review_committed_env(const struct review *r, const char *directory)
 {
 	return arena_printf(r->arena, "%s%s", review_read_in(r, directory, ".env"),
 			    review_read_in(r, directory, ".env.production"));
+}
+
+/* Without a comment, and without quotes that mean nothing. */
+static struct str plain_value(struct str value)
+{
+	const bool is_quoted = value.len > 0 && strchr("\"'", value.p[0]);
+	struct str rest = str_from(value, is_quoted);
+	if (is_quoted) {
+		const struct str inner = str_cut(&rest, value.p[0]);
+		return rest.p && strcspn(inner.p, " \t#$\\\"'") == inner.len ? inner : value;
+	}
+	const char *comment =
+		str_starts(value, STR("# ")) ? value.p : memmem(value.p, value.len, " #", 2);
+	return comment ? str_trim(str_head(value, (size_t)(comment - value.p))) : value;
 }
 
 struct dom *review_read_lines(const struct review *r, const char *path)
@@ -134,10 +176,8 @@ struct dom *review_read_lines(const struct review *r, const char *path)
 		if (value.p && name[0] && !name[strspn(name, NAME_LETTERS)] && str_is_text(value)) {
 			dom_remove(lines,
 				   dom_find(lines, name)); /* a later line may use those between */
-			const char *text = arena_str(r->arena, str_trim(value));
-			const bool is_empty = cstr_starts(text, "# ") || cstr_eq(text, "''") ||
-					      cstr_eq(text, "\"\"");
-			dom_put_text(lines, name, is_empty ? "" : text);
+			dom_put_text(lines, name,
+				     arena_str(r->arena, plain_value(str_trim(value))));
 		}
 	}
 	return lines;

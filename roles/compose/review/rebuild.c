@@ -21,14 +21,16 @@
 	"path port pip poetry npm node flask chokidar watchpack debian lang lc composer host "     \
 	"hostname user folder dir home ci next tz uid gid puid pgid apache"
 
-/* Whether the Dockerfile installs a tool that the program may call. */
+/* Whether the Dockerfile installs a tool that the program may call. PHP's recipe finds its own libraries. */
 static bool installs_tools(const struct review_image *image)
 {
+	const bool is_php = str_starts(image->program.base, STR("php:"));
 	dom_each(image->instructions, instruction) {
 		bool is_manager = false, is_list = false;
 		dom_each(cstr_eq(instruction->first->text, "RUN") ? instruction : NULL, word) {
 			const char *text = word->text;
 			if (is_list && !strpbrk(text, "&|;\\") && !strchr("-.", text[0]) &&
+			    !(is_php && cstr_starts(text, "lib")) &&
 			    !review_text_mentions(text, USUAL_PACKAGES))
 				return true;
 			is_manager |= review_text_mentions(text, "apt apk yum dnf");
@@ -280,10 +282,9 @@ static const struct artifact *find_lacking(const struct review *r, const char *c
 }
 
 /* The first release with long-term support that is as new as the image's Java. */
-static unsigned java_of(const struct review_image *image)
+static unsigned java_of(struct str tag)
 {
 	static const unsigned versions[] = { 8, 11, 17, 21, 25 };
-	struct str tag = image->program.base;
 	(void)str_cut(&tag, ':');
 	unsigned named = 0;
 	for (size_t i = 0; i < tag.len && (named == 0 || isdigit((unsigned char)tag.p[i])); i++)
@@ -356,6 +357,38 @@ static void check_env_copies(const struct review *r, const struct dom *service,
 	review_set_dockerfile(remedy, service, arena_strdup(r->arena, buf_cstr(&kept)));
 }
 
+/* Tags of early access remain. */
+static void check_java(const struct review *r, const struct dom *service,
+		       const struct review_image *image)
+{
+	AUTO_BUF struct buf text = BUF_INIT;
+	bool is_gone = false;
+	for (struct str rest = image->dockerfile; rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n');
+		line.len -= str_ends(line, STR("\r"));
+		if (str_starts(line, STR("FROM openjdk:"))) {
+			line = str_from(line, strlen("FROM "));
+			const struct str base = str_cut(&line, ' ');
+			buf_printf(&text, "FROM eclipse-temurin:%u-jdk%s%s", java_of(base),
+				   review_text_mentions(arena_str(r->arena, base), "alpine")
+					   ? "-alpine"
+					   : "",
+				   line.len > 0 ? " " : "");
+			is_gone |= !review_text_mentions(arena_str(r->arena, base), "ea");
+		}
+		buf_printf(&text, STR_FMT "\n", STR_ARG(line));
+	}
+	if (!is_gone || !str_is_text(image->dockerfile))
+		return;
+	struct dom *remedy = review_remedy(
+		review_find(r, service,
+			    "%s is built on openjdk, most of whose tags Docker Hub has removed",
+			    service->key),
+		"build %s on eclipse-temurin", service->key);
+	dom_put_bool(remedy, "keepsProgram", true);
+	review_set_dockerfile(remedy, service, arena_strdup(r->arena, buf_cstr(&text)));
+}
+
 /* The developer has run the build before `docker build`, and `COPY . .` has taken its result. */
 static void check_unbuilt_start(const struct review *r, const struct dom *service,
 				const struct review_image *image)
@@ -402,6 +435,7 @@ void review_artifacts(const struct review *r, const struct dom *service)
 			own, service->key);
 	if (r->is_first && r->index) {
 		check_env_copies(r, service, &image);
+		check_java(r, service, &image);
 		check_unbuilt_start(r, service, &image);
 		check_command(r, service, &image);
 	}
@@ -416,8 +450,9 @@ void review_artifacts(const struct review *r, const struct dom *service)
 	if (cstr_starts(ignored, "*\n") || strstr(ignored, "\n*\n") || strstr(ignored, "src") ||
 	    strstr(buf_cstr(&stages), "--from=0") || !str_is_text(image.dockerfile))
 		return;
-	const char *version =
-		a->base_end ? arena_printf(r->arena, "%u%s", java_of(&image), a->base_end) : "";
+	const char *version = a->base_end ? arena_printf(r->arena, "%u%s",
+							 java_of(image.program.base), a->base_end)
+					  : "";
 	struct dom *remedy = review_remedy(
 		finding, "build %s from a copy of its Dockerfile, with a stage that makes %s",
 		service->key, a->directory);

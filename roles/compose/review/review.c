@@ -20,27 +20,27 @@
 
 /* ---- which files ---- */
 
-/* Beside the project's files, as a path from the top; or NULL. */
-static const char *find_compose_file(const struct review *r, const char *infix)
+/* Of those beside the project's files that have one of the words, the one with the shortest name. */
+static const char *find_compose_file(const struct review *r, const char *words)
 {
 	struct compose *c = r->compose;
-	for (int i = 0; i < 4; i++) {
-		const char *path =
-			arena_printf(r->arena, "%s/%scompose%s.%s", c->directory,
-				     i < 2 ? "" : "docker-", infix, i % 2 ? "yml" : "yaml");
-		if (review_read(r, path))
-			return compose_relative(c, c->cwd, compose_path(c, "/", path));
+	const char *found = NULL;
+	dom_each(r->candidates, file) {
+		const char *path = compose_path(c, c->cwd, file->text), *name = strrchr(path, '/');
+		if (strstr(name, "compose") && review_text_mentions(name, words) &&
+		    cstr_eq(compose_path(c, path, ".."), c->directory) &&
+		    (!found || strlen(file->text) < strlen(found)) &&
+		    !review_is_blank(str_of(review_read(r, path))))
+			found = file->text;
 	}
-	return NULL;
+	return found;
 }
 
 static void check_production_file(const struct review *r)
 {
-	static const char *const infixes[] = { ".prod", ".production", "-prod", "-production",
-					       ".deploy" };
-	const char *base = find_compose_file(r, ""), *own = NULL;
-	for (size_t i = 0; !own && i < ARRAY_LEN(infixes); i++)
-		own = find_compose_file(r, infixes[i]);
+	const char *base = find_compose_file(r, "compose.yaml compose.yml"),
+		   *own = find_compose_file(r, "prod production");
+	own = own ? own : find_compose_file(r, "deploy");
 	if (!own || cstr_eq(r->request.files, own))
 		return;
 	struct dom *finding =
@@ -196,13 +196,13 @@ static void offer_builds(const struct review *r, struct dom *finding)
 	for (int is_plain = 0; is_plain < 2; is_plain++)
 		dom_each(r->candidates, file)
 			if (strstr(file->text, "ockerfile") &&
-			    !review_text_mentions(file->text, "dev test local") &&
+			    !review_is_for_development(file->text) &&
 			    (strcasecmp(file->text, "Dockerfile") == 0) == is_plain)
 				dom_put_text(files, NULL, file->text);
 	dom_each(files, file) {
-		const char *path = compose_path(c, c->cwd, file->text),
-			   *name = strrchr(path, '/') + 1;
-		const char *directory = compose_path(c, path, "..");
+		const char *path = compose_path(c, c->cwd, file->text);
+		const char *directory = review_find_context(r, c->cwd, path),
+			   *name = compose_relative(c, directory, path);
 		const struct dom *own = owner_of(r, path, owners);
 		if (!own)
 			continue;
@@ -243,7 +243,14 @@ static struct dom *describe_application(const struct review *r)
 	request.top = inner ? compose_path(c, c->directory, inner) : request.top;
 	if (recipe_describe_service(r->arena, &request, &service, &(struct err){ 0 }) != 0)
 		return NULL;
-	dom_put_text(dom_find(service, "build"), "context", inner);
+	const char *file = compose_path(c, request.top, "Dockerfile");
+	const char *context =
+		review_read(r, file) ? review_find_context(r, c->cwd, file) : request.top;
+	dom_put_text(dom_find(service, "build"), "context",
+		     compose_relative(c, c->directory, context));
+	if (!cstr_eq(context, request.top))
+		dom_put_text(dom_find(service, "build"), "dockerfile",
+			     compose_relative(c, context, file));
 	return service;
 }
 

@@ -13,7 +13,7 @@
  *     rebuild.c     a recipe in place of a Dockerfile for development; a stage for what git ignores
  *     amend.c       lines at the end of a Dockerfile: a server, settings and data for production
  *     frontend.c    a service for the pages that lie beside an API
- *     sites.c       the domain, and addresses on localhost in variables and code
+ *     sites.c       the domain, addresses on localhost, and the variables of pages
  *     dockerfile.c  what the service of a lone Dockerfile or recipe needs
  *     facts.c       what each new service will run
  *     program.c     what a service's image has of the commit, and what it starts
@@ -54,6 +54,12 @@ struct dom *review_repository(const struct review *r);
 extern const char review_reading_regex[];
 /* Adds the variables of such a match to the map `names`. */
 void review_note_names(struct dom *names, struct str match);
+/* Whether a Compose file or Dockerfile has only comments, or a version. */
+bool review_is_blank(struct str text);
+bool review_is_for_development(const char *path); /* by its name */
+/* The directory in which a Dockerfile finds what it copies: its own, or one up to `top`. Uses only
+ * the review's disk, arena and index. */
+const char *review_find_context(const struct review *r, const char *top, const char *dockerfile);
 /* Whether its image is a well-known database, cache or queue. */
 bool review_is_store(const struct dom *service);
 /* A Dockerfile that no service builds, though some of the `changed` paths are its code; or NULL. */

@@ -30,6 +30,7 @@
 #define REVIEW_MANIFESTS "package.json requirements.txt pyproject.toml go.mod pom.xml Gemfile"
 #define REVIEW_BACKENDS  "api backend back server"
 
+#define REVIEW_CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 #define REVIEW_FRONTEND "frontend" /* the service that frontend.c adds */
 
 #define REVIEW_INSTALLED_CODE "node_modules vendor venv next nuxt"
@@ -52,7 +53,7 @@ const char *review_read_in(const struct review *r, const char *directory, const 
 /* The path of the example for an env file, such as .env.example; or NULL. */
 const char *review_env_template(const struct review *r, const char *path);
 const char *review_committed_env(const struct review *r, const char *directory); /* or "" */
-/* The NAME=VALUE lines of a file, as a map. Values stay as they are written. `path` may be NULL. */
+/* The NAME=VALUE lines of a file, as a map. Values keep the quotes that they need. `path` may be NULL. */
 struct dom *review_read_lines(const struct review *r, const char *path);
 /* Appends " NAME" for a shell, unless the command would no longer fit into a note. */
 void review_add_name(const struct review *r, struct buf *names, const char *name);
@@ -80,6 +81,7 @@ struct review_image {
 	const struct dom *builder; /* the service that builds it; NULL: the rest is empty */
 	const char *context, *workdir;
 	const char *code; /* the application's directory: the context, or one below it */
+	bool is_mounted;  /* only a mount has that directory */
 	struct str dockerfile;
 	struct exposed_program program;
 	const struct dom *instructions, *variables;

@@ -392,15 +392,13 @@ static void check_contents(const struct review *r, const struct dom *service,
 static void check_mount(const struct review *r, const struct dom *service, const struct dom *mount)
 {
 	const struct dom *source = dom_find(mount, "source");
-	if (!cstr_eq(dom_text(mount, "type", ""), "bind") || dom_text(source, "", "")[0] != '/')
+	if (!cstr_eq(dom_text(mount, "type", ""), "bind") || dom_text(source, "", "")[0] != '/' ||
+	    review_is_source(r, service, mount))
 		return;
 	const bool is_local =
 		(source->marks & COMPOSE_LOCAL) || review_is_within(source->text, r->compose->cwd);
-	if (review_is_source(r, service, mount))
-		check_source(r, service, dom_text(mount, "target", ""));
-	else if (r->is_first)
-		(is_local ? check_lacking : check_server_path)(r, service, mount);
-	if (r->is_first && is_local && !review_is_source(r, service, mount)) {
+	(is_local ? check_lacking : check_server_path)(r, service, mount);
+	if (is_local) {
 		check_copied(r, service, mount);
 		check_contents(r, service, mount);
 	}
@@ -434,12 +432,19 @@ static void check_docker(const struct review *r, const struct dom *service)
 
 void review_services(const struct review *r)
 {
+	/* First, because a recipe may also replace the web server that shares such a mount. */
+	dom_each(review_services_of(r), service)
+		dom_each(r->is_first &&review_needs_docker(service) ? NULL
+								    : dom_find(service, "volumes"),
+			 mount)
+			if (review_is_source(r, service, mount))
+				check_source(r, service, dom_text(mount, "target", ""));
 	dom_each(review_services_of(r), service) {
 		if (r->is_first && review_needs_docker(service)) {
 			check_docker(r, service);
 			continue;
 		}
-		dom_each(dom_find(service, "volumes"), mount)
+		dom_each(r->is_first ? dom_find(service, "volumes") : NULL, mount)
 			check_mount(r, service, mount);
 		if (dom_find(service, "build")) {
 			check_git(r, service);

@@ -19,6 +19,7 @@
 #define OWN_KEYS    "APP_KEY JWT_KEY SESSION_KEY COOKIE_KEY ACCESS_TOKEN_KEY REFRESH_TOKEN_KEY"
 #define FOREIGN_KEYS                                                                               \
 	"SECRET_ACCESS_KEY PASS PWD PASSWORD APP_PASS APP_PASSWORD USER_PASS USER_PASSWORD"
+#define ONE_PASSWORD   "DB_PASSWORD DB_PASS DATABASE_PASSWORD POSTGRES_PASSWORD"
 #define SITE_PASSWORDS "PASSWORD APP_PASSWORD"
 #define HOST_LISTS     "ALLOWED_HOSTS ALLOWED_HOST DJANGO_ALLOWED_HOSTS DJANGO__ALLOWED_HOSTS"
 #define TRUSTED_LISTS  "TRUSTED_HOSTS TRUSTED_HOST APP_TRUSTED_HOSTS"
@@ -51,9 +52,11 @@ bool review_is_secret(const char *name)
 
 static bool is_own_secret(const struct review *r, const char *name)
 {
-	if (review_text_mentions(name, "jwt session cookie django flask") &&
-	    review_text_mentions(name, "secret") && review_is_secret(name) &&
-	    !review_text_mentions(name, "supabase clerk auth0 aws client"))
+	if ((strcasestr(name, "jwt") ? review_text_mentions(name, "secret secretkey key signingkey")
+				     : review_text_mentions(name, "session cookie django flask") &&
+					       review_text_mentions(name, "secret")) &&
+	    review_is_secret(name) &&
+	    !review_text_mentions(name, "supabase clerk auth0 aws client public private"))
 		return true;
 	/* The first account of the application, unless it is one of a mail server. */
 	if (review_text_mentions(name, "admin superuser seed") &&
@@ -127,17 +130,32 @@ static bool is_fixed(const struct review *r, const char *example)
 	return false;
 }
 
+/* The application's name for a password, and its database's. */
+static bool is_pair(const char *name, const char *other)
+{
+	return review_is_one_of(name, ONE_PASSWORD) && review_is_one_of(other, ONE_PASSWORD);
+}
+
+/* Where a URL or a connection string has the password; or NULL. */
+static const char *find_password(const struct review *r, const char *address, const char *password)
+{
+	const char *at = strstr(address, arena_printf(r->arena, ":%s@", password));
+	if (!at)
+		at = strcasestr(address, arena_printf(r->arena, "password=%s", password));
+	return at ? strpbrk(at, ":=") + 1 : NULL;
+}
+
 /* The first password of a database that has the same example. The two must stay the same. */
 static const struct dom *find_twin(const struct review_supply *s, const char *name,
 				   const char *example)
 {
 	dom_each(example &&example[0] ? s->examples : NULL, other)
-		if (review_text_mentions(other->key, STORE_WORDS) &&
-		    review_text_mentions(name, STORE_WORDS) &&
+		if (review_text_mentions(other->key, STORE_WORDS) && other->text[0] &&
 		    is_own_secret(s->review, other->key) &&
-		    (review_is_secret(name) ? cstr_eq(other->text, example)
-					    : strstr(example, arena_printf(s->review->arena, ":%s@",
-									   other->text)) != NULL))
+		    (review_is_secret(name)
+			     ? review_text_mentions(name, STORE_WORDS) &&
+				       (cstr_eq(other->text, example) || is_pair(name, other->key))
+			     : find_password(s->review, example, other->text) != NULL))
 			return cstr_eq(other->key, name) ? NULL : other;
 	return NULL;
 }
@@ -183,10 +201,12 @@ static void supply_variable(struct review_supply *s, const char *name, const cha
 		cstr_eq(example, "null") || review_is_dead_setting(r, name, example) ||
 		(cstr_eq(name, "REDIS_PASSWORD") && !dom_find(r->compose->unset, name));
 	const bool is_count = example && is_amount(example) && !is_own_secret(r, name);
-	const bool is_blank = review_text_mentions(example, PLACEHOLDERS) &&
+	const bool is_gap = example && example[0] == '<';
+	const bool is_blank = (is_gap || review_text_mentions(example, PLACEHOLDERS)) &&
 			      !review_is_one_of(name, SITE_URLS) &&
 			      !review_database_default(name) && !dom_find(r->compose->unset, name);
-	const char *value = example && example[0] ? example : review_database_default(name);
+	const char *value =
+		example && example[0] && !is_gap ? example : review_database_default(name);
 	if (dom_text(dom_find(r->compose->variables, name), "", "")[0]) {
 		buf_printf(&s->lines, "%s\n", name); /* takes the project's value */
 	} else if (r->is_dockerfile && cstr_eq(name, "PORT")) {
@@ -196,12 +216,10 @@ static void supply_variable(struct review_supply *s, const char *name, const cha
 	} else if (is_unused) {
 		buf_printf(&s->lines, "%s=\n", name);
 	} else if (twin && !is_fixed(r, twin->text)) {
-		const char *at =
-			review_is_secret(name)
-				? example
-				: strstr(example, arena_printf(r->arena, ":%s@", twin->text)) + 1;
+		const bool is_whole = review_is_secret(name);
+		const char *at = is_whole ? example : find_password(r, example, twin->text);
 		buf_printf(&s->lines, "%s=%.*s${%s}%s\n", name, (int)(at - example), example,
-			   twin->key, at + strlen(twin->text));
+			   twin->key, is_whole ? "" : at + strlen(twin->text));
 	} else if (review_is_secret(name) ? !(example && (is_fixed(r, example) || is_count))
 					  : is_blank) {
 		const bool is_own = is_own_secret(r, name);

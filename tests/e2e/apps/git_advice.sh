@@ -84,6 +84,20 @@ test_a_file_with_only_a_database_gets_the_application() {
 	not said 'Error|To make them'
 }
 
+test_an_empty_compose_file_is_passed_over() {
+	project notes <<<'# to do'
+	connect
+	mkdir docker
+	touch docker/compose.prod.yaml docker/Dockerfile.test
+	git mv Dockerfile docker
+	commit
+	refused 'compose.yaml is empty' push -o dry-run dcos main
+	said 'remote --dockerfile docker/Dockerfile( --set .*)?`'
+	paste_advice
+	refused 'builds and starts nothing' push -o dry-run dcos main
+	not said 'Error|To make them'
+}
+
 test_a_directory_called_env_does_not_fail_a_dry_run() {
 	project venv <<<"services: {web: {build: ., $QUICK, environment: ['WORD=\${WORD:?}']}}"
 	mkdir .env

@@ -9,15 +9,13 @@
 #include "roles/compose/load/changes.h"
 #include "roles/compose/load/exposed.h"
 #include "roles/compose/recipe/recipe.h"
+#include "roles/compose/review/review.h"
 #include "roles/master/git/job/job.h"
 #include "roles/master/git/model/production.h"
 
-#define USUAL_PORT 80
-#define DEPTHS     3 /* a Compose file that lies deeper is rather an example */
-#define WHOLE_NAME "compose.yaml"
-#define MANIFESTS                                                                                  \
-	"package.json requirements.txt pyproject.toml composer.json go.mod pom.xml Gemfile "       \
-	"Cargo.toml"
+#define USUAL_PORT    80
+#define DEPTHS        3 /* a Compose file that lies deeper is rather an example */
+#define WHOLE_NAME    "compose.yaml"
 #define OVERRIDE_PATH "/production.yaml"
 
 static const char *find_in_tree(struct git_job *j, const char *path)
@@ -43,6 +41,17 @@ static const char *find_compose_file(struct git_job *j, const char *infix)
 			return name;
 	}
 	return NULL;
+}
+
+/* The load reports a file that cannot be read. */
+static bool is_blank(struct git_job *j, const char *path)
+{
+	struct str text;
+	return !dom_find(dom_at(j->record, "settings.standIns"), path) &&
+	       git_checkout_disk(j).read(j, &j->arena,
+					 arena_printf(&j->arena, GIT_TREE "/%s", path), &text,
+					 &(struct err){ 0 }) == 0 &&
+	       review_is_blank(text);
 }
 
 static struct dom *values_of(const struct git_call *call, const char *flag)
@@ -148,19 +157,15 @@ static void add_edit(struct dom *premise, const char *flag, const char *value)
 	dom_put_bool(edit, "assumed", true);
 }
 
-/* A Dockerfile beside the manifest of its application is built in that directory. */
-static const char *context_beside(struct git_job *j, const char *dockerfile)
+/* NULL for the top. */
+static const char *context_for(struct git_job *j, const char *dockerfile)
 {
-	const char *end = strrchr(dockerfile, '/');
-	const char *directory =
-		end ? arena_str(&j->arena, str_n(dockerfile, (size_t)(end - dockerfile))) : NULL;
-	for (struct str rest = str_of(directory ? MANIFESTS : NULL); rest.p;) {
-		const struct str name = str_cut(&rest, ' ');
-		if (find_in_tree(j,
-				 arena_printf(&j->arena, "%s/" STR_FMT, directory, STR_ARG(name))))
-			return directory;
-	}
-	return NULL;
+	const struct review r = { .disk = git_checkout_disk(j),
+				  .arena = &j->arena,
+				  .index = git_checkout_index(j) };
+	const char *context = review_find_context(
+		&r, GIT_TREE, arena_printf(&j->arena, GIT_TREE "/%s", dockerfile));
+	return cstr_eq(context, GIT_TREE) ? NULL : context + strlen(GIT_TREE "/");
 }
 
 /*
@@ -175,7 +180,7 @@ static void assume_source(struct git_job *j, const struct git_call *call, const 
 	const char *source = file ? file : dockerfile ? dockerfile : directory;
 	dom_put_text(premise, "message", "the commit has no compose.yaml or Dockerfile at its top");
 	dom_put_text(premise, "effect", arena_printf(&j->arena, "deploy %s", source));
-	directory = dockerfile ? context_beside(j, dockerfile) : directory;
+	directory = dockerfile ? context_for(j, dockerfile) : directory;
 	if (file) {
 		add_edit(premise, "-f", file);
 		dom_put_text(call->words, NULL, arena_printf(&j->arena, "--file=%s", file));
@@ -206,13 +211,26 @@ static const char *main_file_of(const struct dom *files)
 	return files->count == 1 ? files->first->text : found;
 }
 
+/* Without empty files, and without those for development unless there are no others. */
+static const struct dom *find_sources(struct git_job *j, const char *pattern)
+{
+	struct dom *all = dom_new(&j->arena, DOM_LIST), *meant = dom_copy(all);
+	dom_each(git_checkout_find(j, GIT_WORDS(pattern)), file)
+		if (!is_blank(j, file->text)) {
+			dom_put_text(all, NULL, file->text);
+			dom_put_text(meant, NULL,
+				     review_is_for_development(file->text) ? NULL : file->text);
+		}
+	return meant->first ? meant : all;
+}
+
 /* Where names cannot tell which of several files is for production, the user chooses. */
 static int refuse_empty_top(struct git_job *j, const struct git_estate *from,
 			    const struct git_call *call, struct err *e)
 {
 	const char *command = command_of(call);
-	const struct dom *files = git_checkout_find(j, GIT_WORDS("**/*compose*.y*ml")),
-			 *dockerfiles = git_checkout_find(j, GIT_WORDS("**/*[Dd]ockerfile*"));
+	const struct dom *files = find_sources(j, "**/*compose*.y*ml"),
+			 *dockerfiles = find_sources(j, "**/*[Dd]ockerfile*");
 	const struct recipe_request request = request_for(j, from, ".");
 	const struct recipe_layout layout = recipe_find_layout(&j->arena, &request);
 	/* The advice adds the pages that lie beside a program. */
@@ -220,10 +238,10 @@ static int refuse_empty_top(struct git_job *j, const struct git_estate *from,
 		layout.programs->first || dockerfiles->first ? layout.programs : layout.sites;
 	const char *directory = !files->first && found->count == 1 ? found->first->text : NULL;
 	const char *inner = directory ? arena_printf(&j->arena, "%s/Dockerfile", directory) : NULL;
-	const char *only = files->first                      ? main_file_of(files)
-			   : inner && find_in_tree(j, inner) ? inner
-			   : dockerfiles->count == 1         ? dockerfiles->first->text
-							     : NULL;
+	const char *only = files->first                             ? main_file_of(files)
+			   : inner && dom_lists(dockerfiles, inner) ? inner
+			   : dockerfiles->count == 1                ? dockerfiles->first->text
+								    : NULL;
 	directory = only ? NULL : directory;
 	if ((only ? find_in_tree(j, only) : directory) && !from->is_preview && !from->pushed_at &&
 	    !dom_at(j->record, "settings.context"))
@@ -338,6 +356,10 @@ static int choose(struct git_job *j, const struct git_estate *from, const struct
 	*recipe = NULL;
 	if (edited || *out_whole || values_of(call, "--file=")->first)
 		return 0;
+	if (file && is_blank(j, file)) {
+		git_leader_say(j, "%s is empty, and is not used", file);
+		file = NULL;
+	}
 	*out_whole = !file;
 	int rc = 0;
 	if (!file && !find_in_tree(j, "Dockerfile"))

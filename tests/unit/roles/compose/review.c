@@ -33,6 +33,7 @@ static const struct repository {
 	{ "web: {build: {context: ., target: dev}, expose: [1], restart: always}", { "Dockerfile", "FROM a AS dev\nCMD next dev\n" CODE "\nEXPOSE 2" }, "next dev", NULL },
 	{ "web: {build: ., command: sh -c 'x migrate; flask run'}", { "Dockerfile", CODE }, "flask run", NULL },
 	{ "web: {build: .}", { "Dockerfile", "FROM a\nCOPY . /srv\nENTRYPOINT [\"/srv/begin.sh\"]", "begin.sh", "exec python manage.py runserver" }, "runserver", NULL },
+	{ "web: {build: .}", { "Dockerfile", "FROM a\nCOPY bin /bin\nCMD begin.sh", "bin/begin.sh", "exec next dev" }, "next dev", NULL },
 	{ "web: {build: ., environment: [APP_DEBUG=true]}", { "Dockerfile", CODE }, "APP_DEBUG", "--set 'web.environment.APP_DEBUG=\"false\"'" },
 	{ "web: {build: .}", { "manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/b.py", "\nDEBUG = True" }, "a/b.py has DEBUG", NULL },
 	{ "web: {build: .}, db: {image: postgres, restart: always}", { "manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/b.py", "django.db.backends.sqlite3" }, "only SQLite", NULL },
@@ -60,6 +61,8 @@ static const struct repository {
 	{ "web: {build: .}", { "compose.prod.yml", "services: {web: {build: ., expose: [1]}}" }, "seems meant", "-f compose.prod.yml --set 'web.restart=unless-stopped'" },
 	{ "web: {build: .}, job: {image: a}", { "compose.prod.yml", "services: {web: {build: .}}" }, "seems meant", "-f compose.yaml -f compose.prod.yml" },
 	{ "web: {build: ., command: a migrate}", { "Dockerfile", CODE, "compose.prod.yml", "services: {web: {build: ., command: b}}" }, "seems meant", "-f compose.yaml" },
+	{ "web: {build: .}", { "docker-compose-deploy.yml", "services: {web: {build: .}}" }, "seems meant", "-f docker-compose-deploy.yml" },
+	{ "web: {build: .}", { "Dockerfile", CODE, "compose.prod.yml", "version: '3'\r\n\r\n# later\n" }, "[]", NULL },
 	{ NULL, { "Procfile", "release: echo 'a'; b\n" }, "before each release", "--pre-start 'echo '\\''a'\\''; b'" },
 	{ NULL, { "fly.toml", " destination = \"/data\"" }, "directory for data", "--volume /data" },
 	{ NULL, { "Dockerfile", CODE, "app.js", "process.env.JWT_SECRET + process.env.STRIPE_SECRET_KEY" }, "not set: JWT_SECRET;", "--generate JWT_SECRET --set 'web.environment.JWT_SECRET=\"${JWT_SECRET}\"'" },
@@ -80,6 +83,7 @@ static const struct dom *review_of(struct arena *a, const struct repository *r, 
 	dom_put_text(
 		files, "compose.yaml",
 		arena_printf(a, "services: {%s}", r->services ? r->services : "web: {build: .}"));
+	dom_put_text(candidates, NULL, "compose.yaml");
 	for (size_t i = 0; i < ARRAY_LEN(r->files) && r->files[i]; i += 2) {
 		dom_put_text(files, r->files[i], r->files[i + 1]);
 		dom_put_text(candidates, NULL, r->files[i]);
@@ -130,8 +134,10 @@ TEST(compose_review, only_a_remedy_that_loses_nothing_is_in_the_command)
 	}
 }
 
-#define PG    "package.json", "{\"dependencies\": {\"pg\": \"8\"}}"
-#define READS "app.js", "process.env.DATABASE_URL"
+#define BUILDS "FROM a\nCOPY . /a\nRUN npm run build\nCMD serve"
+#define PAGES  "FROM a\nCOPY . /a\nRUN npm run build\nFROM nginx\nCOPY --from=0 /a /b"
+#define PG     "package.json", "{\"dependencies\": {\"pg\": \"8\"}}"
+#define READS  "app.js", "process.env.DATABASE_URL"
 #define DJANGO                                                                                     \
 	"manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "a", "a/b.py",              \
 		"DATABASES = 'backends.sqlite3'"
@@ -284,7 +290,48 @@ static const struct { struct repository repository; const char *has[3], *lacks; 
 	  { "USER 0\\\\nRUN find . ", ":(81)([^0-9]|$$),\\\\\\\\1s://api.a.test", ":(5173)([^0-9]|$$),\\\\\\\\1s://a.test" }, NULL },
 	{ { PAGES_AND_API(", environment: [CORS_ORIGINS=https://a.test]"), { "a/Dockerfile", CODE, "b/Dockerfile", CODE, "a/a.py", "cors_origins = ['http://localhost:5173']", "b/a.js", "// http://localhost:81", "b/vite.config.js", "'http://localhost:81'" }, .note = "the domain names no" },
 	  { NULL }, "sed" },
-	{ { PAGES_AND_API(""), { "a/Dockerfile", CODE, "b/Dockerfile", CODE, "b/a.js", "get(process.env.VITE_API )", "b/.env.example", "VITE_API=http://old.test/v1" }, .note = "lacks the address" }, { "ENV VITE_API=https://api.a.test/v1" }, NULL },
+	{ { PAGES_AND_API(""), { "a/Dockerfile", CODE, "b/Dockerfile", BUILDS, "b/package.json", "{}", "b/a.js", "get(process.env.VITE_API )", "b/.env.example", "VITE_API=http://old.test/v1" }, .note = "their build lacks: VITE_API" }, { "\"front.build.args.VITE_API\":\"\\\"https://api.a.test/v1", "FROM a\\\\nARG VITE_API\\\\n" }, NULL },
+	/* a build gets the variables that its pages read */
+	{ { "api: {build: a, expose: [81]}, front: {build: b, ports: ['82:80']}", { "a/Dockerfile", CODE, "b/Dockerfile", PAGES, "b/package.json", "{}", "b/a.js", "`${process.env.VITE_API_URL }/api`" }, .note = "lacks: VITE_API_URL" },
+	  { "VITE_API_URL\":\"\\\"https://a.test\\\"" }, NULL },
+	{ { "api: {build: a, expose: [81]}, front: {build: b, ports: ['82:80']}", { "a/Dockerfile", CODE, "b/Dockerfile", PAGES, "b/package.json", "{}", "b/a.js", "process.env.VITE_API_URL ?? '/api'" }, .note = "the domain" }, { NULL }, "VITE" },
+	{ { "web: {build: ., ports: ['82:80']}", { "Dockerfile", PAGES, "package.json", "{}", "a.js", "process.env.VITE_API_URL || 'http://localhost:81'" }, .note = "lacks: VITE_API_URL" }, { "${VITE_API_URL:-}" }, "a.test" },
+	{ { SERVED(", environment: [VITE_TITLE=Shop]"), { "Dockerfile", PAGES, "ui/package.json", "{}", "ui/a.js", "process.env.VITE_TITLE || 'a'\nb(process.env.VITE_MAP_KEY )\nprocess.env.VITE_SIZE || 1" }, .note = "lacks: VITE_TITLE VITE_MAP_KEY" },
+	  { "args.VITE_TITLE\":\"\\\"Shop", "${VITE_MAP_KEY:-}", "FROM a\\\\nARG VITE_TITLE\\\\nARG VITE_MAP_KEY\\\\nCOPY" }, "VITE_SIZE" },
+	{ { SERVED(""), { "Dockerfile", PAGES, "package.json", "{}", "a.js", "b(process.env.VITE_MAP )", ".env.production", "VITE_MAP=a" }, .note = "[]" }, { NULL }, "VITE" },
+	{ { PAGES_AND_API(""), { "a/Dockerfile", CODE, "b/Dockerfile", "FROM a\nENV VITE_API=http://localhost:81\nCOPY . /a\nRUN npm run build", "b/package.json", "{}", "b/a.js", "get(process.env.VITE_API )" }, .note = "lacks: VITE_API" }, { "https://api.a.test" }, "ENV" },
+	/* an address on localhost leads to a domain for browsers, and else to a service */
+	{ { PAGES_AND_API(", environment: ['WEB_ORIGIN=http://127.0.0.1:9', 'NEXT_PUBLIC_API_URL=http://localhost:7/v1', 'PUBLIC_WS=ws://localhost:81']"), { "a/Dockerfile", CODE, "b/Dockerfile", CODE }, .note = "has http://127.0.0.1:9" },
+	  { "WEB_ORIGIN\":\"\\\"https://a.test\\", "PUBLIC_WS\":\"\\\"wss://api.a.test\\", "/v1" }, "localhost" },
+	{ { SERVED(", environment: ['FILES=http://localhost:91/a', RABBITMQ_HOST=localhost, MAIL_HOST=localhost, 'SELF=http://localhost:81']") ", s3: {image: minio/minio, ports: ['91:9000']}, queue: {image: rabbitmq}", { "Dockerfile", CODE }, .note = "FILES of web" },
+	  { "http://s3:9000/a", "RABBITMQ_HOST\":\"\\\"queue" }, "MAIL_HOST" },
+	{ { "django: {build: a, ports: ['81:81']}, front: {build: b, ports: ['82:80']}", { "a/Dockerfile", CODE, "b/Dockerfile", CODE }, .note = "the domain names no" }, { "django=django.a.test:81" }, NULL },
+	/* examples with any name, quotes and gaps */
+	{ { "web: {build: ., env_file: .env}", { "Dockerfile", CODE, ".env.example", "A=plain", ".env.docker.example", "A='docker' # a\nB=\"b c\"\nMAIL_FROM=<ADDRESS>", "env.sample.js", "A=code" }, .note = ".env" }, { "A=docker\\nB=\\\"b c\\\"\\nMAIL_FROM\\n" }, NULL },
+	{ { "web: {build: ., env_file: .env}, db: {image: postgres, env_file: .env}", { "Dockerfile", CODE, "prod.env.template", "POSTGRES_USER=<USER>\nPOSTGRES_PASSWORD='known'\nDB_PASSWORD=other\nLINK=Host=db;Password=known;A=1" }, .note = ".env" },
+	  { "POSTGRES_USER=app\\n", "DB_PASSWORD=${POSTGRES_PASSWORD}\\n", "Password=${POSTGRES_PASSWORD};A=1" }, "known" },
+	/* directories for data that a mkdir, a relative path or a default declares */
+	{ { SERVED(", environment: [UPLOAD_DIR=./var/files]"), { "Dockerfile", CODE "\nRUN mkdir -p /a/data /a/b /tmp/data && cd /media", "a.py", "os.getenv('MEDIA_FOLDER', 'pictures')" }, .note = "in /a/data" },
+	  { "\"web.volumes./a/data\"", "\"web.volumes./a/var/files\"", "\"web.volumes./a/pictures\"" }, "/tmp" },
+	{ { SERVED(", environment: [DATA_DIR=/rows]"), { "Dockerfile", CODE "\nUSER b" }, .note = "in /rows" }, { "RUN mkdir -p /rows && chown b /rows\\\\nUSER b", "web.volumes./rows" }, NULL },
+	{ { SERVED(", environment: [DATA_DIR=data]"), { "Dockerfile", CODE "\nRUN mkdir /a/data", "data/towns.csv", "a" }, .note = "[]" }, { NULL }, "data" },
+	{ { SERVED(""), { "Dockerfile", "FROM openjdk:14-alpine AS a\r\nFROM openjdk:17-jdk-slim\r\nCOPY . /a\r\nCMD b" }, .note = "built on openjdk" },
+	  { "FROM eclipse-temurin:17-jdk-alpine AS a\\\\nFROM eclipse-temurin:17-jdk\\\\nCOPY" }, NULL },
+	/* a Dockerfile is built where it finds what it copies */
+	{ { "api: {image: x/a}", { "src/api/Dockerfile", "FROM a\nCOPY [\"api/a.csproj\", \"api/\"]\nCOPY . .\nCMD b", "src/api/a.csproj", "a" }, .note = "no image has the code" },
+	  { "\"api.build\":\"src\"", "\"api.build.dockerfile\":\"api/Dockerfile\"" }, NULL },
+	{ { POSTGRES(""), { "api/Dockerfile", "FROM a\nCOPY pnpm-*.yaml api/package.json ./\nCMD b", "api/package.json", STARTS(""), "pnpm-lock.yaml", "a" }, .note = "no image has the code" },
+	  { "\\\"context\\\":\\\".\\\"", "\\\"dockerfile\\\":\\\"api/Dockerfile" }, NULL },
+	{ { SERVED(""), { "Dockerfile", CODE "\nWORKDIR /a/apps/shop", "package.json", "{}", "apps/shop/package.json", "\"pg\"", "apps/shop/a.js", "process.env.DB_URL" }, .note = "suggests" }, { "postgres:17" }, NULL },
+	{ { SERVED(", environment: [DB_HOST=far.internal]"), { "Dockerfile", CODE, "package.json", "{\"scripts\": {\"migration:run\": \"typeorm a\"}}" }, .note = "nothing migrates" }, { "npm run migration:run && exit" }, NULL },
+	{ { SERVED(", command: rails s"), { "Dockerfile", CODE, "db/schema.rb", "a" }, .note = "nothing migrates" }, { "db:create db:migrate); do sleep 2; done; exec rails s" }, NULL },
+	{ { SERVED(", command: rails s"), { "Dockerfile", CODE "\nENTRYPOINT /a/bin/entry", "db/schema.rb", "a", "bin/entry", "#!/bin/bash -e\nrails db:prepare" }, .note = "[]" }, { NULL }, "migrate" },
+	/* PHP in a directory, which is mounted or copied */
+	{ { SERVED(", volumes: ['./src:/var/www/html'], depends_on: [db]") ", db: {image: mysql, environment: [MYSQL_ROOT_PASSWORD=a, MYSQL_DATABASE=b]}", { "Dockerfile", "FROM php:8-apache", "src/index.php", "<?php", "a.sql", "CREATE TABLE a" }, .note = "nothing creates the tables" },
+	  { "./a.sql:/docker-entrypoint-initdb.d" }, "/var/www" },
+	{ { NULL, { "Dockerfile", "FROM php:8-apache\nCOPY src/ /var/www/html", "src/index.php", "<?php new mysqli('localhost', 'root', '', 'shop');" }, .note = "on localhost" }, { "mariadb:" }, NULL },
+	{ { "web: {build: ., volumes: ['.:/a']}, b: {image: nginx, volumes: ['.:/a']}", { "Dockerfile", "FROM php:8-fpm\nRUN apt install libldap-dev\nWORKDIR /a", "index.php", "a", "composer.json", "{}" }, .note = "mounts its source" }, { "-apache" }, NULL },
+	{ { SERVED(", environment: ['A=${JwtOptions__Key:?}', 'B=${JWT_PRIVATE_KEY:?}']"), { "Dockerfile", CODE }, .note = "not set" }, { "\"generate\":[\"JwtOptions__Key\"]" }, NULL },
 	/* the application lies in a directory, or a profile hides it */
 	{ { POSTGRES("POSTGRES_PASSWORD: a1") ", mail: {image: a/mailcatcher}", { "apps/API/package.json", STARTS(""), "apps/web/index.html", "a", "scripts/package.json", STARTS("") }, .note = "the pages in apps/web" },
 	  { "\\\"context\\\":\\\"apps/API", "reverse_proxy @other web:3000" }, NULL },
