@@ -22,11 +22,11 @@ static const struct node_manager {
 	{ NULL,                  "npm",  "npm install --include=dev" },
 };
 /* Frameworks whose build is a server, though their templates have no start script. */
-static const struct { const char *package, *start; } frameworks[] = {
-	{ "next",                   "next start" },
-	{ "nuxt",                   "node .output/server/index.mjs" },
-	{ "@sveltejs/adapter-node", "node build" },
-	{ "@astrojs/node",          "node dist/server/entry.mjs" },
+static const struct { const char *package, *start; bool is_plugin; /* of a bundler */ } frameworks[] = {
+	{ "next",                   "next start",                    false },
+	{ "nuxt",                   "node .output/server/index.mjs", false },
+	{ "@sveltejs/adapter-node", "node build",                    true },
+	{ "@astrojs/node",          "node dist/server/entry.mjs",    false },
 };
 #define RELEASES(packages, majors) "\"(" packages ")\": *\"[~^]?(" majors ")[.\"]"
 /* Packages that do not run on a later Node. The first row that matches counts. */
@@ -297,10 +297,15 @@ static const char *run_file(const struct recipe *r, const char *script, const ch
 	return file && runner ? arena_printf(r->arena, "%s %s", runner, file) : NULL;
 }
 
+static bool is_bundled(const struct recipe *r)
+{
+	return recipe_find(r, script_of(r, "build"), "(vite|react-scripts|ng) build");
+}
+
 /* A site that a bundler builds, and that the server beside it does not serve. */
 static bool has_unserved_site(const struct recipe *r)
 {
-	return recipe_find(r, script_of(r, "build"), "(vite|react-scripts|ng) build") &&
+	return is_bundled(r) &&
 	       !recipe_first_hit(r, "static|Static|sendFile",
 				 "(\\.static|[sS]erveStatic|sendFile)\\(");
 }
@@ -321,7 +326,8 @@ static const char *start_of(const struct recipe *r)
 	if (run_file(r, script, watched) && !has_unserved_site(r))
 		return run_file(r, script, watched);
 	for (size_t i = 0; script_of(r, "build") && i < ARRAY_LEN(frameworks); i++)
-		if (depends_on(r, frameworks[i].package))
+		if (depends_on(r, frameworks[i].package) &&
+		    (frameworks[i].is_plugin || !is_bundled(r)))
 			return frameworks[i].start;
 	if (!depends_on(r, SERVER_PACKAGES) && build_script(r))
 		return NULL;

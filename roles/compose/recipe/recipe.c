@@ -144,9 +144,12 @@ static int choose(struct recipe *r, struct err *e)
 	const bool has_python = first_of(r, "requirements.txt pyproject.toml Pipfile manage.py "
 					    "app.py main.py server.py wsgi.py");
 	const bool runs_python = has_python && recipe_python_serves(r);
+	/* Beside a Python server that lists its packages, npm's scripts are often only tools. */
+	const bool has_only_tools = runs_python && recipe_node_is_launcher(r) &&
+				    first_of(r, "requirements.txt pyproject.toml Pipfile");
 	const bool runs_node =
 		r->web ? recipe_find(r, r->web, "^(node|npm|npx|yarn|pnpm|bun)( |$)") != NULL
-		       : recipe_node_starts(r) && !runs_python;
+		       : recipe_node_starts(r) && !has_only_tools;
 	const bool has_php =
 		recipe_has(r, "composer.json") ||
 		(cstr_eq(page, "index.html") && !has_python &&

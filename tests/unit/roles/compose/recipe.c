@@ -116,6 +116,10 @@ static const struct {
 	{ { LARAVEL("^7.0"), "composer.lock", "{\"plugin-api-version\": \"2.0.0\"}" }, "--from=composer:2 " },
 	{ { LARAVEL("^7.0"), "package.json", "{\"scripts\": {\"production\": \"mix\"}, \"devDependencies\": {\"laravel-mix\": \"^5.0\"}}",
 	    "public/mix-manifest.json", "{}", "public/js/app.js", "" }, "--optimize-autoloader\nEXPOSE" },
+	{ { "package.json", "{\"scripts\": {\"dev\": \"vite\", \"build\": \"vite build\"}, \"dependencies\": {\"next\": \"15\"}}" }, "FROM caddy:" },
+	{ { "package.json", "{" STARTS "}", "app.py", "app = Flask(a)" }, "CMD exec npm run start\n" },
+	{ { FLASK, "package.json", "{" STARTS ", \"dependencies\": {\"express\": \"5\"}}" }, "CMD exec npm run start\n" },
+	{ { FLASK, "package.json", "{\"scripts\": {\"start\": \"tailwindcss --watch\"}}" }, "CMD exec gunicorn" },
 };
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
 /* clang-format on */
