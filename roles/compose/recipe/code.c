@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <ctype.h>
+
 #include "roles/compose/recipe/recipe_int.h"
 
 #define FILES_MAX    2000
@@ -7,9 +9,11 @@
 #define FILE_BYTES   (100 * KIB) /* a larger file is generated */
 #define SEARCH_BYTES (2 * MIB)
 #define HITS_MAX     20
+#define NAMES_MAX    64
 
 #define INSTALLED "/node_modules/|/vendor/|/site-packages/|/__pycache__/|/.git/|/.next/"
 #define PROGRAMS  ".js .mjs .cjs .ts .py .php .go .rb .java .kt /bin/www"
+#define PAGES     ".js .mjs .ts .jsx .tsx .vue .svelte .astro /index.html"
 #define SETTINGS  ".prisma .properties .yml .yaml .toml .ini /config.json /appsettings.json"
 /* Paths of code that no server runs in production. */
 #define UNSERVED                                                                                   \
@@ -139,6 +143,41 @@ struct dom *recipe_search(struct arena *a, const struct recipe_request *request,
 const struct dom *recipe_first_hit(const struct recipe *r, const char *words, const char *regex)
 {
 	return recipe_search(r->arena, r->request, words, regex)->first;
+}
+
+static void note_names(struct str text, const char *before, const char *prefixes, struct dom *names)
+{
+	while (names->count < NAMES_MAX && find_any(text, before)) {
+		text = str_from(text, (size_t)(find_any(text, before) - text.p) + strlen(before));
+		size_t len = 0;
+		while (len < text.len && (isalnum((unsigned char)text.p[len]) || text.p[len] == '_'))
+			len++;
+		for (struct str rest = str_of(prefixes); rest.p;)
+			if (str_starts(text, str_cut(&rest, ' ')))
+				dom_put_bool(names, arena_str(names->arena, str_head(text, len)), true);
+	}
+}
+
+struct dom *recipe_find_names(const struct recipe *r, const char *prefixes)
+{
+	const struct compose_disk *disk = &r->request->disk;
+	struct dom *names = dom_new(r->arena, DOM_MAP);
+	size_t bytes = 0;
+	dom_each(r->request->variables, variable)
+		note_names(str_of(arena_printf(r->arena, " %s", variable->key)), " ", prefixes, names);
+	dom_each(dom_find(r->request->index, "files"), file) {
+		const char *path = recipe_own_path(r->request, file);
+		struct str text;
+		if (path && (cstr_starts(path, ".env") || cstr_starts(path, "env.")))
+			note_names(str_of(recipe_read(r, path)), "\n", prefixes, names);
+		if (!path || bytes > 2 * SEARCH_BYTES || !ends_with_any(file->text, PAGES) ||
+		    disk->read(disk->arg, r->arena, file->text, &text, &(struct err){ 0 }) != 0)
+			continue;
+		bytes += text.len;
+		note_names(text, "env.", prefixes, names);
+		note_names(text, "env?.", prefixes, names);
+	}
+	return names;
 }
 
 const char *recipe_find_function(const struct recipe *r)

@@ -3,11 +3,10 @@
 #include "roles/mesos/dev_servers.h"
 
 #define VERSIONS        "26 24 22 20 18 16"
-#define ARGUMENTS_MAX   64
 #define SITE_PACKAGES   "react vue svelte @angular/core next nuxt astro solid-js preact vite"
 #define SERVER_PACKAGES "express fastify koa hono @hapi/hapi @nestjs/core restify socket.io"
 /* Frameworks copy variables with these prefixes into the code for browsers. */
-#define PUBLIC_NAME     "((VITE|NEXT_PUBLIC|NUXT_PUBLIC|REACT_APP|VUE_APP|GATSBY|PUBLIC)_\\w+)"
+#define PUBLIC_PREFIXES "VITE_ NEXT_PUBLIC_ NUXT_PUBLIC_ REACT_APP_ VUE_APP_ GATSBY_ PUBLIC_"
 
 /* clang-format off */
 static const struct node_manager {
@@ -145,23 +144,7 @@ static bool install_needs_code(const struct recipe *r)
 static const char *public_arguments(const struct recipe *r)
 {
 	AUTO_BUF struct buf lines = BUF_INIT;
-	struct dom *names = dom_new(r->arena, DOM_MAP);
-	dom_each(r->request->variables, variable)
-		if (recipe_find(r, variable->key, "^" PUBLIC_NAME "$"))
-			dom_put_bool(names, variable->key, true);
-	for (struct str rest = str_of(arena_printf(
-		     r->arena, "%s%s%s%s", recipe_read(r, ".env"), recipe_read(r, ".env.example"),
-		     recipe_read(r, ".env.local.example"), recipe_read(r, ".env.sample")));
-	     rest.len > 0 && names->count < ARGUMENTS_MAX;) {
-		const char *line = arena_str(r->arena, str_cut(&rest, '\n'));
-		const char *name = strchr(line, '=') ? recipe_find(r, line, "^" PUBLIC_NAME) : NULL;
-		if (name)
-			dom_put_bool(names, name, true);
-	}
-	dom_each(recipe_search(r->arena, r->request, "env.VITE_|_PUBLIC_|_APP_",
-			       "env\\." PUBLIC_NAME),
-		 hit)
-		dom_put_bool(names, dom_text(hit, "text", ""), true);
+	struct dom *names = recipe_find_names(r, PUBLIC_PREFIXES);
 	dom_sort(names);
 	dom_each(names, name)
 		buf_printf(&lines, "ARG %s%s", name->key, name->next ? "\n" : "");
@@ -206,6 +189,18 @@ static const char *placeholders_of(const struct recipe *r)
 		       : "";
 }
 
+/* A server's build may copy .env to its output, and gets that file's variables as arguments instead. */
+static const char *env_mounts(const struct recipe *r, bool is_stage)
+{
+	const char *mounts = "";
+	for (struct str rest = str_of(is_stage ? ".env .env.local .env.production" : ".env.production"); rest.p;) {
+		const char *name = arena_str(r->arena, str_cut(&rest, ' '));
+		if (recipe_has(r, name))
+			mounts = arena_printf(r->arena, "%s--mount=type=bind,source=%s,target=/app/%s ", mounts, name, name);
+	}
+	return mounts;
+}
+
 /* Adds the part that installs, and returns the facts for the part that builds. */
 static struct dom *add_install(struct recipe *r, bool is_stage)
 {
@@ -220,11 +215,7 @@ static struct dom *add_install(struct recipe *r, bool is_stage)
 			     arena_printf(r->arena, "package.json %s%s",
 					  m->lock ? m->lock : "package-lock.json*",
 					  recipe_has(r, ".npmrc") ? " .npmrc" : ""));
-	dom_put_text(
-		facts, "env_mount",
-		recipe_has(r, ".env.production")
-			? "--mount=type=bind,source=.env.production,target=/app/.env.production "
-			: "");
+	dom_put_text(facts, "env_mount", env_mounts(r, is_stage));
 	if (build_of(r)) {
 		dom_put_text(facts, "build", build_of(r));
 		dom_put_text(facts, "arguments", public_arguments(r));

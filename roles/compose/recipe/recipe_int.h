@@ -59,6 +59,8 @@ int recipe_refuse_start(const char *kind, const char *example, struct err *e);
 const char *recipe_own_path(const struct recipe_request *request, const struct dom *file);
 /* The outermost file whose path ends so, or NULL. */
 const char *recipe_file_ending(const struct recipe_request *request, const char *ending);
+/* A map of the variables with one of the space-separated prefixes that are stored, listed or read. */
+struct dom *recipe_find_names(const struct recipe *r, const char *prefixes);
 const char *recipe_find_function(const struct recipe *r); /* of Vercel or Netlify; or NULL */
 /* The first hit of recipe_search, or NULL. */
 const struct dom *recipe_first_hit(const struct recipe *r, const char *words, const char *regex);

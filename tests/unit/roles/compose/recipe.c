@@ -120,6 +120,9 @@ static const struct {
 	{ { "package.json", "{" STARTS "}", "app.py", "app = Flask(a)" }, "CMD exec npm run start\n" },
 	{ { FLASK, "package.json", "{" STARTS ", \"dependencies\": {\"express\": \"5\"}}" }, "CMD exec npm run start\n" },
 	{ { FLASK, "package.json", "{\"scripts\": {\"start\": \"tailwindcss --watch\"}}" }, "CMD exec gunicorn" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", "src/a.jsx", "f(import.meta.env.VITE_B, import.meta.env?.VITE_A, env.KEY)", ".env.template", "VITE_C=" },
+	  "./\nARG VITE_A\nARG VITE_B\nARG VITE_C\n#" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "" }, "RUN --mount=type=bind,source=.env,target=/app/.env touch" },
 };
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
 /* clang-format on */
