@@ -59,10 +59,47 @@ static const char *script_of(const struct recipe *r, const char *name)
 	return yyjson_get_str(yyjson_obj_get(json_at(r->package, "scripts"), name));
 }
 
+/* ---- workspaces ---- */
+
+bool recipe_node_is_workspace(const struct recipe *r)
+{
+	return strstr(recipe_read(r, "package.json"), "\"workspaces\"") ||
+	       strstr(recipe_read(r, "pnpm-workspace.yaml"), "\npackages:");
+}
+
+/* Its `package` is NULL if the directory has none, or a name that a recipe would have to quote. */
+static struct recipe member_of(const struct recipe *r, const char *directory)
+{
+	struct recipe_request *request = arena_new(r->arena, struct recipe_request);
+	*request = *r->request;
+	request->top = arena_printf(r->arena, "%s/%s", r->request->top, directory);
+	request->member = directory;
+	struct recipe member = { .request = request, .arena = r->arena, .workspace = r, .text = BUF_INIT,
+				 .home = arena_printf(r->arena, "/app/%s", directory) };
+	if (recipe_find(r, directory, "^(\\w[\\w./-]*)$"))
+		(void)recipe_read_json(&member, "package.json", &member.package, &(struct err){ 0 }); /* the install reports it */
+	return member;
+}
+
+/* Adds the directories of the siblings that the member needs built, each after its own. */
+static void note_siblings(const struct recipe *member, struct dom *seen, struct dom *order)
+{
+	dom_each(recipe_find_parts(member->workspace), part) {
+		const struct recipe sibling = member_of(member->workspace, part->text);
+		if (dom_lists(seen, part->text) || !depends_on(member, json_str(sibling.package, "name", "")))
+			continue;
+		dom_put_text(seen, NULL, part->text);
+		note_siblings(&sibling, seen, order);
+		if (script_of(&sibling, "build"))
+			dom_put_text(order, NULL, part->text);
+	}
+}
+
 /* ---- installing ---- */
 
 static const struct node_manager *manager_of(const struct recipe *r)
 {
+	r = r->workspace ? r->workspace : r;
 	const char *declared = json_str(r->package, "packageManager", NULL);
 	const struct node_manager *m = managers;
 	while (m->lock &&
@@ -189,16 +226,13 @@ static const char *placeholders_of(const struct recipe *r)
 		       : "";
 }
 
-/* A server's build may copy .env to its output, and gets that file's variables as arguments instead. */
-static const char *env_mounts(const struct recipe *r, bool is_stage)
+static void add_siblings(struct recipe *r)
 {
-	const char *mounts = "";
-	for (struct str rest = str_of(is_stage ? ".env .env.local .env.production" : ".env.production"); rest.p;) {
-		const char *name = arena_str(r->arena, str_cut(&rest, ' '));
-		if (recipe_has(r, name))
-			mounts = arena_printf(r->arena, "%s--mount=type=bind,source=%s,target=/app/%s ", mounts, name, name);
-	}
-	return mounts;
+	struct dom *order = dom_new(r->arena, DOM_LIST);
+	note_siblings(r, dom_new(r->arena, DOM_LIST), order);
+	dom_each(order, sibling)
+		buf_printf(&r->text, "RUN cd %s && %s run build\n", sibling->text, manager_of(r)->name);
+	buf_printf(&r->text, "WORKDIR %s\n", r->home);
 }
 
 /* Adds the part that installs, and returns the facts for the part that builds. */
@@ -206,21 +240,28 @@ static struct dom *add_install(struct recipe *r, bool is_stage)
 {
 	const struct node_manager *m = manager_of(r);
 	struct dom *facts = dom_new(r->arena, DOM_MAP);
-	dom_put_text(facts, "node", version_of(r));
+	const struct recipe *top = r->workspace ? r->workspace : r;
+	dom_put_text(facts, "node", version_of(top));
 	dom_put_text(facts, "stage", is_stage ? " AS build" : "");
 	dom_put_text(facts, "placeholders", placeholders_of(r));
-	note_manager(r, m, facts);
-	if (!install_needs_code(r))
+	dom_put_text(facts, "bin", r->workspace ? arena_printf(r->arena, "%s/node_modules/.bin:", r->home) : "");
+	note_manager(top, m, facts);
+	if (!install_needs_code(top))
 		dom_put_text(facts, "manifests",
 			     arena_printf(r->arena, "package.json %s%s",
 					  m->lock ? m->lock : "package-lock.json*",
 					  recipe_has(r, ".npmrc") ? " .npmrc" : ""));
-	dom_put_text(facts, "env_mount", env_mounts(r, is_stage));
+	const char *own = r->workspace ? arena_printf(r->arena, "%s/", r->request->member) : "";
+	dom_put_text(facts, "env_files", recipe_has(r, ".env") || recipe_has(r, ".env.local") ? own : NULL);
+	dom_put_text(facts, "env_mount", recipe_has(r, ".env.production")
+			? arena_printf(r->arena, "--mount=type=bind,source=%s.env.production,target=/app/%s.env.production ", own, own) : "");
 	if (build_of(r)) {
 		dom_put_text(facts, "build", build_of(r));
 		dom_put_text(facts, "arguments", public_arguments(r));
 	}
 	recipe_add(r, "node", facts);
+	if (r->workspace)
+		add_siblings(r);
 	return facts;
 }
 
@@ -506,10 +547,23 @@ struct recipe_swap recipe_node_swap(struct recipe *r, const struct recipe_image 
 	};
 }
 
-int recipe_node(struct recipe *r, struct err *e)
+/* The members that are servers, or else those that have pages; as a list. */
+static const struct dom *find_members(const struct recipe *r)
 {
-	const bool calls_start = recipe_find(r, r->web, "^(npm|yarn|pnpm)( run)? start$");
-	const char *start = r->web && !calls_start ? r->web : start_of(r);
+	struct dom *servers = dom_new(r->arena, DOM_LIST), *sites = dom_new(r->arena, DOM_LIST);
+	dom_each(recipe_node_is_workspace(r) && !depends_on(r, SITE_PACKAGES) ? recipe_find_parts(r) : NULL, part) {
+		const struct recipe member = member_of(r, part->text);
+		if (recipe_node_is_frontend(&member) && (start_of(&member) || recipe_has(&member, "index.html")))
+			dom_put_text(sites, NULL, part->text);
+		else if (depends_on(&member, SERVER_PACKAGES) && (start_of(&member) || recipe_names_server(part->text)))
+			dom_put_text(servers, NULL, part->text);
+	}
+	return servers->first ? servers : sites;
+}
+
+/* `start` is NULL if the package declares none. */
+static int add_package(struct recipe *r, const char *start, struct err *e)
+{
 	if (start) {
 		add_server(r, start);
 		return 0;
@@ -527,4 +581,23 @@ int recipe_node(struct recipe *r, struct err *e)
 		return E_NOTFOUND;
 	add_built_site(r);
 	return 0;
+}
+
+int recipe_node(struct recipe *r, struct err *e)
+{
+	const bool calls_start = recipe_find(r, r->web, "^(npm|yarn|pnpm)( run)? start$");
+	const char *start = r->web && !calls_start ? r->web : start_of(r);
+	const char *directory = r->request->member;
+	const struct dom *members = start || directory ? NULL : find_members(r);
+	if (members && members->count > 1)
+		return err_set(e, E_INVALID,
+			       "the workspace has several applications, such as %.100s and %.100s; describe them as services in a compose.yaml, or start one in the script `start`",
+			       members->first->text, members->last->text);
+	directory = dom_text(dom_first(members), "", directory);
+	if (!directory)
+		return add_package(r, start, e);
+	struct recipe member = member_of(r, directory);
+	const int rc = add_package(&member, start_of(&member), e);
+	buf_puts(&r->text, recipe_finish(&member));
+	return rc;
 }

@@ -222,7 +222,7 @@ bool recipe_names_server(const char *directory)
 	       strcasestr(directory, "api");
 }
 
-/* A member of a workspace may need its siblings. */
+/* A member of a workspace that needs its siblings is built from the top. */
 static void add_part(const struct recipe *r, const char *directory, struct recipe_layout *layout)
 {
 	struct recipe_request request = *r->request;
@@ -231,34 +231,41 @@ static void add_part(const struct recipe *r, const char *directory, struct recip
 	const char *recipe = NULL;
 	const bool has_own = recipe_has(&part, "Dockerfile");
 	if (!has_own && (recipe_find(r, recipe_read(&part, "package.json"), NEEDS_SIBLING) ||
-			 recipe_find(r, recipe_read(&part, "tsconfig.json"), "(extends.*\\.\\./)")))
-		return;
-	if (recipe_is_frontend(r->arena, &request))
+			 recipe_find(r, recipe_read(&part, "tsconfig.json"), "(extends.*\\.\\./)"))) {
+		if (recipe_node_is_workspace(r) && recipe_is_frontend(r->arena, &request))
+			dom_put_text(layout->members, NULL, directory);
+	} else if (recipe_is_frontend(r->arena, &request)) {
 		dom_put_text(layout->sites, NULL, directory);
-	else if (has_own || (recipe_write(r->arena, &request, &recipe, &(struct err){ 0 }) == 0 &&
-			     !strstr(recipe, "FROM caddy:")))
+	} else if (has_own || (recipe_write(r->arena, &request, &recipe, &(struct err){ 0 }) == 0 &&
+			     !strstr(recipe, "FROM caddy:"))) {
 		dom_put_text(layout->programs, NULL, directory);
+	}
+}
+
+struct dom *recipe_find_parts(const struct recipe *r)
+{
+	struct dom *parts = dom_new(r->arena, DOM_LIST);
+	dom_each(dom_find(r->request->index, "files"), file) {
+		const char *path = recipe_own_path(r->request, file),
+			   *name = path ? strrchr(path, '/') : NULL;
+		if (!name || !strstr(PART_FILES, arena_printf(r->arena, "%s ", name)) ||
+		    parts->count >= PARTS_MAX)
+			continue;
+		const char *directory = arena_str(r->arena, str_n(path, (size_t)(name - path)));
+		const char *parent = recipe_find(r, directory, "^(.+)/");
+		if (!dom_lists(parts, directory) && !recipe_find(r, directory, NO_PART) &&
+		    !(parent && (strchr(parent, '/') || dom_lists(parts, parent))))
+			dom_put_text(parts, NULL, directory);
+	}
+	return parts;
 }
 
 struct recipe_layout recipe_find_layout(struct arena *a, const struct recipe_request *request)
 {
 	const struct recipe r = { .request = request, .arena = a };
-	struct recipe_layout layout = { dom_new(a, DOM_LIST), dom_new(a, DOM_LIST) };
-	struct dom *seen = dom_new(a, DOM_LIST);
-	dom_each(dom_find(request->index, "files"), file) {
-		const char *path = recipe_own_path(request, file),
-			   *name = path ? strrchr(path, '/') : NULL;
-		if (!name || !strstr(PART_FILES, arena_printf(a, "%s ", name)) ||
-		    seen->count >= PARTS_MAX)
-			continue;
-		const char *directory = arena_str(a, str_n(path, (size_t)(name - path)));
-		const char *parent = recipe_find(&r, directory, "^(.+)/");
-		if (dom_lists(seen, directory) || recipe_find(&r, directory, NO_PART) ||
-		    (parent && (strchr(parent, '/') || dom_lists(seen, parent))))
-			continue;
-		dom_put_text(seen, NULL, directory);
-		add_part(&r, directory, &layout);
-	}
+	struct recipe_layout layout = { dom_new(a, DOM_LIST), dom_new(a, DOM_LIST), dom_new(a, DOM_LIST) };
+	dom_each(recipe_find_parts(&r), part)
+		add_part(&r, part->text, &layout);
 	return layout;
 }
 

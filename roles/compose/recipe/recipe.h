@@ -21,6 +21,7 @@ struct recipe_request {
 	const char *top;             /* the repository's directory on that disk */
 	const struct dom *variables; /* those that the application gets; may be NULL */
 	const struct dom *index;     /* of recipe_index; without it, no code is searched */
+	const char *member;          /* the directory of a workspace's package to deploy, or NULL */
 	const char
 		*backend; /* "SERVICE:PORT", which answers what a site has no file for; or NULL */
 };
@@ -51,6 +52,7 @@ bool recipe_is_frontend(struct arena *a, const struct recipe_request *request);
 /* The directories, up to two deep, that have a recipe or a Dockerfile; as lists of paths from the top. */
 struct recipe_layout {
 	struct dom *programs, *sites;
+	struct dom *members; /* sites that need the rest of the workspace at the top */
 };
 struct recipe_layout recipe_find_layout(struct arena *a, const struct recipe_request *request);
 bool recipe_names_server(const char *directory);
@@ -100,7 +102,8 @@ const char *recipe_replace_localhost(struct arena *a, struct str dockerfile,
 bool recipe_replaces_localhost(struct str dockerfile);
 /* The Dockerfile with the part `edit` of parts.txt after each copy of the code. */
 const char *recipe_edit_copies(struct arena *a, struct str dockerfile, struct dom *facts);
-/* The directory from which all copies come, but for those of settings and scripts; or NULL. */
+/* The directory from which all copies come, but for those of settings and scripts; a recipe's member
+ * of a workspace; or NULL. */
 const char *recipe_only_copied(struct arena *a, struct str dockerfile);
 
 struct recipe_image {

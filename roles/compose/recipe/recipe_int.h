@@ -23,6 +23,7 @@ struct recipe {
 	const char *web;     /* the Procfile's command for production, or NULL */
 	const char *home;    /* the application's directory in the image */
 	const char *user;    /* at the end of the repository's own Dockerfile, or NULL */
+	const struct recipe *workspace; /* of which this is a member, or NULL */
 	struct buf text;
 };
 
@@ -32,6 +33,8 @@ void recipe_add(struct recipe *r, const char *part, const struct dom *facts);
 /* A directory below r->home. `first` is " && COMMAND" that fills it, or "". */
 void recipe_add_volume(struct recipe *r, const char *name, const char *first);
 void recipe_add_site(struct recipe *r, struct dom *facts);
+/* The directories, up to two deep, that may have an application; as a list. */
+struct dom *recipe_find_parts(const struct recipe *r);
 /* Frees r->text, and returns a copy of it in the arena. */
 const char *recipe_finish(struct recipe *r);
 
@@ -73,6 +76,7 @@ bool recipe_node_starts(const struct recipe *r); /* whether package.json describ
 /* Adds the stage `build`, if there is something to build. It may get Composer's packages. */
 bool recipe_node_add_assets(struct recipe *r, bool needs_vendor);
 int recipe_node(struct recipe *r, struct err *e); /* E_NOTFOUND: it neither serves nor builds */
+bool recipe_node_is_workspace(const struct recipe *r);
 bool recipe_node_is_frontend(const struct recipe *r);
 bool recipe_node_is_launcher(const struct recipe *r); /* it has no framework of its own */
 struct dom *recipe_node_add_tools(struct recipe *r);  /* returns the facts for a step */

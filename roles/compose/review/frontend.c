@@ -50,7 +50,7 @@ static bool is_deployed(const struct review *r, const char *directory, bool is_b
 		if (!image.builder || !review_is_within(directory, image.context))
 			continue;
 		const char *text = arena_printf(r->arena, STR_FMT "%s", STR_ARG(image.dockerfile),
-						review_read_in(r, image.context, "package.json"));
+						review_read_in(r, image.code, "package.json"));
 		if (!is_built || cstr_eq(directory, image.context) ||
 		    review_text_mentions(text, name))
 			return true;
@@ -59,12 +59,13 @@ static bool is_deployed(const struct review *r, const char *directory, bool is_b
 }
 
 /* The directory with pages that nothing deploys: the only one, or the one with the usual name; or NULL. */
-static const char *find_pages(const struct review *r)
+static const char *find_pages(const struct review *r, const struct recipe_layout *layout)
 {
 	struct compose *c = r->compose;
 	const struct recipe_request request = { .disk = r->disk, .top = c->cwd, .index = r->index };
-	struct dom *sites = recipe_find_layout(r->arena, &request).sites,
-		   *found = dom_new(r->arena, DOM_LIST);
+	struct dom *sites = dom_copy(layout->sites), *found = dom_new(r->arena, DOM_LIST);
+	dom_each(layout->members, member)
+		dom_put_text(sites, NULL, member->text);
 	dom_put_text(sites, NULL, r->index && recipe_is_frontend(r->arena, &request) ? "." : NULL);
 	dom_each(sites, site) {
 		const char *directory = arena_strdup(r->arena, compose_path(c, c->cwd, site->text));
@@ -174,12 +175,13 @@ static void give_defaults(struct dom *arguments, const struct dom *values)
 }
 
 static void offer_frontend(const struct review *r, struct dom *finding, const char *directory,
-			   const struct dom *api)
+			   bool is_member, const struct dom *api)
 {
 	struct compose *c = r->compose;
 	const char *host = review_first_host(r), *port = review_port_of(r, api), *recipe;
 	struct recipe_request request = { .disk = r->disk,
-					  .top = directory,
+					  .top = is_member ? c->cwd : directory,
+					  .member = is_member ? compose_relative(c, c->cwd, directory) : NULL,
 					  .index = r->index,
 					  .backend = review_backend_of(r, NULL, true) };
 	if (recipe_write(r->arena, &request, &recipe, &(struct err){ 0 }) != 0)
@@ -201,7 +203,7 @@ static void offer_frontend(const struct review *r, struct dom *finding, const ch
 		arena_printf(r->arena, "%u", exposed_read(str_of(recipe), NULL).port);
 	struct dom *service = dom_new(r->arena, DOM_MAP),
 		   *build = dom_open(service, "build", DOM_MAP);
-	dom_put_text(build, "context", compose_relative(c, c->directory, directory));
+	dom_put_text(build, "context", compose_relative(c, c->directory, request.top));
 	recipe_put_build(build, recipe);
 	give_defaults(dom_find(build, "args"), request.variables);
 	dom_put_bool(service, "init", true);
@@ -223,12 +225,16 @@ static void offer_frontend(const struct review *r, struct dom *finding, const ch
 void review_frontend(const struct review *r)
 {
 	const struct dom *api = find_api(r, NULL);
-	const char *directory = api ? find_pages(r) : NULL;
+	if (!api)
+		return;
+	const struct recipe_layout layout = recipe_find_layout(r->arena,
+		&(struct recipe_request){ .disk = r->disk, .top = r->compose->cwd, .index = r->index });
+	const char *directory = find_pages(r, &layout);
 	if (!directory)
 		return;
-	struct dom *finding = review_find(r, NULL, "no service has the pages in %s",
-					  compose_relative(r->compose, r->compose->cwd, directory));
+	const char *shown = compose_relative(r->compose, r->compose->cwd, directory);
+	struct dom *finding = review_find(r, NULL, "no service has the pages in %s", shown);
 	dom_put_text(finding, "otherwise", "the production file can add one");
 	if (!dom_find(review_services_of(r), REVIEW_FRONTEND))
-		offer_frontend(r, finding, directory, api);
+		offer_frontend(r, finding, directory, dom_lists(layout.members, shown), api);
 }

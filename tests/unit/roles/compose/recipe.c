@@ -11,6 +11,8 @@
 #define DJANGO(settings)                                                                           \
 	"manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "a", "a/b.py", settings
 #define LARAVEL(range) "public/index.php", "", "composer.json", ("{\"require\": {\"laravel/framework\": \"" range "\"}}")
+#define WORKSPACE "package.json", "{\"workspaces\": [\"apps/*\"], \"scripts\": {\"build\": \"a\"}}"
+#define SERVER(more) ("{" STARTS ", \"dependencies\": {\"koa\": \"3\"" more "}}")
 #define PHP(range) "index.php", "", "composer.json", ("{\"require\": {\"php\": \"" range "\"}}")
 
 /* clang-format off */
@@ -81,7 +83,7 @@ static const struct {
 	{ { "package.json", "{\"scripts\": {\"start\": \"nodemon src/a.js\"}}" }, "CMD exec node src/a.js\n" },
 	{ { "package.json", "{\"scripts\": {\"start\": \"next dev\", \"build\": \"a\"}, \"dependencies\": {\"next\": \"15\"}}" }, "CMD exec next start\n" },
 	{ { "package.json", "{\"scripts\": {\"start\": \"ng serve\", \"build\": \"a\"}, \"dependencies\": {\"@angular/router\": \"1\"}}" }, "{path}/ /index.html\n" },
-	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "KEY=1\nVITE_API=2" }, "./\nARG VITE_API\n#" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "KEY=1\nVITE_API=2" }, "./\nARG VITE_API\nCOPY" },
 	{ { FLASK }, "RUN pip install gunicorn\n" },
 	{ { FLASK, "runtime.txt", "python-3.9.1" }, "FROM python:3.9\n" },
 	{ { FLASK, "pyproject.toml", "requires-python = \">=3.13,<3.14\"", "uv.lock", "" }, "FROM python:3.13\n" },
@@ -122,7 +124,13 @@ static const struct {
 	{ { FLASK, "package.json", "{\"scripts\": {\"start\": \"tailwindcss --watch\"}}" }, "CMD exec gunicorn" },
 	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", "src/a.jsx", "f(import.meta.env.VITE_B, import.meta.env?.VITE_A, env.KEY)", ".env.template", "VITE_C=" },
 	  "./\nARG VITE_A\nARG VITE_B\nARG VITE_C\n#" },
-	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "" }, "RUN --mount=type=bind,source=.env,target=/app/.env touch" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "" }, "COPY --chown=node:node package.json .env* ./\n#" },
+	{ { WORKSPACE, "apps/api/package.json", SERVER(", \"@a/b\": \"*\""), "yarn.lock", "",
+	    "apps/b/package.json", "{\"name\": \"@a/b\", \"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"c\": \"*\"}}",
+	    "apps/c/package.json", "{\"name\": \"c\", \"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"@a/b\": \"*\"}}" },
+	  "--frozen-lockfile\nRUN cd apps/c && yarn run build\nRUN cd apps/b && yarn run build\nWORKDIR /app/apps/api\n" },
+	{ { WORKSPACE, "apps/a/package.json", SERVER(""), "apps/b/package.json", SERVER("") }, "several applications, such as apps/a and apps/b" },
+	{ { WORKSPACE, "apps/a/package.json", "{\"scripts\": {\"build\": \"next build\"}, \"dependencies\": {\"next\": \"16\"}}" }, "CMD exec next start\n" },
 };
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
 /* clang-format on */
