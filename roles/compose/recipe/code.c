@@ -150,11 +150,13 @@ static void note_names(struct str text, const char *before, const char *prefixes
 	while (names->count < NAMES_MAX && find_any(text, before)) {
 		text = str_from(text, (size_t)(find_any(text, before) - text.p) + strlen(before));
 		size_t len = 0;
-		while (len < text.len && (isalnum((unsigned char)text.p[len]) || text.p[len] == '_'))
+		while (len < text.len &&
+		       (isalnum((unsigned char)text.p[len]) || text.p[len] == '_'))
 			len++;
 		for (struct str rest = str_of(prefixes); rest.p;)
 			if (str_starts(text, str_cut(&rest, ' ')))
-				dom_put_bool(names, arena_str(names->arena, str_head(text, len)), true);
+				dom_put_bool(names, arena_str(names->arena, str_head(text, len)),
+					     true);
 	}
 }
 
@@ -164,7 +166,8 @@ struct dom *recipe_find_names(const struct recipe *r, const char *prefixes)
 	struct dom *names = dom_new(r->arena, DOM_MAP);
 	size_t bytes = 0;
 	dom_each(r->request->variables, variable)
-		note_names(str_of(arena_printf(r->arena, " %s", variable->key)), " ", prefixes, names);
+		note_names(str_of(arena_printf(r->arena, " %s", variable->key)), " ", prefixes,
+			   names);
 	dom_each(dom_find(r->request->index, "files"), file) {
 		const char *path = recipe_own_path(r->request, file);
 		struct str text;

@@ -7,10 +7,12 @@
 #define TAKES_UPLOADS                                                                              \
 	"multer|formidable|fileupload|request.files|UploadFile|move_uploaded_file|FormFile|"       \
 	"MultipartFile|writeFile"
-#define PLAIN_PATH      "^(\\w[\\w./-]*)$"
-#define BESIDE_FILE     "(__dirname|__DIR__|__file__|root_path|basedir)"
-#define RELATIVE_SQLITE "^(?:sqlite\\S*?:///|file:)?(?:\\./)?(\\w[\\w/-]*\\.(?:db|sqlite3?))$"
-#define PATH_LETTERS    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./"
+#define INDIRECTIONS_MAX 3
+#define PHP_DIRECTORY    "['\"]([\\w./-]*\\w)/[\\w-]*['\"${]"
+#define PLAIN_PATH       "^(\\w[\\w./-]*)$"
+#define BESIDE_FILE      "(__dirname|__DIR__|__file__|root_path|basedir)"
+#define RELATIVE_SQLITE  "^(?:sqlite\\S*?:///|file:)?(?:\\./)?(\\w[\\w/-]*\\.(?:db|sqlite3?))$"
+#define PATH_LETTERS     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./"
 
 /* Appends the names of `path`. Returns false if they lead above the top. */
 static bool walk(struct buf *to, struct str path)
@@ -125,6 +127,27 @@ static void add_directory(const struct recipe *r, struct dom *found, const char 
 	dom_put_text(found, NULL, path);
 }
 
+/* Where a call of move_uploaded_file puts the file: the directory in its line, or in the variable that it names. */
+static const char *target_of_php(const struct recipe *r, const struct dom *hit)
+{
+	AUTO_BUF struct buf path = BUF_INIT;
+	const char *file = dom_text(hit, "file", "");
+	const char *value = recipe_find(r, dom_text(hit, "line", ""), "_file *\\([^,]+,(.*)");
+	for (int i = 0; i < INDIRECTIONS_MAX && !recipe_find(r, value, PHP_DIRECTORY); i++) {
+		const char *name = recipe_find(r, value, "\\$(\\w{1,30})");
+		value = name ? recipe_find(r, recipe_read(r, file),
+					   arena_printf(r->arena, "\\$%s *=(.*[/$].*)", name))
+			     : NULL;
+	}
+	const char *directory = recipe_find(r, value, PHP_DIRECTORY);
+	if (!directory || strstr(value, "dirname(") ||
+	    (directory[0] == '/' && !strstr(value, "__DIR__")) ||
+	    !walk(&path, str_of(arena_printf(r->arena, "%s/../%s", file, directory))) ||
+	    path.len == 0)
+		return NULL;
+	return arena_str(r->arena, str_from(buf_view(&path), 1));
+}
+
 struct dom *recipe_upload_directories(struct arena *a, const struct recipe_request *request)
 {
 	const struct recipe r = { .request = request, .arena = a };
@@ -150,10 +173,11 @@ struct dom *recipe_upload_directories(struct arena *a, const struct recipe_reque
 			       "['\"]([\\w./-]+?)/?['\"][)}; ,]*$"),
 		 hit) {
 		const char *path = path_in(&r, hit);
-		if (path && (strcasestr(path, "upload") ||
-			     (strchr(path, '/') && !recipe_has_files_in(a, request, path))))
+		if (path && (strcasestr(path, "upload") || strchr(path, '/')))
 			add_directory(&r, found, path);
 	}
+	dom_each(recipe_search(a, request, "move_uploaded_file", "(.)"), hit)
+		add_directory(&r, found, target_of_php(&r, hit));
 	return found;
 }
 
@@ -230,8 +254,16 @@ const char *recipe_find_sqlite(struct arena *a, const struct recipe_request *req
 	return NULL;
 }
 
+/* The commands that move a file to `kept`, and leave a link. */
+static const char *link_to(const struct recipe *r, const char *file, const char *kept)
+{
+	const char *path = arena_printf(r->arena, "%s/%s", r->home, file);
+	return arena_printf(r->arena, " && if [ -e %s ]; then mv %s %s; fi && ln -s %s %s", path,
+			    path, kept, kept, path);
+}
+
 /* A volume over a directory with code would hide new code, so there the file becomes a link. */
-void recipe_keep_sqlite(struct recipe *r)
+static void keep_sqlite(struct recipe *r)
 {
 	const char *file = recipe_find_sqlite(r->arena, r->request);
 	const char *directory = cstr_eq(file, "instance") ? file : recipe_find(r, file, "^(.+)/");
@@ -240,9 +272,8 @@ void recipe_keep_sqlite(struct recipe *r)
 	    (directory == file || !recipe_has_files_in(r->arena, r->request, directory))) {
 		recipe_add_volume(r, directory, "");
 	} else if (file) {
-		const char *path = arena_printf(r->arena, "%s/%s", r->home, file);
-		const char *kept =
-			arena_printf(r->arena, "%s/sqlite%s", r->home, strrchr(path, '/'));
+		const char *kept = arena_printf(r->arena, "%s/sqlite/%s", r->home,
+						file + str_rfind(str_of(file), '/') + 1);
 		/* Laravel wants the file to exist, and its server is another user than its build. */
 		const char *for_laravel =
 			is_laravel
@@ -251,10 +282,52 @@ void recipe_keep_sqlite(struct recipe *r)
 				: "";
 		recipe_add_volume(
 			r, "sqlite",
-			arena_printf(r->arena,
-				     " && if [ -e %s ]; then mv %s %s; fi && ln -s %s %s%s", path,
-				     path, kept, kept, path, for_laravel));
+			arena_printf(r->arena, "%s%s", link_to(r, file, kept), for_laravel));
 	}
+}
+
+/* Whether the hit's line writes the file that it names, or gives it a name under which others do. */
+static bool is_written(const struct recipe *r, const struct dom *hit)
+{
+	const char *line = dom_text(hit, "line", ""),
+		   *name = recipe_find(r, line, "(\\w{1,30}) *=");
+	return recipe_find(
+		       r, line,
+		       "(writeFile|put_contents|JSONFile|new FileSync|open\\(.*, *['\"][wa])") ||
+	       (name &&
+		recipe_find(
+			r, recipe_read(r, dom_text(hit, "file", "")),
+			arena_printf(
+				r->arena,
+				"((writeFile\\w*|put_contents)\\(\\$?%s,|open\\(%s, *['\"][wa])",
+				name, name)));
+}
+
+void recipe_keep_data(struct recipe *r)
+{
+	struct dom *files = dom_new(r->arena, DOM_MAP);
+	const char *links = "";
+	dom_each(recipe_search(r->arena, r->request, ".json'|.json\"|.csv",
+			       "['\"]([\\w./-]+\\.(?:json|csv))['\"]"),
+		 hit) {
+		const char *path =
+			is_written(r, hit) ? recipe_find(r, path_in(r, hit), PLAIN_PATH) : NULL;
+		if (path && !strstr(path, "package"))
+			dom_put_bool(files, path, true);
+	}
+	dom_each(files, file) {
+		const char *directory = recipe_find(r, file->key, "^(.+)/");
+		if (directory)
+			links = arena_printf(r->arena, "%s && mkdir -p %s/%s %s/written/%s", links,
+					     r->home, directory, r->home, directory);
+		links = arena_printf(
+			r->arena, "%s%s", links,
+			link_to(r, file->key,
+				arena_printf(r->arena, "%s/written/%s", r->home, file->key)));
+	}
+	if (files->first)
+		recipe_add_volume(r, "written", links);
+	keep_sqlite(r);
 }
 
 const char *recipe_amend_sqlite(struct arena *a, const struct recipe_request *request,
@@ -265,6 +338,6 @@ const char *recipe_amend_sqlite(struct arena *a, const struct recipe_request *re
 			    .home = image->home,
 			    .user = image->user,
 			    .text = BUF_INIT };
-	recipe_keep_sqlite(&r);
+	keep_sqlite(&r);
 	return recipe_finish(&r);
 }

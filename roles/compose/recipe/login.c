@@ -84,7 +84,8 @@ struct recipe_login recipe_find_login(struct arena *a, const struct recipe_reque
 const char *recipe_only_copied(struct arena *a, struct str dockerfile)
 {
 	const char *found = NULL, *text = arena_str(a, dockerfile);
-	if (recipe_is_one(text) && cstr_starts(text, "FROM node:") && !strstr(text, "\nFROM python:"))
+	if (recipe_is_one(text) && cstr_starts(text, "FROM node:") &&
+	    !strstr(text, "\nFROM python:"))
 		return recipe_find(&(struct recipe){ .arena = a }, text, "^WORKDIR /app/(.+)");
 	while (dockerfile.len > 0) {
 		struct str line = str_cut(&dockerfile, '\n'), word = str_cut(&line, ' ');

@@ -74,10 +74,14 @@ static struct recipe member_of(const struct recipe *r, const char *directory)
 	*request = *r->request;
 	request->top = arena_printf(r->arena, "%s/%s", r->request->top, directory);
 	request->member = directory;
-	struct recipe member = { .request = request, .arena = r->arena, .workspace = r, .text = BUF_INIT,
+	struct recipe member = { .request = request,
+				 .arena = r->arena,
+				 .workspace = r,
+				 .text = BUF_INIT,
 				 .home = arena_printf(r->arena, "/app/%s", directory) };
 	if (recipe_find(r, directory, "^(\\w[\\w./-]*)$"))
-		(void)recipe_read_json(&member, "package.json", &member.package, &(struct err){ 0 }); /* the install reports it */
+		(void)recipe_read_json(&member, "package.json", &member.package,
+				       &(struct err){ 0 }); /* the install reports it */
 	return member;
 }
 
@@ -86,7 +90,8 @@ static void note_siblings(const struct recipe *member, struct dom *seen, struct 
 {
 	dom_each(recipe_find_parts(member->workspace), part) {
 		const struct recipe sibling = member_of(member->workspace, part->text);
-		if (dom_lists(seen, part->text) || !depends_on(member, json_str(sibling.package, "name", "")))
+		if (dom_lists(seen, part->text) ||
+		    !depends_on(member, json_str(sibling.package, "name", "")))
 			continue;
 		dom_put_text(seen, NULL, part->text);
 		note_siblings(&sibling, seen, order);
@@ -196,8 +201,11 @@ static const char *build_script(const struct recipe *r)
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (script_of(r, names[i]))
 			return names[i];
-	const bool is_built = recipe_has(r, "public/mix-manifest.json") && recipe_has(r, "public/js/app.js");
-	return depends_on(r, "laravel-mix") && script_of(r, "production") && !is_built ? "production" : NULL;
+	const bool is_built =
+		recipe_has(r, "public/mix-manifest.json") && recipe_has(r, "public/js/app.js");
+	return depends_on(r, "laravel-mix") && script_of(r, "production") && !is_built
+		       ? "production"
+		       : NULL;
 }
 
 /* A build reaches no database, so it leaves out a migration. That runs before each release. */
@@ -231,7 +239,8 @@ static void add_siblings(struct recipe *r)
 	struct dom *order = dom_new(r->arena, DOM_LIST);
 	note_siblings(r, dom_new(r->arena, DOM_LIST), order);
 	dom_each(order, sibling)
-		buf_printf(&r->text, "RUN cd %s && %s run build\n", sibling->text, manager_of(r)->name);
+		buf_printf(&r->text, "RUN cd %s && %s run build\n", sibling->text,
+			   manager_of(r)->name);
 	buf_printf(&r->text, "WORKDIR %s\n", r->home);
 }
 
@@ -244,7 +253,8 @@ static struct dom *add_install(struct recipe *r, bool is_stage)
 	dom_put_text(facts, "node", version_of(top));
 	dom_put_text(facts, "stage", is_stage ? " AS build" : "");
 	dom_put_text(facts, "placeholders", placeholders_of(r));
-	dom_put_text(facts, "bin", r->workspace ? arena_printf(r->arena, "%s/node_modules/.bin:", r->home) : "");
+	dom_put_text(facts, "bin",
+		     r->workspace ? arena_printf(r->arena, "%s/node_modules/.bin:", r->home) : "");
 	note_manager(top, m, facts);
 	if (!install_needs_code(top))
 		dom_put_text(facts, "manifests",
@@ -252,9 +262,15 @@ static struct dom *add_install(struct recipe *r, bool is_stage)
 					  m->lock ? m->lock : "package-lock.json*",
 					  recipe_has(r, ".npmrc") ? " .npmrc" : ""));
 	const char *own = r->workspace ? arena_printf(r->arena, "%s/", r->request->member) : "";
-	dom_put_text(facts, "env_files", recipe_has(r, ".env") || recipe_has(r, ".env.local") ? own : NULL);
-	dom_put_text(facts, "env_mount", recipe_has(r, ".env.production")
-			? arena_printf(r->arena, "--mount=type=bind,source=%s.env.production,target=/app/%s.env.production ", own, own) : "");
+	dom_put_text(facts, "env_files",
+		     recipe_has(r, ".env") || recipe_has(r, ".env.local") ? own : NULL);
+	dom_put_text(facts, "env_mount",
+		     recipe_has(r, ".env.production")
+			     ? arena_printf(r->arena,
+					    "--mount=type=bind,source=%s.env.production,target=/"
+					    "app/%s.env.production ",
+					    own, own)
+			     : "");
 	if (build_of(r)) {
 		dom_put_text(facts, "build", build_of(r));
 		dom_put_text(facts, "arguments", public_arguments(r));
@@ -337,9 +353,8 @@ static bool is_bundled(const struct recipe *r)
 /* A site that a bundler builds, and that the server beside it does not serve. */
 static bool has_unserved_site(const struct recipe *r)
 {
-	return is_bundled(r) &&
-	       !recipe_first_hit(r, "static|Static|sendFile",
-				 "(\\.static|[sS]erveStatic|sendFile)\\(");
+	return is_bundled(r) && !recipe_first_hit(r, "static|Static|sendFile",
+						  "(\\.static|[sS]erveStatic|sendFile)\\(");
 }
 
 static const char *start_of(const struct recipe *r)
@@ -520,7 +535,7 @@ static void add_server(struct recipe *r, const char *start)
 	dom_put_text(facts, "prisma_file", has_file ? "" : NULL);
 	dom_put_text(facts, "needs_env_file", strstr(manifest, "--env-file") ? "" : NULL);
 	recipe_add(r, "node-build", facts);
-	recipe_keep_sqlite(r);
+	recipe_keep_data(r);
 	recipe_add(r, "server", facts);
 }
 
@@ -551,11 +566,15 @@ struct recipe_swap recipe_node_swap(struct recipe *r, const struct recipe_image 
 static const struct dom *find_members(const struct recipe *r)
 {
 	struct dom *servers = dom_new(r->arena, DOM_LIST), *sites = dom_new(r->arena, DOM_LIST);
-	dom_each(recipe_node_is_workspace(r) && !depends_on(r, SITE_PACKAGES) ? recipe_find_parts(r) : NULL, part) {
+	dom_each(recipe_node_is_workspace(r) && !depends_on(r, SITE_PACKAGES) ? recipe_find_parts(r)
+									      : NULL,
+		 part) {
 		const struct recipe member = member_of(r, part->text);
-		if (recipe_node_is_frontend(&member) && (start_of(&member) || recipe_has(&member, "index.html")))
+		if (recipe_node_is_frontend(&member) &&
+		    (start_of(&member) || recipe_has(&member, "index.html")))
 			dom_put_text(sites, NULL, part->text);
-		else if (depends_on(&member, SERVER_PACKAGES) && (start_of(&member) || recipe_names_server(part->text)))
+		else if (depends_on(&member, SERVER_PACKAGES) &&
+			 (start_of(&member) || recipe_names_server(part->text)))
 			dom_put_text(servers, NULL, part->text);
 	}
 	return servers->first ? servers : sites;
@@ -591,7 +610,9 @@ int recipe_node(struct recipe *r, struct err *e)
 	const struct dom *members = start || directory ? NULL : find_members(r);
 	if (members && members->count > 1)
 		return err_set(e, E_INVALID,
-			       "the workspace has several applications, such as %.100s and %.100s; describe them as services in a compose.yaml, or start one in the script `start`",
+			       "the workspace has several applications, such as %.100s and %.100s; "
+			       "describe them as services in a compose.yaml, or start one in the "
+			       "script `start`",
 			       members->first->text, members->last->text);
 	directory = dom_text(dom_first(members), "", directory);
 	if (!directory)

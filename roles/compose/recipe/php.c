@@ -40,13 +40,16 @@ static void note_installed(const struct recipe *r, struct dom *extensions)
 /* A range such as ">=5.6" or "^7.3|^8.0" also allows releases that came later, and break the program. */
 static const char *versions_of_its_time(const struct recipe *r, yyjson_val *composer)
 {
-	static const char *const for_laravel[] = { [5] = "7.4 ", "7.4 ", "7.4 ", "8.0 8.1 8.2 ", "8.2 ", "8.3 ", "8.4 " };
-	const char *range = yyjson_get_str(yyjson_obj_get(json_at(composer, "require"), "laravel/framework"));
+	static const char *const for_laravel[] = { [5] = "7.4 ", "7.4 ", "7.4 ", "8.0 8.1 8.2 ",
+						   "8.2 ",       "8.3 ", "8.4 " };
+	const char *range =
+		yyjson_get_str(yyjson_obj_get(json_at(composer, "require"), "laravel/framework"));
 	const char *major = recipe_find(r, range, "(\\d+)");
 	const unsigned long laravel = major ? strtoul(major, NULL, 10) : 0;
 	if (laravel < ARRAY_LEN(for_laravel) && for_laravel[laravel])
 		return for_laravel[laravel];
-	return recipe_find(r, json_str(composer, "require.php", NULL), "^>=? *([57])") ? "7.4 " : "";
+	return recipe_find(r, json_str(composer, "require.php", NULL), "^>=? *([57])") ? "7.4 "
+										       : "";
 }
 
 static int note_platform(const struct recipe *r, yyjson_val *composer, struct dom *facts,
@@ -70,10 +73,12 @@ static int note_platform(const struct recipe *r, yyjson_val *composer, struct do
 		buf_printf(&names, "%s%s", extension->key, extension->next ? " " : "");
 	dom_put_text(facts, "extensions", arena_strdup(r->arena, buf_cstr(&names)));
 	const char *php = recipe_choose_version(
-		r, arena_printf(r->arena, "%s" VERSIONS, versions_of_its_time(r, composer)), versions);
+		r, arena_printf(r->arena, "%s" VERSIONS, versions_of_its_time(r, composer)),
+		versions);
 	dom_put_text(facts, "php", php);
 	/* The Laravel of Composer 1's time cannot read what Composer 2 has installed. */
-	const bool is_old_lock = lock && php[0] < '8' && json_str(lock, "plugin-api-version", "1")[0] == '1';
+	const bool is_old_lock =
+		lock && php[0] < '8' && json_str(lock, "plugin-api-version", "1")[0] == '1';
 	dom_put_text(facts, "composer", !composer ? NULL : is_old_lock ? "1" : "2");
 	return 0;
 }
@@ -90,6 +95,19 @@ static const char *root_of(const struct recipe *r)
 			return root;
 	}
 	return recipe_has(r, "index.html") ? "" : NULL;
+}
+
+/* Code that was written in a folder of XAMPP or the like links to that. Returns its path, or NULL. */
+static const char *folder_of(const struct recipe *r, const char *root)
+{
+	const char *name =
+		dom_text(recipe_first_hit(r, "://localhost/", "://localhost/([\\w%-]+)([/'\"]|$)"),
+			 "text", NULL);
+	if (!name || recipe_has_code_in(r->request, arena_printf(r->arena, "%s%s", root, name)))
+		return NULL;
+	const char *inner = recipe_find(r, root, "^(\\w+)/$");
+	return inner ? arena_printf(r->arena, "/%s(/%s)?", name, inner)
+		     : arena_printf(r->arena, "/%s", name);
 }
 
 int recipe_php(struct recipe *r, struct err *e)
@@ -119,6 +137,7 @@ int recipe_php(struct recipe *r, struct err *e)
 			     : is_laravel && (has_sqlite || !recipe_has_release(r))
 				     ? "php artisan migrate --force && exec apache2-foreground"
 				     : "[\"apache2-foreground\"]";
+	dom_put_text(facts, "folder", is_laravel || is_symfony ? NULL : folder_of(r, root));
 	dom_put_text(facts, "laravel", is_laravel ? "" : NULL);
 	dom_put_text(facts, "sqlite", dom_find(facts, "laravel") && has_sqlite ? "" : NULL);
 	dom_put_text(facts, "hides_vendor", composer && !root[0] ? "" : NULL);
@@ -134,6 +153,6 @@ int recipe_php(struct recipe *r, struct err *e)
 	recipe_add(r, "php", facts);
 	r->home = "/var/www/app";
 	if (!is_laravel && !is_symfony)
-		recipe_keep_sqlite(r);
+		recipe_keep_data(r);
 	return 0;
 }

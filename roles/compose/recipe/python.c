@@ -9,12 +9,12 @@
 	"src/app api/main api/index backend/main backend/app"
 #define WINDOWS_PACKAGES                                                                           \
 	"pywin32|pypiwin32|pywinpty|twisted-iocpsupport|windows-curses|pkg.resources"
-#define SCRIPT    "python[\\d.]*[\", \\[\\]]+(?:-u[\", ]+)?(?:\\./|/app/)?([\\w/]+)\\.py"
-#define ARGUMENTS "[^;&|\"'<>#]*"
+#define SCRIPT      "python[\\d.]*[\", \\[\\]]+(?:-u[\", ]+)?(?:\\./|/app/)?([\\w/]+)\\.py"
+#define ARGUMENTS   "[^;&|\"'<>#]*"
 #define ENTRY_BYTES 80
 /* What follows a package's name if that is held to a release. */
-#define RELEASE "^(?:-binary)?(?:\\[.*\\])?(?:\" version = \"|[ =\"(]*(?:==|~=) *)([\\d.]*\\d)"
-#define UVICORN   "uvicorn --host 0.0.0.0 --port $PORT"
+#define RELEASE     "^(?:-binary)?(?:\\[.*\\])?(?:\" version = \"|[ =\"(]*(?:==|~=) *)([\\d.]*\\d)"
+#define UVICORN     "uvicorn --host 0.0.0.0 --port $PORT"
 
 /* clang-format off */
 static const struct python_installer {
@@ -95,7 +95,8 @@ static const char *release_of(const struct recipe *r, const char *lists, const c
 		char *entry = arena_str(r->arena, str_n(rest, strnlen(rest, ENTRY_BYTES)));
 		if (cstr_starts(entry, "\"\nversion"))
 			entry[1] = ' ';
-		const char *release = recipe_find(r, arena_str(r->arena, str_n(entry, strcspn(entry, "\n"))), RELEASE);
+		const char *release = recipe_find(
+			r, arena_str(r->arena, str_n(entry, strcspn(entry, "\n"))), RELEASE);
 		if (release)
 			return release;
 	}
@@ -384,7 +385,7 @@ int recipe_python(struct recipe *r, struct err *e)
 	if (django)
 		before = recipe_django_add(r);
 	else
-		recipe_keep_sqlite(r);
+		recipe_keep_data(r);
 	if (r->web && django && django[0] && before[0])
 		before = arena_printf(r->arena, "(cd %s && %strue) && ", r->home, before);
 	/* A stored variable would win over the image's. */

@@ -230,14 +230,15 @@ static void add_part(const struct recipe *r, const char *directory, struct recip
 	const struct recipe part = { .request = &request, .arena = r->arena };
 	const char *recipe = NULL;
 	const bool has_own = recipe_has(&part, "Dockerfile");
-	if (!has_own && (recipe_find(r, recipe_read(&part, "package.json"), NEEDS_SIBLING) ||
-			 recipe_find(r, recipe_read(&part, "tsconfig.json"), "(extends.*\\.\\./)"))) {
+	if (!has_own &&
+	    (recipe_find(r, recipe_read(&part, "package.json"), NEEDS_SIBLING) ||
+	     recipe_find(r, recipe_read(&part, "tsconfig.json"), "(extends.*\\.\\./)"))) {
 		if (recipe_node_is_workspace(r) && recipe_is_frontend(r->arena, &request))
 			dom_put_text(layout->members, NULL, directory);
 	} else if (recipe_is_frontend(r->arena, &request)) {
 		dom_put_text(layout->sites, NULL, directory);
 	} else if (has_own || (recipe_write(r->arena, &request, &recipe, &(struct err){ 0 }) == 0 &&
-			     !strstr(recipe, "FROM caddy:"))) {
+			       !strstr(recipe, "FROM caddy:"))) {
 		dom_put_text(layout->programs, NULL, directory);
 	}
 }
@@ -263,7 +264,8 @@ struct dom *recipe_find_parts(const struct recipe *r)
 struct recipe_layout recipe_find_layout(struct arena *a, const struct recipe_request *request)
 {
 	const struct recipe r = { .request = request, .arena = a };
-	struct recipe_layout layout = { dom_new(a, DOM_LIST), dom_new(a, DOM_LIST), dom_new(a, DOM_LIST) };
+	struct recipe_layout layout = { dom_new(a, DOM_LIST), dom_new(a, DOM_LIST),
+					dom_new(a, DOM_LIST) };
 	dom_each(recipe_find_parts(&r), part)
 		add_part(&r, part->text, &layout);
 	return layout;

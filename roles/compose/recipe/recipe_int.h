@@ -19,10 +19,10 @@
 struct recipe {
 	const struct recipe_request *request;
 	struct arena *arena;
-	yyjson_val *package; /* package.json, or NULL */
-	const char *web;     /* the Procfile's command for production, or NULL */
-	const char *home;    /* the application's directory in the image */
-	const char *user;    /* at the end of the repository's own Dockerfile, or NULL */
+	yyjson_val *package;            /* package.json, or NULL */
+	const char *web;                /* the Procfile's command for production, or NULL */
+	const char *home;               /* the application's directory in the image */
+	const char *user;               /* at the end of the repository's own Dockerfile, or NULL */
 	const struct recipe *workspace; /* of which this is a member, or NULL */
 	struct buf text;
 };
@@ -69,7 +69,8 @@ const char *recipe_find_function(const struct recipe *r); /* of Vercel or Netlif
 const struct dom *recipe_first_hit(const struct recipe *r, const char *words, const char *regex);
 
 /* data.c */
-void recipe_keep_sqlite(struct recipe *r);
+/* Adds volumes for SQLite, and for the files of JSON or CSV that the code writes. */
+void recipe_keep_data(struct recipe *r);
 
 /* node.c */
 bool recipe_node_starts(const struct recipe *r); /* whether package.json describes a server */

@@ -367,14 +367,20 @@ static const char *describe_login(const struct database_need *n, const struct re
 	if (!kind->password[0] || login->is_mongo)
 		return "";
 	struct dom *all = dom_new(r->arena, DOM_MAP);
-	values[DB_USER] = login->file ? login->user : schema->creates ? "root" : ACCOUNT;
+	const bool is_mysql = kind == &kinds[MYSQL];
+	values[DB_USER] = login->file                   ? login->user
+			  : schema->owner[0]            ? schema->owner
+			  : schema->creates && is_mysql ? "root"
+							: ACCOUNT;
 	values[DB_NAME] = login->file ? login->name : schema->name[0] ? schema->name : ACCOUNT;
 	values[DB_PASSWORD] =
 		login->file ? login->password : generate_password(r, remedy, values[DB_HOST]);
-	const bool is_mysql = kind == &kinds[MYSQL];
 	const bool is_root = is_mysql && cstr_eq(values[DB_USER], "root");
 	dom_put_text(all, first_word(r, kind->user), is_root ? NULL : values[DB_USER]);
-	dom_put_text(all, first_word(r, kind->name), schema->creates ? NULL : values[DB_NAME]);
+	dom_put_text(all, first_word(r, kind->name),
+		     !schema->creates ? values[DB_NAME]
+		     : is_mysql       ? NULL
+				      : "postgres");
 	if (values[DB_PASSWORD][0])
 		dom_put_text(all, is_root ? "MYSQL_ROOT_PASSWORD" : first_word(r, kind->password),
 			     values[DB_PASSWORD]);
@@ -397,9 +403,9 @@ static void add_server(const struct database_need *n, struct dom *remedy, const 
 			       search_code(n, "rejectUnauthorized|ssl",
 					   "(rejectUnauthorized|ssl\\w*\\W+(require|True))");
 	const bool is_set = is_replica_set(n);
-	struct review_schema schema = { .name = "" };
+	struct review_schema schema = { .name = "", .owner = "" };
 	if (kind <= &kinds[MYSQL])
-		schema = review_find_schema(r, kind == &kinds[MYSQL], n->login.name,
+		schema = review_find_schema(r, n->service, kind == &kinds[MYSQL], n->login.name,
 					    !n->login.file || cstr_eq(n->login.user, "root"));
 	const char *variables = describe_login(n, &schema, remedy, values);
 	review_edit(remedy, "--set", "volumes.%s-data={}", name);
@@ -411,12 +417,13 @@ static void add_server(const struct database_need *n, struct dom *remedy, const 
 		    : is_set  ? "command: " MONGO_AS_SET ", "
 			      : "",
 		    variables, name, kind->directory, is_set ? MONGO_BEGINS_SET : kind->more);
-	if (!schema.path)
+	if (!schema.paths)
 		return;
 	review_mount_schema(remedy, name, &schema);
 	dom_put_text(remedy, "effect",
 		     arena_printf(r->arena, "%s; %s creates its tables",
-				  dom_text(remedy, "effect", ""), schema.path));
+				  dom_text(remedy, "effect", ""),
+				  review_describe_schema(r, &schema)));
 }
 
 /* Returns false if a value could not be written down. */

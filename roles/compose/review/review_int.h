@@ -176,13 +176,17 @@ void review_databases(const struct review *r);
 
 /* tables.c */
 struct review_schema {
-	const char *path; /* from the project's directory, or NULL */
-	const char *name; /* of the database that it uses, or "" */
-	bool creates;     /* that database, which must not exist then */
+	struct dom *paths; /* a list, from the project's directory; or NULL */
+	const char *unfit; /* then a script that has tables, or NULL */
+	const char *name;  /* of the database that it uses, or "" */
+	const char *owner; /* the user that must exist, or "" */
+	unsigned tables;
+	bool creates; /* that database, which must not exist then */
 };
-/* The script that a new server would run without an error. `name` is the database's, or NULL for any. */
-struct review_schema review_find_schema(const struct review *r, bool is_mysql, const char *name,
-					bool may_create);
+/* The scripts that a new server would run without an error. `name` is the database's, or NULL for any. */
+struct review_schema review_find_schema(const struct review *r, const struct dom *service,
+					bool is_mysql, const char *name, bool may_create);
+const char *review_describe_schema(const struct review *r, const struct review_schema *schema);
 void review_mount_schema(struct dom *remedy, const char *server,
 			 const struct review_schema *schema);
 /* For the project's own server, whose database has this name. `name` may be NULL. */

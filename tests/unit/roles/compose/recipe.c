@@ -4,16 +4,19 @@
 #include "net/dom_json.h"
 #include "net/yaml_dom.h"
 #include "roles/compose/load/source.h"
+#include "roles/compose/review/review.h"
 #include "tests/lib/test.h"
 
 #define STARTS "\"scripts\": {\"start\": \"node a\"}"
 #define FLASK  "app.py", "app = Flask(__name__)", "requirements.txt", "flask"
 #define DJANGO(settings)                                                                           \
 	"manage.py", "('DJANGO_SETTINGS_MODULE', 'a.b')", "a/wsgi.py", "a", "a/b.py", settings
-#define LARAVEL(range) "public/index.php", "", "composer.json", ("{\"require\": {\"laravel/framework\": \"" range "\"}}")
-#define WORKSPACE "package.json", "{\"workspaces\": [\"apps/*\"], \"scripts\": {\"build\": \"a\"}}"
+#define LARAVEL(range)                                                                             \
+	"public/index.php", "", "composer.json",                                                   \
+		("{\"require\": {\"laravel/framework\": \"" range "\"}}")
+#define WORKSPACE    "package.json", "{\"workspaces\": [\"apps/*\"], \"scripts\": {\"build\": \"a\"}}"
 #define SERVER(more) ("{" STARTS ", \"dependencies\": {\"koa\": \"3\"" more "}}")
-#define PHP(range) "index.php", "", "composer.json", ("{\"require\": {\"php\": \"" range "\"}}")
+#define PHP(range)   "index.php", "", "composer.json", ("{\"require\": {\"php\": \"" range "\"}}")
 
 /* clang-format off */
 /* NOLINTBEGIN(bugprone-suspicious-missing-comma): STARTS is part of a text */
@@ -131,23 +134,35 @@ static const struct {
 	  "--frozen-lockfile\nRUN cd apps/c && yarn run build\nRUN cd apps/b && yarn run build\nWORKDIR /app/apps/api\n" },
 	{ { WORKSPACE, "apps/a/package.json", SERVER(""), "apps/b/package.json", SERVER("") }, "several applications, such as apps/a and apps/b" },
 	{ { WORKSPACE, "apps/a/package.json", "{\"scripts\": {\"build\": \"next build\"}, \"dependencies\": {\"next\": \"16\"}}" }, "CMD exec next start\n" },
+	{ { "package.json", "{" STARTS "}", "a.js", "const ROWS = path.join(__dirname, 'b', 'rows.json')\nconst TEXTS = 'texts.json'\nfs.writeFileSync(ROWS, c)" },
+	  "ln -s /app/written/b/rows.json /app/b/rows.json\nVOLUME /app/written\n" },
+	{ { FLASK, "b.py", "with open('rows.csv', 'a') as f:" }, "ln -s /app/written/rows.csv /app/rows.csv\n" },
+	{ { FLASK, "b.py", "with open('rows.csv', 'r') as f:" }, "1000\nEXPOSE" },
+	{ { "public/index.php", "$url = 'http://localhost/shop/public/a';" }, "'s,http://localhost/shop(/public)?,,g'" },
+	{ { "index.php", "$url = 'http://localhost/admin/a.php';", "admin/a.php", "" }, "WORKDIR /var/www/app\nEXPOSE" },
 };
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
 /* clang-format on */
+
+/* Returns the files as a source has them, and appends their names to `paths`. */
+static struct dom *commit_of(struct arena *a, const char *const *paths_and_texts, struct buf *paths)
+{
+	struct dom *sent = dom_new(a, DOM_MAP), *files = dom_open(sent, "files", DOM_MAP);
+	for (size_t i = 0; i < ARRAY_LEN(rows[0].files) && paths_and_texts[i]; i += 2) {
+		dom_put_text(files, paths_and_texts[i], paths_and_texts[i + 1]);
+		buf_printf(paths, "%s%c", paths_and_texts[i], '\0');
+	}
+	return sent;
+}
 
 static const char *recipe_of(struct arena *a, const char *const *paths_and_texts)
 {
 	AUTO_COMPOSE struct compose c;
 	struct compose_source source;
-	struct dom *sent = dom_new(a, DOM_MAP), *files = dom_open(sent, "files", DOM_MAP);
 	struct err e = { 0 };
 	const char *recipe = NULL;
 	AUTO_BUF struct buf paths = BUF_INIT;
-	for (size_t i = 0; i < ARRAY_LEN(rows[0].files) && paths_and_texts[i]; i += 2) {
-		dom_put_text(files, paths_and_texts[i], paths_and_texts[i + 1]);
-		buf_printf(&paths, "%s%c", paths_and_texts[i], '\0');
-	}
-	compose_source_open(&c, &source, dom_json_value(a, sent));
+	compose_source_open(&c, &source, dom_json_value(a, commit_of(a, paths_and_texts, &paths)));
 	const struct recipe_request request = { .disk = c.disk,
 						.top = c.cwd,
 						.index = recipe_index(a, c.cwd, buf_view(&paths)) };
@@ -178,5 +193,80 @@ TEST(compose_recipe, is_written_as_lines_and_read_back_whole)
 			&a, NULL, buf_view(&text), &(unsigned){ 0 }, &(struct err){ 0 }));
 		EQ_STR(dom_json_text(&a, read), dom_json_text(&a, build));
 		TRUE(!cstr_starts(recipe, "FROM") || strstr(buf_cstr(&text), ": |\n  FROM "));
+	}
+}
+
+#define PG(scripts)                                                                                \
+	"package.json",                                                                            \
+		("{\"scripts\": {\"start\": \"node a\"" scripts                                    \
+		 "}, \"dependencies\": {\"pg\": \"8\"}}"),                                         \
+		".env", "DATABASE_URL="
+#define TABLE "CREATE TABLE a (b int);"
+
+/* clang-format off */
+static const struct {
+	const char *files[ARRAY_LEN(rows[0].files)];
+	const char *has[3], *lacks; /* in the notes or the advice */
+} plans[] = {
+	{ { PG(""), "migrations/schema.sql", ("-- CREATE DATABASE `a`;\n" TABLE) }, { "./migrations/schema.sql:/docker-entrypoint-initdb.d/schema.sql" }, NULL },
+	{ { PG(""), "db/migrations/10_b.sql", TABLE, "db/migrations/9_a.up.sql", "ALTER", "db/migrations/9_a.down.sql", "DROP" },
+	  { "9_a.up.sql:/docker-entrypoint-initdb.d/01.sql", "10_b.sql:/docker-entrypoint-initdb.d/02.sql" }, "down" },
+	{ { PG(", \"migrate\": \"node b\""), "migrations/1.sql", TABLE }, { "npm run migrate" }, "initdb" },
+	{ { PG(""), "migrations/1.sql", TABLE, "a.js", "readdir('migrations')" }, { "postgres:" }, "initdb" },
+	{ { PG(""), "a.sql", ("CREATE DATABASE shop;\n\\c shop\n" TABLE) }, { "./a.sql:", "@db:5432/shop", "POSTGRES_DB\\\":\\\"postgres" }, "root" },
+	{ { PG(""), "a.sql", (TABLE "\nALTER TABLE a OWNER TO ann;") }, { "./a.sql:", "postgresql://ann:" }, NULL },
+	{ { PG(""), "a.sql", (TABLE "\nGRANT ALL ON a TO ann;") }, { "postgres:" }, "initdb" },
+	{ { "package.json", ("{\"scripts\": {\"start\": \"next start\", \"build\": \"a\"}}"), ".env", "NEXT_PUBLIC_API_URL=http://localhost:81/api" },
+	  { "\"web.build.args.NEXT_PUBLIC_API_URL\":\"\\\"https://a.test/api" }, NULL },
+	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "VITE_API_URL=http://127.0.0.1:81" }, { "env set VITE_API_URL`" }, "https://a.test" },
+	{ { "index.php", "<?php", "admin/a.php", "$to = \"../pictures/menu/\";\n$file = $to . $name;\nmove_uploaded_file($a['tmp_name'], $file);" },
+	  { "/var/www/app/pictures/menu" }, NULL },
+	{ { WORKSPACE, "apps/api/package.json", SERVER(", \"@a/b\": \"*\""),
+	    "apps/web/package.json", "{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"vue\": \"3\", \"@a/b\": \"*\"}}" },
+	  { "WORKDIR /app/apps/web", "reverse_proxy @other web:3000", "\\\"context\\\":\\\"." }, NULL },
+};
+/* clang-format on */
+
+/* The notes and the advised settings of a first push. */
+static const char *plan_of(struct arena *a, const char *const *paths_and_texts)
+{
+	AUTO_COMPOSE struct compose c;
+	AUTO_BUF struct buf paths = BUF_INIT;
+	struct compose_source source;
+	struct dom *sent = commit_of(a, paths_and_texts, &paths), *build = dom_new(a, DOM_MAP);
+	recipe_put_build(build, recipe_of(a, paths_and_texts));
+	dom_put_text(dom_find(sent, "files"), "compose.yaml",
+		     arena_printf(a,
+				  "services: {web: {build: %s, expose: [3000], restart: always, "
+				  "env_file: [{path: .env, required: false}]}}",
+				  dom_json_text(a, build)));
+	compose_source_open(&c, &source, dom_json_value(a, sent));
+	c.collects = true;
+	EQ_INT(compose_source_load(&c, &source, "shop"), 0);
+	const struct dom *advice = review_repository(
+		&(struct review){ .compose = &c,
+				  .request.name = "shop",
+				  .index = recipe_index(a, c.cwd, buf_view(&paths)),
+				  .domains = "a.test",
+				  .disk = c.disk,
+				  .arena = a,
+				  .command = "dcos compose",
+				  .group = "/shop",
+				  .is_dockerfile = true,
+				  .is_first = true });
+	return arena_printf(a, "%s%s", dom_json_text(a, c.notes),
+			    advice ? dom_json_text(a, dom_find(advice, "settings")) : "");
+}
+
+TEST(compose_recipe, gets_its_tables_addresses_and_volumes_from_the_advice)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	for (size_t i = 0; i < ARRAY_LEN(plans); i++) {
+		const char *plan = plan_of(&a, plans[i].files);
+		for (size_t k = 0; k < ARRAY_LEN(plans[i].has) && plans[i].has[k]; k++)
+			if (!strstr(plan, plans[i].has[k]))
+				EQ_STR(plan, plans[i].has[k]);
+		if (plans[i].lacks && strstr(plan, plans[i].lacks))
+			EQ_STR(plan, "");
 	}
 }
