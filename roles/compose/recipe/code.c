@@ -52,7 +52,8 @@ struct dom *recipe_index(struct arena *a, const char *top, struct str paths)
 {
 	struct dom *index = dom_new(a, DOM_MAP);
 	struct dom *files = dom_open(index, "files", DOM_LIST),
-		   *code = dom_open(index, "code", DOM_LIST);
+		   *code = dom_open(index, "code", DOM_LIST),
+		   *pages = dom_open(index, "pages", DOM_LIST);
 	for (unsigned depth = 0; depth < DEPTH_MAX; depth++)
 		for (struct str rest = paths; rest.len > 0 && files->count < FILES_MAX;) {
 			const struct str name = str_cut(&rest, '\0');
@@ -67,6 +68,8 @@ struct dom *recipe_index(struct arena *a, const char *top, struct str paths)
 							!find_any(str_of(own), UNSERVED)) ||
 						       ends_with_any(own, "/.env /.env.example")))
 				dom_put_text(code, NULL, kept);
+			if (ends_with_any(own, PAGES) && !find_any(str_of(own), UNSERVED))
+				dom_put_text(pages, NULL, kept);
 		}
 	return index;
 }
@@ -120,13 +123,13 @@ static void search_file(const struct recipe *r, const char *path, struct str tex
 	}
 }
 
-struct dom *recipe_search(struct arena *a, const struct recipe_request *request, const char *words,
-			  const char *regex)
+static struct dom *search(struct arena *a, const struct recipe_request *request, const char *list,
+			  const char *words, const char *regex)
 {
 	const struct recipe r = { .request = request, .arena = a };
 	struct dom *hits = dom_new(a, DOM_LIST);
 	size_t bytes = 0;
-	dom_each(dom_find(request->index, "code"), file) {
+	dom_each(dom_find(request->index, list), file) {
 		const char *path = recipe_own_path(request, file);
 		struct str text;
 		if (!path || bytes > SEARCH_BYTES ||
@@ -138,6 +141,18 @@ struct dom *recipe_search(struct arena *a, const struct recipe_request *request,
 			search_file(&r, path, text, words, regex, hits);
 	}
 	return hits;
+}
+
+struct dom *recipe_search(struct arena *a, const struct recipe_request *request, const char *words,
+			  const char *regex)
+{
+	return search(a, request, "code", words, regex);
+}
+
+struct dom *recipe_search_pages(struct arena *a, const struct recipe_request *request,
+				const char *words, const char *regex)
+{
+	return search(a, request, "pages", words, regex);
 }
 
 const struct dom *recipe_first_hit(const struct recipe *r, const char *words, const char *regex)

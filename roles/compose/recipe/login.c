@@ -14,6 +14,7 @@
 #define TEXT     "['\"]([^'\"]*)['\"]"
 #define CALL     "(?:mysqli_connect|mysqli|PDO|Sequelize) *\\([^,]+, *"
 #define BECOMES  "['\"\\]]* *(?:=>|[=:,]) *" TEXT
+#define NAMED    "(?:\\$this->|\\$)?(\\w+) *[,)]"
 #define PATTERNS 5
 
 /* clang-format off */
@@ -39,6 +40,18 @@ static const char *find_first(const struct recipe *r, const char *text,
 	return found;
 }
 
+/* The text of the variable or constant, whatever its name, that `regex` finds in the driver's call. */
+static const char *find_argument(const struct recipe *r, const char *text, const char *regex,
+				 const char *const others[PATTERNS])
+{
+	const char *name = recipe_find(r, text, regex);
+	const char *value =
+		name ? recipe_find(r, text,
+				   arena_printf(r->arena, CODE "[$'\" >]%.30s" BECOMES, name))
+		     : NULL;
+	return value ? value : find_first(r, text, others);
+}
+
 /* The whole lines around a hit of the search. */
 static const char *text_around(const struct recipe *r, const struct dom *hit)
 {
@@ -55,9 +68,10 @@ static const char *text_around(const struct recipe *r, const struct dom *hit)
 struct recipe_login recipe_find_login(struct arena *a, const struct recipe_request *request)
 {
 	const struct recipe r = { .request = request, .arena = a };
-	dom_each(recipe_search(a, request, "localhost|127.0.0.1",
-			       "((?:[hH]ost|HOST|[sS]erv|SERV|sql|mongo|gres|[cC]onnect)"
-			       ".*['\"=@/]" LOCAL ")"),
+	dom_each(recipe_search(
+			 a, request, "localhost|127.0.0.1",
+			 "((?:[hH]ost|HOST|[sS]erv|SERV|sql|mongo|gres|[cC]onnect|^\\s*\\$\\w+ *=)"
+			 ".*['\"=@/]" LOCAL ")"),
 		 hit) {
 		const char *file = dom_text(hit, "file", ""), *line = dom_text(hit, "line", "");
 		const char *text = text_around(&r, hit);
@@ -65,9 +79,12 @@ struct recipe_login recipe_find_login(struct arena *a, const struct recipe_reque
 			.file = file,
 			.ending = recipe_find(&r, file, "\\.(php|py|[cm]?js|ts|go|java)$"),
 			.is_mongo = strstr(line, "mongodb://") || strstr(line, "MongoClient"),
-			.user = find_first(&r, text, users),
-			.password = find_first(&r, text, passwords),
-			.name = find_first(&r, text, names),
+			.user = find_argument(&r, text, CODE CALL NAMED, users),
+			.password = find_argument(&r, text, CODE CALL "[^,]+, *" NAMED, passwords),
+			.name = find_argument(&r, text,
+					      CODE "(?:dbname=[{\" .]*|mysqli\\w* "
+						   "*\\([^,]+,[^,]+,[^,]+, *)\\$(?:this->)?(\\w+)",
+					      names),
 		};
 		if (!login.ending || recipe_find(&r, line, "(" RECIPE_OTHER_ADDRESS ")") ||
 		    recipe_find(&r, text, "(3307|3308|5433|8889)")) /* a port of its own */

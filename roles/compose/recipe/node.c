@@ -201,9 +201,10 @@ static const char *build_script(const struct recipe *r)
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (script_of(r, names[i]))
 			return names[i];
-	const bool is_built =
-		recipe_has(r, "public/mix-manifest.json") && recipe_has(r, "public/js/app.js");
-	return depends_on(r, "laravel-mix") && script_of(r, "production") && !is_built
+	/* Laravel's template has Mix whether it is used or not, and lets git have its output. */
+	return depends_on(r, "laravel-mix") && script_of(r, "production") &&
+			       recipe_find(r, recipe_read(r, ".gitignore"),
+					   "^[^#]*(public/(js|css|dist|assets)|mix-manifest)")
 		       ? "production"
 		       : NULL;
 }
@@ -350,11 +351,12 @@ static bool is_bundled(const struct recipe *r)
 	return recipe_find(r, script_of(r, "build"), "(vite|react-scripts|ng) build");
 }
 
-/* A site that a bundler builds, and that the server beside it does not serve. */
-static bool has_unserved_site(const struct recipe *r)
+bool recipe_node_has_unserved_site(const struct recipe *r)
 {
-	return is_bundled(r) && !recipe_first_hit(r, "static|Static|sendFile",
-						  "(\\.static|[sS]erveStatic|sendFile)\\(");
+	return is_bundled(r) && depends_on(r, SERVER_PACKAGES) && find_listener(r) &&
+	       !recipe_first_hit(
+		       r, "static|Static|sendFile|middlewareMode",
+		       "(\\.static\\(|[/-]static['\"]|Static\\(|sendFile\\(|middlewareMode)");
 }
 
 static const char *start_of(const struct recipe *r)
@@ -370,7 +372,7 @@ static const char *start_of(const struct recipe *r)
 		r, script,
 		"^(?:\\w+=\\w+ |npx |cross-env )*(?:nodemon|node --watch|ts-node-dev|tsx watch)"
 		"[^&]* (\\.?[\\w/][\\w./-]*(?:js|ts|www))[^&/.]*$");
-	if (run_file(r, script, watched) && !has_unserved_site(r))
+	if (run_file(r, script, watched))
 		return run_file(r, script, watched);
 	for (size_t i = 0; script_of(r, "build") && i < ARRAY_LEN(frameworks); i++)
 		if (depends_on(r, frameworks[i].package) &&
@@ -378,7 +380,7 @@ static const char *start_of(const struct recipe *r)
 			return frameworks[i].start;
 	if (!depends_on(r, SERVER_PACKAGES) && build_script(r))
 		return NULL;
-	if (has_unserved_site(r))
+	if (is_bundled(r) && !find_listener(r))
 		return NULL;
 	if (depends_on(r, SERVER_PACKAGES) && find_listener(r))
 		return run_file(r, script, find_listener(r));
@@ -530,6 +532,7 @@ static void add_server(struct recipe *r, const char *start)
 		     arena_printf(r->arena, "%s%s", migration, recipe_command(r, start)));
 	dom_put_text(facts, "port", port_of(r, start));
 	dom_put_text(facts, "client", client_of(r));
+	dom_put_text(facts, "unserved", recipe_node_has_unserved_site(r) ? "" : NULL);
 	dom_put_text(facts, "server", server_directory(r, start));
 	note_prisma(r, facts);
 	dom_put_text(facts, "prisma_file", has_file ? "" : NULL);
@@ -583,17 +586,15 @@ static const struct dom *find_members(const struct recipe *r)
 /* `start` is NULL if the package declares none. */
 static int add_package(struct recipe *r, const char *start, struct err *e)
 {
+	if (r->request->backend && recipe_node_has_unserved_site(r)) {
+		add_built_site(r);
+		return 0;
+	}
 	if (start) {
 		add_server(r, start);
 		return 0;
 	}
-	const bool is_only_site = has_unserved_site(r) && r->request->index && !find_listener(r);
-	if (has_unserved_site(r) && depends_on(r, SERVER_PACKAGES) && find_listener(r))
-		return err_set(
-			e, E_INVALID,
-			"the server in %s does not serve the site that `build` writes; let it "
-			"do so, or describe both as services in a compose.yaml",
-			find_listener(r));
+	const bool is_only_site = is_bundled(r) && r->request->index && !find_listener(r);
 	if (depends_on(r, SERVER_PACKAGES) && !is_only_site)
 		return recipe_refuse_start("Node", "node index.js", e);
 	if (!build_script(r))

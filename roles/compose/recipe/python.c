@@ -340,6 +340,30 @@ struct recipe_swap recipe_python_swap(struct recipe *r, const struct recipe_imag
 
 /* ---- the recipe ---- */
 
+/* The developer has made Flask-SQLAlchemy's tables by hand. A server's migrations run before each release. */
+static const char *tables_of_flask(const struct recipe *r, const char *start)
+{
+	const char *target =
+		recipe_find(r, start, "gunicorn.* ['\"]?([\\w.]+:\\w+(?:\\(\\))?)['\"]?( |$)");
+	if (!target || recipe_find(r, start, "(runpy|flask )") || recipe_has_release(r) ||
+	    !recipe_first_hit(r, "SQLAlchemy(", "(= *SQLAlchemy\\()"))
+		return "";
+	if (!recipe_file_ending(r->request, "/alembic.ini"))
+		return arena_printf(
+			r->arena,
+			"python -c \"import flask.cli; app = "
+			"flask.cli.ScriptInfo('%s').load_app(); app.app_context().push(); "
+			"db = app.extensions['sqlalchemy']; getattr(db, 'db', db).create_all()\" "
+			"&& ",
+			target);
+	return recipe_has(r, "migrations/alembic.ini") &&
+			       recipe_find_sqlite(r->arena, r->request) &&
+			       !recipe_first_hit(r, "create_all", "(.)") &&
+			       !recipe_file_ending(r->request, ".db")
+		       ? arena_printf(r->arena, "FLASK_APP='%s' flask db upgrade && ", target)
+		       : "";
+}
+
 int recipe_python(struct recipe *r, struct err *e)
 {
 	struct dom *facts = dom_new(r->arena, DOM_MAP);
@@ -366,7 +390,7 @@ int recipe_python(struct recipe *r, struct err *e)
 			       ")==' >/tmp/packages && pip install -r /tmp/packages"
 			     : installer->install);
 	const char *django = recipe_django_start(r) ? recipe_django_directory(r->request) : NULL;
-	const char *imports = django ? NULL : import_path_of(r, module_of(r)), *before = "";
+	const char *imports = django ? NULL : import_path_of(r, module_of(r));
 	dom_put_text(facts, "libraries",
 		     recipe_python_requires(r, "opencv-python") ? "libgl1 libglib2.0-0" : NULL);
 	dom_put_text(facts, "assets", recipe_node_add_assets(r, false) ? "" : NULL);
@@ -382,9 +406,8 @@ int recipe_python(struct recipe *r, struct err *e)
 						django ? "django whitenoise" : ""),
 				   NULL);
 	recipe_add(r, "python-code", facts);
-	if (django)
-		before = recipe_django_add(r);
-	else
+	const char *before = django ? recipe_django_add(r) : tables_of_flask(r, start);
+	if (!django)
 		recipe_keep_data(r);
 	if (r->web && django && django[0] && before[0])
 		before = arena_printf(r->arena, "(cd %s && %strue) && ", r->home, before);

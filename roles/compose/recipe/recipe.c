@@ -9,6 +9,10 @@
 	"/composer.json "
 #define NO_PART                                                                                    \
 	"((^|/)(\\.|(tests?|e2e|scripts|examples?|cdk|infra|mobile|desktop)(/|$))|['\"\\\\$])"
+#define HOSTED_API                                                                                 \
+	"(https://"                                                                                \
+	"[\\w.-]*(?:\\.onrender\\.com|\\.railway\\.app|\\.herokuapp\\.com|\\.fly\\.dev|(?:api|"    \
+	"backend|server)[\\w-]*\\.vercel\\.app))"
 #define NEEDS_SIBLING "(\"(workspace|catalog):|\"@.+\": *\"\\*\"|\"(file|link):\\.\\./\\w)"
 
 extern const unsigned char recipe_parts[];
@@ -51,13 +55,31 @@ void recipe_add_volume(struct recipe *r, const char *name, const char *first)
 	recipe_add(r, "volume", facts);
 }
 
+/* The pages' only address at a host for servers, where their author has run the API; or NULL. */
+static const char *find_former_api(const struct recipe *r)
+{
+	const char *found = NULL;
+	dom_each(recipe_search_pages(r->arena, r->request,
+				     ".onrender.|.railway.|.herokuapp.|.fly.dev|.vercel.app",
+				     HOSTED_API),
+		 hit) {
+		if (found && !cstr_eq(found, dom_text(hit, "text", "")))
+			return NULL;
+		found = dom_text(hit, "text", "");
+	}
+	return found;
+}
+
 void recipe_add_site(struct recipe *r, struct dom *facts)
 {
 	if (!dom_find(facts, "backend"))
 		dom_put_text(facts, "backend", r->request->backend);
 	recipe_add(r, "site", facts);
-	if (dom_find(facts, "backend"))
-		recipe_add(r, "site-origin", facts);
+	if (!dom_find(facts, "backend"))
+		return;
+	const char *former = find_former_api(r);
+	dom_put_text(facts, "former", former ? arena_printf(r->arena, "; s,%s,,g", former) : "");
+	recipe_add(r, "site-origin", facts);
 }
 
 const char *recipe_finish(struct recipe *r)
@@ -349,6 +371,11 @@ int recipe_describe_service(struct arena *a, const struct recipe_request *reques
 bool recipe_publishes_files(const char *recipe)
 {
 	return cstr_starts(recipe, "FROM caddy:");
+}
+
+bool recipe_leaves_site(const char *recipe)
+{
+	return strstr(recipe, "\n# The server does not serve the site");
 }
 
 bool recipe_is_one(const char *dockerfile)

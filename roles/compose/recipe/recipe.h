@@ -27,7 +27,7 @@ struct recipe_request {
 };
 
 /*
- * Makes {files, code}, two lists of paths on the disk, the outermost first. `paths` are below `top`,
+ * Makes {files, code, pages}, lists of paths on the disk, the outermost first. `paths` are below `top`,
  * and each ends with a NUL. Installed packages are left out, and so is the rest of a huge repository.
  */
 struct dom *recipe_index(struct arena *a, const char *top, struct str paths);
@@ -45,6 +45,8 @@ int recipe_describe_service(struct arena *a, const struct recipe_request *reques
 void recipe_put_build(struct dom *build, const char *recipe);
 /* Whether it serves the repository's files as they are. */
 bool recipe_publishes_files(const char *recipe);
+/* Whether its package also has pages, for which a request with a `backend` gets a recipe. */
+bool recipe_leaves_site(const char *recipe);
 /* Whether this Dockerfile is a recipe. */
 bool recipe_is_one(const char *dockerfile);
 /* Whether the directory has the part of an application that runs in browsers, and no API. */
@@ -72,6 +74,9 @@ const char *recipe_indented(struct arena *a, const char *recipe);
  */
 struct dom *recipe_search(struct arena *a, const struct recipe_request *request, const char *words,
 			  const char *regex);
+/* The same for code that may run in browsers. */
+struct dom *recipe_search_pages(struct arena *a, const struct recipe_request *request,
+				const char *words, const char *regex);
 bool recipe_has_code_in(const struct recipe_request *request, const char *directory);
 /* Whether the commit has files there that a volume would hide from later commits. */
 bool recipe_has_files_in(struct arena *a, const struct recipe_request *request,

@@ -77,6 +77,8 @@ bool recipe_node_starts(const struct recipe *r); /* whether package.json describ
 /* Adds the stage `build`, if there is something to build. It may get Composer's packages. */
 bool recipe_node_add_assets(struct recipe *r, bool needs_vendor);
 int recipe_node(struct recipe *r, struct err *e); /* E_NOTFOUND: it neither serves nor builds */
+/* Whether a bundler builds a site, and the server beside it does not serve that. */
+bool recipe_node_has_unserved_site(const struct recipe *r);
 bool recipe_node_is_workspace(const struct recipe *r);
 bool recipe_node_is_frontend(const struct recipe *r);
 bool recipe_node_is_launcher(const struct recipe *r); /* it has no framework of its own */

@@ -75,7 +75,7 @@ static const struct database_driver {
 	{ PRISMA,                 "\"postgresql\"",                POSTGRES, .scheme = NULL },
 	{ PRISMA,                 "\"mysql\"",                     MYSQL,    .scheme = NULL },
 	{ PRISMA,                 "\"mongodb\"",                   MONGO,    .scheme = NULL },
-	{ "package.json",         "\"pg\" \"pg-promise\" \"postgres\"", POSTGRES, .scheme = NULL },
+	{ "package.json",         "\"pg\" \"pg-promise\" \"postgres\" \"@neondatabase/", POSTGRES, .scheme = NULL },
 	{ "package.json",         "\"mysql\" \"mysql2\" \"mariadb\"", MYSQL,  .scheme = NULL },
 	{ "package.json",         "\"mongoose\" \"mongodb\"",      MONGO,    .scheme = NULL },
 	{ "package.json",         "\"redis\" \"ioredis\"",         REDIS,    .if_read = true },

@@ -11,6 +11,8 @@
 #define API_WORDS     "api backend server socket base"
 #define ADDRESS_WORDS "url uri base baseurl endpoint host origin"
 #define OUTSIDE_WORDS "key supabase firebase clerk auth0 appwrite cloudinary sentry stripe"
+#define MOUNTS_API    "(?:\\.use\\(|Prefix\\(|prefix *[=:]|path\\() *['\"`]/?(api(?:/v\\d)?)[/'\"`]"
+#define DEFAULT_BYTES 250 /* a variable's default follows its name this closely */
 #define URL_ENDS      "'\"` \r\n)#"
 
 /* The project's only built program with a port, other than `site`; or NULL. */
@@ -98,9 +100,26 @@ static const char *path_in(const struct review *r, const char *text)
 	return arena_str(r->arena, str_n(at, strcspn(at, URL_ENDS "$")));
 }
 
+/* The path below which the API has its routes, unless the pages add that themselves; or "". */
+static const char *prefix_of(const struct review *r, const char *directory, const struct dom *api)
+{
+	const struct recipe_request code = review_code_of(r, api), pages = { .disk = r->disk,
+									     .top = directory,
+									     .index = r->index };
+	dom_each(recipe_search_pages(r->arena, &pages, "/api", "([}'\"`]/api[/'\"`])"), hit)
+		if (!review_text_mentions(dom_text(hit, "file", ""), "server backend config"))
+			return "";
+	const char *prefix =
+		dom_text(recipe_search(r->arena, &code, "api", MOUNTS_API)->first, "text", NULL);
+	if (prefix && strchr(prefix, '/') &&
+	    recipe_search_pages(r->arena, &pages, strchr(prefix, '/'), "([}'\"`]/v\\d/)")->first)
+		prefix = "api";
+	return prefix ? arena_printf(r->arena, "/%s", prefix) : "";
+}
+
 /* What follows the host in the variable's value, such as "/api": as in an example, or in the code's default. */
 static const char *path_of(const struct review *r, const struct dom *examples, const char *name,
-			   const struct dom *api)
+			   const char *directory, const struct dom *api)
 {
 	const char *path = path_in(r, dom_text(dom_find(examples, name), "", ""));
 	dom_each(path ? NULL : r->read_names, file) {
@@ -109,15 +128,13 @@ static const char *path_of(const struct review *r, const struct dom *examples, c
 		if (at && (cstr_starts(at + strlen(name), "}/api") || strstr(text, "'/api/") ||
 			   strstr(text, "\"/api/")))
 			return "";
-		path = at && !path ? path_in(r, at) : path;
+		const char *local = at ? strstr(at, "://localhost") : NULL;
+		path = at && !path ? path_in(r, local && local - at < DEFAULT_BYTES ? local : at)
+				   : path;
 	}
-	if (path)
-		return path;
-	const struct recipe_request code = review_code_of(r, api);
-	return recipe_search(r->arena, &code, "setGlobalPrefix", "setGlobalPrefix\\(.(/?api).\\)")
-			       ->first
-		       ? "/api"
-		       : "";
+	return path                                      ? path
+	       : review_text_mentions(name, "socket ws") ? ""
+							 : prefix_of(r, directory, api);
 }
 
 bool review_is_public(const char *name)
@@ -156,7 +173,7 @@ struct dom *review_arguments_of(const struct review *r, const char *directory,
 				own = arena_str(r->arena, str_n(own + 1, strlen(own) - 2));
 			if (review_names_api(key))
 				own = arena_printf(r->arena, "%s%s", origin,
-						   path_of(r, examples, key, api));
+						   path_of(r, examples, key, directory, api));
 			dom_put_text(values, key, strpbrk(own, "\"'${}") ? "" : own);
 		}
 	return values;
@@ -272,7 +289,12 @@ void review_frontend(const struct review *r)
 	const struct recipe_layout layout = recipe_find_layout(
 		r->arena, &(struct recipe_request){
 				  .disk = r->disk, .top = r->compose->cwd, .index = r->index });
-	const char *directory = find_pages(r, &layout);
+	const struct review_image image = review_image_of(r, api);
+	const bool shares_package = review_has_recipe(api) &&
+				    recipe_leaves_site(image.dockerfile.p) &&
+				    !dom_find(review_services_of(r), REVIEW_FRONTEND) &&
+				    cstr_eq(image.code, image.context);
+	const char *directory = shares_package ? image.code : find_pages(r, &layout);
 	if (!directory)
 		return;
 	const char *shown = compose_relative(r->compose, r->compose->cwd, directory);

@@ -56,7 +56,7 @@ static const struct {
 	{ { "package.json", "{" STARTS "}", "a.js", "static('Frontend/dist')", "Frontend/package.json", "\"build\"" }, "RUN cd Frontend && npm install" },
 	{ { "package.json", "{" STARTS "}", "b/a.js", "require('sqlite3')\nconst DIR = process.env.DIR || path.join(__dirname, 'rows')\nopen(path.join(DIR, 'a.db'))" }, "VOLUME /app/b/rows\n" },
 	{ { FLASK, "b/a.py", "import sqlite3\nTOP = Path(__file__).parent.parent\nDIR = TOP / 'rows'\nFILE = DIR / 'a.db'" }, "VOLUME /app/rows\n" },
-	{ { "public/index.php", "", "package.json", "{\"scripts\": {\"production\": \"mix\"}, \"devDependencies\": {\"laravel-mix\": \"^6.0\"}}" }, "RUN npm run production\n" },
+	{ { "public/index.php", "", "package.json", "{\"scripts\": {\"production\": \"mix\"}, \"devDependencies\": {\"laravel-mix\": \"^6.0\"}}", ".gitignore", "/public/js" }, "RUN npm run production\n" },
 	{ { FLASK }, "FROM python:3.15\n" },
 	{ { "requirements.txt", "dash", "app.py", "app = Dash()\nserver = app.server" }, "'app:server'\n" },
 	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", "src/a.ts", "connect(import.meta.env.VITE_KEY)" }, "ARG VITE_KEY\n" },
@@ -119,8 +119,7 @@ static const struct {
 	{ { LARAVEL("^8.12"), "composer.lock", "{\"packages\": [{\"require\": {\"php\": \">=8.1\"}}]}" }, "FROM php:8.1-apache\n" },
 	{ { LARAVEL("5.8.*"), "composer.lock", "{}" }, "--from=composer:1 " },
 	{ { LARAVEL("^7.0"), "composer.lock", "{\"plugin-api-version\": \"2.0.0\"}" }, "--from=composer:2 " },
-	{ { LARAVEL("^7.0"), "package.json", "{\"scripts\": {\"production\": \"mix\"}, \"devDependencies\": {\"laravel-mix\": \"^5.0\"}}",
-	    "public/mix-manifest.json", "{}", "public/js/app.js", "" }, "--optimize-autoloader\nEXPOSE" },
+	{ { LARAVEL("^7.0"), "package.json", "{\"scripts\": {\"production\": \"mix\"}, \"devDependencies\": {\"laravel-mix\": \"^5.0\"}}" }, "--optimize-autoloader\nEXPOSE" },
 	{ { "package.json", "{\"scripts\": {\"dev\": \"vite\", \"build\": \"vite build\"}, \"dependencies\": {\"next\": \"15\"}}" }, "FROM caddy:" },
 	{ { "package.json", "{" STARTS "}", "app.py", "app = Flask(a)" }, "CMD exec npm run start\n" },
 	{ { FLASK, "package.json", "{" STARTS ", \"dependencies\": {\"express\": \"5\"}}" }, "CMD exec npm run start\n" },
@@ -140,6 +139,9 @@ static const struct {
 	{ { FLASK, "b.py", "with open('rows.csv', 'r') as f:" }, "1000\nEXPOSE" },
 	{ { "public/index.php", "$url = 'http://localhost/shop/public/a';" }, "'s,http://localhost/shop(/public)?,,g'" },
 	{ { "index.php", "$url = 'http://localhost/admin/a.php';", "admin/a.php", "" }, "WORKDIR /var/www/app\nEXPOSE" },
+	{ { FLASK, "b.py", "db = SQLAlchemy()" }, "ScriptInfo('app:app').load_app()" },
+	{ { FLASK, "b.py", "db = SQLAlchemy()\nc = 'sqlite:///a.db'", "migrations/alembic.ini", "" }, "CMD FLASK_APP='app:app' flask db upgrade && exec gunicorn" },
+	{ { FLASK, "b.py", "db = SQLAlchemy()", "migrations/alembic.ini", "" }, "CMD exec gunicorn" },
 };
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
 /* clang-format on */
@@ -201,6 +203,10 @@ TEST(compose_recipe, is_written_as_lines_and_read_back_whole)
 		("{\"scripts\": {\"start\": \"node a\"" scripts                                    \
 		 "}, \"dependencies\": {\"pg\": \"8\"}}"),                                         \
 		".env", "DATABASE_URL="
+#define PAGES(code)                                                                                \
+	"package.json", "{" STARTS "}", "a.js", "app.use('/api/v1/rows', b)", "client/a.jsx",      \
+		(code), "client/package.json",                                                     \
+		"{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"vue\": \"3\"}}"
 #define TABLE "CREATE TABLE a (b int);"
 
 /* clang-format off */
@@ -224,6 +230,19 @@ static const struct {
 	{ { WORKSPACE, "apps/api/package.json", SERVER(", \"@a/b\": \"*\""),
 	    "apps/web/package.json", "{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"vue\": \"3\", \"@a/b\": \"*\"}}" },
 	  { "WORKDIR /app/apps/web", "reverse_proxy @other web:3000", "\\\"context\\\":\\\"." }, NULL },
+	{ { PAGES("get(`${import.meta.env.VITE_API_URL}/rows`)") }, { ":-http://localhost:3000/api/v1}" }, NULL },
+	{ { PAGES("a = import.meta.env.VITE_API_URL"), "client/b.vue", "get(`${a}/api/v1/rows`)" }, { ":-http://localhost:3000}" }, NULL },
+	{ { PAGES("a = import.meta.env.VITE_API_URL\n || 'http://localhost:81/b'") }, { ":-http://localhost:3000/b}" }, NULL },
+	{ { PAGES("get('https://old.onrender.com/api')") }, { "; s,https://old.onrender.com,,g'" }, NULL },
+	{ { PAGES("get('https://a.onrender.com')\nget('https://b.onrender.com')") }, { "reverse_proxy" }, "onrender" },
+	{ { "index.php", "<?php\n$a = 'localhost';\n$b = 'ann';\n$c = 'a1';\n$d = 'shop';\nnew PDO(\"mysql:host=$a;dbname=$d\", $b, $c);" },
+	  { "MYSQL_USER\\\":\\\"ann", "MYSQL_PASSWORD\\\":\\\"a1", "MYSQL_DATABASE\\\":\\\"shop" }, NULL },
+	{ { "package.json", "{" STARTS ", \"dependencies\": {\"@neondatabase/serverless\": \"1\"}}" }, { "suggests PostgreSQL" }, "postgres:" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"vite build\"}, \"dependencies\": {\"express\": \"5\"}}",
+	    "server/a.js", "app.use('/api/rows', b)\napp.listen(port)", "src/a.jsx", "get(`${import.meta.env.VITE_API_URL}/rows`)" },
+	  { "the pages in .", "reverse_proxy @other web:3000", ":-http://localhost:3000/api}" }, NULL },
+	{ { "package.json", "{\"scripts\": {\"build\": \"vite build\"}, \"dependencies\": {\"express\": \"5\"}}",
+	    "server/a.js", "app.use(express.static('dist'))\napp.listen(port)" }, { NULL }, "frontend" },
 };
 /* clang-format on */
 
@@ -234,6 +253,10 @@ static const char *plan_of(struct arena *a, const char *const *paths_and_texts)
 	AUTO_BUF struct buf paths = BUF_INIT;
 	struct compose_source source;
 	struct dom *sent = commit_of(a, paths_and_texts, &paths), *build = dom_new(a, DOM_MAP);
+	struct dom *names = dom_new(a, DOM_MAP);
+	dom_each(dom_find(sent, "files"), file)
+		if (strstr(file->text, "env.VITE_API_URL"))
+			dom_put_bool(dom_open(names, file->key, DOM_MAP), "VITE_API_URL", true);
 	recipe_put_build(build, recipe_of(a, paths_and_texts));
 	dom_put_text(dom_find(sent, "files"), "compose.yaml",
 		     arena_printf(a,
@@ -247,6 +270,7 @@ static const char *plan_of(struct arena *a, const char *const *paths_and_texts)
 		&(struct review){ .compose = &c,
 				  .request.name = "shop",
 				  .index = recipe_index(a, c.cwd, buf_view(&paths)),
+				  .read_names = names,
 				  .domains = "a.test",
 				  .disk = c.disk,
 				  .arena = a,
