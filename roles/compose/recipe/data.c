@@ -290,7 +290,7 @@ static void keep_sqlite(struct recipe *r)
 static bool is_written(const struct recipe *r, const struct dom *hit)
 {
 	const char *line = dom_text(hit, "line", ""),
-		   *name = recipe_find(r, line, "(\\w{1,30}) *=");
+		   *name = recipe_find(r, line, "(\\w{1,50}) *=");
 	return recipe_find(
 		       r, line,
 		       "(writeFile|put_contents|JSONFile|new FileSync|open\\(.*, *['\"][wa])") ||

@@ -86,7 +86,7 @@ static const struct {
 	{ { "package.json", "{\"scripts\": {\"start\": \"nodemon src/a.js\"}}" }, "CMD exec node src/a.js\n" },
 	{ { "package.json", "{\"scripts\": {\"start\": \"next dev\", \"build\": \"a\"}, \"dependencies\": {\"next\": \"15\"}}" }, "CMD exec next start\n" },
 	{ { "package.json", "{\"scripts\": {\"start\": \"ng serve\", \"build\": \"a\"}, \"dependencies\": {\"@angular/router\": \"1\"}}" }, "{path}/ /index.html\n" },
-	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "KEY=1\nVITE_API=2" }, "./\nARG VITE_API\nCOPY" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "KEY=1\nVITE_API=2" }, "./\nARG VITE_API\nRUN --mount" },
 	{ { FLASK }, "RUN pip install gunicorn\n" },
 	{ { FLASK, "runtime.txt", "python-3.9.1" }, "FROM python:3.9\n" },
 	{ { FLASK, "pyproject.toml", "requires-python = \">=3.13,<3.14\"", "uv.lock", "" }, "FROM python:3.13\n" },
@@ -126,7 +126,7 @@ static const struct {
 	{ { FLASK, "package.json", "{\"scripts\": {\"start\": \"tailwindcss --watch\"}}" }, "CMD exec gunicorn" },
 	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", "src/a.jsx", "f(import.meta.env.VITE_B, import.meta.env?.VITE_A, env.KEY)", ".env.template", "VITE_C=" },
 	  "./\nARG VITE_A\nARG VITE_B\nARG VITE_C\n#" },
-	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "" }, "COPY --chown=node:node package.json .env* ./\n#" },
+	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}}", ".env", "" }, "cp /tmp/top/.env* . || true\n#" },
 	{ { WORKSPACE, "apps/api/package.json", SERVER(", \"@a/b\": \"*\""), "yarn.lock", "",
 	    "apps/b/package.json", "{\"name\": \"@a/b\", \"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"c\": \"*\"}}",
 	    "apps/c/package.json", "{\"name\": \"c\", \"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"@a/b\": \"*\"}}" },
@@ -142,6 +142,7 @@ static const struct {
 	{ { FLASK, "b.py", "db = SQLAlchemy()" }, "ScriptInfo('app:app').load_app()" },
 	{ { FLASK, "b.py", "db = SQLAlchemy()\nc = 'sqlite:///a.db'", "migrations/alembic.ini", "" }, "CMD FLASK_APP='app:app' flask db upgrade && exec gunicorn" },
 	{ { FLASK, "b.py", "db = SQLAlchemy()", "migrations/alembic.ini", "" }, "CMD exec gunicorn" },
+	{ { FLASK, "b.py", "THE_FILE_OF_ALL_ROWS_THAT_WE_KEEP = 'a.json'\nopen(THE_FILE_OF_ALL_ROWS_THAT_WE_KEEP, 'w')" }, "VOLUME /app/written\n" },
 };
 /* NOLINTEND(bugprone-suspicious-missing-comma) */
 /* clang-format on */
@@ -204,7 +205,7 @@ TEST(compose_recipe, is_written_as_lines_and_read_back_whole)
 		 "}, \"dependencies\": {\"pg\": \"8\"}}"),                                         \
 		".env", "DATABASE_URL="
 #define PAGES(code)                                                                                \
-	"package.json", "{" STARTS "}", "a.js", "app.use('/api/v1/rows', b)", "client/a.jsx",      \
+	"package.json", ("{" STARTS "}"), "a.js", "app.use('/api/v1/rows', b)", "client/a.jsx",    \
 		(code), "client/package.json",                                                     \
 		"{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"vue\": \"3\"}}"
 #define TABLE "CREATE TABLE a (b int);"
