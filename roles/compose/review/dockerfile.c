@@ -81,7 +81,7 @@ static void check_step(const struct review *r, const struct dom *web,
 	/* Another image may lack the tool, and a step would not share the file of SQLite. */
 	if (!step && review_has_recipe(web) && review_has_sql_server(web) &&
 	    !review_text_mentions(review_program_text(r, web), "migrate upgrade push"))
-		step = review_usual_migration(r, image->context);
+		step = review_usual_migration(r, image->code);
 	if (!step)
 		return;
 	struct dom *finding =
