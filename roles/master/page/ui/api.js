@@ -70,6 +70,10 @@ export async function call(method, path, body, headers, options) {
 }
 export const get = (path, options) => call('GET', path, undefined, {}, options);
 
+/* The pause before the next look at work that has taken since that performance.now(). It grows with the wait, so short work ends soon. */
+const LOOK_FIRST_MS = 10, LOOK_EVERY_MS = 200;
+export const pauseSince = since => new Promise(wake => setTimeout(wake, Math.min(LOOK_FIRST_MS + (performance.now() - since) / 8, LOOK_EVERY_MS)));
+
 /* The variables in pasted lines of NAME=VALUE, as the cluster reads an env file. Whatever it remarks on is an error. */
 export async function readEnv(text, query = '') {
 	if (!text?.trim()) return {};

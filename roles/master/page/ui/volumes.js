@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The API of volumes and backups; see proto/volume.proto. */
 import { ago } from './lib.js';
-import { get, call, send } from './api.js';
+import { get, call, pauseSince, send } from './api.js';
 import { appOf } from './live.js';
 import { knownVolumes, withNames } from './names.js';
 import { itemOf, keepWarnings } from './warnings.js';
@@ -39,8 +39,6 @@ import { itemOf, keepWarnings } from './warnings.js';
 /** @typedef {{ id: string, unix_us: number, bytes: number, scheduled?: boolean, base_only?: boolean, is_first?: boolean, project?: string, volumes?: Volume[], lacking?: string[], left_out?: { project: string, name: string, skipped?: boolean }[] }} Backup */
 
 const PATH = '/dcos/v1/volumes';
-const LOOK_MS = 300;
-const FIRST_LOOK_MS = 20;
 
 /** @returns {Promise<Volume[]>} */
 export async function listVolumes() {
@@ -55,10 +53,11 @@ export const reworded = (line) =>
 
 /** The caller of a dry run shows its warnings. @type {(operation: object, tell?: (progress: string) => void) => Promise<any>} */
 export async function finish(operation, tell) {
+	const since = performance.now();
 	let progress = await call('POST', `${PATH}/operations`, operation);
 	while (!progress.done) {
 		tell?.(reworded(progress.lines?.at(-1) ?? 'The cluster is working on it.'));
-		await new Promise((wake) => setTimeout(wake, LOOK_MS));
+		await pauseSince(since);
 		progress = await get(`${PATH}/operations/${progress.id}`);
 	}
 	/** @type {{ lines?: string[], warnings?: import('./warnings.js').Warning[], error?: string }} */
@@ -77,10 +76,11 @@ export const operate = async (operation, tell) =>
 
 /** Runs an operation that sends data, and returns that. @type {(operation: object) => Promise<Blob>} */
 export async function download(operation) {
+	const since = performance.now();
 	let progress = await call('POST', `${PATH}/operations`, operation);
 	const path = `${PATH}/operations/${progress.id}`;
-	for (let ms = FIRST_LOOK_MS; !progress.done && !progress.transfers; ms += FIRST_LOOK_MS) {
-		await new Promise((wake) => setTimeout(wake, Math.min(ms, LOOK_MS)));
+	while (!progress.done && !progress.transfers) {
+		await pauseSince(since);
 		progress = await get(path);
 	}
 	const item = itemOf(progress.error, progress.warnings);
