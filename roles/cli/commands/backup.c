@@ -779,7 +779,7 @@ static const struct flag skip_flags[] = {
 };
 static const struct flag restore_flags[] = {
 	{ "backup", FLAG_STRING, FLAG_AT(backup), NULL, 0, 0, NULL, "id of the backup (default: the newest that has the volume)" },
-	{ "at",     FLAG_STRING, FLAG_AT(at),     NULL, 0, 0, NULL, "for protected volumes: a time with its zone, or latest" },
+	{ "at",     FLAG_STRING, FLAG_AT(at),     NULL, 0, 0, NULL, "for a saved WAL or protected volume: a time with its zone, or latest" },
 	{ "force",  FLAG_BOOL,   FLAG_AT(force),  "false", 0, 0, NULL, "deliver the files even if the backup is damaged" },
 	{ "restic-env",  FLAG_STRING, FLAG_AT(restic_env),  NULL, 0, 0, NULL, "file with a newer key for the repository" },
 	{ "without-log", FLAG_BOOL,   FLAG_AT(without_log), NULL, 0, 0, NULL, "a lost database does without its commits since the backup" },
