@@ -26,7 +26,8 @@ const char *review_read(const struct review *r, const char *path)
 	path = compose_path(r->compose, r->compose->cwd, path);
 	if (r->disk.read(r->disk.arg, r->arena, path, &text, &(struct err){ 0 }) != 0)
 		return NULL;
-	return arena_str(r->arena, text);
+	assert(text.p[text.len] == '\0');
+	return text.p;
 }
 
 bool review_is_blank(struct str text)

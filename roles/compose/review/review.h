@@ -27,7 +27,7 @@
 struct review {
 	struct compose *compose;        /* after compose_load, which may have failed */
 	struct compose_request request; /* of that load */
-	struct compose_disk disk;       /* the checkout, whose top is compose->cwd */
+	struct compose_disk disk;       /* the checkout at compose->cwd; texts end with a NUL */
 	struct arena *arena;            /* for texts, and for what the disk reads */
 	const char *command;            /* "dcos compose -p shop" */
 	const char *group;
