@@ -90,6 +90,43 @@ static const char *domains_for(struct compose_service *s, const char *lines, boo
 	return own.len > 0 ? arena_strdup(s->app->arena, buf_cstr(&own) + 1) : NULL;
 }
 
+/* HOST[:PORT][/PATH] without the port, which visitors do not see. */
+static const char *address_of(struct arena *a, struct str domain)
+{
+	if (str_starts(domain, STR("https://")))
+		domain = str_from(domain, strlen("https://"));
+	struct str host = str_cut(&domain, '/');
+	return arena_printf(a, "%s/%s", arena_str(a, str_cut(&host, ':')), arena_str(a, domain));
+}
+
+static bool is_flagged(struct compose_service *s, struct str domain)
+{
+	AUTO_ARENA struct arena a = ARENA_INIT;
+	const char *address = address_of(&a, domain);
+	for (struct str rest = str_of(s->to->domains); rest.len > 0;) {
+		struct str line = str_cut(&rest, '\n'), list = line, one;
+		(void)parse_pair(line, &(struct str){ 0 }, &list); /* the service is optional */
+		while (parse_item(&list, &one))
+			if (cstr_eq(address_of(&a, one), address))
+				return true;
+	}
+	return false;
+}
+
+/* Those of an earlier `up` stay, unless --domain gives them to another service. */
+static const char *earlier_domains(struct compose_service *s)
+{
+	AUTO_BUF struct buf kept = BUF_INIT;
+	const char *earlier = json_str(s->running, "labels." COMPOSE_DOMAINS_LABEL, "");
+	bool has_moved = false;
+	for (struct str rest = str_of(earlier), one; parse_item(&rest, &one);)
+		if (is_flagged(s, one))
+			has_moved = true;
+		else
+			buf_printf(&kept, "%s" STR_FMT, kept.len > 0 ? "," : "", STR_ARG(one));
+	return arena_strdup(s->app->arena, has_moved ? buf_cstr(&kept) : earlier);
+}
+
 /* Domains from a flag replace those of the files. */
 static struct dom *read_sites(struct compose_service *s, const char *flagged)
 {
@@ -462,9 +499,8 @@ void compose_translate_sites(struct compose_service *s)
 {
 	const char *flagged = domains_for(s, s->to->domains, true);
 	unsigned index = 0;
-	if (!flagged) /* those of an earlier `up` stay */
-		flagged = arena_strdup(s->app->arena,
-				       json_str(s->running, "labels." COMPOSE_DOMAINS_LABEL, ""));
+	if (!flagged)
+		flagged = earlier_domains(s);
 	dom_put_text(s->labels, COMPOSE_DOMAINS_LABEL, flagged[0] ? flagged : NULL);
 	const bool has_own =
 		parse_item(&(struct str){ flagged, strlen(flagged) }, &(struct str){ 0 });

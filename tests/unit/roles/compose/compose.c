@@ -336,6 +336,18 @@ TEST(compose, a_domain_from_a_flag_is_remembered)
 	EQ_STR(at(app, "container.portMappings"), "[{'containerPort':8000,'protocol':'tcp'}]");
 }
 
+TEST(compose, a_domain_that_a_flag_gives_to_another_service_leaves_the_first)
+{
+	LOAD("services: {a: {image: x, expose: [80]}, b: {image: x, expose: [81]}}");
+	const char *running = "[{\"id\":\"/p/a\",\"labels\":{\"DCOS_COMPOSE_PROJECT\":\"p\","
+			      "\"DCOS_COMPOSE_DOMAINS\":\"x.test:80,x.test/api,y.test\"}}]";
+	struct compose_target to = { .group = "/p", .domains = "b=z.test:81,x.test:81" };
+	EQ_INT(json_parse_in(&c.arena, str_of(running), &to.apps, NULL), 0);
+	const struct dom *apps = dom_find(compose_translate(&c, &to), "apps");
+	EQ_STR(at(apps->first, "labels.DCOS_COMPOSE_DOMAINS"), "'x.test/api,y.test'");
+	EQ_STR(at(apps->last, "labels.HAPROXY_0_VHOST"), "'z.test,x.test'");
+}
+
 #define BUILT(keys) SERVICE("x-dcos: a.example, " keys)
 #define RUNS_AT_81(image)                                                                          \
 	"[{\"id\":\"/p/a\",\"container\":{\"docker\":{\"image\":\"" image "\"}},"                  \
