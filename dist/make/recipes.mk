@@ -7,7 +7,7 @@ RECIPE_BASES = $(patsubst %,$(D)/recipes/%.tar,caddy node php python)
 caddy_BASE = caddy findutils sed
 node_BASE = findutils
 node_SET_UP = $(D)/recipes/locks vite@8 @11ty/eleventy@3 express@5 fastify@5
-php_BASE = apache2 libapache2-mod-php composer php-xml php-slim php-symfony-framework-bundle php-laravel-framework php-sqlite3
+php_BASE = apache2 libapache2-mod-php composer php-xml php-slim php-symfony-framework-bundle php-laravel-framework php-sqlite3 findutils sed
 python_BASE = findutils sed
 python_SET_UP = $(D)/recipes/locks django whitenoise psycopg2 flask flask-sqlalchemy fastapi-core uvicorn gunicorn
 

@@ -139,9 +139,7 @@ test_Express_and_Fastify() {
 	compose down
 }
 
-test_pages_and_their_API_share_a_domain_by_one_command() {
-	builder_mirror_publish node library/node:26
-	repository parts
+pages_and_API() {
 	rm .env
 	mkdir client server
 	(cd server && with_package express '{start: "node index.js"}')
@@ -151,6 +149,12 @@ test_pages_and_their_API_share_a_domain_by_one_command() {
 	echo '<title>Pages</title><script type="module" src="/main.js"></script>' >client/index.html
 	echo 'fetch(import.meta.env.VITE_API_URL + "/one"); fetch("http://localhost:5000/api/two")' >client/main.js
 	echo VITE_API_URL=http://localhost:5000/api >client/.env.example
+}
+
+test_pages_and_their_API_share_a_domain_by_one_command() {
+	builder_mirror_publish node library/node:26
+	repository parts
+	pages_and_API
 	refused 'no service has the pages in client' ship
 	take_advice
 	ship
@@ -159,6 +163,21 @@ test_pages_and_their_API_share_a_domain_by_one_command() {
 	eventually 20 has /api/one hello,GET,https
 	browse /api/one -d a | grep -x hello,POST,https
 	compose exec frontend sh -c '[ "$(id -u)" != 0 ]'
+	compose down
+}
+
+test_pages_take_over_the_domain_of_their_running_API() {
+	builder_mirror_publish node library/node:26
+	repository later
+	pages_and_API
+	compose remote --context server
+	ship
+	eventually 20 has /api/one GET
+	take_advice
+	ship
+	eventually 20 has / '<title>Pages'
+	eventually 20 has /api/one hello,GET,https
+	dcos marathon app show /later/web | jq -e '.labels.HAPROXY_0_VHOST == null'
 	compose down
 }
 
@@ -390,7 +409,7 @@ test_Django_Flask_and_FastAPI() {
 }
 
 test_Flask_creates_its_tables_and_keeps_them() {
-	builder_mirror_publish python library/python:3.15
+	builder_mirror_publish python library/python:3.12
 	repository tables
 	printf '%s\n' flask flask-sqlalchemy pywin32==306 >requirements.txt
 	cat >app.py <<-'END'
@@ -411,6 +430,11 @@ test_Flask_creates_its_tables_and_keeps_them() {
 	echo '# newer' >>app.py
 	ship
 	serves '1 notes' /app
+	sed -i '/__main__/,$d; s/notes.db/other.db/; s/^db = flask_sqlalchemy\./from flask_sqlalchemy import SQLAlchemy\ndb = /' app.py
+	echo 'web: gunicorn app:app -b 0.0.0.0:8000' >Procfile
+	compose production reset
+	ship
+	serves '0 notes' /app
 	compose down
 }
 
@@ -521,9 +545,12 @@ test_Slim_and_Symfony() {
 	builder_mirror_publish php library/php:8.2-apache library/composer:2 mlocati/php-extension-installer:2
 	repository php
 	slim_project
+	mkdir public/chart.js
+	echo '<?php echo "<http://localhost/shop/a>";' >public/chart.js/link.php
 	cp composer.json ..
 	ship
 	serves 'Slim https:' /var/www/app
+	has /chart.js/link.php '</a>'
 	has /deep 'example.com/deep'
 	compose exec web grep intl /etc/php/wanted
 	start_over

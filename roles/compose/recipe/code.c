@@ -95,7 +95,7 @@ bool recipe_has_code_in(const struct recipe_request *request, const char *direct
 	dom_each(dom_find(request->index, "files"), file) {
 		const char *path = recipe_own_path(request, file);
 		if (path && cstr_starts(path, directory) && path[strlen(directory)] == '/' &&
-		    ends_with_any(path, PROGRAMS " .tsx .jsx .vue .prisma"))
+		    ends_with_any(path, PROGRAMS " .tsx .jsx .vue .prisma .css"))
 			return true;
 	}
 	return false;

@@ -286,14 +286,16 @@ static void keep_sqlite(struct recipe *r)
 	}
 }
 
-/* Whether the hit's line writes the file that it names, or gives it a name under which others do. */
+/*
+ * Whether the hit's line writes the file that it names, or gives it a name under which others do.
+ * lowdb's JSONFile does not count: it renames a new file over the link.
+ */
 static bool is_written(const struct recipe *r, const struct dom *hit)
 {
 	const char *line = dom_text(hit, "line", ""),
 		   *name = recipe_find(r, line, "(\\w{1,50}) *=");
-	return recipe_find(
-		       r, line,
-		       "(writeFile|put_contents|JSONFile|new FileSync|open\\(.*, *['\"][wa])") ||
+	return recipe_find(r, line,
+			   "(writeFile|put_contents|new FileSync|open\\(.*, *['\"][wa])") ||
 	       (name &&
 		recipe_find(
 			r, recipe_read(r, dom_text(hit, "file", "")),

@@ -108,12 +108,15 @@ static const char *newest_for(const struct recipe *r)
 {
 	const char *lists = arena_printf(r->arena, "%s%s%s", recipe_read(r, "uv.lock"),
 					 recipe_read(r, "poetry.lock"), requirements_of(r));
-	for (size_t old = 0; old < ARRAY_LEN(old_pythons); old++)
-		for (size_t i = 0; i < ARRAY_LEN(bound_packages); i++) {
-			const char *release = release_of(r, lists, bound_packages[i].name);
-			if (release && strverscmp(release, bound_packages[i].outgrows[old]) < 0)
-				return old_pythons[old];
-		}
+	size_t oldest = ARRAY_LEN(old_pythons);
+	for (size_t i = 0; i < ARRAY_LEN(bound_packages); i++) {
+		const char *release = release_of(r, lists, bound_packages[i].name);
+		while (release && oldest > 0 &&
+		       strverscmp(release, bound_packages[i].outgrows[oldest - 1]) < 0)
+			oldest--;
+	}
+	if (oldest < ARRAY_LEN(old_pythons))
+		return old_pythons[oldest];
 	/* Any release that is held back may lack wheels for a later Python. */
 	return recipe_has(r, "Pipfile.lock") || strstr(lists, "\n[[package]]") ||
 			       recipe_find(r, lists, "^[^#;]*(==|~=|<) *\\d")
@@ -343,10 +346,10 @@ struct recipe_swap recipe_python_swap(struct recipe *r, const struct recipe_imag
 /* The developer has made Flask-SQLAlchemy's tables by hand. A server's migrations run before each release. */
 static const char *tables_of_flask(const struct recipe *r, const char *start)
 {
-	const char *target =
-		recipe_find(r, start, "gunicorn.* ['\"]?([\\w.]+:\\w+(?:\\(\\))?)['\"]?( |$)");
-	if (!target || recipe_find(r, start, "(runpy|flask )") || recipe_has_release(r) ||
-	    !recipe_first_hit(r, "SQLAlchemy(", "(= *SQLAlchemy\\()"))
+	const char *target = recipe_find(
+		r, start, "gunicorn.* ['\"]?([\\w.]+:[a-zA-Z_]\\w*(?:\\(\\))?)['\"]?( |$)");
+	if (!target || recipe_find(r, start, "(runpy|flask |cd |--chdir|--pythonpath)") ||
+	    recipe_has_release(r) || !recipe_first_hit(r, "SQLAlchemy(", "(= *SQLAlchemy\\()"))
 		return "";
 	if (!recipe_file_ending(r->request, "/alembic.ini"))
 		return arena_printf(

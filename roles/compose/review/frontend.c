@@ -5,7 +5,6 @@
  * API whatever it has no file for, so the two share one domain. Other pages call the API at api.DOMAIN.
  */
 #include "net/dom_json.h"
-#include "roles/compose/load/variables.h"
 #include "roles/compose/review/review_int.h"
 
 #define API_WORDS     "api backend server socket base"
@@ -242,47 +241,8 @@ static void offer_frontend(const struct review *r, struct dom *finding, const ch
 	review_edit(remedy, "--domain", "%s=api.%s:%s", api->key, host, port);
 }
 
-/* An example names the developer's API, on whatever port that had. A static site's recipe removes such a host. */
-static void check_addresses(const struct review *r, const struct dom *service)
-{
-	const struct dom *api = find_api(r, service);
-	const bool serves_api = !api && !review_serves_files(r, service);
-	const char *host = review_first_host(r);
-	if (!review_has_recipe(service) ||
-	    strstr(review_image_of(r, service).dockerfile.p, "reverse_proxy"))
-		return;
-	dom_each(dom_at(service, "build.args"), argument) {
-		const char *value = dom_text(argument, "", ""), *name = argument->key;
-		if (!review_names_api(name) || !review_text_mentions(value, REVIEW_LOCAL) ||
-		    (argument->marks & COMPOSE_OF_STORED) || !strstr(value, "://") ||
-		    strpbrk(value, "$@"))
-			continue;
-		struct dom *finding = review_find(
-			r, NULL, "%s sends the browsers of visitors to localhost", name);
-		dom_put_text(finding, "otherwise",
-			     arena_printf(r->arena,
-					  "export the address of the API, and run `%s env set %s`",
-					  r->command, name));
-		if (!host ||
-		    !(serves_api || (api && strstr(r->domains, arena_printf(r->arena, "%s=api.%s",
-									    api->key, host)))))
-			continue;
-		const char *url = arena_printf(r->arena, "%s://%s%s%s",
-					       cstr_starts(value, "ws") ? "wss" : "https",
-					       api ? "api." : "", host, path_in(r, value));
-		struct dom *remedy =
-			review_remedy(finding, "set %s of %s to %s", name, service->key, url);
-		review_edit(remedy, "--set", "%s.build.args.%s=%s", service->key, name,
-			    dom_json_text(r->arena, dom_from(remedy, DOM_TEXT, url)));
-		if (dom_find(dom_find(service, "environment"), name))
-			review_set_variable(remedy, service->key, name, url);
-	}
-}
-
 void review_frontend(const struct review *r)
 {
-	dom_each(review_services_of(r), service)
-		check_addresses(r, service);
 	const struct dom *api = find_api(r, NULL);
 	if (!api)
 		return;

@@ -273,7 +273,13 @@ static void check_links(const struct review *r, const struct dom *service, const
 		struct dom *finding =
 			review_find(r, service, "%s of %s has %.*s in its %s", name, service->key,
 				    (int)(link.end - link.start), link.start, section);
-		dom_put_text(finding, "otherwise", "give it an address that visitors reach");
+		dom_put_text(finding, "otherwise",
+			     review_has_recipe(service)
+				     ? arena_printf(r->arena,
+						    "export an address that visitors reach, and "
+						    "run `%s env set %s`",
+						    r->command, name)
+				     : "give it an address that visitors reach");
 		if (!address)
 			continue;
 		const char *changed = arena_printf(r->arena, "%.*s%s%s", (int)(link.start - value),

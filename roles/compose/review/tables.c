@@ -75,7 +75,8 @@ static struct review_schema read_schema(const struct review *r, const struct dom
 		.tables = count_tables(script),
 		.name = name,
 		.owner = name_after(r, script, " OWNER TO "),
-		.creates = creation && !strcasestr(script, "DROP DATABASE IF") &&
+		/* PostgreSQL cannot drop the database in which the script begins. */
+		.creates = creation && !(is_mysql && strcasestr(script, "DROP DATABASE IF")) &&
 			   !review_text_mentions(
 				   arena_str(r->arena, str_n(creation, strcspn(creation, ";"))),
 				   "exists"),

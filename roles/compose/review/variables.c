@@ -245,11 +245,16 @@ static const char *template_of(const struct review *r, const char *path)
 	const bool is_inner =
 		is_dot_env(c, path) &&
 		(r->is_dockerfile || (review_has_recipe(web) && !review_env_template(r, path)));
-	const char *inner = compose_path(c, dom_text(web, "build.context", c->cwd), ".env");
-	if (is_inner && review_env_template(r, inner))
-		return review_env_template(r, inner);
-	if (is_inner && !cstr_eq(inner, path) && review_read(r, inner))
-		return inner;
+	const char *const directories[] = { dom_find(web, "build") ? review_image_of(r, web).code
+								   : c->cwd,
+					    dom_text(web, "build.context", c->cwd) };
+	for (size_t i = 0; is_inner && i < ARRAY_LEN(directories); i++) {
+		const char *inner = compose_path(c, directories[i], ".env");
+		if (review_env_template(r, inner))
+			return review_env_template(r, inner);
+		if (!cstr_eq(inner, path) && review_read(r, inner))
+			return inner;
+	}
 	return review_env_template(r, path) || !is_dot_env(c, path)
 		       ? review_env_template(r, path)
 		       : review_env_template(r, compose_path(c, c->cwd, ".env"));

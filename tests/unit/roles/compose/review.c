@@ -178,7 +178,7 @@ static const struct { struct repository repository; const char *has[3], *lacks; 
 	{ { "db: {image: postgres, restart: always, volumes: [/var/lib/postgresql]}", { NULL }, .note = "[]" }, { NULL }, "image" },
 	/* the code spells out its login on localhost */
 	{ { NULL, { "Dockerfile", CODE, "index.php", "<?php\n// new PDO('mysql:host=far;dbname=old', 'old', 'old');\nnew PDO('mysql:host=localhost;dbname=shop', 'root', '');" }, .note = "index.php connects to a database on localhost" },
-	  { "RUN find /a -name '*.php'", "MYSQL_ALLOW_EMPTY_PASSWORD", "shop" }, "old" },
+	  { "RUN find /a -type f -name '*.php'", "MYSQL_ALLOW_EMPTY_PASSWORD", "shop" }, "old" },
 	{ { NULL, { "Dockerfile", CODE, "index.php", "<?php\ndefine('DB_HOST', '127.0.0.1');\ndefine('DB_USER', 'ann');\ndefine('DB_PASS', 'a-b');\ndefine('DB_NAME', 'shop');" }, .note = "on localhost" },
 	  { "MYSQL_USER\\\":\\\"ann", "MYSQL_PASSWORD\\\":\\\"a-b", "\"generate\":[\"DB_SERVICE_PASSWORD\"]" }, NULL },
 	{ { NULL, { "Dockerfile", CODE, "requirements.txt", "psycopg2", "a.py", "URL = 'postgresql://ann:a1@localhost:5432/shop'" }, .note = "on localhost" },
@@ -287,7 +287,7 @@ static const struct { struct repository repository; const char *has[3], *lacks; 
 	  { "\"web.environment.CLIENT_ID\":\"null", "\"generate\":[\"USER_TOKEN_SECRET\"]" }, "OLD_URL" },
 	/* pages and their API name each other as localhost */
 	{ { PAGES_AND_API(""), { "a/Dockerfile", CODE, "b/Dockerfile", "FROM a\nUSER b\nCOPY . .\nRUN c", "a/a.py", "origins = ['http://localhost:5173']", "b/a.jsx", "get('http://localhost:81/a')" }, .note = "front lacks the address of api" },
-	  { "USER 0\\\\nRUN find . ", ":(81)([^0-9]|$$),\\\\\\\\1s://api.a.test", ":(5173)([^0-9]|$$),\\\\\\\\1s://a.test" }, NULL },
+	  { "USER 0\\\\nRUN find . -type f ", ":(81)([^0-9]|$$),\\\\\\\\1s://api.a.test", ":(5173)([^0-9]|$$),\\\\\\\\1s://a.test" }, NULL },
 	{ { PAGES_AND_API(", environment: [CORS_ORIGINS=https://a.test]"), { "a/Dockerfile", CODE, "b/Dockerfile", CODE, "a/a.py", "cors_origins = ['http://localhost:5173']", "b/a.js", "// http://localhost:81", "b/vite.config.js", "'http://localhost:81'" }, .note = "the domain names no" },
 	  { NULL }, "sed" },
 	{ { PAGES_AND_API(""), { "a/Dockerfile", CODE, "b/Dockerfile", BUILDS, "b/package.json", "{}", "b/a.js", "get(process.env.VITE_API )", "b/.env.example", "VITE_API=http://old.test/v1" }, .note = "their build lacks: VITE_API" }, { "\"front.build.args.VITE_API\":\"\\\"https://api.a.test/v1", "FROM a\\\\nARG VITE_API\\\\n" }, NULL },
