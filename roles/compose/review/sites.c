@@ -86,6 +86,17 @@ static void add_domain(const struct review *r, struct dom *remedy, const struct 
 	review_edit(remedy, "--domain", "%s=%s:%s", service->key, host, port ? port : "80");
 }
 
+/* An official image without pages, or a build that only adds files to one. */
+static bool is_plain_database(const struct review *r, const struct dom *service)
+{
+	const struct review_image image = review_image_of(r, service);
+	struct str base =
+		image.builder ? image.program.base : str_of(dom_text(service, "image", ""));
+	return image.program.command.len + image.program.entrypoint.len == 0 &&
+	       review_is_one_of(arena_str(r->arena, str_cut(&base, ':')),
+				REVIEW_SQL_STORES " mongo redis valkey memcached");
+}
+
 /* --domain HOST is enough only if the project has a single port. */
 static void check_domain(const struct review *r)
 {
@@ -103,9 +114,7 @@ static void check_domain(const struct review *r)
 	}
 	bool has_only_stores = true;
 	dom_each(review_services_of(r), service)
-		has_only_stores &= review_is_store(service) &&
-				   !review_runs_one_of(service, "minio rabbitmq") &&
-				   !strchr(dom_text(service, "image", ""), '/');
+		has_only_stores &= is_plain_database(r, service);
 	if (has_only_stores)
 		dom_put_bool(
 			review_find(

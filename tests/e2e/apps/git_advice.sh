@@ -73,6 +73,14 @@ END
 	dcos compose down
 }
 
+test_a_built_database_is_no_site() {
+	project rows <<<'services: {db: {build: ., ports: ["5432:5432"]}}'
+	connect --domain rows.example.com
+	echo 'FROM postgres:17' >Dockerfile
+	commit
+	refused 'has only databases' push -o dry-run dcos main
+}
+
 test_a_file_with_only_a_database_gets_the_application() {
 	project ledger <<<'services: {db: {image: "postgres:17", ports: ["5432:5432"]}}'
 	connect --domain web=ledger.example.com
