@@ -10,8 +10,9 @@
 #include "roles/master/mesos/maintenance.h"
 #include "roles/master/volume_index/volume_index.h"
 
-#define RESUMED_VERSIONS_MAX 20  /* each is read in this turn */
-#define RESUMED_REMOVAL_US   DAY /* since an undo of data has removed the app */
+#define RESUMED_VERSIONS_MAX 20        /* each is read in this turn */
+#define RESUMED_REMOVAL_US   DAY       /* since an undo of data has removed the app */
+#define FIRST_REPORTS_US     (5 * SEC) /* for running agents to find a new leader */
 
 /* One app's layers on one agent. */
 struct layer_range {
@@ -224,6 +225,13 @@ void kept_files_find_agents(const struct app *app, const struct spec *s, struct 
 		    is_fit(app, row->key, r))
 			(void)map_put_c(out, row->key, out);
 	}
+}
+
+bool kept_files_may_be_unreported(const struct app *app, const struct spec *s)
+{
+	const int64_t elected_us = app->ma->master->elected_unix_us;
+	return s->keeps_files && s->unix_us < elected_us &&
+	       loop_unix_us(app->ma->loop) - elected_us < FIRST_REPORTS_US;
 }
 
 const char *kept_files_feeder(const struct app *app, const struct spec *s)

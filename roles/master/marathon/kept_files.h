@@ -14,6 +14,8 @@
 bool kept_files_need_stop(const struct app *app);
 /* Adds to the set the ids of the agents that have files for the next instance of `s`. */
 void kept_files_find_agents(const struct app *app, const struct spec *s, struct map *out);
+/* Whether the leader is so new that the agent with those files may not have reported yet. */
+bool kept_files_may_be_unreported(const struct app *app, const struct spec *s);
 /* The agent whose files a new volume of `s` is to take over, so that it starts nowhere else; or NULL. */
 const char *kept_files_feeder(const struct app *app, const struct spec *s);
 /* For a rollback: `s` continues the last generation with its definition, and so gets those files back. */

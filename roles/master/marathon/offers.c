@@ -353,9 +353,10 @@ static bool place_near_files(struct launch *l, struct spot *spots, const struct 
 	struct map agents = { .borrows = true };
 	bool is_placed = false;
 	kept_files_find_agents(app, k->spec, &agents);
+	const bool is_unreported = map_count(&agents) == 0 && kept_files_may_be_unreported(app, k->spec);
 	for (size_t i = 0; !is_placed && map_count(&agents) > 0 && i < l->offer_count; i++)
 		is_placed = map_remove_c(&agents, spots[i].agent_id) && try_spot(l, &spots[i], i, k);
-	const bool lacks_offer = !is_placed && map_count(&agents) > 0;
+	const bool lacks_offer = is_unreported || (!is_placed && map_count(&agents) > 0);
 	map_fini(&agents);
 	if (lacks_offer && app->files_awaited_us == 0)
 		app->files_awaited_us = now_us;
