@@ -123,6 +123,24 @@ test_files_outlast_a_reboot() {
 	dcos compose down -v
 }
 
+has_tasks() { dcos marathon task list --json | jq -e --argjson n "$1" 'length == $n and all(.state == "TASK_RUNNING")'; }
+
+test_files_outlast_a_reboot_of_all_servers() {
+	local i
+	project everywhere <<<"{services: {web: {$(box), scale: 2}}}"
+	V=1 up
+	for i in 1 2; do inside --index $i web sh -c 'echo picture >/app/upload'; done
+	for _ in 1 2 3; do # the first agent to register must not get both
+		dcos-node status --json --state-dir "$WORK/state" | jq '.processes[] | select(.role == "agent").pid' | xargs kill -USR2
+		eventually 60 has_tasks 0
+		stop_cluster
+		start_cluster --agents 2 --public-agents 0 >/dev/null
+		eventually 60 has_tasks 2
+		for i in 1 2; do eventually 10 inside --index $i web cat /app/upload; done
+	done
+	dcos compose down
+}
+
 test_a_database_is_a_loss_and_either_printed_command_ends_that() {
 	project diary <<<"services: {web: {$(box)}, beat: {$(box)}}"
 	V=1 up
