@@ -320,12 +320,12 @@ static const struct { struct repository repository; const char *has[3], *lacks; 
 	/* a Dockerfile is built where it finds what it copies */
 	{ { "api: {image: x/a}", { "src/api/Dockerfile", "FROM a\nCOPY [\"api/a.csproj\", \"api/\"]\nCOPY . .\nCMD b", "src/api/a.csproj", "a" }, .note = "no image has the code" },
 	  { "\"api.build\":\"src\"", "\"api.build.dockerfile\":\"api/Dockerfile\"" }, NULL },
-	{ { POSTGRES(""), { "api/Dockerfile", "FROM a\nCOPY pnpm-*.yaml api/package.json ./\nCMD b", "api/package.json", STARTS(""), "pnpm-lock.yaml", "a" }, .note = "no image has the code" },
+	{ { POSTGRES(""), { "api/Dockerfile", "FROM a\nCOPY pnpm-*.yaml api/package.json ./\nCMD b", "api/package.json", (STARTS("")), "pnpm-lock.yaml", "a" }, .note = "no image has the code" },
 	  { "\\\"context\\\":\\\".\\\"", "\\\"dockerfile\\\":\\\"api/Dockerfile" }, NULL },
-	{ { SERVED(""), { "Dockerfile", CODE "\nWORKDIR /a/apps/shop", "package.json", "{}", "apps/shop/package.json", "\"pg\"", "apps/shop/a.js", "process.env.DB_URL" }, .note = "suggests" }, { "postgres:17" }, NULL },
+	{ { SERVED(""), { "Dockerfile", (CODE "\nWORKDIR /a/apps/shop"), "package.json", "{}", "apps/shop/package.json", "\"pg\"", "apps/shop/a.js", "process.env.DB_URL" }, .note = "suggests" }, { "postgres:17" }, NULL },
 	{ { SERVED(", environment: [DB_HOST=far.internal]"), { "Dockerfile", CODE, "package.json", "{\"scripts\": {\"migration:run\": \"typeorm a\"}}" }, .note = "nothing migrates" }, { "npm run migration:run && exit" }, NULL },
 	{ { SERVED(", command: rails s"), { "Dockerfile", CODE, "db/schema.rb", "a" }, .note = "nothing migrates" }, { "db:create db:migrate); do sleep 2; done; exec rails s" }, NULL },
-	{ { SERVED(", command: rails s"), { "Dockerfile", CODE "\nENTRYPOINT /a/bin/entry", "db/schema.rb", "a", "bin/entry", "#!/bin/bash -e\nrails db:prepare" }, .note = "[]" }, { NULL }, "migrate" },
+	{ { SERVED(", command: rails s"), { "Dockerfile", (CODE "\nENTRYPOINT /a/bin/entry"), "db/schema.rb", "a", "bin/entry", "#!/bin/bash -e\nrails db:prepare" }, .note = "[]" }, { NULL }, "migrate" },
 	/* PHP in a directory, which is mounted or copied */
 	{ { SERVED(", volumes: ['./src:/var/www/html'], depends_on: [db]") ", db: {image: mysql, environment: [MYSQL_ROOT_PASSWORD=a, MYSQL_DATABASE=b]}", { "Dockerfile", "FROM php:8-apache", "src/index.php", "<?php", "a.sql", "CREATE TABLE a" }, .note = "nothing creates the tables" },
 	  { "./a.sql:/docker-entrypoint-initdb.d" }, "/var/www" },
