@@ -8,7 +8,7 @@ VERSION = 0.7.0
 # Debian packages: to build, to test, to analyse (make lint, san, fuzz-*). GCC 16 and Node.js 26 are the machine's own.
 PACKAGES_build += binutils libc6-dev clang bpftool libbpf-dev linux-libc-dev protobuf-compiler python3-protobuf \
 	python3 perl patch bzip2 xz-utils
-PACKAGES_quick += busybox-static curl jq iproute2 bind9-dnsutils procps util-linux openssl nftables ca-certificates netbase
+PACKAGES_quick += busybox-static curl jq iproute2 bind9-dnsutils procps util-linux openssl nftables ca-certificates netbase e2fsprogs
 PACKAGES_test += $(PACKAGES_quick) chromium zsh fish \
 	default-jre-headless libzookeeper-java libslf4j-java zookeeper-bin python3-kazoo \
 	docker-registry skopeo iptables tcpdump containernetworking-plugins python3-pyftpdlib docker.io runc crun \
