@@ -3,7 +3,7 @@
  * The leader's part in keeping the files of services' containers; roles/agent/kept_layers.h has the
  * agent's. Agents report their layers. From those reports follow where an instance prefers to start,
  * whether its predecessor must stop first, and which layers go to the trash. Nothing here is stored,
- * and no instance waits for an agent that does not answer.
+ * and no instance waits more than two seconds for an agent that does not answer.
  */
 #pragma once
 
