@@ -79,6 +79,21 @@ step_password() {
 	pager_is_silent
 }
 
+step_package_password() {
+	reaches() { dcos task exec reports/db psql "$1" -wc 'SELECT 1' </dev/null; } # URL
+	local old
+	dcos package install postgresql --app-id /reports/db --yes --wait
+	old=$(dcos security secrets get reports/db-url)
+	eventually 20 reaches "$old"
+	dcos package password postgresql --app-id /reports/db
+	eventually 20 reaches "$(dcos security secrets get reports/db-url)"
+	refused 'authentication failed' reaches "$old"
+	dcos package uninstall postgresql --app-id /reports/db --yes --wait
+	all_is_well
+	no_request_failed
+	pager_is_silent
+}
+
 # tests/twin/leave.sh runs such a directory under Docker.
 step_leave() {
 	dcos compose leave ../left

@@ -16,7 +16,7 @@
 unset DCOS_SAFEGUARDS
 
 routine=(release bad_releases drain crowd edge upgrade full_disks no_pulls power retire mistake tenant)
-steps="install reboot grow small_things password leave albums push ${routine[*]} database_dies calm all_lost"
+steps="install reboot grow small_things password package_password leave albums push ${routine[*]} database_dies calm all_lost"
 case ${STEP:-} in
 '') ;;
 install) steps=install ;;
