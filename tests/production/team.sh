@@ -61,9 +61,17 @@ apps_are_whole() {
 		.deployments == [] and .tasksRunning == $wanted and ((.healthChecks | length) == 0 or .tasksHealthy == $wanted))'
 }
 
+# The shop's nightly job may have been due while no master ran. The team then types the remedy.
+status_is_clean() {
+	dcos status >"$WORK/status" && return
+	cat "$WORK/status"
+	! grep -q 'shop.report  *job-missed' "$WORK/status" || dcos job run shop.report
+	return 1
+}
+
 all_is_well() {
 	eventually 30 apps_are_whole
-	eventually 30 dcos status
+	eventually 30 status_is_clean
 }
 
 database_is_sound() { # NAME: of the user and the database
