@@ -5,6 +5,8 @@
 #include <fnmatch.h>
 #include <stdio.h>
 
+#include "roles/mesos/task.h"
+
 void cli_tasks_fini(struct tasks *t)
 {
 	answer_fini(&t->state);
@@ -175,9 +177,25 @@ int cli_tasks_load(struct cli *c, const char *filter, struct tasks *t, struct er
 	return load(c, filter, c->flags.all || !c->flags.completed, c->flags.all || c->flags.completed, t, e);
 }
 
+static bool has_ended(const struct task_ref *row)
+{
+	for (int s = _mesos_v1_TaskState_MIN; s <= _mesos_v1_TaskState_MAX; s++)
+		if (task_state_terminal((mesos_v1_TaskState)s) &&
+		    cstr_eq(task_state_name((mesos_v1_TaskState)s), json_str(row->task, "state", "")))
+			return true;
+	return false;
+}
+
+/* Mesos lists an ended task among the others until its last update is acknowledged. */
 int cli_tasks_load_running(struct cli *c, const char *filter, struct tasks *t, struct err *e)
 {
-	return load(c, filter, true, false, t, e);
+	const int rc = load(c, filter, true, false, t, e);
+	size_t kept = 0;
+	for (size_t i = 0; i < t->count; i++)
+		if (!has_ended(&t->rows[i]))
+			t->rows[kept++] = t->rows[i];
+	t->count = kept;
+	return rc;
 }
 
 int cli_tasks_load_all(struct cli *c, const char *filter, struct tasks *t, struct err *e)
