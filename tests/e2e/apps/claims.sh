@@ -139,24 +139,32 @@ test_no_service_starts_on_a_half_restored_project() {
 	eventually 10 serves '. first old'
 }
 
-# Each service ignores its stop signal, so `down` takes two rounds of three seconds.
+# The database ignores its stop signal, so `down` lasts until the test lets it end.
 test_a_release_waits_for_a_down_and_keeps_its_new_volume() {
 	export P=slow
 	project slow <<END
 services:
-  db: {image: $BOX, stop_grace_period: 3s, volumes: [data:/data]}
-  web: {image: $BOX, stop_grace_period: 3s, depends_on: [db]}
+  db:
+    image: $BOX
+    command: sh -c 'until [ -e /data/may-end ]; do sleep 0.1; done'
+    stop_grace_period: 2m
+    volumes: [data:/data]
+  web: {image: $BOX, init: true, depends_on: [db]}
 volumes: {data: }
 END
 	up
 	inside db sh -c 'echo old >/data/rows'
+	old=$(files_of /slow/data)
 	dcos compose down -v &
+	down=$!
 	is_going() { not dcos marathon app show /slow/web; }
 	eventually 10 is_going
 	is_running halts
-	up
+	up &
+	eventually 30 said 'waiting for a removal of services of /slow'
+	touch "$old/may-end"
 	wait $!
-	said 'waiting for a removal of services of /slow'
+	wait $down
 	inside db test ! -e /data/rows
 	dcos compose down -v -t 0
 }
