@@ -94,7 +94,7 @@ static const char *root_of(const struct recipe *r)
 		if (recipe_has(r, arena_printf(r->arena, "%sindex.php", root)))
 			return root;
 	}
-	return recipe_has(r, "index.html") ? "" : NULL;
+	return recipe_first_of(r, "index.html " OTHER_FRONT_PAGES) ? "" : NULL;
 }
 
 /* Code that was written in a folder of XAMPP or the like links to that. Returns its path, or NULL. */
@@ -131,6 +131,8 @@ int recipe_php(struct recipe *r, struct err *e)
 			"Wayfinder needs PHP and Node in one step of the build, which no recipe "
 			"has; add a Dockerfile");
 	dom_put_text(facts, "root", root);
+	if (!root[0] && !recipe_has(r, "index.html"))
+		dom_put_text(facts, "front", recipe_first_of(r, OTHER_FRONT_PAGES));
 	const bool has_sqlite = strstr(recipe_read(r, ".env.example"), "\nDB_CONNECTION=sqlite");
 	/* Each Symfony project commits an .env with APP_ENV=dev, whose bundles are not installed. */
 	const char *apache = is_symfony ? "[\"env\", \"APP_ENV=prod\", \"apache2-foreground\"]"

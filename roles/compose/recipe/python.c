@@ -354,8 +354,8 @@ static const char *tables_of_flask(const struct recipe *r, const char *start)
 	if (!recipe_file_ending(r->request, "/alembic.ini"))
 		return arena_printf(
 			r->arena,
-			"python -c \"import flask.cli; app = "
-			"flask.cli.ScriptInfo('%s').load_app(); app.app_context().push(); "
+			"python -c \"import gunicorn.util; app = "
+			"gunicorn.util.import_app('%s'); app.app_context().push(); "
 			"db = app.extensions['sqlalchemy']; getattr(db, 'db', db).create_all()\" "
 			"&& ",
 			target);
@@ -365,6 +365,19 @@ static const char *tables_of_flask(const struct recipe *r, const char *start)
 			       !recipe_file_ending(r->request, ".db")
 		       ? arena_printf(r->arena, "FLASK_APP='%s' flask db upgrade && ", target)
 		       : "";
+}
+
+/* A pinned Flask allows later releases of its own parts, with which it cannot be imported. */
+static const char *limits_of_flask(const struct recipe *r)
+{
+	const char *flask = release_of(r, requirements_of(r), "flask");
+	if (!flask || strverscmp(flask, "2.2.4") >= 0 || recipe_python_requires(r, "werkzeug"))
+		return "";
+	return flask[0] < '2' && !recipe_python_requires(r, "jinja2") &&
+			       !recipe_python_requires(r, "itsdangerous") &&
+			       !recipe_python_requires(r, "markupsafe")
+		       ? " 'werkzeug<2' 'jinja2<3' 'itsdangerous<2' 'markupsafe<2.1'"
+		       : " 'werkzeug<3'";
 }
 
 int recipe_python(struct recipe *r, struct err *e)
@@ -392,6 +405,8 @@ int recipe_python(struct recipe *r, struct err *e)
 			     ? "tr -cd '\\n -~' <requirements.txt | grep -vE '^(" WINDOWS_PACKAGES
 			       ")==' >/tmp/packages && pip install -r /tmp/packages"
 			     : installer->install);
+	dom_put_text(facts, "limits",
+		     cstr_eq(installer->file, "requirements.txt") ? limits_of_flask(r) : "");
 	const char *django = recipe_django_start(r) ? recipe_django_directory(r->request) : NULL;
 	const char *imports = django ? NULL : import_path_of(r, module_of(r));
 	dom_put_text(facts, "libraries",

@@ -22,6 +22,16 @@ bool recipe_has(const struct recipe *r, const char *path)
 	return rc == 0 || rc == E_TOOBIG;
 }
 
+const char *recipe_first_of(const struct recipe *r, const char *paths)
+{
+	for (struct str rest = str_of(paths); rest.p;) {
+		const char *path = arena_str(r->arena, str_cut(&rest, ' '));
+		if (recipe_has(r, path))
+			return path;
+	}
+	return NULL;
+}
+
 /* `pip freeze` in PowerShell writes UTF-16, so all but ASCII is left out. */
 const char *recipe_read(const struct recipe *r, const char *path)
 {

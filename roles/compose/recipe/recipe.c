@@ -115,17 +115,6 @@ const char *recipe_indented(struct arena *a, const char *recipe)
 
 /* ---- the kinds ---- */
 
-/* The first of these space-separated files that the repository has, or NULL. */
-static const char *first_of(const struct recipe *r, const char *paths)
-{
-	for (struct str rest = str_of(paths); rest.p;) {
-		const char *path = arena_str(r->arena, str_cut(&rest, ' '));
-		if (recipe_has(r, path))
-			return path;
-	}
-	return NULL;
-}
-
 static int add_plain_site(struct recipe *r, const char *page, struct err *e)
 {
 	struct dom *facts = dom_new(r->arena, DOM_MAP);
@@ -145,10 +134,10 @@ static int add_plain_site(struct recipe *r, const char *page, struct err *e)
 const char *recipe_find_program(struct arena *a, const struct recipe_request *request)
 {
 	const struct recipe r = { .request = request, .arena = a };
-	const char *file =
-		first_of(&r, "api/package.json backend/package.json server/package.json "
-			     "backend/requirements.txt backend/pom.xml backend/go.mod "
-			     "Backend/package.json Server/package.json Backend/requirements.txt");
+	const char *file = recipe_first_of(
+		&r, "api/package.json backend/package.json server/package.json "
+		    "backend/requirements.txt backend/pom.xml backend/go.mod "
+		    "Backend/package.json Server/package.json Backend/requirements.txt");
 	file = file ? file : recipe_find_function(&r);
 	return file ? file
 		    : dom_text(
@@ -160,27 +149,28 @@ const char *recipe_find_program(struct arena *a, const struct recipe_request *re
 /* A site would publish a program's source, so only a repository without any program is one. */
 static int choose(struct recipe *r, struct err *e)
 {
-	const char *page = first_of(r, "index.html public/index.html docs/index.html "
-				       "dist/index.html www/index.html site/index.html home.html "
-				       "homepage.html main.html Index.html");
-	const bool has_python = first_of(r, "requirements.txt pyproject.toml Pipfile manage.py "
-					    "app.py main.py server.py wsgi.py");
+	const char *page = recipe_first_of(
+		r, "index.html public/index.html docs/index.html "
+		   "dist/index.html www/index.html site/index.html " OTHER_FRONT_PAGES);
+	const bool has_python =
+		recipe_first_of(r, "requirements.txt pyproject.toml Pipfile manage.py "
+				   "app.py main.py server.py wsgi.py");
 	const bool runs_python = has_python && recipe_python_serves(r);
 	/* Beside a Python server that lists its packages, npm's scripts are often only tools. */
 	const bool has_only_tools = runs_python && recipe_node_is_launcher(r) &&
-				    first_of(r, "requirements.txt pyproject.toml Pipfile");
+				    recipe_first_of(r, "requirements.txt pyproject.toml Pipfile");
 	const bool runs_node =
 		r->web ? recipe_find(r, r->web, "^(node|npm|npx|yarn|pnpm|bun)( |$)") != NULL
 		       : recipe_node_starts(r) && !has_only_tools;
 	const bool has_php =
 		recipe_has(r, "composer.json") ||
-		(cstr_eq(page, "index.html") && !has_python &&
+		(page && !strchr(page, '/') && !has_python &&
 		 !json_at(r->package, "scripts.build") && recipe_file_ending(r->request, ".php") &&
 		 !recipe_find_program(r->arena, r->request));
-	if (first_of(r, "index.php public/index.php") || (has_php && !runs_node))
+	if (recipe_first_of(r, "index.php public/index.php") || (has_php && !runs_node))
 		return recipe_php(r, e);
-	if (first_of(r,
-		     "Gemfile pom.xml build.gradle build.gradle.kts go.mod Cargo.toml mix.exs") &&
+	if (recipe_first_of(
+		    r, "Gemfile pom.xml build.gradle build.gradle.kts go.mod Cargo.toml mix.exs") &&
 	    !runs_node && !runs_python)
 		return err_set(e, E_NOTFOUND, "there is no recipe for this language");
 	if (has_python && !(r->package && runs_node) &&

@@ -14,7 +14,8 @@
 /* In such a line of code, localhost is no database. */
 #define RECIPE_OTHER_ADDRESS "http|listen|run[(]|[rR]edis|REDIS|[sS]mtp|SMTP|[mM]ail|MAIL"
 
-#define GUNICORN "gunicorn --bind 0.0.0.0:$PORT --threads 4"
+#define OTHER_FRONT_PAGES "home.html homepage.html main.html Index.html"
+#define GUNICORN          "gunicorn --bind 0.0.0.0:$PORT --threads 4"
 
 struct recipe {
 	const struct recipe_request *request;
@@ -40,6 +41,8 @@ const char *recipe_finish(struct recipe *r);
 
 /* reading.c; paths are from the top */
 bool recipe_has(const struct recipe *r, const char *path);
+/* The first of these space-separated files that the repository has, or NULL. */
+const char *recipe_first_of(const struct recipe *r, const char *paths);
 /* With a line break before the first line and after the last, and without CR. "" if it is missing. */
 const char *recipe_read(const struct recipe *r, const char *path);
 /* *out is NULL if the file is missing. */
