@@ -6,9 +6,6 @@
 #include "roles/compose/load/variables.h"
 #include "roles/compose/review/review_int.h"
 
-#define SERVERS                                                                                    \
-	"gunicorn uvicorn daphne hypercorn uwsgi waitress fastapi apache2 fpm supervisord "        \
-	"frankenphp puma rails"
 #define MIGRATES      "migrate migration:run db:prepare upgrade push"
 #define PLAIN_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./:=,"
 #define PATH_LETTERS  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./"
@@ -459,6 +456,23 @@ static bool creates_tables(const struct review *r, const struct recipe_request *
 	return false;
 }
 
+/* Whether a proxy serves Django's static files from a volume that nothing fills. */
+static bool lacks_static_files(const struct review *r, const struct dom *service)
+{
+	const struct recipe_request code = review_code_of(r, service);
+	bool is_shared = false;
+	dom_each(review_services_of(r), other) {
+		if (strstr(review_program_text(r, other), "collectstatic"))
+			return false;
+		dom_each(other != service ? dom_find(other, "volumes") : NULL, mount)
+			is_shared |=
+				cstr_eq(dom_text(mount, "type", ""), "volume") &&
+				strstr(dom_text(mount, "target", ""), "static") &&
+				review_has_mount(service, "source", dom_text(mount, "source", "?"));
+	}
+	return is_shared && recipe_search(r->arena, &code, "STATIC_ROOT", "^(STATIC_ROOT)")->first;
+}
+
 /* The command that migrates in an image which the repository's Dockerfile builds, or NULL. */
 static const char *migration_of(const struct review *r, const struct dom *service)
 {
@@ -528,14 +542,17 @@ void review_migrations(const struct review *r, const struct dom *service)
 	if (!command || !home || !start.script ||
 	    !review_text_mentions(
 		    arena_printf(r->arena, "%s %s", start.script, review_program_text(r, service)),
-		    SERVERS))
+		    REVIEW_SERVERS " rails"))
 		return;
 	struct dom *remedy = review_remedy(
 		review_find(r, NULL, "nothing migrates the database of %s", service->key),
 		"run this at each start of %s: %s", service->key, command);
+	const char *before = arena_printf(r->arena, "until (cd %s && %s%s); do sleep 2; done; ",
+					  home, runner_of(r, service), command);
+	if (lacks_static_files(r, service))
+		before = arena_printf(r->arena,
+				      "%s(cd %s && %spython manage.py collectstatic --noinput); ",
+				      before, home, runner_of(r, service));
 	dom_put_bool(remedy, "keepsProgram", true);
-	set_start(remedy, service, start.key,
-		  arena_printf(r->arena, "until (cd %s && %s%s); do sleep 2; done; ", home,
-			       runner_of(r, service), command),
-		  start.script);
+	set_start(remedy, service, start.key, before, start.script);
 }

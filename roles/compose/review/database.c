@@ -61,7 +61,7 @@ static const struct database_kind {
 	[MONGO]    = { "MongoDB", "mongo mongodb mongolab atlas", "mongo", "mongodb", "27017", "mongodb",
 		       "MONGO_INITDB_ROOT_USERNAME", "MONGO_INITDB_ROOT_PASSWORD", "MONGO_INITDB_DATABASE",
 		       "mongo:7", "/data/db", "healthcheck: {test: mongosh --quiet --eval 1" },
-	[REDIS]    = { "Redis", "redis", "redis valkey", "redis", "6379", NULL, "", "", "",
+	[REDIS]    = { "Redis", "redis redistogo rediscloud", "redis valkey", "redis", "6379", NULL, "", "", "",
 		       "redis:7", "/data", "healthcheck: {test: redis-cli ping" },
 };
 

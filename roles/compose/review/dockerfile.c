@@ -18,7 +18,7 @@ static const struct { const char *file, *text, *command; } migrations[] = {
 	{ "knexfile.js",            "migrations",      "npx knex migrate:latest" },
 	{ "migrations/alembic.ini", "",                "flask db upgrade" },
 	{ "alembic.ini",            "",                "alembic upgrade head" },
-	{ "composer.json",          "doctrine-migrations-bundle", "php bin/console doctrine:migrations:migrate -n --allow-no-migration --env=prod" },
+	{ "config/bundles.php",     "DoctrineMigrationsBundle", "php bin/console doctrine:migrations:migrate -n --allow-no-migration --env=prod" },
 };
 /* clang-format on */
 
@@ -90,17 +90,21 @@ static void check_step(const struct review *r, const struct dom *web,
 		    "--pre-start", "%s", step);
 }
 
-/* The port that fly.toml, the image's command, Spring's settings or the code name; or NULL. */
-static const char *declared_port(const struct review *r, const struct review_image *image)
+/* The port that fly.toml, the command, Spring's settings or the code name; or NULL. */
+static const char *declared_port(const struct review *r, const struct dom *service,
+				 const struct review_image *image)
 {
-	static const char *const marks[] = { "--port", "0.0.0.0:" };
-	const char *command = arena_str(r->arena, image->program.command);
+	static const char *const marks[] = { "--port", "0.0.0.0:", "\"-p\"", " -p " };
+	const char *command = review_has_command(service)
+				      ? review_program_text(r, service)
+				      : arena_str(r->arena, image->program.command);
 	const char *port = value_in(r, "fly.toml", "internal_port");
 	for (size_t i = 0; !port && i < ARRAY_LEN(marks); i++)
 		if (strstr(command, marks[i])) {
 			const char *at = strstr(command, marks[i]) + strlen(marks[i]);
 			at += strspn(at, "=\", ");
-			port = arena_str(r->arena, str_n(at, strspn(at, "0123456789")));
+			const struct str digits = str_n(at, strspn(at, "0123456789"));
+			port = digits.len > 0 ? arena_str(r->arena, digits) : NULL;
 		}
 	if (!port && dom_find(review_names_of(r, image->builder), "SPRING_DATASOURCE_URL")) {
 		port = value_in(r, "src/main/resources/application.properties", "server.port");
@@ -124,7 +128,7 @@ void review_port(const struct review *r, const struct dom *service)
 	    !dom_find(service, "expose") || dom_find(r->compose->variables, "PORT") ||
 	    exposed_read(image.dockerfile, dom_text(service, "build.target", NULL)).port != 0)
 		return;
-	const char *port = declared_port(r, &image), *name = service->key;
+	const char *port = declared_port(r, service, &image), *name = service->key;
 	if (cstr_eq(port, "80"))
 		return;
 	struct dom *finding = review_find(r, NULL, "the Dockerfile has no EXPOSE with a number");

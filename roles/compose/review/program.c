@@ -563,6 +563,8 @@ void review_note_names(struct dom *names, struct str match)
 /* clang-format off */
 static const struct { const char *file, *text, *names; } frameworks[] = {
 	{ "artisan",          "",                "APP_KEY APP_URL" },
+	{ "symfony.lock",     "",                "APP_SECRET" },
+	{ "symfony.lock",     "doctrine-bundle", "DATABASE_URL" },
 	{ "config/database.yml", "",             "DATABASE_URL SECRET_KEY_BASE" },
 	{ "package.json",     "\"next-auth\"",   "AUTH_SECRET NEXTAUTH_SECRET NEXTAUTH_URL" },
 	{ "package.json",     "/adapter-node\"", "ORIGIN" },

@@ -22,6 +22,9 @@
 #define REVIEW_SQL_STORES "postgres postgis pgvector mysql mariadb"
 #define REVIEW_STORES     REVIEW_SQL_STORES " mongo redis valkey memcached rabbitmq minio"
 
+#define REVIEW_SERVERS                                                                             \
+	"gunicorn uvicorn daphne hypercorn uwsgi waitress fastapi apache2 fpm supervisord "        \
+	"frankenphp puma"
 #define REVIEW_PROXIES "nginx caddy traefik haproxy httpd"
 #define REVIEW_FRONTS  REVIEW_PROXIES " proxy gateway frontend front client ui angular react vue"
 

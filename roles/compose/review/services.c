@@ -280,19 +280,30 @@ static void check_dot_env(const struct review *r, const struct dom *service)
 		    "%s.env_file=.env", service->key);
 }
 
-/* facts.c has the warning. Without a port, a service may be meant to end. */
+/* Any other service may be meant to end. */
+static bool is_server(const struct review *r, const struct dom *service)
+{
+	if (has_port(service) || review_is_store(service) ||
+	    (review_services_of(r)->count == 1 && review_port_variable(r, service)))
+		return true;
+	bool is_needed = false;
+	dom_each(review_services_of(r), other)
+		is_needed |= review_mentions(dom_find(dom_find(other, "depends_on"), service->key),
+					     "started");
+	return !review_is_step(service) &&
+	       (dom_find(service, "healthcheck") ||
+		(review_port_of(r, service) && !review_has_command(service)) ||
+		(is_needed &&
+		 review_text_mentions(review_program_text(r, service), REVIEW_SERVERS)));
+}
+
+/* facts.c has the warning. */
 static void check_restart(const struct review *r)
 {
 	struct dom *remedy = NULL;
 	dom_each(review_services_of(r), service) {
 		if (dom_find(service, "restart") || dom_at(service, "deploy.restart_policy") ||
-		    dom_at(service, "x-dcos.schedule") ||
-		    !(has_port(service) ||
-		      (dom_find(service, "healthcheck") && !review_is_step(service)) ||
-		      (review_port_of(r, service) && !review_has_command(service) &&
-		       !review_is_step(service)) ||
-		      (review_services_of(r)->count == 1 && review_port_variable(r, service)) ||
-		      review_is_store(service)))
+		    dom_at(service, "x-dcos.schedule") || !is_server(r, service))
 			continue;
 		if (!remedy) {
 			struct dom *finding = review_find(r, NULL, "nothing restarts a server");

@@ -201,7 +201,7 @@ static void supply_variable(struct review_supply *s, const char *name, const cha
 		cstr_eq(example, "null") || review_is_dead_setting(r, name, example) ||
 		(cstr_eq(name, "REDIS_PASSWORD") && !dom_find(r->compose->unset, name));
 	const bool is_count = example && is_amount(example) && !is_own_secret(r, name);
-	const bool is_gap = example && example[0] == '<';
+	const bool is_gap = example && (example[0] == '<' || strstr(example, "/path/to/"));
 	const bool is_blank = (is_gap || review_text_mentions(example, PLACEHOLDERS)) &&
 			      !review_is_one_of(name, SITE_URLS) &&
 			      !review_database_default(name) && !dom_find(r->compose->unset, name);
@@ -532,8 +532,12 @@ const char *review_first_host(const struct review *r)
  * The edge passes on only the project's domains, so Django's list may allow all. Others know no
  * wildcard, and a health check needs localhost. The value keeps its form: JSON, a pattern or commas.
  */
-static const char *site_value(const struct review *r, const char *name, const char *value)
+static const char *site_value(const struct review *r, const struct dom *service, const char *name)
 {
+	const char *value = value_of(service, name);
+	const bool is_pattern =
+		strpbrk(value, "^|") ||
+		review_read_in(r, review_code_of(r, service).top, "symfony.lock")[0];
 	const char *host = review_first_host(r);
 	const char *url = arena_printf(r->arena, "${DCOS_PREVIEW_URL:-https://%s}", host);
 	const bool is_json = value[0] == '[';
@@ -541,9 +545,9 @@ static const char *site_value(const struct review *r, const char *name, const ch
 		const char *only = review_is_one_of(name, HOST_LISTS) ? "*" : url;
 		return is_json ? arena_printf(r->arena, "[\"%s\"]", only) : only;
 	}
-	return is_json ? arena_printf(r->arena, "[\"%s\",\"localhost\",\"127.0.0.1\"]", host)
-	       : strpbrk(value, "^|") ? arena_printf(r->arena, "^(%s|localhost|127.0.0.1)$$", host)
-				      : arena_printf(r->arena, "%s,localhost,127.0.0.1", host);
+	return is_json      ? arena_printf(r->arena, "[\"%s\",\"localhost\",\"127.0.0.1\"]", host)
+	       : is_pattern ? arena_printf(r->arena, "^(%s|localhost|127.0.0.1)$$", host)
+			    : arena_printf(r->arena, "%s,localhost,127.0.0.1", host);
 }
 
 static void check_address(const struct review *r, const struct dom *service, const char *name)
@@ -558,7 +562,7 @@ static void check_address(const struct review *r, const struct dom *service, con
 		review_find(r, service, "%s of %s does not name the site", name, service->key);
 	review_set_variable(
 		review_remedy(finding, "set %s of %s to the site's address", name, service->key),
-		service->key, name, site_value(r, name, value));
+		service->key, name, site_value(r, service, name));
 }
 
 /* A program that the cluster has described gets PORT, and may read another name. */
