@@ -30,7 +30,6 @@ static const struct { const char *package, *start; bool is_plugin; /* of a bundl
 #define RELEASES(packages, majors) "\"(" packages ")\": *\"[~^]?(" majors ")[.\"]"
 /* Packages that do not run on a later Node. The first row that matches counts. */
 static const struct { const char *line, *node; } old_packages[] = {
-	{ RELEASES("pg", "[4-7]"),                                     "12" }, /* it never connects */
 	/* webpack 4 needs a hash that OpenSSL 3 lacks */
 	{ RELEASES("react-scripts|webpack|@vue/cli-service", "[1-4]"), "16" },
 	{ RELEASES("@angular/core|next", "[2-9]|10|11"),               "16" },
@@ -596,8 +595,7 @@ static int add_package(struct recipe *r, const char *start, struct err *e)
 		return 0;
 	}
 	if (depends_on(r, "@astrojs/netlify @astrojs/vercel @astrojs/cloudflare") &&
-	    recipe_find(r, recipe_read(r, "astro.config.mjs"),
-			"^\\s*output: *['\"](server|hybrid)"))
+	    recipe_find(r, recipe_read(r, "astro.config.mjs"), "^\\s*output: *['\"](server)"))
 		return err_set(
 			e, E_INVALID,
 			"astro.config.mjs builds a server that runs only at another host; run "

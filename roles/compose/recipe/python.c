@@ -370,14 +370,21 @@ static const char *tables_of_flask(const struct recipe *r, const char *start)
 /* A pinned Flask allows later releases of its own parts, with which it cannot be imported. */
 static const char *limits_of_flask(const struct recipe *r)
 {
-	const char *flask = release_of(r, requirements_of(r), "flask");
-	if (!flask || strverscmp(flask, "2.2.4") >= 0 || recipe_python_requires(r, "werkzeug"))
+	static const char *const parts[][2] = { { "werkzeug", "2" },
+						{ "jinja2", "3" },
+						{ "itsdangerous", "2" },
+						{ "markupsafe", "2.1" } };
+	const char *flask = release_of(r, recipe_read(r, "requirements.txt"), "flask"),
+		   *limits = "";
+	if (!flask || strverscmp(flask, "2.2.4") >= 0)
 		return "";
-	return flask[0] < '2' && !recipe_python_requires(r, "jinja2") &&
-			       !recipe_python_requires(r, "itsdangerous") &&
-			       !recipe_python_requires(r, "markupsafe")
-		       ? " 'werkzeug<2' 'jinja2<3' 'itsdangerous<2' 'markupsafe<2.1'"
-		       : " 'werkzeug<3'";
+	if (flask[0] == '2')
+		return recipe_python_requires(r, "werkzeug") ? "" : " 'werkzeug<3'";
+	for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+		if (!recipe_python_requires(r, parts[i][0]))
+			limits = arena_printf(r->arena, "%s '%s<%s'", limits, parts[i][0],
+					      parts[i][1]);
+	return limits;
 }
 
 int recipe_python(struct recipe *r, struct err *e)

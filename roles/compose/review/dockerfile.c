@@ -94,12 +94,12 @@ static void check_step(const struct review *r, const struct dom *web,
 static const char *declared_port(const struct review *r, const struct dom *service,
 				 const struct review_image *image)
 {
-	static const char *const marks[] = { "--port", "0.0.0.0:", "\"-p\"", " -p " };
-	const char *command = review_has_command(service)
-				      ? review_program_text(r, service)
-				      : arena_str(r->arena, image->program.command);
+	const char *command = review_command_of(r, service);
+	/* In any other command, -p may be the port of a database to wait for. */
+	const bool only_binds = strstr(command, "0.0.0.0") && !strpbrk(command, ";&");
+	const char *const marks[] = { "--port", "0.0.0.0:", only_binds ? "\"-p\"" : NULL, " -p " };
 	const char *port = value_in(r, "fly.toml", "internal_port");
-	for (size_t i = 0; !port && i < ARRAY_LEN(marks); i++)
+	for (size_t i = 0; !port && i < ARRAY_LEN(marks) && marks[i]; i++)
 		if (strstr(command, marks[i])) {
 			const char *at = strstr(command, marks[i]) + strlen(marks[i]);
 			at += strspn(at, "=\", ");

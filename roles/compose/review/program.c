@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <ctype.h>
 
+#include "net/dom_json.h"
 #include "net/json.h"
 #include "roles/compose/review/review_int.h"
 
@@ -299,6 +300,13 @@ bool review_has_command(const struct dom *service)
 	return dom_is(dom_find(service, "command"), DOM_LIST);
 }
 
+const char *review_command_of(const struct review *r, const struct dom *service)
+{
+	return review_has_command(service)
+		       ? dom_json_text(r->arena, dom_find(service, "command"))
+		       : arena_str(r->arena, review_image_of(r, service).program.command);
+}
+
 static const char *command_line(const struct review *r, const struct dom *service,
 				const struct review_image *image)
 {
@@ -564,7 +572,6 @@ void review_note_names(struct dom *names, struct str match)
 static const struct { const char *file, *text, *names; } frameworks[] = {
 	{ "artisan",          "",                "APP_KEY APP_URL" },
 	{ "symfony.lock",     "",                "APP_SECRET" },
-	{ "symfony.lock",     "doctrine-bundle", "DATABASE_URL" },
 	{ "config/database.yml", "",             "DATABASE_URL SECRET_KEY_BASE" },
 	{ "package.json",     "\"next-auth\"",   "AUTH_SECRET NEXTAUTH_SECRET NEXTAUTH_URL" },
 	{ "package.json",     "/adapter-node\"", "ORIGIN" },

@@ -94,6 +94,8 @@ struct review_image review_image_of(const struct review *r, const struct dom *se
 const char *review_base_of(const struct review *r, const struct dom *service);
 const char *review_dockerfile_path(const struct review *r, const struct dom *service);
 bool review_has_command(const struct dom *service);
+/* Its own command as JSON, or else its image's CMD; without an entry point or scripts. */
+const char *review_command_of(const struct review *r, const struct dom *service);
 bool review_is_source(const struct review *r, const struct dom *service, const struct dom *mount);
 /* Whether the service would still have its program without a mount of the source at `target`. */
 bool review_has_program(const struct review *r, const struct dom *service, const char *target);

@@ -286,15 +286,10 @@ static bool is_server(const struct review *r, const struct dom *service)
 	if (has_port(service) || review_is_store(service) ||
 	    (review_services_of(r)->count == 1 && review_port_variable(r, service)))
 		return true;
-	bool is_needed = false;
-	dom_each(review_services_of(r), other)
-		is_needed |= review_mentions(dom_find(dom_find(other, "depends_on"), service->key),
-					     "started");
 	return !review_is_step(service) &&
 	       (dom_find(service, "healthcheck") ||
 		(review_port_of(r, service) && !review_has_command(service)) ||
-		(is_needed &&
-		 review_text_mentions(review_program_text(r, service), REVIEW_SERVERS)));
+		review_text_mentions(review_command_of(r, service), REVIEW_SERVERS));
 }
 
 /* facts.c has the warning. */
