@@ -195,14 +195,20 @@ const char *recipe_data_directory(struct arena *a, const struct dom *variable)
 
 /* ---- SQLite ---- */
 
-/* Flask-SQLAlchemy 3 keeps a relative SQLite file in the directory `instance`. */
-static bool has_instance(const struct recipe *r, const struct dom *hit)
+/* Flask-SQLAlchemy 3 keeps a relative SQLite file in `instance`, and earlier ones beside the application's module. */
+static const char *sqlite_in(const struct recipe *r, const struct dom *hit)
 {
-	return (recipe_python_requires(r, "flask-sqlalchemy") ||
-		recipe_python_requires(r, "flask_sqlalchemy")) &&
-	       recipe_find(r, dom_text(hit, "line", ""), "['\"=](sqlite:///[\\w.])") &&
-	       !recipe_find(r, recipe_read(r, "requirements.txt"),
-			    "^([Ff]lask.[SQLAsqla]{4}lchemy==[012])");
+	const char *path = path_in(r, hit);
+	if ((!recipe_python_requires(r, "flask-sqlalchemy") &&
+	     !recipe_python_requires(r, "flask_sqlalchemy")) ||
+	    !recipe_find(r, dom_text(hit, "line", ""), "['\"=](sqlite:///[\\w.])"))
+		return path;
+	if (!recipe_find(r, recipe_read(r, "requirements.txt"),
+			 "^([Ff]lask.[SQLAsqla]{4}lchemy==[012])"))
+		return "instance";
+	const char *module = dom_text(recipe_first_hit(r, "Flask(", "(= *Flask\\()"), "file", NULL);
+	const char *package = recipe_find(r, module, "^(.+/)");
+	return path && package ? arena_printf(r->arena, "%s%s", package, path) : path;
 }
 
 static const char *file_of_prisma(const struct recipe *r)
@@ -245,7 +251,7 @@ const char *recipe_find_sqlite(struct arena *a, const struct recipe_request *req
 			       "(?:['\"]|^\\w+=|sqlite\\S*?:///|sqlite:)([\\w./"
 			       "-]+\\.(?:db|sqlite3?))(?:['\"]|$)"),
 		 hit) {
-		const char *path = has_instance(&r, hit) ? "instance" : path_in(&r, hit);
+		const char *path = sqlite_in(&r, hit);
 		const bool is_module =
 			recipe_find(&r, dom_text(hit, "line", ""), "(require\\(|import |from )");
 		if (recipe_find(&r, path, PLAIN_PATH) && !is_module)

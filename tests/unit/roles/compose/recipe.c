@@ -79,6 +79,7 @@ static const struct {
 	{ { FLASK, "Pipfile", "flask = \"==1.1.2\"" }, "-r requirements.txt\n" },
 	{ { "app.py", "app = Flask(a)", "requirements.txt", "Flask==3.1.0" }, "-r requirements.txt\n" },
 	{ { "package.json", "{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"@astrojs/netlify\": \"6\"}}", "astro.config.mjs", "  output: 'server'," }, "`npx astro add node`" },
+	{ { "a/__init__.py", "app = Flask(a)\nb = 'sqlite:///a.db'", "wsgi.py", "from a import app", "requirements.txt", "Flask-SQLAlchemy==2.4.4" }, "ln -s /app/sqlite/a.db /app/a/a.db\n" },
 	{ { "README", "" }, "no index.html" },
 	{ { "package.json", "{,}" }, "package.json is not JSON" },
 	{ { "package.json", "\xef\xbb\xbf{" STARTS "}" }, "FROM node:26\nUSER node\nCOPY --chown=node:node package.json package-lock.json* /app/" },

@@ -212,7 +212,7 @@ static const struct { struct repository repository; const char *has[3], *lacks; 
 	{ { "job: {build: ., command: load}", { "Dockerfile", CODE "\nENTRYPOINT /a/b.sh", "b.sh", "if [ $1 = php-fpm ]" }, .note = "[]" }, { NULL }, "restart" },
 	{ { "db: {image: postgres}", { "Dockerfile", "FROM a\nCOPY . /a\nCMD python b.py", "b.py", "app = Flask(b)\nif a:\n app.run(port=8080)" }, .note = "for development" }, { "0.0.0.0:80 " }, "8080" },
 	{ { "web: {build: ., command: gunicorn a.wsgi, volumes: ['s:/static']}, b: {image: nginx, depends_on: [web], volumes: ['s:/static']}}\nvolumes: {s: ",
-	    { "Dockerfile", CODE, DJANGO "\nSTATIC_ROOT = '/static'" }, .note = "nothing migrates" }, { "collectstatic --noinput); exec gunicorn", "\"web.restart\"" }, NULL },
+	    { "Dockerfile", CODE, "manage.py", "a", "a.py", "DATABASES = a\nSTATIC_ROOT = '/static'" }, .note = "nothing migrates" }, { "collectstatic --noinput); exec gunicorn", "\"web.restart\"" }, NULL },
 	{ { SERVED(", environment: [TRUSTED_HOSTS=]") ", b: {image: b, ports: [82]}", { "Dockerfile", CODE, "symfony.lock", "{}" }, .note = "TRUSTED_HOSTS" },
 	  { "^(a.test|localhost", "APP_SECRET" }, NULL },
 	{ { "db: {image: postgres}", { "Dockerfile", CODE, "a.js", "app.listen(3001)" }, .note = "no EXPOSE" }, { "!override [3001]" }, NULL },
