@@ -546,7 +546,10 @@ void review_sites(const struct review *r)
 		if (review_is_store(service) || review_is_step(service))
 			continue;
 		check_links(r, service, "environment");
-		check_links(r, service, "build.args");
+		/* Such a recipe makes these addresses relative, so that a preview calls its own API. */
+		if (!strstr(dom_text(service, "build.dockerfile_inline", ""),
+			    "reverse_proxy @other"))
+			check_links(r, service, "build.args");
 		check_arguments(r, service);
 		check_code_links(r, service);
 	}

@@ -248,7 +248,7 @@ static const struct {
 	{ { WORKSPACE, "apps/api/package.json", SERVER(", \"@a/b\": \"*\""),
 	    "apps/web/package.json", "{\"scripts\": {\"build\": \"a\"}, \"dependencies\": {\"vue\": \"3\", \"@a/b\": \"*\"}}" },
 	  { "WORKDIR /app/apps/web", "reverse_proxy @other web:3000", "\\\"context\\\":\\\"." }, NULL },
-	{ { PAGES("get(`${import.meta.env.VITE_API_URL}/rows`)") }, { ":-http://localhost:3000/api/v1}" }, NULL },
+	{ { PAGES("get(`${import.meta.env.VITE_API_URL}/rows`)") }, { ":-http://localhost:3000/api/v1}" }, "https://a.test" },
 	{ { PAGES("a = import.meta.env.VITE_API_URL"), "client/b.vue", "get(`${a}/api/v1/rows`)" }, { ":-http://localhost:3000}" }, NULL },
 	{ { PAGES("a = import.meta.env.VITE_API_URL\n || 'http://localhost:81/b'") }, { ":-http://localhost:3000/b}" }, NULL },
 	{ { PAGES("get('https://old.onrender.com/api')") }, { "; s,https://old.onrender.com,,g'" }, NULL },
