@@ -45,7 +45,7 @@ for (const [server, kind] of Object.entries({ s2: 'server', s3: 'agent' }))
 			const line = await page.locator('dialog pre').innerText();
 			assert.match(line, /^curl .* --registry-mirror \S+$/);
 			await see(
-				/^This firewall admits servers from: 10.9.0.0.* dcos-node install --cluster-network/,
+				/^This firewall lets machines join from: 10.9.0.0.* dcos-node install --cluster-network/,
 			);
 			await look(`add-${kind}`);
 			const timed = JSON.parse(on('s1', 'dcos-node master tokens --json')).filter(

@@ -215,7 +215,7 @@ test_a_Compose_file_for_development_gets_a_recipe() {
 
 test_uv_and_Poetry() {
 	local tool
-	builder_mirror_publish python library/python:3.15
+	builder_mirror_publish python library/python:3.14
 	repository locked
 	for tool in uv poetry; do
 		cp -r "$BASES/locks/$tool"/* .

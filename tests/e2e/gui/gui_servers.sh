@@ -83,6 +83,6 @@ test_wrong_requests_change_nothing() {
 }
 
 run_tests
-export -f on server_cgroups server_{cut,kill,drop_writes,remount} eventually
+export -f on server_cgroups server_{cut,kill,drop_writes,mount,remount} eventually
 JOURNEYS=gui_servers node tests/gui/servers.mjs "$PAGE" || e2e_failed=$((e2e_failed + 1))
 servers_end
