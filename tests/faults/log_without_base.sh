@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A database's server dies after its saved WAL has begun a new history, and before that has a base backup.
+# A database's saved WAL begins a new history, which has no base backup at first.
 needs_static=1
 . tests/lib/e2e.sh
 . tests/lib/compose.sh
@@ -28,6 +28,24 @@ test_a_plain_restore_takes_the_newest_backup() {
 	dcos backup restore --yes 2>&1 | tee "$WORK/said"
 	said 'has no base backup yet'
 	eventually 20 sql_is 'TABLE orders' 1
+}
+
+# The log's keeper is stopped for a while, so that the backup gets to the database first.
+test_the_first_backup_in_another_store_is_a_base_of_the_log_there() {
+	local keepers backup history
+	other=$(node_of /shop/rows)
+	eventually 60 not awaits_base
+	keepers=$(pgrep -f '^dcos-node master-job') # the test has a pid namespace of its own
+	xargs kill -STOP <<<"$keepers"
+	dcos backup schedule --store "$other:$WORK/moved"
+	dcos backup create >"$WORK/said" 2>&1 &
+	backup=$!
+	sleep 8
+	xargs kill -CONT <<<"$keepers"
+	wait $backup
+	backup=$(sed -n 's/^Backup \([^ ]*\) is in.*/\1/p' "$WORK/said")
+	history=$(jq -er '.volumes[0].history' "$WORK/moved/$backup/backup.json")
+	ls "$WORK"/moved/log-*/"$history"/head
 }
 
 run_tests

@@ -28,6 +28,7 @@
 
 #define RELISTS_MAX   10
 #define ANSWER_US     MINUTE /* for a database that is starting or busy */
+#define KEEPER_US     (20 * SEC)
 /* A dump may take this much beyond a multiple of its volume. */
 #define DUMP_BYTES    (64 * MIB)
 #define DUMP_FACTOR   10
@@ -348,12 +349,38 @@ static const char *task_of(struct volume_job *j, const volume_Volume *v)
 	return is_known ? w.is.primary->task : NULL;
 }
 
+static bool is_log_on_its_way(const struct shelf *shelf, const volume_Volume *v)
+{
+	for (const protect_Replica *r = v->replicas; r && r < v->replicas + v->replicas_count; r++)
+		if (r->kind == protect_Replica_Kind_LOG && !cstr_eq(r->place, shelf_name(shelf)))
+			return r->state == protect_Replica_State_STARTING ||
+			       r->state == protect_Replica_State_FOLLOWING;
+	return false;
+}
+
+/*
+ * The keeper of the log notices a new store or a restarted database in its next round. Until then
+ * the record names a history that will not continue a base backup.
+ */
+static void await_log(const struct shelf *shelf, const volume_Volume *v)
+{
+	struct volume_job *j = shelf->job;
+	const struct err before = j->err;
+	const int64_t end_us = time_now_us() + KEEPER_US;
+	struct volume_watch w;
+	while (shelf->scheduled && time_now_us() < end_us && watch_take(j, v->id, NULL, &w) == 0 &&
+	       w.primary && is_log_on_its_way(shelf, w.primary))
+		master_client_pause(&j->client, KEEPER_US / 100);
+	j->err = before;
+}
+
 /* A database that does not answer is saved like any other volume, and its log cannot follow that. */
 static int save_base(struct saving *s, volume_Volume v)
 {
 	struct volume_job *j = s->job;
 	const struct volume_list one = watch_only(&v);
 	struct pg_base base = { 0 };
+	await_log(&s->shelf, &v);
 	const char *task = task_of(j, &v);
 	if (!saving_is_base_only(s))
 		pg_census_take(j, &v);
