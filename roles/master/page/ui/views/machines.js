@@ -67,7 +67,7 @@ export function AddServer({ close }) {
 		return html`<${Ask} title="Add a server" yes="Get the command" fields stays close=${close} run=${invite}>${choice}<//>`;
 
 	const joined = all.filter((s) => !before.includes(s.id)).map(nameOf);
-	const [firewall, opener] = note.replace('admits nodes', 'admits servers').split('\n');
+	const [firewall, opener] = note.split('\n');
 	const steps = command
 		? html`<p>Paste this line on the new server, as root. It admits ${kind === 'server' ? 'one server' : 'any server'} within the next hour, so keep it secret.</p>
 			<${Snippet} text=${command} />
