@@ -132,17 +132,40 @@ static void recall_answers(struct watched_service *s, const char *name,
 			s->usual[count++] = (int)dom_number(status, "", 0);
 }
 
+static bool is_stopped(const struct project_record *record, const struct dom *row)
+{
+	const release_Stopped *stopped = record->settings.stopped;
+	return stopped && dom_lists(stopped->apps, dom_text(row, "app", ""));
+}
+
+static struct watched_service *
+list_service(struct watched_project *p, const struct project_record *record, const struct dom *row)
+{
+	const bool is_new = !map_find_c(&p->services, row->key);
+	struct watched_service *s = verdicts_service(p, row->key, dom_text(row, "app", ""));
+	if (is_new)
+		recall_answers(s, row->key, &record->settings);
+	if (!s->is_listed)
+		s->is_released = s->is_front = false;
+	s->is_listed = true;
+	s->is_stopped = is_stopped(record, row);
+	return s;
+}
+
+/* A release that has failed after removing them no longer has these services. */
+static void list_stopped(struct watched_project *p, const struct project_record *record)
+{
+	release_each(record, release)
+		dom_each(release->services, row)
+			if (is_stopped(record, row))
+				(void)list_service(p, record, row);
+}
+
 static void list_services(struct watched_project *p, const struct project_record *record,
 			  const struct release *release)
 {
 	dom_each(release->services, row) {
-		const bool is_new = !map_find_c(&p->services, row->key);
-		struct watched_service *s = verdicts_service(p, row->key, dom_text(row, "app", ""));
-		if (is_new)
-			recall_answers(s, row->key, &record->settings);
-		if (!s->is_listed)
-			s->is_released = s->is_front = false;
-		s->is_listed = true;
+		struct watched_service *s = list_service(p, record, row);
 		s->is_front |= dom_lists(release->guarded, s->app) && !release->replaces_data;
 		if (release->state != RELEASE_DEPLOYING || !dom_lists(release->replaced, s->app))
 			continue;
@@ -168,6 +191,8 @@ void judging_note(struct projects *ps, const char *id, const struct project_reco
 	release_each(record, release)
 		if (release == standing || release->state == RELEASE_DEPLOYING)
 			list_services(p, record, release);
+	if (settings->stopped)
+		list_stopped(p, record);
 	verdicts_sweep(p);
 }
 

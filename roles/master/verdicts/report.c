@@ -61,7 +61,8 @@ void report_history(struct watched_service *s)
 	struct node *n = &s->project->all->master->node;
 	struct verdict_facts f = watched_service_facts(s, &a);
 	f.instances.relapses &= f.steady_us < CALM_US;
-	if (verdict_of(&f).state != SERVICE_FAILING) {
+	const bool is_absent = s->is_stopped && !watched_app(s); /* no edge knows its domains */
+	if (!is_absent && verdict_of(&f).state != SERVICE_FAILING) {
 		s->failing_us = 0;
 	} else if (s->failing_us == 0) {
 		s->failing_us = f.now_us;

@@ -61,6 +61,7 @@ struct watched_service {
 	bool is_guarded;  /* by a strict release; it lasts until the deployment's end */
 	bool is_front;    /* its sites must survive a strict release of other services */
 	bool is_released; /* a pending release replaces its instances */
+	bool is_stopped;  /* a release has removed its app to replace data, and owes it a new one */
 	bool is_listed;   /* for the caller of verdicts_sweep */
 
 	struct map instances; /* task id -> struct watched_instance; owned */

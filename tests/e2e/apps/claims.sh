@@ -122,6 +122,7 @@ END
 	inside web sh -c ': >/data/unfit'
 	VERSION=2 up --save-data
 	not dcos compose rollback --with-data --yes
+	eventually 60 sh -c 'dcos compose explain | grep -A1 "^web from" | grep "instances were missing"'
 	eventually 10 remedy_of project-left-down | sh -ex
 	inside web sh -c 'echo $VERSION' | grep -x 2
 	not remedy_of project-left-down
