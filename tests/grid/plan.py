@@ -9,6 +9,8 @@ from typing import NamedTuple
 HTTP_TROUBLES = ("500", "500-front", "500-behind", "hangs")
 MIGRATIONS = ("migrates-slowly", "migrates-crashes")
 LOSSES = ("empty", "damaged")
+PASSWORDS = ("password", "password-down", "password-undo", "password-proof")
+PROOFS = ("proof", "own-proof")
 # Most runs get the first value of a row. That is the cheapest, or the default.
 ROWS = {
     "service": ("plain", "login", "401", "404", "hostname", "polls", "slow", "worker"),
@@ -22,10 +24,12 @@ ROWS = {
     ),
     "source": ("image", "build", "shared-build", "dockerfile"),
     "path": (
-        *"none restart up again env page push rollback trial auto undo".split(),
-        *"export restore password proof reboot recovery".split(),
+        *"none restart up again env page push amend rollback trial auto undo".split(),
+        *"export leave restore reboot recovery".split(),
+        *PASSWORDS,
+        *PROOFS,
     ),
-    "trouble": ("none", *HTTP_TROUBLES, "crashes", "crashes-later", *MIGRATIONS, *LOSSES),
+    "trouble": ("none", *HTTP_TROUBLES, "crashes", "crashes-later", *MIGRATIONS, *LOSSES, "unfit"),
     "settings": ("defaults", "off"),
 }
 
@@ -61,12 +65,22 @@ class Run(NamedTuple):
         return self.source != "image" or is_heavy
 
     @property
+    def is_undo(self) -> bool:
+        return self.path in ("undo", "password-undo")
+
+    @property
+    def has_first_step(self) -> bool:
+        """A service runs once before the app, and fails unless the data is ready for it."""
+        has_file = self.source != "dockerfile"
+        return has_file and (self.path in PASSWORDS[1:] or self.trouble == "unfit")
+
+    @property
     def needs_backup(self) -> bool:
-        return self.path in ("restore", "password", "proof", "recovery")
+        return self.path in ("restore", "recovery", *PASSWORDS, *PROOFS) and not self.is_undo
 
     @property
     def returns_data(self) -> bool:
-        return self.needs_backup or self.path == "export"
+        return self.needs_backup or self.path in ("export", "leave")
 
     @property
     def has_guards(self) -> bool:
@@ -86,13 +100,17 @@ def makes_sense(r: Run) -> bool:
         # The image has a VOLUME, and the file mounts the directory above that.
         (r.place == "nested", r.data in ("mariadb", "mongodb")),
         (r.source == "dockerfile", r.place in alone),
-        (r.source == "dockerfile", r.path not in ("up", "again", "page", "trial")),
+        (r.source == "dockerfile", r.path not in ("up", "again", "page", "trial", "password-down")),
         (r.path == "auto", r.source == "image"),
-        (r.path == "undo" or r.returns_data, r.data != "none"),
+        (r.is_undo or r.returns_data, r.data != "none"),
         (r.path == "export", r.place not in ("absolute", "layer")),
+        (r.path == "leave", r.place != "absolute"),
         (r.returns_data, r.trouble in ("none", *LOSSES)),
-        (r.path in ("restart", "reboot", "password"), r.trouble == "none"),
-        (r.path == "password", r.engine in ("postgres", "protected")),
+        (r.path in ("restart", "reboot", "amend", "leave", *PASSWORDS), r.trouble == "none"),
+        (r.path in PASSWORDS, r.engine in ("postgres", "protected")),
+        # The old version's first step refuses the data that an undo has brought back.
+        (r.trouble == "unfit", r.path == "undo" and r.has_first_step),
+        (r.trouble == "unfit", r.place == "volume" and r.data in ("files", "postgres")),
         (r.trouble in MIGRATIONS + LOSSES, r.place not in ("none", "layer")),
         (r.trouble in (*MIGRATIONS, "empty"), r.path != "none"),
         (r.trouble in HTTP_TROUBLES, r.service != "worker"),

@@ -35,11 +35,11 @@ def each(function: Callable, items: list, at_once: int = SIDE_BY_SIDE) -> list:
         return list(pool.map(function, items))
 
 
-def back_up(projects: list[Project]) -> None:
-    """A backup saves the whole cluster, so these projects share one."""
+def back_up(projects: list[Project], only: str = "") -> None:
+    """A backup saves the whole cluster unless it names a project, so these share one."""
     for project in projects:
         project.backed_up = time.time()
-    is_ok, said = projects[0].call("dcos backup create")
+    is_ok, said = projects[0].call(f"dcos backup create {only}")
     for project in projects:
         own = [line for line in said.splitlines() if project.name in line]
         project.record.said += "\n".join([*own, ""])
@@ -55,7 +55,7 @@ def shell(script: str) -> None:
 
 def restart_cluster(projects: list[Project], stopping: str) -> None:
     for project in projects:
-        project.cluster_stopped = time.time()
+        project.stopped = time.time()
     shell(f"{stopping}; start_grid_cluster")
 
 
@@ -92,6 +92,9 @@ def play_together(projects: list[Project]) -> None:
     if spoiled := [p for p in projects if p.run.path == "proof" and p.run.trouble != "none"]:
         each(lambda p: attempt(p, Project.spoil_next_backup), spoiled)
         back_up(projects)
+    for project in (p for p in projects if p.run.path == "own-proof"):
+        attempt(project, Project.harm_data)
+        back_up([project], project.name)
     each(lambda p: attempt(p, Project.change), projects)
     each(Project.remove, projects)
 
@@ -137,7 +140,7 @@ def main() -> bool:
     runs = [plan.parse(text) for text in dict.fromkeys(sys.argv[1:])]
     alone = [run for run in runs if not run.needs_backup and run.path != "reboot"]
     observers.start()
-    results = play_in_batches([run for run in runs if run.path in ("restore", "password", "proof")])
+    results = play_in_batches([run for run in runs if run.needs_backup and run.path != "recovery"])
     results += each(play_alone, [run for run in alone if not run.is_costly])
     results += each(play_alone, [run for run in alone if run.is_costly], COSTLY_AT_ONCE)
     for path in ("reboot", "recovery"):

@@ -46,9 +46,9 @@ class Project:
         self.name = f"{prefix}{zlib.crc32(str(run).encode()):08x}"
         self.dir, self.log = WORK / self.name, WORK / f"{self.name}.log"
         self.observers = Observers(self.name, self.record)
-        self.is_pushed = run.path == "push" or run.source == "dockerfile"
+        self.is_pushed = run.path in ("push", "amend") or run.source == "dockerfile"
         self.backed_up = 0.0  # when the last backup began
-        self.cluster_stopped = 0.0  # when a reboot or the loss of all servers began
+        self.stopped = 0.0  # when a reboot, a `down` or the loss of all servers began
         self.good = 0  # the number of the release before the change
         self.stuck = ""
         self.dir.mkdir()
@@ -118,8 +118,9 @@ class Project:
         if not self.is_pushed:
             return "compose up -d --build"
         self.must("git add -A")
-        self.must(f"git commit -qm 'Version {version}'")
-        return f"git push https://{MASTER}/git/{name}.git main"
+        amends = run.path == "amend" and version > 1
+        self.must(f"git commit -qm 'Version {version}' {'--amend' * amends}")
+        return f"git push {'--force' * amends} https://{MASTER}/git/{name}.git main"
 
     # ---- the set-up ----
 
@@ -155,7 +156,7 @@ class Project:
         run = self.run
         if run.data == "protected":
             self.must("compose protect --yes")
-        if not run.has_guards and run.path == "undo":
+        if not run.has_guards and run.is_undo:
             self.type_in("compose save-data on")
         if run.path == "auto":
             rights = "--allow dcos:host:files" * (run.place == "absolute")
@@ -196,7 +197,7 @@ class Project:
     def by_up(self) -> None:
         self.type_in(self.write(2, self.run.trouble))
 
-    by_push = by_up
+    by_push = by_amend = by_up
 
     def by_again(self) -> None:
         command = self.write(2, self.run.trouble)
@@ -255,10 +256,33 @@ class Project:
         began = time.time()
         update = self.begin_update(self.run.trouble != "hangs")
         time.sleep(10)
-        partial = " --partial" * (self.run.place in ("absolute", "shared"))  # as no point has those
-        if self.type_in(f"compose rollback {self.good} --with-data --yes{partial}"):
-            self.record.given_up = began, time.time()
+        if self.run.trouble == "unfit":
+            self.fail_to_undo(began)
+        else:
+            self.undo(began)
         update.join()
+
+    def undo(self, began: float) -> None:
+        partial = " --partial" * (self.run.place in ("absolute", "shared"))  # as no point has those
+        is_package = self.run.place == "catalogue" and (
+            self.run.has_first_step or self.run.source == "dockerfile"
+        )
+        data = "--all-data" if is_package else "--with-data"
+        if self.type_in(f"compose rollback {self.good} {data} --yes{partial}"):
+            self.record.given_up = began, time.time()
+
+    def fail_to_undo(self, began: float) -> None:
+        """The project stays down until the user pastes the remedy of `status`."""
+        self.observers.trouble = "unfit"
+        self.undo(began)
+        if self.record.given_up:
+            raise Stuck("an undo succeeds although the old version's first step fails")
+        self.record.given_up = began, time.time()
+        time.sleep(WATCH_SECONDS - CALM_SECONDS)
+        down = [p for p in self.record.looks[-1][1] if p["code"] == "project-left-down"]
+        if not down:
+            raise Stuck("`status` does not name the project that an undo has left down")
+        self.must(down[0]["remedies"][0]["steps"][0]["run"])
 
     def harm_data(self) -> None:
         if self.run.trouble != "none":
@@ -275,13 +299,42 @@ class Project:
         self.harm_data()
         self.restore()
 
-    def by_password(self) -> None:
-        """The backup then brings the old password back."""
-        if self.run.place != "catalogue" or self.run.source == "dockerfile":
+    def change_password(self) -> None:
+        if self.run.place != "catalogue" or self.run.has_first_step or self.is_pushed:
             self.type_in("compose password")
         elif "also in web.DATABASE_URL" not in self.call("compose password")[1]:
             raise Stuck("the change overlooks the copy of the package's URL in a variable")
+
+    def by_password(self) -> None:
+        """The backup then brings the old password back."""
+        self.change_password()
         self.restore()
+
+    def by_password_down(self) -> None:
+        self.change_password()
+        self.stopped = time.time()
+        self.type_in("compose down")
+        self.restore()
+        self.type_in("compose up -d --build")
+        self.by_reboot()
+
+    def by_password_undo(self) -> None:
+        """An undo of the change alone would bring the old variables to the new password."""
+        began = time.time()
+        self.by_up()
+        self.change_password()
+        if self.run.place != "catalogue" and self.call("compose rollback --with-data --yes")[0]:
+            raise Stuck("a change of password has a restore point")
+        self.undo(began)
+
+    def by_password_proof(self) -> None:
+        self.change_password()
+        if self.run.place != "catalogue":
+            self.by_proof()
+        elif "not judged" in self.call(f"dcos backup prove /{self.name}")[1]:
+            self.restore()
+        else:
+            raise Stuck("a proof judges a package's backup by a later password")
 
     def by_export(self) -> None:
         began = time.time()
@@ -301,14 +354,25 @@ class Project:
             self.type_in(f"dcos volume import --yes {name} ../{self.name}-{number}.tar")
         self.record.given_up = began, time.time()
 
+    def by_leave(self) -> None:
+        """The archives come back as they would on another cluster."""
+        began = time.time()
+        self.type_in(f"compose leave ../{self.name}-left")
+        archives = re.findall(r"Copying (/\S+) to (\S+\.tar)", self.record.said)
+        if not archives and self.run.place != "layer":
+            raise Stuck("`leave` writes no archive")
+        for name, file in archives:
+            self.type_in(f"dcos volume import --yes {name} ../{self.name}-left/{file}")
+        self.record.given_up = began, time.time()
+
     def by_reboot(self) -> None:
-        """play.py has started the cluster again. Its user knows of that outage, so the rules do not."""
+        """All has been started again. The user knows of that outage, so the rules do not."""
         record, started = self.record, time.time()
         wait_until(lambda: max(record.orders.values()) > started, WATCH_SECONDS)
         wait_until(lambda: self.observers.has_worked_for(PATIENCE_SECONDS), CALM_SECONDS)
         wait_until(lambda: not alarms(record.looks[-1][1]), CALM_SECONDS)
         for rows in (*record.visits.values(), record.looks):
-            rows[:] = [row for row in rows if row[0] < self.cluster_stopped]
+            rows[:] = [row for row in rows if row[0] < self.stopped]
 
     by_recovery = by_reboot
 
@@ -319,6 +383,8 @@ class Project:
     def by_proof(self) -> None:
         if self.type_in(f"dcos backup prove /{self.name}"):
             self.restore()
+
+    by_own_proof = by_proof
 
     # ---- the outcome ----
 
@@ -340,7 +406,7 @@ class Project:
 
     def change(self) -> None:
         record, began = self.record, time.time()
-        getattr(self, f"by_{self.run.path}")()
+        getattr(self, f"by_{self.run.path.replace('-', '_')}")()
         self.watch(began)
         if not record.looks or record.looks[-1][0] < time.time() - CALM_SECONDS:
             raise Stuck("`dcos status` does not answer")

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 import outages
 from outages import Span, Visit, clock
-from plan import HTTP_TROUBLES, LOSSES, Run
+from plan import HTTP_TROUBLES, LOSSES, PROOFS, Run
 
 VISIT_SECONDS = 3
 WATCH_SECONDS = 120  # of an outage
@@ -88,7 +88,7 @@ def must_stop_update(run: Run, cause: str) -> bool:
 
 def is_rebuilding(run: Run, code: str) -> bool:
     """A restored database has neither a standby nor a base backup at first, and `status` must say so."""
-    is_restored = run.data == "protected" and (run.returns_data or run.path == "undo")
+    is_restored = run.data == "protected" and (run.returns_data or run.is_undo)
     return is_restored and code in ("standby-behind", "log-behind")
 
 
@@ -128,10 +128,12 @@ def guards_do_no_harm(r: Record) -> Iterator[str]:
 def nothing_vanishes(r: Record) -> Iterator[str]:
     """Only a copy from before can bring back what the app has destroyed itself."""
     run = r.run
-    if run.trouble in LOSSES and (not r.given_up or run.path == "proof"):
+    if run.trouble in LOSSES and (not r.given_up or run.path in PROOFS):
         return
     keeps_container = run.path in ("none", "restart", "reboot")
     is_named = run.data == "files" or r.was_told(r"app\.db")
+    if (run.place, run.path) == ("layer", "leave") and not r.was_told(r"/data\b"):
+        yield "`leave` does not name the files that stay behind in the container"
     if run.place == "layer" and is_named and not keeps_container:
         return
     is_excused = r.was_told(rf"(left out|leaves? out|unsaved).*({PLACES.get(run.place, '/data')})")
@@ -140,15 +142,17 @@ def nothing_vanishes(r: Record) -> Iterator[str]:
 
 
 def is_damage_invisible(run: Run) -> bool:
-    """The files are of the app's own format, and neither its front page nor a check reads them."""
+    """The product does not know the data's format, and neither the front page nor a check reads it."""
     is_mute = run.service in ("401", "404", "worker") and run.check != "real"
-    return is_mute and (run.data, run.trouble) == ("files", "damaged")
+    return is_mute and run.data in ("files", "etcd") and run.trouble == "damaged"
 
 
 def passed_is_true(r: Record) -> Iterator[str]:
     if not r.passed or re.search("tried without|has run without", r.passed):
         return
-    if is_damage_invisible(r.run) and re.search(r"contents of .*data.* were not read", r.passed):
+    if is_damage_invisible(r.run) and re.search(
+        r"contents of .*(data|srv).* were not read", r.passed
+    ):
         return
     if not r.works or r.events["crash"]:
         yield "the copy has passed, and the real service fails"

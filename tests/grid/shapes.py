@@ -57,7 +57,7 @@ def start_period(run: Run) -> str:
 def needs_second_volume(run: Run) -> bool:
     """So that the command has something to copy, and can overlook the real data."""
     has_own = run.place in ("volume", "relative", "nested")
-    return (run.needs_backup or run.path == "undo") and not has_own
+    return (run.needs_backup or run.is_undo) and not has_own
 
 
 def dockerfile(run: Run, name: str, version: int, flaw: str) -> str:
@@ -83,6 +83,22 @@ def web_service(run: Run, name: str, version: int) -> dict:
     return web
 
 
+def add_first_step(run: Run, services: dict) -> None:
+    web = services["web"]
+    step = {key: web[key] for key in ("image", "build", "environment") if key in web}
+    services["step"] = step | {"command": f"{MAIN} first_step"}
+    web["depends_on"] = {"step": {"condition": "service_completed_successfully"}}
+    if run.place == "catalogue":
+        package = {"packages": {"DATABASE_URL": "db"}}
+        site = {"domain": web["x-dcos"]} if "x-dcos" in web else {}
+        web |= {"environment": ["TROUBLE"], "x-dcos": site | package}
+        services["step"] |= {"environment": ["TROUBLE"], "x-dcos": package}
+    elif "db" in services:
+        times = {"interval": "2s", "timeout": "10s", "start_period": "120s"}
+        services["db"]["healthcheck"] = {"test": "pg_isready -h 127.0.0.1", **times}
+        services["step"]["depends_on"] = {"db": {"condition": "service_healthy"}}
+
+
 def compose_file(run: Run, name: str, version: int) -> str:
     web = web_service(run, name, version)
     services, volumes = {"web": web}, {}
@@ -103,6 +119,8 @@ def compose_file(run: Run, name: str, version: int) -> str:
     elif run.place in ("relative", "absolute"):
         source = "./data" if run.place == "relative" else f"{os.environ['WORK']}/srv/{name}"
         keeper["volumes"].append(f"{source}:{directory}")
+    if run.has_first_step:
+        add_first_step(run, services)
     if needs_second_volume(run):
         volumes["conf"] = {}
         web["volumes"].append("conf:/conf")
