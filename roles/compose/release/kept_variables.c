@@ -192,10 +192,15 @@ static bool undoes_more(const struct release_plan *p)
 	return plan_returns_code(p) || (named != 0 && named + 1 < p->in->last_good);
 }
 
+static bool returns_more_than_variables(const struct release_plan *p)
+{
+	return p->in->order.restoreData || plan_returns_code(p);
+}
+
 /* A password of a release that has failed may never have been the right one. */
 static bool keeps_passwords(const struct release_plan *p)
 {
-	return plan_returns_code(p) &&
+	return returns_more_than_variables(p) &&
 	       json_int(p->in->restored.head, "number", 0) < p->in->last_good;
 }
 
@@ -276,7 +281,7 @@ static struct dom *choose_logins(struct release_plan *p, const struct dom *newer
 	struct dom *doubted = dom_copy(kept), *proven = dom_copy(kept);
 	dom_each(makers, login) {
 		const char *answer = answer_for(p, login->key);
-		const bool stays = (plan_returns_code(p) || answer) &&
+		const bool stays = (returns_more_than_variables(p) || answer) &&
 				   wants_today(p, passwords_find_login(earlier, login->key),
 					       passwords_find_login(today, login->key));
 		dom_each(login, variable) {
@@ -352,8 +357,9 @@ void plan_keep_variables(struct release_plan *p)
 	const struct dom *earlier = values_of(&p->compose.arena, p->in->restored.variables);
 	struct dom *kept = find_newer(p, earlier), *lost = dom_new(&p->compose.arena, DOM_MAP);
 	const bool was_tried = dom_first(p->in->order.databaseLogins);
+	const bool is_undo = p->in->order.restoreData;
 	if (!PB_GET(&p->in->order, keepVariables,
-		    (undoes_more(p) || was_tried) && !p->in->order.restoreData))
+		    is_undo ? plan_undo_spares_databases(p) : undoes_more(p) || was_tried))
 		return;
 	const struct dom *services = kept->first ? translate_with(p, kept).services : NULL;
 	add_unset(p, kept);
@@ -371,7 +377,7 @@ void plan_keep_variables(struct release_plan *p)
 		if (!is_code && (is_password || today_in(p, "stored", name) || is_unset(p, name)))
 			dom_put_bool(lost, name, true);
 	}
-	if (lost->first && (keeps_all || undoes_more(p)))
+	if (lost->first && (keeps_all || (undoes_more(p) && !is_undo)))
 		plan_take_away(p, (struct plan_loss){ LOSS_KEY, plan_list_keys(p, lost), NULL },
 			       "this rollback undoes later changes of the variables %s, which "
 			       "`dcos compose rollback --code-only` would keep",

@@ -86,6 +86,8 @@ void plan_check_shared_files(struct release_plan *p);
 
 /* points.c */
 void plan_choose_point(struct release_plan *p); /* sets `point` or `restored_point` */
+/* Whether the project has databases, and the undo returns the data of none. Needs only `apps`. */
+bool plan_undo_spares_databases(struct release_plan *p);
 /* Names other projects that reach the services whose data an undo replaces. `all` lists the apps. */
 void plan_warn_of_clients(struct release_plan *p, yyjson_val *all);
 /* Adds the step that copies the point's volumes. Returns NULL if none is needed. */

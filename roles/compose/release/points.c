@@ -453,11 +453,11 @@ struct plan_step *plan_save_point(struct release_plan *p)
 /* ---- restoring ---- */
 
 /* Lists the volumes that the undo replaces. */
-static struct dom *list_restored(struct release_plan *p)
+static struct dom *list_restored(struct release_plan *p, const struct dom *point)
 {
 	struct arena *a = &p->compose.arena;
-	return p->in->order.allData ? all_volumes(a, p->restored_point)
-				    : copy_into(a, dom_find(p->restored_point, "volumes"));
+	return p->in->order.allData ? all_volumes(a, point)
+				    : copy_into(a, dom_find(point, "volumes"));
 }
 
 /* Earlier code and files must not return without their database. */
@@ -479,7 +479,7 @@ static void check_others(struct release_plan *p, const struct dom *point)
 
 static void check_restorable(struct release_plan *p, const struct dom *point)
 {
-	const struct dom *restored = list_restored(p);
+	const struct dom *restored = list_restored(p, p->restored_point);
 	yyjson_val *v;
 	size_t i, n;
 	check_others(p, point);
@@ -522,7 +522,8 @@ static void state_loss(struct release_plan *p, const struct dom *point, const st
 	compose_warn(&p->compose, NULL,
 		     "all services stop, and everything written to %s since %.19sZ, when release "
 		     "%lld began, is lost. Today's files stay in the trash for 7 days",
-		     list_names(p, list_restored(p)), dom_text(point, "time", ""), before);
+		     list_names(p, list_restored(p, p->restored_point)),
+		     dom_text(point, "time", ""), before);
 	if (has_copies(p, point))
 		compose_warn(&p->compose, NULL,
 			     "the restore point also lacks earlier writes that a service had only "
@@ -555,11 +556,10 @@ static bool share_network(yyjson_val *app, yyjson_val *other)
 	return false;
 }
 
-static bool loses_data(struct release_plan *p, yyjson_val *app)
+static bool loses_data(struct release_plan *p, const struct dom *point, const char *app)
 {
-	dom_each(p->restored_point ? list_restored(p) : NULL, name)
-		if (dom_lists(dom_find(dom_find(p->restored_point, "users"), name->text),
-			      json_str(app, "id", "")))
+	dom_each(point ? list_restored(p, point) : NULL, name)
+		if (dom_lists(dom_find(dom_find(point, "users"), name->text), app))
 			return true;
 	return false;
 }
@@ -580,7 +580,7 @@ void plan_warn_of_clients(struct release_plan *p, yyjson_val *all)
 	size_t i, n, k, m;
 	yyjson_arr_foreach(p->to.apps, i, n, app) {
 		const char *service = plan_service_of(p, app);
-		if (!loses_data(p, app))
+		if (!loses_data(p, p->restored_point, json_str(app, "id", "")))
 			continue;
 		struct dom *clients = dom_new(&p->compose.arena, DOM_MAP);
 		yyjson_arr_foreach(json_at(all, "apps"), k, m, other)
@@ -608,16 +608,38 @@ static void ask_to_choose(struct release_plan *p, const struct dom *first, const
 		     number_at(latest, "before"));
 }
 
+static bool is_asked_for(const struct release_plan *p, const struct dom *point)
+{
+	const long long before = number_at(point, "before");
+	return number_at(point, "of") == json_int(p->in->restored.head, "number", 0) &&
+	       PB_GET(&p->in->order, before, before) == before;
+}
+
+bool plan_undo_spares_databases(struct release_plan *p)
+{
+	const struct dom *point = dom_first(p->in->points);
+	bool has_database = false;
+	while (point && !(is_asked_for(p, point) && has_all_copies(p, point)))
+		point = point->next;
+	dom_each(point ? p->apps : NULL, app) {
+		if (migrations_database_of(app) == DATABASE_NONE)
+			continue;
+		if (loses_data(p, point, dom_text(app, "id", "")))
+			return false;
+		has_database = true;
+	}
+	return has_database;
+}
+
 static void choose_restored(struct release_plan *p)
 {
 	const long long of = (long long)json_int(p->in->restored.head, "number", 0);
 	const struct dom *latest = NULL, *other = NULL;
 	dom_each(p->in->points, point) {
-		const long long before = number_at(point, "before");
 		if (!dom_find(point, "of") || !has_all_copies(p, point))
 			continue;
 		other = point;
-		if (number_at(point, "of") != of || PB_GET(&p->in->order, before, before) != before)
+		if (!is_asked_for(p, point))
 			continue;
 		latest = point;
 		if (!p->restored_point)
@@ -758,7 +780,7 @@ static void stop_services(struct release_plan *p, const char *of, struct dom *se
 void plan_restore_point(struct release_plan *p)
 {
 	struct arena *a = &p->compose.arena;
-	const struct dom *point = p->restored_point, *volumes = list_restored(p);
+	const struct dom *point = p->restored_point, *volumes = list_restored(p, p->restored_point);
 	dom_each(volumes, name)
 		if (!has_copy(p, point, name->text))
 			add_replay(p, name->text);
