@@ -304,6 +304,7 @@ class Project:
             self.type_in("compose password")
         elif "also in web.DATABASE_URL" not in self.call("compose password")[1]:
             raise Stuck("the change overlooks the copy of the package's URL in a variable")
+        time.sleep(USUAL_SECONDS)  # or the restarts of a slow service add up to a real outage
 
     def by_password(self) -> None:
         """The backup then brings the old password back."""
